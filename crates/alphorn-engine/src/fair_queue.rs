@@ -10,7 +10,10 @@ use std::{
 
 use alphorn_model::{ErrorCode, Refusal};
 use parking_lot::Mutex;
-use tokio::sync::oneshot;
+use tokio::{
+    sync::oneshot,
+    task::{JoinSet, spawn_blocking},
+};
 
 use crate::budget::Subject;
 
@@ -62,37 +65,81 @@ pub struct Turn {
     started: Instant,
 }
 
+/// The place of a request in the queue.
+enum Place {
+    Running(Turn),
+    Waiting(oneshot::Receiver<Turn>),
+}
+
 impl FairQueue {
     /// Waits for a turn.
     ///
     /// # Errors
     /// `M_LIMIT_EXCEEDED` if too many requests of the same subject are waiting.
     pub(crate) async fn wait_for_turn(&self, subject: Subject) -> Result<Turn, Refusal> {
-        let turn = {
-            let mut state = self.0.lock();
-            let used = state.initial_used;
-            let is_free = state.running < TURNS_MAX;
-            let lane = state.lanes.entry(subject.clone()).or_insert_with(|| Lane { used, ..Lane::default() });
-            if is_free && lane.running < TURNS_PER_SUBJECT_MAX && lane.waiting.is_empty() {
-                lane.running += 1;
-                state.running += 1;
-                return Ok(Turn::start(self, subject));
-            }
-            let waiting_max = match subject {
-                Subject::User(_) => WAITING_PER_ACCOUNT_MAX,
-                _ => WAITING_PER_GROUP_MAX,
-            };
-            if lane.waiting.len() >= waiting_max {
-                return Err(Refusal::new(ErrorCode::LimitExceeded, "too many requests at once")
-                    .with("retry_after_ms", RETRY_AFTER_MS));
-            }
-            let (sender, turn) = oneshot::channel();
-            lane.waiting.push_back(sender);
-            let ready = (lane.running < TURNS_PER_SUBJECT_MAX).then_some((lane.used, subject));
-            state.ready.extend(ready);
-            turn
+        match self.enter(subject)? {
+            Place::Running(turn) => Ok(turn),
+            Place::Waiting(turn) => turn.await.map_err(|_| Refusal::internal()),
+        }
+    }
+
+    /// Runs blocking work in its turn, unless the future is dropped before.
+    ///
+    /// The work starts and returns its turn even if the caller does not poll the future meanwhile. Otherwise, a task that
+    /// pauses some requests and awaits another one would wait for its own turns.
+    ///
+    /// # Errors
+    /// `M_LIMIT_EXCEEDED` if too many requests of the same subject are waiting, or an internal error after a panic.
+    pub(crate) async fn run_blocking<T: Send + 'static>(
+        &self,
+        subject: Subject,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, Refusal> {
+        let start = |turn: Turn| {
+            spawn_blocking(move || {
+                let _turn = turn;
+                work()
+            })
         };
-        turn.await.map_err(|_| Refusal::internal())
+        let result = match self.enter(subject)? {
+            Place::Running(turn) => start(turn).await.ok(),
+            Place::Waiting(turn) => {
+                // Dropping the set cancels the task.
+                let mut task = JoinSet::new();
+                task.spawn(async move { start(turn.await.ok()?).await.ok() });
+                task.join_next().await.and_then(Result::ok).flatten()
+            }
+        };
+        result.ok_or_else(|| {
+            // The panic message may contain user data. The panic hook has logged the location.
+            tracing::error!("blocking task panicked or was cancelled");
+            Refusal::internal()
+        })
+    }
+
+    fn enter(&self, subject: Subject) -> Result<Place, Refusal> {
+        let mut state = self.0.lock();
+        let used = state.initial_used;
+        let is_free = state.running < TURNS_MAX;
+        let lane = state.lanes.entry(subject.clone()).or_insert_with(|| Lane { used, ..Lane::default() });
+        if is_free && lane.running < TURNS_PER_SUBJECT_MAX && lane.waiting.is_empty() {
+            lane.running += 1;
+            state.running += 1;
+            return Ok(Place::Running(Turn::start(self, subject)));
+        }
+        let waiting_max = match subject {
+            Subject::User(_) => WAITING_PER_ACCOUNT_MAX,
+            _ => WAITING_PER_GROUP_MAX,
+        };
+        if lane.waiting.len() >= waiting_max {
+            return Err(Refusal::new(ErrorCode::LimitExceeded, "too many requests at once")
+                .with("retry_after_ms", RETRY_AFTER_MS));
+        }
+        let (sender, turn) = oneshot::channel();
+        lane.waiting.push_back(sender);
+        let ready = (lane.running < TURNS_PER_SUBJECT_MAX).then_some((lane.used, subject));
+        state.ready.extend(ready);
+        Ok(Place::Waiting(turn))
     }
 
     /// Starts as many turns as possible.

@@ -8,7 +8,7 @@ use alphorn_store::{Reader, StoreError};
 use crate::{
     Engine,
     budget::{Caller, Subject},
-    fair_queue::Turn,
+    fair_queue::{FairQueue, Turn},
     faults,
 };
 
@@ -34,8 +34,7 @@ impl Engine {
     ) -> Result<T, Refusal> {
         let subject = Caller::reader();
         let timeout = if subject == Subject::Server { BACKGROUND_READ_TIMEOUT } else { READ_TIMEOUT };
-        let turn = self.0.read_queue.wait_for_turn(subject).await?;
-        self.read_in_turn(turn, timeout, read).await
+        self.read_in_turn(&self.0.read_queue, subject, timeout, read).await
     }
 
     /// Checks that the store can be read. The check does not wait for the reads of clients.
@@ -43,8 +42,9 @@ impl Engine {
     /// # Errors
     /// Why the store cannot be read.
     pub async fn check_reads(&self) -> Result<(), Refusal> {
-        let turn = self.0.read_queue.wait_for_turn(Subject::Probes).await?;
-        self.read_in_turn(turn, READ_TIMEOUT, |reader| Ok(reader.applied()?)).await.map(drop)
+        self.read_in_turn(&self.0.read_queue, Subject::Probes, READ_TIMEOUT, |reader| Ok(reader.applied()?))
+            .await
+            .map(drop)
     }
 
     /// Reads while an aggregate is locked. These reads have a queue of their own, in which the aggregate is the subject
@@ -54,30 +54,20 @@ impl Engine {
         key: &str,
         read: impl FnOnce(&Reader<'_>) -> Result<T, ReadError> + Send + 'static,
     ) -> Result<T, Refusal> {
-        let turn = self.0.locked_read_queue.wait_for_turn(Subject::User(key.to_owned())).await?;
-        self.read_in_turn(turn, READ_TIMEOUT, read).await
+        self.read_in_turn(&self.0.locked_read_queue, Subject::User(key.to_owned()), READ_TIMEOUT, read).await
     }
 
     async fn read_in_turn<T: Send + 'static>(
         &self,
-        turn: Turn,
+        queue: &FairQueue,
+        subject: Subject,
         timeout: Duration,
         read: impl FnOnce(&Reader<'_>) -> Result<T, ReadError> + Send + 'static,
     ) -> Result<T, Refusal> {
-        let (store, now) = (self.0.store.clone(), self.now_ms());
-        let blocking_read = move || {
-            let result = store.read_at(now, timeout, read);
-            drop(turn);
-            result
-        };
-        match tokio::task::spawn_blocking(blocking_read).await {
-            Ok(result) => result.map_err(ReadError::into_refusal),
-            // The panic message may contain user data. The panic hook has logged the location.
-            Err(_) => {
-                tracing::error!("store read task panicked or was cancelled");
-                Err(Refusal::internal())
-            }
-        }
+        let (store, clock) = (self.0.store.clone(), self.clock());
+        let result =
+            queue.run_blocking(subject, move || store.read_at(clock.now_ms(), timeout, read)).await?;
+        result.map_err(ReadError::into_refusal)
     }
 
     /// Waits for permission to process an image. Accounts share the capacity fairly.

@@ -56,3 +56,16 @@ async fn the_number_of_waiting_requests_is_limited() {
     let refusal = queue.wait_for_turn(mallory.clone()).await.err().expect("one too many");
     assert_eq!(refusal.code, ErrorCode::LimitExceeded);
 }
+
+#[tokio::test]
+async fn work_that_is_not_polled_does_not_keep_its_turn() {
+    let queue = FairQueue::default();
+    let running: Vec<_> =
+        (0..TURNS_PER_SUBJECT_MAX).map(|_| immediate_turn(&queue, &Subject::Server).unwrap()).collect();
+    let mut paused: Vec<_> =
+        (0..TURNS_PER_SUBJECT_MAX).map(|_| Box::pin(queue.run_blocking(Subject::Server, || ()))).collect();
+    assert!(paused.iter_mut().all(|work| work.now_or_never().is_none()));
+    drop(running);
+    let next = tokio::time::timeout(Duration::from_secs(30), queue.run_blocking(Subject::Server, || 7));
+    assert_eq!(next.await.expect("the queue is deadlocked").ok(), Some(7));
+}
