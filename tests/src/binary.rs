@@ -51,7 +51,8 @@ fn build(profile_dir: &Path) -> Result<(), String> {
     let target_dir = profile_dir.parent().ok_or_else(|| format!("{profile_dir:?} has no parent"))?;
     let cargo = environment("CARGO").unwrap_or_else(|| "cargo".to_owned());
     let output = Command::new(cargo)
-        .args(["build", "--quiet", "--package", "alphorn", "--bin", "alphorn", "--profile", profile])
+        // This selection has the same features as `cargo test --workspace`, so nothing is compiled twice.
+        .args(["build", "--quiet", "--workspace", "--examples", "--bin", "alphorn", "--profile", profile])
         .arg("--target-dir")
         .arg(target_dir)
         .current_dir(env!("CARGO_MANIFEST_DIR"))

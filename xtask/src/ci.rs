@@ -110,6 +110,12 @@ fn run_step(checkout: &Checkout, step: &Step, timeout: Duration) -> Result<Optio
             command.args(*args);
             command
         }
+        Work::Program(name, args) => {
+            let program = checkout.target_folder()?.join("debug").join(name);
+            let mut command = checkout.command(&program.to_string_lossy());
+            command.args(*args);
+            command
+        }
         Work::Web(part) => {
             let mut command = checkout.command("web/ci.sh");
             command.arg(part).env("CARGO_TARGET_DIR", checkout.target_folder()?);

@@ -20,6 +20,8 @@ pub(super) enum Work {
     Nats,
     /// Cargo with these arguments.
     Cargo(&'static [&'static str]),
+    /// A program that the step `programs` has built, with its arguments.
+    Program(&'static str, &'static [&'static str]),
     /// `web/ci.sh` with this argument.
     Web(&'static str),
 }
@@ -30,11 +32,27 @@ impl Step {
             Work::Tidy => "cargo xtask tidy".to_owned(),
             Work::Nats => "cargo xtask nats".to_owned(),
             Work::Cargo(args) => format!("cargo {}", args.join(" ")),
+            Work::Program(name, args) => format!("{name} {}", args.join(" ")),
             Work::Web(part) => format!("web/ci.sh {part}"),
         }
     }
 }
 
+/// Runs the test programs in the folders `tests` of the packages.
+const PACKAGE_TESTS: &[&str] = &[
+    "test",
+    "--workspace",
+    "--locked",
+    "--test=commands",
+    "--test=finding",
+    "--test=garbage_collection",
+    "--test=process",
+    "--test=setup",
+    "--test=simulated",
+];
+
+/// All steps select the whole workspace with its dev-dependencies (`--examples` does that for builds). Any other
+/// selection enables other features of dependencies, and cargo would compile most packages again.
 pub(super) fn all() -> Vec<Step> {
     let cargo = |name, slow, minutes: u64, args| Step {
         name,
@@ -54,40 +72,40 @@ pub(super) fn all() -> Vec<Step> {
             20,
             &["clippy", "--workspace", "--all-targets", "--locked", "--quiet", "--", "-D", "warnings"],
         ),
-        cargo("unit", false, 25, &["test", "--workspace", "--exclude", "alphorn-tests", "--locked"]),
-        cargo(
-            "fuzz",
-            true,
-            10,
-            &["run", "--locked", "--package", "alphorn-fuzz", "--", "all", "--seconds", "5"],
-        ),
-        cargo("server", true, 20, &["build", "--package", "alphorn", "--locked"]),
-        cargo("support", true, 10, &["test", "--package", "alphorn-tests", "--locked", "--lib", "--bins"]),
-        cargo(
-            "capabilities",
-            true,
-            15,
-            &["test", "--package", "alphorn-tests", "--locked", "--test", "capabilities"],
-        ),
-        Step { name: "web-e2e", slow: true, work: Work::Web("e2e"), timeout: Duration::from_secs(2_700) },
-        cargo("drills", true, 15, &["test", "--package", "alphorn-tests", "--locked", "--test", "drills"]),
+        cargo("unit", false, 25, &["test", "--workspace", "--locked", "--lib", "--bins"]),
+        cargo("examples", false, 10, &["test", "--workspace", "--locked", "--doc"]),
+        cargo("packages", false, 15, PACKAGE_TESTS),
+        cargo("programs", true, 20, &["build", "--workspace", "--bins", "--examples", "--locked"]),
+        Step {
+            name: "fuzz",
+            slow: true,
+            work: Work::Program("alphorn-fuzz", &["all", "--seconds", "5"]),
+            timeout: Duration::from_secs(600),
+        },
+        cargo("capabilities", true, 15, &["test", "--workspace", "--locked", "--test=capabilities"]),
+        Step { name: "web-e2e", slow: true, work: Work::Web("e2e"), timeout: Duration::from_secs(3_000) },
+        cargo("drills", true, 15, &["test", "--workspace", "--locked", "--test=drills"]),
     ]
 }
 
 #[cfg(test)]
 mod tests {
-    use toml::{Table, Value};
+    use serde_json::Value;
 
     use super::*;
 
     #[test]
     fn every_test_program_is_run_by_a_step() {
-        let manifest: Table = include_str!("../../../tests/Cargo.toml").parse().unwrap();
-        for program in manifest["test"].as_array().unwrap() {
-            let name = program.get("name").and_then(Value::as_str).unwrap();
+        let mut cargo = std::process::Command::new(env!("CARGO"));
+        let output = cargo.args(["metadata", "--no-deps", "--format-version=1"]).output().unwrap();
+        let metadata: Value = serde_json::from_slice(&output.stdout).unwrap();
+        let packages = metadata["packages"].as_array().unwrap();
+        let targets = packages.iter().flat_map(|package| package["targets"].as_array().unwrap());
+        for program in targets.filter(|target| target["kind"][0] == "test") {
+            let option = format!("--test={}", program["name"].as_str().unwrap());
             let runs =
-                |step: &Step| matches!(step.work, Work::Cargo(args) if args.ends_with(&["--test", name]));
-            assert!(all().iter().any(runs), "no step runs `{name}`");
+                |step: &Step| matches!(step.work, Work::Cargo(args) if args.contains(&option.as_str()));
+            assert!(all().iter().any(runs), "no step has `{option}`");
         }
     }
 }
