@@ -12,6 +12,10 @@ need cc || packages+=(gcc)
 [ -e /usr/include/stdlib.h ] || packages+=(libc6-dev)
 need git || packages+=(git)
 [ -e /etc/ssl/certs/ca-certificates.crt ] || packages+=(ca-certificates)
+# Tests use a real ACME server.
+if [ "${for_tests:-}" = true ]; then
+  need pebble || packages+=(pebble)
+fi
 
 if [ ${#packages[@]} -gt 0 ]; then
   if ! need apt-get; then

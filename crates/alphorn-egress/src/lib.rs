@@ -4,6 +4,7 @@
 //! operating system and those that the administrator adds.
 
 mod download;
+mod exchange;
 mod filter;
 mod url;
 
@@ -11,7 +12,7 @@ use std::{net::SocketAddr, sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use http::{Method, Request, header, request::Builder};
-use http_body_util::{BodyExt as _, Full, Limited};
+use http_body_util::Full;
 use hyper::client::conn::http1::{self, SendRequest};
 use hyper_util::rt::TokioIo;
 use rustls::{ClientConfig, RootCertStore};
@@ -95,21 +96,9 @@ impl Egress {
     /// # Errors
     /// [`EgressError`] if there is no response.
     pub async fn post_json(&self, url: &str, body: String) -> Result<(u16, Bytes), EgressError> {
-        match tokio::time::timeout(self.timeout, self.post(url, body)).await {
-            Ok(outcome) => outcome,
-            Err(_) => Err(EgressError::TimedOut),
-        }
-    }
-
-    async fn post(&self, url: &str, body: String) -> Result<(u16, Bytes), EgressError> {
-        let target = Target::parse(url)?;
-        let request = request(Method::POST, &target).header(header::CONTENT_TYPE, "application/json");
-        let request = request.body(Full::new(Bytes::from(body))).map_err(invalid_request)?;
-        let mut connection = self.connect(&target).await?;
-        let response = connection.sender.send_request(request).await.map_err(connection_error)?;
-        let status = response.status().as_u16();
-        let body = Limited::new(response.into_body(), RESPONSE_BYTES_MAX);
-        Ok((status, body.collect().await.map_err(connection_error)?.to_bytes()))
+        let request = Request::post(url).header(header::CONTENT_TYPE, "application/json");
+        let response = self.exchange(request.body(Bytes::from(body)).map_err(invalid_request)?).await?;
+        Ok((response.status().as_u16(), response.into_body()))
     }
 
     async fn connect(&self, target: &Target) -> Result<Connection, EgressError> {

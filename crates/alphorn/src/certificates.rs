@@ -1,6 +1,7 @@
-//! The certificate of TLS listeners: from the administrator's files, or issued by a private authority that the server
-//! creates.
+//! The certificate of TLS listeners: from the administrator's files, obtained with ACME, or issued by a private
+//! authority that the server creates.
 
+mod acme_certificate;
 mod authority;
 mod authority_key;
 mod constraints;
@@ -10,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use alphorn_model::{Clock, ServerName};
+use alphorn_model::{Clock, ServerName, SystemClock};
 use parking_lot::RwLock;
 use rustls::crypto::ring;
 use rustls::server::{ClientHello, ResolvesServerCert};
@@ -21,6 +22,7 @@ use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use crate::config::Config;
 use crate::data_dir::{DataDir, DataDirError};
 use crate::sealing::SealError;
+pub(crate) use acme_certificate::{ACME_FILE, AcmeCertificate};
 use authority::Authority;
 
 /// Why no certificate can be used.
@@ -61,6 +63,9 @@ enum Origin {
 pub(crate) struct Certificates {
     origin: Origin,
     current: RwLock<Current>,
+    /// Takes precedence for its names, until it expires.
+    acme: RwLock<Option<Arc<AcmeCertificate>>>,
+    clock: Arc<dyn Clock>,
 }
 
 struct Current {
@@ -75,8 +80,9 @@ impl fmt::Debug for Certificates {
 }
 
 impl ResolvesServerCert for Certificates {
-    fn resolve(&self, _client: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        Some(Arc::clone(&self.current.read().certified))
+    fn resolve(&self, client: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
+        let acme = self.acme().and_then(|acme| acme.for_name(client.server_name()?, self.clock.now_ms()));
+        acme.or_else(|| Some(Arc::clone(&self.current.read().certified)))
     }
 }
 
@@ -91,17 +97,34 @@ impl Certificates {
     ) -> Result<Self, CertificateError> {
         let origin = match (&config.tls.cert_file, &config.tls.key_file) {
             (Some(cert), Some(key)) => Origin::Files { cert: cert.clone(), key: key.clone() },
-            _ => Origin::Authority(Box::new(Authority::prepare(config, folder, name, host_name, clock)?)),
+            _ => Origin::Authority(Box::new(Authority::prepare(
+                config,
+                folder,
+                name,
+                host_name,
+                Arc::clone(&clock),
+            )?)),
         };
         let current = RwLock::new(load(&origin)?);
-        Ok(Self { origin, current })
+        let acme = config.tls.acme.enabled.then(|| AcmeCertificate::load(folder.root())).flatten();
+        Ok(Self { origin, current, acme: RwLock::new(acme.map(Arc::new)), clock })
     }
 
     /// Loads a certificate and its key from files.
     pub(crate) fn from_files(cert: PathBuf, key: PathBuf) -> Result<Self, CertificateError> {
         let origin = Origin::Files { cert, key };
         let current = RwLock::new(load(&origin)?);
-        Ok(Self { origin, current })
+        Ok(Self { origin, current, acme: RwLock::new(None), clock: Arc::new(SystemClock) })
+    }
+
+    /// The certificate that was obtained with ACME.
+    pub(crate) fn acme(&self) -> Option<Arc<AcmeCertificate>> {
+        self.acme.read().clone()
+    }
+
+    /// Uses a certificate that was obtained with ACME for new connections.
+    pub(crate) fn set_acme(&self, certificate: AcmeCertificate) {
+        *self.acme.write() = Some(Arc::new(certificate));
     }
 
     /// The certificate of the private authority in PEM format, which devices must trust. `None` with the

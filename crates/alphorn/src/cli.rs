@@ -122,6 +122,9 @@ pub(crate) struct SetupOptions {
     /// URL at which people reach the server.
     #[arg(long)]
     pub(crate) url: Option<String>,
+    /// Obtain a certificate for the URL from Let's Encrypt, and accept its terms of service. Needs port 80.
+    #[arg(long)]
+    pub(crate) acme: bool,
     /// Username of the first administrator.
     #[arg(long, value_name = "NAME")]
     pub(crate) admin: Option<String>,
@@ -129,7 +132,7 @@ pub(crate) struct SetupOptions {
     pub(crate) password: Password,
     /// Read the answers from this file in TOML format. Options override it.
     ///
-    /// Its keys are server_name, organisation, public_base_url, administrator.name, administrator.password,
+    /// Its keys are server_name, organisation, public_base_url, acme, administrator.name, administrator.password,
     /// certificate.certificate and certificate.key, the last two in PEM format.
     #[arg(long)]
     pub(crate) file: Option<PathBuf>,

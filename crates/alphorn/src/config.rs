@@ -1,5 +1,6 @@
 //! The configuration: typed settings from a file, the environment and command-line options, validated as a whole.
 
+mod acme;
 mod check;
 mod problem;
 mod reference;
@@ -14,6 +15,7 @@ use std::path::PathBuf;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+pub(crate) use acme::domain_of;
 pub(crate) use check::is_base_url;
 pub(crate) use problem::{Problem, Problems, Source};
 pub(crate) use reference::reference_page;

@@ -1,5 +1,6 @@
 //! The program `alphorn`. It reads the command line and the configuration, and runs the command.
 
+mod acme;
 mod addresses;
 mod backend;
 mod background;

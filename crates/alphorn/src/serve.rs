@@ -17,6 +17,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio_rustls::TlsAcceptor;
 
+use crate::acme::AcmeClient;
 use crate::backend::{self, Backend, WriterHandle};
 use crate::background;
 use crate::certificates::Certificates;
@@ -122,7 +123,8 @@ async fn serve(config: &Config, environment: &Environment) -> anyhow::Result<(Wr
         Arc::clone(&metrics),
     )?;
     let check = Arc::clone(&health.check);
-    let router = with_metrics(api.merge(health::routes(health)), Arc::clone(&metrics));
+    let challenges = start_acme(config, &prepared, &metrics, stopping.clone()).await?;
+    let router = with_metrics(api.merge(challenges).merge(health::routes(health)), Arc::clone(&metrics));
     let server = HttpServer::new(router, config, metrics, stopping.clone())?;
     // The control socket is opened first, so that a server that responds also accepts commands.
     let control_listener = control_socket::bind(folder).context("cannot open the control socket")?;
@@ -155,6 +157,28 @@ async fn serve(config: &Config, environment: &Environment) -> anyhow::Result<(Wr
     control_socket::unbind(folder);
     tracing::info!("stopped");
     Ok((backend.into_writer(), exit))
+}
+
+/// Starts to renew the certificate with ACME, if that is enabled. Returns the route for challenges.
+async fn start_acme(
+    config: &Config,
+    identity: &ServerIdentity,
+    metrics: &Arc<Metrics>,
+    stopping: watch::Receiver<bool>,
+) -> anyhow::Result<axum::Router> {
+    if !config.tls.acme.enabled {
+        return Ok(axum::Router::new());
+    }
+    let client = AcmeClient::new(config, &identity.key.seed, Arc::new(SystemClock))?;
+    // People can communicate without a new certificate, so the server starts in any case.
+    if let Err(error) = client.listen(config, Arc::clone(metrics), stopping).await {
+        tracing::warn!(
+            "{error:#}; the program on port 80 must forward /.well-known/acme-challenge/ to Alphorn"
+        );
+    }
+    let routes = client.routes();
+    tokio::spawn(client.renew_regularly(Arc::clone(&identity.certificates), signal(SignalKind::hangup())?));
+    Ok(routes)
 }
 
 /// Moves the participants of calls to other nodes within this time.
@@ -268,7 +292,8 @@ async fn announce(
     if let Some(url) = &config.public_base_url {
         text.push_str(&format!("  {url} (public)\n"));
     }
-    if prepared.certificates.authority_pem().is_some() && addresses.iter().any(|(_, encrypted)| *encrypted) {
+    let is_private = prepared.certificates.authority_pem().is_some() && !config.tls.acme.enabled;
+    if is_private && addresses.iter().any(|(_, encrypted)| *encrypted) {
         let path = prepared.folder.path("tls/ca.pem");
         text.push_str(&format!(
             "Devices must trust the certificate {}, which is also at /_alphorn/v1/ca.pem.\n",

@@ -1,6 +1,8 @@
 //! The first start: a server without a name asks for it, and begins with the answers.
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 
+#[path = "setup/acme.rs"]
+mod acme;
 #[path = "process/running.rs"]
 mod running;
 

@@ -20,6 +20,8 @@ export interface Answers {
     serverName: string;
     address: string;
     certificate: { certificate: string; key: string } | null;
+    /** The server obtains its certificate from Let's Encrypt. */
+    acme: boolean;
     administrator: { name: string; password: string };
 }
 
@@ -82,6 +84,7 @@ export async function finishSetup(code: string, answers: Answers): Promise<Finis
             organisation: answers.organisation,
             public_base_url: answers.address,
             ...(answers.certificate ? { certificate: answers.certificate } : {}),
+            acme: answers.acme,
             administrator: answers.administrator,
         },
     });

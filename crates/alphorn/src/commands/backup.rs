@@ -15,15 +15,17 @@ use super::archive::{self, FORMAT, FileEntry, MANIFEST, Manifest};
 use super::progress::Progress;
 use super::{Output, store};
 use crate::backend::{DATABASE, MEDIA};
+use crate::certificates::ACME_FILE;
 use crate::config::{Config, SETUP_FILE};
 use crate::data_dir::{LAST_BACKUP, write_file};
 use crate::{cluster, installed};
 
 /// Small files with the server's identity. They include the private authority, because devices trust it. Its key is
 /// encrypted, and the secret that decrypts it is not part of the backup.
-const IDENTITY_FILES: [&str; 11] = [
+const IDENTITY_FILES: [&str; 12] = [
     "server_name",
     SETUP_FILE,
+    ACME_FILE,
     "tls/own.pem",
     "tls/own.key",
     "signing.key",

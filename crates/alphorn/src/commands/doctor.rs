@@ -57,6 +57,7 @@ pub(crate) fn doctor(config: &Config, output: Output) -> anyhow::Result<()> {
     if let (Some(name), true) = (&name, running) {
         findings.extend(runtime.block_on(address::check(config, name)));
     }
+    findings.extend(certificate::acme_failure(config));
     findings.extend(runtime.block_on(machine::ports(config, running)));
     findings.extend(runtime.block_on(cluster::check(config)));
     findings.extend([machine::clock(), machine::disk(config), machine::backup(config)].into_iter().flatten());

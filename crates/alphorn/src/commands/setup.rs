@@ -26,6 +26,7 @@ pub(crate) fn setup(config: &Config, output: Output, options: &SetupOptions) -> 
     }
     answers.organisation = options.organisation.clone().or(answers.organisation);
     answers.public_base_url = options.url.clone().or(answers.public_base_url);
+    answers.acme |= options.acme;
     if answers.server_name.is_empty() {
         return explain(config, output);
     }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::Path;
 
+use super::acme::{domain_of, is_domain};
 use super::{Config, Problem, Rate, Source};
 
 const ARGON2_MEMORY_KIB_MAX: u32 = 4 * 1024 * 1024;
@@ -149,6 +150,7 @@ fn listeners(check: &mut Check<'_>, config: &Config, warnings: &mut Vec<String>)
 
 fn tls(check: &mut Check<'_>, config: &Config) {
     let tls = &config.tls;
+    acme(check, config);
     match (&tls.cert_file, &tls.key_file) {
         (Some(cert), Some(key)) => {
             check.file("tls.cert_file", cert);
@@ -178,6 +180,45 @@ fn tls(check: &mut Check<'_>, config: &Config) {
                 "use host names or IP addresses",
             );
         }
+    }
+}
+
+fn acme(check: &mut Check<'_>, config: &Config) {
+    let acme = &config.tls.acme;
+    if acme.enabled && config.tls.cert_file.is_some() {
+        check.fail(
+            "tls.acme.enabled",
+            "conflicts with `tls.cert_file`",
+            "set `tls.acme.enabled = false` to use the file",
+        );
+    }
+    if acme.enabled && config.public_base_url.as_deref().and_then(domain_of).is_none() {
+        let remedy = "set `public_base_url`, for example to https://chat.example.org";
+        check.fail("tls.acme.enabled", "needs an https address with a domain name", remedy);
+    }
+    if !acme.directory_url.starts_with("https://") || acme.directory_url.parse::<http::Uri>().is_err() {
+        check.fail(
+            "tls.acme.directory_url",
+            "is not a valid https URL",
+            "use the URL that the authority publishes",
+        );
+    }
+    if acme.listen.parse::<SocketAddr>().is_err() {
+        check.fail(
+            "tls.acme.listen",
+            "is not a valid address",
+            "use an IP address and a port, for example [::]:80",
+        );
+    }
+    for name in acme.extra_names.iter().filter(|name| !is_domain(name)) {
+        check.fail(
+            "tls.acme.extra_names",
+            format!("`{name}` is not a domain name"),
+            "use no IP addresses or wildcards",
+        );
+    }
+    if let Some(file) = &acme.trusted_ca_file {
+        check.file("tls.acme.trusted_ca_file", file);
     }
 }
 

@@ -7,6 +7,8 @@ use std::path::PathBuf;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::acme::Acme;
+
 /// An address on which the server listens.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -45,9 +47,11 @@ pub(crate) struct Tls {
     /// it, the server generates the secret in the data directory, in a file that backups do not contain.
     pub(crate) authority_secret_file: Option<PathBuf>,
     /// Seconds for which browsers that have visited the server use only encrypted connections to its host name
-    /// (`Strict-Transport-Security`). 0 disables the header. It is only sent if `cert_file` is set: after the
+    /// (`Strict-Transport-Security`). 0 disables the header. It is only sent with `cert_file` or ACME: after the
     /// replacement of a private certificate authority, browsers would refuse to connect.
     pub(crate) strict_transport_seconds: u64,
+    /// Certificates from Let's Encrypt or another authority with ACME: see docs/certificates.md.
+    pub(crate) acme: Acme,
 }
 
 impl Default for Tls {
@@ -58,6 +62,7 @@ impl Default for Tls {
             extra_names: Vec::new(),
             authority_secret_file: None,
             strict_transport_seconds: 365 * 24 * 3600,
+            acme: Acme::default(),
         }
     }
 }

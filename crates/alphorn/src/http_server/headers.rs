@@ -7,7 +7,7 @@ use crate::config::Tls;
 
 /// Returns the value of `Strict-Transport-Security`, if enabled: see [`Tls::strict_transport_seconds`].
 pub(super) fn strict_transport(tls: &Tls) -> Option<HeaderValue> {
-    let is_enabled = tls.cert_file.is_some() && tls.strict_transport_seconds > 0;
+    let is_enabled = (tls.cert_file.is_some() || tls.acme.enabled) && tls.strict_transport_seconds > 0;
     let value = format!("max-age={}", tls.strict_transport_seconds);
     is_enabled.then(|| HeaderValue::from_str(&value).ok()).flatten()
 }

@@ -23,7 +23,7 @@ use super::client::ErrorBody;
 use super::files::LocalCluster;
 use super::state::{State, bearer};
 use super::token::{Permission, permission, redeem};
-use crate::certificates::Certificates;
+use crate::certificates::{ACME_FILE, Certificates};
 use crate::config::{Config, SETUP_FILE};
 use crate::data_dir::read_text;
 use crate::http_server::{self, HttpServer};
@@ -39,8 +39,16 @@ const WRONG_TOKEN_DELAY: Duration = Duration::from_secs(1);
 pub(crate) const CLOCK_SKEW_MS_MAX: u64 = 30_000;
 
 /// Files that all machines share: settings, the organisation's certificate, and the authority that devices trust.
-pub(crate) const SHARED_FILES: [&str; 7] =
-    [SETUP_FILE, "tls/own.pem", "tls/own.key", "tls/ca.pem", "tls/ca.key", "tls/ca.json", "authority.secret"];
+pub(crate) const SHARED_FILES: [&str; 8] = [
+    SETUP_FILE,
+    ACME_FILE,
+    "tls/own.pem",
+    "tls/own.key",
+    "tls/ca.pem",
+    "tls/ca.key",
+    "tls/ca.json",
+    "authority.secret",
+];
 
 /// A request of a machine to join.
 #[derive(Serialize, Deserialize)]

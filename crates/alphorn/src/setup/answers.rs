@@ -19,6 +19,9 @@ pub(crate) struct Answers {
     /// The organisation's own certificate. By default, the server creates a certificate authority.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) certificate: Option<CertificateFiles>,
+    /// Obtain the certificate from Let's Encrypt, or the authority in `tls.acme.directory_url`.
+    #[serde(default)]
+    pub(crate) acme: bool,
     /// The first administrator.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) administrator: Option<Administrator>,

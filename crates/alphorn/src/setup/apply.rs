@@ -1,6 +1,7 @@
 //! Stores the answers of the first start in the data directory. Everything is checked before anything is written, and the
 //! server's name, which ends the setup, is written before the first account.
 
+use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
 
 use alphorn_model::{ErrorCode, OwnedServerName, Refusal, ServerName, SystemClock};
@@ -10,10 +11,10 @@ use toml::Table;
 use super::answers::{Administrator, Answers, CertificateFiles, SetupResult, WrongAnswer};
 use crate::addresses::{local_addresses, url_of};
 use crate::certificates::{Certificates, check_pair};
-use crate::config::{Config, SETUP_FILE, is_base_url};
+use crate::config::{Config, Listener, SETUP_FILE, domain_of, is_base_url};
 use crate::control_request::{ControlError, ControlRequest, check_account, handle};
 use crate::data_dir::{DataDir, make_private_folder, write_file};
-use crate::{backend, identity, os};
+use crate::{acme, backend, identity, os};
 
 /// How long people can use the invitation of the setup page.
 const INVITATION_MS: u64 = 7 * 24 * 60 * 60 * 1000;
@@ -31,6 +32,9 @@ pub(crate) fn apply(
     answers: &Answers,
 ) -> Result<SetupResult, WrongAnswer> {
     let name = check(config, answers)?;
+    if answers.acme {
+        obtain_certificate(config, answers)?;
+    }
     let internal = |error: anyhow::Error| {
         tracing::error!(%error, "the setup failed");
         WrongAnswer { error: format!("{error:#}"), ..WrongAnswer::new("", Refusal::internal()) }
@@ -52,7 +56,7 @@ pub(crate) fn apply(
         server_name: name.to_string(),
         url: url(&chosen),
         invitation: token.get("token").and_then(Value::as_str).unwrap_or_default().to_owned(),
-        authority_pem: certificates.authority_pem().map(str::to_owned),
+        authority_pem: certificates.authority_pem().filter(|_| !chosen.tls.acme.enabled).map(str::to_owned),
     })
 }
 
@@ -84,6 +88,32 @@ fn check(config: &Config, answers: &Answers) -> Result<OwnedServerName, WrongAns
     Ok(name)
 }
 
+/// Obtains a certificate with ACME before the setup ends, so that the administrator can still choose another kind.
+fn obtain_certificate(config: &Config, answers: &Answers) -> Result<(), WrongAnswer> {
+    if answers.certificate.is_some() || config.tls.cert_file.is_some() {
+        return Err(WrongAnswer::invalid("acme", "choose either ACME or the organisation's certificate"));
+    }
+    // The configuration overrides the answers.
+    let public_base_url = config.public_base_url.clone().or_else(|| answers.public_base_url.clone());
+    if public_base_url.as_deref().and_then(domain_of).is_none() {
+        let why = "ACME needs an https address with a domain name, for example https://chat.example.org";
+        return Err(WrongAnswer::invalid("acme", why));
+    }
+    acme::obtain_first(&Config { public_base_url, ..config.clone() })
+        .map_err(|error| WrongAnswer::invalid("acme", format!("{error:#}")))
+}
+
+/// Returns a listener for the port of the public address, if no program listens there yet.
+fn listener_for_url(config: &Config) -> Option<Listener> {
+    let uri: http::Uri = config.public_base_url.as_ref()?.parse().ok()?;
+    let port = (uri.scheme_str() == Some("https")).then(|| uri.port_u16().unwrap_or(443))?;
+    let address = SocketAddr::from(([0, 0, 0, 0], port));
+    let is_configured =
+        config.listeners.iter().any(|listener| listener.address.ends_with(&format!(":{port}")));
+    let is_free = !is_configured && TcpListener::bind(address).is_ok();
+    is_free.then(|| Listener { address: address.to_string(), tls: true })
+}
+
 /// Writes settings, certificate and name, and returns the configuration that contains them.
 fn store(
     folder: &DataDir,
@@ -108,6 +138,17 @@ fn store(
         tls.insert("key_file".to_owned(), KEY.into());
         settings.insert("tls".to_owned(), tls.into());
         (chosen.tls.cert_file, chosen.tls.key_file) = (Some(certificate), Some(key));
+    }
+    if answers.acme {
+        settings.insert("tls".to_owned(), toml::toml! { acme.enabled = true }.into());
+        chosen.tls.acme.enabled = true;
+    }
+    // With a certificate for the public address, clients connect to this server and not to a reverse proxy.
+    if (answers.acme || answers.certificate.is_some())
+        && let Some(listener) = listener_for_url(&chosen)
+    {
+        chosen.listeners.push(listener);
+        settings.insert("listeners".to_owned(), toml::Value::try_from(&chosen.listeners)?);
     }
     let header = "# Written by the setup. The configuration file, environment and options override it.\n";
     write_file(&folder.path(SETUP_FILE), format!("{header}{settings}").as_bytes(), 0o600)?;

@@ -177,7 +177,7 @@ async fn begin(State(page): State<Page>, Json(request): Json<WithCode>) -> Respo
         "host_name": os::host_name(),
         "addresses": addresses,
         "public_base_url": config.public_base_url,
-        "own_certificate": config.tls.cert_file.is_some(),
+        "own_certificate": config.tls.cert_file.is_some() || config.tls.acme.enabled,
         "password_length_min": config.passwords.min_length,
     }))
     .into_response()

@@ -2,9 +2,10 @@
 #![expect(dead_code, reason = "each test program uses only a part")]
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
-use std::net::{SocketAddr, TcpStream};
+use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdout, Command, Stdio};
+use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::{Duration, Instant};
 
 use rustix::process::{Pid, Signal, kill_process};
@@ -111,6 +112,11 @@ impl Running {
         }
     }
 
+    /// Sends SIGHUP, like `systemctl reload`.
+    pub(crate) fn reload(&self) {
+        kill_process(Pid::from_child(self.child.as_ref().unwrap()), Signal::HUP).unwrap();
+    }
+
     /// Stops the server, and checks its exit status.
     pub(crate) fn stop(&mut self) {
         let mut child = self.child.take().unwrap();
@@ -141,6 +147,47 @@ impl Drop for Running {
             child.kill().unwrap();
             child.wait().unwrap();
         }
+    }
+}
+
+/// Another program, which is killed when this value is dropped.
+pub(crate) struct Daemon(Child);
+
+impl Daemon {
+    /// Starts a program, and waits until it listens on a TCP port.
+    pub(crate) fn start(command: &mut Command, port: u16) -> Self {
+        let child = command.stdout(Stdio::null()).stderr(Stdio::null()).spawn();
+        assert!(child.is_ok(), "cannot run {command:?}: ./test installs it");
+        let daemon = Self(child.unwrap());
+        wait_for("the program's port", || TcpStream::connect(("127.0.0.1", port)).ok());
+        daemon
+    }
+}
+
+impl Drop for Daemon {
+    fn drop(&mut self) {
+        self.0.kill().unwrap();
+        self.0.wait().unwrap();
+    }
+}
+
+/// Returns unused ports below the range from which the kernel assigns them, so that no other socket takes them.
+pub(crate) fn free_ports<const N: usize>() -> [u16; N] {
+    static NEXT: AtomicU16 = AtomicU16::new(0);
+    let first = 10_000 + u16::try_from(std::process::id() % 100).unwrap() * 100;
+    let mut ports = std::iter::repeat_with(|| first + NEXT.fetch_add(1, Ordering::Relaxed));
+    [(); N].map(|()| ports.find(|port| TcpListener::bind(("0.0.0.0", *port)).is_ok()).unwrap())
+}
+
+/// Repeats an attempt until it has a result.
+pub(crate) fn wait_for<T>(what: &str, mut attempt: impl FnMut() -> Option<T>) -> T {
+    let start = Instant::now();
+    loop {
+        if let Some(result) = attempt() {
+            return result;
+        }
+        assert!(start.elapsed() < Duration::from_secs(90), "timed out waiting for {what}");
+        std::thread::sleep(Duration::from_millis(100));
     }
 }
 

@@ -24,6 +24,8 @@ export function Invite({ finished, organisation }: { finished: Finished; organis
         void serverStarted(START_MS).then(() => setStarting(false));
     }, []);
     const link = `${finished.url}/#/join/${finished.invitation}`;
+    // A certificate of another authority is only valid for the public address.
+    const home = finished.authorityPem || location.protocol === "http:" ? "/" : finished.url;
     const copy = (): void => {
         navigator.clipboard?.writeText(link).then(
             () => setCopied(true),
@@ -61,7 +63,7 @@ export function Invite({ finished, organisation }: { finished: Finished; organis
             )}
             <a
                 className="btn pri big wide"
-                href={starting ? undefined : "/"}
+                href={starting ? undefined : home}
                 aria-disabled={starting || undefined}
                 aria-busy={starting || undefined}
             >

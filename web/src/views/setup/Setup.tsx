@@ -29,6 +29,7 @@ const REFUSALS: Record<string, [Step | null, TranslationKey]> = {
     organisation: ["name", "setup.failed"],
     public_base_url: ["address", "setup.badAddress"],
     certificate: ["certificate", "setup.badCertificate"],
+    acme: ["certificate", "setup.acmeFailed"],
     administrator: ["administrator", "errors.badName"],
     password: ["administrator", "errors.weakPassword"],
     code: [null, "setup.wrongCode"],
@@ -40,6 +41,7 @@ const EMPTY: Answers = {
     serverName: "",
     address: "",
     certificate: null,
+    acme: false,
     administrator: { name: "", password: "" },
 };
 
@@ -110,6 +112,7 @@ function Questions({ code, suggestions }: { code: string; suggestions: Suggestio
     const [step, setStep] = useState<Step>("name");
     const [answers, setAnswers] = useState(EMPTY);
     const [error, setError] = useState<TranslationKey | null>(null);
+    const [errorDetail, setErrorDetail] = useState("");
     const [busy, setBusy] = useState(false);
     const [finished, setFinished] = useState<Finished | null>(null);
     if (finished) return <Invite finished={finished} organisation={answers.organisation} />;
@@ -127,6 +130,7 @@ function Questions({ code, suggestions }: { code: string; suggestions: Suggestio
             const [wrong, message] = refusalOf(thrown);
             if (wrong) setStep(wrong);
             setError(message);
+            setErrorDetail(thrown instanceof WrongAnswer ? thrown.message : "");
         } finally {
             setBusy(false);
         }
@@ -136,6 +140,7 @@ function Questions({ code, suggestions }: { code: string; suggestions: Suggestio
         suggestions,
         answers,
         error,
+        errorDetail,
         busy,
         position: { step: at + 1, steps: steps.length },
         onBack: at > 0 ? () => go(steps[at - 1]!) : undefined,

@@ -10,11 +10,13 @@ interface Props extends Pick<StepProps, "position" | "busy" | "onBack"> {
     text?: string;
     /** An error that belongs to no field. */
     error?: string | null;
+    /** The server's explanation of the error. */
+    detail?: string;
     onNext: () => void;
     children: ReactNode;
 }
 
-export function StepFrame({ title, text, error, position, busy, onBack, onNext, children }: Props) {
+export function StepFrame({ title, text, error, detail, position, busy, onBack, onNext, children }: Props) {
     const t = useTranslation();
     const last = position.step === position.steps;
     return (
@@ -28,6 +30,11 @@ export function StepFrame({ title, text, error, position, busy, onBack, onNext, 
             {error && (
                 <p className="notice critical" role="alert">
                     {error}
+                </p>
+            )}
+            {error && detail && (
+                <p className="sm muted mono setup-detail" lang="en">
+                    {detail}
                 </p>
             )}
             <div className="actions">

@@ -9,6 +9,8 @@ export interface StepProps {
     answers: Answers;
     /** Why the server refused an answer of this step. */
     error: TranslationKey | null;
+    /** The server's own explanation of the error, in English. */
+    errorDetail: string;
     busy: boolean;
     position: { step: number; steps: number };
     onBack?: () => void;

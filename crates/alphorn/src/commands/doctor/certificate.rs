@@ -12,10 +12,20 @@ use rustls_pki_types::pem::PemObject as _;
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 
 use super::Finding;
+use crate::acme;
 use crate::config::Config;
+use crate::data_dir::read_text;
 
 const CHECK: &str = "certificate";
 const SOON: Duration = Duration::from_secs(14 * 24 * 60 * 60);
+
+/// Reports why the last attempt to obtain a certificate with ACME failed.
+pub(super) fn acme_failure(config: &Config) -> Option<Finding> {
+    let error = read_text(&config.data_dir.join(acme::ERROR_FILE)).ok()??;
+    let remedy =
+        "check the DNS entry, port 80 and the internet connection; `systemctl reload alphorn` tries again";
+    (config.tls.acme.enabled && !error.is_empty()).then(|| Finding::problem("acme", error, remedy))
+}
 
 /// Judges the certificates that a URL presents.
 pub(super) fn judge(config: &Config, url: &str, presented: &[CertificateDer<'_>]) -> Finding {
@@ -28,7 +38,8 @@ pub(super) fn judge(config: &Config, url: &str, presented: &[CertificateDer<'_>]
     let result = if has_authority { verify(roots.clone(), url, presented, now) } else { public.clone() };
     let renew = "renew it; Alphorn uses the new file within a minute";
     match result {
-        Ok(()) if verify(roots.clone(), url, presented, now + SOON).is_err() => {
+        // Certificates from ACME may be valid for only a few days.
+        Ok(()) if !config.tls.acme.enabled && verify(roots.clone(), url, presented, now + SOON).is_err() => {
             Finding::warning(CHECK, "the certificate expires within two weeks", renew)
         }
         Ok(()) if public.is_err() => {

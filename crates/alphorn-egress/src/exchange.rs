@@ -1,0 +1,30 @@
+//! Requests with any method and headers.
+
+use bytes::Bytes;
+use http::{Request, Response};
+use http_body_util::{BodyExt as _, Full, Limited};
+
+use crate::url::Target;
+use crate::{Egress, EgressError, RESPONSE_BYTES_MAX, connection_error, invalid_request};
+
+impl Egress {
+    /// Sends a request with an absolute URL, and returns the complete response. Redirects are not followed.
+    ///
+    /// # Errors
+    /// [`EgressError`] if there is no response.
+    pub async fn exchange(&self, request: Request<Bytes>) -> Result<Response<Bytes>, EgressError> {
+        let (parts, body) = request.into_parts();
+        let target = Target::parse(&parts.uri.to_string())?;
+        let mut request =
+            crate::request(parts.method, &target).body(Full::new(body)).map_err(invalid_request)?;
+        request.headers_mut().extend(parts.headers);
+        let exchange = async {
+            let mut connection = self.connect(&target).await?;
+            let response = connection.sender.send_request(request).await.map_err(connection_error)?;
+            let (parts, body) = response.into_parts();
+            let body = Limited::new(body, RESPONSE_BYTES_MAX).collect().await.map_err(connection_error)?;
+            Ok(Response::from_parts(parts, body.to_bytes()))
+        };
+        tokio::time::timeout(self.timeout, exchange).await.unwrap_or(Err(EgressError::TimedOut))
+    }
+}
