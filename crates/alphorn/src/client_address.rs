@@ -59,12 +59,8 @@ pub(crate) fn client_address(
 ) -> IpAddr {
     let is_trusted = |address: IpAddr| trusted.iter().any(|network| network.contains(address));
     let mut client = peer.to_canonical();
-    let name = match header {
-        ProxyHeader::XForwardedFor => "x-forwarded-for",
-        ProxyHeader::Forwarded => "forwarded",
-    };
     // A client can send such a header with any bytes. The entries are split all the same.
-    let lines = headers.get_all(name).iter().rev().map(HeaderValue::as_bytes);
+    let lines = headers.get_all(header.name()).iter().rev().map(HeaderValue::as_bytes);
     for hop in lines.flat_map(|line| line.rsplit(|byte| *byte == b',')) {
         if !is_trusted(client) {
             break;

@@ -26,6 +26,7 @@ mod mail;
 mod metrics;
 mod os;
 mod outgoing;
+mod proxy_probe;
 mod reach;
 mod router;
 mod sealing;

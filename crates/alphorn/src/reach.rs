@@ -3,11 +3,12 @@
 
 use std::net::SocketAddr;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use axum::body::Body;
 use bytes::Bytes;
-use http_body_util::{BodyExt as _, Empty, Limited};
-use hyper::Request;
+use http_body_util::{BodyExt as _, Limited};
+use hyper::{Request, StatusCode};
 use hyper_util::rt::TokioIo;
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::crypto::{CryptoProvider, ring, verify_tls12_signature, verify_tls13_signature};
@@ -39,7 +40,12 @@ pub(crate) enum Reach {
 
 /// The response to a request.
 pub(crate) struct Answer {
-    pub(crate) body: Bytes,
+    pub(crate) status: StatusCode,
+    pub(crate) body: Vec<u8>,
+    /// The time between the first and the last byte of the body.
+    pub(crate) body_duration: Duration,
+    /// The source port of the connection.
+    pub(crate) local_port: u16,
     /// The certificates that the server presented; the first one is its own.
     pub(crate) certificates: Vec<CertificateDer<'static>>,
 }
@@ -54,6 +60,11 @@ impl Answer {
 
 /// Requests a path of a server.
 pub(crate) async fn get(url: &str, path: &str) -> Result<Answer, Reach> {
+    send(url, Request::get(path)).await
+}
+
+/// Sends the head of a request to a server. A body that the head announces never follows.
+pub(crate) async fn send(url: &str, request: http::request::Builder) -> Result<Answer, Reach> {
     let uri: http::Uri = url.trim().parse().map_err(|_| Reach::Invalid)?;
     let (encrypted, port) = match uri.scheme_str() {
         Some("https") => (true, 443),
@@ -62,14 +73,19 @@ pub(crate) async fn get(url: &str, path: &str) -> Result<Answer, Reach> {
     };
     let host = uri.host().ok_or(Reach::Invalid)?;
     let port = uri.port_u16().unwrap_or(port);
-    let request = Request::get(path)
+    let body = match request.headers_ref().is_some_and(|headers| headers.contains_key("content-length")) {
+        true => Body::from_stream(futures_util::stream::pending::<std::io::Result<Bytes>>()),
+        false => Body::empty(),
+    };
+    let request = request
         .header("host", uri.authority().map_or(host, |authority| authority.as_str()))
-        .body(Empty::<Bytes>::new())
+        .body(body)
         .map_err(|_| Reach::Invalid)?;
     let stream = connect(host.trim_matches(['[', ']']), port).await?;
+    let local_port = stream.local_addr().map_err(|_| Reach::NoAnswer)?.port();
     let talk = async {
         if !encrypted {
-            return Ok(Answer { body: exchange(stream, request).await?, certificates: Vec::new() });
+            return exchange(stream, local_port, request).await;
         }
         let name = ServerName::try_from(host.trim_matches(['[', ']']).to_owned());
         let config = client_config().map_err(|_| Reach::NoAnswer)?;
@@ -78,7 +94,7 @@ pub(crate) async fn get(url: &str, path: &str) -> Result<Answer, Reach> {
         let stream = stream.map_err(|_| Reach::NoAnswer)?;
         let presented = stream.get_ref().1.peer_certificates().unwrap_or_default();
         let certificates = presented.iter().map(|one| one.clone().into_owned()).collect();
-        Ok(Answer { body: exchange(stream, request).await?, certificates })
+        Ok(Answer { certificates, ..exchange(stream, local_port, request).await? })
     };
     tokio::time::timeout(TIMEOUT, talk).await.unwrap_or(Err(Reach::NoAnswer))
 }
@@ -97,15 +113,24 @@ async fn connect(host: &str, port: u16) -> Result<TcpStream, Reach> {
 
 async fn exchange(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    request: Request<Empty<Bytes>>,
-) -> Result<Bytes, Reach> {
+    local_port: u16,
+    request: Request<Body>,
+) -> Result<Answer, Reach> {
     let (mut sender, connection) =
         hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(|_| Reach::Elsewhere)?;
-    let connection = tokio::spawn(connection);
+    // Dropping the set closes the connection.
+    let mut task = tokio::task::JoinSet::new();
+    task.spawn(connection);
     let response = sender.send_request(request).await.map_err(|_| Reach::Elsewhere)?;
-    let body = Limited::new(response.into_body(), ANSWER_BYTES_MAX).collect().await;
-    connection.abort();
-    Ok(body.map_err(|_| Reach::Elsewhere)?.to_bytes())
+    let status = response.status();
+    let mut frames = Limited::new(response.into_body(), ANSWER_BYTES_MAX);
+    let (mut body, mut first_byte) = (Vec::new(), None);
+    while let Some(frame) = frames.frame().await {
+        body.extend(frame.map_err(|_| Reach::Elsewhere)?.into_data().unwrap_or_default());
+        first_byte.get_or_insert_with(Instant::now);
+    }
+    let body_duration = first_byte.map(|start| start.elapsed()).unwrap_or_default();
+    Ok(Answer { status, body, body_duration, local_port, certificates: Vec::new() })
 }
 
 fn client_config() -> Result<rustls::ClientConfig, rustls::Error> {

@@ -17,7 +17,7 @@ use crate::cluster::SlidingSyncConnections;
 use crate::config::{self, Config, PeopleDirectory, RegistrationMode};
 use crate::host_stats::HostStats;
 use crate::metrics::Metrics;
-use crate::outgoing;
+use crate::{outgoing, proxy_probe};
 
 /// Creates the router of the API.
 pub(crate) fn router(
@@ -57,7 +57,7 @@ pub(crate) fn router(
         Some(members) => alphorn_cluster::reject_when_fenced(routes, members.state()),
         None => routes,
     };
-    Ok(alphorn_http::with_middleware(routes, app).merge(web))
+    Ok(alphorn_http::with_middleware(routes, app).merge(web).merge(proxy_probe::routes(config.proxy_header)))
 }
 
 /// Returns the routes of all packages of layer 4.

@@ -30,8 +30,9 @@ pub(super) fn test(folder: &Path, older: Option<&Path>) -> Result<()> {
     let started = Instant::now();
     let cache = folder.with_file_name("package-test");
     type Test<'a> = &'a dyn Fn(&Machine) -> Result<()>;
-    let tests: [(&str, &str, Test<'_>); 3] = [
+    let tests: [(&str, &str, Test<'_>); 4] = [
         ("Debian package", "", &|machine| debian_package(machine, &find(folder, ".deb")?, older)),
+        ("reverse proxy", ",nginx-light", &|machine| reverse_proxy(machine, &find(folder, ".deb")?)),
         ("archive", "", &|machine| archive(machine, &find(folder, ".tar.gz")?)),
         ("container image", ",crun,podman", &|machine| container(machine, &find(folder, ".tar")?)),
     ];
@@ -139,6 +140,31 @@ fn first_start(machine: &Machine) -> Result<()> {
     machine.run("alphorn doctor >findings || true; grep --quiet 'good *name *first.example' findings")?;
     machine.run("echo 'alphorn alphorn/remove-data boolean true' | debconf-set-selections")?;
     machine.run("apt-get purge --yes alphorn && test ! -e /var/lib/alphorn")?;
+    Ok(())
+}
+
+/// Lets `alphorn doctor` examine nginx with its defaults, and with the settings of docs/operation.md.
+fn reverse_proxy(machine: &Machine, package: &Path) -> Result<()> {
+    machine.copy(package, "alphorn.deb")?;
+    machine.run("apt-get install --yes ./alphorn.deb && alphorn setup --server-name example.org --url http://127.0.0.1")?;
+    machine.wait_for_server()?;
+    let examine = |location: &str| {
+        machine.run(&format!(
+            "echo 'server {{ listen 80; {location} }}' >/etc/nginx/sites-enabled/default
+             systemctl restart nginx
+             alphorn doctor | grep ' proxy '"
+        ))
+    };
+    step("the doctor finds what is wrong with the defaults of nginx");
+    let findings = examine("location / { proxy_pass http://127.0.0.1:8008; }")?;
+    for fault in ["does not send the header", "does not forward WebSockets", "buffers", "refuses files"] {
+        ensure!(findings.contains(fault), "`{fault}` is missing in:\n{findings}");
+    }
+    step("the documented settings are good");
+    let documented =
+        include_str!("../../../docs/operation.md").split("```").find_map(|block| block.strip_prefix("nginx"));
+    let findings = examine(documented.context("the documentation has no example")?)?;
+    ensure!(findings.starts_with("good"), "the doctor says:\n{findings}");
     Ok(())
 }
 

@@ -4,6 +4,7 @@ mod address;
 mod certificate;
 mod cluster;
 mod machine;
+mod proxy;
 
 use serde::Serialize;
 use serde_json::json;

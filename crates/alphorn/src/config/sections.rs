@@ -31,6 +31,16 @@ pub(crate) enum ProxyHeader {
     Forwarded,
 }
 
+impl ProxyHeader {
+    /// The name of the header, in lower case.
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::XForwardedFor => "x-forwarded-for",
+            Self::Forwarded => "forwarded",
+        }
+    }
+}
+
 /// The server's TLS certificate.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]

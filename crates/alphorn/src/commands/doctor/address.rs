@@ -1,7 +1,7 @@
 //! The server's name, and the address at which people reach it.
 
 use super::Finding;
-use super::certificate;
+use super::{certificate, proxy};
 use crate::config::Config;
 use crate::reach::{self, Reach};
 
@@ -43,6 +43,7 @@ pub(super) async fn check(config: &Config, name: &str) -> Vec<Finding> {
                 let found = format!("{url} is not encrypted: everybody on the network can read passwords");
                 findings.push(Finding::warning("certificate", found, "use an https address"));
             }
+            findings.extend(proxy::check(config, url).await);
             findings
         }
         Ok(_) | Err(Reach::Here | Reach::Elsewhere) => {
