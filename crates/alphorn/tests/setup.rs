@@ -140,3 +140,12 @@ fn command_line_answers_for_a_waiting_server_and_for_a_stopped_one() {
     finish(&stopped);
     refuse(&stopped);
 }
+
+#[test]
+fn a_backup_does_not_create_the_directory_of_a_missing_disk() {
+    let (server, mount_point) = (running::Running::start(&[]), tempfile::tempdir().unwrap());
+    let target = mount_point.path().join("backups/today");
+    let output = run(&server.data_dir(), &["backup", target.to_str().unwrap()]);
+    assert!(String::from_utf8(output.stderr).unwrap().contains("mount its disk"));
+    assert!(!mount_point.path().join("backups").exists());
+}

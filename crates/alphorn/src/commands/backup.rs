@@ -71,6 +71,14 @@ fn remember_time(root: &Path, made_at_ms: TimestampMs) {
 pub(crate) fn backup(config: &Config, output: Output, dir: &Path) -> anyhow::Result<()> {
     let root = &config.data_dir;
     let database = store::database(root)?;
+    // Below a mount point without its disk, the backup would silently fill the server's own disk.
+    if let Some(parent) = dir.parent().filter(|parent| !parent.as_os_str().is_empty()) {
+        anyhow::ensure!(
+            parent.is_dir(),
+            "the directory {} does not exist: mount its disk, or create it",
+            parent.display()
+        );
+    }
     archive::create_or_check_empty(dir)?;
     let mut files = BTreeMap::new();
     // Cursors are copied before the database. Then a follower may repeat some work, but skips nothing.
