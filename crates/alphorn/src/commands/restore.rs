@@ -43,11 +43,24 @@ pub(crate) fn restore(config: &Config, output: Output, dir: &Path) -> anyhow::Re
         let (records, files) = (manifest.records, manifest.files.len());
         let problems: String = media_problems.iter().map(|problem| format!("{problem}\n")).collect();
         format!(
-            "Restored {} to {}: {records} records and {files} files, all verified.\n{problems}",
+            "Restored {} to {}: {records} records and {files} files, all verified.\n{problems}{}",
             manifest.server_name,
             root.display(),
+            next_steps(config),
         )
     })
+}
+
+fn next_steps(config: &Config) -> String {
+    let mut steps = String::from("Next steps:\n");
+    if config.data_dir.join("tls/ca.key").exists() && config.tls.authority_secret_file.is_none() {
+        steps.push_str(
+            "- Put your copy of authority.secret into the data directory, readable by the server's user.\n",
+        );
+    }
+    steps
+        + "- Start the server: `systemctl start alphorn`, or `alphorn serve`.\n\
+             - Lock or remove again the accounts that were locked or removed after the backup.\n"
 }
 
 fn read_manifest(dir: &Path) -> anyhow::Result<Manifest> {
