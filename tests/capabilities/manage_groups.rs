@@ -177,4 +177,6 @@ async fn the_command_line_changes_groups() {
     assert_eq!(run(&["group", "remove", "IT", "alice"]), "Members of IT: 1\n");
     wait_for_rooms(&alice, &[]).await;
     assert!(!server.run(&["group", "remove", "unknown", "alice"]).status.success());
+    assert!(!server.run(&["group", "add", "TI", "alice"]).status.success());
+    assert_eq!(run(&["group", "add", "--create", "TI", "alice"]), "Members of TI: 1\n");
 }

@@ -207,8 +207,11 @@ pub(crate) struct Password {
 pub(crate) enum GroupCommand {
     /// List groups.
     List,
-    /// Add people to a group; it is created if necessary.
+    /// Add people to a group.
     Add {
+        /// Create the group if it does not exist.
+        #[arg(long)]
+        create: bool,
         /// Name of the group.
         group: String,
         /// Usernames or user ids.

@@ -119,12 +119,18 @@ pub(crate) fn group(config: &Config, output: Output, command: &GroupCommand) -> 
             let page = |next: Value| ControlRequest::GroupList { after: text_of(&next) };
             return output.print(&all_pages(config, "groups", page)?, show::groups);
         }
-        GroupCommand::Add { group, names } => {
-            ControlRequest::GroupMembers { group: group.clone(), add: names.clone(), remove: Vec::new() }
-        }
-        GroupCommand::Remove { group, names } => {
-            ControlRequest::GroupMembers { group: group.clone(), add: Vec::new(), remove: names.clone() }
-        }
+        GroupCommand::Add { group, names, create } => ControlRequest::GroupMembers {
+            group: group.clone(),
+            add: names.clone(),
+            remove: Vec::new(),
+            create: *create,
+        },
+        GroupCommand::Remove { group, names } => ControlRequest::GroupMembers {
+            group: group.clone(),
+            add: Vec::new(),
+            remove: names.clone(),
+            create: false,
+        },
     };
     output.print(&execute(config, request)?, show::group_members)
 }

@@ -60,7 +60,7 @@ pub(crate) enum ControlRequest {
         /// The last group of the previous page.
         after: String,
     },
-    /// Adds people to a group, which is created if necessary, and removes others.
+    /// Adds people to a group, and removes others.
     GroupMembers {
         /// The name of the group.
         group: String,
@@ -68,6 +68,8 @@ pub(crate) enum ControlRequest {
         add: Vec<String>,
         /// The usernames or user ids of members to remove.
         remove: Vec<String>,
+        /// Create the group if it does not exist.
+        create: bool,
     },
     /// Creates a registration token.
     TokenAdd {

@@ -34,8 +34,8 @@ pub(crate) async fn handle(engine: &Engine, passwords: &Passwords, request: Cont
         ControlRequest::UserList { after } => list_users(engine, after).await,
         ControlRequest::UserAdmin { name, admin } => change_rights(engine, &name, admin).await,
         ControlRequest::GroupList { after } => list_groups(engine, after).await,
-        ControlRequest::GroupMembers { group, add, remove } => {
-            change_group(engine, group, &add, &remove).await
+        ControlRequest::GroupMembers { group, add, remove, create } => {
+            change_group(engine, group, &add, &remove, create).await
         }
         ControlRequest::TokenAdd { token, uses, expires_in_ms } => {
             add_token(engine, token, uses, expires_in_ms).await
@@ -183,6 +183,7 @@ async fn change_group(
     name: String,
     add: &[String],
     remove: &[String],
+    create: bool,
 ) -> Result<Value, Refusal> {
     let users = |names: &[String]| {
         names.iter().map(|name| user_id(engine.server_name(), name)).collect::<Result<Vec<_>, _>>()
@@ -193,7 +194,10 @@ async fn change_group(
     let admin = admin_of(engine);
     let group = match found {
         Some(group) => group.id,
-        None if add.is_empty() => return Err(Refusal::not_found(format!("unknown group {name}"))),
+        None if !create => {
+            let hint = "`alphorn group list` shows the groups, and `alphorn group add --create` creates one";
+            return Err(Refusal::not_found(format!("unknown group {name}: {hint}")));
+        }
         None => admin.create_group(&name, NewGroupRooms::None).await?,
     };
     admin.change_group_members(group.clone(), add, remove).await?;
