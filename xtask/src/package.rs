@@ -32,7 +32,7 @@ usage: cargo xtask package [--debug]
 
 Creates a Debian package, a container image, an archive for other Linux distributions, and a bill of materials in the
 folder `packages` of the target folder. `test` installs, uses, upgrades and removes them on a bare Debian 12 system in a
-folder; it needs root and mmdebstrap.
+folder; it needs root, mmdebstrap and Chromium.
 
   --debug              package a debug build, which is quicker, for work on the packages
   --upgrade-from FILE  Debian package from which the test upgrades; by default, the new one with an older version number
@@ -70,8 +70,8 @@ pub(crate) fn run(checkout: &Checkout, args: &[String]) -> Result<bool> {
     match args.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         [] => create(checkout, Profile::Release, &folder)?,
         ["--debug"] => create(checkout, Profile::Debug, &folder)?,
-        ["test"] => installation::test(&folder, None)?,
-        ["test", "--upgrade-from", file] => installation::test(&folder, Some(file.as_ref()))?,
+        ["test"] => installation::test(checkout, &folder, None)?,
+        ["test", "--upgrade-from", file] => installation::test(checkout, &folder, Some(file.as_ref()))?,
         ["--help" | "-h"] | ["test", "--help" | "-h"] => print!("{USAGE}"),
         _ => bail!("unknown options: {}\n\n{USAGE}", args.join(" ")),
     }

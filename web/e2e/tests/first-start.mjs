@@ -1,6 +1,6 @@
 // From an empty data directory to two people who talk, with only what the screen shows.
 import assert from "node:assert/strict";
-import { say, signIn, until } from "../harness.mjs";
+import { say, signIn } from "../harness.mjs";
 
 /** The certificate of a new server is not installed on this machine. */
 const DEVICE = { ignoreHTTPSErrors: true };
@@ -9,7 +9,7 @@ async function next(page) {
     await page.click('button[type="submit"]');
 }
 
-async function twoPeopleTalk({ server, browser }) {
+export async function twoPeopleTalk({ server, browser }) {
     const a = await browser.visit(server, DEVICE);
 
     // The printed address contains the code.
@@ -50,13 +50,11 @@ async function twoPeopleTalk({ server, browser }) {
     await a.click('.dlg footer button:has-text("Start")');
     await a.waitForSelector(".cmp textarea");
     await b.click(".rrow");
-    const accept = b.locator('button:has-text("Accept")');
-    await until("the chat", async () => {
-        if (await accept.count()) await accept.first().click();
-        return b.locator(".cmp textarea").count();
-    });
+    await b.waitForSelector(".cmp textarea");
     await a.waitForSelector('.main[data-members="2"]');
+    const request = a.waitForRequest(/\/send\//);
     await say(a, "The coffee is still warm.");
+    assert.match((await request).url(), /m\.room\.encrypted/);
     await b.waitForSelector('.msg:has-text("The coffee is still warm.")');
 }
 

@@ -2,7 +2,9 @@
 
 mod client;
 mod cluster;
+mod first_conversation;
 mod machine;
+mod network;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -12,6 +14,7 @@ use anyhow::{Context as _, Result, ensure};
 
 use self::client::Client;
 use self::machine::Machine;
+use crate::checkout::Checkout;
 
 /// Address of the server on its own machine.
 const SERVER: &str = "http://127.0.0.1:8008";
@@ -26,7 +29,7 @@ dpkg-deb --build --root-owner-group older older.deb";
 const ALL_OF_SERVER: &str = "test -z \"$(find /var/lib/alphorn ! -user alphorn)\"";
 
 /// Tests the packages in `folder`.
-pub(super) fn test(folder: &Path, older: Option<&Path>) -> Result<()> {
+pub(super) fn test(checkout: &Checkout, folder: &Path, older: Option<&Path>) -> Result<()> {
     let started = Instant::now();
     let cache = folder.with_file_name("package-test");
     type Test<'a> = &'a dyn Fn(&Machine) -> Result<()>;
@@ -44,7 +47,9 @@ pub(super) fn test(folder: &Path, older: Option<&Path>) -> Result<()> {
     println!("cluster:");
     cluster::test(&machine::debian(&cache, "")?, &find(folder, ".deb")?)
         .context("the cluster failed the test")?;
-    println!("package test: {} passed, 0 failed, {:.0} s", tests.len() + 1, started.elapsed().as_secs_f64());
+    println!("first conversation:");
+    first_conversation::test(checkout, &machine::debian(&cache, "")?, &find(folder, ".deb")?)?;
+    println!("package test: {} passed, 0 failed, {:.0} s", tests.len() + 2, started.elapsed().as_secs_f64());
     Ok(())
 }
 

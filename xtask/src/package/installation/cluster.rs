@@ -2,7 +2,6 @@
 //! replacement.
 
 use std::path::Path;
-use std::process::Command;
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -10,55 +9,10 @@ use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
 use super::machine::Machine;
+use super::network::{Bridge, address};
 use super::{Conversation, step};
 
 const COPY_MAX: Duration = Duration::from_secs(120);
-
-/// A network between the systems. It is deleted with this value.
-struct Bridge(String);
-
-impl Bridge {
-    fn create() -> Result<Self> {
-        // Names of interfaces are short.
-        let bridge = Self(format!("alp{}", std::process::id() % 1_000_000));
-        host(&["ip", "link", "add", &bridge.0, "type", "bridge"])?;
-        host(&["ip", "link", "set", &bridge.0, "up"])?;
-        Ok(bridge)
-    }
-
-    /// Connects a system, with an address that ends with `number`.
-    fn connect(&self, machine: &Machine, number: u8) -> Result<()> {
-        let (process, outside) = (machine.process().to_string(), format!("{}n{number}", self.0));
-        host(&["ip", "link", "add", &outside, "type", "veth", "peer", "name", "eth0", "netns", &process])?;
-        host(&["ip", "link", "set", &outside, "master", &self.0, "up"])?;
-        let inside = |arguments: &[&str]| {
-            host(&[&["nsenter", "--net", "--target", &process, "ip"], arguments].concat())
-        };
-        inside(&["addr", "add", &format!("{}/24", address(number)), "dev", "eth0"])?;
-        inside(&["link", "set", "eth0", "up"])
-    }
-}
-
-impl Drop for Bridge {
-    fn drop(&mut self) {
-        if let Err(error) = host(&["ip", "link", "del", &self.0]) {
-            eprintln!("warning: {error:#}");
-        }
-    }
-}
-
-fn address(number: u8) -> String {
-    format!("10.20.0.{number}")
-}
-
-fn host(command: &[&str]) -> Result<()> {
-    let (program, arguments) = command.split_first().context("no command")?;
-    let output =
-        Command::new(program).args(arguments).output().with_context(|| format!("cannot run {program}"))?;
-    let error = String::from_utf8_lossy(&output.stderr);
-    ensure!(output.status.success(), "{} failed: {}", command.join(" "), error.trim());
-    Ok(())
-}
 
 /// Starts a system with the installed package.
 fn install(system: &Path, package: &Path, bridge: &Bridge, number: u8, name: &str) -> Result<Machine> {
