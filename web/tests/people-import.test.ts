@@ -17,6 +17,7 @@ describe("text files", () => {
         const text = "Name;Büro\r\nZoë;Genève";
         const utf8 = new TextEncoder().encode(`\ufeff${text}`);
         for (const bytes of [utf8, utf8.subarray(3), utf16(text), latin(text)]) expect(decodeText(bytes)).toBe(text);
+        expect(() => decodeText(latin("\x89PNG\r\n\x1a\n\0\0\0\rIHDR"))).toThrow();
     });
 
     test("are parsed with every separator, with quotes and line breaks", () => {

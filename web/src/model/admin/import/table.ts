@@ -8,8 +8,15 @@ export interface TableRow {
 
 /**
  * Decodes a text file. Excel writes UTF-16 with a byte order mark ("Unicode text"), UTF-8, or the code page of Windows.
+ * Throws if the file is binary, such as a picture or a workbook of Excel 2003.
  */
 export function decodeText(bytes: Uint8Array): string {
+    const text = decode(bytes);
+    if (text.includes("\0") || text.startsWith("%PDF-")) throw new Error("not a text file");
+    return text;
+}
+
+function decode(bytes: Uint8Array): string {
     const [first, second] = bytes;
     if (first === 0xff && second === 0xfe) return new TextDecoder("utf-16le").decode(bytes);
     if (first === 0xfe && second === 0xff) return new TextDecoder("utf-16be").decode(bytes);
