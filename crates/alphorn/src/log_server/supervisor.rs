@@ -22,7 +22,7 @@ use crate::data_dir::DataDir;
 const FOLLOW_INTERVAL: Duration = Duration::from_secs(2);
 const STABLE_CHECKS: u32 = 15;
 const MARK_INTERVAL: Duration = Duration::from_secs(10);
-const CERTIFICATE_INTERVAL: Duration = Duration::from_secs(60 * 60);
+const CERTIFICATE_INTERVAL: Duration = Duration::from_secs(60);
 const RESTART_DELAY: Duration = Duration::from_secs(1);
 /// A log server that is alone cannot do anything before it reaches another one.
 const CONFIRM_INTERVAL: Duration = Duration::from_secs(2);

@@ -60,16 +60,18 @@ impl<'a> Client<'a> {
         text(&self.request("POST", &format!("join/{room}"), &json!({}))?, "room_id").map(drop)
     }
 
+    /// Sends a message. After a failure, the next call uses the same transaction id.
     pub(super) fn send(&self, room: &str, message: &str) -> Result<()> {
-        self.sent.set(self.sent.get() + 1);
         let path = format!("rooms/{room}/send/m.room.message/{}", self.sent.get());
         let body = json!({ "msgtype": "m.text", "body": message });
-        text(&self.request("PUT", &path, &body)?, "event_id").map(drop)
+        text(&self.request("PUT", &path, &body)?, "event_id")?;
+        self.sent.set(self.sent.get() + 1);
+        Ok(())
     }
 
     /// The texts in a room.
     pub(super) fn messages(&self, room: &str) -> Result<Vec<String>> {
-        let page = self.request("GET", &format!("rooms/{room}/messages?dir=f&limit=100"), &Value::Null)?;
+        let page = self.request("GET", &format!("rooms/{room}/messages?dir=f&limit=1000"), &Value::Null)?;
         let events = page["chunk"].as_array().with_context(|| format!("expected messages, found {page}"))?;
         let messages = events.iter().filter(|event| event["type"] == "m.room.message");
         messages.map(|event| text(&event["content"], "body")).collect()

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, Result, ensure};
 use serde_json::Value;
 
-use super::machine::Machine;
+use super::machine::{Machine, wait_for};
 use super::network::{Bridge, address};
 use super::{Conversation, step};
 
@@ -47,6 +47,49 @@ fn wait_until_complete(machine: &Machine) -> Result<()> {
     }
 }
 
+/// Sends messages before, during and after an event. Each must arrive on the other machine once and in order.
+fn talk_during(
+    people: &Conversation<'_>,
+    other: &Machine,
+    event: impl FnOnce() -> Result<()> + Send,
+) -> Result<()> {
+    let room = people.reader.create_room("@ben:example.org")?;
+    let mut sent = Vec::new();
+    let mut send = || {
+        let message = sent.len().to_string();
+        wait_for("an acknowledgement", || people.reader.send(&room, &message))?;
+        sent.push(message);
+        thread::sleep(Duration::from_millis(300));
+        anyhow::Ok(())
+    };
+    send()?;
+    thread::scope(|scope| {
+        let event = scope.spawn(event);
+        while !event.is_finished() {
+            send()?;
+        }
+        event.join().ok().context("the event panicked")?
+    })?;
+    (0..10).try_for_each(|_| send())?;
+    wait_for("the messages", || {
+        let received = people.reader.on(other).messages(&room)?;
+        ensure!(received == sent, "{} were sent, and these arrived: {received:?}", sent.len());
+        Ok(())
+    })
+}
+
+/// Makes the certificates look old, and waits until each NATS server has loaded a new one.
+fn renew_certificates(machines: &[&Machine]) -> Result<()> {
+    const FILE: &str = "/var/lib/alphorn/cluster/server.pem";
+    for machine in machines {
+        machine.run(&format!("cp {FILE} old.pem && touch --date '300 days ago' {FILE}"))?;
+    }
+    let check = format!(
+        "! cmp {FILE} old.pem && journalctl --unit alphorn-log | grep 'Reloaded server configuration'"
+    );
+    machines.iter().try_for_each(|machine| wait_for("a new certificate", || machine.run(&check)).map(drop))
+}
+
 /// Runs the test with the package on copies of `system`.
 pub(super) fn test(system: &Path, package: &Path) -> Result<()> {
     let bridge = Bridge::create()?;
@@ -77,9 +120,16 @@ pub(super) fn test(system: &Path, package: &Path) -> Result<()> {
     );
     people.check_on(&second)?;
 
-    step("a machine without power is replaced by a new one");
-    drop(third);
-    people.check_on(&second)?;
+    step("old certificates of the log servers are renewed while people talk");
+    talk_during(&people, &second, || renew_certificates(&[&first, &second, &third]))?;
+
+    step("a machine loses power while people talk");
+    talk_during(&people, &second, || {
+        drop(third);
+        Ok(())
+    })?;
+
+    step("a new machine replaces it");
     let replaced = json(&first, "cluster replace 3")?;
     let fourth = join(4, text(&replaced, "/token")?)?;
     wait_until_complete(&fourth)?;

@@ -20,7 +20,7 @@ const PACKAGES: &str = "adduser,curl,systemd-sysv";
 /// Packages are copied to this folder, and commands run in it.
 const FOLDER: &str = "srv";
 
-const START_MAX: Duration = Duration::from_secs(60);
+const START_MAX: Duration = Duration::from_secs(90);
 
 /// An archive with Debian 12 and `further` packages, downloaded if it is not in `cache`.
 pub(super) fn debian(cache: &Path, further: &str) -> Result<PathBuf> {
@@ -115,12 +115,12 @@ impl Machine {
 }
 
 /// Tries until it succeeds.
-fn wait_for<T>(what: &str, attempt: impl Fn() -> Result<T>) -> Result<T> {
+pub(super) fn wait_for<T>(what: &str, attempt: impl Fn() -> Result<T>) -> Result<T> {
     let end = Instant::now() + START_MAX;
     loop {
         match attempt() {
             Err(error) if Instant::now() >= end => {
-                return Err(error.context(format!("{what} did not start within {} s", START_MAX.as_secs())));
+                return Err(error.context(format!("waited {} s in vain for {what}", START_MAX.as_secs())));
             }
             Err(_) => thread::sleep(Duration::from_millis(200)),
             success => return success,
