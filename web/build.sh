@@ -37,7 +37,7 @@ if [ -f "$cache/$key.tar" ]; then
 else
   fetch_packages
   echo "building the web client: less than a minute"
-  npm run --silent build -- --logLevel warn
+  npm run --silent build
   echo "$key" >dist/.key
   if mkdir -p "$cache" 2>/dev/null; then
     tar -cf "$cache/$key.tar.$$" -C dist . && mv "$cache/$key.tar.$$" "$cache/$key.tar"
