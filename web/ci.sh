@@ -15,13 +15,13 @@ check)
 e2e)
   ./build.sh --packages
   ./build.sh
-  if ! command -v "${CHROMIUM:-chromium}" >/dev/null 2>&1; then
+  if [ -z "${CHROMIUM:-}" ] && ! type chromium chromium-headless-shell >/dev/null 2>&1; then
     as_root=()
     [ "$(id -u)" -eq 0 ] || as_root=(sudo)
     echo "installing chromium"
     "${as_root[@]}" apt-get update -qq
     "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
-      -o Dpkg::Use-Pty=0 chromium >/dev/null
+      -o Dpkg::Use-Pty=0 chromium chromium-headless-shell >/dev/null
   fi
   npm run --silent e2e
   ;;

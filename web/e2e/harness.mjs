@@ -284,11 +284,12 @@ export class Server {
 
 /** A browser. `visit` opens the client in a separate profile. */
 export class Browser {
-    static async start() {
+    /** `shell` selects Chromium without its own user interface, which needs much less CPU time but has no notifications. */
+    static async start({ shell = false } = {}) {
         const browser = new Browser();
         browser.faults = [];
         browser.chromium = await chromium.launch({
-            executablePath: process.env.CHROMIUM ?? "/usr/bin/chromium",
+            executablePath: process.env.CHROMIUM ?? (shell ? "/usr/bin/chromium-headless-shell" : "/usr/bin/chromium"),
             args: [
                 "--no-sandbox",
                 "--disable-gpu",

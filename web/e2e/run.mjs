@@ -14,14 +14,14 @@ const counts = { passed: 0, unsteady: 0, failed: 0 };
 const failures = [];
 
 for (const file of files) {
-    const { tests } = await import(`./tests/${file}`);
+    const { tests, needsFullBrowser } = await import(`./tests/${file}`);
     for (const [name, test] of Object.entries(tests)) {
         if (words.length > 0 && !words.some((word) => `${file} ${name}`.includes(word))) continue;
         const title = `web::${file.replace(".mjs", "")}::${name.replace(/\W+/g, "_")}`;
         const errors = [];
         const started = Date.now();
         while (errors.length < CHANCES) {
-            const error = await once(test, name);
+            const error = await once(test, name, !needsFullBrowser);
             if (!error) break;
             errors.push(error);
             console.log(`${title}, attempt ${errors.length}: ${error.stack ?? error}`);
@@ -43,8 +43,8 @@ console.log(
 process.exit(result === "ok" ? 0 : 1);
 
 /** Runs a test with its own server and browser. Returns the error, or null. */
-async function once(test, name) {
-    const browser = await Browser.start();
+async function once(test, name, shell) {
+    const browser = await Browser.start({ shell });
     let server;
     try {
         server = await (test.unnamed ? Server.unnamed() : Server.start(test.server));

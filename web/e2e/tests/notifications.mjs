@@ -23,6 +23,8 @@ function record() {
     };
 }
 
+export const needsFullBrowser = true;
+
 export const tests = {
     "notifications: shown in the background, silent in quiet hours, except priority messages": async ({
         server,
