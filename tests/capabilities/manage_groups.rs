@@ -180,3 +180,15 @@ async fn the_command_line_changes_groups() {
     assert!(!server.run(&["group", "add", "TI", "alice"]).status.success());
     assert_eq!(run(&["group", "add", "--create", "TI", "alice"]), "Members of TI: 1\n");
 }
+
+#[tokio::test]
+async fn a_new_group_does_not_use_a_room_that_somebody_else_has_named() {
+    let server = Server::start().await;
+    let (root, mallory) = (administrator(&server).await, server.register("mallory").await);
+    let chat = root.create_room(json!({"preset": "trusted_private_chat", "invite": [mallory.user_id]})).await;
+    mallory.join(&chat).await;
+    mallory.send_state(&chat, "m.room.name", "", json!({"name": "Board"})).await;
+    assert_ne!(create_group(&root, "Board").await.1, chat);
+    let own = root.create_room(json!({"name": "Kitchen"})).await;
+    assert_eq!(create_group(&root, "Kitchen").await.1, own);
+}

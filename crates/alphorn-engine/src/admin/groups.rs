@@ -32,7 +32,7 @@ const ROOMS_SEARCHED_MAX: usize = 2_000;
 pub enum NewGroupRooms {
     /// None.
     None,
-    /// A room with the name of the group. If the administrator has created such a room and can invite people to it, the
+    /// A room with the name of the group. If the administrator has created and named such a room and can invite people to it, the
     /// group gets that room, otherwise a new encrypted one of this version.
     OfSameName(RoomVersionId),
 }
@@ -244,7 +244,7 @@ fn find_group(reader: &Reader<'_>, group: &str) -> Result<Group, ReadError> {
     Ok(reader.group(group)?.ok_or_else(|| Refusal::not_found("group not found"))?)
 }
 
-/// The largest of the rooms with this name (folded) that a user has created, except for spaces and closed rooms.
+/// The largest of the rooms with this name (folded) that a user has created and named, except for spaces and closed rooms.
 fn find_room_by_name(reader: &Reader<'_>, user: &str, key: &str) -> Result<Option<String>, ReadError> {
     let mut largest = None;
     for member in reader.rooms_with_membership(user, Membership::Join)?.iter().take(ROOMS_SEARCHED_MAX) {
@@ -257,9 +257,12 @@ fn find_room_by_name(reader: &Reader<'_>, user: &str, key: &str) -> Result<Optio
         if !has_name || content("m.room.create")?.get("type").is_some() {
             continue;
         }
-        // Anybody can give a room this name, and the group would see its history.
-        let Some(creation) = reader.state_event(member.room, "m.room.create", "")? else { continue };
-        if EventHead::parse(&creation)?.sender != user {
+        // Others can give a room this name, also a direct chat with the user, and would then read the group's messages.
+        let is_from_user = |kind: &str| -> Result<bool, ReadError> {
+            let Some(event) = reader.state_event(member.room, kind, "")? else { return Ok(false) };
+            Ok(EventHead::parse(&event)?.sender == user)
+        };
+        if !is_from_user("m.room.create")? || !is_from_user("m.room.name")? {
             continue;
         }
         if let Some(room) =
