@@ -192,3 +192,24 @@ async fn a_new_group_does_not_use_a_room_that_somebody_else_has_named() {
     let own = root.create_room(json!({"name": "Kitchen"})).await;
     assert_eq!(create_group(&root, "Kitchen").await.1, own);
 }
+
+#[tokio::test]
+async fn former_members_leave_rooms_that_they_rejoined_or_that_were_upgraded() {
+    let server = Server::start().await;
+    let root = administrator(&server).await;
+    let (alice, ben) = (server.register("alice").await, server.register("ben").await);
+    let (group, old) = create_group(&root, "Personnel").await;
+    change_members(&root, &group, &[&alice], &[]).await;
+    settled(&root, &group).await;
+    alice.leave(&old).await;
+    let upgrade = format!("/_matrix/client/v3/rooms/{}/upgrade", segment(&old));
+    let upgraded = root.post(&upgrade, json!({"new_version": "12"})).await.expect_ok();
+    let new = upgraded["replacement_room"].as_str().unwrap().to_owned();
+    for room in [&old, &new] {
+        root.invite(room, &alice.user_id).await;
+        alice.join(room).await;
+    }
+    change_members(&root, &group, &[&ben], &[&alice]).await;
+    wait_for_rooms(&alice, &[]).await;
+    wait_for_rooms(&ben, &[&old, &new]).await;
+}

@@ -134,7 +134,7 @@ async fn send_tombstone(
     Ok(app.engine().room(old).execute(RoomCommand::Event(event)).await?.event_id)
 }
 
-/// Moves aliases, the directory entry and the user's settings, and makes the old room read-only as far as the user's
+/// Moves groups, aliases, the directory entry and the user's settings, and makes the old room read-only as far as the user's
 /// power level allows.
 async fn finish_upgrade(app: &App, client: &Client, old: &OwnedRoomId, new: &OwnedRoomId, plan: Plan) {
     let engine = app.engine();
@@ -143,6 +143,7 @@ async fn finish_upgrade(app: &App, client: &Client, old: &OwnedRoomId, new: &Own
             tracing::warn!(%refusal, step, "a step of the room upgrade failed");
         }
     };
+    log_failure("groups", engine.replace_group_room(old.clone(), new.clone()).await);
     for alias in plan.aliases {
         log_failure("alias", move_alias(app, &alias, new).await);
     }

@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// The field of a membership event that says that the user is in the room because of a group. Users who joined
-/// without a group stay when they leave it.
+/// before they belonged to the group stay when they leave it.
 const JOINED_BY_GROUP: &str = "io.alphorn.joined_by_group";
 
 /// The field of a leave event that tells clients that the user did not choose to leave.
@@ -53,6 +53,18 @@ impl Engine {
                 }
             }
         }
+    }
+
+    /// Adds the replacement of an upgraded room to the groups of that room.
+    ///
+    /// # Errors
+    /// That nothing can be written now.
+    pub async fn replace_group_room(&self, old: OwnedRoomId, new: OwnedRoomId) -> Result<(), Refusal> {
+        self.decide(Aggregate::Server, move |reader| {
+            let fact = Fact::Group(GroupFact::RoomReplaced { old: old.clone(), new: new.clone() });
+            Ok((Vec::from_iter(reader.is_group_room(old.as_str())?.then_some(fact)), ()))
+        })
+        .await
     }
 
     /// Processes some pending people. Returns true if there may be more.
@@ -136,9 +148,10 @@ fn next_step(reader: &Reader<'_>, change: &GroupRoomChange) -> Result<Step, Read
     let (Some(member), Some(Membership::Join | Membership::Invite)) = (member, membership) else {
         return Ok(Step::Nothing);
     };
-    // Later events of the same membership, such as a new nickname, may lack the field.
-    let is_there_by_group =
-        is_there_by_group(reader, member.since)? || is_there_by_group(reader, member.position)?;
+    // Users can replace the event with the field, by a new nickname or by leaving and returning.
+    let is_there_by_group = member.since > change.since
+        || is_there_by_group(reader, member.since)?
+        || is_there_by_group(reader, member.position)?;
     let is_leaving = is_there_by_group && !reader.is_in_room_by_group(&change.room, &change.user)?;
     Ok(if is_leaving { Step::Leave } else { Step::Nothing })
 }

@@ -229,12 +229,19 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
         "id TEXT PRIMARY KEY, name TEXT NOT NULL, key TEXT NOT NULL, created_at INTEGER NOT NULL, \
          members INTEGER NOT NULL DEFAULT 0",
     ),
-    ("group_members", "group_id TEXT NOT NULL, user TEXT NOT NULL, PRIMARY KEY (group_id, user)"),
-    ("group_rooms", "group_id TEXT NOT NULL, room TEXT NOT NULL, PRIMARY KEY (group_id, room)"),
+    (
+        "group_members",
+        "group_id TEXT NOT NULL, user TEXT NOT NULL, pos INTEGER NOT NULL, PRIMARY KEY (group_id, user)",
+    ),
+    (
+        "group_rooms",
+        "group_id TEXT NOT NULL, room TEXT NOT NULL, pos INTEGER NOT NULL, PRIMARY KEY (group_id, room)",
+    ),
     // Users who still have to join or leave a room, because a group changed.
     (
         "group_room_changes",
-        "room TEXT NOT NULL, user TEXT NOT NULL, joins INTEGER NOT NULL, pos INTEGER NOT NULL, PRIMARY KEY (room, user)",
+        "room TEXT NOT NULL, user TEXT NOT NULL, joins INTEGER NOT NULL, pos INTEGER NOT NULL, \
+         since INTEGER NOT NULL, PRIMARY KEY (room, user)",
     ),
     // Invitations that are sent by e-mail, and those that the mail server refused.
     (

@@ -52,6 +52,13 @@ pub enum GroupFact {
         /// The room.
         room: OwnedRoomId,
     },
+    /// A room was upgraded. Its groups also have the new room, to which its members move as after any upgrade.
+    RoomReplaced {
+        /// The room with the tombstone.
+        old: OwnedRoomId,
+        /// Its replacement.
+        new: OwnedRoomId,
+    },
     /// The memberships of these users in a room were updated, for all changes of groups up to a position.
     RoomUpdated {
         /// The room.

@@ -29,7 +29,12 @@ pub struct GroupRoomChange {
     pub joins: bool,
     /// The position of the change.
     pub position: Position,
+    /// Since when the group has connected the user with the room.
+    pub since: Position,
 }
+
+/// Most rooms of a group, including those that upgrades have added.
+const ROOMS_WITH_REPLACEMENTS_MAX: usize = 200;
 
 const COLUMNS: &str = "id, name, members, created_at";
 
@@ -100,6 +105,12 @@ impl Reader<'_> {
         self.all(sql, [group], |row| row.get(0))
     }
 
+    /// Returns true if any group has this room.
+    pub fn is_group_room(&self, room: &str) -> Result<bool> {
+        let sql = "SELECT 1 FROM group_rooms INDEXED BY group_rooms_by_room WHERE room = ?1 LIMIT 1";
+        Ok(self.one(sql, [room], |_| Ok(()))?.is_some())
+    }
+
     /// Returns true if a user belongs to a group that has this room.
     pub fn is_in_room_by_group(&self, room: &str, user: &str) -> Result<bool> {
         let sql = "SELECT 1 FROM group_rooms r INDEXED BY group_rooms_by_room \
@@ -110,7 +121,7 @@ impl Reader<'_> {
     /// Returns at most `limit` users who still have to join or leave a room, oldest first.
     pub fn group_room_changes(&self, limit: usize) -> Result<Vec<GroupRoomChange>> {
         self.all(
-            "SELECT room, user, joins, pos FROM group_room_changes INDEXED BY group_room_changes_by_pos \
+            "SELECT room, user, joins, pos, since FROM group_room_changes INDEXED BY group_room_changes_by_pos \
              ORDER BY pos, room, user LIMIT ?1",
             [limit],
             |row| {
@@ -119,6 +130,7 @@ impl Reader<'_> {
                     user: row.get(1)?,
                     joins: row.get(2)?,
                     position: Position(row.get(3)?),
+ since: Position(row.get(4)?),
                 })
             },
         )
@@ -165,13 +177,17 @@ pub(super) fn apply(write: &Write<'_>, fact: &GroupFact) -> Result<()> {
             }
         }
         GroupFact::RoomAdded { group, room } => {
-            write.run("INSERT OR IGNORE INTO group_rooms VALUES (?1, ?2)", (group, room.as_str()))?;
             write.run(
-                "INSERT OR REPLACE INTO group_room_changes SELECT ?2, user, 1, ?3 FROM group_members WHERE group_id = ?1",
+                "INSERT OR IGNORE INTO group_rooms VALUES (?1, ?2, ?3)",
+                (group, room.as_str(), write.pos.0),
+            )?;
+            write.run(
+                "INSERT OR REPLACE INTO group_room_changes SELECT ?2, user, 1, ?3, ?3 FROM group_members WHERE group_id = ?1",
                 (group, room.as_str(), write.pos.0),
             )?;
         }
         GroupFact::RoomRemoved { group, room } => remove_room(write, group, room.as_str())?,
+        GroupFact::RoomReplaced { old, new } => replace_room(write, old.as_str(), new.as_str())?,
         GroupFact::RoomUpdated { room, users, up_to } => {
             for user in users {
                 write.run(
@@ -185,41 +201,60 @@ pub(super) fn apply(write: &Write<'_>, fact: &GroupFact) -> Result<()> {
 }
 
 fn add_member(write: &Write<'_>, group: &str, user: &str) -> Result<()> {
-    if write.run("INSERT OR IGNORE INTO group_members VALUES (?1, ?2)", (group, user))? == 0 {
+    if write.run("INSERT OR IGNORE INTO group_members VALUES (?1, ?2, ?3)", (group, user, write.pos.0))? == 0
+    {
         return Ok(());
     }
     write.run("UPDATE people_groups SET members = members + 1 WHERE id = ?1", [group])?;
     write.run(
-        "INSERT OR REPLACE INTO group_room_changes SELECT room, ?2, 1, ?3 FROM group_rooms WHERE group_id = ?1",
+        "INSERT OR REPLACE INTO group_room_changes SELECT room, ?2, 1, ?3, ?3 FROM group_rooms WHERE group_id = ?1",
         (group, user, write.pos.0),
     )?;
     Ok(())
 }
 
 fn remove_member(write: &Write<'_>, group: &str, user: &str) -> Result<()> {
-    if write.run("DELETE FROM group_members WHERE group_id = ?1 AND user = ?2", (group, user))? == 0 {
+    let sql = "DELETE FROM group_members WHERE group_id = ?1 AND user = ?2 RETURNING pos";
+    let Some(since) = write.reader().one(sql, (group, user), |row| row.get::<_, u64>(0))? else {
         return Ok(());
-    }
+    };
     write.run("UPDATE people_groups SET members = members - 1 WHERE id = ?1", [group])?;
     // People who belong to the room by another group stay.
     write.run(
-        "INSERT OR REPLACE INTO group_room_changes SELECT g.room, ?2, 0, ?3 FROM group_rooms g WHERE g.group_id = ?1 \
+        "INSERT OR REPLACE INTO group_room_changes SELECT g.room, ?2, 0, ?3, max(g.pos, ?4) \
+         FROM group_rooms g WHERE g.group_id = ?1 \
          AND NOT EXISTS (SELECT 1 FROM group_rooms r INDEXED BY group_rooms_by_room \
          JOIN group_members m ON m.group_id = r.group_id AND m.user = ?2 WHERE r.room = g.room)",
-        (group, user, write.pos.0),
+        (group, user, write.pos.0, since),
     )?;
     Ok(())
 }
 
 fn remove_room(write: &Write<'_>, group: &str, room: &str) -> Result<()> {
-    if write.run("DELETE FROM group_rooms WHERE group_id = ?1 AND room = ?2", (group, room))? == 0 {
+    let sql = "DELETE FROM group_rooms WHERE group_id = ?1 AND room = ?2 RETURNING pos";
+    let Some(since) = write.reader().one(sql, (group, room), |row| row.get::<_, u64>(0))? else {
         return Ok(());
-    }
+    };
     write.run(
-        "INSERT OR REPLACE INTO group_room_changes SELECT ?2, g.user, 0, ?3 FROM group_members g WHERE g.group_id = ?1 \
+        "INSERT OR REPLACE INTO group_room_changes SELECT ?2, g.user, 0, ?3, max(g.pos, ?4) \
+         FROM group_members g WHERE g.group_id = ?1 \
          AND NOT EXISTS (SELECT 1 FROM group_rooms r INDEXED BY group_rooms_by_room \
          JOIN group_members m ON m.group_id = r.group_id AND m.user = g.user WHERE r.room = ?2)",
-        (group, room, write.pos.0),
+        (group, room, write.pos.0, since),
+    )?;
+    Ok(())
+}
+
+/// Adds the replacement of a room to its groups. They keep the old room, so that former members also leave that one.
+fn replace_room(write: &Write<'_>, old: &str, new: &str) -> Result<()> {
+    write.run(
+        "INSERT OR IGNORE INTO group_rooms SELECT g.group_id, ?2, g.pos FROM group_rooms g INDEXED BY group_rooms_by_room \
+         WHERE g.room = ?1 AND (SELECT count(*) FROM group_rooms WHERE group_id = g.group_id) < ?3",
+        (old, new, ROOMS_WITH_REPLACEMENTS_MAX),
+    )?;
+    write.run(
+        "INSERT OR REPLACE INTO group_room_changes SELECT ?2, user, joins, ?3, since FROM group_room_changes WHERE room = ?1",
+        (old, new, write.pos.0),
     )?;
     Ok(())
 }
