@@ -38,6 +38,7 @@ mod receive_push_notifications;
 mod recover_history;
 mod register;
 mod restore_from_a_backup;
+mod schedule_events;
 mod search_messages;
 mod send_messages;
 mod send_receipts_and_reports;

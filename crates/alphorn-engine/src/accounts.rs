@@ -169,20 +169,17 @@ impl<'a> AccountHandle<'a> {
         Ok(Session { device, access_token, refresh_token, expires_in_ms })
     }
 
-    /// Deletes devices with their tokens, keys and messages.
+    /// Deletes a device at its own request. The messages that it has scheduled are still sent.
     ///
     /// # Errors
     /// That nothing can be written now.
-    pub async fn delete_devices(self, devices: Vec<String>) -> Result<(), Refusal> {
+    pub async fn log_out(self, device: String) -> Result<(), Refusal> {
         let user = self.user.to_string();
         self.decide(move |reader| {
-            let mut facts = Vec::new();
-            for device in &devices {
-                if reader.device(&user, device)?.is_some() {
-                    facts.push(Fact::Account(AccountFact::DeviceDeleted { device: device.clone() }));
-                }
-            }
-            Ok((facts, ()))
+            let deleted = reader
+                .device(&user, &device)?
+                .map(|found| AccountFact::DeviceDeleted { device: found.device });
+            Ok((Vec::from_iter(deleted.map(Fact::Account)), ()))
         })
         .await
     }
@@ -254,20 +251,4 @@ pub(crate) fn find_active_account(reader: &Reader<'_>, user: &str) -> Result<Acc
 
 fn account_deactivated() -> Refusal {
     Refusal::new(ErrorCode::UserDeactivated, "this account is deactivated")
-}
-
-/// The facts that sign out one device of an account, or all. Empty if there is none.
-pub(crate) fn sign_out_facts(
-    reader: &Reader<'_>,
-    user: &str,
-    device: Option<&str>,
-) -> Result<Vec<Fact>, ReadError> {
-    let devices = reader.devices(user)?.into_iter().map(|found| found.device);
-    let devices = devices.filter(|found| device.is_none_or(|device| device == found));
-    let mut facts: Vec<_> =
-        devices.map(|device| Fact::Account(AccountFact::DeviceDeleted { device })).collect();
-    if !facts.is_empty() {
-        facts.push(Fact::Keys(KeysFact::DeviceListChanged {}));
-    }
-    Ok(facts)
 }

@@ -128,9 +128,9 @@ impl Engine {
     async fn send_delayed_event(&self, scheduled: &ScheduledEvent) -> Result<(), Refusal> {
         let DelayedEvent { id, device, room, event_type, state_key, content, .. } = &scheduled.event;
         let user = OwnedUserId::try_from(scheduled.user.clone()).map_err(|_| Refusal::internal())?;
-        let ends_call = event_type == CALL_MEMBER && is_empty_object(content);
-        if !ends_call {
+        if !ends_call(&scheduled.event) {
             self.check_account_may_send(&scheduled.user).await?;
+            self.check_device_may_send(scheduled).await?;
         }
         let transaction = Transaction { user: user.clone(), device: device.clone(), id: id.clone() };
         let event = NewEvent::new(user, event_type.clone(), state_key.clone(), content.clone());
@@ -145,6 +145,17 @@ impl Engine {
         let account = self.read(move |reader| Ok(reader.account(&user)?)).await?;
         if account.is_some_and(|account| account.locked || account.suspended || account.deactivated) {
             return Err(Refusal::new(ErrorCode::UserSuspended, "the account cannot send events"));
+        }
+        Ok(())
+    }
+
+    /// Refuses state events of devices that have signed out. Clients do not show them, so nobody would cancel a thief's.
+    async fn check_device_may_send(&self, scheduled: &ScheduledEvent) -> Result<(), Refusal> {
+        let (user, device) = (scheduled.user.clone(), scheduled.event.device.clone());
+        // Application services have no device.
+        let needs_device = scheduled.event.state_key.is_some() && !device.is_empty();
+        if needs_device && self.read(move |reader| Ok(reader.device(&user, &device)?)).await?.is_none() {
+            return Err(Refusal::forbidden("the device that scheduled this event has signed out"));
         }
         Ok(())
     }
@@ -228,6 +239,11 @@ impl Engine {
         tracing::info!(%room, %refusal, "a delayed event was refused");
         self.end_delayed_event(scheduled, false).await.err().map(|_| WRITE_RETRY_MS)
     }
+}
+
+/// Returns true if the event only ends the user's participation in a call.
+pub(crate) fn ends_call(event: &DelayedEvent) -> bool {
+    event.event_type == CALL_MEMBER && is_empty_object(&event.content)
 }
 
 fn is_empty_object(content: &RawJson) -> bool {

@@ -29,6 +29,7 @@ mod recovery;
 mod retention;
 mod rooms;
 mod sessions;
+mod sign_out;
 pub mod unread;
 pub mod view;
 mod writes;
@@ -62,6 +63,7 @@ pub use recovery::{
 pub use retention::{DeleteBlob, OtherClocks};
 pub use rooms::{CommandResult, RoomCommand, RoomHandle, guests_can_join, is_allowed_by_rooms};
 pub use sessions::{Requester, Session, Sessions, token_hash};
+pub use sign_out::sign_out_facts;
 
 use budget::WriteBudget;
 use fair_queue::FairQueue;

@@ -1,5 +1,6 @@
 //! `POST /_matrix/client/v3/account/password`. Specification: "Account management".
 
+use alphorn_engine::sign_out_facts;
 use alphorn_http::{
     App, JsonBody, NonGuestClient, PeerAddr, Result, empty_object, usernames::check_password,
 };
@@ -33,10 +34,7 @@ pub(super) async fn post(
             let mut facts =
                 vec![Fact::Account(AccountFact::PasswordChanged { password_hash: Some(hash.clone()) })];
             if logout_devices {
-                let others = reader.devices(&name)?.into_iter().filter(|device| device.device != kept);
-                facts.extend(
-                    others.map(|other| Fact::Account(AccountFact::DeviceDeleted { device: other.device })),
-                );
+                facts.extend(sign_out_facts(reader, &name, |device| device != kept)?);
             }
             Ok((facts, ()))
         })

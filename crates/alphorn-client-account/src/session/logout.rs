@@ -39,7 +39,7 @@ async fn locked_requester(app: &App, parts: &Parts) -> Result<LogoutRequester> {
 pub(super) async fn post(State(app): State<App>, requester: LogoutRequester) -> Result {
     // An application service without a device has no session.
     if !requester.device.is_empty() {
-        app.engine().account(&requester.user).delete_devices(vec![requester.device]).await?;
+        app.engine().account(&requester.user).log_out(requester.device).await?;
     }
     empty_object()
 }

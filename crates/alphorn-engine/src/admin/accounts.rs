@@ -9,8 +9,8 @@ use alphorn_store::{Account, Reader};
 use super::Admin;
 use crate::{
     DeviceSignOut, NewAccount, ReadError,
-    accounts::{check_username_free, find_account, find_active_account, sign_out_facts},
-    history_backup,
+    accounts::{check_username_free, find_account, find_active_account},
+    history_backup, sign_out_facts,
 };
 
 const LAST_ADMIN: &str = "this is the last administrator";
@@ -61,7 +61,7 @@ impl Admin {
             let mut facts = vec![Fact::Account(AccountFact::PasswordChanged { password_hash })];
             if sign_out != DeviceSignOut::Keep {
                 check_history_kept(reader, &name, sign_out)?;
-                facts.extend(sign_out_facts(reader, &name, None)?);
+                facts.extend(sign_out_facts(reader, &name, |_| true)?);
             }
             Ok((facts, ()))
         })
@@ -85,8 +85,13 @@ impl Admin {
             {
                 return Err(Refusal::not_found("device not found").into());
             }
-            let facts = sign_out_facts(reader, &name, device.as_deref())?;
-            let devices = facts.len().saturating_sub(1);
+            let facts = sign_out_facts(reader, &name, |found| {
+                device.as_deref().is_none_or(|device| device == found)
+            })?;
+            let devices = facts
+                .iter()
+                .filter(|fact| matches!(fact, Fact::Account(AccountFact::DeviceDeleted { .. })))
+                .count();
             Ok((facts, devices))
         })
         .await

@@ -9,10 +9,10 @@ use super::{
 };
 use crate::{
     DeviceSignOut, Engine, HistoryBackup, InvitationCode, NewAccount, ReadError,
-    accounts::{find_account, find_active_account, sign_out_facts},
+    accounts::{find_account, find_active_account},
     history_backup,
     invitation_mails::cancel_mail,
-    token_hash,
+    sign_out_facts, token_hash,
 };
 
 impl Admin {
@@ -139,7 +139,7 @@ impl<'a> InvitationHandle<'a> {
                 let password_hash = password_hash.clone();
                 let mut facts = vec![Fact::Account(AccountFact::PasswordChanged { password_hash })];
                 if signs_out {
-                    facts.extend(sign_out_facts(reader, &user, None)?);
+                    facts.extend(sign_out_facts(reader, &user, |_| true)?);
                 }
                 Ok((facts, ()))
             })

@@ -5,7 +5,7 @@ use std::{io, sync::Arc};
 
 use alphorn_model::{
     Clock, ErrorCode, Fact, RawJson, Refusal,
-    fact::{AccountFact, KeysFact, RecoveryFact},
+    fact::{AccountFact, DelayedEventFact, KeysFact, RecoveryFact},
 };
 use alphorn_store::Reader;
 
@@ -86,11 +86,13 @@ impl Priority {
                 KeysFact::ToDeviceReceived { .. }
                 | KeysFact::BackupDeleted { .. }
                 | KeysFact::BackupKeysDeleted { .. }
+                | KeysFact::DehydratedDeviceSet { device: None, .. }
                 | KeysFact::DeviceListChanged {} => Self::Essential,
                 KeysFact::BackupKeysStored { .. } => Self::Bulk,
                 _ => Self::Ordinary,
             },
-            Fact::Recovery(
+            Fact::DelayedEvent(DelayedEventFact::Ended { .. })
+            | Fact::Recovery(
                 RecoveryFact::SealedKeysRemoved {}
                 | RecoveryFact::RequestWithdrawn {}
                 | RecoveryFact::RequestRefused { .. },

@@ -1,0 +1,58 @@
+//! Signing out devices that may be in the wrong hands, together with what they have prepared on the server.
+
+use std::collections::BTreeSet;
+
+use alphorn_model::{
+    Aggregate, Fact, Refusal,
+    fact::{AccountFact, DelayedEventFact, KeysFact},
+};
+use alphorn_store::Reader;
+
+use crate::{
+    AccountHandle, ReadError,
+    delayed_events::{DELAYED_EVENTS_MAX, ends_call},
+};
+
+/// Returns the facts that sign out the selected devices of a user, including a dehydrated one, and cancel their delayed
+/// events. `is_selected` also receives the ids of devices that have signed out themselves and left delayed events.
+///
+/// # Errors
+/// If the store fails.
+pub fn sign_out_facts(
+    reader: &Reader<'_>,
+    user: &str,
+    is_selected: impl Fn(&str) -> bool,
+) -> Result<Vec<Fact>, ReadError> {
+    let devices =
+        reader.devices(user)?.into_iter().map(|found| found.device).filter(|device| is_selected(device));
+    let mut facts: Vec<_> =
+        devices.map(|device| Fact::Account(AccountFact::DeviceDeleted { device })).collect();
+    if !facts.is_empty() {
+        facts.push(Fact::Keys(KeysFact::DeviceListChanged {}));
+    }
+    if reader.dehydrated_device(user)?.is_some_and(|(device, _)| is_selected(&device)) {
+        facts.push(Fact::Keys(KeysFact::DehydratedDeviceSet { device: None, data: None }));
+    }
+    let events =
+        reader.delayed_events_of(user, DELAYED_EVENTS_MAX)?.into_iter().map(|scheduled| scheduled.event);
+    let cancelled = events.filter(|event| is_selected(&event.device) && !ends_call(event));
+    facts.extend(
+        cancelled.map(|event| Fact::DelayedEvent(DelayedEventFact::Ended { id: event.id, sent: false })),
+    );
+    Ok(facts)
+}
+
+impl AccountHandle<'_> {
+    /// Deletes devices with their tokens, keys, messages and delayed events.
+    ///
+    /// # Errors
+    /// That nothing can be written now.
+    pub async fn delete_devices(self, devices: Vec<String>) -> Result<(), Refusal> {
+        let (user, devices) = (self.user().to_string(), BTreeSet::from_iter(devices));
+        self.engine()
+            .decide(Aggregate::User(user.clone()), move |reader| {
+                Ok((sign_out_facts(reader, &user, |device| devices.contains(device))?, ()))
+            })
+            .await
+    }
+}
