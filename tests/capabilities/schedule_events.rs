@@ -58,3 +58,20 @@ async fn a_thief_cannot_act_after_being_signed_out() {
     anna.post(&format!("{CLIENT}/logout"), json!({})).await.expect_ok();
     send(&own).await.expect_ok();
 }
+
+#[tokio::test]
+async fn the_text_of_a_cancelled_message_is_deleted_from_the_disk() {
+    let mut server = Server::start().await;
+    let anna = server.register("anna").await;
+    let (first, second) = (anna.create_room(json!({})).await, anna.create_room(json!({})).await);
+    let cancelled = schedule_message(&anna, &first, "a cancelled diagnosis").await;
+    schedule_message(&anna, &second, "a waiting diagnosis").await;
+    anna.post(&format!("{cancelled}/cancel"), json!({})).await.expect_ok();
+    server.stop().await;
+    for command in ["check", "rebuild", "check"] {
+        assert!(server.run(&["store", command]).status.success(), "{command}");
+    }
+    let database = std::fs::read(server.data_dir().join("alphorn.db")).unwrap();
+    let database = String::from_utf8_lossy(&database);
+    assert!(database.contains("a waiting diagnosis") && !database.contains("a cancelled diagnosis"));
+}

@@ -169,7 +169,7 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
         "delayed_events",
         "id TEXT PRIMARY KEY, user TEXT NOT NULL, device TEXT NOT NULL, txn TEXT, event TEXT NOT NULL, \
          scheduled_at INTEGER NOT NULL, due INTEGER NOT NULL, restarted INTEGER NOT NULL, ended_at INTEGER, \
-         sent INTEGER NOT NULL",
+         sent INTEGER NOT NULL, pos INTEGER NOT NULL",
     ),
     ("dehydrated_devices", "user TEXT PRIMARY KEY, device TEXT NOT NULL, data TEXT NOT NULL"),
     (

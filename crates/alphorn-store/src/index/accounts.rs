@@ -6,8 +6,8 @@ use alphorn_model::{
 };
 
 use super::{
-    Write, account_data, devices, filters, follow_ups, groups, invitations, keys, members, pushers, raw,
-    receipts, recovery, user_directory,
+    Write, account_data, delayed_events, devices, filters, follow_ups, groups, invitations, keys, members,
+    pushers, raw, receipts, recovery, user_directory,
 };
 use crate::{Reader, Result};
 
@@ -334,6 +334,7 @@ fn deactivate(write: &Write<'_>, erase: bool) -> Result<()> {
     for device in write.reader().devices(write.subject)? {
         devices::apply(write, &AccountFact::DeviceDeleted { device: device.device })?;
     }
+    delayed_events::remove_contents(write, None)?;
     for table in [
         "profiles",
         "pushers",

@@ -2,12 +2,12 @@
 //! requests.
 
 use alphorn_model::{
-    TimestampMs,
+    Position, TimestampMs,
     fact::{DelayedEvent, DelayedEventFact},
 };
 use rusqlite::Row;
 
-use super::Write;
+use super::{Write, retention};
 use crate::{Reader, Result, StoreError};
 
 /// How long outcomes are kept.
@@ -124,7 +124,7 @@ pub(super) fn apply(write: &Write<'_>, fact: &DelayedEventFact) -> Result<()> {
             let text = serde_json::to_string(event)
                 .map_err(|error| StoreError::Inconsistent(format!("a delayed event is not JSON: {error}")))?;
             write.run(
-                "INSERT OR REPLACE INTO delayed_events VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, 0, NULL, 0)",
+                "INSERT OR REPLACE INTO delayed_events VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, 0, NULL, 0, ?8)",
                 (
                     &event.id,
                     write.subject,
@@ -133,6 +133,7 @@ pub(super) fn apply(write: &Write<'_>, fact: &DelayedEventFact) -> Result<()> {
                     text,
                     write.time,
                     write.time.saturating_add(event.delay_ms),
+                    write.pos.0,
                 ),
             )?;
         }
@@ -144,6 +145,7 @@ pub(super) fn apply(write: &Write<'_>, fact: &DelayedEventFact) -> Result<()> {
             )?;
         }
         DelayedEventFact::Ended { id, sent } => {
+            remove_contents(write, Some(id))?;
             write.run(
                 "UPDATE delayed_events SET event = '', ended_at = ?3, sent = ?4 \
                  WHERE id = ?1 AND user = ?2 AND ended_at IS NULL",
@@ -156,6 +158,22 @@ pub(super) fn apply(write: &Write<'_>, fact: &DelayedEventFact) -> Result<()> {
                 (write.subject, write.time.saturating_sub(OUTCOME_LIFETIME_MS), OUTCOMES_MAX),
             )?;
         }
+    }
+    Ok(())
+}
+
+/// Removes the content of one or all scheduled events of the user from the log. Otherwise, it would outlast the lifetime
+/// of the message.
+pub(super) fn remove_contents(write: &Write<'_>, id: Option<&str>) -> Result<()> {
+    let sql = "SELECT pos FROM delayed_events WHERE user = ?1 AND ended_at IS NULL AND id = coalesce(?2, id)";
+    for pos in write.reader().all(sql, (write.subject, id), |row| Ok(Position(row.get(0)?)))? {
+        retention::rewrite_record(write.connection, pos.seq(), |record| {
+            let content =
+                record.pointer_mut(&format!("/facts/{}/delayed_event/scheduled/content", pos.index()));
+            content
+                .and_then(|content| content.as_object_mut())
+                .is_some_and(|content| !std::mem::take(content).is_empty())
+        })?;
     }
     Ok(())
 }

@@ -264,8 +264,26 @@ pub(super) fn end_purge(write: &Write<'_>, nid: i64) -> Result<()> {
     Ok(())
 }
 
-/// Removes the contents of events from a record of the log, and stores the original hash of the record.
+/// Removes the contents of events from a record of the log.
 fn remove_contents(connection: &Connection, seq: Seq, facts: &[usize]) -> Result<()> {
+    rewrite_record(connection, seq, |record| {
+        let mut changed = false;
+        for fact in facts {
+            let pdu = record.pointer_mut(&format!("/facts/{fact}/room/event/pdu"));
+            if let Some(pdu) = pdu.and_then(Value::as_object_mut) {
+                changed |= strip(pdu);
+            }
+        }
+        changed
+    })
+}
+
+/// Changes a record of the log, and stores its original hash. `change` returns false if it has changed nothing.
+pub(super) fn rewrite_record(
+    connection: &Connection,
+    seq: Seq,
+    change: impl FnOnce(&mut Value) -> bool,
+) -> Result<()> {
     let body = connection
         .prepare_cached("SELECT body FROM log WHERE seq = ?1")?
         .query_row([seq], |row| row.get::<_, Vec<u8>>(0))
@@ -275,15 +293,8 @@ fn remove_contents(connection: &Connection, seq: Seq, facts: &[usize]) -> Result
     // Contents that were stored before there was a limit may be nested deeper than a `Value` can be.
     let text = String::from_utf8_lossy(&body);
     let mut record: Value = serde_json::from_str(&json::repair(&text, RECORD_DEPTH_MAX)).map_err(broken)?;
-    let mut changed = false;
-    for fact in facts {
-        let pdu = record.pointer_mut(&format!("/facts/{fact}/room/event/pdu"));
-        if let Some(pdu) = pdu.and_then(Value::as_object_mut) {
-            changed |= strip(pdu);
-        }
-    }
     // If the log is applied again, the contents are already removed.
-    if !changed {
+    if !change(&mut record) {
         return Ok(());
     }
     let hash: [u8; 32] = Sha256::digest(&body).into();
