@@ -164,3 +164,48 @@ async fn three_hundred_people_are_imported_and_join_their_rooms_although_the_ser
     let again = json!({"user_ids": [person.user_id]});
     assert_eq!(root.post(&invitations, again).await.expect_ok()["invitations"], json!([]));
 }
+
+#[tokio::test]
+async fn an_import_does_not_trust_profiles_and_does_not_bring_back_people_who_left() {
+    let server = Server::start().await;
+    let (root, eva) = (administrator(&server).await, server.register("eva").await);
+    let profile = format!("/_matrix/client/v3/profile/{}", segment(&eva.user_id));
+    let person = format!("{ADMIN}/people/{}", segment(&eva.user_id));
+    let list = |department: &str, confirmed: bool| {
+        json!([{"username": "eva", "suggested": true, "confirmed": confirmed, "display_name": "Eva Roth",
+            "department": department, "groups": [department]}])
+    };
+    eva.put(&format!("{profile}/displayname"), json!({"displayname": "Eva Roth"})).await.expect_ok();
+    assert_eq!(
+        column(&import(&root, &list("Personnel", false), false).await, "problem"),
+        ["unconfirmed_account"]
+    );
+    assert_eq!(column(&import(&root, &list("Personnel", true), false).await, "username"), ["eva"]);
+
+    eva.put(&format!("{profile}/displayname"), json!({"displayname": "Evi"})).await.expect_ok();
+    eva.delete(&format!("{profile}/io.alphorn.department")).await.expect_ok();
+    import(&root, &list("Kitchen", false), false).await;
+    let groups = root.get(&person).await.expect_ok()["groups"].clone();
+    assert_eq!((&groups[0]["name"], &groups[1]), (&json!("Kitchen"), &Value::Null));
+
+    root.post(&format!("{person}/deactivate"), json!({})).await.expect_ok();
+    assert_eq!(column(&import(&root, &list("Kitchen", true), false).await, "problem"), ["former_person"]);
+    let namesake = json!([{"username": "eva", "suggested": true, "display_name": "Eva Weiss"}]);
+    assert_eq!(column(&import(&root, &namesake, false).await, "username"), ["eva2"]);
+}
+
+#[tokio::test]
+async fn a_corrected_email_address_ends_the_invitation() {
+    let server = Server::start().await;
+    let root = administrator(&server).await;
+    let list = |email: &str| json!([{"username": "eva", "display_name": "Eva Roth", "email": email}]);
+    let users = column(&import(&root, &list("wrong@example.org"), false).await, "user_id");
+    let invited =
+        root.post(&format!("{ADMIN}/people/invitations"), json!({"user_ids": users})).await.expect_ok();
+    let check = async || {
+        server.post("/_alphorn/v1/invitation", json!({"code": invited["invitations"][0]["code"]})).await
+    };
+    check().await.expect_ok();
+    import(&root, &list("eva@example.org"), false).await;
+    assert_ne!(check().await.status, 200);
+}

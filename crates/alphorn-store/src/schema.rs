@@ -75,6 +75,11 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
          suspended INTEGER NOT NULL DEFAULT 0, erased INTEGER NOT NULL DEFAULT 0, appservice TEXT, \
          created_at INTEGER NOT NULL",
     ),
+    // What identifies a person in imported lists. It remains after a deactivation without erasure.
+    (
+        "imported_fields",
+        "user TEXT NOT NULL, key TEXT NOT NULL, value TEXT NOT NULL, PRIMARY KEY (user, key)",
+    ),
     ("profiles", "user TEXT NOT NULL, key TEXT NOT NULL, value TEXT NOT NULL, PRIMARY KEY (user, key)"),
     (
         "devices",

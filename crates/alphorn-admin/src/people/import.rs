@@ -14,7 +14,7 @@ use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::import_row::{ImportProblem, ImportRow, resolve_username};
+use super::import_row::{ImportProblem, ImportRow, profile_text, resolve_username};
 use crate::{
     api::{AdminRequest, Empty},
     groups::new_group_rooms,
@@ -178,8 +178,9 @@ async fn plan_all(app: &App, rows: Vec<ImportRow>) -> Result<Vec<std::result::Re
                 Ok(checked) => checked,
                 Err(problem) => return Ok(Err(problem)),
             };
-            let Some(user) = resolve_username(reader, &suggested, &row)? else {
-                return Ok(Err(ImportProblem::UsernameTaken));
+            let user = match resolve_username(reader, &suggested, &row)? {
+                Ok(user) => user,
+                Err(problem) => return Ok(Err(problem)),
             };
             if usernames::is_reserved(&services, &user) {
                 return Ok(Err(ImportProblem::ReservedUsername));
@@ -240,8 +241,11 @@ fn former_department(
     if !has_changed || !row.department.as_deref().is_some_and(is_group) {
         return Ok(None);
     }
-    let former = reader.profile_field(user.as_str(), DEPARTMENT)?;
-    let former: Option<String> = former.and_then(|value| serde_json::from_str(value.get()).ok());
+    let former = reader.imported_field(user.as_str(), DEPARTMENT)?.or(profile_text(
+        reader,
+        user.as_str(),
+        DEPARTMENT,
+    )?);
     let former = former.filter(|former| !is_group(former));
     let Some(group) = former.map(|former| reader.group_by_name(&former)).transpose()?.flatten() else {
         return Ok(None);

@@ -2,7 +2,7 @@
 
 use alphorn_engine::ReadError;
 use alphorn_model::{OwnedUserId, UserId, text::fold, work_profile::EMAIL};
-use alphorn_store::Reader;
+use alphorn_store::{Account, Reader};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -29,6 +29,9 @@ pub(super) struct ImportRow {
     /// a number.
     #[serde(default)]
     suggested: bool,
+    /// Whether a matching account is used even if no import has created it: see the problem `unconfirmed_account`.
+    #[serde(default)]
+    confirmed: bool,
     /// How many suitable usernames to skip, because other people of the list with the same suggestion have them.
     #[serde(default)]
     pub(super) skip: usize,
@@ -67,6 +70,9 @@ pub(super) enum ImportProblem {
     UsernameTaken,
     /// The username belonged to somebody who left, and cannot be used again.
     FormerPerson,
+    /// An account has this name or e-mail address, but its user could have entered them. Repeat with `confirmed` if it
+    /// belongs to this person.
+    UnconfirmedAccount,
     /// The phone number contains other characters than digits and ` +-/().*#,`.
     InvalidPhone,
     /// The e-mail address is not valid.
@@ -109,44 +115,67 @@ impl ImportRow {
     }
 }
 
+/// Whether an existing account belongs to a person of the list.
+enum Ownership {
+    SamePerson,
+    OtherPerson,
+    /// Only the administrator can decide.
+    Uncertain(ImportProblem),
+}
+
 /// The username of a person: the given one, or the first suitable one that starts with the suggestion.
 pub(super) fn resolve_username(
     reader: &Reader<'_>,
     suggested: &OwnedUserId,
     row: &ImportRow,
-) -> Result<Option<OwnedUserId>, ReadError> {
+) -> Result<Result<OwnedUserId, ImportProblem>, ReadError> {
     if !row.suggested {
-        return Ok(Some(suggested.clone()));
+        return Ok(Ok(suggested.clone()));
     }
-    let mut skip = row.skip;
+    let (mut skip, mut doubt) = (row.skip, None);
     for number in 1..=USERNAMES_TRIED_MAX {
         let number = if number == 1 { String::new() } else { number.to_string() };
         let id = format!("@{}{number}:{}", suggested.localpart(), suggested.server_name());
-        let Ok(user) = UserId::parse(id) else { return Ok(None) };
+        let Ok(user) = UserId::parse(id) else { break };
         let account = reader.account(user.as_str())?;
-        let is_suitable = match account {
-            None => true,
-            Some(account) => !account.deactivated && is_same_person(reader, &account.user, row)?,
-        };
-        match (is_suitable, skip) {
-            (true, 0) => return Ok(Some(user)),
-            (true, _) => skip -= 1,
-            (false, _) => {}
+        match account.map(|account| ownership(reader, &account, row)).transpose()? {
+            Some(Ownership::OtherPerson) => {}
+            // An account with a higher number may be known to be this person's.
+            Some(Ownership::Uncertain(problem)) => doubt = doubt.or(Some(problem)),
+            None if doubt.is_some() => break,
+            None | Some(Ownership::SamePerson) if skip > 0 => skip -= 1,
+            None | Some(Ownership::SamePerson) => return Ok(Ok(user)),
         }
     }
-    Ok(None)
+    Ok(Err(doubt.unwrap_or(ImportProblem::UsernameTaken)))
 }
 
-fn is_same_person(reader: &Reader<'_>, user: &str, row: &ImportRow) -> Result<bool, ReadError> {
-    let field = |key: &str| -> Result<Option<String>, ReadError> {
-        let value = reader.profile_field(user, key)?;
-        Ok(value.and_then(|value| serde_json::from_str(value.get()).ok()))
+fn ownership(reader: &Reader<'_>, account: &Account, row: &ImportRow) -> Result<Ownership, ReadError> {
+    let is_imported = reader.imported_field(&account.user, "displayname")?.is_some();
+    if account.deactivated && !is_imported {
+        return Ok(Ownership::Uncertain(ImportProblem::FormerPerson));
+    }
+    let field = |key: &str| match is_imported {
+        true => Ok(reader.imported_field(&account.user, key)?),
+        false => profile_text(reader, &account.user, key),
     };
     let email = row.email.as_deref().map(str::trim).filter(|email| !email.is_empty());
-    if let (Some(stored), Some(email)) = (field(EMAIL)?.filter(|email| !email.is_empty()), email) {
-        return Ok(stored.eq_ignore_ascii_case(email));
-    }
-    Ok(field("displayname")?.is_some_and(|name| fold(name.trim()) == fold(row.display_name.trim())))
+    let matches = match (field(EMAIL)?.filter(|email| !email.is_empty()), email) {
+        (Some(stored), Some(email)) => stored.eq_ignore_ascii_case(email),
+        _ => field("displayname")?.is_some_and(|name| fold(name.trim()) == fold(row.display_name.trim())),
+    };
+    // Anybody with a registration token can create an account with a colleague's name.
+    let is_trusted = is_imported || account.admin || row.confirmed;
+    Ok(match (matches, is_trusted) {
+        (false, _) => Ownership::OtherPerson,
+        (true, true) => Ownership::SamePerson,
+        (true, false) => Ownership::Uncertain(ImportProblem::UnconfirmedAccount),
+    })
+}
+
+/// Returns a profile field, if it is a text.
+pub(super) fn profile_text(reader: &Reader<'_>, user: &str, key: &str) -> Result<Option<String>, ReadError> {
+    Ok(reader.profile_field(user, key)?.and_then(|value| serde_json::from_str(value.get()).ok()))
 }
 
 #[cfg(test)]

@@ -3,11 +3,15 @@
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, OwnedUserId, RawJson, Refusal,
     fact::{AccountFact, AuditAction},
+    work_profile::{DEPARTMENT, EMAIL},
 };
 use alphorn_store::Reader;
 
 use super::Admin;
 use crate::ReadError;
+
+/// The fields by which later imports recognise a person and a change of department.
+const IDENTITY_FIELDS: [&str; 3] = ["displayname", EMAIL, DEPARTMENT];
 
 /// A person of an imported list.
 #[derive(Debug, Clone, Default)]
@@ -46,7 +50,9 @@ impl ImportedPerson {
         for (key, value) in &self.fields {
             let stored = reader.profile_field(user, key)?;
             let stored: Option<String> = stored.and_then(|stored| serde_json::from_str(stored.get()).ok());
-            if stored.as_ref() != Some(value) {
+            let is_outdated =
+                IDENTITY_FIELDS.contains(key) && reader.imported_field(user, key)?.as_ref() != Some(value);
+            if is_outdated || stored.as_ref() != Some(value) {
                 changed.push(*key);
             }
         }
@@ -60,6 +66,12 @@ impl ImportedPerson {
         let mut facts = Vec::from_iter(is_new.then_some(Fact::Account(registered)));
         for (key, value) in &self.fields {
             if is_new || matches!(effect, ImportEffect::Changed(keys) if keys.contains(key)) {
+                if IDENTITY_FIELDS.contains(key) {
+                    facts.push(Fact::Account(AccountFact::FieldImported {
+                        key: (*key).to_owned(),
+                        value: value.clone(),
+                    }));
+                }
                 let value = Some(RawJson::of(value).map_err(|_| Refusal::internal())?);
                 facts.push(Fact::Account(AccountFact::ProfileChanged { key: (*key).to_owned(), value }));
             }
@@ -82,7 +94,16 @@ impl Admin {
         let action: AuditAction = self.action("people.import").on_target(user.as_str());
         self.execute(Aggregate::User(name.clone()), action, move |reader| {
             let effect = person.preview(reader, &name)?;
-            Ok((person.facts(&effect)?, effect))
+            let mut facts = person.facts(&effect)?;
+            // The previous address may belong to somebody else, who has received the invitation.
+            let changes_email = matches!(&effect, ImportEffect::Changed(keys) if keys.contains(&EMAIL));
+            if changes_email
+                && reader.imported_field(&name, EMAIL)?.is_some()
+                && reader.invitation(&name)?.is_some()
+            {
+                facts.push(Fact::Account(AccountFact::InvitationEnded {}));
+            }
+            Ok((facts, effect))
         })
         .await
     }

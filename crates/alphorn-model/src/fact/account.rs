@@ -75,6 +75,13 @@ pub enum AccountFact {
         /// The JSON value; `None` if the field was removed.
         value: Option<RawJson>,
     },
+    /// An administrator imported a profile field. Later imports rely on this value, because users can change their profile.
+    FieldImported {
+        /// The key of the profile field.
+        key: String,
+        /// The text in the list.
+        value: String,
+    },
     /// A device was created, or signed in again with the same id.
     DeviceCreated {
         /// The device id.

@@ -181,6 +181,13 @@ impl Reader<'_> {
             .transpose()
     }
 
+    /// Returns a profile field as the last import has set it.
+    pub fn imported_field(&self, user: &str, key: &str) -> Result<Option<String>> {
+        self.one("SELECT value FROM imported_fields WHERE user = ?1 AND key = ?2", (user, key), |row| {
+            row.get(0)
+        })
+    }
+
     /// Returns all profile fields.
     pub fn profile(&self, user: &str) -> Result<Vec<(String, RawJson)>> {
         let rows =
@@ -271,6 +278,9 @@ fn apply_account_part(write: &Write<'_>, fact: &AccountFact) -> Result<()> {
         AccountFact::AccountDataSet { room, kind, content } => {
             account_data::set(write, room.as_deref().map(|room| room.as_str()), kind, content)
         }
+        AccountFact::FieldImported { key, value } => write
+            .run("INSERT OR REPLACE INTO imported_fields VALUES (?1, ?2, ?3)", (write.subject, key, value))
+            .map(drop),
         AccountFact::FilterStored { filter, definition } => filters::store(write, filter, definition),
         AccountFact::ReceiptMoved { room, kind, thread, event, ts } => {
             receipts::set(write, room, kind, thread.as_deref(), event, *ts)
@@ -350,6 +360,7 @@ fn deactivate(write: &Write<'_>, erase: bool) -> Result<()> {
         write.run(&format!("DELETE FROM {table} WHERE user = ?1"), [write.subject])?;
     }
     invitations::end(write)?;
+    write.run("DELETE FROM imported_fields WHERE user = ?1 AND ?2", (write.subject, erase))?;
     keys::delete_user(write)?;
     recovery::delete_user(write)?;
     groups::remove_user(write)?;

@@ -7,6 +7,8 @@ import type { TableRow } from "./table.ts";
 export interface ImportedPerson {
     username: string;
     suggested: boolean;
+    /** The administrator has confirmed that a matching account is this person's. */
+    confirmed?: boolean;
     skip: number;
     display_name: string;
     department: string | null;

@@ -42,10 +42,13 @@ export function ImportPage() {
     const action = useAsyncAction();
     const show = (done: number, all: number): void => setProgress({ done, all });
 
-    const check = async (open: OpenList, fields: Columns, rooms: boolean): Promise<void> => {
+    const check = async (open: OpenList, fields: Columns, rooms: boolean, confirmed: number[] = []): Promise<void> => {
         setPreview(null);
         if (!hasName(fields)) return;
-        const people = readPeople(open.rows, fields, rooms);
+        const people = readPeople(open.rows, fields, rooms).map(({ line, person }) => ({
+            line,
+            person: { ...person, confirmed: confirmed.includes(line) },
+        }));
         await action.run(async () => setPreview(await previewImport(admin, people, show)));
         setProgress(null);
     };
@@ -62,6 +65,8 @@ export function ImportPage() {
         action.clear();
     };
     const changing = preview?.lines.filter(({ effect }) => effect === "created" || effect === "changed") ?? [];
+    const unconfirmed =
+        preview?.lines.filter(({ problem }) => problem === "unconfirmed_account").map(({ line }) => line) ?? [];
     const start = async (): Promise<void> => {
         if (!preview) return;
         await action.run(async () => {
@@ -133,6 +138,17 @@ export function ImportPage() {
                 </div>
             )}
             {action.error && preview && <p className="hint">{t("adminImport.again")}</p>}
+            {list && unconfirmed.length > 0 && (
+                <div className="row wrap">
+                    <p className="notice urgent grow">{t("adminImport.unconfirmedHint")}</p>
+                    <Button
+                        disabled={action.busy}
+                        onClick={() => void check(list, columns, departmentRooms, unconfirmed)}
+                    >
+                        {t("adminImport.confirmAccounts")}
+                    </Button>
+                </div>
+            )}
             {list && preview && <ImportTable preview={preview} />}
         </Page>
     );

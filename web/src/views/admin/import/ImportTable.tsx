@@ -26,6 +26,7 @@ const PROBLEMS: Record<ImportProblem, TranslationKey> = {
     reserved_username: "adminImport.reservedUsername",
     username_taken: "adminImport.usernameTaken",
     former_person: "adminImport.formerPerson",
+    unconfirmed_account: "adminImport.unconfirmed",
     invalid_phone: "adminImport.invalidPhone",
     invalid_email: "adminImport.invalidEmail",
     field_too_long: "adminImport.fieldTooLong",
