@@ -11,7 +11,7 @@ use lettre::{
     },
 };
 
-/// The timeout of each step of a conversation with the mail server.
+/// The timeout of a conversation with the mail server.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// How the connection to the mail server is encrypted.
@@ -108,7 +108,7 @@ impl Mailer {
 
     /// Checks that the mail server accepts e-mail from this server.
     pub(crate) async fn check_connection(&self) -> Result<(), MailError> {
-        match self.transport.test_connection().await {
+        match with_timeout(self.transport.test_connection()).await? {
             Ok(true) => Ok(()),
             Ok(false) => Err(MailError::Unavailable("it closes connections".to_owned())),
             Err(error) => Err(MailError::Unavailable(describe(&error))),
@@ -132,7 +132,7 @@ impl Mailer {
             .header(ContentType::TEXT_PLAIN)
             .body(body)
             .map_err(|error| MailError::Refused(error.to_string()))?;
-        match self.transport.send(message).await {
+        match with_timeout(self.transport.send(message)).await? {
             Ok(_) => Ok(()),
             // The connection works, so an error of the client concerns this e-mail, for example its address.
             Err(error) if error.is_permanent() || error.is_client() => {
@@ -142,6 +142,12 @@ impl Mailer {
             Err(error) => Err(MailError::Unavailable(describe(&error))),
         }
     }
+}
+
+/// Limits a conversation. The library's own timeout only applies to connecting.
+async fn with_timeout<T>(conversation: impl Future<Output = T>) -> Result<T, MailError> {
+    let result = tokio::time::timeout(TIMEOUT, conversation).await;
+    result.map_err(|_| MailError::Unavailable("it does not respond".to_owned()))
 }
 
 /// The error with its causes.
