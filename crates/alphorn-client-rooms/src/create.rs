@@ -106,7 +106,7 @@ async fn create_room(
     room.invite = invite;
     room.is_direct = body.is_direct.unwrap_or(false);
     let direct_to = match room.invite.as_slice() {
-        [invited] if room.is_direct => Some(invited.clone()),
+        [invited] if direct::is_direct_chat(&room) => Some(invited.clone()),
         _ => None,
     };
     let pending = app.pending_joins().start(&client.user);

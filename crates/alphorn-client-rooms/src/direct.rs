@@ -1,7 +1,7 @@
 //! Direct chats within an organisation. The other person joins without accepting an invitation, so that the first
 //! message arrives like any other. Where strangers can register, invitations have to be accepted.
 
-use alphorn_domain::MemberDetails;
+use alphorn_domain::{MemberDetails, NewRoom, Preset};
 use alphorn_engine::{RoomCommand, ignored_users};
 use alphorn_http::App;
 use alphorn_model::fact::{AccountFact, Fact};
@@ -16,6 +16,13 @@ const DIRECT_CHATS: &str = "m.direct";
 /// The maximum number of direct chats with the same person that open without an invitation. Otherwise somebody could
 /// fill the other person's list of rooms.
 const CHATS_MAX: usize = 5;
+
+/// Returns true for a private chat. Nobody becomes a member of a public room or a space without accepting.
+pub(crate) fn is_direct_chat(room: &NewRoom) -> bool {
+    let has_join_rules = room.initial_state.iter().any(|(event_type, ..)| event_type == "m.room.join_rules");
+    let is_public = room.public || matches!(room.preset, Some(Preset::PublicChat)) || has_join_rules;
+    room.is_direct && !is_public && !room.creation_content.contains_key("type")
+}
 
 /// Joins the invited user to a new direct chat, unless they ignore its creator or have many chats with them.
 pub(crate) async fn join_invited(
