@@ -19,6 +19,7 @@ use tokio::signal::unix::Signal;
 use tokio::sync::watch;
 
 use self::account_key::AccountKey;
+use self::challenges::Listener;
 use crate::certificates::{ACME_FILE, AcmeCertificate, Certificates};
 use crate::config::{Config, domain_of};
 use crate::data_dir::{make_private_folder, write_file};
@@ -72,27 +73,35 @@ impl AcmeClient {
         challenges::routes(self.key.thumbprint())
     }
 
-    /// Answers challenges at `tls.acme.listen` until `stopping` is true.
-    pub(crate) async fn listen(
+    /// Returns the listener for `tls.acme.listen`, which ends when `stopping` is true.
+    pub(crate) fn listener(
         &self,
         config: &Config,
         metrics: Arc<Metrics>,
         stopping: watch::Receiver<bool>,
-    ) -> anyhow::Result<()> {
-        let address = &config.tls.acme.listen;
-        let socket = challenges::bind(address.parse()?).await;
-        let socket =
-            socket.with_context(|| format!("cannot listen on {address} for the authority's challenges"))?;
+    ) -> anyhow::Result<Listener> {
         let routes =
             challenges::with_redirect(self.routes(), config.public_base_url.as_deref().unwrap_or_default());
-        tokio::spawn(HttpServer::new(routes, config, metrics, stopping)?.accept(socket, None));
-        Ok(())
+        Ok(Listener::new(
+            config.tls.acme.listen.parse()?,
+            HttpServer::new(routes, config, metrics, stopping)?,
+        ))
     }
 
     /// Renews the certificate whenever it is due. `reload` ends the pause after a failure. Never returns.
-    pub(crate) async fn renew_regularly(self, certificates: Arc<Certificates>, mut reload: Signal) {
+    pub(crate) async fn renew_regularly(
+        self,
+        certificates: Arc<Certificates>,
+        mut listener: Listener,
+        mut reload: Signal,
+    ) {
         let mut retry_delay = RETRY_DELAY_MIN;
         loop {
+            if let Err(error) = listener.open().await {
+                tracing::warn!(
+                    "{error:#}; the program on port 80 must forward /.well-known/acme-challenge/ to Alphorn"
+                );
+            }
             let current =
                 certificates.acme().filter(|current| current.matches(&self.directory_url, &self.names));
             let due_ms = current.map_or(0, |current| current.renewal_time_ms());
@@ -152,7 +161,7 @@ pub(crate) fn obtain_first(config: &Config) -> anyhow::Result<()> {
     let (_stop, stopping) = watch::channel(false);
     // The listener ends with the runtime.
     tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
-        client.listen(config, Arc::new(Metrics::new()), stopping).await?;
+        client.listener(config, Arc::new(Metrics::new()), stopping)?.open().await?;
         client.obtain().await.map(drop)
     })
 }

@@ -123,7 +123,7 @@ async fn serve(config: &Config, environment: &Environment) -> anyhow::Result<(Wr
         Arc::clone(&metrics),
     )?;
     let check = Arc::clone(&health.check);
-    let challenges = start_acme(config, &prepared, &metrics, stopping.clone()).await?;
+    let challenges = start_acme(config, &prepared, &metrics, stopping.clone())?;
     let router = with_metrics(api.merge(challenges).merge(health::routes(health)), Arc::clone(&metrics));
     let server = HttpServer::new(router, config, metrics, stopping.clone())?;
     // The control socket is opened first, so that a server that responds also accepts commands.
@@ -160,7 +160,7 @@ async fn serve(config: &Config, environment: &Environment) -> anyhow::Result<(Wr
 }
 
 /// Starts to renew the certificate with ACME, if that is enabled. Returns the route for challenges.
-async fn start_acme(
+fn start_acme(
     config: &Config,
     identity: &ServerIdentity,
     metrics: &Arc<Metrics>,
@@ -170,14 +170,13 @@ async fn start_acme(
         return Ok(axum::Router::new());
     }
     let client = AcmeClient::new(config, &identity.key.seed, Arc::new(SystemClock))?;
-    // People can communicate without a new certificate, so the server starts in any case.
-    if let Err(error) = client.listen(config, Arc::clone(metrics), stopping).await {
-        tracing::warn!(
-            "{error:#}; the program on port 80 must forward /.well-known/acme-challenge/ to Alphorn"
-        );
-    }
+    let listener = client.listener(config, Arc::clone(metrics), stopping)?;
     let routes = client.routes();
-    tokio::spawn(client.renew_regularly(Arc::clone(&identity.certificates), signal(SignalKind::hangup())?));
+    tokio::spawn(client.renew_regularly(
+        Arc::clone(&identity.certificates),
+        listener,
+        signal(SignalKind::hangup())?,
+    ));
     Ok(routes)
 }
 

@@ -3,7 +3,9 @@
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::Arc;
 
+use anyhow::Context as _;
 use axum::Router;
 use axum::extract::Path;
 use axum::response::Redirect;
@@ -11,7 +13,7 @@ use axum::routing::get;
 use http::{StatusCode, Uri};
 use tokio::net::TcpListener;
 
-use crate::http_server;
+use crate::http_server::{self, HttpServer};
 
 const TOKEN_BYTES_MAX: usize = 256;
 
@@ -39,8 +41,32 @@ pub(super) fn with_redirect(routes: Router, base_url: &str) -> Router {
     }))
 }
 
+/// The unencrypted port to which the authority connects.
+pub(crate) struct Listener {
+    address: SocketAddr,
+    server: Arc<HttpServer>,
+    is_open: bool,
+}
+
+impl Listener {
+    pub(super) const fn new(address: SocketAddr, server: Arc<HttpServer>) -> Self {
+        Self { address, server, is_open: false }
+    }
+
+    /// Starts to accept connections, unless that has succeeded before.
+    pub(super) async fn open(&mut self) -> anyhow::Result<()> {
+        if !self.is_open {
+            let failure = || format!("cannot listen on {} for the authority's challenges", self.address);
+            let socket = bind(self.address).await.with_context(failure)?;
+            tokio::spawn(Arc::clone(&self.server).accept(socket, None));
+            self.is_open = true;
+        }
+        Ok(())
+    }
+}
+
 /// Opens the socket. On machines without IPv6, `[::]` means all IPv4 addresses.
-pub(super) async fn bind(address: SocketAddr) -> io::Result<TcpListener> {
+async fn bind(address: SocketAddr) -> io::Result<TcpListener> {
     match http_server::bind(address).await {
         Err(_) if address.is_ipv6() && address.ip().is_unspecified() => {
             http_server::bind((Ipv4Addr::UNSPECIFIED, address.port()).into()).await

@@ -18,7 +18,7 @@ use super::CertificateError;
 use super::authority_key::KeyFile;
 use super::constraints::Constraints;
 use crate::addresses::outward_addresses;
-use crate::config::Config;
+use crate::config::{Config, domain_of};
 use crate::data_dir::{DataDir, make_private_folder, read_text, write_file};
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
@@ -242,7 +242,8 @@ fn fixed_names(config: &Config, name: &ServerName, host_name: &str) -> BTreeSet<
         ["localhost", "127.0.0.1", "::1"].into_iter().map(str::to_owned).collect();
     names.insert(name.host().trim_matches(['[', ']']).to_owned());
     names.insert(host_name.to_owned());
-    names.extend(config.tls.extra_names.iter().cloned());
+    names.extend(config.tls.extra_names.iter().chain(&config.tls.acme.extra_names).cloned());
+    names.extend(config.cluster.node_url.as_deref().and_then(domain_of).filter(|_| config.tls.acme.enabled));
     let public = config.public_base_url.as_ref().and_then(|url| url.parse::<http::Uri>().ok());
     names.extend(public.and_then(|uri| uri.host().map(|host| host.trim_matches(['[', ']']).to_owned())));
     let addresses =

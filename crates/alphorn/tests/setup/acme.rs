@@ -1,7 +1,7 @@
 //! Certificates from Pebble, the ACME server that Let's Encrypt provides for tests.
 
 use std::io::{Read as _, Write as _};
-use std::net::{SocketAddr, TcpStream};
+use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::path::Path;
 use std::process::{Command, Output};
 use std::sync::Arc;
@@ -154,6 +154,7 @@ fn the_setup_obtains_a_certificate_or_explains_why_it_cannot() {
     assert!(response.contains("strict-transport-security"), "{response}");
 
     let unencrypted = local(authority.challenge_port());
+    wait_for("the listener", || TcpStream::connect(unencrypted).ok());
     assert_eq!(get(unencrypted, "/_matrix/client/versions").0, 307);
     assert_eq!(get(unencrypted, "/.well-known/acme-challenge/%3Cscript%3E").0, 404);
 }
@@ -162,6 +163,7 @@ fn the_setup_obtains_a_certificate_or_explains_why_it_cannot() {
 fn the_server_renews_its_certificate_and_survives_the_loss_of_the_authority() {
     let mut authority = Authority::new(12);
     let config = authority.config(authority.challenge_port());
+    let other_program = TcpListener::bind(local(authority.challenge_port())).unwrap();
     let server = Running::start_with(&enabled(&config), &[]);
     let private_root = get(server.plain(), "/_alphorn/v1/ca.pem").1;
     let private_response = |name| https_get(server.encrypted(), name, &private_root, "/health");
@@ -172,6 +174,7 @@ fn the_server_renews_its_certificate_and_survives_the_loss_of_the_authority() {
         String::from_utf8(output.unwrap().stdout).unwrap().find("cannot use the certificate authority")
     });
 
+    drop(other_program);
     authority.start();
     server.reload();
     let first = wait_for("a certificate", || authority.accepted_certificate(server.encrypted()));
