@@ -166,7 +166,10 @@ export const tests = {
         await a.waitForSelector(
             `.still .emergency a[href*="${encodeURIComponent(room.room_id)}"]:has-text("Emergencies")`,
         );
+        await a.waitForSelector('.slot a[href="tel:4400"]');
         await look(a, "offline-emergency");
+        // Nothing covers the page.
+        await a.click('.rrow:has-text("Emergencies")');
     },
 
     "a reported message is reviewed, its room closed and reopened, and its files deleted": async (world) => {

@@ -47,9 +47,11 @@ export const tests = {
 
     "a sign-in with the id of a known device is announced again": async ({ server, browser }) => {
         const anna = await server.person("anna", { shown: "Anna Meier" });
-        const page = await browser.visit(server);
+        const page = await browser.visit(server, { width: 360, height: 740 });
         await signIn(page, anna);
         await server.as(anna, "LAPTOP");
+        await page.waitForSelector(ANNOUNCEMENT);
+        await look(page, "new-sign-in-phone");
         await page.click(`${ANNOUNCEMENT} button:has-text("That was me")`);
         await page.waitForSelector(ANNOUNCEMENT, { state: "detached" });
         await server.as(anna, "LAPTOP");

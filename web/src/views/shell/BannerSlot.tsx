@@ -81,7 +81,7 @@ function useNoticeBanner(notice: Notice | null): Banner | null {
                 action: (
                     <>
                         {emergencyPhone && (
-                            <a className="btn call" href={phoneUrl(emergencyPhone)}>
+                            <a className="btn dial" href={phoneUrl(emergencyPhone)}>
                                 <Phone className="i s" aria-hidden="true" /> {emergencyPhone}
                             </a>
                         )}
