@@ -1,10 +1,10 @@
 /** Hostile display names. */
 import { expect, test } from "vitest";
-import { cleanName, hue, initials, localpart } from "../src/model/names.ts";
+import { cleanLines, cleanName, hue, initials, localpart } from "../src/model/names.ts";
 
 test("a name cannot reverse, hide or break the surrounding text", () => {
     expect(cleanName("Anna\u202eevil\u2066", "x")).toBe("Annaevil");
-    expect(cleanName("Dr.\nAnna\u0000  Meier", "x")).toBe("Dr. Anna Meier".replace(". ", "."));
+    expect(cleanName("Dr.\nAnna\u0000  Meier", "x")).toBe("Dr. Anna Meier");
     expect(cleanName("\u200b\u3164\ufeff", "anna")).toBe("anna");
     expect(cleanName("a".repeat(5000), "x").length).toBeLessThanOrEqual(100);
     expect(cleanName(`Z${"\u0351".repeat(80)}algo`, "x").length).toBeLessThan(12);
@@ -53,4 +53,9 @@ test("an id always has the same of twelve colours", () => {
     const hues = new Set(Array.from({ length: 500 }, (_, index) => hue(`@user${index}:x`)));
     expect(hues.size).toBe(12);
     expect(hue("@anna:x")).toBe(hue("@anna:x"));
+});
+
+test("numbers on different lines stay apart", () => {
+    expect(cleanName("Room 1\n2 mg\t3 times", "")).toBe("Room 1 ↵ 2 mg 3 times");
+    expect(cleanLines("Room 1\r\n\n2 mg at 8\n4 mg", 100, 2)).toBe("Room 1\n2 mg at 8 ↵ 4 mg");
 });

@@ -53,13 +53,33 @@ export function withoutDeceptive(text: string): string {
  * A name on one line, without deceptive characters and with a limited length. Returns the fallback if nothing remains.
  */
 export function cleanName(name: string | null | undefined, fallback: string, most = NAME_LENGTH_MAX): string {
-    const clean = withoutDeceptive((name ?? "").slice(0, 10 * most))
+    const clean = withoutDeceptive(joinLines((name ?? "").slice(0, 10 * most)))
         .replace(/\s+/gu, " ")
         .trim();
     const calm = clean.replace(MARKS, "$1");
     if (!/[^\s\u200c-\u200f\u061c]/u.test(calm)) return fallback;
-    const chars = calm.length > most ? graphemes(calm) : [];
-    return chars.length > most ? `${chars.slice(0, most - 1).join("")}…` : calm;
+    return shorten(calm, most);
+}
+
+/** Like `cleanName`, but keeps the first line breaks. */
+export function cleanLines(text: string, most: number, linesMax: number): string {
+    const lines = text.slice(0, 10 * most).split(/\n\s*/);
+    const parts = [...lines.slice(0, linesMax - 1), lines.slice(linesMax - 1).join("\n")];
+    const cleaned = parts
+        .map((line) => cleanName(line, "", most))
+        .filter(Boolean)
+        .join("\n");
+    return shorten(cleaned, most);
+}
+
+/** Numbers on two lines must not look like one: "Room 1" and "200 mg". */
+function joinLines(text: string): string {
+    return text.replace(/(\d)[ \t\r]*\n\s*(?=\d)/g, "$1 ↵ ").replace(/[\t-\r\u0085\u2028\u2029]/g, " ");
+}
+
+function shorten(text: string, most: number): string {
+    const chars = text.length > most ? graphemes(text) : [];
+    return chars.length > most ? `${chars.slice(0, most - 1).join("")}…` : text;
 }
 
 /** The text in characters as users see them. */

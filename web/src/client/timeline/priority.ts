@@ -4,7 +4,7 @@
  */
 import type { MatrixEvent, Room } from "matrix-js-sdk";
 import { urgencyOf } from "../../model/compose.ts";
-import { cleanName, localpart } from "../../model/names.ts";
+import { cleanLines, cleanName, localpart } from "../../model/names.ts";
 import { ACKNOWLEDGEMENT } from "../../model/reactions.ts";
 import type { CriticalMessage } from "../../model/roomSummary.ts";
 import type { Priority } from "../../model/timeline.ts";
@@ -28,6 +28,7 @@ const SEARCHED_EVENTS_MAX = 200;
 /** Older ones no longer appear above every page. */
 const CRITICAL_MAX_AGE_MS = 24 * 3600 * 1000;
 const TEXT_MAX = 300;
+const LINES_MAX = 4;
 
 /** The newest critical message of others that this user has not confirmed. */
 export function unconfirmedCritical(room: Room, me: string): CriticalMessage | null {
@@ -48,7 +49,7 @@ export function unconfirmedCritical(room: Room, me: string): CriticalMessage | n
         return {
             eventId: id,
             sender: cleanName(room.getMember(sender)?.name, localpart(sender)),
-            text: cleanName(typeof body === "string" ? body : "", "", TEXT_MAX),
+            text: cleanLines(typeof body === "string" ? body : "", TEXT_MAX, LINES_MAX),
             at: event.getTs(),
         };
     }

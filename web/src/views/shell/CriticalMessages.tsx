@@ -34,7 +34,12 @@ export function CriticalMessages() {
                     <OctagonAlert className="i l" aria-hidden="true" />
                     <div className="grow">
                         <p className="sm">
-                            <b>{t("timeline.critical")}</b> · <Name of={message.sender} />,{" "}
+                            <b>{t("timeline.critical")}</b> ·{" "}
+                            {message.sender !== room.name && (
+                                <>
+                                    <Name of={message.sender} />,{" "}
+                                </>
+                            )}
                             <Link to={{ page: "chats", room: room.id, event: message.eventId }}>
                                 <Name of={room.name} />
                             </Link>
