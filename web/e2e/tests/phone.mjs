@@ -56,10 +56,14 @@ export const tests = {
             await a.waitForSelector(message);
             // A long press opens the actions.
             const from = await centre(a, message);
+            await a.evaluate(() =>
+                addEventListener("click", () => document.body.toggleAttribute("data-clicked"), true),
+            );
             await touch(a, [from], { holdMs: 700 });
             await a.waitForSelector(".sheet");
             await look(a, "phone-sheet");
             await accessible(a, "the actions of a message");
+            assert.equal(await a.getAttribute("body", "data-clicked"), null, "lifting the finger presses nothing");
             await a.goBack();
             await a.waitForSelector(".sheet", { state: "detached" });
             assert.equal(await a.locator(".cmp textarea").count(), 1, "the chat is still open");

@@ -1,5 +1,5 @@
 /** Long presses on touch screens. Browsers on iPhones have no event for them. */
-import { useRef, type MouseEvent, type PointerEvent } from "react";
+import { useRef, type MouseEvent, type PointerEvent, type TouchEvent } from "react";
 
 const LONG_PRESS_MS = 450;
 const MOVED_PX = 10;
@@ -32,6 +32,12 @@ export function useLongPress(act: (target: Element, x: number, y: number) => voi
         },
         onPointerUp: stop,
         onPointerCancel: stop,
+        // Otherwise, the browser clicks on whatever has opened below the finger.
+        onTouchEnd: (event: TouchEvent): void => {
+            if (!acted.current || !event.cancelable) return;
+            acted.current = false;
+            event.preventDefault();
+        },
         onClickCapture: (event: MouseEvent): void => {
             if (!acted.current) return;
             acted.current = false;

@@ -93,6 +93,7 @@ function useMessageEvents(item: MessageItem, timeline: Timeline) {
                 longPress.onPointerCancel();
                 swipe.onPointerCancel(event);
             },
+            onTouchEnd: longPress.onTouchEnd,
             onClickCapture: longPress.onClickCapture,
             onKeyDown: (event: KeyboardEvent<HTMLElement>) => {
                 // Single letters are only shortcuts while the message itself has the focus.
