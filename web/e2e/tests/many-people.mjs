@@ -91,6 +91,11 @@ export const tests = {
         await a.waitForSelector('.segm button:has-text("Unchanged 300")');
         assert.equal(await a.locator('.adm-main header .btn.pri:has-text("Import")').count(), 0);
 
+        await a.click('.rail a:has-text("Chats")');
+        await a.click('.rrow:has-text("Emergency department")');
+        await a.fill(".cmp textarea", "Welcome");
+        await a.waitForSelector('.cmp :text("50 members aren’t signed in")');
+
         // A person opens the link, and is in the room of the department.
         const phone = await browser.visit(server, { width: 390, height: 800 });
         await phone.goto(link);
@@ -100,6 +105,12 @@ export const tests = {
         await phone.click('button[type="submit"]');
         await phone.waitForSelector('.side :text("Emergency department")');
         await look(phone, "imported-person");
+        await until("the new device is known", async () => {
+            await a.fill(".cmp textarea", "");
+            await a.fill(".cmp textarea", "Welcome");
+            return a.waitForSelector('.cmp :text("49 members aren’t signed in")', { timeout: 5_000 });
+        });
+        await look(a, "missing-devices");
     },
 
     "a person added to a group is in its room, and leaves it when removed from the organisation": async (world) => {

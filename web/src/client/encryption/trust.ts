@@ -26,6 +26,8 @@ const SHIELDS: Partial<Record<EventShieldReason, Shield>> = {
     [EventShieldReason.SENT_IN_CLEAR]: "in-clear",
 };
 const MESSAGES_MAX = 2000;
+/** In larger rooms, somebody is always signed out, and loading all devices takes long. */
+const CHECKED_MEMBERS_MAX = 500;
 
 class PersonTrustStore extends Store<PersonTrust> {
     constructor(
@@ -90,6 +92,34 @@ export class Trust {
             if (this.#messages.size > MESSAGES_MAX && oldest) this.#messages.delete(oldest);
         }
         return cell;
+    }
+
+    /** Reports the members for whom nothing can be encrypted, until the returned function is called. */
+    watchMembersWithoutDevices(roomId: string, report: (userIds: string[]) => void): () => void {
+        let latest = 0;
+        const update = (): void => {
+            const run = ++latest;
+            // Offline, the last result remains.
+            this.#membersWithoutDevices(roomId).then(
+                (found) => run === latest && report(found),
+                () => undefined,
+            );
+        };
+        update();
+        this.client.on(CryptoEvent.DevicesUpdated, update);
+        return () => {
+            latest++;
+            this.client.off(CryptoEvent.DevicesUpdated, update);
+        };
+    }
+
+    async #membersWithoutDevices(roomId: string): Promise<string[]> {
+        const room = this.client.getRoom(roomId);
+        if (!room || room.getInvitedAndJoinedMemberCount() > CHECKED_MEMBERS_MAX) return [];
+        const members = (await room.getEncryptionTargetMembers()).map(({ userId }) => userId);
+        const others = members.filter((userId) => userId !== this.client.getUserId());
+        const devices = await this.client.getCrypto()?.getUserDeviceInfo(others, true);
+        return devices ? others.filter((userId) => !devices.get(userId)?.size) : [];
     }
 
     /** Accepts the new keys of a user without comparing them. */

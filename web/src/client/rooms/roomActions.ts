@@ -100,7 +100,11 @@ export class RoomActions {
         const id = newest.getId()!;
         if (room.getEventReadUpTo(this.client.getSafeUserId()) === id && room.getRoomUnreadNotificationCount() === 0)
             return;
-        await this.client.sendReadReceipt(newest, ReceiptType.Read).catch(() => undefined);
+        // The sender must not see "Read" for a message whose key this device never received.
+        const unreadable = newest.decryptionFailureReason?.startsWith("HISTORICAL_MESSAGE");
+        await this.client
+            .sendReadReceipt(newest, unreadable ? ReceiptType.ReadPrivate : ReceiptType.Read)
+            .catch(() => undefined);
         await this.client.setRoomReadMarkers(roomId, id).catch(() => undefined);
     }
 

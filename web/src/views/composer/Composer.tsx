@@ -27,6 +27,7 @@ const VoiceRecorder = lazy(() => import("./VoiceRecorder.tsx"));
 const ScheduledList = lazy(() => import("./ScheduledList.tsx"));
 const AttachmentTiles = lazy(() => import("./AttachmentTiles.tsx"));
 const LinkPreviewDraft = lazy(() => import("./LinkPreviewDraft.tsx"));
+const MissingDevicesHint = lazy(() => import("./MissingDevicesHint.tsx"));
 
 const LINES_PX_MAX = 260;
 /**
@@ -169,6 +170,13 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
                 <Suspense fallback={null}>
                     <AttachmentTiles tiles={tiles} />
                 </Suspense>
+            )}
+            {room.encrypted && (text !== "" || attached.length > 0) && (
+                <ErrorBoundary of="layer">
+                    <Suspense fallback={null}>
+                        <MissingDevicesHint key={room.id} roomId={room.id} />
+                    </Suspense>
+                </ErrorBoundary>
             )}
             {related && <ReplyPreview about={related} onCancel={thenWrite(writing.cancel)} />}
             {!editing && <LongTextHint text={text} />}

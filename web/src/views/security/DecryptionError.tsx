@@ -36,6 +36,9 @@ export default function DecryptionError({ reason, count = 1 }: { reason: LockedR
                 <p>
                     {count > 1 ? t("timeline.lockedCount", { count }) : t("timeline.locked")}{" "}
                     <span className="dim">{t(lost ? "security.lockedLost" : why)}</span>
+                    {reason === "before-device" && state !== "unverified" && (
+                        <span className="dim"> {t("security.askSender")}</span>
+                    )}
                 </p>
                 {mendable && state === "unverified" && (
                     <Button size="small" onClick={() => securityDialog.set("this-device")}>
