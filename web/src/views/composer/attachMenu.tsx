@@ -3,25 +3,30 @@ import { ChartBarBig, Clock, MapPin, OctagonAlert, Paperclip, TriangleAlert } fr
 import type { AlphornClient } from "../../client/client.ts";
 import { scheduledMessagesOf } from "../../client/messages/scheduledMessages.ts";
 import type { Timeline } from "../../client/timeline/timeline.ts";
+import { toasts } from "../../design/Toasts.tsx";
+import { t } from "../../i18n/i18n.ts";
+import type { Urgency } from "../../model/compose.ts";
 import { composerUrgency } from "../timeline/composerState.ts";
 import { type Action, overlay, anchorAt } from "../timeline/overlays.ts";
 
 /** Priority messages require the permission to notify everybody. */
 function urgencyActions(client: AlphornClient, { roomId, threadId }: Timeline): Action[] {
-    if (!client.messages.mayMentionRoom(roomId)) return [];
-    const cell = composerUrgency(roomId, threadId);
+    const mark = (urgency: Urgency): void => {
+        if (client.messages.mayMentionRoom(roomId)) composerUrgency(roomId, threadId).set(urgency);
+        else toasts.show({ title: t("composer.priorityForbidden") });
+    };
     return [
         {
             id: "urgent",
             label: "composer.urgent",
             icon: <TriangleAlert className="i" aria-hidden="true" />,
-            run: () => cell.set("urgent"),
+            run: () => mark("urgent"),
         },
         {
             id: "critical",
             label: "composer.critical",
             icon: <OctagonAlert className="i" aria-hidden="true" />,
-            run: () => cell.set("critical"),
+            run: () => mark("critical"),
         },
     ];
 }
