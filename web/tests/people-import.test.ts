@@ -205,3 +205,7 @@ describe("the import", () => {
         expect(parts).toHaveLength(3);
     });
 });
+
+test("qualified headings are recognised, except private ones", () => {
+    expect(recogniseColumns(["Tel. privat", "Tel. Geschäft", "E-Mail Geschäft"])).toEqual([null, "phone", "email"]);
+});

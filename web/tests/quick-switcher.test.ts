@@ -77,3 +77,7 @@ test("a space shows its rooms and all invitations", () => {
     const rooms = [room("1", "a"), room("2", "b"), room("3", "c", { membership: "invite" })];
     expect(filterRooms(rooms, "all", "", new Set(["2"])).map(({ id }) => id)).toEqual(["2", "3"]);
 });
+
+test("umlauts are found in both spellings", () => {
+    for (const typed of ["mueller", "muller", "müller"]) expect(matchScore("Anna Müller", typed)).toBeGreaterThan(0);
+});

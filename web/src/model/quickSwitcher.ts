@@ -3,6 +3,12 @@ import { foldCase, type RoomSummary } from "./roomSummary.ts";
 
 /** 0: no match. Matches at the beginning of words score higher. */
 export function matchScore(name: string, typed: string): number {
+    // "mueller" also finds "Müller".
+    const transcribed = name.replace(/[äöü]/gi, "$&e");
+    return scoreWords(name, typed) || (transcribed === name ? 0 : scoreWords(transcribed, typed));
+}
+
+function scoreWords(name: string, typed: string): number {
     const wanted = foldCase(typed).split(/\s+/).filter(Boolean);
     if (wanted.length === 0) return 1;
     const text = foldCase(name);

@@ -46,9 +46,16 @@ function simplify(heading: string): string {
         .trim();
 }
 
+/** Headings of numbers and addresses often continue, as in "Tel. Geschäft". Private ones are not suggested. */
+function contactField(heading: string): ColumnField | null {
+    if (/priv|home|person|domicile|casa/.test(heading)) return null;
+    if (/^(tel|telefono?|telephone|phone) /.test(heading)) return "phone";
+    return /^e ?mail /.test(heading) ? "email" : null;
+}
+
 export function recogniseColumns(headings: readonly string[]): Columns {
     const simple = headings.map(simplify);
-    const known = simple.map((heading) => FIELD_BY_HEADING.get(heading) ?? null);
+    const known = simple.map((heading) => FIELD_BY_HEADING.get(heading) ?? contactField(heading));
     const hasPart = known.includes("firstName") || known.includes("lastName");
     const seen = new Set<ColumnField>();
     return simple.map((heading, at) => {
