@@ -131,7 +131,7 @@ export const tests = {
         await a.click('.settings-form button[type="submit"]');
         await a.waitForSelector('.field-error:has-text("Use only digits")');
         await a.fill('input[name="phone"]', "4400");
-        await a.fill('input[name="channel"]', "#emergencies:localhost");
+        await a.selectOption('select[name="channel"]', { label: "Emergencies" });
         await a.fill('input[name="organisation"]', "Hospital of Hochmatt");
         await a.fill('input[name="message"]', "Drill at ten: node C is switched off. Nothing is lost.");
         await a.click('.settings-form button[type="submit"]');

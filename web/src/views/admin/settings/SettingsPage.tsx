@@ -21,6 +21,7 @@ import { ActionDialog } from "../parts/ActionDialog.tsx";
 import { Page } from "../parts/PageLayout.tsx";
 import { Skeleton } from "../parts/List.tsx";
 import { useAdminApi, useAdminResource } from "../parts/useAdminApi.ts";
+import { EmergencyRoomChoice } from "./EmergencyRoomChoice.tsx";
 import { OfficersForm } from "./OfficersForm.tsx";
 
 export function SettingsPage() {
@@ -85,17 +86,7 @@ function SettingsForm({ stored, onSaved }: { stored: Settings; onSaved: (setting
                 error={checked && wrong.phone ? t("adminSettings.phoneWrong") : null}
                 onChange={(event) => put({ phone: event.target.value })}
             />
-            <Field
-                label={t("adminSettings.channel")}
-                name="channel"
-                hint={t("adminSettings.channelHint")}
-                autoComplete="off"
-                spellCheck={false}
-                maxLength={255}
-                value={form.channel}
-                error={checked && wrong.channel ? t("adminSettings.channelWrong") : null}
-                onChange={(event) => put({ channel: event.target.value })}
-            />
+            <EmergencyRoomChoice value={form.channel} onChange={(channel) => put({ channel })} />
             <h2>{t("admin.organisation")}</h2>
             <Field
                 label={t("adminSettings.name")}
