@@ -52,6 +52,7 @@ export function Invite({ finished, organisation }: { finished: Finished; organis
                 </div>
                 <QrCode of={link} label={t("setup.qr")} />
             </div>
+            <p className="sm muted">{t("setup.importHint")}</p>
             {finished.authorityPem && (
                 <details>
                     <summary className="b">{t("setup.trustFirst")}</summary>

@@ -1,5 +1,5 @@
 /** A step of the setup: title, questions, and the buttons Back and Next. */
-import type { ReactNode } from "react";
+import { useEffect, type ReactNode } from "react";
 import { Button } from "../../design/Button.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { SetupFrame } from "./SetupFrame.tsx";
@@ -16,11 +16,21 @@ interface Props extends Pick<StepProps, "position" | "busy" | "onBack"> {
     children: ReactNode;
 }
 
+const focus = (selector: string): void => document.querySelector<HTMLElement>(`.setup ${selector}`)?.focus();
+
 export function StepFrame({ title, text, error, detail, position, busy, onBack, onNext, children }: Props) {
     const t = useTranslation();
     const last = position.step === position.steps;
+    // In steps without a text field, Enter accepts the selected choice.
+    useEffect(() => {
+        if (document.activeElement === document.body) focus("input:checked");
+    }, []);
+    const submit = (): void => {
+        onNext();
+        requestAnimationFrame(() => focus('[aria-invalid="true"]'));
+    };
     return (
-        <SetupFrame onSubmit={onNext}>
+        <SetupFrame onSubmit={submit}>
             <div>
                 <p className="sm muted">{t("setup.step", { ...position })}</p>
                 <h1>{title}</h1>

@@ -99,7 +99,7 @@ function passwordError(fields: FormData, min: number): "errors.weakPassword" | "
 }
 
 /** Shows the error at the field that has to be corrected. */
-function Passwords({ error, min }: { error: AsyncAction["error"]; min: number }) {
+function Passwords({ error, min, autoFocus }: { error: AsyncAction["error"]; min: number; autoFocus?: boolean }) {
     const t = useTranslation();
     const weak = error === "errors.weakPassword";
     return (
@@ -108,6 +108,7 @@ function Passwords({ error, min }: { error: AsyncAction["error"]; min: number })
                 label={t("signin.newPassword")}
                 name="password"
                 autoComplete="new-password"
+                autoFocus={autoFocus}
                 hint={t("signin.passwordHint", { count: min })}
                 error={weak ? t(error) : null}
             />
@@ -184,7 +185,7 @@ function AcceptInvitation({ code, reset, onBack }: { code: string; reset: boolea
                             {invitee.losesHistory && <p>{t("signin.losesHistory")}</p>}
                         </div>
                     )}
-                    <Passwords error={action.error} min={invitee?.passwordMin ?? PASSWORD_MIN} />
+                    <Passwords error={action.error} min={invitee?.passwordMin ?? PASSWORD_MIN} autoFocus />
                     <SharedChoice />
                 </>
             )}

@@ -157,7 +157,8 @@ function Head({ room, panel, details }: { room: RoomSummary } & OpenPanels) {
     const client = useClient();
     // The pinned messages change with the room.
     useStore(client.rooms);
-    const pinned = client.messages.pinned(room.id).length > 0;
+    // On phones, the name needs the space, and the details lead to the pinned messages.
+    const pinned = !phone && client.messages.pinned(room.id).length > 0;
     return (
         <header>
             <Back />
