@@ -61,7 +61,16 @@ pub(crate) fn doctor(config: &Config, output: Output) -> anyhow::Result<()> {
     findings.extend(certificate::acme_failure(config));
     findings.extend(runtime.block_on(machine::ports(config, running)));
     findings.extend(runtime.block_on(cluster::check(config)));
-    findings.extend([machine::clock(), machine::disk(config), machine::backup(config)].into_iter().flatten());
+    findings.extend(
+        [
+            certificate::missing_secret(config),
+            Some(machine::clock()),
+            machine::disk(config),
+            machine::backup(config),
+        ]
+        .into_iter()
+        .flatten(),
+    );
     output.print(&json!({ "findings": findings }), |_| findings.iter().map(line).collect())?;
     let problems = findings.iter().filter(|finding| finding.grade == Grade::Problem).count();
     anyhow::ensure!(problems == 0, "problems found: {problems}");

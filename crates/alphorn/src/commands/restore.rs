@@ -12,7 +12,7 @@ use super::{Output, epoch, media, store};
 use crate::backend::DATABASE;
 use crate::cluster;
 use crate::config::Config;
-use crate::data_dir::{DataDir, RESTORING, make_private_folder, write_file};
+use crate::data_dir::{DataDir, LAST_BACKUP, RESTORING, make_private_folder, write_file};
 
 /// `alphorn restore`
 pub(crate) fn restore(config: &Config, output: Output, dir: &Path) -> anyhow::Result<()> {
@@ -24,6 +24,7 @@ pub(crate) fn restore(config: &Config, output: Output, dir: &Path) -> anyhow::Re
     write_file(&root.join(RESTORING), b"", 0o600)?;
     copy_back(dir, root, &manifest, output)?;
     check(root, output)?;
+    write_file(&root.join(LAST_BACKUP), manifest.made_at_ms.to_string().as_bytes(), 0o600)?;
     // Media that were deleted during the backup are missing. This is reported, but no error.
     let media_problems = media::check(&store::database(root)?, root, cluster::is_node(config), output)?;
     // The log of a node is in the cluster. If that is lost, too, `cluster init` or `cluster leave` starts a new epoch.

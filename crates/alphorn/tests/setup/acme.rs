@@ -153,6 +153,9 @@ fn the_setup_obtains_a_certificate_or_explains_why_it_cannot() {
     let (_, response) = https_get(server.encrypted(), NAME, &authority.root_pem, "/health").unwrap();
     assert!(response.contains("strict-transport-security"), "{response}");
 
+    let findings = String::from_utf8(crate::run(&restored, &["doctor"]).stdout).unwrap();
+    assert!(findings.contains("authority.secret is missing") && findings.contains("is recent"), "{findings}");
+
     let unencrypted = local(authority.challenge_port());
     wait_for("the listener", || TcpStream::connect(unencrypted).ok());
     assert_eq!(get(unencrypted, "/_matrix/client/versions").0, 307);

@@ -27,6 +27,17 @@ pub(super) fn acme_failure(config: &Config) -> Option<Finding> {
     (config.tls.acme.enabled && !error.is_empty()).then(|| Finding::problem("acme", error, remedy))
 }
 
+/// Reports that the secret of the private authority was not put back after a restore.
+pub(super) fn missing_secret(config: &Config) -> Option<Finding> {
+    let secret =
+        config.tls.authority_secret_file.clone().unwrap_or_else(|| config.data_dir.join("authority.secret"));
+    let is_needed = config.tls.cert_file.is_none() && config.data_dir.join("tls/ca.key").exists();
+    let found =
+        format!("{} is missing, so the private authority cannot renew the certificate", secret.display());
+    (is_needed && !secret.exists())
+        .then(|| Finding::warning(CHECK, found, "put your copy there, and restart the server"))
+}
+
 /// Judges the certificates that a URL presents.
 pub(super) fn judge(config: &Config, url: &str, presented: &[CertificateDer<'_>]) -> Finding {
     let now = Duration::from_millis(SystemClock.now_ms());

@@ -33,7 +33,7 @@ pub(super) async fn ports(config: &Config, running: bool) -> Vec<Finding> {
         let free = http_server::bind(address).await;
         findings.push(match (free, running) {
             (Ok(_), true) => {
-                let remedy = "restart it, so that it uses the current configuration";
+                let remedy = "restart it, so that it uses the current configuration; if it runs with --listen, use `listeners` instead";
                 Finding::problem("port", format!("the server does not listen on {address}"), remedy)
             }
             (Err(error), false) => {
@@ -47,18 +47,22 @@ pub(super) async fn ports(config: &Config, running: bool) -> Vec<Finding> {
 }
 
 /// Asks systemd whether the clock is synchronised. Other systems do not say.
-pub(super) fn clock() -> Option<Finding> {
+pub(super) fn clock() -> Finding {
     let asked = Command::new("timedatectl").args(["show", "--property=NTPSynchronized", "--value"]).output();
-    match String::from_utf8_lossy(&asked.ok()?.stdout).trim() {
-        "yes" => Some(Finding::good("clock", "it is synchronised")),
+    match String::from_utf8_lossy(&asked.map(|output| output.stdout).unwrap_or_default()).trim() {
+        "yes" => Finding::good("clock", "it is synchronised"),
         "no" => {
             let found =
                 "it is not synchronised, so messages could get wrong times and certificates seem invalid";
             let remedy =
                 "install systemd-timesyncd or chrony, and name a time server that this machine reaches";
-            Some(Finding::warning("clock", found, remedy))
+            Finding::warning("clock", found, remedy)
         }
-        _ => None,
+        _ => Finding::warning(
+            "clock",
+            "systemd does not say whether it is synchronised",
+            "check that the host uses a time server",
+        ),
     }
 }
 
