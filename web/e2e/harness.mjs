@@ -87,6 +87,8 @@ export class Server {
         const listeners = ["--listen", `https://0.0.0.0:${await freePort()}`, "--listen", server.api];
         server.child = spawn(program(), ["--data-dir", join(server.folder, "data"), "serve", ...listeners], {
             stdio: ["ignore", "pipe", "ignore"],
+            // Tests never contact Let's Encrypt.
+            env: { ALPHORN_TLS__ACME__DIRECTORY_URL: "https://127.0.0.1:1", ALPHORN_TLS__ACME__LISTEN: "127.0.0.1:0" },
         });
         server.child.stdout.on("data", (data) => (server.printed += data));
         await until("the page of the first start", () => server.printed.includes("press Ctrl-C"));

@@ -1,6 +1,7 @@
 // From an empty data directory to two people who talk, with only what the screen shows.
 import assert from "node:assert/strict";
 import { say, signIn } from "../harness.mjs";
+import { look } from "../look.mjs";
 
 /** The certificate of a new server is not installed on this machine. */
 const DEVICE = { ignoreHTTPSErrors: true };
@@ -69,7 +70,30 @@ async function wrongCode({ server, browser }) {
     await page.waitForSelector('input[name="serverName"]');
 }
 
+async function certificateFails({ server, browser }) {
+    const page = await browser.visit(server, { ...DEVICE, width: 360, height: 900 });
+    await page.fill('input[name="serverName"]', "hochmatt.example");
+    await next(page);
+    await page.click('.choice:has-text("hochmatt.example")');
+    await next(page);
+    await page.waitForSelector('input[name="certificate"]:focus');
+    await page.keyboard.press("ArrowDown");
+    await page.keyboard.press("Enter");
+    await page.fill('input[name="user"]', "anna");
+    for (const name of ["password", "again"]) await page.fill(`input[name="${name}"]`, "anna-in-the-alps");
+    await next(page);
+    await page.waitForSelector('.setup-detail:has-text("cannot use the certificate authority")');
+    await look(page, "setup-acme", { full: true });
+    await page.click('.choice:has-text("Create one for this server")');
+    await next(page);
+    await page.click('button:has-text("Start the server")');
+    await page.waitForSelector('h1:has-text("Invite your team")');
+}
+
 export const tests = {
+    "if the certificate authority fails, the setup offers the other certificates": Object.assign(certificateFails, {
+        unnamed: true,
+    }),
     "an empty server is set up in the browser, and two people talk": Object.assign(twoPeopleTalk, { unnamed: true }),
     "the setup page only accepts the code on the terminal": Object.assign(wrongCode, { unnamed: true }),
 };

@@ -135,6 +135,17 @@ export const tests = {
         await look(a, "group");
         await accessible(a, "group");
 
+        // His account was not imported, so the administrator has to confirm that it is his.
+        await section(a, "People");
+        await a.click('.adm-main header button:has-text("Import")');
+        const buffer = Buffer.from("Name;E-Mail\nBeat Lüthi;beat@hochmatt.example");
+        await a.setInputFiles('input[name="people"]', { name: "people.csv", mimeType: "text/csv", buffer });
+        await a.waitForSelector('.tbl tr:has-text("An account with this name already exists")');
+        await look(a, "import-unconfirmed");
+        await a.click('button:has-text("Use the existing accounts")');
+        await a.click('button:has-text("Import 1 person")');
+        await a.waitForSelector('.adm-card:has-text("1 person updated")');
+
         await section(a, "People");
         await a.click('.adm-main header button[aria-label="More actions"]');
         await a.click('.menu-item:has-text("Remove several people")');

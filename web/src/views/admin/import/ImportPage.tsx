@@ -140,7 +140,7 @@ export function ImportPage() {
             {action.error && preview && <p className="hint">{t("adminImport.again")}</p>}
             {list && unconfirmed.length > 0 && (
                 <div className="row wrap">
-                    <p className="notice urgent grow">{t("adminImport.unconfirmedHint")}</p>
+                    <p className="grow">{t("adminImport.unconfirmedHint")}</p>
                     <Button
                         disabled={action.busy}
                         onClick={() => void check(list, columns, departmentRooms, unconfirmed)}
