@@ -47,6 +47,7 @@ const PACKAGE_TESTS: &[&str] = &[
     "--test=finding",
     "--test=garbage_collection",
     "--test=process",
+    "--test=rules",
     "--test=setup",
     "--test=simulated",
 ];
