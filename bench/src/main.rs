@@ -1,4 +1,4 @@
-//! The load generator: it uses only the HTTP API, loads only its own machine, and every run ends by itself.
+//! The load generator: it uses only the interfaces of clients, loads only its own machine, and every run ends by itself.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use anyhow::Result;
 use clap::{Args, Parser, Subcommand};
 
+mod calls;
 mod disk;
 mod idle;
 mod initial_sync;
@@ -58,6 +59,8 @@ enum Measure {
     Send(send::SendArgs),
     /// Many idle long polls: memory and delivery time.
     Idle(idle::IdleArgs),
+    /// One large call: packets per processor second, delay and losses.
+    Call(calls::CallArgs),
     /// Memory of a server without activity.
     Rest(rest::RestArgs),
     /// The first sync of an account in many large rooms.
@@ -76,6 +79,7 @@ async fn main() -> Result<()> {
     let report = match cli.command {
         Measure::Send(arguments) => Box::pin(send::run(&cli.target, &arguments)).await?,
         Measure::Idle(arguments) => Box::pin(idle::run(&cli.target, &arguments)).await?,
+        Measure::Call(arguments) => Box::pin(calls::run(&cli.target, &arguments)).await?,
         Measure::Rest(arguments) => Box::pin(rest::run(&cli.target, &arguments)).await?,
         Measure::InitialSync(arguments) => Box::pin(initial_sync::run(&cli.target, &arguments)).await?,
         Measure::Streams(arguments) => streams::run(&arguments),

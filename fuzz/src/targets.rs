@@ -14,6 +14,7 @@ mod record;
 mod room;
 mod search_term;
 mod sync_token;
+mod turn;
 
 /// A function to be fuzzed.
 #[derive(Debug)]
@@ -43,6 +44,7 @@ pub const ALL: &[Target] = &[
     room::TARGET,
     api::TARGET,
     call::TARGET,
+    turn::TARGET,
 ];
 
 /// Returns the target with this name.

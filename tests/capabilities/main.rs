@@ -11,6 +11,7 @@ mod administer_rooms;
 mod administer_server;
 mod audit_log;
 mod back_up_keys;
+mod call_through_firewalls;
 mod configure_notifications;
 mod create_rooms;
 mod dehydrate_device;

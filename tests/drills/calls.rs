@@ -1,16 +1,16 @@
 //! A call of six people on three nodes, of which one is killed.
 #![expect(clippy::unwrap_used, reason = "a failed helper function fails the test")]
 
-mod caller;
-
+use std::collections::HashMap;
+use std::net::SocketAddr;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use alphorn_tests::User;
+use alphorn_tests::caller::{Arrival, Caller, Role, request_token};
 use alphorn_tests::nodes::Nodes;
 use serde_json::json;
 use tokio::time::sleep;
-
-use caller::{Caller, request_token};
 
 const NAMES: [&str; 6] = ["anna", "ben", "carla", "dario", "emil", "fritz"];
 
@@ -20,10 +20,31 @@ const SILENCE_MAX: Duration = Duration::from_millis(1_500);
 /// How long people whose node was killed need to hear the others again. Busy test machines are slow.
 const RETURN_MAX: Duration = Duration::from_secs(10);
 
+/// Somebody who speaks, and notes when packets of each other identity arrive.
+struct Participant {
+    arrivals: Arc<Mutex<HashMap<String, Vec<Instant>>>>,
+    _caller: Caller,
+}
+
+impl Participant {
+    async fn join(node: SocketAddr, token: &str) -> Self {
+        let arrivals = Arc::new(Mutex::new(HashMap::<_, Vec<_>>::new()));
+        let shared = Arc::clone(&arrivals);
+        let note = move |arrival: Arrival<'_>| {
+            shared.lock().unwrap().entry(arrival.sender.to_owned()).or_default().push(Instant::now());
+        };
+        Self { arrivals, _caller: Caller::join(node, token, Role::Speaker, note).await }
+    }
+
+    fn heard(&self, user: &User) -> Vec<Instant> {
+        self.arrivals.lock().unwrap().get(&format!("{}:PHONE", user.user_id)).cloned().unwrap_or_default()
+    }
+}
+
 /// Waits until each of these participants has heard each other one after `since`.
-async fn wait_until_heard(callers: &[(&User, &Caller)], since: Instant, timeout: Duration) {
+async fn wait_until_heard(callers: &[(&User, &Participant)], since: Instant, timeout: Duration) {
     loop {
-        let is_heard = |listener: &Caller, speaker: &User| {
+        let is_heard = |listener: &Participant, speaker: &User| {
             listener.heard(speaker).last().is_some_and(|last| *last > since)
         };
         let missing = callers.iter().flat_map(|(user, listener)| {
@@ -66,7 +87,7 @@ async fn a_call_outlives_a_killed_node() {
     // Two people on each node.
     let mut callers = Vec::new();
     for (index, token) in tokens.iter().enumerate() {
-        callers.push(Caller::join(nodes.node(index % 3).address(), token).await);
+        callers.push(Participant::join(nodes.node(index % 3).address(), token).await);
     }
     let everybody = users.iter().zip(&callers).collect::<Vec<_>>();
     wait_until_heard(&everybody, Instant::now(), Duration::from_secs(60)).await;
@@ -75,7 +96,7 @@ async fn a_call_outlives_a_killed_node() {
     let killed_at = Instant::now();
     // Anna's and dario's clients notice that their WebSocket is closed, and join elsewhere with the same token.
     for index in [0, 3] {
-        callers[index] = Caller::join(nodes.node(1).address(), &tokens[index]).await;
+        callers[index] = Participant::join(nodes.node(1).address(), &tokens[index]).await;
     }
     let everybody = users.iter().zip(&callers).collect::<Vec<_>>();
     // The last packets of the killed node may still arrive.

@@ -23,6 +23,7 @@
 //! [`http::HttpError`] instead.
 
 pub mod binary;
+pub mod caller;
 pub mod drill;
 pub mod endpoints;
 mod failure;

@@ -7,6 +7,8 @@ use serde::Serialize;
 pub trait HostInfo: Send + Sync {
     /// The nodes. A single server is one node.
     fn nodes(&self) -> Vec<Node>;
+    /// The nodes that are up and serve calls.
+    fn call_nodes(&self) -> Vec<CallNode>;
     /// The disk with the data directory. May block.
     fn disk(&self) -> Disk;
 }
@@ -30,6 +32,23 @@ pub struct Node {
     pub version: String,
     /// The time since the node last reported its status, in milliseconds.
     pub heard_ms_ago: u64,
+}
+
+/// The calls on one node.
+#[derive(Debug, Clone, Serialize, JsonSchema)]
+pub struct CallNode {
+    /// The number of the node.
+    pub node: u32,
+    /// The number of calls with participants on this node. A call can span several nodes.
+    pub calls: usize,
+    /// The number of participants who are connected to this node.
+    pub participants: usize,
+    /// The maximum number of participants in one call.
+    pub max_participants: usize,
+    /// The number of other nodes with which this one can exchange media.
+    pub connected_nodes: usize,
+    /// The addresses and protocols by which clients reach the node, as TURN URLs.
+    pub turn_urls: Vec<String>,
 }
 
 /// The disk with the data directory.

@@ -25,7 +25,7 @@ use alphorn_media::MediaRepository;
 use axum::{Extension, Router};
 
 use api::{ApiBuilder, Services};
-pub use host::{Disk, HostInfo, Node};
+pub use host::{CallNode, Disk, HostInfo, Node};
 
 /// Returns the routes of this package.
 pub fn routes(media: Arc<MediaRepository>, host: Arc<dyn HostInfo>) -> Router<App> {

@@ -1,4 +1,4 @@
-//! The nodes of the server, and the storage that it uses.
+//! The nodes of the server, their calls, and the storage that it uses.
 
 use alphorn_http::{Json, Result};
 use alphorn_model::Refusal;
@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use crate::{
     api::{AdminRequest, ApiBuilder},
-    host::Node,
+    host::{CallNode, Node},
 };
 
 pub(crate) fn add(api: ApiBuilder) -> ApiBuilder {
@@ -18,6 +18,7 @@ pub(crate) fn add(api: ApiBuilder) -> ApiBuilder {
         ("operation.listNodes", "Lists the nodes of the server, as this node sees them."),
         nodes,
     )
+    .on(Method::GET, "/calls", ("operation.getCalls", "Counts the calls on each node."), calls)
     .on(
         Method::GET,
         "/storage",
@@ -41,6 +42,19 @@ async fn nodes(call: AdminRequest) -> Result<Json<Nodes>> {
     }
     nodes.sort_by_key(|node| node.node);
     Ok(Json(Nodes { nodes }))
+}
+
+/// The calls of the server.
+#[derive(Debug, Serialize, JsonSchema)]
+struct Calls {
+    /// The nodes that are up and serve calls, ordered by number.
+    nodes: Vec<CallNode>,
+}
+
+async fn calls(call: AdminRequest) -> Result<Json<Calls>> {
+    let mut nodes = call.services.host.call_nodes();
+    nodes.sort_by_key(|node| node.node);
+    Ok(Json(Calls { nodes }))
 }
 
 /// The storage used on this node.

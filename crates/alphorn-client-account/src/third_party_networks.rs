@@ -1,6 +1,5 @@
-//! `/_matrix/client/v3/thirdparty/...` and `GET /_matrix/client/v3/voip/turnServer`. This server supports neither
-//! bridges to other networks nor TURN servers. Specification: Client-Server API, "Third-party Networks", "Voice over
-//! IP".
+//! `/_matrix/client/v3/thirdparty/...`. This server has no bridges to other networks. Specification: Client-Server API,
+//! "Third-party Networks".
 
 use alphorn_http::{Client, JsonResponse, Result, empty_object};
 use alphorn_model::Refusal;
@@ -16,10 +15,9 @@ pub(crate) fn add_routes(routes: RouteBuilder) -> RouteBuilder {
         .v3("/thirdparty/location/{protocol}", get(unknown_protocol))
         .v3("/thirdparty/user", get(empty_list))
         .v3("/thirdparty/user/{protocol}", get(unknown_protocol))
-        .v3("/voip/turnServer", get(empty_response))
 }
 
-/// No protocols, and no TURN server.
+/// No protocols.
 async fn empty_response(_: Client) -> Result {
     empty_object()
 }

@@ -1,6 +1,6 @@
 //! Finds the addresses of this machine, for clients of calls. The configuration can override them.
 
-use std::net::{IpAddr, Ipv6Addr};
+use std::net::{IpAddr, Ipv6Addr, SocketAddr};
 
 /// The maximum number of addresses. Clients try all of them.
 const ADDRESSES_MAX: usize = 8;
@@ -11,6 +11,16 @@ pub(crate) fn own_addresses() -> Vec<IpAddr> {
     // Without a list there are no calls, which the log says.
     let interfaces = if_addrs::get_if_addrs().unwrap_or_default();
     choose(interfaces.iter().map(if_addrs::Interface::ip).collect())
+}
+
+/// Returns the URLs of the TURN server (RFC 7065): the first address of each family, and the one for TLS.
+pub(crate) fn turn_urls(addresses: &[SocketAddr], tls_address: Option<&str>) -> Vec<String> {
+    let first = |is_ipv4: bool| addresses.iter().find(|address| address.is_ipv4() == is_ipv4);
+    let plain = [true, false].into_iter().filter_map(first);
+    plain
+        .flat_map(|address| ["udp", "tcp"].map(|transport| format!("turn:{address}?transport={transport}")))
+        .chain(tls_address.map(|address| format!("turns:{address}?transport=tcp")))
+        .collect()
 }
 
 fn choose(addresses: Vec<IpAddr>) -> Vec<IpAddr> {

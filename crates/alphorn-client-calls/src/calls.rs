@@ -1,25 +1,29 @@
 //! Starts the media server, and sends requests to its thread.
 
+use std::collections::BTreeMap;
 use std::io;
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, UdpSocket};
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
 use alphorn_model::{Clock, Entropy};
-use alphorn_sfu::{
-    Certificate, ClusterSettings, Join, JoinError, NodeContact, ParticipantId, Settings, Statistics,
-};
+use alphorn_sfu::protocol::IceServer;
+use alphorn_sfu::{Certificate, ClusterSettings, Join, JoinError, NodeContact, ParticipantId, Settings};
+use alphorn_turn::CredentialKey;
+use parking_lot::Mutex;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::{mpsc, oneshot, watch};
 
-use crate::addresses::own_addresses;
-use crate::media_thread::{self, Command, SharedStatistics};
+use crate::addresses::{own_addresses, turn_urls};
+use crate::media_thread::{self, CallStatistics, Command, SharedStatistics};
 use crate::token::TokenKey;
+use crate::{sockets, streams};
 
 /// The size of the thread's request queue.
 const COMMANDS_MAX: usize = 4_096;
 
-/// The size of the socket's buffers, in bytes.
-const SOCKET_BUFFER_BYTES: usize = 4 << 20;
+/// The number of nodes whose TURN servers are offered for calls between two devices.
+const TURN_NODES_MAX: usize = 2;
 
 /// The maximum number of simultaneous calls of one account, on all its devices.
 const CALLS_PER_ACCOUNT_MAX: usize = 4;
@@ -37,10 +41,12 @@ pub struct ClusterNode {
 
 /// The settings of the media server.
 pub struct CallSettings {
-    /// The UDP socket's address.
+    /// The address of the UDP and TCP sockets.
     pub listen: SocketAddr,
     /// The addresses for clients. If empty, the machine's own addresses are used.
     pub addresses: Vec<IpAddr>,
+    /// The host name and port at which clients reach this server with TURN over TLS.
+    pub tls_address: Option<String>,
     /// The maximum number of participants in one call.
     pub participants_max: usize,
     /// The key for tokens, which all nodes of a cluster share.
@@ -71,23 +77,29 @@ pub struct Calls {
     statistics: Arc<SharedStatistics>,
     contact: watch::Receiver<Option<NodeContact>>,
     pub(crate) tokens: TokenKey,
+    pub(crate) turn_key: CredentialKey,
+    node: u32,
+    participants_max: usize,
+    /// The URLs of the TURN servers of all nodes, including this one.
+    turn_urls: Arc<Mutex<BTreeMap<u32, Vec<String>>>>,
 }
 
 impl Calls {
-    /// Opens the port and starts the thread. It ends when the last clone is dropped.
+    /// Opens the port and starts the thread. Must be called within a Tokio runtime, with which both end.
     ///
     /// # Errors
     /// If the port is in use.
     pub fn start(settings: &CallSettings) -> Result<Self, StartError> {
         let failed = |error| StartError::Listen(settings.listen, error);
-        let socket = listen(settings.listen).map_err(failed)?;
-        let port = socket.local_addr().map_err(failed)?.port();
-        let own = match settings.listen.ip() {
+        let (socket, listener) = sockets::open(settings.listen).map_err(failed)?;
+        let local = socket.local_addr().map_err(failed)?;
+        let mut own = match settings.listen.ip() {
             ip if ip.is_unspecified() => own_addresses(),
             ip => vec![ip],
         };
+        own.retain(|address| address.is_ipv4() || local.is_ipv6());
         let with_port = |addresses: &[IpAddr]| {
-            addresses.iter().map(|address| SocketAddr::new(*address, port)).collect::<Vec<_>>()
+            addresses.iter().map(|address| SocketAddr::new(*address, local.port())).collect::<Vec<_>>()
         };
         // Other nodes may be in the same private network, or reach this one only at its public addresses.
         let cluster = settings.cluster.as_ref().map(|cluster| ClusterSettings {
@@ -109,8 +121,59 @@ impl Calls {
         let statistics = Arc::new(SharedStatistics::default());
         tracing::info!(addresses = ?sfu.addresses, "calls are available");
         let (announce, contact) = watch::channel(None);
-        media_thread::start(sfu, socket, waiting, Arc::clone(&statistics), announce).map_err(failed)?;
-        Ok(Self { commands, statistics, contact, tokens: TokenKey::new(&settings.secret) })
+        let turn_key = CredentialKey::new(&settings.secret);
+        let turn = alphorn_turn::Settings {
+            key: turn_key.clone(),
+            media_addresses: sfu.addresses.clone(),
+            clock: Arc::clone(&settings.clock),
+            entropy: Arc::clone(&settings.entropy),
+        };
+        let node = settings.cluster.as_ref().map_or(0, |cluster| cluster.number);
+        let urls = turn_urls(&sfu.addresses, settings.tls_address.as_deref());
+        let turn_urls = Arc::new(Mutex::new(BTreeMap::from([(node, urls)])));
+        media_thread::start(sfu, turn, socket, waiting, Arc::clone(&statistics), announce).map_err(failed)?;
+        if let Some(listener) = listener {
+            tokio::spawn(streams::accept(listener, commands.clone()));
+        }
+        let tokens = TokenKey::new(&settings.secret);
+        let participants_max = settings.participants_max;
+        Ok(Self { commands, statistics, contact, tokens, turn_key, node, participants_max, turn_urls })
+    }
+
+    /// Serves a TURN client whose connection arrived on another port, until it ends.
+    pub async fn serve_stream(
+        &self,
+        stream: impl AsyncRead + AsyncWrite,
+        peer: SocketAddr,
+        on_authenticated: impl FnOnce(),
+    ) {
+        if let Err(error) = streams::serve(&self.commands, stream, peer, on_authenticated).await {
+            tracing::debug!(%error, "a TURN connection ended");
+        }
+    }
+
+    /// Returns the URLs of this node's TURN server.
+    #[must_use]
+    pub fn turn_urls(&self) -> Vec<String> {
+        self.turn_urls.lock().get(&self.node).cloned().unwrap_or_default()
+    }
+
+    /// Sets the URLs of the other nodes' TURN servers, by the number of the node.
+    pub fn set_turn_urls_of_nodes(&self, mut urls: BTreeMap<u32, Vec<String>>) {
+        urls.insert(self.node, self.turn_urls());
+        *self.turn_urls.lock() = urls;
+    }
+
+    /// Returns the same TURN servers on all nodes, because two devices can only meet on one that both of them use.
+    pub(crate) fn shared_turn_urls(&self) -> Vec<String> {
+        self.turn_urls.lock().values().take(TURN_NODES_MAX).flatten().cloned().collect()
+    }
+
+    /// Returns the TURN server for a participant. Clients that can use UDP reach the SFU without it.
+    pub(crate) fn ice_servers(&self, now_ms: u64, user: &str) -> Vec<IceServer> {
+        let credentials = self.turn_key.issue(now_ms, user);
+        let urls = self.turn_urls().into_iter().filter(|url| url.ends_with("=tcp")).collect();
+        vec![IceServer { urls, username: credentials.username, credential: credentials.password }]
     }
 
     /// Returns how other nodes reach this media server. That changes when it starts again.
@@ -129,9 +192,15 @@ impl Calls {
         let _ended = self.commands.send(Command::Drain { duration }).await;
     }
 
+    /// Returns the maximum number of participants in one call.
+    #[must_use]
+    pub const fn participants_max(&self) -> usize {
+        self.participants_max
+    }
+
     /// Returns the statistics, which are updated every second.
     #[must_use]
-    pub fn statistics(&self) -> Statistics {
+    pub fn statistics(&self) -> CallStatistics {
         *self.statistics.lock()
     }
 
@@ -166,22 +235,6 @@ impl Calls {
     pub(crate) async fn leave(&self, participant: ParticipantId) {
         let _ended = self.commands.send(Command::Leave { participant }).await;
     }
-}
-
-/// Listens for IPv4 and IPv6, or only for IPv4 on machines without IPv6.
-fn listen(address: SocketAddr) -> io::Result<UdpSocket> {
-    let socket = UdpSocket::bind(address).or_else(|error| match address {
-        SocketAddr::V6(v6) if v6.ip().is_unspecified() && error.kind() != io::ErrorKind::AddrInUse => {
-            UdpSocket::bind((Ipv4Addr::UNSPECIFIED, v6.port()))
-        }
-        _ => Err(error),
-    })?;
-    socket.set_nonblocking(true)?;
-    let options = socket2::SockRef::from(&socket);
-    // The system may limit the size of buffers.
-    options.set_recv_buffer_size(SOCKET_BUFFER_BYTES)?;
-    options.set_send_buffer_size(SOCKET_BUFFER_BYTES)?;
-    Ok(socket)
 }
 
 /// Generates a certificate, which is valid until the next start. Clients receive its fingerprint through their

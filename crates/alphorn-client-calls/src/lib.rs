@@ -7,15 +7,21 @@ mod access;
 mod addresses;
 mod calls;
 mod media_thread;
+mod port;
 mod signalling;
+mod sockets;
+mod streams;
 mod token;
 mod transports;
+mod turn_server;
 
 use alphorn_http::App;
 use axum::Router;
 use axum::routing::{get, post};
 
 pub use calls::{CallSettings, Calls, ClusterNode, StartError};
+pub use media_thread::CallStatistics;
+pub use port::PortStatistics;
 
 /// The path at which old versions of Element Call request tokens, and clients open the WebSocket for media.
 pub const SERVICE: &str = "/_alphorn/v1/calls";
@@ -23,6 +29,8 @@ pub const SERVICE: &str = "/_alphorn/v1/calls";
 /// Returns the endpoints of this package. If calls are disabled, discovery returns an empty list.
 pub fn routes(calls: Option<Calls>) -> Router<App> {
     let transports = Router::new()
+        .route("/_matrix/client/r0/voip/turnServer", get(turn_server::credentials))
+        .route("/_matrix/client/v3/voip/turnServer", get(turn_server::credentials))
         .route("/_matrix/client/v1/rtc/transports", get(transports::list))
         .route("/_matrix/client/unstable/org.matrix.msc4143/rtc/transports", get(transports::list_unstable));
     let Some(calls) = calls else { return transports };

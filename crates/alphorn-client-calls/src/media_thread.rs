@@ -2,14 +2,17 @@
 
 use std::collections::HashMap;
 use std::io;
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use alphorn_engine::supervise;
 use alphorn_sfu::{Join, JoinError, NodeContact, Output, ParticipantId, Settings, Sfu, Statistics};
+use alphorn_turn::Turn;
 use tokio::net::UdpSocket;
 use tokio::sync::{Mutex, mpsc, oneshot, watch};
+
+use crate::port::{Port, PortStatistics, Stream};
 
 /// The maximum number of datagrams or requests in one batch.
 const BATCH: usize = 64;
@@ -20,10 +23,20 @@ const DATAGRAM_BYTES_MAX: usize = 2_048;
 /// When the processor is busy, messages go before calls.
 const NICENESS: i32 = 5;
 
-const STATISTICS_INTERVAL: Duration = Duration::from_secs(1);
+/// The interval at which statistics are updated, and unused allocations and streams are removed.
+const MAINTENANCE_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Counters and sizes of the media server.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct CallStatistics {
+    /// Calls and their media.
+    pub sfu: Statistics,
+    /// Connections and the TURN server.
+    pub port: PortStatistics,
+}
 
 /// The statistics, which the thread updates every second.
-pub(crate) type SharedStatistics = parking_lot::Mutex<Statistics>;
+pub(crate) type SharedStatistics = parking_lot::Mutex<CallStatistics>;
 
 /// A request to the thread.
 pub(crate) enum Command {
@@ -44,6 +57,17 @@ pub(crate) enum Command {
     Expel {
         participant: ParticipantId,
     },
+    /// Adds a TCP or TLS connection.
+    OpenStream {
+        peer: SocketAddr,
+        stream: Stream,
+        /// Receives whether it was accepted.
+        answer: oneshot::Sender<bool>,
+    },
+    StreamPacket {
+        peer: SocketAddr,
+        packet: Vec<u8>,
+    },
     /// Sets how the other nodes are reached.
     SetNodes {
         nodes: Vec<NodeContact>,
@@ -60,6 +84,7 @@ pub(crate) enum Command {
 /// If the system cannot start it.
 pub(crate) fn start(
     settings: Settings,
+    turn: alphorn_turn::Settings,
     socket: std::net::UdpSocket,
     commands: mpsc::Receiver<Command>,
     statistics: Arc<SharedStatistics>,
@@ -80,6 +105,7 @@ pub(crate) fn start(
                     let thread = MediaThread {
                         sfu,
                         socket: &socket,
+                        port: Port::new(&socket, Turn::new(turn.clone())),
                         clients: HashMap::new(),
                         statistics: &statistics,
                     };
@@ -96,6 +122,7 @@ pub(crate) fn start(
 struct MediaThread<'a> {
     sfu: Sfu,
     socket: &'a UdpSocket,
+    port: Port<'a>,
     /// The channels for messages to participants.
     clients: HashMap<ParticipantId, mpsc::Sender<Vec<u8>>>,
     statistics: &'a SharedStatistics,
@@ -104,15 +131,9 @@ struct MediaThread<'a> {
 impl MediaThread<'_> {
     async fn run(mut self, commands: &mut mpsc::Receiver<Command>) {
         let mut datagram = vec![0; DATAGRAM_BYTES_MAX];
-        let mut counted_at = Instant::now();
+        let mut maintain_at = Instant::now();
         loop {
-            let deadline = self.sfu.deadline();
-            let timeout = async {
-                match deadline {
-                    Some(deadline) => tokio::time::sleep_until(deadline.into()).await,
-                    None => std::future::pending().await,
-                }
-            };
+            let deadline = self.sfu.deadline().map_or(maintain_at, |deadline| deadline.min(maintain_at));
             tokio::select! {
                 ready = self.socket.readable() => {
                     if ready.is_ok() {
@@ -127,16 +148,18 @@ impl MediaThread<'_> {
                         self.handle(command);
                     }
                 }
-                () = timeout => {}
+                () = tokio::time::sleep_until(deadline.into()) => {}
             }
             let now = Instant::now();
             if self.sfu.deadline().is_some_and(|deadline| deadline <= now) {
                 self.sfu.handle_timeout(now);
             }
             self.send();
-            if now.saturating_duration_since(counted_at) >= STATISTICS_INTERVAL {
-                counted_at = now;
-                *self.statistics.lock() = self.sfu.statistics();
+            if now >= maintain_at {
+                maintain_at = now + MAINTENANCE_INTERVAL;
+                self.port.expire(&mut self.sfu, now);
+                *self.statistics.lock() =
+                    CallStatistics { sfu: self.sfu.statistics(), port: self.port.statistics() };
             }
         }
     }
@@ -147,7 +170,7 @@ impl MediaThread<'_> {
             let Ok((length, source)) = self.socket.try_recv_from(datagram) else { return };
             let source = SocketAddr::new(source.ip().to_canonical(), source.port());
             if let Some(datagram) = datagram.get(..length) {
-                self.sfu.receive(Instant::now(), source, datagram);
+                self.port.receive_datagram(&mut self.sfu, Instant::now(), source, datagram);
             }
         }
     }
@@ -169,6 +192,12 @@ impl MediaThread<'_> {
             }
             Command::Leave { participant } => self.sfu.leave(participant),
             Command::Expel { participant } => self.sfu.expel(participant),
+            Command::OpenStream { peer, stream, answer } => {
+                let _gone = answer.send(self.port.open_stream(&mut self.sfu, peer, stream));
+            }
+            Command::StreamPacket { peer, packet } => {
+                self.port.receive_from_stream(&mut self.sfu, now, peer, &packet);
+            }
             Command::SetNodes { nodes } => self.sfu.set_nodes(now, &nodes),
             Command::Drain { duration } => self.sfu.drain(now, duration),
         }
@@ -177,10 +206,7 @@ impl MediaThread<'_> {
     fn send(&mut self) {
         while let Some(output) = self.sfu.poll() {
             match output {
-                Output::Datagram { destination, contents } => {
-                    // If the socket's buffer is full, the datagram is dropped, as it could be anywhere in the network.
-                    let _lost = self.socket.try_send_to(&contents, self.mapped(destination));
-                }
+                Output::Datagram { destination, contents } => self.port.send_media(destination, contents),
                 Output::Signal { participant, message } => {
                     let is_sent =
                         self.clients.get(&participant).is_some_and(|client| client.try_send(message).is_ok());
@@ -194,16 +220,6 @@ impl MediaThread<'_> {
                     self.clients.remove(&participant);
                 }
             }
-        }
-    }
-
-    /// Returns the address in the form that the socket expects: sockets for IPv4 and IPv6 need IPv6 addresses.
-    fn mapped(&self, address: SocketAddr) -> SocketAddr {
-        match (address.ip(), self.socket.local_addr()) {
-            (IpAddr::V4(ip), Ok(SocketAddr::V6(_))) => {
-                SocketAddr::new(ip.to_ipv6_mapped().into(), address.port())
-            }
-            _ => address,
         }
     }
 }

@@ -143,6 +143,7 @@ fn accept(app: App, calls: Calls, claims: Claims, join: Join, upgrade: WebSocket
     if app.limits().check("call", Subject::User(claims.owner.user.clone())).is_err() {
         return refuse(StatusCode::TOO_MANY_REQUESTS, "too many attempts to join calls");
     }
+    let join = Join { ice_servers: calls.ice_servers(app.engine().now_ms(), &join.owner), ..join };
     upgrade
         .max_message_size(MESSAGE_BYTES_MAX)
         .max_frame_size(MESSAGE_BYTES_MAX)

@@ -21,7 +21,7 @@ pub use fencing::reject_when_fenced;
 pub use machines::{AddMachineError, MACHINES, Machine, Machines, Stage, Step};
 pub use manager::Manager;
 pub use media::{MediaHashes, SharedMedia};
-pub use members::{CallContact, Members, NodeStatus, StandbyStatus};
+pub use members::{CallContact, CallLoad, Members, NodeStatus, StandbyStatus};
 pub use sliding_sync::{ReplicatedConnections, replicate_connections};
 pub use snapshot::{SnapshotError, serve_snapshots};
 pub use trim::{report_positions, trim_log};

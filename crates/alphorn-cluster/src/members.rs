@@ -35,6 +35,25 @@ pub struct CallContact {
     pub run: String,
     /// The UDP addresses.
     pub addresses: Vec<SocketAddr>,
+    /// The URLs of the node's TURN server.
+    #[serde(default)]
+    pub turn_urls: Vec<String>,
+    /// How busy the media server is.
+    #[serde(default)]
+    pub load: CallLoad,
+}
+
+/// The load of a media server, for administrators.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CallLoad {
+    /// Calls with participants on the node.
+    pub calls: usize,
+    /// Participants on the node.
+    pub participants: usize,
+    /// The maximum number of participants in one call.
+    pub participants_max: usize,
+    /// Other nodes that the media server reaches.
+    pub connected_nodes: usize,
 }
 
 /// What a node announces about itself.
@@ -182,10 +201,10 @@ impl Members {
 
     /// Announces how the other nodes reach the media server of this one.
     pub fn announce_calls(&self, contact: Option<CallContact>) {
-        self.own_calls.send_replace(contact);
+        send_if_changed(&self.own_calls, contact);
     }
 
-    /// How the media servers of the other nodes are reached.
+    /// How the media servers of the other nodes that are up are reached.
     pub fn other_calls(&self) -> watch::Receiver<Vec<(u32, CallContact)>> {
         self.other_calls.subscribe()
     }
@@ -317,7 +336,10 @@ impl Members {
         let awake = peers.values().filter(|peer| peer.is_awake()).map(|peer| &peer.announcement);
         let ready = std::iter::once(&own).chain(awake).filter(|node| node.ready);
         let all = std::iter::once(&own).chain(peers.values().map(|peer| &peer.announcement));
-        let calls = peers.iter().filter_map(|(node, peer)| Some((*node, peer.announcement.calls.clone()?)));
+        let calls = peers
+            .iter()
+            .filter(|(_, peer)| peer.is_awake())
+            .filter_map(|(node, peer)| Some((*node, peer.announcement.calls.clone()?)));
         send_if_changed(&self.other_calls, calls.collect());
         send_if_changed(&self.ready_urls, ready.filter_map(|node| node.url.clone()).collect());
         send_if_changed(&self.all_urls, all.filter_map(|node| node.url.clone()).collect());

@@ -1,7 +1,6 @@
 //! A peer connection: its str0m instance, incoming streams, and media sections for outgoing tracks.
 
 use std::collections::{HashMap, VecDeque};
-use std::net::SocketAddr;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -11,13 +10,14 @@ use str0m::change::{SdpAnswer, SdpOffer, SdpPendingOffer};
 use str0m::channel::{ChannelConfig, ChannelId, Reliability};
 use str0m::format::Codec;
 use str0m::media::{Direction, KeyframeRequestKind, MediaKind, Mid, Pt, Rid};
-use str0m::net::{Protocol, Receive};
+use str0m::net::{Protocol, Receive, TcpType};
 use str0m::rtp::{RtpWrite, Ssrc, Vp8Descriptor};
 use str0m::{Candidate, Event, IceCreds, Input, Output, Rtc};
 
 use crate::ids::{ParticipantId, TrackId};
 use crate::media_packet::MediaPacket;
 use crate::rewrite::{Numbers, Rewriter};
+use crate::route::Route;
 use crate::settings::Settings;
 
 /// Bits per second that a new connection is assumed to carry until that is measured.
@@ -25,6 +25,9 @@ const FIRST_ESTIMATE: u64 = 1_500_000;
 
 /// The time that a client's bytes take up: 20 Mbit/s, several times as much as a camera and a shared screen need.
 const TIME_PER_BYTE: Duration = Duration::from_nanos(400);
+
+/// Smaller packets cost as much to handle, so they count as this size.
+const PACKET_BYTES_MIN: usize = 500;
 
 /// How far a client may be ahead of that.
 const BURST: Duration = Duration::from_secs(1);
@@ -156,7 +159,9 @@ pub(crate) struct Connection {
     /// The server's ICE fragment, which identifies the connection of the first packets.
     pub(crate) fragment: String,
     /// The verified addresses of the client.
-    pub(crate) addresses: Vec<SocketAddr>,
+    pub(crate) addresses: Vec<Route>,
+    /// The number of addresses that the client has ever used.
+    pub(crate) addresses_used: usize,
     /// The time at which str0m has to run again.
     pub(crate) deadline: Instant,
     pub(crate) sources: HashMap<Ssrc, Source>,
@@ -180,7 +185,7 @@ pub(crate) struct Connection {
 impl Connection {
     /// Returns whether the client may send so many bytes now. What exceeds its budget is dropped before it costs more.
     pub(crate) fn charge(&mut self, now: Instant, bytes: usize) -> bool {
-        let time = TIME_PER_BYTE * u32::try_from(bytes).unwrap_or(u32::MAX);
+        let time = TIME_PER_BYTE * u32::try_from(bytes.max(PACKET_BYTES_MIN)).unwrap_or(u32::MAX);
         let until = self.received_until.max(now) + time;
         let is_allowed = until <= now + BURST;
         if is_allowed {
@@ -213,7 +218,8 @@ impl Connection {
             .set_sctp_max_buffered_amount(DATA_WAITING_BYTES_MAX)
             .build(now);
         for address in &settings.addresses {
-            if let Ok(candidate) = Candidate::host(*address, Protocol::Udp) {
+            let tcp = Candidate::builder().tcp().host(*address).tcptype(TcpType::Passive).build();
+            for candidate in [Candidate::host(*address, Protocol::Udp), tcp].into_iter().flatten() {
                 rtc.add_local_candidate(candidate);
             }
         }
@@ -221,6 +227,7 @@ impl Connection {
             participant,
             fragment,
             addresses: Vec::new(),
+            addresses_used: 0,
             deadline: now,
             sources: HashMap::new(),
             slots: Vec::new(),
@@ -250,7 +257,7 @@ impl Connection {
         &mut self,
         now: Instant,
         packet: Option<Receive<'_>>,
-        sent: &mut VecDeque<(SocketAddr, Vec<u8>)>,
+        sent: &mut VecDeque<(Route, Vec<u8>)>,
     ) -> Result<Vec<Event>, ConnectionError> {
         let input = packet.map_or(Input::Timeout(now), |packet| Input::Receive(now, packet));
         let (rtc, deadline) = (&mut self.rtc, &mut self.deadline);
@@ -263,7 +270,12 @@ impl Connection {
                         *deadline = timeout;
                         return Ok(events);
                     }
-                    Output::Transmit(packet) => sent.push_back((packet.destination, packet.contents.into())),
+                    Output::Transmit(packet) => {
+                        sent.push_back((
+                            Route::new(packet.proto, packet.destination),
+                            packet.contents.into(),
+                        ));
+                    }
                     Output::Event(event) => events.push(event),
                 }
             }

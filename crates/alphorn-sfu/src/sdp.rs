@@ -110,8 +110,9 @@ pub(crate) fn describe(sdp: &str, contents: &HashMap<String, Content>) -> String
                 Some(Content::Track { stream, track }) if line.starts_with("a=msid:") => {
                     described.push_str(&format!("a=msid:{stream} {track}"));
                 }
-                Some(Content::Track { .. }) if is_source && line.contains(" msid:") => continue,
-                Some(Content::Nothing) if is_source || line.starts_with("a=msid:") => continue,
+                Some(_) if is_source && line.contains(" msid:") => continue,
+                // The sources remain. If one disappears and returns, Chromium does not connect it to its track again.
+                Some(Content::Nothing) if line.starts_with("a=msid:") => continue,
                 Some(Content::Nothing) if matches!(line, "a=sendonly" | "a=sendrecv" | "a=recvonly") => {
                     described.push_str("a=inactive");
                 }
@@ -121,6 +122,12 @@ pub(crate) fn describe(sdp: &str, contents: &HashMap<String, Content>) -> String
         }
     }
     described
+}
+
+/// Asks the client to send hardly any packets during silence (RFC 7587, `usedtx`). Otherwise every muted participant takes
+/// up a part of everybody's line.
+pub(crate) fn request_silence_suppression(answer: &str) -> String {
+    answer.replace("useinbandfec=1", "useinbandfec=1;usedtx=1")
 }
 
 #[cfg(test)]
@@ -164,7 +171,8 @@ mod tests {
         let track = Content::Track { stream: "PA_1|TR_2".to_owned(), track: "TR_2".to_owned() };
         let contents = HashMap::from([("0".to_owned(), track), ("1".to_owned(), Content::Nothing)]);
         let expected = "v=0\r\nm=audio 9 X 111\r\na=mid:0\r\na=sendonly\r\na=msid:PA_1|TR_2 TR_2\r\n\
-            a=ssrc:1 cname:x\r\nm=video 9 X 96\r\na=mid:1\r\na=inactive\r\nm=video 9 X 96\r\na=mid:2\r\na=recvonly\r\n";
+            a=ssrc:1 cname:x\r\nm=video 9 X 96\r\na=mid:1\r\na=inactive\r\na=ssrc:2 cname:y\r\n\
+            a=ssrc-group:FID 2 3\r\nm=video 9 X 96\r\na=mid:2\r\na=recvonly\r\n";
         assert_eq!(describe(answer, &contents), expected);
         assert_eq!(describe(OFFER, &HashMap::new()), OFFER);
     }

@@ -14,7 +14,7 @@ use crate::relay::ClusterSettings;
 pub struct Settings {
     /// The certificate of connections.
     pub certificate: Certificate,
-    /// The UDP addresses at which clients reach it.
+    /// The addresses at which clients reach it, by UDP and TCP.
     pub addresses: Vec<SocketAddr>,
     /// The maximum number of participants in one call.
     pub participants_max: usize,

@@ -17,12 +17,13 @@ use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use prost::Message as _;
-use str0m::net::{Protocol, Receive};
+use str0m::net::Receive;
 
 use crate::connection::Connection;
 use crate::ids::{ConnectionId, ParticipantId, TrackId};
 use crate::protocol::{Response, SignalResponse};
 use crate::relay::{self, Link, RUN_BYTES};
+use crate::route::Route;
 use crate::settings::Settings;
 use crate::stun::local_fragment;
 use track::{Origin, Subscription, Track};
@@ -36,13 +37,16 @@ const FLUSH_INTERVAL: Duration = Duration::from_millis(4);
 /// The interval at which layers, key frames and negotiations are checked.
 const TICK_INTERVAL: Duration = Duration::from_millis(100);
 
+/// str0m remembers every address of a client. One that needs more than this has to join again.
+const ADDRESSES_USED_MAX: usize = 256;
+
 /// An action for the caller.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Output {
     /// Send a datagram.
     Datagram {
         /// The destination.
-        destination: SocketAddr,
+        destination: Route,
         /// The content.
         contents: Vec<u8>,
     },
@@ -149,7 +153,7 @@ pub struct Sfu {
     origins: HashMap<Origin, TrackId>,
     connections: HashMap<ConnectionId, Connection>,
     by_fragment: HashMap<String, ConnectionId>,
-    by_address: HashMap<SocketAddr, ConnectionId>,
+    by_address: HashMap<Route, ConnectionId>,
     deadlines: BTreeSet<(Instant, ConnectionId)>,
     /// Connections with packets to send at `flush_at`.
     waiting: Vec<ConnectionId>,
@@ -160,7 +164,7 @@ pub struct Sfu {
     muting: HashMap<ParticipantId, bool>,
     tick_at: Instant,
     ticks: u64,
-    datagrams: VecDeque<(SocketAddr, Vec<u8>)>,
+    datagrams: VecDeque<(Route, Vec<u8>)>,
     signals: VecDeque<Output>,
     next_id: u64,
     statistics: Statistics,
@@ -240,19 +244,25 @@ impl Sfu {
         if let Some(node) = relay::sender(datagram) {
             return self.receive_from_node(now, node, source, datagram);
         }
+        self.receive_from_client(now, Route::Udp(source), datagram);
+    }
+
+    /// Takes a packet that cannot be from another node, because it arrived by TCP or TURN.
+    pub fn receive_from_client(&mut self, now: Instant, route: Route, datagram: &[u8]) {
+        let (protocol, source) = route.parts();
         let Some(local) = self.settings.addresses.iter().find(|local| local.is_ipv4() == source.is_ipv4())
         else {
             return;
         };
         let local = *local;
-        let parse = || Receive::new(Protocol::Udp, source, local, datagram).ok();
-        let known = self.by_address.get(&source).copied();
+        let parse = || Receive::new(protocol, source, local, datagram).ok();
+        let known = self.by_address.get(&route).copied();
         let id = match local_fragment(datagram) {
             None => known,
             Some(fragment) => match self.by_fragment.get(fragment).copied() {
                 Some(id) if known == Some(id) => Some(id),
                 Some(id) if parse().is_some_and(|packet| self.is_accepted(id, now, packet)) => {
-                    self.learn_address(id, source);
+                    self.learn_address(id, route);
                     Some(id)
                 }
                 _ => None,
@@ -267,20 +277,39 @@ impl Sfu {
         }
     }
 
+    /// Returns [`Statistics::datagrams_dropped`] without counting anything else.
+    #[must_use]
+    pub const fn datagrams_dropped(&self) -> u64 {
+        self.statistics.datagrams_dropped
+    }
+
+    /// Returns whether a participant has proved that this route is theirs.
+    #[must_use]
+    pub fn knows(&self, route: Route) -> bool {
+        self.by_address.contains_key(&route)
+    }
+
+    /// Forgets whose route this is, for example because its connection was closed.
+    pub fn forget_route(&mut self, route: Route) {
+        if let Some(connection) = self.by_address.remove(&route).and_then(|id| self.connections.get_mut(&id))
+        {
+            connection.addresses.retain(|address| *address != route);
+        }
+    }
+
     fn is_accepted(&self, id: ConnectionId, now: Instant, packet: Receive<'_>) -> bool {
-        self.connections.get(&id).is_some_and(|connection| connection.accepts(now, packet))
+        let connection = self.connections.get(&id);
+        connection.is_some_and(|it| it.addresses_used < ADDRESSES_USED_MAX && it.accepts(now, packet))
     }
 
     /// The client proved that this address is its own.
-    fn learn_address(&mut self, id: ConnectionId, source: SocketAddr) {
-        const ADDRESSES_MAX: usize = 16;
-        if let Some(former) = self.by_address.insert(source, id)
-            && let Some(connection) = self.connections.get_mut(&former)
-        {
-            connection.addresses.retain(|address| *address != source);
-        }
+    fn learn_address(&mut self, id: ConnectionId, route: Route) {
+        const ADDRESSES_MAX: usize = 32;
+        self.forget_route(route);
+        self.by_address.insert(route, id);
         if let Some(connection) = self.connections.get_mut(&id) {
-            connection.addresses.push(source);
+            connection.addresses.push(route);
+            connection.addresses_used += 1;
             if connection.addresses.len() > ADDRESSES_MAX {
                 self.by_address.remove(&connection.addresses.remove(0));
             }

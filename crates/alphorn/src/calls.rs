@@ -1,9 +1,10 @@
 //! Starts the media server for calls, if it is enabled, and connects it with those of the other nodes.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use alphorn_client_calls::{CallSettings, Calls, ClusterNode};
-use alphorn_cluster::{CallContact, Members};
+use alphorn_cluster::{CallContact, CallLoad, Members};
 use alphorn_model::{Clock, SystemEntropy};
 use alphorn_sfu::NodeContact;
 use base64::Engine as _;
@@ -14,6 +15,9 @@ use sha2::Sha256;
 use crate::cluster;
 use crate::config::Config;
 use crate::identity::SigningKey;
+
+/// How often the other nodes learn about the load of this one.
+const LOAD_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Starts the media server. Returns `None` if calls are disabled or not possible. The server then runs without them.
 pub(crate) fn start(config: &Config, key: &SigningKey, clock: Arc<dyn Clock>) -> Option<Calls> {
@@ -28,6 +32,7 @@ pub(crate) fn start(config: &Config, key: &SigningKey, clock: Arc<dyn Clock>) ->
     let settings = CallSettings {
         listen: config.calls.listen.parse().ok()?,
         addresses: config.calls.addresses.clone(),
+        tls_address: tls_address(config),
         participants_max: usize::try_from(config.calls.max_participants).unwrap_or(usize::MAX),
         secret,
         cluster: cluster_node(config),
@@ -41,6 +46,17 @@ pub(crate) fn start(config: &Config, key: &SigningKey, clock: Arc<dyn Clock>) ->
             None
         }
     }
+}
+
+/// Returns the host name and port for TURN over TLS. They must lead to this very node, and not to a load balancer.
+fn tls_address(config: &Config) -> Option<String> {
+    if let Some(address) = &config.calls.tls_address {
+        return Some(address.clone());
+    }
+    let url = if cluster::is_node(config) { &config.cluster.node_url } else { &config.public_base_url };
+    let url = url.as_ref()?.parse::<http::Uri>().ok()?;
+    let has_tls = url.scheme_str() == Some("https") && config.listeners.iter().any(|listener| listener.tls);
+    Some(format!("{}:{}", url.host().filter(|_| has_tls)?, url.port_u16().unwrap_or(443)))
 }
 
 /// Returns what the media server has to know about the cluster. `None` for a single server.
@@ -60,15 +76,30 @@ pub(crate) async fn connect_nodes(calls: Calls, members: Members) {
         let contact = own.borrow_and_update().clone().map(|contact| CallContact {
             run: URL_SAFE_NO_PAD.encode(contact.run),
             addresses: contact.addresses,
+            turn_urls: calls.turn_urls(),
+            load: load(&calls),
         });
         members.announce_calls(contact);
         let nodes = others.borrow_and_update().iter().filter_map(read_contact).collect();
+        let urls = others.borrow().iter().map(|(node, contact)| (*node, contact.turn_urls.clone())).collect();
+        calls.set_turn_urls_of_nodes(urls);
         calls.set_nodes(nodes).await;
         tokio::select! {
             Ok(()) = own.changed() => {}
             Ok(()) = others.changed() => {}
-            else => return,
+            () = tokio::time::sleep(LOAD_INTERVAL) => {}
         }
+    }
+}
+
+/// Returns the load of this node.
+pub(crate) fn load(calls: &Calls) -> CallLoad {
+    let sfu = calls.statistics().sfu;
+    CallLoad {
+        calls: sfu.calls,
+        participants: sfu.participants,
+        participants_max: calls.participants_max(),
+        connected_nodes: sfu.nodes,
     }
 }
 

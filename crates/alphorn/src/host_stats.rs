@@ -3,14 +3,15 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use alphorn_admin::{Disk, HostInfo, Node};
-use alphorn_cluster::{Members, NodeStatus};
+use alphorn_admin::{CallNode, Disk, HostInfo, Node};
+use alphorn_client_calls::Calls;
+use alphorn_cluster::{CallLoad, Members, NodeStatus};
 use alphorn_engine::Engine;
 
 use crate::backend::DATABASE;
 use crate::config::Config;
 use crate::metrics::Metrics;
-use crate::{cluster, os};
+use crate::{calls, cluster, os};
 
 /// The program and its machine.
 pub(crate) struct HostStats {
@@ -19,6 +20,7 @@ pub(crate) struct HostStats {
     url: Option<String>,
     engine: Engine,
     members: Option<Members>,
+    calls: Option<Calls>,
     metrics: Arc<Metrics>,
 }
 
@@ -28,6 +30,7 @@ impl HostStats {
         config: &Config,
         engine: Engine,
         members: Option<Members>,
+        calls: Option<Calls>,
         metrics: Arc<Metrics>,
     ) -> Self {
         Self {
@@ -36,6 +39,7 @@ impl HostStats {
             url: config.public_base_url.clone(),
             engine,
             members,
+            calls,
             metrics,
         }
     }
@@ -58,6 +62,12 @@ impl HostInfo for HostStats {
         }]
     }
 
+    fn call_nodes(&self) -> Vec<CallNode> {
+        let own = self.calls.iter().map(|own| call_node(self.node, calls::load(own), own.turn_urls()));
+        let others = self.members.iter().flat_map(|members| members.other_calls().borrow().clone());
+        own.chain(others.map(|(node, contact)| call_node(node, contact.load, contact.turn_urls))).collect()
+    }
+
     fn disk(&self) -> Disk {
         let size = |suffix: &str| {
             let path = self.data_dir.join(format!("{DATABASE}{suffix}"));
@@ -66,6 +76,11 @@ impl HostInfo for HostStats {
         let (free_bytes, total_bytes) = os::disk_space(&self.data_dir).unzip();
         Disk { database_bytes: ["", "-wal", "-shm"].into_iter().map(size).sum(), free_bytes, total_bytes }
     }
+}
+
+fn call_node(node: u32, load: CallLoad, turn_urls: Vec<String>) -> CallNode {
+    let CallLoad { calls, participants, participants_max, connected_nodes } = load;
+    CallNode { node, calls, participants, max_participants: participants_max, connected_nodes, turn_urls }
 }
 
 /// The administration API computes `behind` itself.

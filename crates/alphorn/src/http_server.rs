@@ -5,12 +5,14 @@ mod connection;
 mod connection_slot;
 mod headers;
 mod stream;
+mod turn;
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use alphorn_client_calls::Calls;
 use alphorn_engine::budget::Pool;
 use axum::Router;
 use http::HeaderValue;
@@ -45,6 +47,8 @@ pub(crate) struct HttpServer {
     header_memory: Arc<Pool<IpAddr>>,
     /// The number of open connections, including those of proxies.
     open: watch::Sender<u32>,
+    /// The media server, for TURN over TLS.
+    calls: OnceLock<Calls>,
 }
 
 /// Memory in bytes for incomplete request headers of one network, and of all networks.
@@ -75,7 +79,15 @@ impl HttpServer {
             metrics,
             stopping,
             open: watch::Sender::new(0),
+            calls: OnceLock::new(),
         }))
+    }
+
+    /// Passes TURN connections on listeners with TLS to the media server, if there is one.
+    pub(crate) fn share_with_calls(&self, calls: Option<Calls>) {
+        if let Some(calls) = calls {
+            self.calls.get_or_init(|| calls);
+        }
     }
 
     /// Accepts connections until the server stops.

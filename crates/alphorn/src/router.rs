@@ -34,7 +34,7 @@ pub(crate) fn router(
         let connections = SlidingSyncConnections { connections: connections.clone(), engine: engine.clone() };
         tokio::spawn(alphorn_cluster::replicate_connections(members.cluster(), connections));
     }
-    let machine = Arc::new(HostStats::new(config, engine.clone(), members.cloned(), metrics));
+    let machine = Arc::new(HostStats::new(config, engine.clone(), members.cloned(), calls.clone(), metrics));
     let clock = engine.clock();
     let calls_path = calls.as_ref().map(|_| alphorn_client_calls::SERVICE);
     let nodes = members.map(Members::ready_urls);

@@ -126,6 +126,7 @@ async fn serve(config: &Config, environment: &Environment) -> anyhow::Result<(Wr
     let challenges = start_acme(config, &prepared, &metrics, stopping.clone())?;
     let router = with_metrics(api.merge(challenges).merge(health::routes(health)), Arc::clone(&metrics));
     let server = HttpServer::new(router, config, metrics, stopping.clone())?;
+    server.share_with_calls(call_server.clone());
     // The control socket is opened first, so that a server that responds also accepts commands.
     let control_listener = control_socket::bind(folder).context("cannot open the control socket")?;
     let commands = control_socket::routes(backend.engine.clone(), config.passwords.clone());

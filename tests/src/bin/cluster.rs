@@ -116,7 +116,9 @@ struct StandbySite {
 
 async fn start(arguments: &Arguments) -> Result<(Nodes, Option<StandbySite>), NodesError> {
     let name = toml::Value::from(arguments.server_name.as_str());
-    let mut builder = Nodes::builder().config(&format!("server_name = {name}\n"));
+    // All nodes are on one machine, so each needs a port of its own for calls.
+    let config = format!("server_name = {name}\n[calls]\nlisten = \"127.0.0.1:0\"\n");
+    let mut builder = Nodes::builder().config(&config);
     if !arguments.open {
         builder = builder.config(DEFAULT_CONFIG);
     }

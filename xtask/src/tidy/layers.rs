@@ -28,6 +28,7 @@ const ALL: &[&str] = &[
     "alphorn-media",
     "alphorn-egress",
     "alphorn-sfu",
+    "alphorn-turn",
     "alphorn-engine",
     "alphorn-http",
     "alphorn-mail",
@@ -87,6 +88,11 @@ const LAYERS: &[Layer] = &[
         never: &[RUNTIME, HTTP, DATABASE, BROKER, RANDOMNESS, CLOCK, CLIENT_API_TYPES, ANY_ERROR],
     },
     Layer {
+        package: "alphorn-turn",
+        may_use: &[&[MODEL]],
+        never: &[RUNTIME, HTTP, DATABASE, BROKER, RANDOMNESS, CLOCK, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    Layer {
         package: "alphorn-push",
         may_use: &[&[MODEL, "alphorn-domain", "alphorn-store", "alphorn-egress", "alphorn-engine"]],
         never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
@@ -112,7 +118,7 @@ const LAYERS: &[Layer] = &[
     handlers("alphorn-client-keys"),
     Layer {
         package: "alphorn-client-calls",
-        may_use: &[BELOW_HANDLERS, &["alphorn-sfu"]],
+        may_use: &[BELOW_HANDLERS, &["alphorn-sfu", "alphorn-turn"]],
         never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
     },
     Layer {

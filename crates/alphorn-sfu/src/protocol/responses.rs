@@ -167,6 +167,12 @@ pub struct IceServer {
     /// The addresses, for example `stun:192.0.2.1:3478`.
     #[prost(string, repeated, tag = "1")]
     pub urls: Vec<String>,
+    /// The user name for TURN.
+    #[prost(string, tag = "2")]
+    pub username: String,
+    /// The password for TURN.
+    #[prost(string, tag = "3")]
+    pub credential: String,
 }
 
 /// The configuration of a client.

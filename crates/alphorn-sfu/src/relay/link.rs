@@ -13,6 +13,7 @@ use super::stream::{Inbox, Outbox, Piece, Position};
 use super::window::Window;
 use super::{ClusterSettings, NodeContact, RUN_BYTES};
 use crate::media_packet::MediaPacket;
+use crate::route::Route;
 
 /// How often nodes send each other a sign of life.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(250);
@@ -43,7 +44,7 @@ pub(crate) enum LinkEvent {
 }
 
 /// A datagram queue.
-type Datagrams = VecDeque<(SocketAddr, Vec<u8>)>;
+type Datagrams = VecDeque<(Route, Vec<u8>)>;
 
 /// The connection to one other node.
 pub(crate) struct Link {
@@ -169,11 +170,11 @@ impl Link {
     fn send(&mut self, contents: &[u8], datagrams: &mut Datagrams) -> Option<u64> {
         let (number, datagram) = self.cipher.seal(contents);
         if let Some(address) = self.address {
-            datagrams.push_back((address, datagram));
+            datagrams.push_back((Route::Udp(address), datagram));
             return Some(number);
         }
         for address in self.contact.addresses.iter().take(ADDRESSES_MAX) {
-            datagrams.push_back((*address, datagram.clone()));
+            datagrams.push_back((Route::Udp(*address), datagram.clone()));
         }
         None
     }

@@ -10,8 +10,8 @@ use super::layer_choice::DATA_BUDGET;
 use super::{Conference, ConnectionId, Output, Participant, ParticipantId, Sfu};
 use crate::connection::Connection;
 use crate::protocol::{
-    AddTrack, ClientConfigSetting, ClientConfiguration, Codec, DisconnectReason, JoinResponse, Leave,
-    LeaveAction, ParticipantInfo, ParticipantState, ParticipantUpdate, Permission, Response, Room,
+    AddTrack, ClientConfigSetting, ClientConfiguration, Codec, DisconnectReason, IceServer, JoinResponse,
+    Leave, LeaveAction, ParticipantInfo, ParticipantState, ParticipantUpdate, Permission, Response, Room,
     ServerInfo, SessionDescription, SignalResponse,
 };
 
@@ -22,8 +22,11 @@ const LIVEKIT_VERSION: &str = "1.9.0";
 const PROTOCOL_VERSION: i32 = 17;
 
 /// The interval of a client's pings, and the time without a response after which it joins again, both in seconds.
-const PING_INTERVAL: i32 = 2;
+const PING_INTERVAL: i32 = 1;
 const PING_TIMEOUT: i32 = 10;
+
+/// The timeout if another node can take over.
+const CLUSTER_PING_TIMEOUT: i32 = 4;
 
 /// A request to join a conference. The caller has checked the token.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -45,6 +48,8 @@ pub struct Join {
     pub tracks: Vec<AddTrack>,
     /// The first offer, if the client sent it already.
     pub offer: Option<SessionDescription>,
+    /// TURN servers for a client that cannot connect directly.
+    pub ice_servers: Vec<IceServer>,
 }
 
 /// The reason for which a participant cannot join.
@@ -195,14 +200,13 @@ impl Sfu {
             participant: Some(self.describe(participant, None)),
             other_participants: others.map(|other| self.describe(&self.participants[other], None)).collect(),
             server_version: LIVEKIT_VERSION.to_owned(),
-            // Clients connect to the server's address, so they do not need to know their own public address.
-            ice_servers: Vec::new(),
+            ice_servers: participant.join.ice_servers.clone(),
             subscriber_primary: !participant.has_one_connection(),
             // Clients that lost their connection join again, which is faster than finding out what they missed.
             client_configuration: Some(ClientConfiguration {
                 resume_connection: ClientConfigSetting::Disabled.into(),
             }),
-            ping_timeout: PING_TIMEOUT,
+            ping_timeout: if self.links.is_empty() { PING_TIMEOUT } else { CLUSTER_PING_TIMEOUT },
             ping_interval: PING_INTERVAL,
             server_info: Some(ServerInfo { version: LIVEKIT_VERSION.to_owned(), protocol: PROTOCOL_VERSION }),
             sif_trailer: self.random_text(16).into_bytes(),

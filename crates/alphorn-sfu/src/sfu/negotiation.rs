@@ -25,12 +25,16 @@ impl Sfu {
     /// Starts negotiations with all participants whose sections do not match their subscriptions.
     pub(super) fn settle(&mut self, now: Instant) {
         for id in std::mem::take(&mut self.unsettled) {
-            let Some(participant) = self.participants.get(&id) else { continue };
-            if participant.has_one_connection() {
-                self.request_offer(id, now);
-            } else {
-                self.offer(id, now);
-            }
+            self.negotiate(id, now);
+        }
+    }
+
+    fn negotiate(&mut self, id: ParticipantId, now: Instant) {
+        let Some(participant) = self.participants.get(&id) else { return };
+        if participant.has_one_connection() {
+            self.request_offer(id, now);
+        } else {
+            self.offer(id, now);
         }
     }
 
@@ -49,8 +53,10 @@ impl Sfu {
         let room = SLOTS_MAX.saturating_sub(connection.slots.len());
         let missing = |is_video: bool| {
             let waiting = waiting.iter().filter(|video| **video == is_video).count();
-            let unused =
-                connection.slots.iter().filter(|slot| slot.track.is_none() && slot.is_video == is_video);
+            // A section whose track has just ended needs an additional negotiation. A voice does not wait for that.
+            let unused = connection.slots.iter().filter(|slot| {
+                slot.track.is_none() && slot.is_video == is_video && (is_video || !slot.is_announced)
+            });
             waiting.saturating_sub(unused.count()).min(room / 2)
         };
         let missing = [missing(false), missing(true)];
@@ -86,7 +92,7 @@ impl Sfu {
         }
         let fragment = connection.fragment.clone();
         let answer = match connection.accept_offer(&offer.sdp) {
-            Ok(answer) => answer,
+            Ok(answer) => sdp::request_silence_suppression(&answer),
             Err(error) => {
                 tracing::debug!(%error, "the offer of a participant was refused");
                 return self.send_away(id);
@@ -98,7 +104,7 @@ impl Sfu {
             self.by_fragment.insert(connection.fragment.clone(), publisher);
         }
         let sections = sdp::sections(&offer.sdp);
-        self.match_tracks(id, &sections);
+        self.match_tracks(id, &sections, now);
         let mut contents = HashMap::new();
         if has_one_connection {
             self.find_slots(id, &sections);
@@ -186,7 +192,7 @@ impl Sfu {
     }
 
     /// Finds the sections of the participant's own tracks, and notifies others of new and removed tracks.
-    fn match_tracks(&mut self, id: ParticipantId, sections: &[Section]) {
+    fn match_tracks(&mut self, id: ParticipantId, sections: &[Section], now: Instant) {
         let is_sending =
             |section: &&Section| matches!(section.direction, Direction::SendOnly | Direction::Both);
         let sending = sections.iter().filter(is_sending).collect::<Vec<_>>();
@@ -228,7 +234,7 @@ impl Sfu {
             }
         }
         if !found.is_empty() {
-            self.publish(id, &found);
+            self.publish(id, &found, now);
         }
     }
 
@@ -242,15 +248,21 @@ impl Sfu {
         }
     }
 
-    pub(super) fn publish(&mut self, id: ParticipantId, tracks: &[TrackId]) {
+    pub(super) fn publish(&mut self, id: ParticipantId, tracks: &[TrackId], now: Instant) {
         self.announce(id);
         let Some(conference) = self.participants.get(&id).map(|participant| &participant.conference) else {
             return;
         };
+        let has_voice =
+            tracks.iter().filter_map(|track| self.tracks.get(track)).any(|track| !track.is_video());
         for other in self.conferences[conference].participants.clone() {
             let subscribes = self.participants.get(&other).is_some_and(|other| other.join.auto_subscribe);
             for track in tracks.iter().filter(|_| subscribes && other != id) {
                 self.subscribe(other, *track);
+            }
+            // Pictures wait for the next tick, so that several of them share a negotiation.
+            if has_voice && other != id && self.unsettled.remove(&other) {
+                self.negotiate(other, now);
             }
         }
     }

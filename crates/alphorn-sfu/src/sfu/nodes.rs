@@ -172,7 +172,7 @@ impl Sfu {
 
     fn handle_node_message(&mut self, node: u32, message: Kind, now: Instant) {
         match message {
-            Kind::Participant(participant) => self.update_participant(node, participant),
+            Kind::Participant(participant) => self.update_participant(node, participant, now),
             Kind::Left(sid) => {
                 if let Some(id) = self.find_participant(node, &sid) {
                     self.forget(id, DisconnectReason::ClientInitiated);
@@ -225,7 +225,7 @@ impl Sfu {
     }
 
     /// Handles that a participant of another node joined or changed.
-    fn update_participant(&mut self, node: u32, relayed: RelayedParticipant) {
+    fn update_participant(&mut self, node: u32, relayed: RelayedParticipant, now: Instant) {
         let Some(info) = &relayed.info else { return };
         let known = self.find_participant(node, &info.sid);
         let Some(id) = known.or_else(|| self.admit_participant(node, &relayed, info)) else { return };
@@ -247,7 +247,7 @@ impl Sfu {
                 None => added.push(self.add_track_of_node(id, origin, info.clone())),
             }
         }
-        self.publish(id, &added);
+        self.publish(id, &added, now);
     }
 
     /// Adds a participant of another node, unless the same identity joined later elsewhere.

@@ -187,8 +187,9 @@ fn unknown_senders_get_no_answer() {
         world.nodes[0].receive(world.now, stranger, datagram);
     }
     assert_eq!(world.nodes[0].statistics().datagrams_dropped, 5);
-    let answers = std::iter::from_fn(|| world.nodes[0].poll())
-        .filter(|output| matches!(output, Output::Datagram { destination, .. } if *destination == stranger));
+    let answers = std::iter::from_fn(|| world.nodes[0].poll()).filter(
+        |output| matches!(output, Output::Datagram { destination, .. } if destination.parts().1 == stranger),
+    );
     assert_eq!(answers.count(), 0);
 }
 

@@ -382,6 +382,16 @@ fn calls(check: &mut Check<'_>, config: &Config) {
             "use an IP address and a port, for example [::]:3478",
         );
     }
+    if let Some(address) = &config.calls.tls_address {
+        let parsed = address.parse::<http::uri::Authority>();
+        if address.contains('@') || !parsed.is_ok_and(|it| !it.host().is_empty() && it.port_u16() > Some(0)) {
+            check.fail(
+                "calls.tls_address",
+                format!("`{address}` is not a valid address"),
+                "use a host name and a port, for example turn.example.org:443",
+            );
+        }
+    }
     check.positive("calls.max_participants", config.calls.max_participants.into());
 }
 

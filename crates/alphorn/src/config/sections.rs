@@ -485,19 +485,28 @@ pub(crate) enum LogFormat {
 pub(crate) struct Calls {
     /// Offer calls to Element Call and other clients of LiveKit's protocol. They need `public_base_url`.
     pub(crate) enabled: bool,
-    /// The UDP address on which the server receives audio and video. Firewalls must let clients reach it. If the port is
-    /// in use, the server starts without calls.
+    /// The address for audio, video, STUN and TURN, by UDP and TCP. Firewalls should let clients reach it. If the UDP
+    /// port is in use, the server starts without calls.
     pub(crate) listen: String,
     /// The IP addresses at which clients reach that port, if a firewall translates addresses. If the list is empty, clients
     /// try the addresses of this machine.
     pub(crate) addresses: Vec<IpAddr>,
+    /// Host name and port for TURN over TLS, for example `turn.example.org:443`. If a listener uses TLS, the default is
+    /// taken from `public_base_url`, or in a cluster from `cluster.node_url`.
+    pub(crate) tls_address: Option<String>,
     /// Maximum number of participants in one call. All calls of this server together can have four times as many.
     pub(crate) max_participants: u32,
 }
 
 impl Default for Calls {
     fn default() -> Self {
-        Self { enabled: true, listen: "[::]:3478".to_owned(), addresses: Vec::new(), max_participants: 50 }
+        Self {
+            enabled: true,
+            listen: "[::]:3478".to_owned(),
+            addresses: Vec::new(),
+            tls_address: None,
+            max_participants: 50,
+        }
     }
 }
 

@@ -23,7 +23,7 @@ use tower::ServiceExt as _;
 use super::body::{IdleTimeoutBody, TrackedBody, discard_body};
 use super::connection_slot::{Activity, ConnectionSlot};
 use super::stream::IdleTimeoutStream;
-use super::{HttpServer, headers};
+use super::{HttpServer, headers, turn};
 use crate::client_address;
 
 /// Maximum size of request headers. Access tokens, filters in queries and cookies of proxies are much shorter.
@@ -71,7 +71,12 @@ async fn serve_stream(
             Ok(Ok(stream)) if stream.get_ref().1.alpn_protocol() == Some(b"h2") => {
                 Box::pin(http2(slot, stream, peer)).await
             }
-            Ok(Ok(stream)) => Box::pin(http1(slot, stream, peer, true)).await,
+            Ok(Ok(stream)) => {
+                match Box::pin(turn::serve_or_return(&slot, stream, peer, handshake_time)).await {
+                    Some(stream) => Box::pin(http1(slot, stream, peer, true)).await,
+                    None => return,
+                }
+            }
         },
     };
     if let Err(error) = outcome {

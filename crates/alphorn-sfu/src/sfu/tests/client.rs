@@ -233,6 +233,7 @@ impl World {
             auto_subscribe: true,
             tracks: announce(number, sends).into_iter().collect(),
             offer: Some(offer),
+            ice_servers: Vec::new(),
         };
         let id = self.nodes[node].join(self.now, join).unwrap();
         let mut peers = vec![peer];
@@ -310,6 +311,7 @@ impl World {
         while let Some(output) = self.nodes[node].poll() {
             match output {
                 Output::Datagram { destination, contents } => {
+                    let (_, destination) = destination.parts();
                     if let Some(other) = (0..self.nodes.len()).find(|it| address_of(*it) == destination) {
                         self.send_to_node(node, other, contents);
                         continue;

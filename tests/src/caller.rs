@@ -1,16 +1,16 @@
-//! A participant of calls who speaks LiveKit's protocol through real sockets, sends a voice, and notes whom they hear.
+//! A participant of calls who speaks LiveKit's protocol through real sockets, for drills and measurements.
+#![expect(clippy::unwrap_used, reason = "a participant who fails ends the test or measurement")]
 
 use std::collections::HashMap;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, LazyLock};
 use std::time::{Duration, Instant};
 
 use alphorn_sfu::protocol::{
     AddTrack, JoinRequest, ParticipantInfo, Request, Response, SessionDescription, SignalRequest,
-    SignalResponse, WrappedJoinRequest,
+    SignalResponse, TrackType, WrappedJoinRequest,
 };
 use alphorn_sfu::{Certificate, crypto_provider};
-use alphorn_tests::{User, segment};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE;
 use futures_util::{SinkExt as _, StreamExt as _};
@@ -27,15 +27,66 @@ use tokio::task::JoinHandle;
 use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::{MaybeTlsStream, WebSocketStream, connect_async};
 
+use crate::{User, segment};
+
 /// The interval of voice packets.
 const VOICE_INTERVAL: Duration = Duration::from_millis(20);
+const VOICE_BYTES: usize = 80;
 
-/// When packets of each speaker arrived, by identity.
-type ArrivalTimes = Arc<Mutex<HashMap<String, Vec<Instant>>>>;
+/// With every second voice packet, a camera sends a picture that fits into one packet: 200 kbit/s.
+const PICTURE_BYTES: usize = 1_000;
+
+/// The start of a VP8 key frame (RFC 7741), at which the server can begin to forward.
+const KEY_FRAME: [u8; 2] = [0x10, 0];
+
+const PING_INTERVAL: Duration = Duration::from_secs(5);
+
+/// Each packet ends with the microseconds from this moment until it was sent.
+static EPOCH: LazyLock<Instant> = LazyLock::new(Instant::now);
+
+/// What a participant sends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Role {
+    /// Nothing.
+    Listener,
+    /// A voice.
+    Speaker,
+    /// A voice and a picture.
+    Camera,
+}
+
+impl Role {
+    /// Returns the rate of media packets.
+    #[must_use]
+    pub const fn packets_per_second(self) -> f64 {
+        match self {
+            Self::Listener => 0.0,
+            Self::Speaker => 50.0,
+            Self::Camera => 75.0,
+        }
+    }
+
+    const fn kinds(self) -> &'static [MediaKind] {
+        match self {
+            Self::Listener => &[],
+            Self::Speaker => &[MediaKind::Audio],
+            Self::Camera => &[MediaKind::Audio, MediaKind::Video],
+        }
+    }
+}
+
+/// A media packet that a participant received.
+pub struct Arrival<'a> {
+    /// The identity of the sender.
+    pub sender: &'a str,
+    /// The time since it was sent.
+    pub delay: Duration,
+}
+
+type ArrivalHandler = Box<dyn FnMut(Arrival<'_>) + Send>;
 
 /// A participant, who leaves when the value is dropped.
-pub(super) struct Caller {
-    heard: ArrivalTimes,
+pub struct Caller {
     task: JoinHandle<()>,
 }
 
@@ -46,7 +97,7 @@ impl Drop for Caller {
 }
 
 /// Requests a token for the call of a room, as Element Call does.
-pub(super) async fn request_token(user: &User, room: &str) -> String {
+pub async fn request_token(user: &User, room: &str) -> String {
     let path = format!("/_matrix/client/v3/user/{}/openid/request_token", segment(&user.user_id));
     let openid = user.post(&path, json!({})).await.expect_ok();
     let body = json!({"room": room, "openid_token": openid, "device_id": "PHONE"});
@@ -56,12 +107,25 @@ pub(super) async fn request_token(user: &User, room: &str) -> String {
 
 impl Caller {
     /// Joins a call through this node.
-    pub(super) async fn join(node: SocketAddr, token: &str) -> Self {
+    pub async fn join(
+        node: SocketAddr,
+        token: &str,
+        role: Role,
+        on_arrival: impl FnMut(Arrival<'_>) + Send + 'static,
+    ) -> Self {
         let socket = UdpSocket::bind("127.0.0.1:0").await.unwrap();
-        let (mut connection, offer) = Connection::new(socket.local_addr().unwrap());
-        let track = AddTrack { cid: "voice".into(), encryption: 1, ..AddTrack::default() };
+        let (connection, offer) = Connection::new(socket.local_addr().unwrap(), role, Box::new(on_arrival));
+        let announce = |kind: &MediaKind| {
+            let track_type = if kind.is_video() { TrackType::Video } else { TrackType::Audio };
+            AddTrack {
+                cid: kind.to_string(),
+                r#type: track_type.into(),
+                encryption: 1,
+                ..AddTrack::default()
+            }
+        };
         let request = JoinRequest {
-            add_track_requests: vec![track],
+            add_track_requests: role.kinds().iter().map(announce).collect(),
             publisher_offer: Some(offer),
             ..JoinRequest::default()
         };
@@ -70,33 +134,26 @@ impl Caller {
         let path = "/_alphorn/v1/calls/rtc/v1";
         let url = format!("ws://{node}{path}?access_token={token}&join_request={request}");
         let (signalling, _) = connect_async(url).await.unwrap();
-        let heard = ArrivalTimes::default();
-        connection.heard = Arc::clone(&heard);
-        Self { heard, task: tokio::spawn(connection.run(socket, signalling)) }
-    }
-
-    /// Returns when packets of a user arrived.
-    pub(super) fn heard(&self, user: &User) -> Vec<Instant> {
-        self.heard.lock().unwrap().get(&format!("{}:PHONE", user.user_id)).cloned().unwrap_or_default()
+        Self { task: tokio::spawn(connection.run(socket, signalling)) }
     }
 }
 
 struct Connection {
     address: SocketAddr,
-    rtc: Rtc,
+    rtc: Box<Rtc>,
     pending: Option<(u32, SdpPendingOffer)>,
-    voice: Mid,
+    sending: Vec<(MediaKind, Mid)>,
     receiving: Vec<Mid>,
     offers: u32,
     packets: u32,
     /// The track of each section, and the speaker of each track.
     tracks: HashMap<String, String>,
     speakers: HashMap<String, String>,
-    heard: ArrivalTimes,
+    on_arrival: ArrivalHandler,
 }
 
 impl Connection {
-    fn new(address: SocketAddr) -> (Self, SessionDescription) {
+    fn new(address: SocketAddr, role: Role, on_arrival: ArrivalHandler) -> (Self, SessionDescription) {
         let key = rcgen::KeyPair::generate().unwrap();
         let certificate = rcgen::CertificateParams::new(Vec::new()).unwrap().self_signed(&key).unwrap();
         let certificate =
@@ -107,22 +164,26 @@ impl Connection {
             .set_rtp_mode(true)
             .clear_codecs()
             .enable_opus(true, false)
+            .enable_vp8(true)
             .build(Instant::now());
         rtc.add_local_candidate(Candidate::host(address, Protocol::Udp).unwrap());
         let mut api = rtc.sdp_api();
-        let voice = api.add_media(MediaKind::Audio, Direction::SendOnly, None, Some("voice".into()), None);
+        let mut send =
+            |kind: MediaKind| api.add_media(kind, Direction::SendOnly, None, Some(kind.to_string()), None);
+        let sending = role.kinds().iter().map(|kind| (*kind, send(*kind))).collect();
+        let receiving = vec![api.add_media(MediaKind::Audio, Direction::RecvOnly, None, None, None)];
         let (offer, changes) = api.apply().unwrap();
         let connection = Self {
             address,
-            rtc,
+            rtc: Box::new(rtc),
             pending: Some((1, changes)),
-            voice,
-            receiving: Vec::new(),
+            sending,
+            receiving,
             offers: 1,
             packets: 0,
             tracks: HashMap::new(),
             speakers: HashMap::new(),
-            heard: ArrivalTimes::default(),
+            on_arrival,
         };
         (connection, describe("offer", offer.to_sdp_string(), 1))
     }
@@ -130,11 +191,15 @@ impl Connection {
     /// Takes part until the node closes the WebSocket.
     async fn run(mut self, socket: UdpSocket, mut signalling: WebSocketStream<MaybeTlsStream<TcpStream>>) {
         let mut voice = tokio::time::interval(VOICE_INTERVAL);
+        let mut ping = tokio::time::interval(PING_INTERVAL);
         let mut datagram = vec![0; 2_048];
         loop {
             let deadline = self.poll(&socket).await;
             tokio::select! {
-                _ = voice.tick() => self.speak(),
+                _ = voice.tick(), if !self.sending.is_empty() => self.send_media(),
+                _ = ping.tick() => {
+                    let _closed = signalling.send(encode(Request::Ping(0))).await;
+                }
                 () = tokio::time::sleep_until(deadline.into()) => {
                     self.rtc.handle_input(Input::Timeout(Instant::now())).unwrap();
                 }
@@ -150,10 +215,7 @@ impl Connection {
                     let Message::Binary(message) = message else { continue };
                     let response = SignalResponse::decode(message).unwrap();
                     if let Some(request) = response.message.and_then(|response| self.handle(response)) {
-                        let request = SignalRequest { message: Some(request) }.encode_to_vec();
-                        if signalling.send(Message::Binary(request.into())).await.is_err() {
-                            return;
-                        }
+                        let _closed = signalling.send(encode(request)).await;
                     }
                 }
             }
@@ -178,21 +240,40 @@ impl Connection {
         let mut api = self.rtc.direct_api();
         let section = api.stream_rx(&packet.header.ssrc).map(|stream| stream.mid().to_string());
         let speaker = section.and_then(|section| self.speakers.get(self.tracks.get(&section)?));
-        if let Some(speaker) = speaker {
-            self.heard.lock().unwrap().entry(speaker.clone()).or_default().push(Instant::now());
+        if let Some((sender, sent)) = speaker.zip(packet.payload.last_chunk()) {
+            let delay = EPOCH.elapsed().saturating_sub(Duration::from_micros(u64::from_be_bytes(*sent)));
+            (self.on_arrival)(Arrival { sender, delay });
         }
     }
 
-    fn speak(&mut self) {
+    fn send_media(&mut self) {
         if !self.rtc.is_connected() {
             return;
         }
         self.packets += 1;
-        let payload_type =
-            self.rtc.codec_config().find(|params| params.spec().codec == Codec::Opus).unwrap().pt();
-        let (number, now) = (self.packets, Instant::now());
-        let packet = RtpWrite::new(payload_type, u64::from(number).into(), number * 960, now, vec![7; 80]);
-        self.rtc.direct_api().stream_tx_by_mid(self.voice, None).unwrap().write_rtp(packet);
+        let now = Instant::now();
+        for (kind, mid) in &self.sending {
+            let (codec, number, ticks, bytes) = match kind {
+                MediaKind::Audio => (Codec::Opus, self.packets, 960, VOICE_BYTES),
+                MediaKind::Video if self.packets.is_multiple_of(2) => {
+                    (Codec::Vp8, self.packets / 2, 3_600, PICTURE_BYTES)
+                }
+                MediaKind::Video => continue,
+            };
+            let mut payload = KEY_FRAME.to_vec();
+            payload.resize(bytes - size_of::<u64>(), 0);
+            payload.extend(u64::try_from(EPOCH.elapsed().as_micros()).unwrap().to_be_bytes());
+            let payload_type =
+                self.rtc.codec_config().find(|params| params.spec().codec == codec).unwrap().pt();
+            let packet = RtpWrite::new(
+                payload_type,
+                u64::from(number).into(),
+                number.wrapping_mul(ticks),
+                now,
+                payload,
+            );
+            self.rtc.direct_api().stream_tx_by_mid(*mid, None).unwrap().write_rtp(packet);
+        }
         self.rtc.handle_input(Input::Timeout(now)).unwrap();
     }
 
@@ -212,14 +293,9 @@ impl Connection {
                 for mid in &self.receiving {
                     api.set_direction(*mid, Direction::RecvOnly);
                 }
-                for _ in 0..required.num_audios {
-                    self.receiving.push(api.add_media(
-                        MediaKind::Audio,
-                        Direction::RecvOnly,
-                        None,
-                        None,
-                        None,
-                    ));
+                let audios = (0..required.num_audios).map(|_| MediaKind::Audio);
+                for kind in audios.chain((0..required.num_videos).map(|_| MediaKind::Video)) {
+                    self.receiving.push(api.add_media(kind, Direction::RecvOnly, None, None, None));
                 }
                 // str0m makes no offer without a change.
                 if !api.has_changes() {
@@ -241,6 +317,10 @@ impl Connection {
             }
         }
     }
+}
+
+fn encode(request: Request) -> Message {
+    Message::Binary(SignalRequest { message: Some(request) }.encode_to_vec().into())
 }
 
 fn describe(kind: &str, sdp: String, id: u32) -> SessionDescription {

@@ -1,0 +1,96 @@
+//! One large call: forwarded packets per processor second, their delay, and losses.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use alphorn_tests::caller::{Arrival, Caller, Role, request_token};
+use anyhow::{Context as _, Result, ensure};
+use clap::Args;
+use tokio::time::sleep;
+
+use crate::latency::{Latencies, as_float};
+use crate::report::{Goal, Report};
+use crate::target::Target;
+use crate::{TargetArgs, population};
+
+/// The pause between two participants who join, and the time for the last negotiations.
+const JOIN_INTERVAL: Duration = Duration::from_millis(50);
+const WARM_UP: Duration = Duration::from_secs(5);
+
+/// Settings of the measurement.
+#[derive(Args, Clone, Debug)]
+pub(crate) struct CallArgs {
+    /// Participants who send a voice.
+    #[arg(long, default_value_t = 1)]
+    speakers: usize,
+    /// Participants who send a voice and a small picture.
+    #[arg(long, default_value_t = 0)]
+    cameras: usize,
+    /// Participants who only receive.
+    #[arg(long, default_value_t = 500)]
+    listeners: usize,
+    /// Duration of the measurement.
+    #[arg(long, default_value_t = 20)]
+    seconds: u64,
+}
+
+/// Runs the measurement.
+pub(crate) async fn run(target: &TargetArgs, arguments: &CallArgs) -> Result<Report> {
+    let &CallArgs { speakers, cameras, listeners, seconds } = arguments;
+    let roles = [vec![Role::Speaker; speakers], vec![Role::Camera; cameras], vec![Role::Listener; listeners]]
+        .concat();
+    ensure!(speakers + cameras > 0 && roles.len() > 1, "a call needs a sender and another participant");
+    let config = target.config.as_deref().unwrap_or_default();
+    let config = format!("{config}\n[calls]\nlisten = \"127.0.0.1:0\"\nmax_participants = {}\n", roles.len());
+    let target = Target::open(&TargetArgs { config: Some(config), ..target.clone() }).await?;
+    let delays = Arc::new(Mutex::new(Latencies::default()));
+    let _callers = join(&target, &roles, &delays).await?;
+    sleep(WARM_UP).await;
+
+    let take = || std::mem::take(&mut *delays.lock().unwrap_or_else(PoisonError::into_inner));
+    take();
+    let (start, cpu_before) = (Instant::now(), target.cpu_time()?);
+    sleep(Duration::from_secs(seconds)).await;
+    let (delays, elapsed_s) = (take(), start.elapsed().as_secs_f64());
+    let cpu_s = target.cpu_time()?.saturating_sub(cpu_before).as_secs_f64();
+    let packets = as_float(delays.count());
+    let sent_per_s = roles.iter().map(|role| role.packets_per_second()).sum::<f64>();
+    let expected = sent_per_s * as_float(roles.len() - 1) * elapsed_s;
+
+    let mut report = Report::new("One call");
+    report.add_setting("speakers", speakers);
+    report.add_setting("cameras", cameras);
+    report.add_setting("listeners", listeners);
+    let goal = Goal::AtLeast(if cameras == 0 { 100_000.0 } else { 80_000.0 });
+    report.add_measurement("packets received", packets / elapsed_s, "/s");
+    report.add_measurement_with_goal(
+        "of those expected",
+        100.0 * packets / expected,
+        "%",
+        Goal::AtLeast(99.0),
+    );
+    report.add_measurement_with_goal("per processor second", packets / cpu_s, "packets", goal);
+    report.add_measurement("load of one core", 100.0 * cpu_s / elapsed_s, "%");
+    // These include the time that packets wait in this program.
+    report.add_measurement("sender to receiver, p50", delays.percentile_ms(50.0), "ms");
+    report.add_measurement("sender to receiver, p99", delays.percentile_ms(99.0), "ms");
+    report.add_measurement("resident memory", target.memory()?.resident_mb, "MB");
+    Ok(report)
+}
+
+/// Creates a user for each role, and lets them all join one call.
+async fn join(target: &Target, roles: &[Role], delays: &Arc<Mutex<Latencies>>) -> Result<Vec<Caller>> {
+    let users = population::users(target.client(), &population::fresh_prefix("c"), roles.len()).await?;
+    let room = population::public_rooms(&users, 1).await?.pop().context("no room was created")?;
+    population::join(users.iter().map(|user| (user, room.as_str()))).await?;
+    let mut callers = Vec::new();
+    for (user, role) in users.iter().zip(roles) {
+        let (token, delays) = (request_token(user, &room).await, Arc::clone(delays));
+        let count = move |arrival: Arrival<'_>| {
+            delays.lock().unwrap_or_else(PoisonError::into_inner).add(arrival.delay);
+        };
+        callers.push(Caller::join(target.client().address(), &token, *role, count).await);
+        sleep(JOIN_INTERVAL).await;
+    }
+    Ok(callers)
+}
