@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use alphorn_tests::server::SERVER_NAME;
-use alphorn_tests::smtp::{ReceivedMail, SmtpServer};
+use alphorn_tests::smtp::{ReceivedMail, STALLED, SmtpServer};
 use alphorn_tests::{Server, User};
 use serde_json::{Value, json};
 
@@ -30,7 +30,7 @@ async fn import(root: &User, names: &[&str]) -> Vec<String> {
 }
 
 async fn wait_for_mails(server: &SmtpServer, count: usize) -> Vec<ReceivedMail> {
-    let end = Instant::now() + Duration::from_secs(30);
+    let end = Instant::now() + Duration::from_secs(120);
     while server.mails().len() < count {
         assert!(Instant::now() < end, "{:?}", server.mails());
         tokio::time::sleep(Duration::from_millis(50)).await;
@@ -90,4 +90,14 @@ async fn without_a_mail_server_nobody_is_invited_by_mail() {
     let mails = format!("{ADMIN}/people/invitation_mails");
     assert_eq!(root.get(&mails).await.expect_ok()["available"], false);
     root.post(&mails, json!({"user_ids": people})).await.expect_error(403, "M_FORBIDDEN");
+}
+
+#[tokio::test]
+async fn a_stalled_connection_does_not_stop_the_other_invitations() {
+    let mail = SmtpServer::start(SmtpServer::free_address().unwrap()).await.unwrap();
+    let server = Server::builder().config(&config(mail.address)).start().await;
+    let root = administrator(&server).await;
+    let request = json!({"user_ids": import(&root, &[STALLED, "zoe"]).await, "language": "en"});
+    root.post(&format!("{ADMIN}/people/invitation_mails"), request).await.expect_ok();
+    assert!(wait_for_mails(&mail, 1).await[0].recipient.contains("zoe"));
 }

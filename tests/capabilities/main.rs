@@ -9,6 +9,7 @@ mod administer_accounts;
 mod administer_registration_tokens;
 mod administer_rooms;
 mod administer_server;
+mod alert_people;
 mod audit_log;
 mod back_up_keys;
 mod call_through_firewalls;

@@ -1,5 +1,6 @@
 //! Fault injection with the real program, one module per fault.
 
+mod alerts;
 mod calls;
 mod clock;
 mod cluster_conversion;

@@ -22,6 +22,7 @@
 //! status and body. Code that must handle errors, such as the load generator, uses [`http::Client`] and its
 //! [`http::HttpError`] instead.
 
+pub mod alerts;
 pub mod binary;
 pub mod caller;
 pub mod drill;
@@ -40,6 +41,7 @@ mod ports;
 mod process;
 pub mod server;
 pub mod small_disk;
+pub mod sms;
 pub mod smtp;
 pub mod tcp_proxy;
 pub mod user;

@@ -14,6 +14,9 @@ use tokio::{
 /// Addresses that contain this are refused permanently.
 pub const REFUSED: &str = "refused";
 
+/// After an address that contains this, the server never responds on that connection again.
+pub const STALLED: &str = "stalled";
+
 /// An e-mail that was received.
 #[derive(Debug, Clone, Default)]
 pub struct ReceivedMail {
@@ -25,6 +28,8 @@ pub struct ReceivedMail {
 
 /// A mail server, which runs until it is dropped.
 pub struct SmtpServer {
+    /// The address on which it listens.
+    pub address: SocketAddr,
     mails: Arc<Mutex<Vec<ReceivedMail>>>,
     task: tokio::task::JoinHandle<()>,
 }
@@ -45,6 +50,7 @@ impl SmtpServer {
     /// If the address is in use.
     pub async fn start(address: SocketAddr) -> io::Result<Self> {
         let listener = TcpListener::bind(address).await?;
+        let address = listener.local_addr()?;
         let mails = Arc::<Mutex<Vec<ReceivedMail>>>::default();
         let received = Arc::clone(&mails);
         let task = tokio::spawn(async move {
@@ -54,7 +60,7 @@ impl SmtpServer {
                 tokio::spawn(async move { converse(stream, &received).await.ok() });
             }
         });
-        Ok(Self { mails, task })
+        Ok(Self { address, mails, task })
     }
 
     /// The e-mails received so far.
@@ -82,6 +88,7 @@ async fn converse(stream: TcpStream, received: &Mutex<Vec<ReceivedMail>>) -> io:
             "EHLO" => "250-mail.test\r\n250 AUTH PLAIN",
             "AUTH" => "235 welcome",
             "RCPT" if line.contains(REFUSED) => "550 no such person",
+            "RCPT" if line.contains(STALLED) => std::future::pending().await,
             "RCPT" => {
                 mail.recipient = line;
                 "250 ok"

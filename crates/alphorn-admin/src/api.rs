@@ -1,8 +1,10 @@
 //! The table of endpoints, from which both the routes and the OpenAPI document are built.
 
-use std::{any::TypeId, future::Future, sync::Arc};
+use std::{future::Future, sync::Arc};
 
 use alphorn_engine::Admin;
+pub(crate) use alphorn_http::openapi::Empty;
+use alphorn_http::openapi::{Document, OperationInfo, OperationTypes};
 use alphorn_http::{ApiError, App, Client, Json, PeerAddr, RawBody, Result, parse_body};
 use alphorn_media::MediaRepository;
 use alphorn_model::{OwnedUserId, Refusal, fact::Actor};
@@ -16,10 +18,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 
-use crate::{
-    document::{Document, OperationInfo, OperationTypes},
-    host::HostInfo,
-};
+use crate::host::HostInfo;
 
 /// The path of endpoints for administrators.
 const ADMIN_BASE: &str = "/_alphorn/admin/v1";
@@ -33,9 +32,10 @@ const DOCUMENT_PATH: &str = "/_alphorn/admin/v1/openapi.json";
 /// The maximum length of a reason in bytes.
 const REASON_BYTES_MAX: usize = 1_000;
 
-/// An empty object.
-#[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
-pub(crate) struct Empty {}
+const TITLE: &str = "Alphorn administration API";
+const DESCRIPTION: &str = "For administrators of an Alphorn server. Lists are paginated: pass `next` of a response as \
+    `from` in the next request. The list ends where `next` is null. A page of search results may be \
+    empty and still have a `next`.";
 
 /// The reason for an action, for the audit log.
 #[derive(Debug, Default, Deserialize, JsonSchema)]
@@ -151,7 +151,7 @@ pub(crate) struct ApiBuilder {
 
 impl ApiBuilder {
     pub(crate) fn new() -> Self {
-        Self { router: Router::new(), document: Document::new() }
+        Self { router: Router::new(), document: Document::default() }
     }
 
     /// Adds an endpoint for administrators.
@@ -172,7 +172,7 @@ impl ApiBuilder {
     {
         let path = format!("{ADMIN_BASE}{path}");
         let info = OperationInfo { id: info.0, summary: info.1 };
-        self.document.add(&method, &path, info, &operation_types::<Q, B, A>(true));
+        self.document.add(&method, &path, info, &OperationTypes::of::<Q, B, A>(true));
         let methods = on(filter(&method), move |call: AdminRequest<P, Q, B>| handler(call));
         self.router = self.router.route(&path, methods);
         self
@@ -195,35 +195,20 @@ impl ApiBuilder {
     {
         let path = format!("{PUBLIC_BASE}{path}");
         let info = OperationInfo { id: info.0, summary: info.1 };
-        self.document.add(&method, &path, info, &operation_types::<Q, B, A>(false));
+        self.document.add(&method, &path, info, &OperationTypes::of::<Q, B, A>(false));
         let methods = on(filter(&method), move |call: PublicRequest<Q, B>| handler(call));
         self.router = self.router.route(&path, methods);
         self
     }
 
     pub(crate) fn document(self) -> Value {
-        self.document.finish()
+        self.document.finish(TITLE, DESCRIPTION)
     }
 
     /// Returns the routes, including one that serves the document.
     pub(crate) fn into_router(self) -> Router<App> {
-        let document = self.document.finish();
+        let document = self.document.finish(TITLE, DESCRIPTION);
         self.router.route(DOCUMENT_PATH, get(move || std::future::ready(Json(document.clone()))))
-    }
-}
-
-fn operation_types<Q, B, A>(is_admin_only: bool) -> OperationTypes
-where
-    Q: JsonSchema + 'static,
-    B: JsonSchema + 'static,
-    A: JsonSchema,
-{
-    let empty = TypeId::of::<Empty>();
-    OperationTypes {
-        is_admin_only,
-        query: (TypeId::of::<Q>() != empty).then_some(Q::json_schema),
-        body: (TypeId::of::<B>() != empty).then_some(|generator| generator.subschema_for::<B>()),
-        response: |generator| generator.subschema_for::<A>(),
     }
 }
 

@@ -4,7 +4,6 @@
 
 mod api;
 mod audit;
-mod document;
 mod groups;
 mod host;
 mod invitations;
@@ -16,6 +15,8 @@ mod recovery;
 mod reports;
 mod rooms;
 mod settings;
+#[cfg(test)]
+mod tests;
 mod tokens;
 
 use std::sync::Arc;

@@ -230,9 +230,9 @@ fn check_is_no_key(reader: &Reader<'_>, user: &str, device: &str) -> Result<(), 
     Ok(())
 }
 
-/// Refuses usernames that were ever used.
+/// Refuses usernames that were ever used, and that of the alert service.
 pub(crate) fn check_username_free(reader: &Reader<'_>, user: &str) -> Result<(), ReadError> {
-    if reader.account(user)?.is_some() {
+    if reader.account(user)?.is_some() || alphorn_model::alert::is_service(user, user) {
         return Err(Refusal::new(ErrorCode::UserInUse, "username already taken").into());
     }
     Ok(())

@@ -220,7 +220,7 @@ impl Engine {
     fn is_due(&self, scheduled: &ScheduledEvent, start: TimestampMs, now: TimestampMs) -> bool {
         let delay_start =
             match (self.ephemeral().delay_restarted_at(&scheduled.event.id), scheduled.restarted) {
-                (Some(restart), _) => restart.max(scheduled.scheduled_at),
+                (Some(restart), _) => restart.max(start).max(scheduled.scheduled_at),
                 (None, true) => start.max(scheduled.scheduled_at),
                 (None, false) => scheduled.scheduled_at,
             };

@@ -2,6 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
+use alphorn_model::alert::is_service;
 use alphorn_store::{Reader, StoreError};
 use serde::Deserialize;
 
@@ -23,6 +24,6 @@ pub fn ignored_users(reader: &Reader<'_>, user: &str) -> Result<HashSet<String>,
     let stored = reader.account_datum(user, "", EVENT_TYPE)?;
     let content: Option<Content> = stored.and_then(|stored| serde_json::from_str(stored.get()).ok());
     let ignored = content.unwrap_or_default().ignored_users.into_keys();
-    // Users cannot ignore themselves.
-    Ok(ignored.filter(|ignored| ignored != user).take(IGNORED_MAX).collect())
+    // Users cannot ignore themselves or alerts.
+    Ok(ignored.filter(|ignored| ignored != user && !is_service(ignored, user)).take(IGNORED_MAX).collect())
 }

@@ -104,7 +104,7 @@ async fn send_one(engine: &Engine, mailer: &Mailer, mail: &InvitationMail) -> Re
         .await?;
     let text = InvitationText::new(&mail.language, name.as_deref(), organisation.as_deref());
     let link = format!("{}/#/invitation/{}", mailer.base_url(), invitation.code);
-    let failure = match mailer.send(&address, name.as_deref(), text.subject(), text.body(&link)).await {
+    let failure = match mailer.send(&address, name.as_deref(), text.subject(), text.body(&link), None).await {
         Ok(()) => None,
         Err(MailError::Deferred(reason)) => {
             tracing::info!(reason, "the mail server deferred an invitation");

@@ -6,10 +6,12 @@ use lettre::{
     AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor,
     message::{Mailbox, header::ContentType},
     transport::smtp::{
+        AsyncSmtpTransportBuilder,
         authentication::Credentials,
         client::{Certificate, Tls, TlsParameters},
     },
 };
+use parking_lot::Mutex;
 
 /// The timeout of a conversation with the mail server.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -63,7 +65,8 @@ pub enum MailError {
 
 /// Sends e-mail through one mail server.
 pub struct Mailer {
-    transport: AsyncSmtpTransport<Tokio1Executor>,
+    builder: AsyncSmtpTransportBuilder,
+    transport: Mutex<AsyncSmtpTransport<Tokio1Executor>>,
     sender: Mailbox,
     base_url: String,
 }
@@ -98,7 +101,12 @@ impl Mailer {
         if let Some((user, password)) = server.credentials {
             builder = builder.credentials(Credentials::new(user, password));
         }
-        Ok(Self { transport: builder.build(), sender, base_url: server.base_url })
+        Ok(Self {
+            transport: Mutex::new(builder.clone().build()),
+            builder,
+            sender,
+            base_url: server.base_url,
+        })
     }
 
     /// The URL at which people reach this server.
@@ -106,33 +114,55 @@ impl Mailer {
         &self.base_url
     }
 
+    /// Limits a conversation. The library's own timeout only applies to connecting.
+    async fn with_timeout<T>(&self, conversation: impl Future<Output = T>) -> Result<T, MailError> {
+        let mut guard = InterruptionGuard(Some(self));
+        let result = tokio::time::timeout(TIMEOUT, conversation).await;
+        let result = result.map_err(|_| MailError::Unavailable("it does not respond".to_owned()))?;
+        guard.0.take();
+        Ok(result)
+    }
+
     /// Checks that the mail server accepts e-mail from this server.
-    pub(crate) async fn check_connection(&self) -> Result<(), MailError> {
-        match with_timeout(self.transport.test_connection()).await? {
+    ///
+    /// # Errors
+    /// [`MailError::Unavailable`].
+    pub async fn check_connection(&self) -> Result<(), MailError> {
+        let transport = self.transport.lock().clone();
+        match self.with_timeout(transport.test_connection()).await? {
             Ok(true) => Ok(()),
             Ok(false) => Err(MailError::Unavailable("it closes connections".to_owned())),
             Err(error) => Err(MailError::Unavailable(describe(&error))),
         }
     }
 
-    /// Sends a text to one person.
-    pub(crate) async fn send(
+    /// Sends a text to one person. E-mails with the same `id` have the same `Message-ID`.
+    ///
+    /// # Errors
+    /// Why the mail server has not accepted it.
+    pub async fn send(
         &self,
         address: &str,
         name: Option<&str>,
         subject: String,
         body: String,
+        id: Option<&str>,
     ) -> Result<(), MailError> {
         let address =
             address.parse().map_err(|_| MailError::Refused("the address is not valid".to_owned()))?;
-        let message = Message::builder()
+        let mut message = Message::builder();
+        if let Some(id) = id {
+            message = message.message_id(Some(format!("<{id}@{}>", self.sender.email.domain())));
+        }
+        let message = message
             .from(self.sender.clone())
             .to(Mailbox::new(name.map(str::to_owned), address))
             .subject(subject)
             .header(ContentType::TEXT_PLAIN)
             .body(body)
             .map_err(|error| MailError::Refused(error.to_string()))?;
-        match with_timeout(self.transport.send(message)).await? {
+        let transport = self.transport.lock().clone();
+        match self.with_timeout(transport.send(message)).await? {
             Ok(_) => Ok(()),
             // The connection works, so an error of the client concerns this e-mail, for example its address.
             Err(error) if error.is_permanent() || error.is_client() => {
@@ -144,10 +174,16 @@ impl Mailer {
     }
 }
 
-/// Limits a conversation. The library's own timeout only applies to connecting.
-async fn with_timeout<T>(conversation: impl Future<Output = T>) -> Result<T, MailError> {
-    let result = tokio::time::timeout(TIMEOUT, conversation).await;
-    result.map_err(|_| MailError::Unavailable("it does not respond".to_owned()))
+/// Replaces the connections of a mailer if a conversation is interrupted. The library would use the connection again, and
+/// mistake the late response for that of the next command.
+struct InterruptionGuard<'a>(Option<&'a Mailer>);
+
+impl Drop for InterruptionGuard<'_> {
+    fn drop(&mut self) {
+        if let Some(mailer) = self.0 {
+            *mailer.transport.lock() = mailer.builder.clone().build();
+        }
+    }
 }
 
 /// The error with its causes.

@@ -3,6 +3,7 @@
 
 mod account;
 mod administration;
+mod alert;
 mod delayed_event;
 mod directory;
 mod group;
@@ -17,6 +18,7 @@ use serde::{Deserialize, Serialize};
 
 pub use account::{AccountFact, FollowUp};
 pub use administration::{Actor, AdministrationFact, AuditAction};
+pub use alert::{AlertFact, AlertProgressFact, AlertSetupFact, DeliveryKey, NewRecipient};
 pub use delayed_event::{DelayedEvent, DelayedEventFact};
 pub use directory::DirectoryFact;
 pub use group::GroupFact;
@@ -54,6 +56,13 @@ pub enum Fact {
     /// About groups of people (aggregate: the server). These facts are written only when groups are used, because older
     /// versions of this program cannot read them.
     Group(GroupFact),
+    /// About an alert (aggregate: the alert). This and the next two kinds of facts are written only when alerts are used,
+    /// because older versions of this program cannot read them.
+    Alert(AlertFact),
+    /// About messages and answers of alerts (aggregate: the progress of alerts).
+    AlertProgress(AlertProgressFact),
+    /// About templates, roles, contact details and rooms for alerts (aggregates: server, user).
+    AlertSetup(AlertSetupFact),
     /// About invitations by e-mail (aggregate: the user). These facts are written only when e-mail is configured, because
     /// older versions of this program cannot read them.
     Mail(MailFact),

@@ -2,6 +2,7 @@
 //! the interfaces through which time, randomness and the log's destination are passed in. No input or output happens
 //! here.
 
+pub mod alert;
 pub mod error;
 pub mod fact;
 pub mod ids;

@@ -28,6 +28,10 @@ pub enum Aggregate {
     Server,
     /// A cluster node, by its number: its heartbeats.
     Node(u32),
+    /// An alert, by its id.
+    Alert(String),
+    /// Messages and answers of all alerts. These records have no precondition, and do not conflict with steps.
+    AlertProgress,
 }
 
 impl Aggregate {
@@ -41,6 +45,8 @@ impl Aggregate {
             Self::Media(_) => "media",
             Self::Server => "server",
             Self::Node(_) => "node",
+            Self::Alert(_) => "alert",
+            Self::AlertProgress => "alert_progress",
         }
     }
 
@@ -54,6 +60,8 @@ impl Aggregate {
             Self::Media(id) => format!("m{id}"),
             Self::Server => "s".to_owned(),
             Self::Node(number) => format!("n{number}"),
+            Self::Alert(id) => format!("l{id}"),
+            Self::AlertProgress => "p".to_owned(),
         }
     }
 }

@@ -3,6 +3,7 @@
 
 pub mod account_data;
 pub mod accounts;
+pub mod alerts;
 pub mod audit;
 pub mod backups;
 pub mod delayed_events;
@@ -69,10 +70,12 @@ impl Write<'_> {
 /// Updates the derived tables with one record.
 pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Result<()> {
     let subject = match &record.aggregate {
-        Aggregate::Room(id) | Aggregate::User(id) | Aggregate::Alias(id) | Aggregate::Media(id) => {
-            id.as_str()
-        }
-        Aggregate::Server | Aggregate::Node(_) => "",
+        Aggregate::Room(id)
+        | Aggregate::User(id)
+        | Aggregate::Alias(id)
+        | Aggregate::Media(id)
+        | Aggregate::Alert(id) => id.as_str(),
+        Aggregate::Server | Aggregate::Node(_) | Aggregate::AlertProgress => "",
     };
     // Removing expired contents is no activity in the room.
     let (mut room, mut bumped, mut told) = (None, None, false);
@@ -104,6 +107,9 @@ pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Resul
             Fact::Recovery(fact) => recovery::apply(&write, fact)?,
             Fact::DelayedEvent(fact) => delayed_events::apply(&write, fact)?,
             Fact::Group(fact) => groups::apply(&write, fact)?,
+            Fact::Alert(fact) => alerts::apply_alert(&write, fact)?,
+            Fact::AlertProgress(fact) => alerts::apply_progress(&write, fact)?,
+            Fact::AlertSetup(fact) => alerts::apply_setup(&write, fact)?,
             Fact::Mail(fact) => invitation_mails::apply(&write, fact)?,
             Fact::Administration(AdministrationFact::Acted(act)) => audit::append(&write, act)?,
             Fact::Administration(AdministrationFact::SettingsChanged { changes }) => {

@@ -22,6 +22,9 @@ mod writer;
 pub use index::{
     account_data::AccountDataRow,
     accounts::{Account, AccountKind},
+    alerts::{
+        Alert, Delivery, ProviderHealth, Recipient, RecipientCount, Reply, RoleHolder, recipient_handle,
+    },
     audit::{AuditCheck, AuditEntry, AuditFilter},
     backups::{Backup, BackupSession},
     delayed_events::{DelayedEventStatus, ScheduledEvent},

@@ -227,6 +227,54 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
         "invitations",
         "user TEXT PRIMARY KEY, code_hash TEXT NOT NULL, expires_at INTEGER NOT NULL, log_out INTEGER NOT NULL",
     ),
+    // --- alerts
+    (
+        "alerts",
+        "id TEXT PRIMARY KEY, pos INTEGER NOT NULL, sender TEXT NOT NULL, severity INTEGER NOT NULL, \
+         open INTEGER NOT NULL, due INTEGER NOT NULL, alert TEXT NOT NULL",
+    ),
+    // `tried` has a bit for each channel on which the person may have received the alert. That of chat is always set.
+    (
+        "alert_recipients",
+        "alert TEXT NOT NULL, user TEXT NOT NULL, pos INTEGER NOT NULL, handle TEXT NOT NULL, \
+         stage INTEGER NOT NULL DEFAULT 0, choice INTEGER NOT NULL DEFAULT 0, tried INTEGER NOT NULL DEFAULT 1, \
+         recipient TEXT NOT NULL, PRIMARY KEY (alert, user)",
+    ),
+    (
+        "alert_counts",
+        "alert TEXT NOT NULL, department TEXT NOT NULL, stage TEXT NOT NULL, choice INTEGER NOT NULL, \
+         count INTEGER NOT NULL, PRIMARY KEY (alert, department, stage, choice)",
+    ),
+    (
+        "alert_curve",
+        "alert TEXT NOT NULL, seconds INTEGER NOT NULL, reached INTEGER NOT NULL, answered INTEGER NOT NULL, \
+         PRIMARY KEY (alert, seconds)",
+    ),
+    (
+        "alert_deliveries",
+        "alert TEXT NOT NULL, user TEXT NOT NULL, channel INTEGER NOT NULL, notice TEXT NOT NULL, \
+         cause INTEGER NOT NULL, priority INTEGER NOT NULL, queued_at INTEGER NOT NULL, \
+         due INTEGER NOT NULL DEFAULT 0, failures INTEGER NOT NULL DEFAULT 0, in_doubt INTEGER NOT NULL DEFAULT 0, \
+         PRIMARY KEY (alert, user, channel, notice)",
+    ),
+    (
+        "alert_replies",
+        "pos INTEGER PRIMARY KEY, user TEXT NOT NULL, room INTEGER NOT NULL, time INTEGER NOT NULL, read_up_to INTEGER",
+    ),
+    (
+        "alert_providers",
+        "channel INTEGER NOT NULL, provider TEXT NOT NULL, checked_at INTEGER, failing_since INTEGER, \
+         error TEXT, refusals INTEGER NOT NULL, PRIMARY KEY (channel, provider)",
+    ),
+    (
+        "alert_usage",
+        "channel INTEGER NOT NULL, provider TEXT NOT NULL, hour INTEGER NOT NULL, sent INTEGER NOT NULL, \
+         failed INTEGER NOT NULL, PRIMARY KEY (channel, provider, hour)",
+    ),
+    ("alert_templates", "id TEXT PRIMARY KEY, content TEXT NOT NULL"),
+    ("alert_roles", "user TEXT PRIMARY KEY, roles TEXT NOT NULL, proposal TEXT NOT NULL"),
+    ("alert_contacts", "user TEXT PRIMARY KEY, contact TEXT NOT NULL"),
+    ("alert_rooms", "user TEXT PRIMARY KEY, room INTEGER NOT NULL"),
     // --- groups of people
     // `key` is the name without differences of case and accents.
     (
@@ -268,6 +316,7 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
 /// it compares while it searches for a key. Large contents of one user would therefore delay others.
 const WITH_ROW_ID: &[&str] = &[
     "account_data",
+    "alerts",
     "audit",
     "backups",
     "dehydrated_devices",
@@ -322,6 +371,15 @@ CREATE INDEX IF NOT EXISTS accounts_erased ON accounts (user) WHERE erased = 1;
 CREATE INDEX IF NOT EXISTS accounts_kept_out ON accounts (user) WHERE locked = 1 OR suspended = 1;
 CREATE INDEX IF NOT EXISTS accounts_deactivated ON accounts (user) WHERE deactivated = 1;
 CREATE INDEX IF NOT EXISTS accounts_guests ON accounts (user) WHERE guest = 1;
+CREATE INDEX IF NOT EXISTS alerts_due ON alerts (due) WHERE open = 1;
+CREATE INDEX IF NOT EXISTS alerts_by_pos ON alerts (open, pos);
+CREATE INDEX IF NOT EXISTS alerts_by_sender ON alerts (sender, open, pos);
+CREATE INDEX IF NOT EXISTS alert_recipients_by_user ON alert_recipients (user, pos);
+CREATE INDEX IF NOT EXISTS alert_recipients_by_handle ON alert_recipients (alert, handle);
+CREATE INDEX IF NOT EXISTS alert_recipients_by_stage ON alert_recipients (alert, stage, user);
+CREATE INDEX IF NOT EXISTS alert_deliveries_due ON alert_deliveries (channel, priority, due, cause);
+CREATE INDEX IF NOT EXISTS profiles_by_work ON profiles (key, value, user)
+    WHERE key IN ('io.alphorn.department', 'io.alphorn.role') AND length(value) < 300;
 CREATE INDEX IF NOT EXISTS audit_by_actor ON audit (actor, entry);
 CREATE INDEX IF NOT EXISTS audit_by_target ON audit (target, entry);
 CREATE INDEX IF NOT EXISTS audit_by_action ON audit (action, entry);

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use alphorn_alerts::Alerts;
 use alphorn_cluster::{Members, replicate_ephemeral};
 use alphorn_engine::{DeleteBlob, Engine, OtherClocks, supervise};
 use alphorn_log::jetstream::ClusterHandle;
@@ -23,6 +24,7 @@ const RETENTION: &str = "retention";
 const DELAYED_EVENTS: &str = "delayed-events";
 const GROUP_ROOMS: &str = "group-rooms";
 const MAIL: &str = "mail";
+const ALERTS: &str = "alerts";
 
 /// Starts all background tasks. They end with the runtime.
 pub(crate) fn start(
@@ -118,6 +120,12 @@ fn start_engine_tasks(engine: &Engine, leases: Option<&Leases>) {
 fn start_mail(mailer: Option<Mailer>, engine: &Engine, leases: Option<&Leases>) {
     let Some(mailer) = mailer.map(Arc::new) else { return };
     start_on_one_node(MAIL, engine, leases, move |engine| send_invitations(engine, Arc::clone(&mailer)));
+}
+
+/// Starts the followers of alerts.
+pub(crate) fn start_alerts(alerts: Alerts, engine: &Engine, link: Option<&ClusterHandle>) {
+    let leases = link.cloned().map(Leases::new);
+    start_on_one_node(ALERTS, engine, leases.as_ref(), move |_| alphorn_alerts::run(alerts.clone()));
 }
 
 /// Starts a task. In a cluster, one node at a time runs it.

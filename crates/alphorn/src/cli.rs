@@ -1,5 +1,7 @@
 //! Definition of the command line.
 
+mod alert;
+
 use std::net::IpAddr;
 use std::path::PathBuf;
 
@@ -7,6 +9,8 @@ use clap::{Args, Parser, Subcommand};
 
 use crate::config::Flag;
 use crate::log_server::token::Token;
+
+pub(crate) use alert::{AlertCommand, AlertRequest, Closing};
 
 /// A Matrix homeserver in a single program.
 #[derive(Debug, Parser)]
@@ -56,6 +60,9 @@ pub(crate) enum Command {
     /// Manage groups of people, who are in the rooms of their groups.
     #[command(subcommand)]
     Group(GroupCommand),
+    /// Send and follow alerts.
+    #[command(subcommand)]
+    Alert(AlertCommand),
     /// Manage registration tokens.
     #[command(subcommand)]
     Token(TokenCommand),

@@ -1,6 +1,7 @@
 //! All commands except `serve`. Each sends a request to the running server, or opens the store itself if no server
 //! runs.
 
+mod alert;
 mod archive;
 mod backup;
 mod cluster;
@@ -24,6 +25,7 @@ use crate::control_request::{ControlRequest, handle};
 use crate::control_socket::client;
 use crate::data_dir::DataDir;
 
+pub(crate) use alert::alert;
 pub(crate) use backup::backup;
 pub(crate) use cluster::cluster;
 pub(crate) use doctor::doctor;

@@ -1,6 +1,7 @@
 //! The configuration: typed settings from a file, the environment and command-line options, validated as a whole.
 
 mod acme;
+mod alerts;
 mod check;
 mod problem;
 mod reference;
@@ -16,6 +17,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use acme::domain_of;
+pub(crate) use alerts::{Alerts, parse_header};
 pub(crate) use check::is_base_url;
 pub(crate) use problem::{Problem, Problems, Source};
 pub(crate) use reference::reference_page;
@@ -63,8 +65,10 @@ pub(crate) struct Config {
     pub(crate) cluster: Cluster,
     /// Voice and video calls: see docs/calls.md.
     pub(crate) calls: Calls,
-    /// The mail server that sends invitations.
+    /// The mail server that sends invitations and alerts.
     pub(crate) email: Email,
+    /// Alerts: see docs/alerts.md.
+    pub(crate) alerts: Alerts,
     /// Federation with other servers.
     pub(crate) federation: Federation,
     /// Application services, such as bridges.
@@ -77,6 +81,13 @@ pub(crate) struct Config {
     pub(crate) log: Log,
     /// Prometheus metrics at `/metrics`.
     pub(crate) metrics: Metrics,
+}
+
+impl Config {
+    /// The sections that describe a mail server, with their names.
+    pub(crate) const fn mail_servers(&self) -> [(&'static str, &Email); 2] {
+        [("email", &self.email), ("alerts.fallback_email", &self.alerts.fallback_email)]
+    }
 }
 
 impl Default for Config {
@@ -100,6 +111,7 @@ impl Default for Config {
             cluster: Cluster::default(),
             calls: Calls::default(),
             email: Email::default(),
+            alerts: Alerts::default(),
             federation: Federation::default(),
             appservices: AppServices::default(),
             egress: Egress::default(),

@@ -6,6 +6,7 @@ mod handle;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::cli::AlertRequest;
 use crate::setup::answers::Answers;
 pub(crate) use handle::{check_account, handle};
 
@@ -70,6 +71,11 @@ pub(crate) enum ControlRequest {
         remove: Vec<String>,
         /// Create the group if it does not exist.
         create: bool,
+    },
+    /// Sends, shows or ends alerts, or sets roles.
+    Alert {
+        /// What is requested.
+        request: AlertRequest,
     },
     /// Creates a registration token.
     TokenAdd {

@@ -5,11 +5,15 @@ use std::fs;
 use alphorn_mail::{Encryption, Mailer, SmtpServer};
 use anyhow::Context as _;
 
-use crate::config::{Config, EmailEncryption, Secret};
+use crate::config::{Config, Email, EmailEncryption, Secret};
 
 /// Creates the mailer. `None` if no mail server is configured.
 pub(crate) fn mailer(config: &Config) -> anyhow::Result<Option<Mailer>> {
-    let email = &config.email;
+    mailer_of(config, "email", &config.email)
+}
+
+/// Creates the mailer that a section of the configuration describes.
+pub(crate) fn mailer_of(config: &Config, section: &str, email: &Email) -> anyhow::Result<Option<Mailer>> {
     let (Some(host), Some(sender), Some(base_url)) = (&email.server, &email.sender, &config.public_base_url)
     else {
         return Ok(None);
@@ -17,15 +21,16 @@ pub(crate) fn mailer(config: &Config) -> anyhow::Result<Option<Mailer>> {
     let password = match &email.password_file {
         Some(path) => {
             let text = fs::read_to_string(path);
-            let text = text.with_context(|| format!("cannot read email.password_file {}", path.display()))?;
+            let text =
+                text.with_context(|| format!("cannot read {section}.password_file {}", path.display()))?;
             Some(text.trim_end_matches(['\r', '\n']).to_owned())
         }
         None => email.password.as_ref().map(|password: &Secret| password.reveal().to_owned()),
     };
     let trusted_ca = match &email.ca_file {
-        Some(path) => {
-            Some(fs::read(path).with_context(|| format!("cannot read email.ca_file {}", path.display()))?)
-        }
+        Some(path) => Some(
+            fs::read(path).with_context(|| format!("cannot read {section}.ca_file {}", path.display()))?,
+        ),
         None => None,
     };
     let server = SmtpServer {
@@ -41,5 +46,5 @@ pub(crate) fn mailer(config: &Config) -> anyhow::Result<Option<Mailer>> {
         sender: sender.clone(),
         base_url: base_url.trim_end_matches('/').to_owned(),
     };
-    Ok(Some(Mailer::new(server).context("email")?))
+    Ok(Some(Mailer::new(server).context(section.to_owned())?))
 }

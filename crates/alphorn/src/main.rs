@@ -2,6 +2,7 @@
 
 mod acme;
 mod addresses;
+mod alerts;
 mod backend;
 mod background;
 mod budgets;
@@ -101,6 +102,7 @@ fn administer(cli: &Cli) -> anyhow::Result<()> {
         Command::Setup(options) => commands::setup(&config, output, options),
         Command::User(command) => commands::user(&config, output, command),
         Command::Group(command) => commands::group(&config, output, command),
+        Command::Alert(command) => commands::alert(&config, output, command),
         Command::Token(command) => commands::token(&config, output, command),
         Command::Audit(command) => commands::audit(&config, output, command),
         Command::Room(command) => commands::room(&config, output, command),

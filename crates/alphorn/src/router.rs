@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use alphorn_alerts::Alerts;
 use alphorn_client_calls::Calls;
 use alphorn_client_media::LinkPreviews;
 use alphorn_client_sync::Connections;
@@ -19,12 +20,18 @@ use crate::host_stats::HostStats;
 use crate::metrics::Metrics;
 use crate::{outgoing, proxy_probe};
 
+/// What endpoints use in addition to the engine.
+pub(crate) struct Subsystems {
+    pub(crate) media: Arc<MediaRepository>,
+    pub(crate) calls: Option<Calls>,
+    pub(crate) alerts: Alerts,
+}
+
 /// Creates the router of the API.
 pub(crate) fn router(
     config: &Config,
     engine: Engine,
-    media: Arc<MediaRepository>,
-    calls: Option<Calls>,
+    Subsystems { media, calls, alerts }: Subsystems,
     stopping: watch::Receiver<bool>,
     members: Option<&Members>,
     metrics: Arc<Metrics>,
@@ -53,6 +60,7 @@ pub(crate) fn router(
         supervise("unused files", sweep).await;
     });
     let routes = routes(media, machine, &connections, calls, outgoing::link_previews(config)?);
+    let routes = routes.merge(alphorn_alerts::routes(alerts));
     let routes = match members {
         Some(members) => alphorn_cluster::reject_when_fenced(routes, members.state()),
         None => routes,
@@ -132,6 +140,11 @@ fn rates(config: &Config, clock: Arc<dyn Clock>) -> RateLimits {
         ("upload", rate(limits.upload)),
         ("upload bytes", rate(limits.upload_bytes)),
         ("call", Rate { per_second: 0.2, burst: 20.0 }),
+        // Critical alerts have a limit of their own, which drills and less serious alerts cannot use up.
+        ("alert", Rate { per_second: 1.0 / 60.0, burst: 10.0 }),
+        ("critical alert", Rate { per_second: 1.0 / 30.0, burst: 10.0 }),
+        ("alert answer", Rate { per_second: 0.5, burst: 50.0 }),
+        ("alert setup", Rate { per_second: 1.0, burst: 60.0 }),
         ("unknown delay", Rate { per_second: 10.0, burst: 1_000.0 }),
         ("link preview", Rate { per_second: 0.2, burst: 30.0 }),
         // Each request for lost history concerns several people.

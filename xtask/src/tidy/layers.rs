@@ -34,6 +34,7 @@ const ALL: &[&str] = &[
     "alphorn-mail",
     "alphorn-push",
     "alphorn-admin",
+    "alphorn-alerts",
     "alphorn-client-account",
     "alphorn-client-calls",
     "alphorn-client-rooms",
@@ -124,6 +125,11 @@ const LAYERS: &[Layer] = &[
     Layer {
         package: "alphorn-admin",
         may_use: &[BELOW_HANDLERS, &["alphorn-media"]],
+        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    Layer {
+        package: "alphorn-alerts",
+        may_use: &[BELOW_HANDLERS, &["alphorn-egress"]],
         never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
     },
     Layer {

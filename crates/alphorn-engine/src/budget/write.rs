@@ -69,6 +69,8 @@ impl Priority {
     const fn of(fact: &Fact) -> Self {
         match fact {
             Fact::Administration(_) => Self::Essential,
+            // Alerts have rate limits of their own, and must not fail because of other writes from the same network.
+            Fact::Alert(_) | Fact::AlertProgress(_) => Self::Essential,
             Fact::Account(fact) => match fact {
                 AccountFact::PasswordChanged { .. }
                 | AccountFact::Deactivated { .. }

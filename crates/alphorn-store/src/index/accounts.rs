@@ -355,6 +355,8 @@ fn deactivate(write: &Write<'_>, erase: bool) -> Result<()> {
         "openid_tokens",
         "account_data",
         "account_data_totals",
+        "alert_contacts",
+        "alert_roles",
         "invitation_mails",
     ] {
         write.run(&format!("DELETE FROM {table} WHERE user = ?1"), [write.subject])?;

@@ -2,7 +2,7 @@
 
 use alphorn_model::{EventId, Position, RoomId, Seq};
 
-use super::Write;
+use super::{Write, alerts};
 use crate::{Reader, Result};
 
 /// A read receipt.
@@ -82,5 +82,5 @@ pub(super) fn set(
          WHERE excluded.pos >= pos",
         (nid, write.subject, kind, thread.unwrap_or(""), event.as_str(), pos.0, ts, write.seq),
     )?;
-    Ok(())
+    alerts::note_reply(write, nid, write.subject, Some(pos))
 }

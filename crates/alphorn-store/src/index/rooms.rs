@@ -6,7 +6,7 @@ use alphorn_model::{
 };
 
 use super::{
-    Write, media, members, redactions, relations, retention, search, state, timeline, transactions,
+    Write, alerts, media, members, redactions, relations, retention, search, state, timeline, transactions,
     user_directory, words,
 };
 use crate::{Reader, Result, StoreError};
@@ -278,6 +278,7 @@ fn apply_event(write: &Write<'_>, nid: i64, fact: &EventFact) -> Result<bool> {
         }
     } else {
         retention::message_added(write, nid)?;
+        alerts::note_reply(write, nid, &head.sender, None)?;
     }
     for (kind, state_key, event) in &fact.resolved {
         state::resolve(write, nid, kind, state_key, event.as_deref())?;

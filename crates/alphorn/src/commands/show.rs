@@ -3,7 +3,7 @@
 use serde_json::Value;
 use time::OffsetDateTime;
 
-fn text(value: &Value, field: &str) -> String {
+pub(super) fn text(value: &Value, field: &str) -> String {
     match value.get(field) {
         None | Some(Value::Null) => "-".to_owned(),
         // Users choose some of these texts, such as room names. Control characters in them could change the terminal.
@@ -12,11 +12,11 @@ fn text(value: &Value, field: &str) -> String {
     }
 }
 
-fn is(value: &Value, field: &str) -> bool {
+pub(super) fn is(value: &Value, field: &str) -> bool {
     value.get(field).and_then(Value::as_bool).unwrap_or(false)
 }
 
-fn timestamp(value: &Value, field: &str) -> String {
+pub(super) fn timestamp(value: &Value, field: &str) -> String {
     let ms = value.get(field).and_then(Value::as_i64);
     let when = ms.and_then(|ms| OffsetDateTime::from_unix_timestamp(ms / 1000).ok());
     when.map_or_else(
@@ -26,7 +26,7 @@ fn timestamp(value: &Value, field: &str) -> String {
 }
 
 /// Formats a table. Each column is as wide as its widest cell.
-fn table<const N: usize>(heads: [&str; N], rows: Vec<[String; N]>) -> String {
+pub(super) fn table<const N: usize>(heads: [&str; N], rows: Vec<[String; N]>) -> String {
     let width = |column: usize| {
         let cells = rows.iter().filter_map(|row| row.get(column)).map(|cell| cell.chars().count());
         cells.chain(heads.get(column).map(|head| head.len())).max().unwrap_or(0)
@@ -44,7 +44,7 @@ fn table<const N: usize>(heads: [&str; N], rows: Vec<[String; N]>) -> String {
     page
 }
 
-fn items<'a>(result: &'a Value, list: &str) -> impl Iterator<Item = &'a Value> {
+pub(super) fn items<'a>(result: &'a Value, list: &str) -> impl Iterator<Item = &'a Value> {
     result.get(list).and_then(Value::as_array).into_iter().flatten()
 }
 

@@ -1,5 +1,7 @@
 //! Executes control requests with the engine.
 
+mod alert;
+
 use alphorn_engine::{Admin, DeviceSignOut, Engine, NewAccount, NewGroupRooms};
 use alphorn_model::fact::{Actor, AdministrationFact};
 use alphorn_model::{
@@ -37,6 +39,7 @@ pub(crate) async fn handle(engine: &Engine, passwords: &Passwords, request: Cont
         ControlRequest::GroupMembers { group, add, remove, create } => {
             change_group(engine, group, &add, &remove, create).await
         }
+        ControlRequest::Alert { request } => alert::handle(engine, request).await,
         ControlRequest::TokenAdd { token, uses, expires_in_ms } => {
             add_token(engine, token, uses, expires_in_ms).await
         }

@@ -148,6 +148,8 @@ fn describe(record: &LostRecord) -> Value {
         Aggregate::Media(id) => ("media", id.as_str()),
         Aggregate::Server => ("server", ""),
         Aggregate::Node(_) => ("node", ""),
+        Aggregate::Alert(id) => ("alert", id.as_str()),
+        Aggregate::AlertProgress => ("alert_progress", ""),
     };
     let events: Vec<_> = record.record.facts.iter().filter_map(event).collect();
     json!({ "seq": record.seq, "time": record.record.time, kind: id, "facts": record.record.facts.len(), "events": events })

@@ -1,10 +1,10 @@
-//! The OpenAPI 3.1 document, generated from the types of the endpoints.
+//! OpenAPI 3.1 documents, generated from the types of the endpoints.
 
-#[cfg(test)]
-mod tests;
+use std::any::TypeId;
 
 use http::Method;
-use schemars::{Schema, SchemaGenerator, generate::SchemaSettings};
+use schemars::{JsonSchema, Schema, SchemaGenerator, generate::SchemaSettings};
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 /// Creates the schema of a type.
@@ -12,31 +12,49 @@ type SchemaFn = fn(&mut SchemaGenerator) -> Schema;
 
 /// The name and summary of an endpoint.
 #[derive(Clone, Copy)]
-pub(crate) struct OperationInfo {
+pub struct OperationInfo {
     /// `<area>.<operation>`, the operation as clients name it.
-    pub(crate) id: &'static str,
+    pub id: &'static str,
     /// A sentence that describes the operation.
-    pub(crate) summary: &'static str,
+    pub summary: &'static str,
 }
 
 /// The types of an endpoint.
-pub(crate) struct OperationTypes {
-    pub(crate) is_admin_only: bool,
-    pub(crate) query: Option<SchemaFn>,
-    pub(crate) body: Option<SchemaFn>,
-    pub(crate) response: SchemaFn,
+pub struct OperationTypes {
+    needs_token: bool,
+    query: Option<SchemaFn>,
+    body: Option<SchemaFn>,
+    response: SchemaFn,
+}
+
+/// An empty object.
+#[derive(Debug, Default, Deserialize, Serialize, JsonSchema)]
+pub struct Empty {}
+
+impl OperationTypes {
+    /// The types of an endpoint with the query `Q`, the body `B` and the response `A`.
+    #[must_use]
+    pub fn of<Q: JsonSchema + 'static, B: JsonSchema + 'static, A: JsonSchema>(needs_token: bool) -> Self {
+        let empty = TypeId::of::<Empty>();
+        Self {
+            needs_token,
+            query: (TypeId::of::<Q>() != empty).then_some(Q::json_schema),
+            body: (TypeId::of::<B>() != empty).then_some(|generator| generator.subschema_for::<B>()),
+            response: |generator| generator.subschema_for::<A>(),
+        }
+    }
 }
 
 /// Builds the document.
-pub(crate) struct Document {
+pub struct Document {
     paths: Map<String, Value>,
     /// Requests can omit fields with a default; responses are complete.
     requests: SchemaGenerator,
     responses: SchemaGenerator,
 }
 
-impl Document {
-    pub(crate) fn new() -> Self {
+impl Default for Document {
+    fn default() -> Self {
         let settings = || {
             SchemaSettings::draft2020_12()
                 .with(|settings| settings.definitions_path = "/components/schemas".into())
@@ -47,14 +65,11 @@ impl Document {
             responses: settings().for_serialize().into_generator(),
         }
     }
+}
 
-    pub(crate) fn add(
-        &mut self,
-        method: &Method,
-        path: &str,
-        info: OperationInfo,
-        operation: &OperationTypes,
-    ) {
+impl Document {
+    /// Adds an endpoint.
+    pub fn add(&mut self, method: &Method, path: &str, info: OperationInfo, operation: &OperationTypes) {
         let (area, id) = info.id.split_once('.').unwrap_or(("", info.id));
         let mut parameters = path_parameters(path);
         if let Some(query) = operation.query {
@@ -79,7 +94,7 @@ impl Document {
                 let content = json!({ "content": { "application/json": { "schema": schema } } });
                 fields.insert("requestBody".to_owned(), content);
             }
-            if !operation.is_admin_only {
+            if !operation.needs_token {
                 fields.insert("security".to_owned(), json!([]));
             }
         }
@@ -89,18 +104,18 @@ impl Document {
         }
     }
 
-    pub(crate) fn finish(mut self) -> Value {
+    /// Returns the document.
+    #[must_use]
+    pub fn finish(mut self, title: &str, description: &str) -> Value {
         let mut schemas = self.requests.take_definitions(true);
         schemas.extend(self.responses.take_definitions(true));
         schemas.insert("Refusal".to_owned(), refusal());
         json!({
             "openapi": "3.1.0",
             "info": {
-                "title": "Alphorn administration API",
+                "title": title,
                 "version": "1",
-                "description": "For administrators of an Alphorn server. Lists are paginated: pass `next` of a response as \
-                    `from` in the next request. The list ends where `next` is null. A page of search results may be \
-                    empty and still have a `next`.",
+                "description": description,
             },
             "security": [{ "accessToken": [] }],
             "paths": self.paths,

@@ -1,0 +1,150 @@
+//! What senders can choose as an audience, and whom it would reach.
+
+use std::sync::Arc;
+
+use alphorn_engine::ReadError;
+use alphorn_http::{Result, openapi::Empty};
+use alphorn_model::{
+    alert::{Channel, Target},
+    work_profile::{DEPARTMENT, ROLE},
+};
+use alphorn_store::Reader;
+use http::Method;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::request::{ApiBuilder, Request};
+use crate::{
+    access::{Access, require},
+    audience::{check_target, resolve},
+    health::ROLE_HOLDERS_MAX,
+    people::{Person, address},
+    plan::{self, TARGETS_MAX, check_range},
+    service::Settings,
+};
+
+const CHOICES_MAX: usize = 2_000;
+const UNREACHABLE_NAMES_MAX: usize = 100;
+
+pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
+    api.on(
+        Method::GET,
+        "/audiences",
+        ("audiences.listAudiences", "Lists groups, departments, roles and officers."),
+        choices,
+    )
+    .on(
+        Method::POST,
+        "/audiences/preview",
+        ("audiences.previewAudience", "Returns whom an audience would reach."),
+        preview,
+    )
+}
+
+/// A group of people.
+#[derive(Serialize, JsonSchema)]
+struct Group {
+    id: String,
+    name: String,
+}
+
+/// What can be chosen for an alert, in addition to people and your rooms.
+#[derive(Serialize, JsonSchema)]
+struct Choices {
+    groups: Vec<Group>,
+    departments: Vec<String>,
+    roles: Vec<String>,
+    /// The people who can be duty officers.
+    officers: Vec<Person>,
+}
+
+async fn choices(Request { session, .. }: Request) -> Result<Choices> {
+    let read = session.read(|reader, access| {
+        require(access.roles.sender.is_some() || access.can_see_setup())?;
+        let groups = reader.groups_after("", "", CHOICES_MAX)?.into_iter();
+        let officers = reader
+            .alert_role_holders("", ROLE_HOLDERS_MAX)?
+            .into_iter()
+            .filter(|holder| holder.roles.officer);
+        Ok(Choices {
+            groups: groups.map(|group| Group { id: group.id, name: group.name }).collect(),
+            departments: reader.work_values(DEPARTMENT, CHOICES_MAX)?,
+            roles: reader.work_values(ROLE, CHOICES_MAX)?,
+            officers: officers.map(|holder| Person::find(reader, &holder.user)).collect::<Result<_, _>>()?,
+        })
+    });
+    read.await
+}
+
+/// An audience.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct Audience {
+    audience: Vec<Target>,
+    /// The template from which it is taken.
+    #[serde(default)]
+    template: Option<String>,
+}
+
+/// Whom an audience would reach.
+#[derive(Default, Serialize, JsonSchema)]
+struct Preview {
+    /// The number of people.
+    recipients: usize,
+    /// Those who are signed in on a device.
+    with_device: usize,
+    /// Those to whom e-mail can be sent.
+    with_email: usize,
+    /// Those to whom text messages can be sent.
+    with_sms: usize,
+    /// Those with none of these.
+    unreachable: usize,
+    /// The first 100 of them.
+    unreachable_people: Vec<Person>,
+}
+
+async fn preview(Request { session, body, .. }: Request<(), Empty, Audience>) -> Result<Preview> {
+    check_range("the number of audiences", body.audience.len(), 0..=TARGETS_MAX)?;
+    session.limit("alert setup")?;
+    let settings = Arc::clone(&session.alerts.settings);
+    let read = session.read(move |reader, access| {
+        check(reader, &access, &body)?;
+        count(reader, &settings, &body.audience)
+    });
+    read.await
+}
+
+fn check(reader: &Reader<'_>, access: &Access, request: &Audience) -> Result<(), ReadError> {
+    let id = request.template.as_deref().unwrap_or_default();
+    let template = reader.alert_template(id)?.filter(|plan| access.can_see_template(id, plan.severity));
+    for target in &request.audience {
+        if !template.iter().flat_map(plan::targets).any(|known| known == target) {
+            require(access.can_choose_audiences() || access.can_see_setup())?;
+            check_target(reader, &access.user, target)?;
+        }
+    }
+    Ok(())
+}
+
+fn count(reader: &Reader<'_>, settings: &Settings, audience: &[Target]) -> Result<Preview, ReadError> {
+    let mut preview = Preview::default();
+    for user in resolve(reader, audience)? {
+        let reaches = |channel| -> Result<bool, ReadError> {
+            Ok(!settings.route(channel).providers.is_empty()
+                && address(reader, settings, &user, channel)?.is_some())
+        };
+        let (device, email, sms) =
+            (!reader.devices(&user)?.is_empty(), reaches(Channel::Email)?, reaches(Channel::Sms)?);
+        preview.recipients += 1;
+        preview.with_device += usize::from(device);
+        preview.with_email += usize::from(email);
+        preview.with_sms += usize::from(sms);
+        if !(device || email || sms) {
+            preview.unreachable += 1;
+            if preview.unreachable <= UNREACHABLE_NAMES_MAX {
+                preview.unreachable_people.push(Person::find(reader, &user)?);
+            }
+        }
+    }
+    Ok(preview)
+}

@@ -1,0 +1,241 @@
+//! Following alerts: lists, boards, recipients, reports, and answers for others.
+
+use alphorn_engine::ReadError;
+use alphorn_http::{Result, openapi::Empty};
+use alphorn_model::{
+    Fact, Position, TimestampMs,
+    alert::{Answer, AnswerWay, Channel, DeliveryOutcome, Stage},
+    fact::{AlertProgressFact, AuditAction},
+    work_profile::PHONE,
+};
+use alphorn_store::{Reader, Recipient};
+use axum::response::{IntoResponse as _, Response};
+use http::Method;
+use http::header;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::request::{ApiBuilder, Request};
+use crate::{
+    access::require,
+    answers,
+    audience::STAGES,
+    board::{Board, Summary, board},
+    commands::audit,
+    people::{Person, profile_text},
+    plan::{NOTE_CHARS_MAX, check_line},
+    report::report_csv,
+};
+
+const ALERTS_PER_PAGE: usize = 50;
+const RECIPIENTS_PER_PAGE_MAX: usize = 500;
+
+pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
+    api.on(
+        Method::GET,
+        "",
+        ("boards.listAlerts", "Lists alerts, newest first. Senders see only their own."),
+        list,
+    )
+    .on(Method::GET, "/{alert_id}", ("boards.getBoard", "Returns the board of an alert."), show)
+    .on(
+        Method::GET,
+        "/{alert_id}/recipients",
+        ("boards.listRecipients", "Lists recipients by user id."),
+        recipients,
+    )
+    .on(
+        Method::PUT,
+        "/{alert_id}/answers/{user_id}",
+        ("boards.answerForRecipient", "Enters the answer of a recipient."),
+        answer_for,
+    )
+}
+
+#[derive(Deserialize, JsonSchema)]
+struct ListQuery {
+    /// Whether alerts that are over are listed, instead of open ones.
+    #[serde(default)]
+    closed: bool,
+    /// `next` of the previous page.
+    from: Option<i64>,
+}
+
+/// A page of alerts.
+#[derive(Serialize, JsonSchema)]
+struct AlertList {
+    alerts: Vec<Summary>,
+    next: Option<i64>,
+}
+
+async fn list(Request { session, query, .. }: Request<(), ListQuery>) -> Result<AlertList> {
+    let before = query.from.map_or(Position::END, Position);
+    let read = session.read(move |reader, access| {
+        let alerts = if access.can_see_all_alerts() {
+            reader.alerts(!query.closed, before, ALERTS_PER_PAGE)?
+        } else {
+            require(access.roles.sender.is_some())?;
+            reader.alerts_from(&access.user, !query.closed, before, ALERTS_PER_PAGE)?
+        };
+        let next = alerts.get(ALERTS_PER_PAGE - 1).map(|last| last.position.0);
+        Ok(AlertList {
+            alerts: alerts.iter().map(|alert| Summary::of(reader, alert)).collect::<Result<_, _>>()?,
+            next,
+        })
+    });
+    read.await
+}
+
+async fn show(Request { session, path, .. }: Request<String>) -> Result<Board> {
+    let now = session.alerts.engine.now_ms();
+    session.read(move |reader, access| board(reader, access.visible_alert(reader, &path)?, now)).await
+}
+
+/// A part of the recipients. People count as reached when a device has confirmed the alert.
+#[derive(Clone, Copy, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+enum Status {
+    NotReached,
+    NoAnswer,
+    Answered,
+}
+
+impl Status {
+    const fn of(stage: Stage) -> Self {
+        match stage {
+            Stage::Waiting | Stage::HandedOver => Self::NotReached,
+            Stage::OnDevice | Stage::Seen => Self::NoAnswer,
+            Stage::Answered => Self::Answered,
+        }
+    }
+}
+
+#[derive(Deserialize, JsonSchema)]
+struct RecipientQuery {
+    /// Which recipients are listed; by default, all.
+    status: Option<Status>,
+    /// Lists only the recipient with this user id.
+    user_id: Option<String>,
+    /// `next` of the previous page.
+    #[serde(default)]
+    from: String,
+    /// The size of the page; at most 500, which is the default.
+    limit: Option<usize>,
+}
+
+/// The last attempt to send the alert on a channel.
+#[derive(Serialize, JsonSchema)]
+struct Attempt {
+    channel: Channel,
+    outcome: DeliveryOutcome,
+    /// Its time in milliseconds since the Unix epoch.
+    at: TimestampMs,
+}
+
+/// A recipient.
+#[derive(Serialize, JsonSchema)]
+struct RecipientDetails {
+    person: Person,
+    department: String,
+    /// The phone number in the person's profile.
+    phone: Option<String>,
+    /// Whether the person is signed in anywhere.
+    has_device: bool,
+    /// The recipient whose deputy this person is.
+    deputy_of: Option<Person>,
+    stage: Stage,
+    answer: Option<Answer>,
+    /// The last text that was not an answer, or how an officer knows the answer.
+    remark: Option<String>,
+    attempts: Vec<Attempt>,
+}
+
+fn details(reader: &Reader<'_>, recipient: Recipient) -> Result<RecipientDetails, ReadError> {
+    let attempts =
+        recipient.attempts.into_iter().map(|(channel, (outcome, at))| Attempt { channel, outcome, at });
+    Ok(RecipientDetails {
+        person: Person::find(reader, &recipient.user)?,
+        department: recipient.department,
+        phone: profile_text(reader, &recipient.user, PHONE)?,
+        has_device: !reader.devices(&recipient.user)?.is_empty(),
+        deputy_of: Person::find_optional(reader, recipient.deputy_of.as_deref())?,
+        stage: recipient.stage,
+        answer: recipient.answer,
+        remark: recipient.remark,
+        attempts: attempts.collect(),
+    })
+}
+
+/// A page of recipients.
+#[derive(Serialize, JsonSchema)]
+struct RecipientList {
+    recipients: Vec<RecipientDetails>,
+    next: Option<String>,
+}
+
+async fn recipients(
+    Request { session, path, query, .. }: Request<String, RecipientQuery>,
+) -> Result<RecipientList> {
+    let limit = query.limit.unwrap_or(usize::MAX).clamp(1, RECIPIENTS_PER_PAGE_MAX);
+    let read = session.read(move |reader, access| {
+        let alert = access.visible_alert(reader, &path)?;
+        let mut found = Vec::new();
+        if let Some(user) = &query.user_id {
+            found.extend(reader.recipient(&alert.id, user)?);
+        } else {
+            for stage in STAGES
+                .into_iter()
+                .filter(|stage| query.status.is_none_or(|status| status == Status::of(*stage)))
+            {
+                found.extend(reader.recipients(&alert.id, stage, &query.from, limit + 1)?);
+            }
+        }
+        found.sort_by(|one, other| one.user.cmp(&other.user));
+        let next = found.get(limit).and(found.get(limit - 1)).map(|last| last.user.clone());
+        let recipients = found.into_iter().take(limit).map(|recipient| details(reader, recipient));
+        Ok(RecipientList { recipients: recipients.collect::<Result<_, _>>()?, next })
+    });
+    read.await
+}
+
+pub(super) async fn report(Request { session, path, .. }: Request<String>) -> Result<Response> {
+    session.limit("alert setup")?;
+    let read = session.read(move |reader, access| {
+        let alert = access.visible_alert(reader, &path)?;
+        Ok((format!("attachment; filename=\"alert-{}.csv\"", alert.id), report_csv(reader, &alert)?))
+    });
+    let (disposition, csv) = read.await?;
+    let headers =
+        [(header::CONTENT_TYPE, "text/csv; charset=utf-8"), (header::CONTENT_DISPOSITION, &disposition)];
+    Ok((headers, csv).into_response())
+}
+
+/// An answer that somebody else enters.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct RelayedAnswer {
+    /// The number of the answer, from 1.
+    choice: u8,
+    /// How the answer is known, such as "by phone". It is written to the audit log.
+    how: String,
+}
+
+async fn answer_for(request: Request<(String, String), Empty, RelayedAnswer>) -> Result<Empty> {
+    let Request { session, path: (id, user), body, .. } = request;
+    let id = session.managed_alert(id).await?;
+    check_line("`how`", &body.how, 1..=NOTE_CHARS_MAX)?;
+    session.limit("alert answer")?;
+    let engine = &session.alerts.engine;
+    let action = AuditAction::new(session.actor(), "alerts.answer_for").on_target(&user);
+    let action =
+        action.with_reason(Some(body.how.clone())).with("alert", id.as_str()).with("choice", body.choice);
+    let remark = AlertProgressFact::Remarked { alert: id.clone(), user: user.clone(), text: body.how };
+    let answer = Answer {
+        choice: body.choice,
+        way: AnswerWay::Officer,
+        at: engine.now_ms(),
+        by: Some(session.user()),
+    };
+    answers::record(engine, &id, &user, answer, vec![Fact::AlertProgress(remark), audit(action)]).await?;
+    Ok(Empty {})
+}

@@ -1,0 +1,171 @@
+//! What everybody can do: read and answer their alerts, and say how they are reached.
+
+use std::sync::Arc;
+
+use alphorn_http::{Result, openapi::Empty};
+use alphorn_model::{
+    Aggregate, Fact, Refusal,
+    alert::{Answer, AnswerWay, Channel, Contact, Roles, Stage},
+    fact::{AlertProgressFact, AlertSetupFact},
+};
+use http::Method;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::request::{ApiBuilder, Request};
+use crate::{
+    access::unknown_alert,
+    answers,
+    board::Summary,
+    health::CHANNELS,
+    people::{Person, address, allowed_number, is_active},
+};
+
+const OPEN_ALERTS_MAX: usize = 50;
+const RECENT_ALERTS_MAX: usize = 20;
+
+pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
+    api.on(Method::GET, "/inbox", ("inbox.getInbox", "Returns your alerts and your roles."), inbox)
+        .on(Method::PUT, "/{alert_id}/answer", ("inbox.answerAlert", "Gives or changes your answer."), answer)
+        .on(
+            Method::PUT,
+            "/{alert_id}/receipt",
+            ("inbox.confirmReceipt", "Confirms that your device has an alert."),
+            receipt,
+        )
+        .on(Method::GET, "/contact", ("inbox.getContact", "Returns how alerts reach you."), contact)
+        .on(
+            Method::PUT,
+            "/contact",
+            ("inbox.setContact", "Sets your mobile number and your deputy."),
+            set_contact,
+        )
+}
+
+/// An alert to you.
+#[derive(Serialize, JsonSchema)]
+struct InboxEntry {
+    alert: Summary,
+    stage: Stage,
+    answer: Option<Answer>,
+    /// The person as whose deputy you receive it.
+    deputy_of: Option<Person>,
+    /// The number of steps so far. It increases with each reminder.
+    round: usize,
+}
+
+/// Your alerts and roles.
+#[derive(Serialize, JsonSchema)]
+struct Inbox {
+    /// Open alerts, the most serious and oldest unanswered one first, and then recent ones that are over.
+    entries: Vec<InboxEntry>,
+    roles: Roles,
+    /// Whether you can see roles and channels.
+    can_see_setup: bool,
+    /// Whether you can assign roles.
+    can_assign_roles: bool,
+    /// The channels that this server has in addition to chat.
+    channels: Vec<Channel>,
+}
+
+async fn inbox(Request { session, .. }: Request) -> Result<Inbox> {
+    let settings = &session.alerts.settings;
+    let channels =
+        CHANNELS.into_iter().filter(|channel| !settings.route(*channel).providers.is_empty()).collect();
+    let read = session.read(|reader, access| {
+        let mut closed = reader.recent_alerts_to(&access.user, RECENT_ALERTS_MAX)?;
+        closed.retain(|alert| alert.closure.is_some());
+        let mut entries = Vec::new();
+        for alert in reader.open_alerts_to(&access.user, OPEN_ALERTS_MAX)?.into_iter().chain(closed) {
+            let Some(recipient) = reader.recipient(&alert.id, &access.user)? else { continue };
+            entries.push(InboxEntry {
+                alert: Summary::of(reader, &alert)?,
+                stage: recipient.stage,
+                answer: recipient.answer,
+                deputy_of: Person::find_optional(reader, recipient.deputy_of.as_deref())?,
+                round: alert.steps_at.len(),
+            });
+        }
+        let (can_see_setup, can_assign_roles) = (access.can_see_setup(), access.can_assign_roles());
+        Ok(Inbox { entries, roles: access.roles, can_see_setup, can_assign_roles, channels })
+    });
+    read.await
+}
+
+/// Your answer.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct OwnAnswer {
+    /// The number of the answer, from 1.
+    choice: u8,
+}
+
+async fn answer(Request { session, path, body, .. }: Request<String, Empty, OwnAnswer>) -> Result<Empty> {
+    session.limit("alert answer")?;
+    let engine = &session.alerts.engine;
+    let answer = Answer { choice: body.choice, way: AnswerWay::App, at: engine.now_ms(), by: None };
+    answers::record(engine, &path, &session.user(), answer, Vec::new()).await?;
+    Ok(Empty {})
+}
+
+/// What your device confirms.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct Receipt {
+    /// Whether it has also displayed the alert.
+    seen: bool,
+}
+
+async fn receipt(Request { session, path, body, .. }: Request<String, Empty, Receipt>) -> Result<Empty> {
+    let (stage, now) =
+        (if body.seen { Stage::Seen } else { Stage::OnDevice }, session.alerts.engine.now_ms());
+    let read = session.read(move |reader, access| {
+        let recipient = reader.recipient(&path, &access.user)?.ok_or_else(unknown_alert)?;
+        let is_news = recipient.stage < stage && reader.alert(&path)?.is_some_and(|alert| alert.is_open(now));
+        Ok(is_news.then_some(AlertProgressFact::Reached { alert: path, user: access.user, stage }))
+    });
+    session.alerts.record(read.await?.into_iter().collect()).await?;
+    Ok(Empty {})
+}
+
+/// How alerts reach you.
+#[derive(Serialize, JsonSchema)]
+struct Addresses {
+    /// What you have set.
+    contact: Contact,
+    /// Where e-mail is sent.
+    email: Option<String>,
+    /// Where text messages are sent.
+    sms: Option<String>,
+}
+
+async fn contact(Request { session, .. }: Request) -> Result<Addresses> {
+    let settings = Arc::clone(&session.alerts.settings);
+    let read = session.read(move |reader, access| {
+        let at = |channel| address(reader, &settings, &access.user, channel);
+        Ok(Addresses {
+            contact: reader.alert_contact(&access.user)?,
+            email: at(Channel::Email)?,
+            sms: at(Channel::Sms)?,
+        })
+    });
+    read.await
+}
+
+async fn set_contact(Request { session, mut body, .. }: Request<(), Empty, Contact>) -> Result<Empty> {
+    session.limit("alert setup")?;
+    if let Some(number) = &mut body.mobile {
+        *number = allowed_number(&session.alerts.settings, number)
+            .ok_or_else(|| Refusal::invalid_param("this server cannot send text messages to this number"))?;
+    }
+    let user = session.user();
+    let decision = session.alerts.engine.decide(Aggregate::User(user.clone()), move |reader| {
+        if let Some(deputy) = &body.deputy
+            && (*deputy == user || !is_active(reader, deputy)?)
+        {
+            return Err(Refusal::not_found("the deputy must be another person with an active account").into());
+        }
+        Ok((vec![Fact::AlertSetup(AlertSetupFact::ContactChanged(body.clone()))], Empty {}))
+    });
+    Ok(decision.await?)
+}

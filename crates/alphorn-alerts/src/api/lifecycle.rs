@@ -1,0 +1,87 @@
+//! Raising, escalating, ending and withdrawing alerts.
+
+use alphorn_http::{Result, openapi::Empty};
+use alphorn_model::alert::Ending;
+use http::Method;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::request::{ApiBuilder, Request};
+use crate::commands::{self, NewAlert, is_emergency};
+
+pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
+    api.on(Method::POST, "", ("alerts.raiseAlert", "Raises an alert. For senders."), raise)
+        .on(
+            Method::POST,
+            "/{alert_id}/escalate",
+            ("alerts.escalateAlert", "Takes the next step now."),
+            escalate,
+        )
+        .on(
+            Method::POST,
+            "/{alert_id}/end",
+            ("alerts.endAlert", "Ends an alert, and notifies its recipients by chat."),
+            |request| close(request, Ending::Ended),
+        )
+        .on(
+            Method::POST,
+            "/{alert_id}/withdraw",
+            ("alerts.withdrawAlert", "Withdraws an alert on all channels on which it was sent."),
+            |request| close(request, Ending::Withdrawn),
+        )
+}
+
+/// An alert that is stored durably.
+#[derive(Serialize, JsonSchema)]
+struct AlertId {
+    id: String,
+}
+
+async fn raise(Request { session, body, .. }: Request<(), Empty, NewAlert>) -> Result<AlertId> {
+    let new = body.clone();
+    let read = session.read(move |reader, access| {
+        let is_emergency = is_emergency(&new.resolve(reader, &access)?, new.is_drill());
+        Ok((is_emergency, reader.alert(&new.id(&access.user))?.is_some()))
+    });
+    let (is_emergency, is_repeated) = read.await?;
+    let limit = if is_emergency { "critical alert" } else { "alert" };
+    if !is_repeated {
+        session.limit(limit)?;
+    }
+    let raised = commands::raise(&session.alerts.engine, session.actor(), session.user(), body).await;
+    // Attempts during an outage must not leave the sender without a budget afterwards.
+    if raised.is_err() && !is_repeated {
+        session.refund(limit);
+    }
+    Ok(AlertId { id: raised? })
+}
+
+/// A request for the next step.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct Escalation {
+    /// The number of steps that the board showed as taken. With it, a repeated request takes no further step.
+    steps_taken: usize,
+}
+
+async fn escalate(Request { session, path, body, .. }: Request<String, Empty, Escalation>) -> Result<Empty> {
+    let id = session.managed_alert(path).await?;
+    commands::escalate(&session.alerts.engine, session.actor(), session.user(), id, body.steps_taken).await?;
+    Ok(Empty {})
+}
+
+/// What recipients learn about the end of an alert.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct ClosingNote {
+    /// One line of at most 300 characters.
+    #[serde(default)]
+    note: String,
+}
+
+async fn close(request: Request<String, Empty, ClosingNote>, ending: Ending) -> Result<Empty> {
+    let Request { session, path, body, .. } = request;
+    let id = session.managed_alert(path).await?;
+    commands::close(&session.alerts.engine, session.actor(), session.user(), id, ending, body.note).await?;
+    Ok(Empty {})
+}

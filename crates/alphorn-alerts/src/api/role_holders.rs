@@ -1,0 +1,74 @@
+//! Listing, assigning and confirming roles.
+
+use alphorn_http::{Result, openapi::Empty};
+use alphorn_model::alert::{Proposal, Roles};
+use http::Method;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::request::{ApiBuilder, Request};
+use crate::{access::require, people::Person, roles};
+
+const PAGE: usize = 500;
+
+pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
+    let summary = "Sets the roles of a person. For administrators. A second person has to confirm the permission to send \
+                   critical alerts, and roles that administrators give themselves.";
+    api.on(Method::GET, "/roles", ("roles.listRoles", "Lists the people who have roles."), list)
+        .on(Method::PUT, "/roles/{user_id}", ("roles.setRoles", summary), set)
+        .on(
+            Method::POST,
+            "/roles/{user_id}/confirm",
+            ("roles.confirmRoles", "Confirms proposed roles. For officers and administrators."),
+            confirm,
+        )
+}
+
+#[derive(Deserialize, JsonSchema)]
+struct PageQuery {
+    /// `next` of the previous page.
+    #[serde(default)]
+    from: String,
+}
+
+/// A person with roles.
+#[derive(Serialize, JsonSchema)]
+struct RoleHolder {
+    person: Person,
+    roles: Roles,
+    proposal: Option<Proposal>,
+}
+
+/// A page of people with roles.
+#[derive(Serialize, JsonSchema)]
+struct RoleList {
+    holders: Vec<RoleHolder>,
+    next: Option<String>,
+}
+
+async fn list(Request { session, query, .. }: Request<(), PageQuery>) -> Result<RoleList> {
+    let read = session.read(move |reader, access| {
+        require(access.can_see_setup())?;
+        let mut holders = Vec::new();
+        for holder in reader.alert_role_holders(&query.from, PAGE)? {
+            let person = Person::find(reader, &holder.user)?;
+            holders.push(RoleHolder { person, roles: holder.roles, proposal: holder.proposal });
+        }
+        Ok(RoleList { next: holders.get(PAGE - 1).map(|last| last.person.user_id.clone()), holders })
+    });
+    read.await
+}
+
+// Both commands lock the account of another person, so they are refused before that if the permission is missing.
+
+async fn set(Request { session, path, body, .. }: Request<String, Empty, Roles>) -> Result<Empty> {
+    session.read(|_, access| Ok(require(access.can_assign_roles())?)).await?;
+    roles::set_roles(&session.alerts.engine, session.actor(), path, body).await?;
+    Ok(Empty {})
+}
+
+async fn confirm(Request { session, path, body, .. }: Request<String, Empty, Roles>) -> Result<Empty> {
+    session.read(|_, access| Ok(require(access.can_confirm_roles())?)).await?;
+    roles::confirm_roles(&session.alerts.engine, session.actor(), session.user(), path, body).await?;
+    Ok(Empty {})
+}

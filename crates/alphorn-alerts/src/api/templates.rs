@@ -1,0 +1,92 @@
+//! Templates: prepared alerts, with blanks that the sender fills in.
+
+use alphorn_http::{Result, openapi::Empty};
+use alphorn_model::{
+    Aggregate, Fact,
+    alert::Plan,
+    fact::{AlertSetupFact, AuditAction},
+};
+use http::Method;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::request::{ApiBuilder, Request, Session};
+use crate::{
+    access::{Access, require},
+    commands::{audit, check_plan, conflict},
+    plan::check_template_id,
+};
+
+const TEMPLATES_MAX: usize = 200;
+
+pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
+    let path = "/templates/{template_id}";
+    api.on(
+        Method::GET,
+        "/templates",
+        ("templates.listTemplates", "Lists the templates that you can see."),
+        list,
+    )
+    .on(Method::PUT, path, ("templates.saveTemplate", "Creates or replaces a template. For planners."), save)
+    .on(Method::DELETE, path, ("templates.deleteTemplate", "Deletes a template. For planners."), delete)
+}
+
+/// A template.
+#[derive(Serialize, JsonSchema)]
+struct Template {
+    id: String,
+    plan: Plan,
+    /// Whether you can send it.
+    can_send: bool,
+}
+
+/// Templates, ordered by id.
+#[derive(Serialize, JsonSchema)]
+struct TemplateList {
+    templates: Vec<Template>,
+}
+
+async fn list(Request { session, .. }: Request) -> Result<TemplateList> {
+    let read = session.read(|reader, access| {
+        let mut templates = reader.alert_templates(TEMPLATES_MAX)?;
+        templates.retain(|(id, plan)| access.can_see_template(id, plan.severity));
+        let template = |(id, plan): (String, Plan)| Template {
+            can_send: access.can_send(plan.severity, Some(&id)),
+            id,
+            plan,
+        };
+        Ok(TemplateList { templates: templates.into_iter().map(template).collect() })
+    });
+    read.await
+}
+
+async fn save(Request { session, path, body, .. }: Request<String, Empty, Plan>) -> Result<Empty> {
+    change(session, path, Some(body)).await
+}
+
+async fn delete(Request { session, path, .. }: Request<String>) -> Result<Empty> {
+    change(session, path, None).await
+}
+
+async fn change(session: Session, id: String, plan: Option<Plan>) -> Result<Empty> {
+    session.limit("alert setup")?;
+    check_template_id(&id)?;
+    let name = if plan.is_some() { "alerts.save_template" } else { "alerts.delete_template" };
+    let (user, action) = (session.user(), AuditAction::new(session.actor(), name).on_target(&id));
+    let decision = session.alerts.engine.decide(Aggregate::Server, move |reader| {
+        require(Access::of(reader, &user)?.can_edit_templates())?;
+        let stored = reader.alert_template(&id)?;
+        if stored == plan {
+            return Ok((Vec::new(), Empty {}));
+        }
+        if let Some(plan) = &plan {
+            check_plan(reader, &user, plan, stored.as_ref())?;
+        }
+        if stored.is_none() && reader.alert_templates(TEMPLATES_MAX)?.len() == TEMPLATES_MAX {
+            return Err(conflict("there are too many templates: delete some of them").into());
+        }
+        let changed = AlertSetupFact::TemplateChanged { id: id.clone(), plan: plan.clone().map(Box::new) };
+        Ok((vec![Fact::AlertSetup(changed), audit(action.clone())], Empty {}))
+    });
+    Ok(decision.await?)
+}

@@ -1,0 +1,143 @@
+//! Audiences: which people the steps of an alert reach.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use alphorn_engine::ReadError;
+use alphorn_model::{
+    ErrorCode, Refusal,
+    alert::{Stage, Step, Target},
+    fact::NewRecipient,
+    work_profile::{DEPARTMENT, ROLE},
+};
+use alphorn_store::{Alert, Membership, Reader};
+
+use crate::{
+    people::{is_active, is_active_account, profile_text},
+    plan::check_line,
+};
+
+/// Most recipients of one alert.
+pub(crate) const RECIPIENTS_MAX: usize = 20_000;
+
+/// Most members of a group or room that are examined. Some of them may have no active account.
+const CANDIDATES_MAX: usize = 5 * RECIPIENTS_MAX;
+
+/// All stages, in order.
+pub(crate) const STAGES: [Stage; 5] =
+    [Stage::Waiting, Stage::HandedOver, Stage::OnDevice, Stage::Seen, Stage::Answered];
+
+/// Checks that a person can choose a target. Only members can choose a room, because the board shows who is in it.
+pub(crate) fn check_target(reader: &Reader<'_>, user: &str, target: &Target) -> Result<(), ReadError> {
+    let refusal = match target {
+        Target::Department(name) | Target::Role(name) => {
+            return Ok(check_line("a department or role", name, 1..=255)?);
+        }
+        Target::Group(id) if reader.group(id)?.is_none() => Refusal::invalid_param("unknown group"),
+        Target::Person(id) if reader.account(id)?.is_none() => Refusal::invalid_param("unknown person"),
+        Target::Room(id) if !is_member(reader, id, user)? => Refusal::forbidden("you are not in this room"),
+        _ => return Ok(()),
+    };
+    Err(refusal.into())
+}
+
+fn is_member(reader: &Reader<'_>, room: &str, user: &str) -> Result<bool, ReadError> {
+    let Some(room) = reader.room(room)? else { return Ok(false) };
+    Ok(reader.member(room.nid, user)?.is_some_and(|member| member.membership == Membership::Join))
+}
+
+/// Returns the people of an audience, and stops when there are more than [`RECIPIENTS_MAX`].
+pub(crate) fn resolve(reader: &Reader<'_>, audience: &[Target]) -> Result<BTreeSet<String>, ReadError> {
+    let mut people = BTreeSet::new();
+    for target in audience {
+        let candidates = match target {
+            Target::Everybody => return everybody(reader),
+            Target::Group(id) => reader.group_members(id, "", CANDIDATES_MAX)?,
+            Target::Department(name) => reader.people_by_work(DEPARTMENT, name, CANDIDATES_MAX)?,
+            Target::Role(name) => reader.people_by_work(ROLE, name, CANDIDATES_MAX)?,
+            Target::Person(id) => vec![id.clone()],
+            Target::Room(id) => {
+                let Some(room) = reader.room(id)? else { continue };
+                let members = reader.members_with_membership(room.nid, Membership::Join, CANDIDATES_MAX)?;
+                members.into_iter().map(|member| member.user).collect()
+            }
+        };
+        for user in candidates {
+            if people.len() <= RECIPIENTS_MAX && !people.contains(&user) && is_active(reader, &user)? {
+                people.insert(user);
+            }
+        }
+    }
+    Ok(people)
+}
+
+fn everybody(reader: &Reader<'_>) -> Result<BTreeSet<String>, ReadError> {
+    let (mut people, mut after) = (BTreeSet::new(), String::new());
+    while people.len() <= RECIPIENTS_MAX {
+        let accounts = reader.accounts_after(&after, 1_000)?;
+        let Some(last) = accounts.last() else { break };
+        after.clone_from(&last.user);
+        people.extend(accounts.into_iter().filter(is_active_account).map(|account| account.user));
+    }
+    Ok(people)
+}
+
+fn new_recipient(
+    reader: &Reader<'_>,
+    user: String,
+    deputy_of: Option<String>,
+) -> Result<NewRecipient, ReadError> {
+    let department = profile_text(reader, &user, DEPARTMENT)?.unwrap_or_default();
+    Ok(NewRecipient { user, department, deputy_of })
+}
+
+/// Returns the recipients of a new alert.
+pub(crate) fn first_recipients(
+    reader: &Reader<'_>,
+    audience: &[Target],
+) -> Result<Vec<NewRecipient>, ReadError> {
+    let people = resolve(reader, audience)?;
+    if people.is_empty() {
+        return Err(Refusal::invalid_param("the audience contains nobody").into());
+    }
+    if people.len() > RECIPIENTS_MAX {
+        let message = format!("the audience has more than {RECIPIENTS_MAX} people");
+        return Err(Refusal::new(ErrorCode::TooLarge, message).into());
+    }
+    people.into_iter().map(|user| new_recipient(reader, user, None)).collect()
+}
+
+/// Returns the people whom a later step adds to an alert, as far as it has space for them.
+pub(crate) fn further_recipients(
+    reader: &Reader<'_>,
+    alert: &Alert,
+    step: &Step,
+) -> Result<Vec<NewRecipient>, ReadError> {
+    let mut people = if step.deputies { deputies(reader, alert)? } else { BTreeMap::new() };
+    people.extend(resolve(reader, &step.audience)?.into_iter().map(|user| (user, None)));
+    let space = RECIPIENTS_MAX.saturating_sub(alert.recipients as usize);
+    let mut added = Vec::new();
+    for (user, deputy_of) in people {
+        if added.len() < space && reader.recipient(&alert.id, &user)?.is_none() {
+            added.push(new_recipient(reader, user, deputy_of)?);
+        }
+    }
+    Ok(added)
+}
+
+/// Returns the deputies of missing people, each with the person whom they replace. Deputies have no deputies, so that an
+/// alert does not spread from person to person.
+fn deputies(reader: &Reader<'_>, alert: &Alert) -> Result<BTreeMap<String, Option<String>>, ReadError> {
+    let mut deputies = BTreeMap::new();
+    for stage in STAGES.into_iter().filter(|stage| *stage != Stage::Answered || alert.plan.needed.is_some()) {
+        for recipient in reader.recipients(&alert.id, stage, "", RECIPIENTS_MAX)? {
+            if recipient.choice() != 1
+                && recipient.deputy_of.is_none()
+                && let Some(deputy) = reader.alert_contact(&recipient.user)?.deputy
+                && is_active(reader, &deputy)?
+            {
+                deputies.insert(deputy, Some(recipient.user));
+            }
+        }
+    }
+    Ok(deputies)
+}

@@ -1,0 +1,129 @@
+//! The followers that work off the outbox. A message stays in it until its result is on the log, so after a crash it is
+//! sent again, with the same id.
+
+mod chat;
+mod external;
+
+use std::{collections::HashMap, sync::Arc, time::Duration};
+
+use alphorn_engine::ReadError;
+use alphorn_model::{
+    Refusal, TimestampMs,
+    alert::{Channel, DeliveryOutcome, Ending, Notice},
+    fact::{AlertProgressFact, DeliveryKey},
+};
+use alphorn_store::{Alert, Delivery, Reader};
+use serde_json::json;
+
+use crate::{
+    follower::NextRound,
+    link::short_hash,
+    message::{Message, compose},
+    people::address,
+    service::Settings,
+};
+
+pub(crate) use chat::send_chat;
+pub(crate) use external::send_external;
+
+/// Messages that are examined in one round.
+const EXAMINED_MAX: usize = 200;
+
+/// How long e-mail and SMS are tried. A gateway that fails to respond may still deliver, and charge for, every attempt.
+const EXTERNAL_LIFETIME_MS: TimestampMs = 3_600_000;
+
+/// How long withdrawals are tried, and chat messages other than the alert itself.
+const NOTICE_LIFETIME_MS: TimestampMs = 24 * 3_600_000;
+
+/// How often the outbox is read while it has only postponed messages.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// A message that is ready to be sent.
+struct Job {
+    key: DeliveryKey,
+    alert: Arc<Alert>,
+    address: String,
+    message: Message,
+}
+
+impl Job {
+    /// The id of all attempts to send this message.
+    fn id(&self) -> String {
+        short_hash(&json!(self.key).to_string(), 32)
+    }
+
+    fn ended(&self, outcome: DeliveryOutcome) -> AlertProgressFact {
+        AlertProgressFact::AttemptEnded(self.key.clone(), outcome)
+    }
+}
+
+fn is_withdrawal(alert: &Alert, notice: Notice) -> bool {
+    notice == Notice::Closure
+        && alert.closure.as_ref().is_some_and(|closure| closure.ending == Ending::Withdrawn)
+}
+
+/// The time from which a message is no longer sent.
+fn deadline(alert: &Alert, Delivery { key, queued_at, .. }: &Delivery) -> TimestampMs {
+    let after = |lifetime_ms| queued_at.saturating_add(lifetime_ms);
+    let end = if key.notice == Notice::Alert { alert.expires_at() } else { after(NOTICE_LIFETIME_MS) };
+    if key.channel == Channel::Chat || is_withdrawal(alert, key.notice) {
+        end
+    } else {
+        end.min(after(EXTERNAL_LIFETIME_MS))
+    }
+}
+
+/// The work of one round.
+struct Batch {
+    jobs: Vec<Job>,
+    /// The results of messages that cannot be sent.
+    results: Vec<AlertProgressFact>,
+    next_round: NextRound,
+}
+
+impl Batch {
+    /// Reads at most `jobs_max` messages that are due. `admit` can give one a result without sending it.
+    fn read(
+        reader: &Reader<'_>,
+        settings: &Settings,
+        channel: Channel,
+        now: TimestampMs,
+        jobs_max: usize,
+        mut admit: impl FnMut(&Alert, Notice) -> Result<(), DeliveryOutcome>,
+    ) -> Result<Self, ReadError> {
+        let due = reader.due_deliveries(channel, now, EXAMINED_MAX)?;
+        let next_round = match reader.pending_deliveries(channel, 1)? {
+            0 => NextRound::OnTrigger,
+            _ if due.is_empty() => NextRound::Within(POLL_INTERVAL),
+            _ => NextRound::Now,
+        };
+        let mut batch = Self { jobs: Vec::new(), results: Vec::new(), next_round };
+        let mut alerts: HashMap<String, Arc<Alert>> = HashMap::new();
+        for delivery in due {
+            let key = delivery.key.clone();
+            let alert = match alerts.get(&key.alert) {
+                Some(alert) => Arc::clone(alert),
+                None => Arc::new(reader.alert(&key.alert)?.ok_or_else(Refusal::internal)?),
+            };
+            alerts.insert(key.alert.clone(), Arc::clone(&alert));
+            let is_configured = channel == Channel::Chat || !settings.route(channel).providers.is_empty();
+            let admitted = match address(reader, settings, &key.user, channel)? {
+                _ if !is_configured => Err(DeliveryOutcome::NotConfigured),
+                _ if now >= deadline(&alert, &delivery) => Err(DeliveryOutcome::Expired),
+                None => Err(DeliveryOutcome::NoAddress),
+                Some(address) => admit(&alert, key.notice).map(|()| address),
+            };
+            match admitted {
+                Ok(address) => {
+                    let message = compose(reader, settings, &alert, &delivery)?;
+                    batch.jobs.push(Job { key, alert, address, message });
+                }
+                Err(outcome) => batch.results.push(AlertProgressFact::AttemptEnded(key, outcome)),
+            }
+            if batch.jobs.len() == jobs_max {
+                break;
+            }
+        }
+        Ok(batch)
+    }
+}

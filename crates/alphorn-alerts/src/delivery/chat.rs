@@ -1,0 +1,79 @@
+//! Sending messages to alert rooms. The room recognises a repeated attempt, so each message appears once.
+
+use alphorn_model::{
+    Refusal,
+    alert::{Channel, DeliveryOutcome, Notice, Severity},
+};
+use futures_util::future::join_all;
+use serde_json::{Value, json};
+
+use super::{Batch, Job, is_withdrawal};
+use crate::{
+    answers::keycap,
+    follower::NextRound,
+    rooms::{self, ALERT_FIELD, AlertRoom},
+    service::Alerts,
+};
+
+/// Messages that are sent at the same time. They share flushes of the log.
+const JOBS_MAX: usize = 100;
+
+/// Larger alerts get no prepared reactions, which would multiply their events.
+const REACTION_RECIPIENTS_MAX: u32 = 1_000;
+
+pub(crate) async fn send_chat(alerts: &Alerts) -> Result<NextRound, Refusal> {
+    let (service, now) = (alerts.clone(), alerts.engine.now_ms());
+    let read = alerts.read(move |reader| {
+        let batch = Batch::read(reader, &service.settings, Channel::Chat, now, JOBS_MAX, |_, _| Ok(()))?;
+        let rooms: Result<Vec<_>, _> =
+            batch.jobs.iter().map(|job| rooms::find(reader, &service.user, &job.address)).collect();
+        Ok((batch, rooms?))
+    });
+    let (Batch { jobs, mut results, next_round }, rooms) = read.await?;
+    let sent = join_all(jobs.iter().zip(rooms).map(|(job, room)| send(alerts, job, room))).await;
+    if let Some(error) = sent.iter().find_map(|result| result.as_ref().err()) {
+        tracing::warn!(%error, "could not send an alert to a room, retrying");
+    }
+    for (job, result) in jobs.iter().zip(sent) {
+        results.push(job.ended(if result.is_ok() {
+            DeliveryOutcome::Sent
+        } else {
+            DeliveryOutcome::Retrying
+        }));
+    }
+    alerts.record(results).await?;
+    Ok(next_round)
+}
+
+async fn send(alerts: &Alerts, job: &Job, room: Option<AlertRoom>) -> Result<(), Refusal> {
+    let room = rooms::open(alerts, &job.address, room).await?;
+    let event = rooms::send(alerts, &room, "m.room.message", job.id(), &content(job)).await?;
+    if job.key.notice != Notice::Alert || job.alert.recipients > REACTION_RECIPIENTS_MAX {
+        return Ok(());
+    }
+    // With these reactions, one tap answers in any client.
+    for number in 1..=job.alert.plan.answers.len() {
+        let relation = json!({ "rel_type": "m.annotation", "event_id": event, "key": keycap(number) });
+        let id = format!("{}.{number}", job.id());
+        rooms::send(alerts, &room, "m.reaction", id, &json!({ "m.relates_to": relation })).await?;
+    }
+    Ok(())
+}
+
+/// Confirmations and the regular end of an alert are notices, for which clients do not ring.
+fn content(job: &Job) -> Value {
+    let (alert, notice) = (&job.alert, job.key.notice);
+    let about =
+        json!({ "id": alert.id, "notice": notice, "severity": alert.plan.severity, "drill": alert.drill });
+    let mut content =
+        json!({ "msgtype": "m.notice", "body": job.message.text, "m.mentions": {}, ALERT_FIELD: about });
+    if matches!(notice, Notice::Alert | Notice::Filled | Notice::Shortfall) || is_withdrawal(alert, notice) {
+        content["msgtype"] = json!("m.text");
+        content["m.mentions"] = json!({ "user_ids": [job.key.user] });
+        if alert.plan.severity != Severity::Information && notice != Notice::Filled {
+            // The priority `critical` would ask for a confirmation of its own, which is not an answer.
+            content["io.alphorn.priority"] = json!("urgent");
+        }
+    }
+    content
+}

@@ -1,0 +1,133 @@
+//! Sending e-mail and text messages: within the channel's budget, and through the next provider if one fails.
+
+use std::{sync::Arc, time::Duration};
+
+use alphorn_engine::ReadError;
+use alphorn_model::{
+    Refusal, TimestampMs,
+    alert::{Channel, DeliveryOutcome, Notice},
+    fact::AlertProgressFact,
+};
+use alphorn_store::{Alert, Reader};
+use futures_util::future::join_all;
+
+use super::{Batch, Job, is_withdrawal};
+use crate::{
+    commands::is_emergency,
+    follower::NextRound,
+    health::{ordinary_budget, provider_states, usage_fact},
+    provider::{Envelope, Provider, ProviderError, with_timeout},
+    service::{Alerts, Settings},
+};
+
+/// Messages that a provider receives at the same time. After a crash, at most this many are repeated.
+const JOBS_MAX: usize = 10;
+
+/// How long a provider that failed is tried only after the others.
+const PASSED_OVER_MS: TimestampMs = 5 * 60_000;
+
+/// The pause after a round in which all messages have to be tried again.
+const FAILURE_PAUSE: Duration = Duration::from_secs(1);
+
+/// A message with its result so far.
+type Attempt = (Job, DeliveryOutcome);
+
+pub(crate) async fn send_external(alerts: &Alerts, channel: Channel) -> Result<NextRound, Refusal> {
+    let (settings, now) = (Arc::clone(&alerts.settings), alerts.engine.now_ms());
+    let (batch, providers) = alerts.read(move |reader| read_batch(reader, &settings, channel, now)).await?;
+    let Batch { jobs, mut results, next_round } = batch;
+    // The attempts are on the log first, so that a withdrawal reaches everybody who may have received the alert.
+    results.extend(jobs.iter().map(|job| AlertProgressFact::AttemptStarted(job.key.clone())));
+    alerts.record(results).await?;
+
+    let (count, mut facts) = (jobs.len(), Vec::new());
+    // A message is given up only if all providers refuse it permanently.
+    let mut unsent: Vec<Attempt> = jobs.into_iter().map(|job| (job, DeliveryOutcome::Refused)).collect();
+    for provider in providers {
+        unsent = without_cancelled(alerts, unsent).await?;
+        if !unsent.is_empty() {
+            unsent = hand_over(&*provider, channel, unsent, &mut facts).await;
+        }
+    }
+    facts.extend(unsent.iter().map(|(job, outcome)| job.ended(*outcome)));
+    alerts.record(facts).await?;
+    if count > 0
+        && unsent.iter().filter(|(_, outcome)| *outcome == DeliveryOutcome::Retrying).count() == count
+    {
+        tokio::time::sleep(FAILURE_PAUSE).await;
+    }
+    Ok(next_round)
+}
+
+/// Returns the next messages, and the providers in the order in which they are tried.
+fn read_batch(
+    reader: &Reader<'_>,
+    settings: &Settings,
+    channel: Channel,
+    now: TimestampMs,
+) -> Result<(Batch, Vec<Arc<dyn Provider>>), ReadError> {
+    let route = settings.route(channel);
+    let mut states = provider_states(reader, settings, channel, now)?;
+    let mut used = reader.used_alert_budget(channel, now)?;
+    let admit = |alert: &Alert, notice| {
+        // Withdrawals are limited by the messages that they correct, and the duty officer receives one per alert.
+        let budget = match is_emergency(&alert.plan, alert.drill) {
+            _ if notice == Notice::Shortfall || is_withdrawal(alert, notice) => return Ok(()),
+            true => route.messages_per_day_max,
+            false => ordinary_budget(route),
+        };
+        if used >= budget {
+            return Err(DeliveryOutcome::OverBudget);
+        }
+        used += 1;
+        Ok(())
+    };
+    let batch = Batch::read(reader, settings, channel, now, JOBS_MAX, admit)?;
+    let recently = now.saturating_sub(PASSED_OVER_MS);
+    states.sort_by_key(|(_, health)| health.error.is_some() && health.checked_at > Some(recently));
+    Ok((batch, states.into_iter().map(|(provider, _)| provider).collect()))
+}
+
+/// Removes the messages that an answer or the end of the alert has cancelled in the meantime.
+async fn without_cancelled(alerts: &Alerts, attempts: Vec<Attempt>) -> Result<Vec<Attempt>, Refusal> {
+    if attempts.is_empty() {
+        return Ok(attempts);
+    }
+    let read = alerts.read(|reader| {
+        let mut pending = Vec::new();
+        for attempt in attempts {
+            if reader.is_delivery_pending(&attempt.0.key)? {
+                pending.push(attempt);
+            }
+        }
+        Ok(pending)
+    });
+    read.await
+}
+
+/// Sends messages through one provider, and returns those that it has not accepted.
+async fn hand_over(
+    provider: &dyn Provider,
+    channel: Channel,
+    attempts: Vec<Attempt>,
+    facts: &mut Vec<AlertProgressFact>,
+) -> Vec<Attempt> {
+    let envelope = |(job, _): &Attempt| Envelope {
+        id: job.id(),
+        to: job.address.clone(),
+        subject: job.message.headline.clone(),
+        text: job.message.text.clone(),
+    };
+    let envelopes: Vec<Envelope> = attempts.iter().map(envelope).collect();
+    let results = join_all(envelopes.iter().map(|envelope| with_timeout(provider.send(envelope)))).await;
+    facts.push(usage_fact(channel, provider, &results));
+    let mut unsent = Vec::new();
+    for ((job, outcome), result) in attempts.into_iter().zip(results) {
+        match result {
+            Ok(()) => facts.push(job.ended(DeliveryOutcome::Sent)),
+            Err(ProviderError::Refused(_)) => unsent.push((job, outcome)),
+            Err(_) => unsent.push((job, DeliveryOutcome::Retrying)),
+        }
+    }
+    unsent
+}

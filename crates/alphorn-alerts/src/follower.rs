@@ -1,0 +1,65 @@
+//! The loop of a follower: it works off what the store lists, and then waits for a record or a time.
+
+use std::time::Duration;
+
+use alphorn_model::Refusal;
+
+use crate::service::Alerts;
+
+/// The pause after a failed round.
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The shortest pause after a round without work. It limits the reads of a follower on a busy server.
+const PAUSE_MIN: Duration = Duration::from_millis(100);
+
+/// What can give a follower new work.
+#[derive(Clone, Copy)]
+pub(crate) enum Trigger {
+    AlertFacts,
+    RoleChanges,
+    AnyRecord,
+}
+
+/// When a follower has its next round.
+pub(crate) enum NextRound {
+    Now,
+    /// At its trigger, or after this time.
+    Within(Duration),
+    OnTrigger,
+}
+
+/// Repeats `round` until the future is dropped.
+pub(crate) async fn follow<F>(alerts: &Alerts, trigger: Trigger, round: impl Fn() -> F)
+where
+    F: Future<Output = Result<NextRound, Refusal>>,
+{
+    let notifier = alerts.engine.notifier();
+    let mut changes = match trigger {
+        Trigger::RoleChanges => alerts.role_changes.clone(),
+        Trigger::AlertFacts | Trigger::AnyRecord => alerts.alert_facts.clone(),
+    };
+    // A node that takes over must know everything that the previous one did.
+    while alerts.engine.read_barrier().await.is_err() {
+        tokio::time::sleep(RETRY_INTERVAL).await;
+    }
+    loop {
+        changes.mark_unchanged();
+        let applied = notifier.applied();
+        let timeout = match Box::pin(round()).await {
+            Ok(NextRound::Now) => continue,
+            Ok(NextRound::Within(timeout)) => timeout,
+            Ok(NextRound::OnTrigger) => Duration::MAX,
+            Err(error) => {
+                tracing::warn!(%error, "could not process alerts, retrying");
+                tokio::time::sleep(RETRY_INTERVAL).await;
+                continue;
+            }
+        };
+        tokio::time::sleep(PAUSE_MIN).await;
+        tokio::select! {
+            _ = changes.changed() => {}
+            () = notifier.wait_applied_after(applied), if matches!(trigger, Trigger::AnyRecord) => {}
+            () = tokio::time::sleep(timeout.saturating_sub(PAUSE_MIN)) => {}
+        }
+    }
+}

@@ -1,0 +1,183 @@
+//! The health of providers: regular tests, and warnings to the officers.
+
+use std::{collections::HashSet, sync::Arc, time::Duration};
+
+use alphorn_engine::ReadError;
+use alphorn_model::{
+    Entropy, Refusal, TimestampMs,
+    alert::{Channel, Language},
+    fact::AlertProgressFact,
+    secret,
+};
+use alphorn_store::{ProviderHealth, Reader};
+use serde_json::json;
+
+use crate::{
+    access::Access,
+    provider::{Envelope, Provider, ProviderError, Route, with_timeout},
+    rooms,
+    service::{Alerts, Settings},
+    texts::Texts,
+};
+
+/// The channels that have providers.
+pub(crate) const CHANNELS: [Channel; 2] = [Channel::Email, Channel::Sms];
+
+/// Most people with roles who are read at once.
+pub(crate) const ROLE_HOLDERS_MAX: usize = 5_000;
+
+const WATCH_INTERVAL: Duration = Duration::from_secs(5);
+const HOUR_MS: TimestampMs = 3_600_000;
+
+/// How often a provider that does not work is tested.
+const RETEST_INTERVAL_MS: TimestampMs = 4 * 60_000;
+
+/// Longest error that is stored, in characters.
+const ERROR_CHARS_MAX: usize = 200;
+
+/// A provider with what is known about it.
+pub(crate) type ProviderState = (Arc<dyn Provider>, ProviderHealth);
+
+/// The part of a channel's budget that is not reserved for critical alerts.
+pub(crate) const fn ordinary_budget(route: &Route) -> u32 {
+    route.messages_per_day_max / 2
+}
+
+/// Returns the providers of a channel, in the order of preference.
+pub(crate) fn provider_states(
+    reader: &Reader<'_>,
+    settings: &Settings,
+    channel: Channel,
+    now: TimestampMs,
+) -> Result<Vec<ProviderState>, ReadError> {
+    let providers = settings.route(channel).providers.iter();
+    providers
+        .map(|provider| Ok((Arc::clone(provider), reader.provider_health(channel, provider.name(), now)?)))
+        .collect()
+}
+
+fn error_text(error: &ProviderError) -> String {
+    error.to_string().chars().take(ERROR_CHARS_MAX).collect()
+}
+
+/// The fact about the results of messages. Refusals of single messages do not mean that the provider fails.
+pub(crate) fn usage_fact(
+    channel: Channel,
+    provider: &dyn Provider,
+    results: &[Result<(), ProviderError>],
+) -> AlertProgressFact {
+    let sent = results.iter().map(|result| u32::from(result.is_ok())).sum();
+    let failed = results.iter().map(|result| u32::from(result.is_err())).sum();
+    let mut errors = results.iter().filter_map(|result| result.as_ref().err());
+
+    let is_failure = |error: &&ProviderError| sent < failed && matches!(error, ProviderError::Unavailable(_));
+    let error = errors.find(is_failure).map(error_text);
+    AlertProgressFact::ProviderUsed { channel, provider: provider.name().to_owned(), sent, failed, error }
+}
+
+/// Returns the message with which a provider is tested.
+pub fn test_message(entropy: &dyn Entropy, language: Language, to: &str) -> Envelope {
+    let text = Texts::of(language).test.to_owned();
+    Envelope { id: secret::alphanumeric(entropy, 32), to: to.to_owned(), subject: text.clone(), text }
+}
+
+/// Tests a provider, with a message if there is an address, and records the result.
+pub(crate) async fn test(
+    alerts: &Alerts,
+    channel: Channel,
+    provider: &dyn Provider,
+    to: Option<&str>,
+) -> Result<(), Refusal> {
+    let envelope = to.map(|to| test_message(alerts.engine.entropy(), alerts.settings.language, to));
+    let Some(request) =
+        envelope.as_ref().map(|envelope| provider.send(envelope)).or_else(|| provider.check())
+    else {
+        return Ok(());
+    };
+    let error = with_timeout(request).await.err().map(|error| error_text(&error));
+    let (sent, failed) =
+        (u32::from(to.is_some() && error.is_none()), u32::from(to.is_some() && error.is_some()));
+    let provider = provider.name().to_owned();
+    alerts.record(vec![AlertProgressFact::ProviderUsed { channel, provider, sent, failed, error }]).await
+}
+
+/// Tests providers that were not used for an hour, and warns the officers, until the future is dropped.
+pub(crate) async fn watch(alerts: &Alerts) {
+    let mut warned = CHANNELS.map(|channel| (channel, HashSet::new()));
+    loop {
+        tokio::time::sleep(WATCH_INTERVAL).await;
+        for (channel, warned) in &mut warned {
+            if !alerts.settings.route(*channel).providers.is_empty()
+                && let Err(error) = Box::pin(watch_channel(alerts, *channel, warned)).await
+            {
+                tracing::warn!(%error, "could not check the providers of alerts");
+            }
+        }
+    }
+}
+
+/// `warned` has the ids of the current warnings. It only saves work: rooms recognise a warning that is sent again.
+async fn watch_channel(
+    alerts: &Alerts,
+    channel: Channel,
+    warned: &mut HashSet<String>,
+) -> Result<(), Refusal> {
+    let (settings, now) = (Arc::clone(&alerts.settings), alerts.engine.now_ms());
+    let read = alerts.read(move |reader| {
+        let is_in_use = !reader.alert_role_holders("", 1)?.is_empty();
+        let states = if is_in_use { provider_states(reader, &settings, channel, now)? } else { Vec::new() };
+        Ok((states, reader.used_alert_budget(channel, now)?))
+    });
+    let ((states, used), route) = (read.await?, alerts.settings.route(channel));
+    let (texts, name) =
+        (Texts::of(alerts.settings.language), if channel == Channel::Sms { "SMS" } else { "SMTP" });
+    let mut warnings = Vec::new();
+    for (provider, health) in &states {
+        let interval = if health.error.is_some() { RETEST_INTERVAL_MS } else { HOUR_MS };
+        if health.checked_at.is_none_or(|at| at.saturating_add(interval) <= now) {
+            test(alerts, channel, &**provider, route.test_address.as_deref()).await?;
+        }
+        if let Some(since) = health.failing_since {
+            // A provider that fails again and again causes one warning per hour.
+            let provider = format!("{} ({name})", provider.name());
+            warnings.push((
+                format!("{provider} {}", since / HOUR_MS),
+                texts.labelled(texts.provider_failing, &provider),
+            ));
+        }
+    }
+    if used >= route.messages_per_day_max.max(1) {
+        warnings.push((
+            format!("{name} reserve {}", now / HOUR_MS / 24),
+            texts.labelled(texts.budget_used_up, name),
+        ));
+    } else if used >= ordinary_budget(route).max(1) {
+        warnings
+            .push((format!("{name} budget {}", now / HOUR_MS / 24), texts.labelled(texts.budget_low, name)));
+    }
+    for (id, text) in warnings.iter().filter(|(id, _)| !warned.contains(id)) {
+        tracing::warn!(warning = text, "a channel for alerts needs attention");
+        warn_officers(alerts, id, text).await?;
+    }
+    *warned = warnings.into_iter().map(|(id, _)| id).collect();
+    Ok(())
+}
+
+async fn warn_officers(alerts: &Alerts, id: &str, text: &str) -> Result<(), Refusal> {
+    let service = alerts.user.clone();
+    let officers = alerts.read(move |reader| {
+        let mut officers = Vec::new();
+        for holder in reader.alert_role_holders("", ROLE_HOLDERS_MAX)? {
+            if Access::of(reader, &holder.user)?.roles.officer {
+                officers.push((rooms::find(reader, &service, &holder.user)?, holder.user));
+            }
+        }
+        Ok(officers)
+    });
+    for (room, user) in officers.await? {
+        let content = json!({ "msgtype": "m.text", "body": text, "m.mentions": { "user_ids": [user] } });
+        let room = rooms::open(alerts, &user, room).await?;
+        rooms::send(alerts, &room, "m.room.message", id.to_owned(), &content).await?;
+    }
+    Ok(())
+}

@@ -1,0 +1,64 @@
+//! Layer 4: alerts. Requests append facts; the store derives timers and an outbox from them; the followers of [`run`]
+//! take the steps, send the messages and read the replies. `docs/alerts.md` describes what users see.
+
+mod access;
+mod answers;
+mod api;
+mod audience;
+mod board;
+mod chaser;
+mod commands;
+mod delivery;
+mod follower;
+mod health;
+mod link;
+mod link_page;
+mod message;
+mod people;
+mod plan;
+mod provider;
+mod replies;
+mod report;
+mod roles;
+mod rooms;
+mod service;
+mod sms;
+#[cfg(test)]
+mod tests;
+mod texts;
+
+use alphorn_engine::supervise;
+use alphorn_model::alert::Channel;
+
+pub use answers::parse_choice;
+pub use api::{document, routes};
+pub use board::{Board, Summary, board};
+pub use commands::{NewAlert, close, raise};
+pub use health::test_message;
+pub use link::LinkKey;
+pub use people::parse_phone_number;
+pub use plan::fill_blanks;
+pub use provider::{Envelope, Provider, ProviderError, Route};
+pub use report::report_csv;
+pub use roles::set_roles;
+pub use service::{Alerts, Settings};
+pub use sms::{BodyFormat, SmsGateway};
+
+use follower::{Trigger, follow};
+
+/// Runs the followers until the future is dropped. Only one node of a cluster runs this. Each channel has a follower of
+/// its own, so that a provider that hangs delays no other channel.
+pub async fn run(alerts: Alerts) {
+    let alerts = &alerts;
+    let send =
+        |channel| follow(alerts, Trigger::AlertFacts, move || delivery::send_external(alerts, channel));
+    tokio::join!(
+        supervise("alert timers", || follow(alerts, Trigger::AlertFacts, || chaser::fire_timers(alerts))),
+        supervise("alert chat", || follow(alerts, Trigger::AlertFacts, || delivery::send_chat(alerts))),
+        supervise("alert e-mail", || send(Channel::Email)),
+        supervise("alert SMS", || send(Channel::Sms)),
+        supervise("alert replies", || follow(alerts, Trigger::AnyRecord, || replies::process(alerts))),
+        supervise("alert providers", || health::watch(alerts)),
+        supervise("alert rooms", || follow(alerts, Trigger::RoleChanges, || rooms::prepare(alerts))),
+    );
+}

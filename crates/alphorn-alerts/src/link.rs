@@ -1,0 +1,47 @@
+//! Answer links. A link names an alert and a recipient, and is authenticated with a key that is not on the log.
+
+use alphorn_store::recipient_handle;
+use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
+use hmac::{Hmac, Mac as _};
+use sha2::{Digest as _, Sha256};
+
+/// The path of links, without the token. It is short because text messages are.
+pub(crate) const PATH: &str = "/_alphorn/a";
+
+/// The length of an alert's id, and of a recipient's handle.
+pub(crate) const ID_CHARS: usize = 12;
+
+const TAG_BYTES: usize = 12;
+
+/// Creates and verifies the tokens of links.
+pub struct LinkKey(Hmac<Sha256>);
+
+impl LinkKey {
+    /// Creates the key from a secret.
+    #[must_use]
+    pub fn new(secret: &[u8; 64]) -> Self {
+        Self(Hmac::new(secret.into()))
+    }
+
+    /// Returns the token with which a person answers an alert.
+    #[must_use]
+    pub fn token(&self, alert: &str, user: &str) -> String {
+        let subject = format!("{alert}{}", recipient_handle(alert, user));
+        let tag = self.0.clone().chain_update(&subject).finalize().into_bytes();
+        format!("{subject}{}", URL_SAFE_NO_PAD.encode(tag.get(..TAG_BYTES).unwrap_or_default()))
+    }
+
+    /// Returns the id of the alert and the handle of the recipient, if the token is genuine.
+    #[must_use]
+    pub fn verify<'a>(&self, token: &'a str) -> Option<(&'a str, &'a str)> {
+        let (subject, tag) = token.split_at_checked(2 * ID_CHARS)?;
+        let tag = URL_SAFE_NO_PAD.decode(tag).ok().filter(|tag| tag.len() == TAG_BYTES)?;
+        self.0.clone().chain_update(subject).verify_truncated_left(&tag).ok()?;
+        subject.split_at_checked(ID_CHARS)
+    }
+}
+
+/// Returns the first hexadecimal digits of the hash of a text.
+pub(crate) fn short_hash(text: &str, digits: usize) -> String {
+    Sha256::digest(text).iter().take(digits / 2).map(|byte| format!("{byte:02x}")).collect()
+}

@@ -1,0 +1,114 @@
+//! The limits of alerts and templates, and the blanks of templates.
+
+use std::{collections::BTreeMap, ops::RangeInclusive};
+
+use alphorn_model::{
+    Refusal,
+    alert::{Plan, Target},
+    text::fold,
+};
+
+/// Most parts of all audiences of one alert.
+pub(crate) const TARGETS_MAX: usize = 100;
+
+/// Longest remark or closing note, in characters.
+pub(crate) const NOTE_CHARS_MAX: usize = 300;
+
+const WEEK_SECONDS: u32 = 7 * 24 * 3_600;
+
+/// Refuses a number outside a range.
+pub(crate) fn check_range<T>(what: &str, value: T, range: RangeInclusive<T>) -> Result<(), Refusal>
+where
+    T: PartialOrd + std::fmt::Display,
+{
+    if range.contains(&value) {
+        return Ok(());
+    }
+    Err(Refusal::invalid_param(format!(
+        "{what} must be {} to {}, but is {value}",
+        range.start(),
+        range.end()
+    )))
+}
+
+/// Refuses a text that has the wrong length, or is not one line.
+pub(crate) fn check_line(what: &str, text: &str, length: RangeInclusive<usize>) -> Result<(), Refusal> {
+    if text.contains(char::is_control) {
+        return Err(Refusal::invalid_param(format!("{what} contains control characters")));
+    }
+    let what = format!("the length of {what}");
+    check_range(&what, text.trim().chars().count(), length.clone())?;
+    check_range(&what, text.chars().count(), length)
+}
+
+/// Refuses an id that cannot be that of a template.
+pub(crate) fn check_template_id(id: &str) -> Result<(), Refusal> {
+    if !id.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-') {
+        return Err(Refusal::invalid_param("the id of a template can contain only a-z, 0-9 and -"));
+    }
+    check_line("the id of a template", id, 1..=64)
+}
+
+/// All parts of the audiences of all steps.
+pub(crate) fn targets(plan: &Plan) -> impl Iterator<Item = &Target> {
+    plan.steps.iter().flat_map(|step| &step.audience)
+}
+
+/// Checks everything about a plan that does not depend on the store.
+pub(crate) fn check(plan: &Plan) -> Result<(), Refusal> {
+    check_line("the title", &plan.title, 1..=120)?;
+    check_line("the text", &plan.text.replace('\n', " "), 0..=600)?;
+    check_range("the number of answers", plan.answers.len(), 1..=9)?;
+    for (index, answer) in plan.answers.iter().enumerate() {
+        check_line("an answer", answer, 1..=40)?;
+        let is_repeated =
+            plan.answers.iter().take(index).any(|other| fold(other.trim()) == fold(answer.trim()));
+        // A reply with a digit selects an answer by its number.
+        if is_repeated || matches!(answer.trim().as_bytes(), [b'1'..=b'9']) {
+            return Err(Refusal::invalid_param(
+                "answers must differ from each other, and cannot be single digits",
+            ));
+        }
+    }
+    check_range("`needed`", plan.needed.unwrap_or(1), 1..=20_000)?;
+    check_range("the number of steps", plan.steps.len(), 1..=10)?;
+    check_range("the number of audiences", targets(plan).count(), 1..=TARGETS_MAX)?;
+    if plan.steps.first().is_some_and(|step| step.audience.is_empty()) {
+        return Err(Refusal::invalid_param("the first step needs an audience"));
+    }
+    for step in &plan.steps {
+        check_range("`wait_seconds`", step.wait_seconds, 1..=24 * 3_600)?;
+    }
+    // The duty officer must be notified before the alert expires.
+    let steps_seconds: u32 = plan.steps.iter().map(|step| step.wait_seconds).sum();
+    check_range("`lifetime_seconds`", plan.lifetime_seconds, steps_seconds + 1..=WEEK_SECONDS)
+}
+
+/// Replaces each `{name}` for which `value` returns a text. The inserted texts are not searched for blanks.
+pub fn fill_blanks(pattern: &str, mut value: impl FnMut(&str) -> Option<String>) -> String {
+    let mut parts = pattern.split('{');
+    let mut filled = parts.next().unwrap_or_default().to_owned();
+    for part in parts {
+        let blank = part.split_once('}').filter(|(name, _)| !name.is_empty());
+        match blank.and_then(|(name, rest)| Some((value(name)?, rest))) {
+            Some((text, rest)) => filled.extend([text.as_str(), rest]),
+            None => filled.extend(["{", part]),
+        }
+    }
+    filled
+}
+
+/// Fills in all blanks of a template.
+pub(crate) fn fill(mut plan: Plan, values: &BTreeMap<String, String>) -> Result<Plan, Refusal> {
+    values.values().try_for_each(|value| check_line("a value", value, 1..=200))?;
+    let mut missing = None;
+    for text in [&mut plan.title, &mut plan.text] {
+        *text = fill_blanks(text, |name| {
+            if !values.contains_key(name) {
+                missing = Some(name.to_owned());
+            }
+            values.get(name).cloned()
+        });
+    }
+    missing.map_or(Ok(plan), |name| Err(Refusal::missing_param(format!("the blank `{name}` has no value"))))
+}

@@ -1,0 +1,67 @@
+//! Providers: the mail servers and SMS gateways to which messages are handed over.
+
+use std::{sync::Arc, time::Duration};
+
+use futures_util::future::BoxFuture;
+
+/// How long a provider can take for one message before the next provider is tried.
+const TIMEOUT: Duration = Duration::from_secs(10);
+
+/// A message for a provider.
+#[derive(Clone)]
+pub struct Envelope {
+    /// The same for all attempts to send this message, so that repetitions can be recognised.
+    pub id: String,
+    /// The e-mail address or phone number.
+    pub to: String,
+    /// The subject of an e-mail.
+    pub subject: String,
+    /// The text.
+    pub text: String,
+}
+
+/// Why a provider has not accepted a message.
+#[derive(Debug, Clone, thiserror::Error)]
+pub enum ProviderError {
+    /// It does not work at the moment.
+    #[error("{0}")]
+    Unavailable(String),
+    /// It works, and wants to receive this message later.
+    #[error("{0}")]
+    Deferred(String),
+    /// It works, and refuses this message permanently.
+    #[error("{0}")]
+    Refused(String),
+}
+
+/// A mail server or SMS gateway.
+pub trait Provider: Send + Sync + 'static {
+    /// The name that officers see. It is unique within the channel.
+    fn name(&self) -> &str;
+
+    /// Hands a message over.
+    fn send<'a>(&'a self, envelope: &'a Envelope) -> BoxFuture<'a, Result<(), ProviderError>>;
+
+    /// Tests the provider without sending a message, if that is possible.
+    fn check(&self) -> Option<BoxFuture<'_, Result<(), ProviderError>>> {
+        None
+    }
+}
+
+/// The providers of a channel, and its budget.
+pub struct Route {
+    /// The providers, in the order of preference.
+    pub providers: Vec<Arc<dyn Provider>>,
+    /// Most messages within 24 hours.
+    pub messages_per_day_max: u32,
+    /// Receives the hourly test message of each provider.
+    pub test_address: Option<String>,
+}
+
+/// Limits the time of a request to a provider.
+pub(crate) async fn with_timeout(
+    request: BoxFuture<'_, Result<(), ProviderError>>,
+) -> Result<(), ProviderError> {
+    let timed_out = |_| Err(ProviderError::Unavailable("the request timed out".to_owned()));
+    tokio::time::timeout(TIMEOUT, request).await.unwrap_or_else(timed_out)
+}

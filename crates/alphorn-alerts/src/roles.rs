@@ -1,0 +1,101 @@
+//! Assigning roles. Administrators do that, but no administrator alone can permit critical alerts or extend their own
+//! roles.
+
+use alphorn_engine::Engine;
+use alphorn_model::{
+    Aggregate, Fact, Refusal,
+    alert::{Proposal, Roles, Severity},
+    fact::{Actor, AlertSetupFact, AuditAction},
+};
+use serde_json::json;
+
+use crate::{
+    access::{Access, require},
+    commands::{audit, conflict},
+    people::is_active,
+    plan::{check_range, check_template_id},
+};
+
+/// Returns the part of a change that applies without a second person. Revocations always do.
+pub(crate) fn immediate_part(old: &Roles, new: &Roles, is_own: bool) -> Roles {
+    let adds_templates = !old.templates.is_empty()
+        && (new.templates.is_empty() || new.templates.iter().any(|id| !old.templates.contains(id)));
+    let sends_more = new.sender > old.sender || (new.sender.is_some() && adds_templates);
+    let mut roles = new.clone();
+    if sends_more && (is_own || new.sender == Some(Severity::Critical)) {
+        roles.sender = old.sender.min(new.sender);
+        if adds_templates {
+            roles.templates.clone_from(&old.templates);
+            roles.templates.retain(|id| new.templates.is_empty() || new.templates.contains(id));
+            // An empty list would permit everything.
+            roles.sender = roles.sender.filter(|_| !roles.templates.is_empty());
+        }
+    }
+    if roles.sender.is_none() {
+        roles.templates.clear();
+    }
+    // Planners decide what critical templates say.
+    roles.planner &= old.planner;
+    if is_own {
+        roles.officer &= old.officer;
+        roles.auditor &= old.auditor;
+    }
+    roles
+}
+
+/// Sets the roles of a person. A part of an administrator's change may become a proposal. Changes on the command line
+/// apply immediately, because its user controls the server anyway.
+///
+/// # Errors
+/// If the actor is not an administrator, the person is unknown, or nothing can be written now.
+pub async fn set_roles(engine: &Engine, actor: Actor, user: String, mut new: Roles) -> Result<(), Refusal> {
+    check_range("the number of templates", new.templates.len(), 0..=50)?;
+    new.templates.iter().try_for_each(|id| check_template_id(id))?;
+    if new.sender.is_none() {
+        new.templates.clear();
+    }
+    let decision = engine.decide(Aggregate::User(user.clone()), move |reader| {
+        let old = reader.alert_roles(&user)?;
+        let (mut roles, mut proposal) = (new.clone(), None);
+        if let Some(by) = &actor.user {
+            require(Access::of(reader, by.as_str())?.can_assign_roles())?;
+            roles = immediate_part(&old.roles, &new, by.as_str() == user);
+            proposal = (roles != new).then(|| Proposal { roles: new.clone(), by: by.to_string() });
+        }
+        if new != Roles::default() && !is_active(reader, &user)? {
+            return Err(Refusal::not_found("there is no active account with this id").into());
+        }
+        if (&roles, &proposal) == (&old.roles, &old.proposal) {
+            return Ok((Vec::new(), ()));
+        }
+        let name = if proposal.is_some() { "alerts.propose_roles" } else { "alerts.set_roles" };
+        let action = AuditAction::new(actor.clone(), name).on_target(&user).with("roles", json!(new));
+        Ok((vec![Fact::AlertSetup(AlertSetupFact::RolesChanged { roles, proposal }), audit(action)], ()))
+    });
+    decision.await
+}
+
+/// Confirms a proposal. `roles` are those that the confirming person saw.
+pub(crate) async fn confirm_roles(
+    engine: &Engine,
+    actor: Actor,
+    by: String,
+    user: String,
+    roles: Roles,
+) -> Result<(), Refusal> {
+    let decision = engine.decide(Aggregate::User(user.clone()), move |reader| {
+        require(Access::of(reader, &by)?.can_confirm_roles())?;
+        let proposal = reader.alert_roles(&user)?.proposal.filter(|proposal| proposal.roles == roles);
+        let proposal = proposal.ok_or_else(|| conflict("these roles are not proposed"))?;
+        if proposal.by == by || user == by {
+            return Err(Refusal::forbidden("you cannot confirm your own proposal or your own roles").into());
+        }
+        if !Access::of(reader, &proposal.by)?.can_assign_roles() {
+            return Err(conflict("the author of the proposal is no longer an administrator").into());
+        }
+        let action = AuditAction::new(actor.clone(), "alerts.confirm_roles").on_target(&user);
+        let changed = AlertSetupFact::RolesChanged { roles: proposal.roles, proposal: None };
+        Ok((vec![Fact::AlertSetup(changed), audit(action.with("roles", json!(roles)))], ()))
+    });
+    decision.await
+}

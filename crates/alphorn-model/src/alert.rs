@@ -1,0 +1,257 @@
+//! What alerts consist of. These types are part of the log's format and of the alerts API.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The localpart of the user who sends alerts. It has no account, so that nobody can sign in as this user.
+pub const SERVICE_LOCALPART: &str = "_alerts";
+
+/// Returns true if `user` is the alert service of the server to which `local_user` belongs.
+#[must_use]
+pub fn is_service(user: &str, local_user: &str) -> bool {
+    let server = user.strip_prefix('@').and_then(|id| id.strip_prefix(SERVICE_LOCALPART)?.strip_prefix(':'));
+    server.is_some() && server == local_user.split_once(':').map(|(_, server)| server)
+}
+
+/// How serious an alert is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Severity {
+    /// Respects quiet hours.
+    Information,
+    /// Notifies during quiet hours, too.
+    Urgent,
+    /// Fills the screen, and sounds until it is answered.
+    Critical,
+}
+
+/// The language of the words that the server adds to an alert.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Language {
+    /// English.
+    #[default]
+    En,
+    /// German.
+    De,
+    /// French.
+    Fr,
+    /// Italian.
+    It,
+}
+
+/// A way to reach people.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Channel {
+    /// A message in the person's alert room.
+    Chat,
+    /// E-mail.
+    Email,
+    /// A text message.
+    Sms,
+}
+
+/// A part of an audience.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case", tag = "kind", content = "id")]
+pub enum Target {
+    /// All people with an active account.
+    Everybody,
+    /// The members of a group, by its id.
+    Group(String),
+    /// The people whose profile names this department.
+    Department(String),
+    /// The people whose profile names this role.
+    Role(String),
+    /// The members of a room, by its id.
+    Room(String),
+    /// One person, by user id.
+    Person(String),
+}
+
+/// One round of an alert. Everybody who has not answered receives a chat message.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Step {
+    /// Who becomes a recipient with this step.
+    #[serde(default)]
+    pub audience: Vec<Target>,
+    /// Whether the deputies of missing people become recipients.
+    #[serde(default)]
+    pub deputies: bool,
+    /// Whether e-mail is sent, too.
+    #[serde(default)]
+    pub email: bool,
+    /// Whether text messages are sent, too.
+    #[serde(default)]
+    pub sms: bool,
+    /// The time until the next step. After the last one, the duty officer is notified.
+    pub wait_seconds: u32,
+}
+
+/// What an alert says, whom it reaches, and what happens without answers.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Plan {
+    /// How serious it is.
+    pub severity: Severity,
+    /// What happened. In templates, `{name}` is a blank that the sender fills in.
+    pub title: String,
+    /// What recipients should do. In templates, it can have blanks.
+    #[serde(default)]
+    pub text: String,
+    /// The language of title and text.
+    #[serde(default)]
+    pub language: Language,
+    /// The possible answers, numbered from 1.
+    pub answers: Vec<String>,
+    /// How many people have to give the first answer. Without it, everybody has to give any answer.
+    #[serde(default)]
+    pub needed: Option<u32>,
+    /// The steps. The first one is taken immediately.
+    pub steps: Vec<Step>,
+    /// Who is notified if answers are missing after the last step; by default, the sender.
+    #[serde(default)]
+    pub duty_officer: Option<String>,
+    /// The time after which the alert ends by itself.
+    pub lifetime_seconds: u32,
+}
+
+/// What a person can do with alerts. Administrator rights include none of this.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Roles {
+    /// The highest severity that the person can send.
+    pub sender: Option<Severity>,
+    /// If not empty, the person can send only these templates, unchanged.
+    pub templates: Vec<String>,
+    /// Sees all boards, answers for others, escalates, ends and withdraws.
+    pub officer: bool,
+    /// Edits templates.
+    pub planner: bool,
+    /// Reads everything, and changes nothing.
+    pub auditor: bool,
+}
+
+/// Roles that wait for the confirmation of a second person.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Proposal {
+    /// The proposed roles.
+    pub roles: Roles,
+    /// The administrator who proposed them.
+    pub by: String,
+}
+
+/// How a person is reached in addition to what their profile says.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Contact {
+    /// The number for text messages, in international format.
+    pub mobile: Option<String>,
+    /// The user id of the deputy.
+    pub deputy: Option<String>,
+}
+
+/// What is proven about a recipient. Each stage includes the earlier ones.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Stage {
+    /// Nothing was sent yet.
+    #[default]
+    Waiting,
+    /// A room, mail server or gateway has accepted the alert.
+    HandedOver,
+    /// A device has confirmed that it has the alert.
+    OnDevice,
+    /// A device has displayed it.
+    Seen,
+    /// The person has answered.
+    Answered,
+}
+
+/// How an answer was given.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum AnswerWay {
+    /// With the API, as the web client does.
+    App,
+    /// With a message or reaction in the alert room.
+    Chat,
+    /// With the link in an e-mail or text message.
+    Link,
+    /// Somebody else entered it.
+    Officer,
+}
+
+/// The answer of a recipient.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Answer {
+    /// The number of the answer, from 1.
+    pub choice: u8,
+    /// How it was given.
+    pub way: AnswerWay,
+    /// When it was given, in milliseconds since the Unix epoch.
+    pub at: u64,
+    /// Who entered it for the recipient.
+    pub by: Option<String>,
+}
+
+/// Why an alert is over.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Ending {
+    /// Somebody ended it.
+    Ended,
+    /// It was wrong. Recipients are notified on every channel on which they may have received it.
+    Withdrawn,
+    /// Its lifetime is over.
+    Expired,
+}
+
+/// The end of an alert.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Closure {
+    /// Why it is over.
+    pub ending: Ending,
+    /// When it ended, in milliseconds since the Unix epoch.
+    pub at: u64,
+    /// Who ended it.
+    pub by: Option<String>,
+    /// A text for the recipients.
+    pub note: String,
+}
+
+/// What a message about an alert says.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Notice {
+    /// The alert itself.
+    Alert,
+    /// Enough people have accepted.
+    Filled,
+    /// The alert is over.
+    Closure,
+    /// To the duty officer: answers are missing after the last step.
+    Shortfall,
+    /// The recipient's answer was recorded.
+    Confirmation,
+}
+
+/// The result of an attempt to send a message.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum DeliveryOutcome {
+    /// It was handed over.
+    Sent,
+    /// No provider accepted it. It is tried again.
+    Retrying,
+    /// All providers refused it permanently.
+    Refused,
+    /// The person has no usable address or number.
+    NoAddress,
+    /// The channel has no provider.
+    NotConfigured,
+    /// The channel's budget is used up.
+    OverBudget,
+    /// It is too late to send it.
+    Expired,
+}

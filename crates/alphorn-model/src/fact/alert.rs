@@ -1,0 +1,141 @@
+//! Facts about alerts. The messages to send and the timers are derived from them.
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    OwnedRoomId, Position,
+    alert::{Answer, Channel, Closure, Contact, DeliveryOutcome, Notice, Plan, Proposal, Roles, Stage},
+};
+
+/// A person who becomes a recipient.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct NewRecipient {
+    /// The user id.
+    pub user: String,
+    /// The department at that time.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub department: String,
+    /// The recipient whose deputy this person is.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub deputy_of: Option<String>,
+}
+
+/// Identifies one message to one person. All attempts to send it have the same key.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeliveryKey {
+    /// The id of the alert.
+    pub alert: String,
+    /// The person.
+    pub user: String,
+    /// The channel.
+    pub channel: Channel,
+    /// What the message says.
+    pub notice: Notice,
+    /// The position of the fact that caused it.
+    pub cause: Position,
+}
+
+/// A step in the life of an alert. The aggregate is the alert, so that no step is taken twice.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum AlertFact {
+    /// The alert was raised. The same record contains its first step.
+    Raised {
+        /// The user id of the sender.
+        sender: String,
+        /// Its content and steps.
+        plan: Box<Plan>,
+        /// Whether it is a drill.
+        drill: bool,
+    },
+    /// The next step of the plan was taken.
+    StepTaken {
+        /// The people who were not recipients before.
+        added: Vec<NewRecipient>,
+    },
+    /// The duty officer is notified, because answers are missing.
+    ShortfallReported {},
+    /// The alert is over.
+    Closed(Closure),
+}
+
+/// What happened to messages and recipients. These facts have no precondition, so that nodes never conflict.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum AlertProgressFact {
+    /// A message is about to be handed to a provider. From now on, the person may have received it.
+    AttemptStarted(DeliveryKey),
+    /// An attempt has a result.
+    AttemptEnded(DeliveryKey, DeliveryOutcome),
+    /// A device has received or displayed an alert.
+    Reached {
+        /// The id of the alert.
+        alert: String,
+        /// The recipient.
+        user: String,
+        /// What the device confirmed.
+        stage: Stage,
+    },
+    /// A recipient answered. The last answer before the end of the alert counts.
+    Answered {
+        /// The id of the alert.
+        alert: String,
+        /// The recipient.
+        user: String,
+        /// The answer.
+        answer: Answer,
+        /// The position of the event with the answer, if it was given in a room.
+        event: Option<Position>,
+    },
+    /// A recipient wrote something that is not an answer, or an officer noted how they know an answer.
+    Remarked {
+        /// The id of the alert.
+        alert: String,
+        /// The recipient.
+        user: String,
+        /// The text.
+        text: String,
+    },
+    /// Events and receipts in alert rooms were processed.
+    RepliesProcessed {
+        /// The position of the last one.
+        up_to: Position,
+    },
+    /// A provider was used or tested.
+    ProviderUsed {
+        /// Its channel.
+        channel: Channel,
+        /// Its name.
+        provider: String,
+        /// The number of messages that it accepted.
+        sent: u32,
+        /// The number of messages that it did not accept.
+        failed: u32,
+        /// Why it does not work; `None` if it works.
+        error: Option<String>,
+    },
+}
+
+/// A change of what is prepared for alerts.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum AlertSetupFact {
+    /// A template was saved or deleted (aggregate: the server).
+    TemplateChanged {
+        /// The id of the template.
+        id: String,
+        /// Its content; `None` if it was deleted.
+        plan: Option<Box<Plan>>,
+    },
+    /// The roles of a person were changed or proposed (aggregate: the user).
+    RolesChanged {
+        /// The roles that apply now.
+        roles: Roles,
+        /// The roles that wait for confirmation.
+        proposal: Option<Proposal>,
+    },
+    /// A person changed how they are reached (aggregate: the user).
+    ContactChanged(Contact),
+    /// A room became the alert room of a person (aggregate: the user).
+    RoomAssigned(OwnedRoomId),
+}

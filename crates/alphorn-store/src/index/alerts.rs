@@ -1,0 +1,36 @@
+//! Alerts, with their timers and the messages that still have to be sent. Both are derived from the log, so that a
+//! crash loses neither.
+
+mod apply;
+mod deliveries;
+mod providers;
+mod recipients;
+mod replies;
+mod setup;
+mod state;
+
+use rusqlite::{Row, types::Type};
+use serde::{Serialize, de::DeserializeOwned};
+
+use crate::{Result, StoreError};
+
+pub(super) use apply::{apply_alert, apply_progress};
+pub use deliveries::Delivery;
+pub use providers::ProviderHealth;
+pub use recipients::{Recipient, RecipientCount, recipient_handle};
+pub use replies::Reply;
+pub(super) use replies::note_reply;
+pub use setup::RoleHolder;
+pub(super) use setup::apply_setup;
+pub use state::Alert;
+
+/// Reads a column with JSON.
+fn from_json<T: DeserializeOwned>(row: &Row<'_>, column: usize) -> rusqlite::Result<T> {
+    serde_json::from_str(row.get_ref(column)?.as_str()?)
+        .map_err(|error| rusqlite::Error::FromSqlConversionFailure(column, Type::Text, Box::new(error)))
+}
+
+/// Returns the text for a column with JSON.
+fn to_json(value: &impl Serialize) -> Result<String> {
+    serde_json::to_string(value).map_err(|error| StoreError::Inconsistent(error.to_string()))
+}

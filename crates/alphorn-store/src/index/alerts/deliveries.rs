@@ -1,0 +1,179 @@
+//! The outbox of alerts: messages that still have to be sent. A person has at most one of each kind per alert and
+//! channel, so that reminders do not pile up while a provider is down.
+
+use alphorn_model::{
+    Position, TimestampMs,
+    alert::{Channel, DeliveryOutcome, Ending, Notice, Severity},
+    fact::DeliveryKey,
+};
+
+use super::{from_json, state::Alert, to_json};
+use crate::{Reader, Result, index::Write};
+
+/// The priority of messages that can wait for all others. The highest is 0.
+const LOWEST_PRIORITY: u8 = 8;
+
+/// Alerts with at most this many recipients overtake larger ones of the same severity.
+const SMALL_AUDIENCE_MAX: u32 = 100;
+
+const BY_KEY: &str = "alert = ?1 AND user = ?2 AND channel = ?3 AND notice = ?4 AND cause = ?5";
+
+/// A message that has to be sent.
+#[derive(Debug, Clone)]
+pub struct Delivery {
+    /// Identifies it.
+    pub key: DeliveryKey,
+    /// When it was queued.
+    pub queued_at: TimestampMs,
+    /// Whether an attempt has started and has no result, so that the person may already have the message.
+    pub in_doubt: bool,
+}
+
+/// Selects recipients of an alert.
+#[derive(Clone, Copy)]
+pub(super) enum Selection {
+    /// Those who have not answered.
+    Unanswered,
+    /// Those who have not answered and are not signed in anywhere.
+    UnansweredWithoutDevice,
+    /// Those who have not answered and may have received the alert on the channel.
+    UnansweredAndTried,
+    /// Those who may have received the alert on the channel.
+    Tried,
+}
+
+fn key_parameters(key: &DeliveryKey) -> Result<(&str, &str, u8, String, i64)> {
+    Ok((&key.alert, &key.user, key.channel as u8, to_json(&key.notice)?, key.cause.0))
+}
+
+impl Reader<'_> {
+    /// Returns at most `limit` messages that are due on a channel, most important first.
+    pub fn due_deliveries(&self, channel: Channel, now: TimestampMs, limit: usize) -> Result<Vec<Delivery>> {
+        let sql = "SELECT alert, user, notice, cause, queued_at, in_doubt FROM alert_deliveries \
+                   INDEXED BY alert_deliveries_due WHERE channel = ?1 AND priority = ?2 AND due <= ?3 \
+                   ORDER BY due, cause LIMIT ?4";
+        let mut due = Vec::new();
+        for priority in 0..=LOWEST_PRIORITY {
+            due.extend(self.all(sql, (channel as u8, priority, now, limit - due.len()), |row| {
+                let (notice, cause) = (from_json(row, 2)?, Position(row.get(3)?));
+                let key = DeliveryKey { alert: row.get(0)?, user: row.get(1)?, channel, notice, cause };
+                Ok(Delivery { key, queued_at: row.get(4)?, in_doubt: row.get(5)? })
+            })?);
+        }
+        Ok(due)
+    }
+
+    /// Returns true if a message still has to be sent.
+    pub fn is_delivery_pending(&self, key: &DeliveryKey) -> Result<bool> {
+        let sql = format!("SELECT 1 FROM alert_deliveries WHERE {BY_KEY}");
+        Ok(self.one(&sql, key_parameters(key)?, |_| Ok(()))?.is_some())
+    }
+
+    /// Returns how many messages wait on a channel, counted up to `limit`.
+    pub fn pending_deliveries(&self, channel: Channel, limit: usize) -> Result<u32> {
+        let sql = "SELECT count(*) FROM (SELECT 1 FROM alert_deliveries INDEXED BY alert_deliveries_due \
+                   WHERE channel = ?1 LIMIT ?2)";
+        Ok(self.one(sql, (channel as u8, limit), |row| row.get(0))?.unwrap_or(0))
+    }
+}
+
+fn priority(alert: &Alert, notice: Notice) -> u8 {
+    let class = match alert.plan.severity {
+        _ if alert.drill => 3,
+        Severity::Critical => 0,
+        Severity::Urgent => 1,
+        Severity::Information => 2,
+    };
+    let is_withdrawn = alert.closure.as_ref().is_some_and(|closure| closure.ending == Ending::Withdrawn);
+    match notice {
+        Notice::Confirmation => LOWEST_PRIORITY,
+        Notice::Closure if !is_withdrawn => LOWEST_PRIORITY,
+        Notice::Shortfall => class * 2,
+        _ => class * 2 + u8::from(alert.recipients > SMALL_AUDIENCE_MAX),
+    }
+}
+
+/// Queues a message for recipients. If the same kind of message already waits, that one is due now and lives longer.
+pub(super) fn queue(
+    write: &Write<'_>,
+    alert: &Alert,
+    notice: Notice,
+    channel: Channel,
+    to: Selection,
+) -> Result<()> {
+    let condition = match to {
+        Selection::Unanswered => "choice = 0",
+        Selection::UnansweredWithoutDevice => {
+            "choice = 0 AND NOT EXISTS (SELECT 1 FROM devices WHERE user = r.user)"
+        }
+        Selection::UnansweredAndTried => "choice = 0 AND tried & (1 << ?2)",
+        Selection::Tried => "tried & (1 << ?2)",
+    };
+    write.run(
+        &format!(
+            "INSERT INTO alert_deliveries (alert, user, channel, notice, cause, priority, queued_at) \
+             SELECT ?1, user, ?2, ?3, ?4, ?5, ?6 FROM alert_recipients r WHERE alert = ?1 AND {condition} \
+             ON CONFLICT DO UPDATE SET queued_at = ?6, due = 0"
+        ),
+        (&alert.id, channel as u8, to_json(&notice)?, write.pos.0, priority(alert, notice), write.time),
+    )?;
+    Ok(())
+}
+
+/// Queues a message for one person.
+pub(super) fn queue_one(
+    write: &Write<'_>,
+    alert: &Alert,
+    notice: Notice,
+    channel: Channel,
+    user: &str,
+) -> Result<()> {
+    write.run(
+        "INSERT OR REPLACE INTO alert_deliveries (alert, user, channel, notice, cause, priority, queued_at) \
+         VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)",
+        (&alert.id, user, channel as u8, to_json(&notice)?, write.pos.0, priority(alert, notice), write.time),
+    )?;
+    Ok(())
+}
+
+/// Cancels all messages of one kind.
+pub(super) fn cancel(write: &Write<'_>, alert: &str, notice: Notice) -> Result<()> {
+    write.run("DELETE FROM alert_deliveries WHERE alert = ?1 AND notice = ?2", (alert, to_json(&notice)?))?;
+    Ok(())
+}
+
+/// Cancels the messages of one kind to one person.
+pub(super) fn cancel_one(write: &Write<'_>, alert: &str, notice: Notice, user: &str) -> Result<()> {
+    let sql = "DELETE FROM alert_deliveries WHERE alert = ?1 AND user = ?2 AND notice = ?3";
+    write.run(sql, (alert, user, to_json(&notice)?))?;
+    Ok(())
+}
+
+pub(super) fn start_attempt(write: &Write<'_>, key: &DeliveryKey) -> Result<()> {
+    let sql = format!("UPDATE alert_deliveries SET in_doubt = 1 WHERE {BY_KEY}");
+    if write.run(&sql, key_parameters(key)?)? == 1 {
+        write.run(
+            "UPDATE alert_recipients SET tried = tried | (1 << ?3) WHERE alert = ?1 AND user = ?2",
+            (&key.alert, &key.user, key.channel as u8),
+        )?;
+    }
+    Ok(())
+}
+
+/// Removes a message, or postpones it by 2 to 64 seconds.
+pub(super) fn end_attempt(write: &Write<'_>, key: &DeliveryKey, outcome: DeliveryOutcome) -> Result<()> {
+    let (alert, user, channel, notice, cause) = key_parameters(key)?;
+    if outcome == DeliveryOutcome::Retrying {
+        let sql = format!(
+            "UPDATE alert_deliveries SET in_doubt = 0, failures = failures + 1, \
+             due = ?6 + (2000 << min(failures, 5)) WHERE {BY_KEY}"
+        );
+        write.run(&sql, (alert, user, channel, notice, cause, write.time))?;
+    } else {
+        write.run(
+            &format!("DELETE FROM alert_deliveries WHERE {BY_KEY}"),
+            (alert, user, channel, notice, cause),
+        )?;
+    }
+    Ok(())
+}

@@ -1,0 +1,174 @@
+//! The recipients of alerts, and their totals, so that a board does not have to count them.
+
+use std::collections::BTreeMap;
+
+use alphorn_model::{
+    Position, TimestampMs,
+    alert::{Answer, Channel, DeliveryOutcome, Stage},
+    fact::NewRecipient,
+};
+use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
+
+use super::{from_json, to_json};
+use crate::{Reader, Result, index::Write};
+
+/// A recipient of an alert.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct Recipient {
+    /// The user id.
+    pub user: String,
+    /// The department when the person became a recipient.
+    pub department: String,
+    /// The recipient whose deputy this person is.
+    pub deputy_of: Option<String>,
+    /// What is proven.
+    pub stage: Stage,
+    /// When a device or the person first confirmed the alert.
+    pub reached_at: Option<TimestampMs>,
+    /// The answer that counts.
+    pub answer: Option<Answer>,
+    /// The position at which that answer was given.
+    pub answer_position: Option<Position>,
+    /// The last remark.
+    pub remark: Option<String>,
+    /// The last attempt to send the alert on each channel, with its time.
+    pub attempts: BTreeMap<Channel, (DeliveryOutcome, TimestampMs)>,
+}
+
+impl Recipient {
+    /// The number of the answer; 0 without one.
+    #[must_use]
+    pub fn choice(&self) -> u8 {
+        self.answer.as_ref().map_or(0, |answer| answer.choice)
+    }
+}
+
+/// The number of recipients with the same department, stage and answer.
+#[derive(Debug, Clone)]
+pub struct RecipientCount {
+    /// The department.
+    pub department: String,
+    /// The stage.
+    pub stage: Stage,
+    /// The number of the answer; 0 without one.
+    pub choice: u8,
+    /// The number of recipients.
+    pub count: u32,
+}
+
+/// Returns 12 characters that identify a recipient within an alert. Links contain them instead of the user id.
+#[must_use]
+pub fn recipient_handle(alert: &str, user: &str) -> String {
+    let hash = Sha256::new().chain_update(alert).chain_update(user).finalize();
+    hash.iter().take(6).map(|byte| format!("{byte:02x}")).collect()
+}
+
+impl Reader<'_> {
+    /// Returns a recipient of an alert.
+    pub fn recipient(&self, alert: &str, user: &str) -> Result<Option<Recipient>> {
+        let sql = "SELECT recipient FROM alert_recipients WHERE alert = ?1 AND user = ?2";
+        self.one(sql, (alert, user), |row| from_json(row, 0))
+    }
+
+    /// Returns a recipient by [`recipient_handle`].
+    pub fn recipient_by_handle(&self, alert: &str, handle: &str) -> Result<Option<Recipient>> {
+        let sql = "SELECT recipient FROM alert_recipients INDEXED BY alert_recipients_by_handle \
+                   WHERE alert = ?1 AND handle = ?2";
+        self.one(sql, (alert, handle), |row| from_json(row, 0))
+    }
+
+    /// Returns at most `limit` recipients at a stage, after a user id in alphabetical order.
+    pub fn recipients(&self, alert: &str, stage: Stage, after: &str, limit: usize) -> Result<Vec<Recipient>> {
+        let sql = "SELECT recipient FROM alert_recipients INDEXED BY alert_recipients_by_stage \
+                   WHERE alert = ?1 AND stage = ?2 AND user > ?3 ORDER BY user LIMIT ?4";
+        self.all(sql, (alert, stage as u8, after, limit), |row| from_json(row, 0))
+    }
+
+    /// Returns the totals of an alert, ordered by department.
+    pub fn recipient_counts(&self, alert: &str) -> Result<Vec<RecipientCount>> {
+        let sql = "SELECT department, stage, choice, count FROM alert_counts WHERE alert = ?1 AND count > 0 \
+                   ORDER BY department";
+        self.all(sql, [alert], |row| {
+            let (department, stage) = (row.get(0)?, from_json(row, 1)?);
+            Ok(RecipientCount { department, stage, choice: row.get(2)?, count: row.get(3)? })
+        })
+    }
+
+    /// Returns how many people were reached and answered at each time, as `(seconds, reached, answered)`.
+    pub fn alert_curve(&self, alert: &str) -> Result<Vec<(u64, u32, u32)>> {
+        let sql = "SELECT seconds, reached, answered FROM alert_curve WHERE alert = ?1 ORDER BY seconds";
+        self.all(sql, [alert], |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)))
+    }
+}
+
+/// Adds a recipient. Returns false if the person already is one.
+pub(super) fn add(write: &Write<'_>, alert: &str, new: &NewRecipient) -> Result<bool> {
+    let NewRecipient { user, department, deputy_of } = new.clone();
+    let recipient = Recipient { user, department, deputy_of, ..Recipient::default() };
+    let is_new = write.run(
+        "INSERT OR IGNORE INTO alert_recipients (alert, user, pos, handle, recipient) VALUES (?1, ?2, ?3, ?4, ?5)",
+        (alert, &new.user, write.pos.0, recipient_handle(alert, &new.user), to_json(&recipient)?),
+    )? == 1;
+    if is_new {
+        count(write, alert, &recipient, 1)?;
+    }
+    Ok(is_new)
+}
+
+/// Changes a recipient, and the totals with it.
+pub(super) fn update(
+    write: &Write<'_>,
+    alert: &str,
+    user: &str,
+    change: impl FnOnce(&mut Recipient),
+) -> Result<()> {
+    let Some(before) = write.reader().recipient(alert, user)? else { return Ok(()) };
+    let mut after = before.clone();
+    change(&mut after);
+    let at = after.answer.as_ref().map_or(write.time, |answer| answer.at);
+    let arrives_at = |stage| before.stage < stage && after.stage >= stage;
+    let (reached, answered) = (arrives_at(Stage::OnDevice), arrives_at(Stage::Answered));
+    if reached {
+        after.reached_at = Some(at);
+    }
+    if reached || answered {
+        add_to_curve(write, alert, at, reached, answered)?;
+    }
+    if (before.stage, before.choice()) != (after.stage, after.choice()) {
+        count(write, alert, &before, -1)?;
+        count(write, alert, &after, 1)?;
+    }
+    write.run(
+        "UPDATE alert_recipients SET stage = ?3, choice = ?4, recipient = ?5 WHERE alert = ?1 AND user = ?2",
+        (alert, user, after.stage as u8, after.choice(), to_json(&after)?),
+    )?;
+    Ok(())
+}
+
+fn count(write: &Write<'_>, alert: &str, recipient: &Recipient, change: i32) -> Result<()> {
+    write.run(
+        "INSERT INTO alert_counts VALUES (?1, ?2, ?3, ?4, ?5) ON CONFLICT DO UPDATE SET count = count + ?5",
+        (alert, &recipient.department, to_json(&recipient.stage)?, recipient.choice(), change),
+    )?;
+    Ok(())
+}
+
+fn add_to_curve(
+    write: &Write<'_>,
+    alert: &str,
+    at: TimestampMs,
+    reached: bool,
+    answered: bool,
+) -> Result<()> {
+    let Some(found) = write.reader().alert(alert)? else { return Ok(()) };
+    let seconds = at.saturating_sub(found.raised_at) / 1_000;
+    // With two significant digits, a curve has a few hundred points at most.
+    let unit = 10_u64.pow(seconds.checked_ilog10().unwrap_or(0).saturating_sub(1));
+    write.run(
+        "INSERT INTO alert_curve VALUES (?1, ?2, ?3, ?4) \
+         ON CONFLICT DO UPDATE SET reached = reached + ?3, answered = answered + ?4",
+        (alert, seconds / unit * unit, reached, answered),
+    )?;
+    Ok(())
+}

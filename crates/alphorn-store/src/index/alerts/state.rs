@@ -1,0 +1,146 @@
+//! The state of each alert, and when its next step is due.
+
+use alphorn_model::{
+    Position, TimestampMs,
+    alert::{Closure, Plan},
+};
+use serde::{Deserialize, Serialize};
+
+use super::{from_json, to_json};
+use crate::{Reader, Result, index::Write};
+
+/// An alert.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Alert {
+    /// The id.
+    pub id: String,
+    /// The position at which it was raised.
+    pub position: Position,
+    /// The user id of the sender.
+    pub sender: String,
+    /// Its content and steps.
+    pub plan: Plan,
+    /// Whether it is a drill.
+    pub drill: bool,
+    /// When it was raised.
+    pub raised_at: TimestampMs,
+    /// When each step so far was taken.
+    pub steps_at: Vec<TimestampMs>,
+    /// When the duty officer was notified of missing answers.
+    pub reported_at: Option<TimestampMs>,
+    /// The number of recipients.
+    pub recipients: u32,
+    /// The number of recipients who have answered.
+    pub answered: u32,
+    /// The number of recipients who gave the first answer.
+    pub accepted: u32,
+    /// Whether the remaining recipients were notified that enough people have accepted.
+    pub filled: bool,
+    /// How often that happened.
+    pub stand_downs: u8,
+    /// Its end.
+    pub closure: Option<Closure>,
+    /// The position of its end. Later answers do not count.
+    pub closed_position: Option<Position>,
+}
+
+impl Alert {
+    /// When it ends by itself.
+    #[must_use]
+    pub fn expires_at(&self) -> TimestampMs {
+        self.raised_at.saturating_add(u64::from(self.plan.lifetime_seconds) * 1_000)
+    }
+
+    /// Returns true if it can be answered at this time.
+    #[must_use]
+    pub fn is_open(&self, now: TimestampMs) -> bool {
+        self.closure.is_none() && now < self.expires_at()
+    }
+
+    /// Returns true if it has all the answers that it asks for.
+    #[must_use]
+    pub fn is_satisfied(&self) -> bool {
+        self.plan.needed.map_or(self.answered >= self.recipients, |needed| self.accepted >= needed)
+    }
+
+    /// Who is notified of missing answers.
+    #[must_use]
+    pub fn duty_officer(&self) -> &str {
+        self.plan.duty_officer.as_deref().unwrap_or(&self.sender)
+    }
+
+    /// When the next step is taken, or the duty officer is notified. The time counts from the previous step, so that
+    /// steps do not pile up during an outage.
+    #[must_use]
+    pub fn next_step_at(&self) -> Option<TimestampMs> {
+        if self.closure.is_some() || self.reported_at.is_some() || self.is_satisfied() {
+            return None;
+        }
+        let (at, step) = self.steps_at.iter().zip(&self.plan.steps).next_back()?;
+        // If everybody has answered and too few have accepted, there is nothing to wait for.
+        let wait_seconds = if self.answered < self.recipients { step.wait_seconds } else { 0 };
+        Some(at.saturating_add(u64::from(wait_seconds) * 1_000))
+    }
+}
+
+impl Reader<'_> {
+    /// Returns an alert by its id.
+    pub fn alert(&self, id: &str) -> Result<Option<Alert>> {
+        self.one("SELECT alert FROM alerts WHERE id = ?1", [id], |row| from_json(row, 0))
+    }
+
+    /// Returns the ids of at most `limit` open alerts with the time of their next step or their expiry, earliest first.
+    pub fn alert_timers(&self, limit: usize) -> Result<Vec<(String, TimestampMs)>> {
+        let sql = "SELECT id, due FROM alerts INDEXED BY alerts_due WHERE open = 1 ORDER BY due LIMIT ?1";
+        self.all(sql, [limit], |row| Ok((row.get(0)?, row.get(1)?)))
+    }
+
+    /// Returns at most `limit` open or closed alerts before a position, newest first.
+    pub fn alerts(&self, open: bool, before: Position, limit: usize) -> Result<Vec<Alert>> {
+        let sql = "SELECT alert FROM alerts INDEXED BY alerts_by_pos WHERE open = ?1 AND pos < ?2 \
+                   ORDER BY pos DESC LIMIT ?3";
+        self.all(sql, (open, before.0, limit), |row| from_json(row, 0))
+    }
+
+    /// Like [`Reader::alerts`], for the alerts of one sender.
+    pub fn alerts_from(
+        &self,
+        sender: &str,
+        open: bool,
+        before: Position,
+        limit: usize,
+    ) -> Result<Vec<Alert>> {
+        let sql = "SELECT alert FROM alerts INDEXED BY alerts_by_sender WHERE sender = ?1 AND open = ?2 \
+                   AND pos < ?3 ORDER BY pos DESC LIMIT ?4";
+        self.all(sql, (sender, open, before.0, limit), |row| from_json(row, 0))
+    }
+
+    /// Returns at most `limit` open alerts to a person: unanswered ones first, then by severity and age.
+    pub fn open_alerts_to(&self, user: &str, limit: usize) -> Result<Vec<Alert>> {
+        let sql = "SELECT a.alert FROM alerts a INDEXED BY alerts_by_pos CROSS JOIN alert_recipients r \
+                   ON r.alert = a.id AND r.user = ?1 WHERE a.open = 1 \
+                   ORDER BY r.choice > 0, a.severity DESC, a.pos LIMIT ?2";
+        self.all(sql, (user, limit), |row| from_json(row, 0))
+    }
+
+    /// Returns the last `limit` alerts to a person, newest first.
+    pub fn recent_alerts_to(&self, user: &str, limit: usize) -> Result<Vec<Alert>> {
+        let sql = "SELECT a.alert FROM alert_recipients r INDEXED BY alert_recipients_by_user \
+                   CROSS JOIN alerts a ON a.id = r.alert WHERE r.user = ?1 ORDER BY r.pos DESC LIMIT ?2";
+        self.all(sql, (user, limit), |row| from_json(row, 0))
+    }
+}
+
+/// Stores an alert, and sets its timer.
+pub(super) fn save(write: &Write<'_>, alert: &Alert) -> Result<()> {
+    let due = alert.next_step_at().unwrap_or(TimestampMs::MAX).min(alert.expires_at());
+    // Drills rank below all real alerts.
+    let (severity, open) =
+        (if alert.drill { -1 } else { alert.plan.severity as i8 }, alert.closure.is_none());
+    write.run(
+        "INSERT INTO alerts VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7) \
+         ON CONFLICT (id) DO UPDATE SET open = ?5, due = ?6, alert = ?7",
+        (&alert.id, alert.position.0, &alert.sender, severity, open, due, to_json(alert)?),
+    )?;
+    Ok(())
+}

@@ -1,0 +1,118 @@
+//! The alert service and its providers, as configured.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use alphorn_alerts::{Alerts, Envelope, LinkKey, Provider, ProviderError, Route, Settings, SmsGateway};
+use alphorn_egress::{Destinations, Egress};
+use alphorn_engine::Engine;
+use alphorn_mail::{MailError, Mailer};
+use anyhow::Context as _;
+use futures_util::future::BoxFuture;
+use futures_util::{FutureExt as _, TryFutureExt as _};
+use hkdf::Hkdf;
+use sha2::Sha256;
+use zeroize::Zeroizing;
+
+use crate::config::{Config, parse_header};
+use crate::identity::SigningKey;
+use crate::mail::mailer_of;
+
+/// The timeout of requests to SMS gateways.
+const SMS_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Creates the alert service.
+pub(crate) fn service(config: &Config, key: &SigningKey, engine: &Engine) -> anyhow::Result<Alerts> {
+    // All nodes share the signing key, so each of them accepts the links of the others.
+    let mut secret = Zeroizing::new([0; 64]);
+    let derived =
+        Hkdf::<Sha256>::new(None, key.seed.as_ref()).expand(b"alphorn alert links", secret.as_mut());
+    derived.ok().context("cannot derive the key for answer links")?;
+    let settings = Settings {
+        base_url: config.public_base_url.as_deref().unwrap_or_default().trim_end_matches('/').to_owned(),
+        language: config.alerts.language,
+        room_version: config.rooms.default_version.as_str().try_into()?,
+        link_key: LinkKey::new(&secret),
+        email: email_route(config)?,
+        sms: sms_route(config)?,
+        sms_prefixes: config.alerts.sms_prefixes.clone(),
+        country_code: config.alerts.country_code,
+    };
+    Ok(Alerts::new(engine.clone(), settings)?)
+}
+
+/// Returns the configured mail servers.
+pub(crate) fn email_route(config: &Config) -> anyhow::Result<Route> {
+    let mut providers: Vec<Arc<dyn Provider>> = Vec::new();
+    for (section, email) in config.mail_servers() {
+        let Some((mailer, host)) = mailer_of(config, section, email)?.zip(email.server.as_ref()) else {
+            continue;
+        };
+        let is_taken = providers.iter().any(|provider| provider.name() == host);
+        let name = if is_taken { format!("{host} (2)") } else { host.clone() };
+        providers.push(Arc::new(MailProvider { name, mailer }));
+    }
+    Ok(Route { providers, messages_per_day_max: config.alerts.max_emails_per_day, test_address: None })
+}
+
+/// Returns the configured SMS gateways.
+pub(crate) fn sms_route(config: &Config) -> anyhow::Result<Route> {
+    let alerts = &config.alerts;
+    let authorities = alerts.sms_ca_file.as_ref().map(std::fs::read).transpose();
+    let authorities = authorities.context("cannot read alerts.sms_ca_file")?;
+    let mut providers: Vec<Arc<dyn Provider>> = Vec::new();
+    for gateway in &alerts.sms_gateways {
+        providers.push(Arc::new(SmsGateway {
+            name: gateway.name.clone(),
+            url: gateway.url.reveal().to_owned(),
+            headers: gateway.headers.iter().filter_map(parse_header).collect(),
+            format: gateway.format,
+            body: gateway.body.reveal().to_owned(),
+            success_text: gateway.success_text.clone(),
+            // Only the operator chooses these addresses, and gateways are often in the local network.
+            egress: Arc::new(Egress::new(Destinations::All, SMS_TIMEOUT, authorities.as_deref())?),
+        }));
+    }
+    Ok(Route {
+        providers,
+        messages_per_day_max: alerts.max_sms_per_day,
+        test_address: alerts.sms_test_number.clone(),
+    })
+}
+
+struct MailProvider {
+    name: String,
+    mailer: Mailer,
+}
+
+impl Provider for MailProvider {
+    fn name(&self) -> &str {
+        &self.name
+    }
+
+    fn send<'a>(&'a self, envelope: &'a Envelope) -> BoxFuture<'a, Result<(), ProviderError>> {
+        async move {
+            let Envelope { id, to, subject, text } = envelope;
+            let result = self.mailer.send(to, None, subject.clone(), text.clone(), Some(id)).await;
+            // A wrong password looks like the refusal of one e-mail, but means that the provider fails.
+            if matches!(result, Err(MailError::Refused(_) | MailError::Deferred(_))) {
+                self.mailer.check_connection().await?;
+            }
+            result
+        }
+        .map_err(provider_error)
+        .boxed()
+    }
+
+    fn check(&self) -> Option<BoxFuture<'_, Result<(), ProviderError>>> {
+        Some(self.mailer.check_connection().map_err(provider_error).boxed())
+    }
+}
+
+fn provider_error(error: MailError) -> ProviderError {
+    match error {
+        MailError::Refused(reason) => ProviderError::Refused(reason),
+        MailError::Deferred(reason) => ProviderError::Deferred(reason),
+        MailError::Unavailable(reason) | MailError::Settings(reason) => ProviderError::Unavailable(reason),
+    }
+}

@@ -1,0 +1,93 @@
+//! Definition of `alphorn alert`.
+
+use alphorn_model::alert::Severity;
+use clap::{Args, Subcommand};
+use serde::{Deserialize, Serialize};
+
+/// `alphorn alert`
+#[derive(Debug, Subcommand)]
+pub(crate) enum AlertCommand {
+    #[command(flatten)]
+    Request(AlertRequest),
+    /// Send a test message through each mail server or SMS gateway.
+    Test {
+        /// E-mail address or phone number.
+        to: String,
+    },
+}
+
+/// The commands that the server executes.
+#[derive(Clone, Debug, Subcommand, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum AlertRequest {
+    /// Send an alert from a template.
+    Send {
+        /// Id of the template.
+        template: String,
+        /// Username of the sender, who needs permission.
+        #[arg(long, value_name = "NAME")]
+        from: String,
+        /// Value for a blank of the template, for example room=401; can be repeated.
+        #[arg(long, value_name = "BLANK=VALUE", value_parser = super::key_and_value)]
+        fill: Vec<(String, String)>,
+        /// Mark the alert as a drill.
+        #[arg(long)]
+        drill: bool,
+        /// With the same id, repeating the command sends no second alert.
+        #[arg(long, value_name = "ID")]
+        transaction_id: Option<String>,
+    },
+    /// List open and recent alerts.
+    List,
+    /// Show how many people have answered.
+    Board {
+        /// Id of the alert.
+        id: String,
+    },
+    /// Print the report of an alert as CSV.
+    Report {
+        /// Id of the alert.
+        id: String,
+    },
+    /// End an alert.
+    End(Closing),
+    /// Withdraw an alert, on all channels on which it was sent.
+    Withdraw(Closing),
+    /// Set all alert roles of a person; without options, they are revoked.
+    Roles {
+        /// Username or user id.
+        name: String,
+        /// Allow sending up to this severity: information, urgent or critical.
+        #[arg(long, value_name = "SEVERITY", value_parser = severity)]
+        sender: Option<Severity>,
+        /// Allow sending only this template; can be repeated.
+        #[arg(long = "template", value_name = "ID", requires = "sender")]
+        templates: Vec<String>,
+        /// Allow following and managing all alerts.
+        #[arg(long)]
+        officer: bool,
+        /// Allow editing templates.
+        #[arg(long)]
+        planner: bool,
+        /// Allow reading everything.
+        #[arg(long)]
+        auditor: bool,
+    },
+}
+
+/// Options of `end` and `withdraw`.
+#[derive(Clone, Debug, Args, Serialize, Deserialize)]
+pub(crate) struct Closing {
+    /// Id of the alert.
+    pub(crate) id: String,
+    /// Username of its sender or of an officer.
+    #[arg(long, value_name = "NAME")]
+    pub(crate) from: String,
+    /// Text for the recipients.
+    #[arg(long, value_name = "TEXT")]
+    pub(crate) note: Option<String>,
+}
+
+fn severity(text: &str) -> Result<Severity, &'static str> {
+    serde_json::from_value(text.into()).map_err(|_| "expected information, urgent or critical")
+}

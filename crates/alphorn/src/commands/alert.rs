@@ -1,0 +1,105 @@
+//! `alphorn alert`.
+
+use alphorn_alerts::{parse_phone_number, test_message};
+use alphorn_model::SystemEntropy;
+use anyhow::Context as _;
+use serde_json::{Value, json};
+
+use super::show::{is, items, table, text, timestamp};
+use super::{Output, execute};
+use crate::alerts::{email_route, sms_route};
+use crate::cli::{AlertCommand, AlertRequest};
+use crate::config::Config;
+use crate::control_request::ControlRequest;
+use crate::control_socket::client;
+
+/// `alphorn alert`
+pub(crate) fn alert(config: &Config, output: Output, command: &AlertCommand) -> anyhow::Result<()> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let request = match command {
+        AlertCommand::Test { to } => return runtime.block_on(test(config, output, to)),
+        AlertCommand::Request(request) => request,
+    };
+    let control_request = ControlRequest::Alert { request: request.clone() };
+    let result =
+        if matches!(request, AlertRequest::Send { .. } | AlertRequest::End(_) | AlertRequest::Withdraw(_)) {
+            // Without a server, the command would succeed and nobody would be notified.
+            let stream = runtime.block_on(client::connect(&config.data_dir))?;
+            let stream = stream.context("nothing was sent, because the server is not running")?;
+            runtime.block_on(client::send(stream, &control_request))?
+        } else {
+            execute(config, control_request)?
+        };
+    output.print(&result, |result| match request {
+        AlertRequest::Send { .. } => format!("Raised the alert {}.\n", text(result, "id")),
+        AlertRequest::List => list(result),
+        AlertRequest::Board { .. } => board(result),
+        AlertRequest::Report { .. } => result["csv"].as_str().unwrap_or_default().to_owned(),
+        AlertRequest::End(_) => "The alert has ended.\n".to_owned(),
+        AlertRequest::Withdraw(_) => "The alert is withdrawn.\n".to_owned(),
+        AlertRequest::Roles { .. } => format!("Set the alert roles of {}.\n", text(result, "user_id")),
+    })
+}
+
+async fn test(config: &Config, output: Output, to: &str) -> anyhow::Result<()> {
+    let (route, to) = if to.contains('@') {
+        (email_route(config)?, to.to_owned())
+    } else {
+        let number = parse_phone_number(to, config.alerts.country_code);
+        (sms_route(config)?, number.context("expected an e-mail address, or a number such as +41795550102")?)
+    };
+    anyhow::ensure!(!route.providers.is_empty(), "no provider is configured for this kind of address");
+    let mut results = Vec::new();
+    for provider in &route.providers {
+        let error = provider.send(&test_message(&SystemEntropy, config.alerts.language, &to)).await.err();
+        let (accepted, error) = (error.is_none(), error.map(|error| error.to_string()));
+        results.push(json!({ "name": provider.name(), "accepted": accepted, "error": error }));
+    }
+    output.print(&json!({ "providers": results }), |_| {
+        let row = |result| ["name", "accepted", "error"].map(|field| text(result, field));
+        table(["PROVIDER", "ACCEPTED", "ERROR"], results.iter().map(row).collect())
+    })?;
+    anyhow::ensure!(results.iter().all(|result| is(result, "accepted")), "a provider failed");
+    Ok(())
+}
+
+fn title(alert: &Value) -> String {
+    format!("{}{}", if is(alert, "drill") { "DRILL - " } else { "" }, text(alert, "title"))
+}
+
+fn state(alert: &Value) -> String {
+    alert["closure"]["ending"].as_str().unwrap_or("open").to_owned()
+}
+
+fn list(result: &Value) -> String {
+    let row = |alert| {
+        [
+            text(alert, "id"),
+            timestamp(alert, "raised_at"),
+            text(alert, "severity"),
+            state(alert),
+            title(alert),
+        ]
+    };
+    table(["ID", "SENT", "SEVERITY", "STATE", "TITLE"], items(result, "alerts").map(row).collect())
+}
+
+fn board(result: &Value) -> String {
+    let alert = &result["alert"];
+    let row = |name: String, of: &Value| {
+        let count = |stage| text(&of["totals"], stage);
+        [name, count("answered"), count("seen"), count("on_device"), count("handed_over"), count("waiting")]
+    };
+    let mut rows = vec![row("(all)".to_owned(), result)];
+    rows.extend(items(result, "departments").map(|department| row(text(department, "name"), department)));
+    let stages = table(["DEPARTMENT", "ANSWERED", "SEEN", "ON DEVICE", "HANDED OVER", "WAITING"], rows);
+    let answers = items(alert, "answers").zip(items(result, "answer_counts"));
+    let answers =
+        answers.map(|(answer, count)| [answer.as_str().unwrap_or_default().to_owned(), count.to_string()]);
+    format!(
+        "{} ({})\n\n{stages}\n{}",
+        title(alert),
+        state(alert),
+        table(["ANSWER", "PEOPLE"], answers.collect())
+    )
+}

@@ -1,0 +1,79 @@
+//! The section `[alerts]`.
+
+use std::path::PathBuf;
+
+use alphorn_alerts::BodyFormat;
+use alphorn_model::alert::Language;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::sections::{Email, Secret};
+
+/// Alerts.
+#[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
+#[serde(default, deny_unknown_fields)]
+pub(crate) struct Alerts {
+    /// The language of texts that belong to no alert, such as the name of the alert chat.
+    pub(crate) language: Language,
+    /// Most e-mails for alerts within 24 hours. The second half is reserved for critical alerts.
+    pub(crate) max_emails_per_day: u32,
+    /// Most text messages within 24 hours. The second half is reserved for critical alerts.
+    pub(crate) max_sms_per_day: u32,
+    /// Text messages are sent only to numbers that start with one of these, for example `["+417", "+491"]`. Required with
+    /// a gateway, because people enter their own numbers.
+    pub(crate) sms_prefixes: Vec<String>,
+    /// The country code that replaces the leading 0 of numbers in national format, for example `41`.
+    pub(crate) country_code: Option<u16>,
+    /// A number that receives a test message from each gateway that was not used for an hour.
+    pub(crate) sms_test_number: Option<String>,
+    /// PEM file with additional certificate authorities that are trusted for SMS gateways.
+    pub(crate) sms_ca_file: Option<PathBuf>,
+    /// SMS gateways with an HTTP API, in the order of preference.
+    pub(crate) sms_gateways: Vec<SmsGateway>,
+    /// A second mail server, which sends alerts if that of `[email]` fails.
+    pub(crate) fallback_email: Email,
+}
+
+impl Default for Alerts {
+    fn default() -> Self {
+        Self {
+            language: Language::default(),
+            max_emails_per_day: 200_000,
+            max_sms_per_day: 20_000,
+            sms_prefixes: Vec::new(),
+            country_code: None,
+            sms_test_number: None,
+            sms_ca_file: None,
+            sms_gateways: Vec::new(),
+            fallback_email: Email::default(),
+        }
+    }
+}
+
+/// An SMS gateway.
+#[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct SmsGateway {
+    /// The name that officers see.
+    pub(crate) name: String,
+    /// The URL to which each message is sent with `POST`. It can contain the same placeholders as `body`.
+    pub(crate) url: Secret,
+    /// Further headers, for example `["Authorization: Bearer ..."]`.
+    #[serde(default)]
+    pub(crate) headers: Vec<Secret>,
+    /// The format of the body, which determines how values are escaped.
+    #[serde(default)]
+    pub(crate) format: BodyFormat,
+    /// The body, with the placeholders `{to}` (`+41795550102`), `{digits}` (the same without `+`), `{text}` and `{id}`.
+    pub(crate) body: Secret,
+    /// A text that the response must contain, for gateways that report errors with status 200.
+    #[serde(default)]
+    pub(crate) success_text: String,
+}
+
+/// Splits a header into name and value. `None` if it is invalid.
+pub(crate) fn parse_header(header: &Secret) -> Option<(String, String)> {
+    let (name, value) = header.reveal().split_once(':')?;
+    let is_valid = http::HeaderName::try_from(name).is_ok() && http::HeaderValue::try_from(value).is_ok();
+    is_valid.then(|| (name.to_owned(), value.trim().to_owned()))
+}

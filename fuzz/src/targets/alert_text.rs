@@ -1,0 +1,26 @@
+//! Texts that reach the alert service: replies, phone numbers, tokens of links, and texts for SMS gateways.
+
+use alphorn_alerts::{BodyFormat, Envelope, LinkKey, fill_blanks, parse_choice, parse_phone_number};
+
+use super::Target;
+
+pub(super) const TARGET: Target = Target {
+    name: "alert_text",
+    about: "replies to alerts, phone numbers, answer links and blanks",
+    run,
+    tokens: &["1", "\u{fe0f}\u{20e3}", "> ", "\n", "Coming", "+41", "(0)", "{", "}", "{to}", "\"", "\\"],
+};
+
+fn run(input: &[u8]) -> String {
+    let text = String::from_utf8_lossy(input).into_owned();
+    let choice = parse_choice(&text, &["Coming".to_owned(), "Cannot come".to_owned()]);
+    assert!(matches!(choice, None | Some(1 | 2)), "unknown answer {choice:?}");
+    let number = parse_phone_number(&text, Some(41));
+    assert_eq!(number.as_ref().and_then(|number| parse_phone_number(number, None)), number);
+    assert_eq!(LinkKey::new(&[7; 64]).verify(&text), None, "a forged link is accepted");
+    assert_eq!(fill_blanks(&text, |name| Some(format!("{{{name}}}"))), text);
+    let envelope = Envelope { id: String::new(), to: String::new(), subject: String::new(), text };
+    let body = BodyFormat::Json.render(r#""{text}""#, &envelope);
+    assert_eq!(serde_json::from_str(&body).ok(), Some(envelope.text));
+    format!("choice {choice:?}, number {}", number.is_some())
+}

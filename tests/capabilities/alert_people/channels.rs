@@ -1,0 +1,116 @@
+//! Providers that fail, budgets, and outages of the server.
+
+use std::time::Duration;
+
+use alphorn_tests::alerts::{
+    ALERTS, command, number, plan, raise, set_profile, try_raise, until, wait_for_chat,
+};
+use alphorn_tests::sms::Behaviour;
+use serde_json::json;
+
+use super::{answer, hospital, numbers, text_of};
+
+#[tokio::test]
+async fn the_second_gateway_takes_over_and_officers_are_warned() {
+    let (server, providers, officer, [_anna]) = hospital("").await;
+    providers.sms.set(Behaviour::Hang);
+    raise(&officer, plan("Fire")).await;
+    until("the second gateway", async || providers.second_sms.messages("Fire").len() == 1).await;
+    wait_for_chat(&officer, "cannot be sent through this provider: first (SMS)").await;
+    raise(&officer, plan("Flood")).await;
+    until("the next alert", async || providers.second_sms.messages("Flood").len() == 1).await;
+    assert!(providers.sms.messages("Flood").is_empty(), "the failing gateway was not passed over");
+
+    providers.sms.set(Behaviour::Accept);
+    let status = officer.post(&format!("{ALERTS}/channels/sms/test"), json!({})).await.expect_ok();
+    assert_eq!((&status["providers"][0]["error"], &status["sent"]), (&json!(null), &json!(4)));
+    command(&server, "test +41790000007").await;
+    assert_eq!(numbers(&providers, "TEST"), [7, 9_999_999].map(number));
+}
+
+#[tokio::test]
+async fn messages_wait_for_a_gateway_unless_the_person_has_answered() {
+    let (_server, providers, officer, [anna, _ben]) = hospital("").await;
+    providers.sms.set(Behaviour::Fail);
+    providers.second_sms.set(Behaviour::Fail);
+    let alert = raise(&officer, plan("Fire")).await;
+    until("a failure", async || text_of(&officer.get(&format!("{alert}/report")).await).contains("retrying"))
+        .await;
+    answer(&anna, &alert, 1).await.expect_ok();
+    providers.sms.set(Behaviour::Accept);
+    let channels = format!("{ALERTS}/channels");
+    until("an empty outbox", async || {
+        officer.get(&channels).await.expect_ok()["channels"][1]["waiting"] == 0
+    })
+    .await;
+    assert_eq!(numbers(&providers, "Fire"), [number(1)]);
+}
+
+#[tokio::test]
+async fn drills_cannot_use_the_budget_of_critical_alerts_and_withdrawals_need_none() {
+    let (mut server, providers, officer, [_, _, _, abroad]) = hospital("[alerts]\nmax_sms_per_day = 4").await;
+    set_profile(&abroad, "phone", "+88213000000").await;
+    abroad.put(&format!("{ALERTS}/contact"), json!({ "mobile": "+88213000000" })).await.expect_status(400);
+    let channels = format!("{ALERTS}/channels");
+    let is_idle = async || officer.get(&channels).await.expect_ok()["channels"][1]["waiting"] == 0;
+    let drill = try_raise(&officer, json!({ "plan": plan("Exercise"), "drill": true })).await.expect_ok();
+    until("the drill", is_idle).await;
+    officer
+        .post(&format!("{ALERTS}/{}/withdraw", drill["id"].as_str().unwrap()), json!({}))
+        .await
+        .expect_ok();
+    until("its withdrawal", is_idle).await;
+    server.kill();
+    server.start_again().await;
+    let alert = raise(&officer, plan("Fire")).await;
+    until("the alert", is_idle).await;
+    officer.post(&format!("{alert}/withdraw"), json!({})).await.expect_ok();
+    until("the withdrawal", is_idle).await;
+    for text in ["WITHDRAWN: Exercise", "CRITICAL: Fire", "WITHDRAWN: Fire"] {
+        assert_eq!(numbers(&providers, text), [0, 1].map(number), "{text}");
+    }
+    let report = text_of(&officer.get(&format!("{alert}/report")).await);
+    assert!(report.contains("over_budget") && report.contains("no_address"), "{report}");
+    wait_for_chat(&officer, "Not even critical alerts").await;
+}
+
+#[tokio::test]
+async fn a_message_in_doubt_is_repeated_with_its_id_after_a_crash() {
+    let (mut server, providers, officer, [_anna]) = hospital("").await;
+    providers.sms.set(Behaviour::Hang);
+    raise(&officer, plan("Fire")).await;
+    until("the first attempt", async || providers.sms.messages("Fire").len() == 1).await;
+    server.kill();
+    providers.sms.set(Behaviour::Accept);
+    server.start_again().await;
+    until("the repetition", async || providers.sms.messages("(repeated): Fire").len() == 1).await;
+    let messages = providers.sms.messages("Fire");
+    assert_eq!(messages[0].id, messages[1].id);
+}
+
+#[tokio::test]
+async fn an_alert_that_expired_during_an_outage_goes_only_to_the_duty_officer() {
+    let (mut server, providers, officer, [anna]) = hospital("").await;
+    let mut plan = plan("Fire");
+    let first = json!({ "audience": plan["steps"][0]["audience"], "wait_seconds": 4 });
+    plan["steps"] = json!([first, { "sms": true, "wait_seconds": 1 }]);
+    plan["lifetime_seconds"] = 6.into();
+    raise(&officer, plan).await;
+    server.kill();
+    tokio::time::sleep(Duration::from_secs(6)).await;
+    server.start_again().await;
+    wait_for_chat(&anna, "EXPIRED: Fire").await;
+    until("the report", async || !providers.sms.messages("ANSWERS MISSING").is_empty()).await;
+    assert_eq!(numbers(&providers, ""), [number(9_999_999)]);
+}
+
+#[tokio::test]
+async fn a_gateway_that_refuses_one_message_after_the_other_is_reported() {
+    let (_server, providers, officer, [_anna]) = hospital("").await;
+    providers.sms.set(Behaviour::Refuse);
+    for count in 1..=3 {
+        raise(&officer, plan("Fire")).await;
+        until("the second gateway", async || providers.second_sms.messages("Fire").len() == count).await;
+    }
+    wait_for_chat(&officer, "cannot be sent through this provider: first (SMS)").await;
+}

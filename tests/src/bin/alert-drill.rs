@@ -1,0 +1,35 @@
+//! `alert-drill`: alerts many people while servers are killed, or measures how long that takes.
+
+use alphorn_tests::alerts::drill;
+use clap::{Parser, ValueEnum};
+
+#[derive(Debug, Clone, Copy, ValueEnum)]
+enum Drill {
+    /// Kill a single server at random moments.
+    Server,
+    /// Kill each machine of a cluster.
+    Cluster,
+    /// Measure delivery and answers, without faults.
+    Measure,
+}
+
+/// Send an alert, and check what arrives at a mail server, at SMS gateways and at Matrix clients.
+#[derive(Debug, Parser)]
+#[command(name = "alert-drill")]
+struct Arguments {
+    drill: Drill,
+    /// Number of recipients.
+    #[arg(long, default_value_t = 2_000, value_parser = clap::value_parser!(u16).range(10..=20_000))]
+    people: u16,
+}
+
+#[tokio::main(flavor = "current_thread")]
+async fn main() {
+    let Arguments { drill, people } = Arguments::parse();
+    match drill {
+        Drill::Server => Box::pin(drill::kill_server(people.into())).await,
+        Drill::Cluster => Box::pin(drill::kill_machines(people.into())).await,
+        Drill::Measure => Box::pin(drill::measure(people.into())).await,
+    }
+    println!("passed");
+}
