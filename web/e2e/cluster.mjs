@@ -12,6 +12,7 @@ import {
     writeFileSync,
 } from "node:fs";
 import { createServer, request as ask } from "node:http";
+import { createConnection } from "node:net";
 import { tmpdir } from "node:os";
 import { extname, join, normalize } from "node:path";
 import { createInterface } from "node:readline";
@@ -248,7 +249,9 @@ function policy(addresses) {
         "base-uri 'none'",
         "form-action 'none'",
     ];
-    return ["default-src 'none'", ...self, `connect-src 'self' ${addresses.join(" ")}`, ...rest].join("; ");
+    const sockets = addresses.map((address) => address.replace("http", "ws"));
+    const connect = `connect-src 'self' ${[...addresses, ...sockets].join(" ")}`;
+    return ["default-src 'none'", ...self, connect, ...rest].join("; ");
 }
 
 /** Delivers the build, and forwards all other requests to a node. */
@@ -264,6 +267,7 @@ class Front {
     async listen() {
         if (this.server?.listening) return;
         this.server = createServer((incoming, answer) => this.#serve(incoming, answer));
+        this.server.on("upgrade", (incoming, socket) => this.#tunnel(incoming, socket));
         this.server.on("connection", (socket) => {
             this.sockets.add(socket);
             socket.on("close", () => this.sockets.delete(socket));
@@ -292,6 +296,16 @@ class Front {
             "cache-control": pathname.startsWith("/assets/") ? "public, max-age=31536000, immutable" : "no-cache",
         });
         createReadStream(found).pipe(answer);
+    }
+
+    /** Forwards a WebSocket. */
+    #tunnel({ url, headers }, socket) {
+        const node = createConnection(this.node.port, this.node.hostname).setNoDelay();
+        const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}\r\n`);
+        node.write(`GET ${url} HTTP/1.1\r\n${lines.join("")}\r\n`);
+        node.on("error", () => socket.destroy());
+        socket.on("error", () => node.destroy());
+        socket.pipe(node).pipe(socket);
     }
 
     #forward(incoming, answer) {

@@ -59,7 +59,7 @@ export class Server {
     /** Programs of other clients, which are stopped with the server. */
     guests = [];
 
-    static async start({ serve = [], registration = "open", settings = [], publicUrl = false } = {}) {
+    static async start({ serve = [], registration = "open", settings = [], publicUrl = false, tls = false } = {}) {
         const server = new Server();
         server.folder = mkdtempSync(join(tmpdir(), "alphorn-e2e-"));
         server.port = await freePort();
@@ -67,6 +67,11 @@ export class Server {
         server.url = `http://localhost:${server.port}`;
         server.extra = serve;
         server.settings = publicUrl ? [...settings, `public_base_url=${server.api}`] : settings;
+        if (tls) {
+            const address = `https://127.0.0.1:${await freePort()}`;
+            server.extra = [...serve, "--listen", address];
+            server.settings = [...settings, `public_base_url=${address}`];
+        }
         server.registration = registration;
         await server.up();
         const page = await fetch(server.api)
@@ -287,7 +292,7 @@ export class Server {
 /** A browser. `visit` opens the client in a separate profile. */
 export class Browser {
     /** `shell` selects Chromium without its own user interface, which needs much less CPU time but has no notifications. */
-    static async start({ shell = false } = {}) {
+    static async start({ shell = false, flags = [] } = {}) {
         const browser = new Browser();
         browser.faults = [];
         browser.chromium = await chromium.launch({
@@ -302,6 +307,7 @@ export class Browser {
                 "--disable-sync",
                 "--use-fake-device-for-media-stream",
                 "--use-fake-ui-for-media-stream",
+                ...flags,
             ],
         });
         return browser;

@@ -3,16 +3,22 @@
 export const COLOURS = { red: [220, 30, 30], green: [30, 200, 30], blue: [30, 30, 220], grey: [120, 120, 120] };
 
 /** For `Browser.visit`: the camera shows a colour and the microphone plays a tone. `checked`: no check before a call. */
-export function withMedia({ colour, hz, screen = "grey" }, { checked = false } = {}) {
+export function withMedia({ colour, hz, screen = "grey", frameMs = 66, noise = false }, { checked = false } = {}) {
     const prepare = async (context) => {
-        await context.addInitScript(fakeMedia, { camera: COLOURS[colour], hz, screen: COLOURS[screen] });
+        await context.addInitScript(fakeMedia, {
+            camera: COLOURS[colour],
+            hz,
+            screen: COLOURS[screen],
+            frameMs,
+            noise,
+        });
         if (checked) await context.addInitScript(() => localStorage.setItem("alphorn.calls", '{"checked":true}'));
     };
     return { prepare };
 }
 
 /** Runs in the page. */
-function fakeMedia({ camera, hz, screen }) {
+function fakeMedia({ camera, hz, screen, frameMs, noise }) {
     if (!navigator.mediaDevices) return;
     /** The left half has the colour, and the right half is white. */
     const picture = (colour) => {
@@ -28,7 +34,9 @@ function fakeMedia({ camera, hz, screen }) {
             // Something has to move, or the browser sends no frames.
             pen.fillStyle = "black";
             pen.fillRect((count++ * 4) % 640, 0, 8, 8);
-        }, 66);
+            // With noise, the picture needs as much bandwidth as a real one.
+            for (let dot = 0; noise && dot < 300; dot++) pen.fillRect(Math.random() * 640, Math.random() * 100, 6, 6);
+        }, frameMs);
         const [track] = canvas.captureStream(15).getVideoTracks();
         track.addEventListener("ended", () => clearInterval(timer));
         return track;
@@ -52,10 +60,12 @@ function fakeMedia({ camera, hz, screen }) {
     navigator.mediaDevices.getDisplayMedia = async () => new MediaStream([picture(screen)]);
     // Remembers the sound that arrives.
     globalThis.remoteSounds = new Set();
+    globalThis.peerConnections = [];
     const Connection = globalThis.RTCPeerConnection;
     globalThis.RTCPeerConnection = class extends Connection {
         constructor(...given) {
             super(...given);
+            globalThis.peerConnections.push(this);
             this.addEventListener("track", ({ track }) => {
                 if (track.kind === "audio") globalThis.remoteSounds.add(track);
             });
@@ -111,4 +121,49 @@ export function seenColours(video) {
         };
         return `${nameAt(0.25)} ${nameAt(0.75)}`;
     }, COLOURS);
+}
+
+/** Starts to note when each of these pitches arrives in a page. `longestSilences` returns the result. */
+export function recordPitches(page, pitches) {
+    return page.evaluate((wanted) => {
+        const audio = new AudioContext();
+        // 43 ms of sound.
+        const analyser = new AnalyserNode(audio, { fftSize: 2048, smoothingTimeConstant: 0 });
+        const powers = new Float32Array(analyser.frequencyBinCount);
+        const sources = new Map();
+        globalThis.pitchTimes = Object.fromEntries(wanted.map((hz) => [hz, []]));
+        setInterval(() => {
+            for (const track of globalThis.remoteSounds) {
+                if (track.readyState !== "live") sources.get(track)?.disconnect();
+                if (sources.has(track)) continue;
+                sources.set(track, audio.createMediaStreamSource(new MediaStream([track])));
+                sources.get(track).connect(analyser);
+            }
+            analyser.getFloatFrequencyData(powers);
+            // The tones have -20 dB. What a browser invents for lost packets fades below this limit.
+            for (const hz of wanted) {
+                const power = powers[Math.round((hz * analyser.fftSize) / audio.sampleRate)];
+                if (power > -32) globalThis.pitchTimes[hz].push(Date.now());
+            }
+        }, 40);
+    }, pitches);
+}
+
+/** For each recorded pitch, the longest time in milliseconds without it between `since` and now. */
+export function longestSilences(page, since) {
+    return page.evaluate((start) => {
+        const longest = (heard) => {
+            const times = [start, ...heard.filter((time) => time > start), Date.now()];
+            return Math.max(...times.slice(1).map((time, index) => time - times[index]));
+        };
+        return Object.fromEntries(Object.entries(globalThis.pitchTimes).map(([hz, heard]) => [hz, longest(heard)]));
+    }, since);
+}
+
+/** The browser's statistics of the open connections of a page. */
+export function connectionStatistics(page) {
+    return page.evaluate(async () => {
+        const open = globalThis.peerConnections.filter((one) => one.connectionState !== "closed");
+        return (await Promise.all(open.map((one) => one.getStats()))).flatMap((report) => [...report.values()]);
+    });
 }

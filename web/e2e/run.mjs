@@ -44,7 +44,7 @@ process.exit(result === "ok" ? 0 : 1);
 
 /** Runs a test with its own server and browser. Returns the error, or null. */
 async function once(test, name, shell) {
-    const browser = await Browser.start({ shell });
+    const browser = await Browser.start({ shell, flags: test.browserFlags });
     let server;
     try {
         server = await (test.unnamed ? Server.unnamed() : Server.start(test.server));

@@ -1,13 +1,14 @@
 // Calls between users of this client. What arrives is compared with what was sent: colours and pitches.
 import assert from "node:assert/strict";
 import { cpus, loadavg } from "node:os";
+import { allowOnly, wayOf } from "../firewall.mjs";
 import { hears, seenColours, withMedia } from "../media.mjs";
 import { signIn, until } from "../harness.mjs";
 import { accessible } from "./accessibility.mjs";
 
 /** Ringing and calls have to end on all devices within a second. On a busy machine, everything takes longer. */
 const endMs = () => 1_000 * Math.max(1, loadavg()[0] / cpus().length);
-const ANNA = { colour: "red", hz: 440 };
+export const ANNA = { colour: "red", hz: 440 };
 const BEAT = { colour: "green", hz: 700 };
 
 const CALL = 'button[aria-label="Call"]';
@@ -59,7 +60,124 @@ async function prepared({ server, browser }, { checked = false } = {}) {
     return { a, b, second, anna, beat };
 }
 
+/** The server's own authority has issued the certificate for TURN over TLS. */
+function withTls(test) {
+    const server = { ...withCalls(test).server, tls: true };
+    return Object.assign(test, { server, browserFlags: ["--ignore-certificate-errors"] });
+}
+
+/** Anna, an administrator, has started a call in a group. Beat has opened the room. */
+export async function groupCall({ server, browser }, camera = { frameMs: 330 }) {
+    const anna = await server.person("anna", { shown: "Anna Meier", admin: true });
+    const beat = await server.person("beat", { shown: "Beat Lüthi" });
+    const { room_id: room } = await (await server.as(anna))("POST", "/createRoom", {
+        name: "Ward 4B",
+        preset: "public_chat",
+        initial_state: [{ type: "m.room.encryption", state_key: "", content: { algorithm: "m.megolm.v1.aes-sha2" } }],
+    });
+    await (await server.as(beat))("POST", `/rooms/${encodeURIComponent(room)}/join`, {});
+    const open = async (person, media) => {
+        const page = await browser.visit(server, withMedia({ ...media, ...camera }, { checked: true }));
+        await signIn(page, person);
+        await page.click('.rrow:has-text("Ward 4B")');
+        return page;
+    };
+    const [a, b] = await Promise.all([open(anna, ANNA), open(beat, BEAT)]);
+    await a.click(CALL);
+    await b.waitForSelector(".call-faces .av");
+    return { a, b, anna, beat };
+}
+
+/** The card that announces the call can cover the button. */
+export const join = (page) => page.dispatchEvent('.main > header button:has-text("Join")', "click");
+export const press = (page, label) => page.click(`.call-control:has-text("${label}")`);
+
+async function choose(page, item) {
+    await press(page, "More");
+    await page.click(`.menu-item:has-text("${item}")`);
+    await page.waitForSelector(".menu", { state: "detached" });
+}
+
+function hearEachOther(a, b, when) {
+    return Promise.all([
+        until(`Anna hears Beat ${when}`, () => hears(a, BEAT.hz)),
+        until(`Beat hears Anna ${when}`, () => hears(b, ANNA.hz)),
+    ]);
+}
+
+async function takeTurns(a, b) {
+    await choose(a, "Push-to-talk");
+    await until("both are muted", async () => (await hears(a)) && hears(b));
+    await a.hover(".call-control.talk");
+    await a.mouse.down();
+    await b.waitForSelector('.call-status:has-text("Anna Meier is speaking.")');
+    await b.focus(".call");
+    await b.keyboard.down("Space");
+    await b.waitForSelector('.call-control.talk:has-text("Wait")');
+    await until("Anna has her turn", () => hears(b, ANNA.hz));
+    assert.ok(await hears(a), "Beat was audible before his turn");
+    await a.mouse.up();
+    await until("Beat has his turn", async () => (await hears(a, BEAT.hz)) && hears(b));
+    await b.keyboard.up("Space");
+    await until("Beat has finished", () => hears(a));
+}
+
 export const tests = {
+    "calls pass firewalls that only allow TCP or HTTPS, and a line test shows what works": withTls(async (world) => {
+        const { a, b, anna, beat } = await groupCall(world);
+        for (const way of ["ice-tcp", "turn-tcp", "turn-tls"]) {
+            await allowOnly(b, way);
+            await join(b);
+            await press(b, "Camera");
+            await hearEachOther(a, b, `by ${way}`);
+            await sees(a, beat, "green white");
+            assert.equal(await wayOf(b), way);
+            await press(b, "Leave");
+            await a.waitForSelector('.call-status:has-text("No one else is here")');
+        }
+        const admin = await world.server.admin(anna);
+        await until("the call is counted", async () => (await admin("GET", "/calls")).nodes[0].participants === 1);
+        await a.goto(`${world.server.url}/admin/calls`);
+        await a.waitForSelector('td:has-text("TLS 127.0.0.1:")');
+        await accessible(a, "the administrator's page of calls");
+        await b.goto(await a.textContent(".adm-line-test output"));
+        for (const protocol of ["UDP", "TCP", "TLS"])
+            await b.waitForSelector(`.line-test p:has-text("${protocol}"):has-text("Delay")`);
+        await accessible(b, "the line test");
+    }),
+
+    "people raise hands, react and take turns, and their call outlasts a crash": withCalls(async (world) => {
+        const { a, b } = await groupCall(world);
+        await press(a, "Raise");
+        await a.waitForSelector(".call-hand");
+        await join(b);
+        await b.waitForSelector('.call-hand[aria-label="Anna Meier raised their hand"]');
+        await b.click('button[aria-label="Pin Anna Meier"]');
+        await b.waitForSelector('.call-stage.beside > :first-child:has-text("Anna Meier")');
+        await Promise.all([b.waitForSelector('.call-gestures:has-text("👏")'), choose(a, "Applaud")]);
+        await accessible(b, "a call with a raised hand");
+        await press(a, "Raise");
+        await b.waitForSelector(".call-hand", { state: "detached" });
+
+        await press(a, "Share");
+        await press(b, "Mute");
+        await b.click('button[aria-label="Pin Anna Meier"]');
+        await world.server.kill();
+        await b.waitForSelector('.call[data-status="reconnecting"]');
+        await world.server.up();
+        await until(
+            "the screen is still shared",
+            async () => (await seenColours(b.locator(".call-screen video"))) === "grey white",
+        );
+        assert.ok(await hears(a), "Beat is no longer muted");
+        await press(b, "Muted");
+        await hearEachOther(a, b, "after the crash");
+        await b.setViewportSize({ width: 360, height: 700 });
+        await takeTurns(a, b);
+        const { x, width } = await b.locator(".call-control.leave").boundingBox();
+        assert.ok(x + width <= 360, "the button that ends the call is cut off on a phone");
+    }),
+
     "one press calls somebody, rings on all devices, and both see and hear each other": withCalls(async (world) => {
         const { a, b, second, anna, beat } = await prepared(world);
         await a.click(VIDEO_CALL);

@@ -91,6 +91,11 @@ export const tests = withElementCall({
         await until("the sound from Element Call", () => hears(page, MEDIA[1].hz));
         await until("the sound to Element Call", () => hears(frame, MEDIA[0].hz));
         await until("the picture to Element Call", async () => (await pictures(frame)).includes("red white"));
+        await page.click('.call-control:has-text("Raise")');
+        await frame.getByText("✋").first().waitFor();
+        await frame.getByRole("button", { name: "Reactions" }).click();
+        await frame.getByRole("button", { name: "Raise hand" }).click();
+        await page.waitForSelector(`.call-tile[data-user="${people[1].id}"] .call-hand`);
         await page.click('.call-control:has-text("Leave")');
         await until("one tile is left", async () => (await frame.locator("video").count()) === 1);
     }),

@@ -97,7 +97,7 @@ export class AlphornClient {
 
     constructor(
         readonly session: Session,
-        private readonly continuity: Continuity,
+        readonly continuity: Continuity,
         onEnded: (forNow: boolean) => void,
     ) {
         this.#onEnded = onEnded;

@@ -18,6 +18,9 @@ import { shuffled, type Runtime } from "./runtime.ts";
 /** Requests that must not be repeated are abandoned after this time if their node is silent. */
 const ABANDON_AFTER_MS = 8_000;
 
+/** The shortest interval between probes during a call, in which people hear how long it takes to notice a failure. */
+const CALL_PROBE_INTERVAL_MS = 300;
+
 /** Aborts an attempt because another node is used now. */
 export class NodeSwitchedError extends Error {
     override name = "Moved";
@@ -49,6 +52,7 @@ export class NodeSelector {
     #waiting: (() => void)[] = [];
     #probeTimer: unknown = null;
     #visible = true;
+    readonly #calls = new Set<(url: string) => boolean>();
     #stopped = true;
     #retryNow: (() => void) | null = null;
 
@@ -100,6 +104,16 @@ export class NodeSelector {
         const woke = visible && !this.#visible;
         this.#visible = visible;
         if (woke) this.probeNow();
+    }
+
+    /**
+     * For calls: probes more often, also while the page is hidden, until the returned function is called. A lost probe
+     * does not count while sound arrives from the node, because a needless change would interrupt it.
+     */
+    probeOften(isAudible: (url: string) => boolean): () => void {
+        this.#calls.add(isAudible);
+        this.probeNow();
+        return () => void this.#calls.delete(isAudible);
     }
 
     /** Probes immediately, for example because the network has changed. */
@@ -196,7 +210,8 @@ export class NodeSelector {
         this.#runtime.clearTimeout(this.#probeTimer);
         const url = this.#current;
         const health = await this.#probe(url, this.#timeout());
-        if (url === this.#current) {
+        const isFalseAlarm = !health.alive && [...this.#calls].some((isAudible) => isAudible(url));
+        if (url === this.#current && !isFalseAlarm) {
             if (!health.alive) {
                 this.#nodeStatus(url).failedAt = this.#runtime.elapsed();
                 await this.#selectNode();
@@ -207,16 +222,17 @@ export class NodeSelector {
             }
         }
         if (this.#stopped) return;
-        const { singleNodeProbeIntervalMs, probeIntervalMs, hiddenProbeIntervalMs } = this.#timeouts;
         this.#runtime.clearTimeout(this.#probeTimer);
-        this.#probeTimer = this.#runtime.setTimeout(
-            () => void this.#probeCurrent(),
-            !this.#visible
-                ? hiddenProbeIntervalMs
-                : this.#alive && this.#addresses.urls.length <= 1
-                  ? singleNodeProbeIntervalMs
-                  : probeIntervalMs,
-        );
+        this.#probeTimer = this.#runtime.setTimeout(() => void this.#probeCurrent(), this.#probeInterval());
+    }
+
+    #probeInterval(): number {
+        const { singleNodeProbeIntervalMs, probeIntervalMs, hiddenProbeIntervalMs } = this.#timeouts;
+        const isSingle = this.#addresses.urls.length <= 1;
+        // On a slow line, probes must leave room for voices.
+        if (this.#calls.size > 0 && !isSingle) return Math.max(CALL_PROBE_INTERVAL_MS, 4 * this.#roundTripMs);
+        if (!this.#visible) return hiddenProbeIntervalMs;
+        return this.#alive && isSingle ? singleNodeProbeIntervalMs : probeIntervalMs;
     }
 
     /** Changes the node if the one in use is shutting down or behind. */
@@ -320,7 +336,7 @@ export class NodeSelector {
             const found = await this.#probeAll();
             if (found) return this.#useNode(found);
             // Users of a visible page should wait less than a second; hidden pages can probe less often.
-            waitMs = Math.min(waitMs * 1.5, this.#visible ? 1_000 : 10_000);
+            waitMs = Math.min(waitMs * 1.5, this.#visible || this.#calls.size > 0 ? 1_000 : 10_000);
         }
     }
 

@@ -6,6 +6,7 @@ import type adminCards from "./adminCards.en.json";
 import type adminGroups from "./adminGroups.en.json";
 import type adminImport from "./adminImport.en.json";
 import type adminMedia from "./adminMedia.en.json";
+import type adminCalls from "./adminCalls.en.json";
 import type adminNodes from "./adminNodes.en.json";
 import type adminPeople from "./adminPeople.en.json";
 import type adminRecovery from "./adminRecovery.en.json";
@@ -45,6 +46,7 @@ export interface Catalogue {
     adminGroups: typeof adminGroups;
     adminImport: typeof adminImport;
     adminMedia: typeof adminMedia;
+    adminCalls: typeof adminCalls;
     adminNodes: typeof adminNodes;
     adminPeople: typeof adminPeople;
     adminRecovery: typeof adminRecovery;

@@ -7,6 +7,9 @@ export const CALL_NOTIFICATION = "org.matrix.msc4075.rtc.notification";
 /** Declines an invitation. Specification: MSC4310. */
 export const CALL_DECLINE = "org.matrix.msc4310.rtc.decline";
 
+/** Reactions in a call, by the names for which Element Call plays sounds. */
+export const CALL_REACTIONS = { thumbsup: "👍", thumbsdown: "👎", clapping: "👏", party: "🎉" } as const;
+
 /** The membership of clients that do not set its lifetime. */
 const LIFETIME_DEFAULT_MS = 4 * 3_600_000;
 /** No call rings longer. */

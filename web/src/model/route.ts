@@ -12,9 +12,9 @@ export type Route =
           view?: "explore" | "search" | "saved" | "space";
           space?: string;
       }
-    | { page: "alerts" }
+    | { page: "alerts"; section?: string; item?: string }
     | { page: "approvals" }
-    | { page: "calls" }
+    | { page: "calls"; test?: true }
     | { page: "people"; user?: string }
     | { page: "settings"; section?: SettingsSection }
     | { page: "admin"; section?: string; item?: string }
@@ -28,7 +28,7 @@ export type Page = Route["page"];
 export const CLIENT_PATHS = ["chats", "alerts", "approvals", "calls", "people", "settings", "admin", "help", "invite"];
 
 /** Pages that are not implemented yet: no link leads to them. */
-export const HIDDEN_PAGES: readonly Page[] = ["alerts", "approvals"];
+export const HIDDEN_PAGES: readonly Page[] = ["approvals"];
 
 function decode(segment: string | undefined): string | undefined {
     if (!segment) return undefined;
@@ -47,14 +47,15 @@ export function parseRoute(pathname: string): Route {
             return { page: "chats" };
         case "chats":
             return chatRoute(one, second, decode(third));
-        case "alerts":
         case "approvals":
-        case "calls":
             return { page: place };
+        case "calls":
+            return one === "test" ? { page: place, test: true } : { page: place };
         case "people":
             return one ? { page: place, user: one } : { page: place };
         case "settings":
             return one ? { page: place, section: one } : { page: place };
+        case "alerts":
         case "admin":
             return { page: place, section: one, item: decode(second) };
         case "help":
@@ -95,12 +96,15 @@ export function formatRoute(route: Route): string {
             if (route.panel) return path("chats", route.room, route.panel);
             if (route.event) return path("chats", route.room, "event", route.event);
             return path("chats", route.room);
+        case "calls":
+            return path("calls", route.test && "test");
         case "people":
             return path("people", route.user);
         case "settings":
             return path("settings", route.section);
+        case "alerts":
         case "admin":
-            return path("admin", route.section, route.item);
+            return path(route.page, route.section, route.item);
         case "help":
             return path("help", route.topic);
         case "invite":

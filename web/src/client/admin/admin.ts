@@ -22,6 +22,7 @@ export type Report = Schemas["Report"];
 export type MediaFile = Schemas["MediaFile"];
 export type MediaTotal = Schemas["MediaTotal"];
 export type Settings = Schemas["Settings"];
+export type CallNode = Schemas["CallNode"];
 export type Storage = Schemas["Storage"];
 export type InvitationMails = Schemas["InvitationMails"];
 export type Group = Schemas["Group"];

@@ -7,15 +7,19 @@ import {
     type Room as MatrixRoom,
 } from "matrix-js-sdk";
 import { MatrixRTCSession, MatrixRTCSessionEvent } from "matrix-js-sdk/lib/matrixrtc/MatrixRTCSession";
-import { DisconnectReason, Room, RoomEvent, Track, VideoPresets, type RemoteTrack } from "livekit-client";
+import { CallFailover, type CallNodes } from "../../continuity/callFailover.ts";
+import { browserRuntime } from "../../continuity/runtime.ts";
 import { CALL_MEMBER, declinedInvitation, type JoinOptions } from "../../model/calls.ts";
 import { Store, throttle } from "../../model/store.ts";
 import { toFailure, type FailureKind } from "../failures.ts";
-import { callAccess, callTransport, type CallTransport } from "./callAccess.ts";
+import { CallToken, callTransport, type CallTransport } from "./callAccess.ts";
 import { isCallEvent, toCallEvent } from "./callEvents.ts";
 import { CallKeys } from "./callKeys.ts";
-import { deviceChoice, deviceProblem, type DeviceProblem } from "./deviceCheck.ts";
-import { participantsOf, type CallParticipant } from "./participants.ts";
+import { Gestures } from "./gestures.ts";
+import { LocalMedia, type LocalMediaState } from "./localMedia.ts";
+import { MediaConnection, type CallResources } from "./mediaConnection.ts";
+import { ParticipantList, type CallParticipant } from "./participants.ts";
+import { PUSH_TO_TALK, PushToTalk } from "./pushToTalk.ts";
 
 const SLOT = { application: "m.call", id: "ROOM" };
 /** How long the others ring. */
@@ -24,9 +28,8 @@ const RING_MS = 45_000;
 const LEAVE_DELAY_MS = 15_000;
 const LEAVE_TIMEOUT_MS = 3_000;
 const UPDATE_INTERVAL_MS = 60;
-/** The connection is established again for this long, with longer and longer pauses. */
-const RECONNECT_MS = 120_000;
-const RECONNECT_PAUSE_MAX_MS = 8_000;
+/** Shorter interruptions are not mentioned. */
+const INTERRUPTION_SHOWN_AFTER_MS = 1_000;
 /** How long the reason is shown before the call disappears. */
 const ENDED_SHOWN_MS = 4_000;
 
@@ -42,7 +45,7 @@ export interface ActiveCallState {
     microphone: boolean;
     camera: boolean;
     screen: boolean;
-    problem: { device: "microphone" | "camera"; why: DeviceProblem } | null;
+    problem: LocalMediaState["problem"];
 }
 
 const INITIAL: ActiveCallState = {
@@ -57,28 +60,28 @@ const INITIAL: ActiveCallState = {
     problem: null,
 };
 
-/** These reasons are final. After all others, the device joins again. */
-const FINAL: Partial<Record<DisconnectReason, EndReason>> = {
-    [DisconnectReason.DUPLICATE_IDENTITY]: "elsewhere",
-    [DisconnectReason.PARTICIPANT_REMOVED]: "removed",
-    [DisconnectReason.ROOM_DELETED]: "over",
-};
-
-const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
-
 export class ActiveCall extends Store<ActiveCallState> {
+    readonly gestures: Gestures;
+    readonly talk: PushToTalk;
     readonly #room: MatrixRoom;
     readonly #session: MatrixRTCSession;
-    readonly #call: Room;
-    readonly #worker: Worker | null;
+    readonly #media = new LocalMedia();
+    readonly #token: CallToken;
+    readonly #keys: CallKeys | null;
+    readonly #failover: CallFailover;
+    readonly #participants: ParticipantList;
     readonly #update = throttle(() => this.#refresh(), UPDATE_INTERVAL_MS);
     /** The event with which this device invited the others. */
     #invitationId: string | null = null;
     #unanswered: ReturnType<typeof setTimeout> | undefined;
+    #interruption: ReturnType<typeof setTimeout> | undefined;
+    #connection: MediaConnection | null = null;
+    #connected = false;
     #others = 0;
 
     constructor(
         private readonly sdk: MatrixClient,
+        nodes: CallNodes,
         readonly roomId: string,
         /** A call between two people, which ends when one of them leaves. */
         readonly direct: boolean,
@@ -88,33 +91,45 @@ export class ActiveCall extends Store<ActiveCallState> {
         this.#room = sdk.getRoom(roomId)!;
         this.#session = MatrixRTCSession.sessionForSlot(sdk, this.#room, SLOT);
         // Everybody in the room can read unencrypted messages, so the call is no secret either.
-        const encrypted = this.#room.hasEncryptionStateEvent();
-        this.#worker = encrypted
-            ? new Worker(new URL("./mediaEncryption.worker.ts", import.meta.url), { type: "module" })
-            : null;
-        const { microphone, camera, speaker } = deviceChoice.getSnapshot();
-        this.#call = new Room({
-            adaptiveStream: true,
-            dynacast: true,
-            encryption: this.#worker ? { keyProvider: new CallKeys(this.#session), worker: this.#worker } : undefined,
-            audioCaptureDefaults: { deviceId: microphone ?? undefined, echoCancellation: true, noiseSuppression: true },
-            videoCaptureDefaults: { deviceId: camera ?? undefined, resolution: VideoPresets.h720.resolution },
-            audioOutput: speaker ? { deviceId: speaker } : undefined,
-            publishDefaults: { videoCodec: "vp8", dtx: true, red: false, simulcast: true },
+        this.#keys = this.#room.hasEncryptionStateEvent() ? new CallKeys(this.#session) : null;
+        this.#token = new CallToken(sdk, roomId);
+        this.gestures = new Gestures(sdk, roomId, this.#session, this.#update);
+        this.talk = new PushToTalk(sdk, this.#room, this.#media, (message) => {
+            if (this.#connected) this.#connection?.send(PUSH_TO_TALK, message);
+        });
+        this.#participants = new ParticipantList(this.#session, this.#room, this.gestures);
+        const resources: CallResources = {
+            token: this.#token,
+            media: this.#media,
+            keys: this.#keys,
+            onChange: this.#update,
+            onMessage: (topic, sender, message) => topic === PUSH_TO_TALK && this.talk.receive(sender, message),
+        };
+        this.#failover = new CallFailover(browserRuntime(), nodes, {
+            connect: (node) => {
+                this.#connection = new MediaConnection(node, resources);
+                return this.#connection;
+            },
+            onConnected: () => this.#onConnected(),
+            onInterrupted: () => this.#onInterrupted(),
+            isAnybodyMissing: () => this.getSnapshot().participants.some((one) => one.line === "lost"),
+            isRefusal: (error) => toFailure(error).kind === "forbidden",
         });
         this.#listen();
     }
 
+    /** Takes part in the call. Resolves when it has ended. */
     async join({ microphone, camera }: JoinOptions): Promise<void> {
         try {
-            const [transport, access] = await Promise.all([callTransport(this.sdk), callAccess(this.sdk, this.roomId)]);
+            const [transport] = await Promise.all([callTransport(this.sdk), this.#token.get()]);
             if (this.#isEnded()) return;
             this.#announce(transport, camera);
-            if (this.#worker) await this.#call.setE2EEEnabled(true);
-            await this.#call.connect(access.url, access.token);
-            if (this.#isEnded()) return void (await this.#call.disconnect());
-            this.set({ ...this.getSnapshot(), status: "joined", since: Date.now() });
-            await Promise.all([microphone && this.setMicrophone(true), camera && this.setCamera(true)]);
+            if (this.talk.getSnapshot().enabled) void this.#media.openMicrophone();
+            else void this.setMicrophone(microphone);
+            void this.setCamera(camera);
+            const end = await this.#failover.run();
+            if (end === "lost") this.#end("failed", "offline");
+            else this.#end(end === "replaced" ? "elsewhere" : "removed");
         } catch (error) {
             this.#end("failed", toFailure(error).kind);
         }
@@ -127,30 +142,18 @@ export class ActiveCall extends Store<ActiveCallState> {
         await this.#release();
     }
 
+    /** With push-to-talk, this asks for a turn or ends it. */
     async setMicrophone(on: boolean): Promise<void> {
-        await this.#useDevice("microphone", () => this.#call.localParticipant.setMicrophoneEnabled(on));
+        if (this.talk.getSnapshot().enabled) this.talk.setPressed(on);
+        else await this.#media.setMicrophone(on);
     }
 
-    async setCamera(on: boolean): Promise<void> {
-        await this.#useDevice("camera", () => this.#call.localParticipant.setCameraEnabled(on));
+    setCamera(on: boolean): Promise<void> {
+        return this.#media.setCamera(on);
     }
 
-    /** Shows the screen of this device, with its sound if the browser allows it. */
-    async setScreen(on: boolean): Promise<void> {
-        const options = { audio: true, contentHint: "detail", selfBrowserSurface: "exclude" } as const;
-        // The user can close the browser's dialog without a choice.
-        await this.#call.localParticipant.setScreenShareEnabled(on, options).catch(() => undefined);
-        this.#refresh();
-    }
-
-    async #useDevice(device: "microphone" | "camera", act: () => Promise<unknown>): Promise<void> {
-        try {
-            await act();
-            if (this.getSnapshot().problem?.device === device) this.set({ ...this.getSnapshot(), problem: null });
-        } catch (error) {
-            this.set({ ...this.getSnapshot(), problem: { device, why: deviceProblem(error) } });
-        }
-        this.#refresh();
+    setScreen(on: boolean): Promise<void> {
+        return this.#media.setScreen(on);
     }
 
     /** Tells the room that this device takes part. The SDK also invites the others and exchanges the keys. */
@@ -164,7 +167,9 @@ export class ActiveCall extends Store<ActiveCallState> {
                 notificationType: this.direct ? "ring" : "notification",
                 notificationLifetimeMs: RING_MS,
                 delayedLeaveEventDelayMs: LEAVE_DELAY_MS,
-                manageMediaKeys: this.#worker !== null,
+                manageMediaKeys: this.#keys !== null,
+                // The call continues while the server cannot write.
+                maximumNetworkErrorRetryCount: Number.POSITIVE_INFINITY,
             },
         );
     }
@@ -179,13 +184,7 @@ export class ActiveCall extends Store<ActiveCallState> {
         });
         this.#room.on(MatrixRoomEvent.Timeline, this.#onEvent);
         this.sdk.on(RoomStateEvent.Events, this.#onState);
-        const call = this.#call;
-        call.on(RoomEvent.TrackSubscribed, (track) => track.kind === Track.Kind.Audio && track.attach())
-            .on(RoomEvent.TrackUnsubscribed, (track: RemoteTrack) => track.kind === Track.Kind.Audio && track.detach())
-            .on(RoomEvent.Reconnecting, () => this.set({ ...this.getSnapshot(), status: "reconnecting" }))
-            .on(RoomEvent.Reconnected, () => this.set({ ...this.getSnapshot(), status: "joined" }))
-            .on(RoomEvent.Disconnected, (reason) => void this.#onDisconnected(reason));
-        for (const event of REFRESHING) call.on(event, this.#update);
+        this.#media.subscribe(() => this.#refresh());
         globalThis.addEventListener("pagehide", this.#onPageHidden);
     }
 
@@ -195,8 +194,10 @@ export class ActiveCall extends Store<ActiveCallState> {
             void this.#session.ensureRecalculateSessionMembers();
     };
 
-    readonly #onEvent = async (event: MatrixEvent): Promise<void> => {
+    readonly #onEvent = async (event: MatrixEvent, _room: unknown, isHistory?: boolean): Promise<void> => {
+        if (isHistory) return;
         if (event.isEncrypted()) await this.sdk.decryptEventIfNeeded(event).catch(() => undefined);
+        this.gestures.receive(event);
         if (!this.direct || !isCallEvent(event) || event.getSender() === this.#room.myUserId) return;
         const declined = declinedInvitation(toCallEvent(event));
         if (declined && declined === this.#invitationId) this.#end("declined");
@@ -214,44 +215,37 @@ export class ActiveCall extends Store<ActiveCallState> {
         const before = this.#others;
         this.#others = this.#session.memberships.filter((member) => member.userId !== me).length;
         if (this.direct && before > 0 && this.#others === 0) this.#end("over");
+        this.gestures.loadHands();
         this.#update();
     }
 
-    async #onDisconnected(reason: DisconnectReason | undefined): Promise<void> {
-        if (this.#isEnded() || this.getSnapshot().status === "joining") return;
-        const final = reason === undefined ? undefined : FINAL[reason];
-        if (final) return this.#end(final);
-        this.set({ ...this.getSnapshot(), status: "reconnecting" });
-        const { microphone, camera } = this.getSnapshot();
-        const until = Date.now() + RECONNECT_MS;
-        for (
-            let wait = 250;
-            Date.now() < until && !this.#isEnded();
-            wait = Math.min(2 * wait, RECONNECT_PAUSE_MAX_MS)
-        ) {
-            try {
-                const { url, token } = await callAccess(this.sdk, this.roomId);
-                await this.#call.connect(url, token);
-                this.set({ ...this.getSnapshot(), status: "joined" });
-                await Promise.all([microphone && this.setMicrophone(true), camera && this.setCamera(true)]);
-                return;
-            } catch (error) {
-                if (toFailure(error).kind === "forbidden") return this.#end("removed");
-                await pause(wait);
-            }
-        }
-        this.#end("failed", "offline");
+    #onConnected(): void {
+        clearTimeout(this.#interruption);
+        if (this.#isEnded()) return;
+        this.#connected = true;
+        this.set({ ...this.getSnapshot(), status: "joined", since: this.getSnapshot().since ?? Date.now() });
+        this.#update();
+    }
+
+    #onInterrupted(): void {
+        if (!this.#connected) return;
+        this.#connected = false;
+        const show = (): void => this.set({ ...this.getSnapshot(), status: "reconnecting" });
+        this.#interruption = setTimeout(show, INTERRUPTION_SHOWN_AFTER_MS);
+        this.#update();
     }
 
     #refresh(): void {
         if (this.#isEnded()) return;
-        const own = this.#call.localParticipant;
+        const media = this.#media.getSnapshot();
+        const room = this.#connected ? (this.#connection?.room ?? null) : null;
         this.set({
             ...this.getSnapshot(),
-            participants: participantsOf(this.#call, this.#session, this.#room),
-            microphone: own.isMicrophoneEnabled,
-            camera: own.isCameraEnabled,
-            screen: own.isScreenShareEnabled,
+            participants: this.#participants.update(room, media),
+            microphone: media.microphone !== null && !media.muted,
+            camera: media.camera !== null,
+            screen: media.screen !== null,
+            problem: media.problem,
         });
     }
 
@@ -269,29 +263,16 @@ export class ActiveCall extends Store<ActiveCallState> {
 
     async #release(): Promise<void> {
         clearTimeout(this.#unanswered);
+        clearTimeout(this.#interruption);
         this.#room.off(MatrixRoomEvent.Timeline, this.#onEvent);
         this.sdk.off(RoomStateEvent.Events, this.#onState);
         globalThis.removeEventListener("pagehide", this.#onPageHidden);
-        await Promise.all([
-            this.#session.leaveRoomSession(LEAVE_TIMEOUT_MS).catch(() => false),
-            this.#call.disconnect().catch(() => undefined),
-        ]);
+        this.#failover.stop();
+        this.talk.stop();
+        this.#media.stop();
+        this.#token.stop();
+        await this.#session.leaveRoomSession(LEAVE_TIMEOUT_MS).catch(() => false);
         await this.#session.stop();
-        this.#worker?.terminate();
+        this.#keys?.stop();
     }
 }
-
-const REFRESHING = [
-    RoomEvent.ParticipantConnected,
-    RoomEvent.ParticipantDisconnected,
-    RoomEvent.TrackSubscribed,
-    RoomEvent.TrackUnsubscribed,
-    RoomEvent.TrackMuted,
-    RoomEvent.TrackUnmuted,
-    RoomEvent.LocalTrackPublished,
-    RoomEvent.LocalTrackUnpublished,
-    RoomEvent.ActiveSpeakersChanged,
-    RoomEvent.ConnectionQualityChanged,
-    RoomEvent.Connected,
-    RoomEvent.Reconnected,
-] as const;

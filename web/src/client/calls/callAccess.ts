@@ -5,6 +5,8 @@ import { networkFetch } from "../network.ts";
 import { request } from "../request.ts";
 
 const SERVICE = "/_alphorn/v1/calls";
+/** Tokens are valid for six hours. */
+const RENEW_INTERVAL_MS = 3_600_000;
 
 export interface CallTransport extends Record<string, unknown> {
     type: "livekit";
@@ -25,20 +27,50 @@ export async function callTransport(client: MatrixClient): Promise<CallTransport
     return found.rtc_transports?.[0] ?? { type: "livekit", livekit_service_url: client.baseUrl + SERVICE };
 }
 
-export interface CallAccess {
-    url: string;
-    token: string;
+/** Returns the address of the call service on a node. */
+export const socketUrl = (node: string): string => node.replace(/^http/, "ws") + SERVICE;
+
+/**
+ * The token of a call, which all nodes accept. It is renewed in advance, because a new one needs a write to the log, and
+ * that can take seconds just when a node has failed.
+ */
+export class CallToken {
+    #token: string | null = null;
+    readonly #timer = setInterval(() => this.#renew().catch(() => undefined), RENEW_INTERVAL_MS);
+
+    constructor(
+        private readonly client: MatrixClient,
+        private readonly roomId: string,
+    ) {}
+
+    async get(): Promise<string> {
+        return this.#token ?? this.#renew();
+    }
+
+    /** Forgets a token that the server has refused. */
+    discard(): void {
+        this.#token = null;
+    }
+
+    stop(): void {
+        clearInterval(this.#timer);
+    }
+
+    async #renew(): Promise<string> {
+        this.#token = await requestToken(this.client, this.roomId);
+        return this.#token;
+    }
 }
 
-export async function callAccess(client: MatrixClient, roomId: string): Promise<CallAccess> {
+async function requestToken(client: MatrixClient, roomId: string): Promise<string> {
     const openid_token = await client.getOpenIdToken();
     const response = await networkFetch(`${client.baseUrl}${SERVICE}/sfu/get`, {
         method: "POST",
         headers: { "Content-Type": "application/json" },
         body: JSON.stringify({ room: roomId, openid_token, device_id: client.getDeviceId() }),
     });
+    if (response.status === 401) throw new Failure("forbidden");
     const answer = (await response.json().catch(() => ({}))) as { jwt?: unknown; errcode?: unknown };
     if (typeof answer.jwt !== "string") throw response.ok ? new Failure("unknown") : failureOf(answer.errcode);
-    // The page may only connect to its own server, and that may be another address than the public one.
-    return { url: `${client.baseUrl.replace(/^http/, "ws")}${SERVICE}`, token: answer.jwt };
+    return answer.jwt;
 }

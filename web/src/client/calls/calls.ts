@@ -10,6 +10,7 @@ import {
     type MatrixEvent,
     type Room,
 } from "matrix-js-sdk";
+import type { CallNodes } from "../../continuity/callFailover.ts";
 import {
     CALL_DECLINE,
     CALL_MEMBER,
@@ -57,6 +58,7 @@ export class Calls {
 
     constructor(
         readonly sdk: MatrixClient,
+        private readonly nodes: CallNodes,
         readonly isDirect: (roomId: string) => boolean,
     ) {
         sdk.on(RoomStateEvent.Events, (event) => {
@@ -80,11 +82,11 @@ export class Calls {
         await this.active.getSnapshot()?.leave();
         await this.#allowCalls(roomId);
         const { ActiveCall } = await loadWithRetry(() => import("./activeCall.ts"));
-        const call = new ActiveCall(this.sdk, roomId, this.isDirect(roomId), () => {
+        const call = new ActiveCall(this.sdk, this.nodes, roomId, this.isDirect(roomId), () => {
             if (this.active.getSnapshot() === call) this.active.set(null);
         });
         this.active.set(call);
-        await call.join(options);
+        void call.join(options);
     }
 
     /** In rooms that other clients created, members may not take part in calls until an administrator has allowed it. */
@@ -105,6 +107,18 @@ export class Calls {
         await withFailure(() =>
             this.sdk.sendEvent(roomId, CALL_DECLINE as never, { "m.relates_to": relation } as never),
         );
+    }
+
+    /** The people in the call of a room. */
+    peopleIn(roomId: string): Person[] {
+        const room = this.sdk.getRoom(roomId);
+        const ids = new Set(
+            this.running
+                .getSnapshot()
+                .get(roomId)
+                ?.map((member) => member.userId),
+        );
+        return room ? [...ids].map((id) => personOf(room, id)) : [];
     }
 
     /** The calls that this device knows, latest first. */

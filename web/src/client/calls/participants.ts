@@ -4,6 +4,8 @@ import type { MatrixRTCSession } from "matrix-js-sdk/lib/matrixrtc/MatrixRTCSess
 import { ConnectionQuality, Track, type Participant, type Room } from "livekit-client";
 import type { Person } from "../../model/timeline.ts";
 import { personOf } from "../timeline/eventToItem.ts";
+import type { Gesture, Gestures } from "./gestures.ts";
+import type { LocalMediaState } from "./localMedia.ts";
 
 /** A picture that a view can show. */
 export interface Picture {
@@ -11,7 +13,7 @@ export interface Picture {
     attach(element: HTMLVideoElement): () => void;
 }
 
-export interface CallParticipant {
+export interface CallParticipant extends Gesture {
     /** The device: somebody can take part with several. */
     id: string;
     person: Person;
@@ -20,11 +22,13 @@ export interface CallParticipant {
     muted: boolean;
     camera: Picture | null;
     screen: Picture | null;
+    /** This device's line is too thin for the participant's pictures. */
+    paused: boolean;
     /** The connection of this participant is bad, or broken. */
     line: "good" | "weak" | "lost";
 }
 
-const pictures = new WeakMap<Track, Picture>();
+const pictures = new WeakMap<Track | MediaStreamTrack, Picture>();
 
 /** The same object for each track, so that views do not attach it again. */
 function pictureOf(participant: Participant, source: Track.Source): Picture | null {
@@ -55,18 +59,70 @@ const LINES: Partial<Record<ConnectionQuality, CallParticipant["line"]>> = {
     [ConnectionQuality.Lost]: "lost",
 };
 
-/** All participants, in the order in which they joined. This user is the last one. */
-export function participantsOf(call: Room, session: MatrixRTCSession, room: MatrixRoom): CallParticipant[] {
-    const joinedAt = (one: Participant): number => one.joinedAt?.getTime() ?? 0;
-    const others = [...call.remoteParticipants.values()].sort((a, b) => joinedAt(a) - joinedAt(b));
-    return [...others, call.localParticipant].map((one) => ({
-        id: one.identity,
-        person: personOf(room, one.isLocal ? room.myUserId : userIdOf(one, session)),
-        own: one.isLocal,
-        speaking: one.isSpeaking,
-        muted: !one.isMicrophoneEnabled,
-        camera: pictureOf(one, Track.Source.Camera),
-        screen: pictureOf(one, Track.Source.ScreenShare),
-        line: LINES[one.connectionQuality] ?? "good",
-    }));
+/** The picture of this device, which does not depend on a connection. */
+function ownPicture(track: MediaStreamTrack | null): Picture | null {
+    if (!track) return null;
+    const picture = pictures.get(track) ?? {
+        attach: (element: HTMLVideoElement) => {
+            element.srcObject = new MediaStream([track]);
+            return () => {
+                element.srcObject = null;
+            };
+        },
+    };
+    pictures.set(track, picture);
+    return picture;
+}
+
+/** Remembers the participants, so that those who change to another node keep their place. */
+export class ParticipantList {
+    readonly #others = new Map<string, CallParticipant>();
+
+    constructor(
+        private readonly session: MatrixRTCSession,
+        private readonly room: MatrixRoom,
+        private readonly gestures: Gestures,
+    ) {}
+
+    /** Returns all participants in the order of their arrival, and this user last. `call` is null between connections. */
+    update(call: Room | null, media: LocalMediaState): CallParticipant[] {
+        const members = new Set(this.session.memberships.map((member) => member.rtcBackendIdentity));
+        const absent = { speaking: false, camera: null, screen: null, paused: false, reaction: null };
+        for (const [id, one] of this.#others) {
+            if (call?.remoteParticipants.has(id)) continue;
+            if (members.has(id)) this.#others.set(id, { ...one, ...absent, line: call ? "lost" : one.line });
+            else this.#others.delete(id);
+        }
+        for (const [id, one] of call?.remoteParticipants ?? []) this.#others.set(id, this.#describe(one));
+        const own: CallParticipant = {
+            id: "own",
+            person: personOf(this.room, this.room.myUserId),
+            own: true,
+            speaking: call?.localParticipant.isSpeaking ?? false,
+            muted: media.muted || !media.microphone,
+            camera: ownPicture(media.camera),
+            screen: ownPicture(media.screen),
+            paused: false,
+            line: "good",
+            ...this.gestures.of(null),
+        };
+        return [...this.#others.values(), own];
+    }
+
+    #describe(one: Participant): CallParticipant {
+        return {
+            id: one.identity,
+            person: personOf(this.room, userIdOf(one, this.session)),
+            own: false,
+            speaking: one.isSpeaking,
+            muted: !one.isMicrophoneEnabled,
+            camera: pictureOf(one, Track.Source.Camera),
+            screen: pictureOf(one, Track.Source.ScreenShare),
+            paused: [...one.videoTrackPublications.values()].some(
+                ({ track, isMuted }) => !isMuted && track?.streamState === Track.StreamState.Paused,
+            ),
+            line: LINES[one.connectionQuality] ?? "good",
+            ...this.gestures.of(one.identity),
+        };
+    }
 }

@@ -14,6 +14,7 @@ const OverviewPage = lazy(() =>
     import("./operation/OverviewPage.tsx").then((file) => ({ default: file.OverviewPage })),
 );
 const NodesPage = lazy(() => import("./operation/NodesPage.tsx").then((file) => ({ default: file.NodesPage })));
+const CallsPage = lazy(() => import("./operation/CallsPage.tsx").then((file) => ({ default: file.CallsPage })));
 const StoragePage = lazy(() => import("./operation/StoragePage.tsx").then((file) => ({ default: file.StoragePage })));
 const MediaPage = lazy(() => import("./operation/MediaPage.tsx").then((file) => ({ default: file.MediaPage })));
 const RoomsPage = lazy(() => import("./rooms/RoomsPage.tsx").then((file) => ({ default: file.RoomsPage })));
@@ -63,6 +64,8 @@ function Section({ section, item, hidden }: { section: string; item?: string; hi
             return <OverviewPage />;
         case "nodes":
             return <NodesPage />;
+        case "calls":
+            return <CallsPage />;
         case "storage":
             return <StoragePage />;
         case "media":

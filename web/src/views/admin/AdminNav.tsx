@@ -5,6 +5,7 @@ import {
     HardDrive,
     KeyRound,
     MessagesSquare,
+    Phone,
     ScrollText,
     Server,
     SlidersHorizontal,
@@ -28,6 +29,7 @@ const GROUPS: readonly { words: TranslationKey; entries: readonly Entry[] }[] = 
         entries: [
             { section: "overview", words: "admin.overview", icon: Activity },
             { section: "nodes", words: "admin.nodes", icon: Server },
+            { section: "calls", words: "shell.calls", icon: Phone },
             { section: "storage", words: "admin.storage", icon: HardDrive },
             { section: "media", words: "admin.media", icon: Files },
         ],

@@ -1,5 +1,6 @@
 /** The current call: the whole window, or a small one above the page. */
 import { useEffect, useRef, useState } from "react";
+import { createPortal } from "react-dom";
 import type { ActiveCall, ActiveCallState, EndReason } from "../../client/calls/activeCall.ts";
 import type { CallParticipant } from "../../client/calls/participants.ts";
 import { useStore } from "../../design/useStore.ts";
@@ -11,6 +12,7 @@ import { CallControls } from "./CallControls.tsx";
 import { CallHeader } from "./CallHeader.tsx";
 import { CallStage, type Layout } from "./CallStage.tsx";
 import { minimised } from "./callView.ts";
+import { floatingWindow } from "./floatingWindow.ts";
 import { MiniCall } from "./MiniCall.tsx";
 import { problemText } from "./Lobby.tsx";
 import { useCallKeys } from "./useCallKeys.ts";
@@ -32,18 +34,25 @@ export function ActiveCallView({ call }: { call: ActiveCall }) {
     const [layout, setLayout] = useState<Layout>("grid");
     const screen = useRef<HTMLElement>(null);
     const words = useStatusText(state, call, room?.name ?? "");
-    const news = useArrivals(state.participants);
+    const news = useAnnouncements(state.participants);
     useCallKeys(call, !small);
     useEffect(() => {
         if (!small) screen.current?.focus();
+        return small ? () => floatingWindow.getSnapshot()?.close() : leaveFullScreen;
     }, [small]);
+    const floating = useStore(floatingWindow);
+    const mini = <MiniCall call={call} state={state} words={words} />;
     return (
         <>
             <p className="sr" role="status">
                 {news}
             </p>
             {small ? (
-                <MiniCall call={call} state={state} words={words} />
+                floating ? (
+                    createPortal(mini, floating.document.body)
+                ) : (
+                    mini
+                )
             ) : (
                 <section
                     ref={screen}
@@ -58,7 +67,7 @@ export function ActiveCallView({ call }: { call: ActiveCall }) {
                         state={state}
                         layout={layout}
                         onLayout={setLayout}
-                        onFullScreen={() => void toggleFullScreen(screen.current)}
+                        onFullScreen={toggleFullScreen}
                     />
                     <CallStage participants={state.participants} layout={layout} />
                     <p className="call-status" role="status">
@@ -76,36 +85,51 @@ export function ActiveCallView({ call }: { call: ActiveCall }) {
     );
 }
 
-async function toggleFullScreen(element: HTMLElement | null): Promise<void> {
-    if (document.fullscreenElement) await document.exitFullscreen().catch(() => undefined);
-    else await element?.requestFullscreen().catch(() => undefined);
+/** The whole page fills the screen, because menus are outside the element of the call. */
+function toggleFullScreen(): void {
+    if (document.fullscreenElement) leaveFullScreen();
+    else document.documentElement.requestFullscreen().catch(() => undefined);
+}
+
+function leaveFullScreen(): void {
+    if (document.fullscreenElement) document.exitFullscreen().catch(() => undefined);
 }
 
 /** One sentence about the call, or nothing while all is well. */
 function useStatusText(state: ActiveCallState, call: ActiveCall, name: string): string {
     const t = useTranslation();
     const { status, ended, failure, participants } = state;
+    const talk = useStore(call.talk);
     if (status === "ended") {
         if (!ended) return "";
         return `${t(REASONS[ended], { name })}${failure ? ` ${t(errorMessage(failure))}` : ""}`;
     }
     if (status === "reconnecting") return t("calls.reconnecting");
     if (status === "joining") return call.direct ? t("calls.calling", { name }) : t("calls.joining");
-    if (participants.some((one) => !one.own)) return "";
+    const speaker = talk.enabled && participants.find((one) => one.id === talk.speaker);
+    if (speaker) return t("calls.talkOther", { name: speaker.person.name });
+    if (participants.some((one) => one.paused)) return t("calls.thin");
+    if (participants.some((one) => !one.own)) return talk.enabled ? t("calls.talkHint") : "";
     return call.direct ? t("calls.calling", { name }) : t("calls.alone");
 }
 
-/** Tells screen readers who has come and gone. */
-function useArrivals(participants: readonly CallParticipant[]): string {
+/** Tells screen readers who has come and gone, raised a hand, or reacted. */
+function useAnnouncements(participants: readonly CallParticipant[]): string {
     const t = useTranslation();
     const [news, setNews] = useState("");
-    const known = useRef<ReadonlyMap<string, string>>(new Map());
+    const known = useRef<readonly CallParticipant[]>([]);
     useEffect(() => {
-        const now = new Map(participants.filter((one) => !one.own).map((one) => [one.id, one.person.name]));
-        const joined = [...now].filter(([id]) => !known.current.has(id)).map(([, name]) => t("calls.joined", { name }));
-        const left = [...known.current].filter(([id]) => !now.has(id)).map(([, name]) => t("calls.left", { name }));
+        const now = participants.filter((one) => !one.own);
+        const left = known.current.filter(({ id }) => !now.some((one) => one.id === id));
+        const lines = left.map(({ person: { name } }) => t("calls.left", { name }));
+        for (const { id, person, hand, reaction } of now) {
+            const before = known.current.find((one) => one.id === id);
+            if (!before) lines.push(t("calls.joined", { name: person.name }));
+            if (hand && !before?.hand) lines.push(t("calls.handRaised", { name: person.name }));
+            if (reaction && reaction !== before?.reaction) lines.push(`${person.name} ${reaction}`);
+        }
         known.current = now;
-        if (joined.length + left.length > 0) setNews([...joined, ...left].join(". "));
+        if (lines.length > 0) setNews(lines.join(". "));
     }, [participants, t]);
     return news;
 }

@@ -4,20 +4,20 @@ import type { RoomSummary } from "../../model/roomSummary.ts";
 import { Button, IconButton } from "../../design/Button.tsx";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
 import { useStore } from "../../design/useStore.ts";
+import { MxcAvatar } from "../MxcAvatar.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { startCall, useCalls } from "./callsOf.ts";
 import { minimised } from "./callView.ts";
+
+const FACES_MAX = 3;
 
 export default function CallButtons({ room }: { room: RoomSummary }) {
     const t = useTranslation();
     const phone = useMedia(PHONE);
     const calls = useCalls();
     const active = useStore(calls.active);
-    const count = new Set(
-        useStore(calls.running)
-            .get(room.id)
-            ?.map((member) => member.userId),
-    ).size;
+    const people = useStore(calls.running).has(room.id) ? calls.peopleIn(room.id) : [];
+    const count = people.length;
     if (active?.roomId === room.id) {
         return (
             <Button size="small" variant="primary" onClick={() => minimised.set(false)}>
@@ -33,11 +33,18 @@ export default function CallButtons({ room }: { room: RoomSummary }) {
                 size="small"
                 variant="primary"
                 aria-label={label}
-                title={label}
+                title={people.map((person) => person.name).join(", ")}
                 onClick={() => startCall(calls, room.id, false)}
             >
                 <Phone className="i s" aria-hidden="true" />
                 {t("calls.join")}
+                {!phone && (
+                    <span className="call-faces" aria-hidden="true">
+                        {people.slice(0, FACES_MAX).map(({ id, name, avatar }) => (
+                            <MxcAvatar key={id} id={id} name={name} mxc={avatar} size="x" />
+                        ))}
+                    </span>
+                )}
             </Button>
         );
     }

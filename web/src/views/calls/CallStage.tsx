@@ -1,7 +1,8 @@
 /** The pictures of a call: a shared screen or the speaker next to the others, or all in the same size. */
-import { MicOff, ScreenShare } from "lucide-react";
+import { Hand, MicOff, Pin, PinOff, ScreenShare } from "lucide-react";
 import { useEffect, useRef, useState, type CSSProperties } from "react";
 import type { CallParticipant, Picture } from "../../client/calls/participants.ts";
+import { IconButton } from "../../design/Button.tsx";
 import { Name } from "../../design/Name.tsx";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { Trans } from "../Trans.tsx";
@@ -21,7 +22,7 @@ export function CallStage({ participants, layout }: CallStageProps) {
     const speaker = useSpeaker(participants);
     const large = participants.find((one) => one.id === pinned) ?? (layout === "speaker" ? speaker : undefined);
     const pin = (id: string): void => setPinned((before) => (before === id ? null : id));
-    if (sharing?.screen) {
+    if (sharing?.screen && large?.id !== pinned) {
         return (
             <div className="call-stage beside">
                 <section className="call-screen" aria-label={t("calls.screenOf", { name: sharing.person.name })}>
@@ -33,21 +34,21 @@ export function CallStage({ participants, layout }: CallStageProps) {
                         </span>
                     </span>
                 </section>
-                <Tiles participants={participants} onPin={pin} />
+                <Tiles participants={participants} pinned={pinned} onPin={pin} />
             </div>
         );
     }
     if (large && participants.length > 1) {
         return (
             <div className="call-stage beside">
-                <Tiles participants={[large]} onPin={pin} />
-                <Tiles participants={participants.filter((one) => one !== large)} onPin={pin} />
+                <Tiles participants={[large]} pinned={pinned} onPin={pin} />
+                <Tiles participants={participants.filter((one) => one !== large)} pinned={pinned} onPin={pin} />
             </div>
         );
     }
     return (
         <div className="call-stage">
-            <Tiles participants={participants} onPin={pin} />
+            <Tiles participants={participants} pinned={pinned} onPin={pin} />
         </div>
     );
 }
@@ -62,21 +63,29 @@ function useSpeaker(participants: readonly CallParticipant[]): CallParticipant |
     return speaking ?? participants.find((one) => one.id === last.current) ?? participants.find((one) => !one.own);
 }
 
-function Tiles({ participants, onPin }: { participants: readonly CallParticipant[]; onPin: (id: string) => void }) {
+interface PinProps {
+    pinned: string | null;
+    onPin: (id: string) => void;
+}
+
+function Tiles({ participants, ...pin }: { participants: readonly CallParticipant[] } & PinProps) {
     const columns = Math.ceil(Math.sqrt(participants.length));
     return (
         <ul className="call-tiles" style={{ "--columns": columns } as CSSProperties}>
             {participants.map((one) => (
-                <Tile key={one.id} participant={one} onPin={onPin} />
+                <Tile key={one.id} participant={one} {...pin} />
             ))}
         </ul>
     );
 }
 
-function Tile({ participant, onPin }: { participant: CallParticipant; onPin: (id: string) => void }) {
+function Tile({ participant, pinned, onPin }: { participant: CallParticipant } & PinProps) {
     const t = useTranslation();
-    const { id, person, own, speaking, muted, camera, line } = participant;
-    const classes = ["call-tile", speaking ? "speaks" : "", line === "lost" ? "lost" : ""].filter(Boolean).join(" ");
+    const { id, person, own, speaking, muted, camera, paused, line, hand, reaction } = participant;
+    const PinIcon = pinned === id ? PinOff : Pin;
+    const classes = ["call-tile", speaking ? "speaks" : "", line === "lost" ? "lost" : "", paused ? "paused" : ""]
+        .filter(Boolean)
+        .join(" ");
     const notes = [
         own ? t("calls.you") : "",
         line === "weak" && !own ? t("calls.weak") : "",
@@ -84,11 +93,25 @@ function Tile({ participant, onPin }: { participant: CallParticipant; onPin: (id
     ].filter(Boolean);
     return (
         <li className={classes} onDoubleClick={() => onPin(id)} data-user={person.id}>
-            {camera ? (
-                <Video picture={camera} own={own} />
-            ) : (
-                <MxcAvatar id={person.id} name={person.name} mxc={person.avatar} size="xl" />
-            )}
+            {/* A paused picture stays attached. Otherwise the server would never resume it. */}
+            {camera && <Video picture={camera} own={own} />}
+            {(!camera || paused) && <MxcAvatar id={person.id} name={person.name} mxc={person.avatar} size="xl" />}
+            <span className="call-gestures">
+                {hand && (
+                    <span className="call-hand" role="img" aria-label={t("calls.handRaised", { name: person.name })}>
+                        <Hand className="i" aria-hidden="true" />
+                    </span>
+                )}
+                {reaction}
+            </span>
+            <IconButton
+                className="call-pin"
+                label={t("calls.pin", { name: person.name })}
+                aria-pressed={pinned === id}
+                onClick={() => onPin(id)}
+            >
+                <PinIcon className="i s" aria-hidden="true" />
+            </IconButton>
             <span className="call-name">
                 {muted && (
                     <>

@@ -14,8 +14,10 @@ import type { TranslationKey } from "../../i18n/i18n.ts";
 import { useClient } from "../ClientContext.ts";
 import { Link } from "../Link.tsx";
 import { MxcAvatar } from "../MxcAvatar.tsx";
+import { router } from "../router.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { startCall, useCalls } from "./callsOf.ts";
+import { LineTest } from "./LineTest.tsx";
 import "./calls.css";
 
 const SHOWN_MAX = 100;
@@ -27,7 +29,7 @@ const OUTCOMES: Record<CallOutcome, TranslationKey> = {
     made: "calls.made",
 };
 
-export default function CallsPage() {
+export default function CallsPage({ test }: { test?: boolean }) {
     const t = useTranslation();
     const client = useClient();
     const calls = useCalls();
@@ -39,8 +41,12 @@ export default function CallsPage() {
     return (
         <>
             <header>
-                <h2>{t("shell.calls")}</h2>
+                <h2 className="grow">{t("shell.calls")}</h2>
+                <Button size="small" onClick={() => router.go({ page: "calls", test: true })}>
+                    {t("calls.lineTest")}
+                </Button>
             </header>
+            {test && <LineTest onClose={() => router.go({ page: "calls" })} />}
             <div className="call-list">
                 {now.length + past.length === 0 && (
                     <EmptyState title={t("calls.none")}>{t("calls.noneWhy")}</EmptyState>

@@ -3,13 +3,16 @@ import { Maximize2, Mic, MicOff, PhoneOff } from "lucide-react";
 import type { ActiveCall, ActiveCallState } from "../../client/calls/activeCall.ts";
 import { IconButton } from "../../design/Button.tsx";
 import { Name } from "../../design/Name.tsx";
+import { useStore } from "../../design/useStore.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { Video } from "./CallStage.tsx";
 import { minimised } from "./callView.ts";
+import { TalkButton } from "./TalkButton.tsx";
 
 export function MiniCall({ call, state, words }: { call: ActiveCall; state: ActiveCallState; words: string }) {
     const t = useTranslation();
+    const talk = useStore(call.talk);
     const others = state.participants.filter((one) => !one.own);
     const shown = others.find((one) => one.screen) ?? others.find((one) => one.speaking) ?? others[0];
     const picture = shown?.screen ?? shown?.camera;
@@ -23,17 +26,21 @@ export function MiniCall({ call, state, words }: { call: ActiveCall; state: Acti
             </div>
             <p className="sm ell">{words || (shown && <Name of={shown.person.name} />)}</p>
             <div className="row">
-                <IconButton
-                    label={t(state.microphone ? "calls.mute" : "calls.muted")}
-                    aria-pressed={!state.microphone}
-                    onClick={() => void call.setMicrophone(!state.microphone)}
-                >
-                    {state.microphone ? (
-                        <Mic className="i" aria-hidden="true" />
-                    ) : (
-                        <MicOff className="i" aria-hidden="true" />
-                    )}
-                </IconButton>
+                {talk.enabled ? (
+                    <TalkButton talk={call.talk} />
+                ) : (
+                    <IconButton
+                        label={t(state.microphone ? "calls.mute" : "calls.muted")}
+                        aria-pressed={!state.microphone}
+                        onClick={() => void call.setMicrophone(!state.microphone)}
+                    >
+                        {state.microphone ? (
+                            <Mic className="i" aria-hidden="true" />
+                        ) : (
+                            <MicOff className="i" aria-hidden="true" />
+                        )}
+                    </IconButton>
+                )}
                 <IconButton label={t("calls.back")} onClick={() => minimised.set(false)}>
                     <Maximize2 className="i" aria-hidden="true" />
                 </IconButton>

@@ -13,7 +13,8 @@ const known = new WeakMap<AlphornClient, Calls>();
 function callsOf(client: AlphornClient): Calls {
     let calls = known.get(client);
     if (!calls) {
-        calls = new Calls(client.sdk, (roomId) => client.rooms.find(roomId)?.kind === "person");
+        const isDirect = (roomId: string): boolean => client.rooms.find(roomId)?.kind === "person";
+        calls = new Calls(client.sdk, client.continuity.nodeSelector, isDirect);
         known.set(client, calls);
     }
     return calls;

@@ -1,8 +1,9 @@
-/** Keyboard shortcuts of a call: M, V, S, and Space to talk while muted. */
+/** Keyboard shortcuts of a call: M, V, S, H, and Space to talk while muted. */
 import { useEffect } from "react";
 import type { ActiveCall } from "../../client/calls/activeCall.ts";
+import { showError } from "../showError.ts";
 
-const TYPING = "input, textarea, select, [contenteditable]";
+const TYPING = "input, textarea, select, [contenteditable], [role=menu]";
 
 export function useCallKeys(call: ActiveCall, on: boolean): void {
     useEffect(() => {
@@ -15,20 +16,28 @@ export function useCallKeys(call: ActiveCall, on: boolean): void {
             if (event.key === "m") void call.setMicrophone(!microphone);
             else if (event.key === "v") void call.setCamera(!camera);
             else if (event.key === "s") void call.setScreen(!screen);
+            else if (event.key === "h") call.gestures.toggleHand().catch(showError);
             else if (event.key === " " && !microphone && !target.closest("button")) {
                 talking = true;
                 void call.setMicrophone(true);
             } else return;
             event.preventDefault();
         };
-        const released = ({ key }: KeyboardEvent): void => {
-            if (key !== " " || !talking) return;
+        const stopTalking = (): void => {
+            if (!talking) return;
             talking = false;
             void call.setMicrophone(false);
         };
+        const released = ({ key }: KeyboardEvent): void => {
+            if (key === " ") stopTalking();
+        };
+        // A window without the focus does not learn that the key was released.
+        addEventListener("blur", stopTalking);
         addEventListener("keydown", pressed);
         addEventListener("keyup", released);
         return () => {
+            stopTalking();
+            removeEventListener("blur", stopTalking);
             removeEventListener("keydown", pressed);
             removeEventListener("keyup", released);
         };

@@ -1,0 +1,150 @@
+// `npm run e2e:call-drill [-- FAULTS]`: an encrypted call on three nodes, of which one after the other fails. Nobody
+// presses anything. Each microphone plays its own pitch, and each page measures for how long it misses each of the others.
+// PEOPLE (6) and CAMERAS (2) set the size of the call. SLACK (1) multiplies the time limits, for slow machines.
+import assert from "node:assert/strict";
+import { loadavg } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
+import { Cluster } from "./cluster.mjs";
+import { Browser, signIn, until } from "./harness.mjs";
+import { connectionStatistics, longestSilences, recordPitches, seenColours, withMedia } from "./media.mjs";
+
+const PITCHES = [440, 700, 1000, 1230, 1560, 1870].slice(0, Number(process.env.PEOPLE ?? 6));
+const CAMERAS = Number(process.env.CAMERAS ?? 2);
+const SLACK = Number(process.env.SLACK ?? 1);
+const COLOURS = ["red", "green", "blue"];
+/** Long enough for all nodes and clients to notice a fault. */
+const OBSERVED_MS = 6_000;
+
+const FAULTS = {
+    kill: { silenceMaxMs: 1_500, inject: (node) => node.kill() },
+    freeze: { silenceMaxMs: 2_500, inject: (node) => node.freeze() },
+    drain: { silenceMaxMs: 1_500, inject: (node) => node.leave() },
+    // The log has no majority for longer than memberships of calls last without being renewed.
+    log: {
+        silenceMaxMs: 1_500,
+        inject: async (_node, cluster) => {
+            for (const node of cluster.nodes.slice(1)) node.freezeLog();
+            await sleep(20_000);
+        },
+    },
+};
+
+async function createRoom(cluster, people) {
+    const { room_id: room } = await cluster.node(0).api("POST", "/createRoom", people[0].token, {
+        name: "Ward",
+        preset: "public_chat",
+        initial_state: [{ type: "m.room.encryption", state_key: "", content: { algorithm: "m.megolm.v1.aes-sha2" } }],
+    });
+    for (const { token } of people)
+        await cluster.node(0).api("POST", `/rooms/${encodeURIComponent(room)}/join`, token, {});
+}
+
+async function startCall(cluster, browser) {
+    const people = [];
+    for (const [index, hz] of PITCHES.entries())
+        people.push({ ...(await cluster.person(`user${index}`)), hz, colour: COLOURS[index % 3], frameMs: 330 });
+    await createRoom(cluster, people);
+    for (const [index, person] of people.entries()) {
+        const options = { ...withMedia(person, { checked: true }), width: 800, height: 500 };
+        person.page = await browser.visit(cluster.node(index % 3), options);
+        person.page.on("websocket", (socket) => {
+            const { port } = new URL(socket.url());
+            person.node = cluster.nodes.find((node) => [node.url, node.direct].some((url) => url.endsWith(`:${port}`)));
+        });
+        await signIn(person.page, person);
+        await person.page.click('.rrow:has-text("Ward")');
+    }
+    for (const [index, { page, hz }] of people.entries()) {
+        const button = index === 0 ? 'button[aria-label="Call"]' : '.main > header button:has-text("Join")';
+        // The card that announces the call can cover the button.
+        await page.dispatchEvent(button, "click");
+        await page.waitForSelector('.call[data-status="joined"]');
+        if (index < CAMERAS) await page.click('.call-control:has-text("Camera")');
+        const others = PITCHES.filter((other) => other !== hz);
+        await recordPitches(page, others);
+    }
+    return people;
+}
+
+/** Waits until everybody hears and sees everybody else. */
+async function checkMedia(people) {
+    for (const { page, name } of people) {
+        for (const [index, other] of people.entries()) {
+            if (other.page === page) continue;
+            const isHeard = async () => (await longestSilences(page, Date.now() - 1_000))[other.hz] < 600;
+            await until(`${name} hears ${other.name}`, isHeard);
+            const video = page.locator(`.call-tile[data-user="${other.id}"] video`);
+            const isSeen = async () => (await seenColours(video)) === `${other.colour} white`;
+            if (index < CAMERAS) await until(`${name} sees ${other.name}`, isSeen);
+        }
+    }
+}
+
+/** Returns the longest silence of pairs with somebody from `affected`, and of all other pairs. */
+async function measure(people, affected, since) {
+    const longest = { moved: 0, others: 0 };
+    for (const listener of people) {
+        const silences = await longestSilences(listener.page, since);
+        for (const speaker of people.filter((one) => one !== listener)) {
+            const group = affected.includes(listener) || affected.includes(speaker) ? "moved" : "others";
+            longest[group] = Math.max(longest[group], silences[speaker.hz]);
+        }
+    }
+    return longest;
+}
+
+/** Injects a fault into the node of the first person, and repairs it. Returns whether the silence was short enough. */
+async function drill(cluster, people, name) {
+    const { node } = people[0];
+    const affected = people.filter((person) => person.node === node);
+    const since = Date.now();
+    await FAULTS[name].inject(node, cluster);
+    await sleep(OBSERVED_MS);
+    await checkMedia(people);
+    // The node that returns must not disturb the call either.
+    await cluster.recover();
+    await sleep(OBSERVED_MS);
+    await checkMedia(people);
+    const { moved, others } = await measure(people, affected, since);
+    const passed = Math.max(moved, others) <= FAULTS[name].silenceMaxMs * SLACK;
+    console.log(
+        `${name}: ${affected.length} of ${people.length} people on the node, silence ${moved} ms,`,
+        `between the others ${others} ms, load ${loadavg()[0].toFixed(1)} ... ${passed ? "ok" : "TOO LONG"}`,
+    );
+    return passed;
+}
+
+/** A membership that ends even for a moment would end a call between two people. */
+async function checkNobodyLeft(cluster, { token }) {
+    const get = (path) => cluster.node(0).api("GET", path, token);
+    const [room] = (await get("/joined_rooms")).joined_rooms;
+    const { chunk } = await get(`/rooms/${encodeURIComponent(room)}/messages?dir=b&limit=100`);
+    assert.equal(chunk.filter(({ type }) => type.endsWith(".call.member")).length, PITCHES.length);
+}
+
+/** Shows whether a missing stream was not sent, did not arrive, or was not decoded. */
+async function printStreams(browser) {
+    const columns = ["kind", "mid", "packetsSent", "packetsReceived", "packetsLost", "audioLevel", "framesDecoded"];
+    for (const page of browser.chromium.contexts().flatMap((context) => context.pages())) {
+        const streams = (await connectionStatistics(page)).filter(({ type }) => /^(in|out)bound-rtp/.test(type));
+        console.table(streams, columns);
+    }
+}
+
+const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(FAULTS);
+for (const name of names) assert.ok(name in FAULTS, `the faults are ${Object.keys(FAULTS).join(", ")}`);
+const cluster = await Cluster.start();
+const browser = await Browser.start({ shell: true });
+try {
+    const people = await startCall(cluster, browser);
+    await checkMedia(people);
+    for (const name of names) if (!(await drill(cluster, people, name))) process.exitCode = 1;
+    await checkNobodyLeft(cluster, people[0]);
+    assert.deepEqual(browser.faults, []);
+} catch (error) {
+    await printStreams(browser);
+    throw error;
+} finally {
+    await browser.stop();
+    await cluster.stop();
+}

@@ -1,0 +1,80 @@
+// `npm run e2e:call-network`: a call while the network loses packets, becomes thin, and blocks more and more. It runs in a
+// network namespace of its own, and needs root, iproute2 and nftables. IPV6=1 sends the media by IPv6.
+import assert from "node:assert/strict";
+import { execSync } from "node:child_process";
+import { networkInterfaces } from "node:os";
+import { setTimeout as sleep } from "node:timers/promises";
+import { localCandidate, wayOf } from "./firewall.mjs";
+import { Browser, Server, until } from "./harness.mjs";
+import { hears, longestSilences, recordPitches, seenColours } from "./media.mjs";
+import { ANNA, groupCall, join, press } from "./tests/calls.mjs";
+
+const ADDRESS = process.env.IPV6 ? "[2001:db8::1]" : "198.51.100.1";
+const OBSERVED_MS = 8_000;
+const RECOVERY_MAX_MS = 60_000;
+
+const run = (commands) => execSync(`set -e; ${commands}`, { stdio: "inherit" });
+const setRule = (rule) => run(`nft 'flush chain inet drill in; ${rule ? `add rule inet drill in ${rule}` : ""}'`);
+
+function createNetwork() {
+    assert.deepEqual(networkInterfaces(), {}, "this drill needs an empty network namespace");
+    run(`ip link set lo up
+        ip link add name eth0 type veth peer name eth1
+        ip address add 198.51.100.1/24 dev eth0
+        ip address add 2001:db8::1/64 dev eth0 nodad
+        ip link set eth0 up; ip link set eth1 up
+        ip route add default dev eth0; ip -6 route add default dev eth0
+        tc qdisc add dev lo root handle 1: htb
+        nft 'add table inet drill; add chain inet drill in { type filter hook input priority 0; }'
+        nft 'add chain inet drill out { type filter hook output priority 0; }'`);
+}
+
+function setBandwidth(kbits) {
+    run(`tc class replace dev lo parent 1: classid 1:2 htb rate ${kbits}kbit quantum 1500
+        tc qdisc replace dev lo parent 1:2 bfifo limit ${kbits * 40}`);
+}
+
+/** Prints how long it takes until the condition holds, and the longest silence until some seconds later. */
+async function observe(page, name, condition) {
+    const since = Date.now();
+    await until(name, condition, RECOVERY_MAX_MS);
+    const took = Date.now() - since;
+    await sleep(OBSERVED_MS);
+    await until(`${name}: the voice arrives`, () => hears(page, ANNA.hz));
+    console.log(`${name} after ${took} ms, longest silence ${(await longestSilences(page, since))[ANNA.hz]} ms`);
+}
+
+async function drill(world) {
+    const { a, b } = await groupCall(world, { noise: true, frameMs: 100 });
+    await press(a, "Camera");
+    await join(b);
+    await until("the voice arrives", () => hears(b, ANNA.hz));
+    await recordPitches(b, [ANNA.hz]);
+    const isPaused = () => b.isVisible('.call-status:has-text("Video is paused")');
+    const isSeen = async () =>
+        !(await isPaused()) && (await seenColours(b.locator(".call-tile video"))) === "red white";
+    await observe(b, "good line: picture", isSeen);
+    setRule("meta l4proto udp numgen random mod 20 0 drop");
+    await observe(b, "5% loss on each leg: picture", isSeen);
+    setRule("");
+    run(`nft add rule inet drill out udp dport ${(await localCandidate(b)).port} meta priority set 1:2`);
+    setBandwidth(100);
+    await observe(b, "100 kbit/s: picture paused", isPaused);
+    setBandwidth(10_000);
+    await observe(b, "10 Mbit/s: picture back", isSeen);
+    setRule("meta l4proto udp drop");
+    await observe(b, "UDP blocked: TCP or TLS", async () => (await wayOf(b)) !== "ice-udp");
+    setRule("meta l4proto { udp, tcp } th dport 3478 drop");
+    await observe(b, "only HTTPS: TLS", async () => (await wayOf(b)) === "turn-tls");
+}
+
+createNetwork();
+const server = await Server.start({ tls: true, settings: [`calls.listen=${ADDRESS}:3478`] });
+const browser = await Browser.start({ shell: true, flags: ["--ignore-certificate-errors"] });
+try {
+    await drill({ server, browser });
+    assert.deepEqual(browser.faults, []);
+} finally {
+    await browser.stop();
+    await server.stop();
+}

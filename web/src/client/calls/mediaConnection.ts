@@ -1,0 +1,141 @@
+/** The connection of a call to one node. It is never repaired: after a failure, a new one replaces it. */
+import {
+    ConnectionState,
+    DisconnectReason,
+    Room,
+    RoomEvent,
+    Track,
+    type RemoteTrack,
+    type RoomOptions,
+} from "livekit-client";
+import type { CallConnection, ConnectionEnd } from "../../continuity/callFailover.ts";
+import { socketUrl, type CallToken } from "./callAccess.ts";
+import type { CallKeys } from "./callKeys.ts";
+import { deviceChoice } from "./deviceCheck.ts";
+import type { LocalMedia, MediaSourceName } from "./localMedia.ts";
+import { TrackPublisher } from "./trackPublisher.ts";
+
+const ENDS: Partial<Record<DisconnectReason, ConnectionEnd>> = {
+    [DisconnectReason.DUPLICATE_IDENTITY]: "replaced",
+    [DisconnectReason.PARTICIPANT_REMOVED]: "removed",
+};
+
+/** Even a silent microphone sends a packet every 400 ms. */
+const AUDIBLE_MS = 500;
+const CHECK_INTERVAL_MS = 250;
+
+const CHANGES = [
+    RoomEvent.ParticipantConnected,
+    RoomEvent.ParticipantDisconnected,
+    RoomEvent.TrackSubscribed,
+    RoomEvent.TrackUnsubscribed,
+    RoomEvent.TrackMuted,
+    RoomEvent.TrackUnmuted,
+    RoomEvent.TrackStreamStateChanged,
+    RoomEvent.ActiveSpeakersChanged,
+    RoomEvent.ConnectionQualityChanged,
+] as const;
+
+/** What all connections of a call share. */
+export interface CallResources {
+    token: CallToken;
+    media: LocalMedia;
+    /** Null in rooms without encryption. */
+    keys: CallKeys | null;
+    onChange(): void;
+    onMessage(topic: string, sender: string, message: string): void;
+}
+
+export class MediaConnection implements CallConnection {
+    readonly room: Room;
+    readonly ended: Promise<ConnectionEnd>;
+    readonly #publishers: TrackPublisher[] = [];
+    readonly #voices = new Set<RemoteTrack>();
+    readonly #timer = setInterval(() => this.#checkMediaPath(), CHECK_INTERVAL_MS);
+    #end: (why: ConnectionEnd) => void = () => undefined;
+    #closed = false;
+
+    constructor(
+        private readonly node: string,
+        private readonly call: CallResources,
+    ) {
+        const { speaker } = deviceChoice.getSnapshot();
+        const options: RoomOptions = {
+            adaptiveStream: true,
+            dynacast: true,
+            audioOutput: speaker ? { deviceId: speaker } : undefined,
+            publishDefaults: { videoCodec: "vp8", dtx: true, red: false, simulcast: true },
+            // LiveKit's client would return to the same node.
+            reconnectPolicy: { nextRetryDelayInMs: () => null },
+            disconnectOnPageLeave: false,
+        };
+        this.room = call.keys?.createRoom(options) ?? new Room(options);
+        this.ended = new Promise((resolve) => {
+            this.#end = resolve;
+        });
+        this.room
+            .on(RoomEvent.TrackSubscribed, (track) => this.#play(track))
+            .on(RoomEvent.TrackUnsubscribed, (track) => this.#voices.delete(track) && track.detach())
+            .on(RoomEvent.Disconnected, (reason) => this.#end((reason && ENDS[reason]) || "lost"))
+            .on(RoomEvent.DataReceived, (bytes, sender, _kind, topic) => {
+                if (sender && topic) call.onMessage(topic, sender.identity, new TextDecoder().decode(bytes));
+            })
+            // The voice is negotiated while the media connection is being established.
+            .once(RoomEvent.SignalConnected, () => this.#publish("microphone"));
+        for (const event of CHANGES) this.room.on(event, call.onChange);
+    }
+
+    async open(): Promise<void> {
+        if (this.call.keys) await this.room.setE2EEEnabled(true);
+        const token = await this.call.token.get();
+        if (this.#closed) return;
+        try {
+            await this.room.connect(socketUrl(this.node), token);
+        } catch (error) {
+            if ((error as { status?: number }).status === 401) this.call.token.discard();
+            throw error;
+        }
+        for (const name of ["camera", "screen", "screenSound"] as const) this.#publish(name);
+    }
+
+    /** Sends a message to all participants. It is lost if the connection fails. */
+    send(topic: string, message: string): void {
+        const bytes = new TextEncoder().encode(message);
+        this.room.localParticipant.publishData(bytes, { topic, reliable: true }).catch(() => undefined);
+    }
+
+    isAudible(): boolean {
+        const now = performance.timeOrigin + performance.now();
+        const sources = [...this.#voices].flatMap((voice) => voice.receiver?.getSynchronizationSources() ?? []);
+        return sources.some(({ timestamp }) => Math.abs(now - timestamp) < AUDIBLE_MS);
+    }
+
+    close(): void {
+        this.#closed = true;
+        clearInterval(this.#timer);
+        // A room that closes tells the encryption worker to forget its tracks, which the next room may already receive.
+        this.room.removeAllListeners();
+        for (const publisher of this.#publishers) publisher.stop();
+        for (const voice of this.#voices) voice.detach();
+        this.room.disconnect().catch(() => undefined);
+    }
+
+    /** When the network changes, LiveKit's client would wait ten more seconds for the old path to recover. */
+    #checkMediaPath(): void {
+        const { state, engine } = this.room;
+        if (state !== ConnectionState.Connected) return;
+        if (engine.pcManager?.publisher.getICEConnectionState() === "disconnected") this.#end("lost");
+    }
+
+    #publish(name: MediaSourceName): void {
+        if (this.#closed) return;
+        const failed = (): void => this.#end("lost");
+        this.#publishers.push(new TrackPublisher(this.room.localParticipant, this.call.media, name, failed));
+    }
+
+    #play(track: RemoteTrack): void {
+        if (track.kind !== Track.Kind.Audio) return;
+        this.#voices.add(track);
+        track.attach();
+    }
+}
