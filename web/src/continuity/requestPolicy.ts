@@ -21,6 +21,7 @@ const REPEATABLE_POSTS: readonly RegExp[] = [
     /\/media\/v3\/(upload|create)$/,
     /\/org\.matrix\.(msc3575|simplified_msc3575)\/sync$/,
     /\/room_keys\/version$/,
+    /\/_alphorn\/v1\/alerts(\/audiences\/preview|\/[^/]+\/(end|withdraw|escalate))?$/,
 ];
 
 export interface RequestPolicy {

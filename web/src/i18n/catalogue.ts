@@ -13,6 +13,7 @@ import type adminRecovery from "./adminRecovery.en.json";
 import type adminRooms from "./adminRooms.en.json";
 import type adminSettings from "./adminSettings.en.json";
 import type adminTokens from "./adminTokens.en.json";
+import type alerts from "./alerts.en.json";
 import type audit from "./audit.en.json";
 import type calls from "./calls.en.json";
 import type composer from "./composer.en.json";
@@ -53,6 +54,7 @@ export interface Catalogue {
     adminRooms: typeof adminRooms;
     adminSettings: typeof adminSettings;
     adminTokens: typeof adminTokens;
+    alerts: typeof alerts;
     audit: typeof audit;
     calls: typeof calls;
     composer: typeof composer;

@@ -32,6 +32,12 @@ const LAZY_LOADERS = {
         de: () => import("./languages/admin/de.ts"),
         it: () => import("./languages/admin/it.ts"),
     },
+    alerts: {
+        en: () => import("./languages/alerts/en.ts"),
+        fr: () => import("./languages/alerts/fr.ts"),
+        de: () => import("./languages/alerts/de.ts"),
+        it: () => import("./languages/alerts/it.ts"),
+    },
     keys: {
         en: () => import("./languages/keys/en.ts"),
         fr: () => import("./languages/keys/fr.ts"),

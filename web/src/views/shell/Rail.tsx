@@ -6,6 +6,7 @@ import { unreadConversations } from "../../model/roomSummary.ts";
 import { Logo } from "../../design/Logo.tsx";
 import { useStore } from "../../design/useStore.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
+import { alertBadge } from "../alerts/alertBadge.ts";
 import { useClient } from "../ClientContext.ts";
 import { Link } from "../Link.tsx";
 import { useTranslation } from "../useTranslation.ts";
@@ -28,6 +29,7 @@ function useEntries(): Entry[] {
     const client = useClient();
     const rooms = useStore(client.rooms);
     const administrator = useAdministrator();
+    const alerts = useStore(alertBadge);
     const all: Entry[] = [
         {
             to: { page: "chats" },
@@ -36,7 +38,7 @@ function useEntries(): Entry[] {
             icon: MessageSquare,
             badge: unreadConversations(rooms),
         },
-        { to: { page: "alerts" }, page: "alerts", words: "shell.alerts", icon: PAGE_ICONS.alerts },
+        { to: { page: "alerts" }, page: "alerts", words: "shell.alerts", icon: PAGE_ICONS.alerts, badge: alerts },
         { to: { page: "approvals" }, page: "approvals", words: "shell.approvals", icon: PAGE_ICONS.approvals },
         { to: { page: "calls" }, page: "calls", words: "shell.calls", icon: PAGE_ICONS.calls },
         { to: { page: "people" }, page: "people", words: "shell.people", icon: Users },

@@ -50,6 +50,8 @@ const Admin = lazy(() =>
 );
 const Help = lazy(() => language.loadNamespace("rooms").then(() => import("../help/Help.tsx")));
 const People = lazy(() => import("../people/People.tsx"));
+const Alerts = lazy(() => language.loadNamespace("alerts").then(() => import("../alerts/Alerts.tsx")));
+const AlertLayer = lazy(() => language.loadNamespace("alerts").then(() => import("../alerts/AlertLayer.tsx")));
 const CallsPage = lazy(() => language.loadNamespace("calls").then(() => import("../calls/CallsPage.tsx")));
 const CallLayer = lazy(() => language.loadNamespace("calls").then(() => import("../calls/CallLayer.tsx")));
 const NotificationLayer = lazy(() =>
@@ -70,8 +72,10 @@ function pageOf(route: Route) {
             return <Admin section={route.section} item={route.item} />;
         case "help":
             return <Help topic={route.topic} />;
+        case "alerts":
+            return <Alerts section={route.section} item={route.item} />;
         case "calls":
-            return <CallsPage />;
+            return <CallsPage test={route.test} />;
         case "people":
             return <People user={route.user} />;
         default:
@@ -193,6 +197,7 @@ export default function Shell() {
             <Layer>{opened && <SecurityLayer />}</Layer>
             <Layer>{opened && <NotificationLayer />}</Layer>
             <Layer>{opened && <CallLayer />}</Layer>
+            <Layer>{opened && <AlertLayer />}</Layer>
         </div>
     );
 }

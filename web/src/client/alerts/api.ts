@@ -1,0 +1,85 @@
+/** The alerts API, typed by its OpenAPI document. */
+import { Failure, failureOf, toFailure } from "../failures.ts";
+import { baseUrl, networkFetch } from "../network.ts";
+import { apiPath } from "../request.ts";
+import type { components } from "./api.gen.ts";
+
+export type Schemas = components["schemas"];
+export type Board = Schemas["Board"];
+export type InboxEntry = Schemas["InboxEntry"];
+export type Plan = Schemas["Plan"];
+export type Recipient = Schemas["RecipientDetails"];
+export type Roles = Schemas["Roles"];
+export type Severity = Schemas["Severity"];
+export type Step = Schemas["Step"];
+export type Summary = Schemas["Summary"];
+export type Target = Schemas["Target"];
+export type Template = Schemas["Template"];
+
+/** A request that is invalid, or does not fit the state of an alert. The message is that of the server. */
+export class Rejection extends Error {}
+
+export class AlertsApi {
+    constructor(private readonly token: () => string | null) {}
+
+    inbox = () => this.#call<"Inbox">("GET", "/inbox");
+    answer = (id: string, choice: number) => this.#call("PUT", apiPath`/${id}/answer`, { choice });
+    confirmReceipt = (id: string, seen: boolean) => this.#call("PUT", apiPath`/${id}/receipt`, { seen });
+    contact = () => this.#call<"Addresses">("GET", "/contact");
+    setContact = (contact: Schemas["Contact"]) => this.#call("PUT", "/contact", contact);
+
+    raise = (alert: Schemas["NewAlert"]) => this.#call<"AlertId">("POST", "", alert);
+    escalate = (id: string, taken: number) => this.#call("POST", apiPath`/${id}/escalate`, { steps_taken: taken });
+    close = (id: string, how: "end" | "withdraw", note: string) => this.#call("POST", apiPath`/${id}/${how}`, { note });
+    answerFor = (id: string, user: string, answer: Schemas["RelayedAnswer"]) =>
+        this.#call("PUT", apiPath`/${id}/answers/${user}`, answer);
+
+    list = (closed: boolean, from?: number) =>
+        this.#call<"AlertList">("GET", `?closed=${closed}${from ? `&from=${from}` : ""}`);
+    board = (id: string) => this.#call<"Board">("GET", apiPath`/${id}`);
+    recipients = (id: string, query: Record<string, string>) =>
+        this.#call<"RecipientList">("GET", `${apiPath`/${id}/recipients`}?${new URLSearchParams(query)}`);
+    report = async (id: string) => (await this.#send("GET", apiPath`/${id}/report`)).text();
+
+    templates = () => this.#call<"TemplateList">("GET", "/templates");
+    saveTemplate = (id: string, plan: Plan) => this.#call("PUT", apiPath`/templates/${id}`, plan);
+    deleteTemplate = (id: string) => this.#call("DELETE", apiPath`/templates/${id}`);
+    choices = () => this.#call<"Choices">("GET", "/audiences");
+    preview = (audience: Schemas["Audience"]) => this.#call<"Preview">("POST", "/audiences/preview", audience);
+
+    setRoles = (user: string, roles: Roles) => this.#call("PUT", apiPath`/roles/${user}`, roles);
+    confirmRoles = (user: string, roles: Roles) => this.#call("POST", apiPath`/roles/${user}/confirm`, roles);
+    channels = () => this.#call<"ChannelList">("GET", "/channels");
+    testChannel = (channel: string) => this.#call<"ChannelStatus">("POST", apiPath`/channels/${channel}/test`);
+
+    async allRecipients(id: string, from = ""): Promise<Recipient[]> {
+        const { recipients, next } = await this.recipients(id, { from });
+        return next ? [...recipients, ...(await this.allRecipients(id, next))] : recipients;
+    }
+
+    async allRoleHolders(from = ""): Promise<Schemas["RoleHolder"][]> {
+        const { holders, next } = await this.#call<"RoleList">("GET", apiPath`/roles?from=${from}`);
+        return next ? [...holders, ...(await this.allRoleHolders(next))] : holders;
+    }
+
+    async #call<Name extends keyof Schemas = "Empty">(
+        method: string,
+        path: string,
+        body?: unknown,
+    ): Promise<Schemas[Name]> {
+        return (await this.#send(method, path, body)).json();
+    }
+
+    async #send(method: string, path: string, body?: unknown): Promise<Response> {
+        const response = await networkFetch(`${baseUrl()}/_alphorn/v1/alerts${path}`, {
+            method,
+            headers: { Authorization: `Bearer ${this.token()}`, "Content-Type": "application/json" },
+            body: method === "GET" ? undefined : JSON.stringify(body ?? {}),
+        }).catch((error) => Promise.reject(toFailure(error)));
+        if (response.ok) return response;
+        if (response.status >= 502 && response.status <= 504) throw new Failure("offline");
+        const refusal = (await response.json().catch(() => ({}))) as Partial<Schemas["Refusal"]>;
+        if (response.status === 400 || response.status === 409) throw new Rejection(refusal.error);
+        throw failureOf(refusal.errcode, refusal.retry_after_ms);
+    }
+}

@@ -1,0 +1,72 @@
+/**
+ * The alerts to this user. A message of the alert service only causes a request: what is shown comes from the API, so
+ * that no message of another user can imitate an alert.
+ */
+import { RoomEvent, type MatrixClient, type MatrixEvent } from "matrix-js-sdk";
+import { Store, throttle } from "../../model/store.ts";
+import { AlertsApi, type InboxEntry, type Schemas } from "./api.ts";
+
+const REFRESH_PAUSE_MS = 300;
+const RETRY_MS = 3_000;
+/** Roles change without a message. */
+const REFRESH_INTERVAL_MS = 5 * 60_000;
+
+export const needsAnswer = ({ alert, answer }: InboxEntry): boolean => !answer && !alert.closure && !alert.filled;
+
+export class Inbox extends Store<Schemas["Inbox"] | null> {
+    readonly api: AlertsApi;
+    /** Receipts that were sent, or are being sent. */
+    readonly #receipts = new Set<string>();
+    #timer: ReturnType<typeof setTimeout> | undefined;
+    #active = false;
+    #requested = 0;
+    #shown = 0;
+
+    constructor(private readonly sdk: MatrixClient) {
+        super(null);
+        this.api = new AlertsApi(() => sdk.getAccessToken());
+    }
+
+    protected override onFirstSubscribe(): void {
+        this.#active = true;
+        this.sdk.on(RoomEvent.Timeline, this.#onEvent);
+        this.#refreshSoon();
+    }
+
+    protected override onLastUnsubscribe(): void {
+        this.#active = false;
+        this.sdk.off(RoomEvent.Timeline, this.#onEvent);
+        clearTimeout(this.#timer);
+    }
+
+    readonly #refreshSoon = throttle(() => void this.refresh(), REFRESH_PAUSE_MS);
+
+    readonly #onEvent = (event: MatrixEvent): void => {
+        if (event.getSender() === `@_alerts:${this.sdk.getDomain()}`) this.#refreshSoon();
+    };
+
+    async refresh(): Promise<void> {
+        const request = ++this.#requested;
+        const inbox = await this.api.inbox().catch(() => null);
+        if (request === this.#requested) {
+            clearTimeout(this.#timer);
+            if (this.#active) this.#timer = setTimeout(this.#refreshSoon, inbox ? REFRESH_INTERVAL_MS : RETRY_MS);
+        }
+        if (!inbox || request < this.#shown) return;
+        this.#shown = request;
+        this.set(inbox);
+        for (const entry of inbox.entries) this.confirm(entry, "on_device");
+    }
+
+    /** Reports that this device has received or displayed an alert. */
+    confirm({ alert, stage }: InboxEntry, proven: "on_device" | "seen"): void {
+        const key = `${alert.id} ${proven}`;
+        if (alert.closure || [proven, "seen", "answered"].includes(stage) || this.#receipts.has(key)) return;
+        this.#receipts.add(key);
+        this.api.confirmReceipt(alert.id, proven === "seen").catch(() => this.#receipts.delete(key));
+    }
+
+    async answer(id: string, choice: number): Promise<void> {
+        await this.api.answer(id, choice).finally(() => this.refresh());
+    }
+}

@@ -1,0 +1,37 @@
+/** The content of alerts and templates: defaults, blanks and ids. */
+import type { Plan, Schemas, Severity, Step, Target } from "./api.ts";
+
+export const SEVERITIES: readonly Severity[] = ["information", "urgent", "critical"];
+
+const BLANK = /\{([^{}]+)\}/g;
+
+export function blanksOf({ title, text }: Plan): string[] {
+    return [...new Set([title, text].flatMap((part) => [...part.matchAll(BLANK)].map((match) => match[1]!)))];
+}
+
+export function fillBlanks(plan: Plan, values: ReadonlyMap<string, string>): Plan {
+    const fill = (text: string) => text.replace(BLANK, (blank, name: string) => values.get(name)?.trim() || blank);
+    return { ...plan, title: fill(plan.title), text: fill(plan.text) };
+}
+
+/** The usual steps of a severity, with the channels that the server has. */
+export function defaultSteps(severity: Severity, audience: Target[], channels: readonly Schemas["Channel"][]): Step[] {
+    const chat: Step = { audience: [], deputies: false, email: false, sms: false, wait_seconds: 180 };
+    const all = { ...chat, email: channels.includes("email"), sms: channels.includes("sms") };
+    if (severity === "information") return [{ ...chat, audience, wait_seconds: 3 * 3_600 }];
+    if (severity === "urgent") return [{ ...chat, audience }, all, { ...all, deputies: true }];
+    return [{ ...all, audience }, all, { ...all, deputies: true }].map((step) => ({ ...step, wait_seconds: 120 }));
+}
+
+/** An id for a new template, which can be typed on the command line. */
+export function templateId(title: string, taken: readonly string[]): string {
+    const letters = title.replace(BLANK, " ").normalize("NFD").replace(/\p{M}/gu, "").toLowerCase();
+    const base =
+        letters
+            .slice(0, 50)
+            .match(/[a-z0-9]+/g)
+            ?.join("-") ?? "template";
+    let id = base;
+    for (let number = 2; taken.includes(id); number++) id = `${base}-${number}`;
+    return id;
+}

@@ -1,0 +1,92 @@
+/** How an alert looks. Severities differ in colour, symbol and word; a drill has its own colour and frame. */
+import { GraduationCap, Info, OctagonAlert, TriangleAlert } from "lucide-react";
+import type { ReactNode } from "react";
+import type { Schemas, Summary } from "../../client/alerts/api.ts";
+import { Name } from "../../design/Name.tsx";
+import { exactTime } from "../../model/time.ts";
+import { Trans } from "../Trans.tsx";
+import { useTranslation, useLanguage } from "../useTranslation.ts";
+import { SEVERITY_LABELS, ENDING_LABELS } from "./labels.ts";
+
+type Kind = Pick<Summary, "severity" | "drill">;
+
+const ICONS = { information: Info, urgent: TriangleAlert, critical: OctagonAlert };
+
+/** The class with the colours of an alert. */
+export const toneOf = ({ severity, drill }: Kind): string =>
+    drill ? "drill" : severity === "information" ? "info" : severity;
+
+export function SeverityIcon({ of }: { of: Kind }) {
+    const t = useTranslation();
+    const Icon = of.drill ? GraduationCap : ICONS[of.severity];
+    return (
+        <span className={`sev ${toneOf(of)}`} role="img" aria-label={t(SEVERITY_LABELS[of.severity])}>
+            <Icon className="i" aria-hidden="true" />
+        </span>
+    );
+}
+
+export function AlertTitle({ of }: { of: Pick<Summary, "title" | "drill"> }) {
+    const t = useTranslation();
+    return (
+        <>
+            {of.drill && `${t("alerts.drillMark")} · `}
+            <bdi>{of.title}</bdi>
+        </>
+    );
+}
+
+export function AlertHead({ of, children }: { of: Kind & Pick<Summary, "title" | "text">; children?: ReactNode }) {
+    const t = useTranslation();
+    const Icon = ICONS[of.severity];
+    return (
+        <div className={`al-head ${toneOf(of)}`}>
+            <p className="row b">
+                <Icon className="i l" aria-hidden="true" />
+                {t(SEVERITY_LABELS[of.severity])}
+            </p>
+            <h2 tabIndex={-1}>
+                <AlertTitle of={of} />
+            </h2>
+            {of.text && (
+                <p className="al-text" dir="auto">
+                    {of.text}
+                </p>
+            )}
+            {children}
+        </div>
+    );
+}
+
+export function SentBy({ alert, deputyOf }: { alert: Summary; deputyOf?: Schemas["Person"] | null }) {
+    const language = useLanguage();
+    return (
+        <p className="sm">
+            <Name of={alert.sender.name} /> · {exactTime(alert.raised_at, language)}
+            {deputyOf && (
+                <>
+                    {" "}
+                    · <Trans of="alerts.deputyOf" name={<Name of={deputyOf.name} />} />
+                </>
+            )}
+        </p>
+    );
+}
+
+/** Says that an alert is over, or needs no more answers. */
+export function AlertState({ alert: { closure, filled } }: { alert: Summary }) {
+    const t = useTranslation();
+    const language = useLanguage();
+    if (!closure) return filled && <p className="al-note ok">{t("alerts.filled")}</p>;
+    return (
+        <p className="al-note offline">
+            <b>{t(ENDING_LABELS[closure.ending])}</b> · {exactTime(closure.at, language)}
+            {closure.note && (
+                <>
+                    {" "}
+                    · <bdi>{closure.note}</bdi>
+                </>
+            )}
+        </p>
+    );
+}

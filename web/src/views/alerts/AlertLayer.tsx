@@ -1,0 +1,133 @@
+/** Critical alerts fill the window, above everything else and regardless of quiet hours, until they are answered. */
+import { VolumeX } from "lucide-react";
+import { useEffect, useRef, useState, type KeyboardEvent } from "react";
+import { createPortal } from "react-dom";
+import type { InboxEntry } from "../../client/alerts/api.ts";
+import { needsAnswer } from "../../client/alerts/inbox.ts";
+import { Button } from "../../design/Button.tsx";
+import { useStore } from "../../design/useStore.ts";
+import { useClient } from "../ClientContext.ts";
+import { ErrorText } from "../ErrorLine.tsx";
+import { router } from "../router.ts";
+import { useTranslation } from "../useTranslation.ts";
+import { AlertHead, SentBy } from "./AlertCard.tsx";
+import { alertBadge } from "./alertBadge.ts";
+import { startSiren } from "./siren.ts";
+import { useInboxStore, useInbox, useAlertAction, useSeen } from "./useAlerts.ts";
+import "./alertCard.css";
+
+/** A click or key that was meant for the page below must not answer. */
+const ARMING_MS = 800;
+
+/** Each reminder shows the alert and sounds again. */
+const roundOf = ({ alert, round }: InboxEntry): string => `${alert.id} ${round}`;
+
+export default function AlertLayer() {
+    const inbox = useInbox();
+    const route = useStore(router);
+    // Alerts to everybody also go to the account of a wall display, where nobody would answer them.
+    const isWallDisplay = inbox?.roles.auditor && route.page === "alerts" && route.section === "wall";
+    const waiting = inbox && !isWallDisplay ? inbox.entries.filter(needsAnswer) : [];
+    const [postponed, setPostponed] = useState<readonly string[]>([]);
+    const [silenced, setSilenced] = useState<readonly string[]>([]);
+    const critical = waiting
+        .filter((entry) => entry.alert.severity === "critical" && !postponed.includes(roundOf(entry)))
+        .sort((one, other) => Number(one.alert.drill) - Number(other.alert.drill));
+    const audible = critical.find((entry) => !silenced.includes(roundOf(entry)));
+    const drill = audible?.alert.drill;
+    useEffect(() => (drill === undefined ? undefined : startSiren(drill)), [drill]);
+    useEffect(() => alertBadge.set(waiting.length), [waiting.length]);
+    const [first] = critical;
+    if (!first) return null;
+    return createPortal(
+        <FullScreenAlert
+            key={first.alert.id}
+            entry={first}
+            count={critical.length}
+            onSilence={audible && (() => setSilenced(critical.map(roundOf)))}
+            onPostpone={() => setPostponed([...postponed, roundOf(first)])}
+        />,
+        document.body,
+    );
+}
+
+interface Props {
+    entry: InboxEntry;
+    count: number;
+    onSilence?: () => void;
+    onPostpone: () => void;
+}
+
+function FullScreenAlert({ entry, count, onSilence, onPostpone }: Props) {
+    const t = useTranslation();
+    const inbox = useInboxStore();
+    const { session } = useClient();
+    const action = useAlertAction();
+    const dialog = useRef<HTMLDialogElement>(null);
+    const [armed, setArmed] = useState(false);
+    const { alert } = entry;
+    useSeen(entry);
+    useEffect(() => {
+        dialog.current?.showModal();
+        dialog.current?.querySelector("h2")?.focus();
+        const timer = setTimeout(() => setArmed(true), ARMING_MS);
+        return () => clearTimeout(timer);
+    }, []);
+    // The alert must not lock out those who have to manage it, or those whose answer does not get through.
+    const canPostpone = action.error || inbox.getSnapshot()?.roles.officer || alert.sender.user_id === session.userId;
+    return (
+        <dialog
+            ref={dialog}
+            className="al-full"
+            role="alertdialog"
+            aria-label={alert.drill ? `${t("alerts.drillMark")} ${alert.title}` : alert.title}
+            onClose={(event) => event.currentTarget.showModal()}
+            onKeyDown={chooseByDigit}
+        >
+            <AlertHead of={alert}>
+                <SentBy alert={alert} deputyOf={entry.deputy_of} />
+                {count > 1 && <p className="b">{t("alerts.firstOf", { total: count })}</p>}
+            </AlertHead>
+            <div className="al-answers">
+                {alert.answers.map((answer, index) => (
+                    <Button
+                        key={answer}
+                        variant={index === 0 ? "primary" : "default"}
+                        size="big"
+                        data-digit={index + 1}
+                        disabled={!armed || action.busy}
+                        onClick={() => action.run(() => inbox.answer(alert.id, index + 1))}
+                    >
+                        <kbd>{index + 1}</kbd>
+                        {answer}
+                    </Button>
+                ))}
+                {action.error && <ErrorText text={`${t("alerts.answerFailed")} ${action.error}`} />}
+                <div className="row wrap">
+                    <Button variant="plain" disabled={!onSilence} onClick={onSilence}>
+                        <VolumeX className="i" aria-hidden="true" />
+                        {t("alerts.silence")}
+                    </Button>
+                    {canPostpone && (
+                        <Button variant="plain" className="end" onClick={onPostpone}>
+                            {t("alerts.later")}
+                        </Button>
+                    )}
+                </div>
+            </div>
+        </dialog>
+    );
+}
+
+let lastCharacterAt = 0;
+
+/** A digit after a pause selects an answer, and Enter confirms it. Typing a text takes the selection back. */
+function chooseByDigit(event: KeyboardEvent<HTMLElement>): void {
+    event.stopPropagation();
+    if (event.key === "Escape") event.preventDefault();
+    if (event.key.length > 1 || event.ctrlKey || event.metaKey) return;
+    const selects = /[1-9]/.test(event.key) && event.timeStamp - lastCharacterAt > ARMING_MS;
+    lastCharacterAt = event.timeStamp;
+    event.preventDefault();
+    event.currentTarget.querySelector<HTMLElement>(selects ? `[data-digit="${event.key}"]` : "h2")?.focus();
+}

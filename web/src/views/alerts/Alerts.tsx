@@ -1,0 +1,63 @@
+/** Alerts: those to this user, and sending, following and preparing them for people with roles. */
+import { useEffect } from "react";
+import { EmptyState } from "../../design/Empty.tsx";
+import { PHONE, useMedia } from "../../design/useMedia.ts";
+import { useStore } from "../../design/useStore.ts";
+import { useTranslation } from "../useTranslation.ts";
+import { AlertsNav } from "./AlertsNav.tsx";
+import { HistoryPage } from "./HistoryPage.tsx";
+import { InboxPage } from "./InboxPage.tsx";
+import { BoardPage } from "./board/BoardPage.tsx";
+import { Wall } from "./board/Wall.tsx";
+import { ComposePage } from "./compose/ComposePage.tsx";
+import { ChannelsPage } from "./setup/ChannelsPage.tsx";
+import { ContactPage } from "./setup/ContactPage.tsx";
+import { RolesPage } from "./setup/RolesPage.tsx";
+import { TemplatesPage } from "./setup/TemplatesPage.tsx";
+import { useInboxStore } from "./useAlerts.ts";
+import "./alertCard.css";
+import "./alerts.css";
+
+export default function Alerts({ section, item }: { section?: string; item?: string }) {
+    const t = useTranslation();
+    const phone = useMedia(PHONE);
+    const store = useInboxStore();
+    const inbox = useStore(store);
+    useEffect(() => void store.refresh(), [store]);
+    if (!inbox)
+        return (
+            <div className="page late">
+                <EmptyState title={t("alerts.waitingForServer")} />
+            </div>
+        );
+    if (section === "wall") return <Wall id={item} />;
+    return (
+        <div className="al">
+            {(!phone || !section) && (
+                <AlertsNav inbox={inbox} section={section ?? (phone ? "" : "inbox")} item={item} />
+            )}
+            {(!phone || section) && <Section key={`${section} ${item}`} section={section} item={item} />}
+        </div>
+    );
+}
+
+function Section({ section, item }: { section?: string; item?: string }) {
+    switch (section) {
+        case "new":
+            return <ComposePage id={item} />;
+        case "board":
+            return <BoardPage id={item ?? ""} />;
+        case "history":
+            return <HistoryPage />;
+        case "templates":
+            return <TemplatesPage id={item} />;
+        case "roles":
+            return <RolesPage />;
+        case "channels":
+            return <ChannelsPage />;
+        case "contact":
+            return <ContactPage />;
+        default:
+            return <InboxPage />;
+    }
+}

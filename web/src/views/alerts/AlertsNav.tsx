@@ -1,0 +1,63 @@
+/** The navigation of alerts, with the open ones. It shows only what the user's roles permit. */
+import {
+    Archive,
+    BellRing,
+    FileText,
+    Megaphone,
+    Monitor,
+    RadioTower,
+    Smartphone,
+    Users,
+    type LucideIcon,
+} from "lucide-react";
+import type { Schemas } from "../../client/alerts/api.ts";
+import { needsAnswer } from "../../client/alerts/inbox.ts";
+import type { TranslationKey } from "../../i18n/i18n.ts";
+import { Link } from "../Link.tsx";
+import { useTranslation } from "../useTranslation.ts";
+import { AlertLink } from "./AlertLink.tsx";
+import { useResource } from "./useAlerts.ts";
+
+const REFRESH_MS = 3_000;
+
+export function AlertsNav({ inbox, section, item }: { inbox: Schemas["Inbox"]; section: string; item?: string }) {
+    const t = useTranslation();
+    const { sender, officer, auditor, planner } = inbox.roles;
+    const hasBoards = sender !== null || officer || auditor;
+    const waiting = inbox.entries.filter(needsAnswer).length;
+    const link = (to: string, label: TranslationKey, Icon: LucideIcon, badge = 0) => (
+        <Link to={{ page: "alerts", section: to }} aria-current={to === section ? "page" : undefined}>
+            <Icon className="i" aria-hidden="true" />
+            {t(label)}
+            {badge > 0 && <span className="badge urgent end">{badge}</span>}
+        </Link>
+    );
+    return (
+        <nav className="side" aria-label={t("shell.alerts")} tabIndex={-1} data-region="list">
+            <header>
+                <h2>{t("shell.alerts")}</h2>
+            </header>
+            {sender && (
+                <Link to={{ page: "alerts", section: "new" }} className="btn pri">
+                    <Megaphone className="i" aria-hidden="true" />
+                    {t("alerts.new")}
+                </Link>
+            )}
+            {hasBoards && <OpenAlerts current={item} />}
+            <div className="nav">
+                {link("inbox", "alerts.inbox", BellRing, waiting)}
+                {link("contact", "alerts.contact", Smartphone)}
+                {hasBoards && link("history", "alerts.history", Archive)}
+                {hasBoards && link("wall", "alerts.wall", Monitor)}
+                {planner && link("templates", "alerts.templates", FileText)}
+                {inbox.can_see_setup && link("roles", "alerts.roles", Users)}
+                {inbox.can_see_setup && link("channels", "alerts.channels", RadioTower)}
+            </div>
+        </nav>
+    );
+}
+
+function OpenAlerts({ current }: { current?: string }) {
+    const { value } = useResource("open", (api) => api.list(false), REFRESH_MS);
+    return value?.alerts.map((alert) => <AlertLink key={alert.id} alert={alert} current={alert.id === current} />);
+}

@@ -1,0 +1,60 @@
+/** The alerts to this user. An answer can be changed until the alert is over. */
+import type { InboxEntry } from "../../client/alerts/api.ts";
+import { Button } from "../../design/Button.tsx";
+import { EmptyState } from "../../design/Empty.tsx";
+import { ErrorText } from "../ErrorLine.tsx";
+import { useTranslation } from "../useTranslation.ts";
+import { AlertHead, SentBy, AlertState } from "./AlertCard.tsx";
+import { AlertPage } from "./AlertPage.tsx";
+import { useInboxStore, useInbox, useAlertAction, useSeen } from "./useAlerts.ts";
+
+export function InboxPage() {
+    const t = useTranslation();
+    // An answer must not move another alert under the pointer.
+    const entries = [...(useInbox()?.entries ?? [])].sort(
+        ({ alert: one }, { alert: other }) =>
+            Number(!!one.closure) - Number(!!other.closure) || other.raised_at - one.raised_at,
+    );
+    return (
+        <AlertPage title={t("alerts.inbox")}>
+            {entries.length === 0 && <EmptyState title={t("alerts.none")}>{t("alerts.noneText")}</EmptyState>}
+            {entries.map((entry) => (
+                <Entry key={entry.alert.id} entry={entry} />
+            ))}
+        </AlertPage>
+    );
+}
+
+function Entry({ entry }: { entry: InboxEntry }) {
+    const t = useTranslation();
+    const inbox = useInboxStore();
+    const action = useAlertAction();
+    const { alert, answer } = entry;
+    useSeen(entry);
+    return (
+        <article className={alert.closure ? "card al-card al-narrow al-over" : "card al-card al-narrow"}>
+            <AlertHead of={alert}>
+                <SentBy alert={alert} deputyOf={entry.deputy_of} />
+            </AlertHead>
+            <div className="al-answers">
+                <AlertState alert={alert} />
+                {!alert.closure &&
+                    alert.answers.map((text, index) => (
+                        <Button
+                            key={text}
+                            size="big"
+                            aria-pressed={answer?.choice === index + 1}
+                            disabled={action.busy}
+                            onClick={() => action.run(() => inbox.answer(alert.id, index + 1))}
+                        >
+                            {text}
+                        </Button>
+                    ))}
+                <p role="status">
+                    {answer && t("alerts.yourAnswer", { answer: alert.answers[answer.choice - 1] ?? "" })}
+                </p>
+                {action.error && <ErrorText text={`${t("alerts.answerFailed")} ${action.error}`} />}
+            </div>
+        </article>
+    );
+}

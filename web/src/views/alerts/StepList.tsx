@@ -1,0 +1,55 @@
+/** The steps of an alert, with the times of those that were taken. */
+import { Fragment, type ReactNode } from "react";
+import type { Board, Step } from "../../client/alerts/api.ts";
+import { Name } from "../../design/Name.tsx";
+import { clockTime } from "../../model/time.ts";
+import { Trans } from "../Trans.tsx";
+import { useTranslation, useLanguage } from "../useTranslation.ts";
+import { durationText } from "./labels.ts";
+
+export function StepList({
+    steps,
+    officer,
+    takenAt = [],
+}: {
+    steps: Step[];
+    officer: ReactNode;
+    takenAt?: (number | null)[];
+}) {
+    const t = useTranslation();
+    const language = useLanguage();
+    const when = (at: number): string => {
+        const [taken, previous] = [takenAt[at], steps[at - 1]];
+        if (taken) return `✓ ${clockTime(taken, language)}`;
+        return previous ? `+ ${durationText(previous.wait_seconds, language)}` : t("alerts.atOnce");
+    };
+    const what = ({ email, sms, deputies, audience }: Step, at: number): string =>
+        [
+            t("alerts.chat"),
+            email && t("alerts.email"),
+            sms && t("alerts.sms"),
+            deputies && t("alerts.deputies"),
+            at > 0 && audience.length > 0 && t("alerts.furtherRecipients"),
+        ]
+            .filter(Boolean)
+            .join(" · ");
+    return (
+        <dl className="kv">
+            {[...steps.entries()].map(([at, step]) => (
+                <Fragment key={at}>
+                    <dt>{when(at)}</dt>
+                    <dd>{what(step, at)}</dd>
+                </Fragment>
+            ))}
+            <dt>{when(steps.length)}</dt>
+            <dd>
+                <Trans of="alerts.notifyOfficer" name={officer} />
+            </dd>
+        </dl>
+    );
+}
+
+export function TakenSteps({ board }: { board: Board }) {
+    const takenAt = [...board.steps.map((_, at) => board.steps_at[at] ?? null), board.reported_at];
+    return <StepList steps={board.steps} officer={<Name of={board.duty_officer.name} />} takenAt={takenAt} />;
+}

@@ -1,0 +1,121 @@
+/** The live board of an alert, with the actions of its sender and of officers. */
+import { useState } from "react";
+import type { Board } from "../../../client/alerts/api.ts";
+import { Button } from "../../../design/Button.tsx";
+import { Field } from "../../../design/Field.tsx";
+import { useClient } from "../../ClientContext.ts";
+import { ErrorLine } from "../../ErrorLine.tsx";
+import { Link } from "../../Link.tsx";
+import { useTranslation } from "../../useTranslation.ts";
+import { SeverityIcon, AlertTitle, SentBy } from "../AlertCard.tsx";
+import { AlertPage } from "../AlertPage.tsx";
+import { TakenSteps } from "../StepList.tsx";
+import { Freshness, Figures, Departments, Curve } from "./Figures.tsx";
+import { Recipients } from "./Recipients.tsx";
+import { ReportButtons } from "./Report.tsx";
+import { FormDialog } from "../controls.tsx";
+import { useInbox, useResource } from "../useAlerts.ts";
+
+const REFRESH_MS = 1_000;
+
+export function BoardPage({ id }: { id: string }) {
+    const t = useTranslation();
+    const roles = useInbox()?.roles;
+    const { session } = useClient();
+    const { value: board, at, error } = useResource(id, (api) => api.board(id), REFRESH_MS);
+    if (!board)
+        return (
+            <AlertPage title={t("shell.alerts")}>
+                <ErrorLine error={error} />
+            </AlertPage>
+        );
+    const { alert } = board;
+    const canManage = !!roles && (roles.officer || (roles.sender !== null && alert.sender.user_id === session.userId));
+    return (
+        <AlertPage
+            title={<AlertTitle of={alert} />}
+            icon={<SeverityIcon of={alert} />}
+            subtitle={<SentBy alert={alert} />}
+            actions={canManage && <BoardActions board={board} />}
+        >
+            <div className="row wrap">
+                <p className="grow al-text" dir="auto">
+                    {alert.text}
+                </p>
+                <Freshness at={at} />
+            </div>
+            <Figures board={board} at={at} />
+            <div className="al-columns">
+                <div className="card al-box">
+                    <h2>{t("alerts.curve")}</h2>
+                    <Curve board={board} />
+                    <TakenSteps board={board} />
+                </div>
+                <div className="card">
+                    <Departments departments={board.departments} />
+                </div>
+            </div>
+            <Recipients board={board} canAnswer={canManage && !alert.closure} />
+            <div className="row wrap">
+                <ReportButtons id={id} />
+                <Link to={{ page: "alerts", section: "wall", item: id }} className="btn">
+                    {t("alerts.wall")}
+                </Link>
+            </div>
+        </AlertPage>
+    );
+}
+
+const CLOSING_TEXTS = {
+    end: { label: "alerts.end", hint: "alerts.endHint" },
+    withdraw: { label: "alerts.withdraw", hint: "alerts.withdrawHint" },
+} as const;
+
+function BoardActions({ board }: { board: Board }) {
+    const t = useTranslation();
+    const [closing, setClosing] = useState<keyof typeof CLOSING_TEXTS | null>(null);
+    /** The number of steps when the dialog opened: the timer may take the next one in the meantime. */
+    const [escalating, setEscalating] = useState<number | null>(null);
+    const [note, setNote] = useState("");
+    const { id, closure } = board.alert;
+    return (
+        <>
+            {board.next_step_at && (
+                <Button onClick={() => setEscalating(board.steps_at.length)}>{t("alerts.escalate")}</Button>
+            )}
+            {!closure && <Button onClick={() => setClosing("end")}>{t("alerts.end")}</Button>}
+            {closure?.ending !== "withdrawn" && (
+                <Button variant="outline-critical" onClick={() => setClosing("withdraw")}>
+                    {t("alerts.withdraw")}
+                </Button>
+            )}
+            {escalating !== null && (
+                <FormDialog
+                    title={t("alerts.confirmEscalate")}
+                    label={t("alerts.escalate")}
+                    submit={(api) => api.escalate(id, escalating)}
+                    onClose={() => setEscalating(null)}
+                >
+                    <TakenSteps board={board} />
+                </FormDialog>
+            )}
+            {closing && (
+                <FormDialog
+                    title={t(CLOSING_TEXTS[closing].label)}
+                    label={t(CLOSING_TEXTS[closing].label)}
+                    critical={closing === "withdraw"}
+                    submit={(api) => api.close(id, closing, note)}
+                    onClose={() => setClosing(null)}
+                >
+                    <p>{t(CLOSING_TEXTS[closing].hint)}</p>
+                    <Field
+                        label={t("alerts.note")}
+                        maxLength={300}
+                        value={note}
+                        onChange={(event) => setNote(event.target.value)}
+                    />
+                </FormDialog>
+            )}
+        </>
+    );
+}

@@ -1,0 +1,173 @@
+/** Who is missing, and why. Officers enter answers that they received in other ways. */
+import { useState } from "react";
+import type { Schemas, Board, Recipient, Summary } from "../../../client/alerts/api.ts";
+import { Button } from "../../../design/Button.tsx";
+import { Field } from "../../../design/Field.tsx";
+import { Name } from "../../../design/Name.tsx";
+import { Segmented } from "../../../design/Segmented.tsx";
+import { clockTime } from "../../../model/time.ts";
+import { ErrorLine } from "../../ErrorLine.tsx";
+import { Trans } from "../../Trans.tsx";
+import { useTranslation, useLanguage } from "../../useTranslation.ts";
+import { STATUSES, STATUS_LABELS, byStatus } from "./Figures.tsx";
+import { Select, FormDialog, PersonButton } from "../controls.tsx";
+import { CHANNEL_LABELS, STAGE_LABELS, WAY_LABELS, OUTCOME_LABELS } from "../labels.ts";
+import { useResource } from "../useAlerts.ts";
+
+const PAGE = "50";
+const REFRESH_MS = 2_000;
+
+export function Recipients({ board, canAnswer }: { board: Board; canAnswer: boolean }) {
+    const t = useTranslation();
+    const [status, setStatus] = useState<Schemas["Status"]>("not_reached");
+    const [starts, setStarts] = useState<readonly string[]>([]);
+    const [sought, setSought] = useState<Schemas["Person"] | null>(null);
+    const [answering, setAnswering] = useState<Recipient | null>(null);
+    const query = { status, from: starts.at(-1) ?? "", limit: PAGE, ...(sought && { user_id: sought.user_id }) };
+    const { value, error } = useResource(
+        JSON.stringify(query),
+        (api) => api.recipients(board.alert.id, query),
+        REFRESH_MS,
+    );
+    const options = STATUSES.toReversed().map((one) => ({
+        value: one,
+        label: `${t(STATUS_LABELS[one])} ${byStatus(board.totals)[one]}`,
+    }));
+    const next = value?.next;
+    return (
+        <div className="card al-box">
+            <div className="row wrap">
+                <h2 className="grow">{t("alerts.recipients")}</h2>
+                {sought ? (
+                    <Button onClick={() => setSought(null)}>{t("alerts.showAll")}</Button>
+                ) : (
+                    <Segmented
+                        label={t("alerts.recipients")}
+                        value={status}
+                        options={options}
+                        onChange={(chosen) => {
+                            setStatus(chosen);
+                            setStarts([]);
+                        }}
+                    />
+                )}
+                <PersonButton label={t("alerts.findPerson")} onChoose={setSought} />
+            </div>
+            <ErrorLine error={error} />
+            {value?.recipients.length === 0 ? (
+                <p className="muted">{t("alerts.nobody")}</p>
+            ) : (
+                <RecipientTable
+                    alert={board.alert}
+                    recipients={value?.recipients ?? []}
+                    onAnswer={canAnswer ? setAnswering : undefined}
+                />
+            )}
+            <div className="row">
+                {starts.length > 0 && <Button onClick={() => setStarts(starts.slice(0, -1))}>{t("shell.back")}</Button>}
+                {next && <Button onClick={() => setStarts([...starts, next])}>{t("alerts.more")}</Button>}
+            </div>
+            {answering && (
+                <AnswerDialog alert={board.alert} person={answering.person} onClose={() => setAnswering(null)} />
+            )}
+        </div>
+    );
+}
+
+interface TableProps {
+    alert: Summary;
+    recipients: Recipient[];
+    onAnswer?: (recipient: Recipient) => void;
+}
+
+export function RecipientTable({ alert, recipients, onAnswer }: TableProps) {
+    const t = useTranslation();
+    const language = useLanguage();
+    return (
+        <table className="tbl al-people">
+            <thead>
+                <tr>
+                    <th>{t("alerts.person")}</th>
+                    <th>{t("alerts.status")}</th>
+                    <th>{t("alerts.channels")}</th>
+                    {onAnswer && <td />}
+                </tr>
+            </thead>
+            <tbody>
+                {recipients.map((recipient) => {
+                    const { person, department, phone, deputy_of, answer, stage, remark, attempts } = recipient;
+                    return (
+                        <tr key={person.user_id}>
+                            <td>
+                                <Name of={person.name} className="b" />
+                                <p className="muted">
+                                    <bdi>{department}</bdi>{" "}
+                                    {phone && <a href={`tel:${phone.replace(/[^\d+]/g, "")}`}>{phone}</a>}
+                                </p>
+                                {deputy_of && <Trans of="alerts.deputyOf" name={<Name of={deputy_of.name} />} />}
+                            </td>
+                            <td>
+                                {answer
+                                    ? `${alert.answers[answer.choice - 1]} · ${clockTime(answer.at, language)} · ${t(WAY_LABELS[answer.way])}`
+                                    : t(STAGE_LABELS[stage])}
+                                {!answer && !recipient.has_device && (
+                                    <p className="critical ct">{t("alerts.noDevice")}</p>
+                                )}
+                                {remark && (
+                                    <p>
+                                        <q dir="auto">{remark}</q>
+                                    </p>
+                                )}
+                            </td>
+                            <td>
+                                {attempts.map(({ channel, outcome, at }) => (
+                                    <p key={channel} className={outcome === "sent" ? "muted" : "critical ct"}>
+                                        {t(CHANNEL_LABELS[channel])} · {t(OUTCOME_LABELS[outcome])} ·{" "}
+                                        {clockTime(at, language)}
+                                    </p>
+                                ))}
+                            </td>
+                            {onAnswer && (
+                                <td className="num">
+                                    <Button size="small" onClick={() => onAnswer(recipient)}>
+                                        {t("alerts.enterAnswer")}
+                                    </Button>
+                                </td>
+                            )}
+                        </tr>
+                    );
+                })}
+            </tbody>
+        </table>
+    );
+}
+
+function AnswerDialog({ alert, person, onClose }: { alert: Summary; person: Schemas["Person"]; onClose: () => void }) {
+    const t = useTranslation();
+    const [choice, setChoice] = useState(1);
+    const [how, setHow] = useState("");
+    return (
+        <FormDialog
+            title={t("alerts.enterAnswer")}
+            label={t("alerts.save")}
+            submit={(api) => api.answerFor(alert.id, person.user_id, { choice, how })}
+            onClose={onClose}
+        >
+            <Name of={person.name} className="b" />
+            <Select
+                label={t("alerts.answer")}
+                value={choice}
+                options={alert.answers.map((answer, index) => [index + 1, answer] as const)}
+                onChange={setChoice}
+            />
+            <Field
+                label={t("alerts.howKnown")}
+                hint={t("alerts.howKnownHint")}
+                required
+                maxLength={300}
+                value={how}
+                onChange={(event) => setHow(event.target.value)}
+            />
+        </FormDialog>
+    );
+}

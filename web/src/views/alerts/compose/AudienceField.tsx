@@ -1,0 +1,133 @@
+/** An audience: groups, departments, roles, rooms and people. */
+import { Plus, X } from "lucide-react";
+import { useState } from "react";
+import type { Schemas, Target } from "../../../client/alerts/api.ts";
+import { Dialog } from "../../../design/Dialog.tsx";
+import { Field } from "../../../design/Field.tsx";
+import { Name } from "../../../design/Name.tsx";
+import { useStore } from "../../../design/useStore.ts";
+import type { TranslationKey } from "../../../i18n/i18n.ts";
+import { workLine } from "../../../model/colleagues.ts";
+import { useClient } from "../../ClientContext.ts";
+import { usePeople } from "../../people/usePeople.ts";
+import { useTranslation } from "../../useTranslation.ts";
+import { PersonName } from "../controls.tsx";
+
+const KIND_LABELS: Record<Target["kind"], TranslationKey> = {
+    everybody: "alerts.everybody",
+    group: "alerts.group",
+    department: "alerts.department",
+    role: "alerts.role",
+    room: "alerts.room",
+    person: "alerts.person",
+};
+
+const SHOWN_MAX = 60;
+
+const keyOf = (target: Target): string => ("id" in target ? `${target.kind} ${target.id}` : target.kind);
+
+interface Option {
+    target: Target;
+    name: string;
+}
+
+interface Props {
+    audience: Target[];
+    choices: Schemas["Choices"] | null;
+    /** Without it, the audience cannot be changed. */
+    onChange?: (audience: Target[]) => void;
+}
+
+function useOptions(choices: Props["choices"]): Option[] {
+    const t = useTranslation();
+    const rooms = useStore(useClient().rooms).filter((room) => room.kind !== "person" && room.membership === "join");
+    return [
+        { target: { kind: "everybody" }, name: t("alerts.everybody") },
+        ...(choices?.groups ?? []).map(({ id, name }): Option => ({ target: { kind: "group", id }, name })),
+        ...(choices?.departments ?? []).map((id): Option => ({ target: { kind: "department", id }, name: id })),
+        ...(choices?.roles ?? []).map((id): Option => ({ target: { kind: "role", id }, name: id })),
+        ...rooms.map(({ id, name }): Option => ({ target: { kind: "room", id }, name })),
+    ];
+}
+
+export function AudienceField({ audience, choices, onChange }: Props) {
+    const t = useTranslation();
+    const options = useOptions(choices);
+    const [adding, setAdding] = useState(false);
+    const without = (target: Target) => audience.filter((other) => keyOf(other) !== keyOf(target));
+    const nameOf = (target: Target): string =>
+        target.kind === "department" || target.kind === "role"
+            ? target.id
+            : (options.find((option) => keyOf(option.target) === keyOf(target))?.name ?? t(KIND_LABELS[target.kind]));
+    return (
+        <div className="row wrap">
+            {audience.map((target) => (
+                <button
+                    key={keyOf(target)}
+                    type="button"
+                    className="chip on"
+                    disabled={!onChange}
+                    onClick={() => onChange?.(without(target))}
+                >
+                    {target.kind === "person" ? <PersonName id={target.id} /> : <Name of={nameOf(target)} />}
+                    {onChange && <X className="i s" role="img" aria-label={t("alerts.remove")} />}
+                </button>
+            ))}
+            {onChange && (
+                <button type="button" className="chip" onClick={() => setAdding(true)}>
+                    <Plus className="i s" aria-hidden="true" />
+                    {t("alerts.addRecipients")}
+                </button>
+            )}
+            {adding && (
+                <TargetDialog
+                    options={options}
+                    onClose={() => setAdding(false)}
+                    onChoose={(target) => {
+                        onChange?.([...without(target), target]);
+                        setAdding(false);
+                    }}
+                />
+            )}
+        </div>
+    );
+}
+
+function TargetDialog(props: { options: Option[]; onChoose: (target: Target) => void; onClose: () => void }) {
+    const t = useTranslation();
+    const [words, setWords] = useState("");
+    const { people } = usePeople(words);
+    const found = [
+        ...props.options
+            .filter(({ name }) => name.toLowerCase().includes(words.trim().toLowerCase()))
+            .slice(0, SHOWN_MAX),
+        ...people.slice(0, SHOWN_MAX).map(
+            (person): Option => ({
+                target: { kind: "person", id: person.id },
+                name: [person.name, workLine(person)].filter(Boolean).join(" · "),
+            }),
+        ),
+    ];
+    return (
+        <Dialog title={t("alerts.addRecipients")} closeLabel={t("shell.close")} onClose={props.onClose}>
+            <Field
+                label={t("alerts.searchRecipients")}
+                hint={t("alerts.audienceHint")}
+                autoComplete="off"
+                value={words}
+                onChange={(event) => setWords(event.target.value)}
+                onKeyDown={(event) =>
+                    event.key === "Enter" && words.trim() && found[0] && props.onChoose(found[0].target)
+                }
+            />
+            <div className="al-options">
+                {found.map(({ target, name }) => (
+                    <button key={keyOf(target)} type="button" className="row" onClick={() => props.onChoose(target)}>
+                        <Name of={name} className="grow" />
+                        {target.kind !== "everybody" && <span className="tag">{t(KIND_LABELS[target.kind])}</span>}
+                    </button>
+                ))}
+            </div>
+        </Dialog>
+    );
+}

@@ -1,0 +1,124 @@
+/** Sending an alert. Templates come first: under stress, people choose and do not write. */
+import { useEffect, useRef, useState } from "react";
+import type { Severity, Template } from "../../../client/alerts/api.ts";
+import { blanksOf, fillBlanks } from "../../../client/alerts/plans.ts";
+import { Button } from "../../../design/Button.tsx";
+import { EmptyState } from "../../../design/Empty.tsx";
+import { Field } from "../../../design/Field.tsx";
+import { ErrorLine } from "../../ErrorLine.tsx";
+import { router } from "../../router.ts";
+import { isTextField } from "../../shell/useKeyboardShortcuts.ts";
+import { useTranslation } from "../../useTranslation.ts";
+import { AlertPage } from "../AlertPage.tsx";
+import { StepList } from "../StepList.tsx";
+import { AudienceField } from "./AudienceField.tsx";
+import { useEmptyPlan, Question, PlanFields } from "./PlanFields.tsx";
+import { SendPanel } from "./SendPanel.tsx";
+import { BLANK_ID, TemplateTile } from "./TemplateTile.tsx";
+import { PersonName } from "../controls.tsx";
+import { useInbox, useResource } from "../useAlerts.ts";
+
+export function ComposePage({ id }: { id?: string }) {
+    const t = useTranslation();
+    const roles = useInbox()?.roles;
+    const { value, error } = useResource("templates", (api) => api.templates());
+    const templates = value?.templates.filter((template) => template.can_send);
+    const template = templates?.find((one) => one.id === id);
+    const highest = roles?.templates.length === 0 ? roles.sender : null;
+    return (
+        <AlertPage title={t("alerts.new")}>
+            {!value && <ErrorLine error={error} />}
+            {template || (id === BLANK_ID && highest) ? (
+                <ComposeForm template={template} highest={highest} />
+            ) : (
+                templates && <TemplateChoice templates={templates} canWrite={highest !== null} />
+            )}
+        </AlertPage>
+    );
+}
+
+function TemplateChoice({ templates, canWrite }: { templates: Template[]; canWrite: boolean }) {
+    const t = useTranslation();
+    useEffect(() => {
+        const press = (event: globalThis.KeyboardEvent): void => {
+            const template = templates[Number(event.key) - 1];
+            if (!template || event.altKey || event.ctrlKey || event.metaKey || isTextField(event.target)) return;
+            event.preventDefault();
+            router.go({ page: "alerts", section: "new", item: template.id });
+        };
+        addEventListener("keydown", press);
+        return () => removeEventListener("keydown", press);
+    }, [templates]);
+    if (templates.length === 0 && !canWrite) return <EmptyState title={t("alerts.noTemplates")} />;
+    return (
+        <div className="al-tiles">
+            {templates.map(({ id, plan }, index) => (
+                <TemplateTile key={id} section="new" id={id} plan={plan} digit={index < 9 ? index + 1 : undefined} />
+            ))}
+            {canWrite && <TemplateTile section="new" id={BLANK_ID} />}
+        </div>
+    );
+}
+
+/** `highest`: the highest severity of alerts that the user can write; null if templates cannot be changed. */
+function ComposeForm({ template, highest }: { template?: Template; highest: Severity | null }) {
+    const t = useTranslation();
+    const form = useRef<HTMLFormElement>(null);
+    const empty = useEmptyPlan();
+    const choices = useResource("choices", (api) => api.choices()).value;
+    const [edited, setEdited] = useState(template ? null : empty);
+    const [values, setValues] = useState<ReadonlyMap<string, string>>(new Map());
+    useEffect(() => form.current?.querySelector<HTMLElement>("input[required]")?.focus(), []);
+    const source = edited ?? template?.plan ?? empty;
+    const blanks = template ? blanksOf(source) : [];
+    const plan = fillBlanks(source, values);
+    const content = edited ? { plan } : { values: Object.fromEntries(values) };
+    return (
+        <div className="al-compose">
+            <form ref={form} onSubmit={(event) => event.preventDefault()}>
+                {blanks.length > 0 && (
+                    <Question label={t("alerts.fillIn")}>
+                        {blanks.map((name) => (
+                            <Field
+                                key={name}
+                                label={name}
+                                required
+                                pattern=".*\S.*"
+                                maxLength={200}
+                                value={values.get(name) ?? ""}
+                                onChange={(event) => setValues(new Map(values).set(name, event.target.value))}
+                            />
+                        ))}
+                    </Question>
+                )}
+                {edited && highest ? (
+                    <PlanFields plan={edited} highest={highest} choices={choices} onChange={setEdited} />
+                ) : (
+                    <>
+                        <Question label={t("alerts.toWhom")}>
+                            <AudienceField audience={plan.steps[0]!.audience} choices={choices} />
+                        </Question>
+                        <Question label={t("alerts.ifNoAnswer")}>
+                            <StepList
+                                steps={plan.steps}
+                                officer={
+                                    plan.duty_officer ? <PersonName id={plan.duty_officer} /> : t("alerts.theSender")
+                                }
+                            />
+                            {highest && (
+                                <Button variant="plain" className="flush" onClick={() => setEdited(source)}>
+                                    {t("alerts.adjust")}
+                                </Button>
+                            )}
+                        </Question>
+                    </>
+                )}
+            </form>
+            <SendPanel
+                plan={plan}
+                request={{ template: template?.id, ...content }}
+                validate={() => form.current?.reportValidity() ?? false}
+            />
+        </div>
+    );
+}

@@ -1,0 +1,102 @@
+/** How an alert will arrive, and the buttons that send it. A drill has another colour, button and question. */
+import { useRef, useState } from "react";
+import type { Schemas, Plan, AlertsApi } from "../../../client/alerts/api.ts";
+import { Button } from "../../../design/Button.tsx";
+import { Switch } from "../../../design/Switch.tsx";
+import { toasts } from "../../../design/Toasts.tsx";
+import { ErrorText } from "../../ErrorLine.tsx";
+import { router } from "../../router.ts";
+import { useTranslation } from "../../useTranslation.ts";
+import { AlertHead } from "../AlertCard.tsx";
+import { HoldButton } from "./HoldButton.tsx";
+import { Reach } from "./Reach.tsx";
+import { FormDialog } from "../controls.tsx";
+import { useResource, useAlertAction } from "../useAlerts.ts";
+
+type Request = Omit<Schemas["NewAlert"], "transaction_id">;
+
+/** Sends alerts. Another attempt with the same content has the same transaction id, so nobody is alerted twice. */
+function useSender(): (api: AlertsApi, request: Request) => Promise<string> {
+    const unconfirmed = useRef(new Map<string, string>()).current;
+    return async (api, request) => {
+        const key = JSON.stringify(request);
+        const transaction = unconfirmed.get(key) ?? crypto.randomUUID();
+        unconfirmed.set(key, transaction);
+        const { id } = await api.raise({ ...request, transaction_id: transaction });
+        unconfirmed.delete(key);
+        return id;
+    };
+}
+
+export function SendPanel({ plan, request, validate }: { plan: Plan; request: Request; validate: () => boolean }) {
+    const t = useTranslation();
+    const action = useAlertAction();
+    const raise = useSender();
+    const [drill, setDrill] = useState(false);
+    const [confirming, setConfirming] = useState(false);
+    const audience = { audience: plan.steps[0]!.audience, template: request.template };
+    const preview = useResource(JSON.stringify(audience), (api) => api.preview(audience));
+    const count = preview.value?.recipients ?? 0;
+    const critical = plan.severity === "critical" && !drill;
+    const send = async (api: AlertsApi) =>
+        router.go({ page: "alerts", section: "board", item: await raise(api, { ...request, drill }) }, "replace");
+    const test = (api: AlertsApi) =>
+        raise(api, { ...request, only_me: true }).then(() => toasts.show({ title: t("alerts.testSent") }));
+    const confirm = (): void => setConfirming(validate());
+    const disabled = action.busy || count === 0;
+    const label = t(drill ? "alerts.sendDrill" : "alerts.send", { count });
+    const head = <AlertHead of={{ ...plan, title: plan.title || "…", drill }} />;
+    return (
+        <div className="al-form al-send">
+            <div className="card al-card">
+                {head}
+                <ol className="al-answers sm">
+                    {[...plan.answers.entries()].map(([at, answer]) => (
+                        <li key={at}>
+                            <kbd>{at + 1}</kbd> {answer}
+                        </li>
+                    ))}
+                </ol>
+            </div>
+            <Reach preview={preview} />
+            <Switch label={t("alerts.drill")} hint={t("alerts.drillHint")} checked={drill} onChange={setDrill} />
+            {action.error && <ErrorText text={`${t("alerts.sendFailed")} ${action.error}`} />}
+            {critical ? (
+                <HoldButton
+                    variant="critical"
+                    size="big"
+                    disabled={disabled}
+                    onHold={() => validate() && action.run(send)}
+                    onPress={confirm}
+                >
+                    {t("alerts.hold", { count })}
+                </HoldButton>
+            ) : (
+                <Button
+                    variant={drill ? "default" : "primary"}
+                    className={drill ? "drill" : ""}
+                    size="big"
+                    disabled={disabled}
+                    onClick={confirm}
+                >
+                    {label}
+                </Button>
+            )}
+            <Button disabled={disabled} onClick={() => validate() && action.run(test)}>
+                {t("alerts.testWithMe")}
+            </Button>
+            <p className="hint">{t("alerts.notEncrypted")}</p>
+            {confirming && (
+                <FormDialog
+                    title={t(drill ? "alerts.confirmDrill" : "alerts.confirmReal")}
+                    label={label}
+                    critical={critical}
+                    submit={send}
+                    onClose={() => setConfirming(false)}
+                >
+                    {head}
+                </FormDialog>
+            )}
+        </div>
+    );
+}

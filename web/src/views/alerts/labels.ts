@@ -1,0 +1,58 @@
+/** The texts of the API's values, and formats of durations. */
+import type { Schemas } from "../../client/alerts/api.ts";
+import type { TranslationKey } from "../../i18n/i18n.ts";
+
+type Labels<Name extends keyof Schemas> = Record<Schemas[Name] & string, TranslationKey>;
+
+export const SEVERITY_LABELS: Labels<"Severity"> = {
+    information: "alerts.information",
+    urgent: "alerts.urgent",
+    critical: "alerts.critical",
+};
+
+export const ENDING_LABELS: Labels<"Ending"> = {
+    ended: "alerts.ended",
+    withdrawn: "alerts.withdrawn",
+    expired: "alerts.expired",
+};
+
+export const CHANNEL_LABELS: Labels<"Channel"> = { chat: "alerts.chat", email: "alerts.email", sms: "alerts.sms" };
+
+export const STAGE_LABELS: Labels<"Stage"> = {
+    waiting: "alerts.stageWaiting",
+    handed_over: "alerts.stageHandedOver",
+    on_device: "alerts.stageOnDevice",
+    seen: "alerts.stageSeen",
+    answered: "alerts.answered",
+};
+
+export const WAY_LABELS: Labels<"AnswerWay"> = {
+    app: "alerts.wayApp",
+    chat: "alerts.wayChat",
+    link: "alerts.wayLink",
+    officer: "alerts.wayOfficer",
+};
+
+export const OUTCOME_LABELS: Labels<"DeliveryOutcome"> = {
+    sent: "alerts.outcomeSent",
+    retrying: "alerts.outcomeRetrying",
+    refused: "alerts.outcomeRefused",
+    no_address: "alerts.outcomeNoAddress",
+    not_configured: "alerts.outcomeNotConfigured",
+    over_budget: "alerts.outcomeOverBudget",
+    expired: "alerts.outcomeExpired",
+};
+
+/** `06:42`, or `1:06:42`. */
+export function stopwatch(ms: number): string {
+    const seconds = Math.max(0, Math.floor(ms / 1_000));
+    const rest = [Math.floor(seconds / 60) % 60, seconds % 60].map((part) => String(part).padStart(2, "0")).join(":");
+    return seconds < 3_600 ? rest : `${Math.floor(seconds / 3_600)}:${rest}`;
+}
+
+const UNITS = Object.entries({ day: 86_400, hour: 3_600, minute: 60 });
+
+export function durationText(seconds: number, language: string): string {
+    const [unit, size] = UNITS.find(([, size]) => seconds % size === 0) ?? ["second", 1];
+    return new Intl.NumberFormat(language, { style: "unit", unit, unitDisplay: "long" }).format(seconds / size);
+}

@@ -1,0 +1,73 @@
+/** Whether alerts can reach people: the health and budgets of providers, and who cannot be reached. */
+import type { Schemas } from "../../../client/alerts/api.ts";
+import { Button } from "../../../design/Button.tsx";
+import { exactTime } from "../../../model/time.ts";
+import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
+import { useTranslation, useLanguage } from "../../useTranslation.ts";
+import { AlertPage } from "../AlertPage.tsx";
+import { Reach } from "../compose/Reach.tsx";
+import { CHANNEL_LABELS } from "../labels.ts";
+import { useInbox, useResource, useAlertAction } from "../useAlerts.ts";
+
+const REFRESH_MS = 5_000;
+
+export function ChannelsPage() {
+    const t = useTranslation();
+    const { value, error } = useResource("channels", (api) => api.channels(), REFRESH_MS);
+    const preview = useResource("everybody", (api) => api.preview({ audience: [{ kind: "everybody" }] }));
+    return (
+        <AlertPage title={t("alerts.channels")}>
+            <ErrorLine error={error} />
+            {value?.channels.map((status) => (
+                <ChannelCard key={status.channel} status={status} />
+            ))}
+            <div className="card al-box al-narrow">
+                <h2>{t("alerts.reach")}</h2>
+                <Reach preview={preview} />
+            </div>
+        </AlertPage>
+    );
+}
+
+function ChannelCard({ status: { channel, providers, ...figures } }: { status: Schemas["ChannelStatus"] }) {
+    const t = useTranslation();
+    const language = useLanguage();
+    const inbox = useInbox();
+    const action = useAlertAction();
+    const canTest = providers.length > 0 && (inbox?.roles.officer || inbox?.can_assign_roles);
+    return (
+        <div className="card al-box al-narrow">
+            <div className="row wrap">
+                <h2 className="grow">{t(CHANNEL_LABELS[channel])}</h2>
+                {canTest && (
+                    <Button
+                        busy={action.busy}
+                        disabled={action.busy}
+                        onClick={() => action.run((api) => api.testChannel(channel))}
+                    >
+                        {t("alerts.testChannel")}
+                    </Button>
+                )}
+            </div>
+            {action.error && <ErrorText text={action.error} />}
+            <p className="sm muted">{providers.length > 0 ? t("alerts.budget", figures) : t("alerts.noProvider")}</p>
+            {providers.map(({ name, checked_at, error, sent, failed }) => (
+                <div key={name} className={`al-note ${error ? "critical" : checked_at ? "ok" : "offline"}`}>
+                    <b>
+                        {name} · {t(error ? "alerts.failing" : checked_at ? "alerts.working" : "alerts.untested")}
+                    </b>
+                    {error && (
+                        <p className="sm" lang="en">
+                            {error}
+                        </p>
+                    )}
+                    {checked_at && (
+                        <p className="sm">
+                            {exactTime(checked_at, language)} · {t("alerts.providerFigures", { sent, failed })}
+                        </p>
+                    )}
+                </div>
+            ))}
+        </div>
+    );
+}

@@ -1,0 +1,126 @@
+/** Templates, with their editor and examples to start from. */
+import { useState } from "react";
+import type { Plan, AlertsApi } from "../../../client/alerts/api.ts";
+import { defaultSteps, templateId } from "../../../client/alerts/plans.ts";
+import { Button } from "../../../design/Button.tsx";
+import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
+import { router } from "../../router.ts";
+import { useTranslation } from "../../useTranslation.ts";
+import { AlertHead } from "../AlertCard.tsx";
+import { AlertPage } from "../AlertPage.tsx";
+import { useEmptyPlan, PlanFields } from "../compose/PlanFields.tsx";
+import { Reach } from "../compose/Reach.tsx";
+import { BLANK_ID, TemplateTile } from "../compose/TemplateTile.tsx";
+import { FormDialog } from "../controls.tsx";
+import { useInbox, useResource, useAlertAction } from "../useAlerts.ts";
+
+const EXAMPLES = [
+    ["critical", "alerts.exampleCodeTeam", "alerts.exampleCodeTeamText"],
+    ["critical", "alerts.exampleCasualties", "alerts.exampleCasualtiesText"],
+    ["urgent", "alerts.exampleCrisis", "alerts.exampleCrisisText"],
+    ["urgent", "alerts.exampleStorm", "alerts.exampleStormText"],
+] as const;
+
+function useExamples(empty: Plan): { id: string; plan: Plan }[] {
+    const t = useTranslation();
+    const channels = useInbox()?.channels ?? [];
+    const blanks = { place: `{${t("alerts.place")}}` };
+    return EXAMPLES.map(([severity, title, text], index) => ({
+        id: `${BLANK_ID}${index}`,
+        plan: {
+            ...empty,
+            severity,
+            title: t(title, blanks),
+            text: t(text, blanks),
+            steps: defaultSteps(severity, [], channels),
+        },
+    }));
+}
+
+export function TemplatesPage({ id }: { id?: string }) {
+    const t = useTranslation();
+    const empty = useEmptyPlan();
+    const examples = useExamples(empty);
+    const { value, error } = useResource("templates", (api) => api.templates());
+    const stored = value?.templates.find((template) => template.id === id);
+    const initial = (stored ?? examples.find((example) => example.id === id))?.plan ?? empty;
+    const tile = (of: { id: string; plan: Plan }) => (
+        <TemplateTile key={of.id} section="templates" id={of.id} plan={of.plan} />
+    );
+    return (
+        <AlertPage title={t("alerts.templates")} subtitle={stored && <p className="sm muted mono">{id}</p>}>
+            <ErrorLine error={error} />
+            {value && id && <TemplateEditor id={stored?.id} initial={initial} />}
+            {value && !id && (
+                <>
+                    <div className="al-tiles">
+                        {value.templates.map(tile)}
+                        <TemplateTile section="templates" id={BLANK_ID} />
+                    </div>
+                    <h2>{t("alerts.examples")}</h2>
+                    <div className="al-tiles">{examples.map(tile)}</div>
+                </>
+            )}
+        </AlertPage>
+    );
+}
+
+const showList = (): void => router.go({ page: "alerts", section: "templates" }, "replace");
+
+function TemplateEditor({ id, initial }: { id?: string; initial: Plan }) {
+    const t = useTranslation();
+    const action = useAlertAction();
+    const [plan, setPlan] = useState(initial);
+    const [deleting, setDeleting] = useState(false);
+    const choices = useResource("choices", (api) => api.choices()).value;
+    const audience = { audience: plan.steps[0]!.audience, template: id };
+    const preview = useResource(JSON.stringify(audience), (api) => api.preview(audience));
+    const save = async (api: AlertsApi): Promise<void> => {
+        const taken = (await api.templates()).templates.map((template) => template.id);
+        await api.saveTemplate(id ?? templateId(plan.title, taken), plan);
+        showList();
+    };
+    return (
+        <form
+            className="al-compose"
+            onSubmit={(event) => {
+                event.preventDefault();
+                action.run(save);
+            }}
+        >
+            <div>
+                <PlanFields plan={plan} highest="critical" choices={choices} onChange={setPlan} />
+            </div>
+            <div className="al-form al-send">
+                <AlertHead of={{ ...plan, title: plan.title || "…", drill: false }} />
+                <p className="hint">{t("alerts.blanksHint", { example: `{${t("alerts.place")}}` })}</p>
+                <Reach preview={preview} />
+                {action.error && <ErrorText text={action.error} />}
+                <Button
+                    type="submit"
+                    variant="primary"
+                    size="big"
+                    disabled={action.busy || audience.audience.length === 0}
+                >
+                    {t("alerts.save")}
+                </Button>
+                {id && (
+                    <Button variant="outline-critical" onClick={() => setDeleting(true)}>
+                        {t("alerts.deleteTemplate")}
+                    </Button>
+                )}
+                {id && deleting && (
+                    <FormDialog
+                        title={t("alerts.deleteTemplate")}
+                        label={t("alerts.deleteTemplate")}
+                        critical
+                        submit={(api) => api.deleteTemplate(id).then(showList)}
+                        onClose={() => setDeleting(false)}
+                    >
+                        <b>{initial.title}</b>
+                    </FormDialog>
+                )}
+            </div>
+        </form>
+    );
+}
