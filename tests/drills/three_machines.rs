@@ -42,11 +42,13 @@ async fn join(machines: &mut Machines, machine: usize, through: usize, token: &s
 async fn wait_until_complete(machines: &Machines, machine: usize) -> Value {
     let end = Instant::now() + COPY_TIMEOUT;
     loop {
-        let status = machines.run_json(machine, &["cluster", "status"]);
+        // The command can fail while replicas move.
+        let output = machines.run(machine, &["cluster", "status", "--json"]);
+        let status: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
         if status["any_machine_can_fail"] == true {
             return status;
         }
-        assert!(Instant::now() < end, "the log was not copied in time: {status}\n{}", machines.logs());
+        assert!(Instant::now() < end, "the log was not copied in time: {output:?}");
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
 }

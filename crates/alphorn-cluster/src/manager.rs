@@ -1,12 +1,19 @@
 //! Changes the machines of a cluster step by step. Every machine runs a manager, and the one whose log server leads the
 //! metadata group acts. All changes can be interrupted and continue afterwards.
 
+use std::time::Duration;
+
 use alphorn_log::jetstream::{Cluster, ClusterError, Connection, Description, Servers, Settings};
 
 use crate::machines::{MACHINES, Machine, Machines, Stage, Step};
 
 /// The name of the shared value with the machines.
 const KEY: &str = "machines";
+
+/// How long reads wait for the elections after the loss of a machine. Each stream has its own, of up to 9 seconds, which
+/// is repeated after a tie.
+const ELECTION_TIMEOUT: Duration = Duration::from_secs(20);
+const RETRY_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Access to the machines of a cluster.
 pub struct Manager {
@@ -89,6 +96,22 @@ impl Manager {
         let mut servers = machines.log_servers_except(except);
         servers.retain(|server| !changing.contains(&server.as_str()));
         self.cluster.servers_behind(&servers).await
+    }
+
+    /// Waits for a limited time until all streams have a leader, and all log servers have all data. `except` is a machine
+    /// that is being replaced. The caller has to check the result, with [`Self::servers_behind`].
+    pub async fn wait_for_replicas(&self, except: Option<u32>) {
+        let wait = async {
+            loop {
+                if let Ok(Some((machines, _))) = self.machines().await
+                    && self.servers_behind(&machines, except).await.is_ok_and(|behind| behind.is_empty())
+                {
+                    return;
+                }
+                tokio::time::sleep(RETRY_INTERVAL).await;
+            }
+        };
+        let _elapsed = tokio::time::timeout(ELECTION_TIMEOUT, wait).await;
     }
 
     /// Does the next step, if there is one and the log server `own` leads the others. Returns true if it changed

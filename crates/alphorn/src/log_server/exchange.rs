@@ -176,6 +176,7 @@ async fn admit(state: &State, permission: &Permission, request: JoinRequest) -> 
     let server_name = server_name.trim().to_owned();
     check(&request, &server_name)?;
     let manager = state.manager().await?;
+    manager.wait_for_replicas(permission.replaces).await;
     let (mut machines, revision) = manager.machines().await?.context("the cluster has no log yet")?;
     let behind = manager.servers_behind(&machines, permission.replaces).await?;
     anyhow::ensure!(

@@ -386,6 +386,7 @@ fn print_token(cluster: &LocalCluster, output: Output, token: &str, before: &str
 pub(super) async fn replace(config: &Config, output: Output, node: u32) -> anyhow::Result<()> {
     let cluster = local(&config.data_dir)?;
     let manager = state::connect(config, &cluster).await?;
+    manager.wait_for_replicas(Some(node)).await;
     let (machines, _) = manager.machines().await?.context("the cluster has no log yet")?;
     anyhow::ensure!(
         machines.get(node).is_some(),
