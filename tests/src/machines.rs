@@ -173,7 +173,10 @@ impl Machines {
             self.data_dir(machine),
             self.address(machine),
         );
-        if let Err(error) = std::fs::write(&configuration, text) {
+        // A program that has just been started could read the file while it is written again.
+        if !configuration.exists()
+            && let Err(error) = std::fs::write(&configuration, text)
+        {
             fail(&error);
         }
         let mut command = self.network.command(machine, &self.binary);
