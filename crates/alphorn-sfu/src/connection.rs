@@ -8,15 +8,18 @@ use std::time::{Duration, Instant};
 use str0m::bwe::{Bitrate, BweKind};
 use str0m::change::{SdpAnswer, SdpOffer, SdpPendingOffer};
 use str0m::channel::{ChannelConfig, ChannelId, Reliability};
-use str0m::format::Codec;
-use str0m::media::{Direction, KeyframeRequestKind, MediaKind, Mid, Pt, Rid};
+use str0m::format::{Codec, FormatParams};
+use str0m::media::{Direction, Frequency, KeyframeRequestKind, MediaKind, Mid, Pt, Rid};
 use str0m::net::{Protocol, Receive, TcpType};
-use str0m::rtp::{RtpWrite, Ssrc, Vp8Descriptor};
-use str0m::{Candidate, Event, IceCreds, Input, Output, Rtc};
+use str0m::rtp::Ssrc;
+use str0m::{Candidate, Event, IceCreds, Input, Output, Reason, Rtc, RtcConfig};
 
+use crate::codec::Forwarded;
+use crate::congestion::{Congestion, SAMPLE_INTERVAL, Sample};
+use crate::dependency_descriptor;
 use crate::ids::{ParticipantId, TrackId};
-use crate::media_packet::MediaPacket;
-use crate::rewrite::{Numbers, Rewriter};
+use crate::loudness::LoudestVoice;
+use crate::rewrite::Rewriter;
 use crate::route::Route;
 use crate::settings::Settings;
 
@@ -31,6 +34,15 @@ const PACKET_BYTES_MIN: usize = 500;
 
 /// How far a client may be ahead of that.
 const BURST: Duration = Duration::from_secs(1);
+
+/// The number of packets that one connection may send before it is the turn of others.
+const PACKETS_PER_TURN: usize = 64;
+
+/// While a connection sends no pictures, its bandwidth estimate can wait this long for the next packet.
+const ESTIMATE_DELAY: Duration = Duration::from_millis(40);
+
+/// The profile of H.264 that all browsers have: Constrained Baseline (RFC 7742, section 6.2).
+const H264_PROFILE: u32 = 0x0042_e01f;
 
 /// Largest message on a data channel.
 const DATA_MESSAGE_BYTES_MAX: u32 = 64 * 1024;
@@ -81,32 +93,6 @@ pub(crate) struct Source {
     pub(crate) layer: usize,
 }
 
-/// A packet to forward to subscribers.
-pub(crate) struct Forwarded {
-    packet: MediaPacket,
-    descriptor: Option<Vp8Descriptor>,
-    /// Whether receivers can start decoding with this packet.
-    pub(crate) is_start: bool,
-}
-
-impl Forwarded {
-    pub(crate) fn new(packet: MediaPacket, is_video: bool) -> Self {
-        let descriptor = is_video.then(|| Vp8Descriptor::parse(&packet.payload).ok()).flatten();
-        let is_start =
-            !is_video || descriptor.is_some_and(|descriptor| descriptor.starts_keyframe(&packet.payload));
-        Self { packet, descriptor, is_start }
-    }
-
-    fn numbers(&self) -> Numbers {
-        Numbers {
-            sequence: self.packet.sequence,
-            timestamp: self.packet.timestamp,
-            picture: self.descriptor.and_then(|descriptor| descriptor.picture_id()).unwrap_or_default(),
-            base_picture: self.descriptor.and_then(|descriptor| descriptor.tl0_pic_idx()).unwrap_or_default(),
-        }
-    }
-}
-
 /// A media section through which a client receives. When its track ends, a section is reused for another one.
 pub(crate) struct Slot {
     pub(crate) mid: Mid,
@@ -132,6 +118,7 @@ impl Slot {
     /// Removes the track.
     pub(crate) fn release(&mut self) {
         self.track = None;
+        self.payload_type = None;
         self.current = None;
         self.target = None;
     }
@@ -168,6 +155,10 @@ pub(crate) struct Connection {
     pub(crate) slots: Vec<Slot>,
     /// The estimated bandwidth, in bits per second.
     pub(crate) estimate: u64,
+    /// The line from the client, and to it.
+    pub(crate) uplink: Congestion,
+    pub(crate) downlink: Congestion,
+    loudest: LoudestVoice,
     /// The client has sent an offer.
     pub(crate) is_negotiated: bool,
     /// Packets were written that have not been sent.
@@ -203,17 +194,14 @@ impl Connection {
         now: Instant,
     ) -> Self {
         let fragment = credentials.ufrag.clone();
-        let mut rtc = Rtc::builder()
+        let mut rtc = with_codecs(Rtc::builder())
             .set_crypto_provider(Arc::new(crate::crypto::provider()))
             .set_dtls_cert(settings.certificate.clone())
             .set_local_ice_credentials(credentials)
             .set_ice_lite(true)
             .set_rtp_mode(true)
-            .clear_codecs()
-            .enable_opus(true, false)
-            .enable_vp8(true)
             .enable_bwe(Some(Bitrate::bps(FIRST_ESTIMATE)))
-            .set_stats_interval(None)
+            .set_stats_interval(Some(SAMPLE_INTERVAL))
             .set_sctp_max_message_size(DATA_MESSAGE_BYTES_MAX)
             .set_sctp_max_buffered_amount(DATA_WAITING_BYTES_MAX)
             .build(now);
@@ -232,6 +220,9 @@ impl Connection {
             sources: HashMap::new(),
             slots: Vec::new(),
             estimate: FIRST_ESTIMATE,
+            uplink: Congestion::default(),
+            downlink: Congestion::default(),
+            loudest: LoudestVoice::default(),
             is_negotiated: false,
             is_waiting: false,
             received_until: now,
@@ -259,31 +250,48 @@ impl Connection {
         packet: Option<Receive<'_>>,
         sent: &mut VecDeque<(Route, Vec<u8>)>,
     ) -> Result<Vec<Event>, ConnectionError> {
-        let input = packet.map_or(Input::Timeout(now), |packet| Input::Receive(now, packet));
-        let (rtc, deadline) = (&mut self.rtc, &mut self.deadline);
-        let events = contain(|| {
-            rtc.handle_input(input)?;
-            let mut events = Vec::new();
-            loop {
-                match rtc.poll_output()? {
-                    Output::Timeout(timeout) => {
-                        *deadline = timeout;
-                        return Ok(events);
-                    }
-                    Output::Transmit(packet) => {
-                        sent.push_back((
-                            Route::new(packet.proto, packet.destination),
-                            packet.contents.into(),
-                        ));
-                    }
-                    Output::Event(event) => events.push(event),
-                }
+        let mut input = packet.map_or(Input::Timeout(now), |packet| Input::Receive(now, packet));
+        let mut events = Vec::new();
+        // str0m's pacer releases one packet for each input, and then sets a deadline that has already passed.
+        for _ in 0..PACKETS_PER_TURN {
+            let before = sent.len();
+            contain(|| self.step(input, sent, &mut events))?;
+            if self.deadline > now || sent.len() == before {
+                break;
             }
-        })?;
+            input = Input::Timeout(now);
+        }
+        if self.rtc.last_timeout_reason() == Reason::BweDelayControl
+            && !self.slots.iter().any(|slot| slot.is_video && slot.track.is_some())
+        {
+            self.deadline = self.deadline.max(now + ESTIMATE_DELAY);
+        }
         for event in &events {
             self.note(event);
         }
         Ok(events)
+    }
+
+    /// Passes one input to str0m, and collects all its output.
+    fn step(
+        &mut self,
+        input: Input<'_>,
+        sent: &mut VecDeque<(Route, Vec<u8>)>,
+        events: &mut Vec<Event>,
+    ) -> Result<(), ConnectionError> {
+        self.rtc.handle_input(input)?;
+        loop {
+            match self.rtc.poll_output()? {
+                Output::Timeout(deadline) => {
+                    self.deadline = deadline;
+                    return Ok(());
+                }
+                Output::Transmit(packet) => {
+                    sent.push_back((Route::new(packet.proto, packet.destination), packet.contents.into()));
+                }
+                Output::Event(event) => events.push(event),
+            }
+        }
     }
 
     fn note(&mut self, event: &Event) {
@@ -292,6 +300,11 @@ impl Connection {
                 if let Some(delivery) = Delivery::from_label(label) {
                     self.channels.insert(delivery, *id);
                 }
+            }
+            Event::RtpPacket(packet) => self.uplink.count(packet.header.ext_vals.audio_level.is_none()),
+            Event::PeerStats(stats) => {
+                self.uplink.add_sample(Sample { loss: stats.ingress_loss_fraction, round_trip: None });
+                self.downlink.add_sample(Sample { loss: stats.egress_loss_fraction, round_trip: stats.rtt });
             }
             Event::ChannelClose(id) => self.channels.retain(|_, open| open != id),
             Event::EgressBitrateEstimate(BweKind::Twcc { estimate, .. }) => self.estimate = estimate.as_u64(),
@@ -440,9 +453,13 @@ impl Connection {
     /// sent.
     pub(crate) fn forward(&mut self, mid: Mid, forwarded: &Forwarded, now: Instant) -> bool {
         let Some(slot) = self.slots.iter_mut().find(|slot| slot.mid == mid) else { return false };
-        let numbers = forwarded.numbers();
-        if slot.target.is_none() {
+        let numbers = forwarded.numbers;
+        let is_drowned_out = self.downlink.is_thin()
+            && !slot.is_video
+            && !self.loudest.admit(mid, forwarded.packet.audio_level, now);
+        if slot.target.is_none() || is_drowned_out {
             slot.current = None;
+            return false;
         }
         if slot.current != slot.target && slot.target == Some(forwarded.packet.layer) && forwarded.is_start {
             slot.rewriter.switch(numbers, now);
@@ -451,23 +468,13 @@ impl Connection {
         if slot.current != Some(forwarded.packet.layer) {
             return false;
         }
-        let codec = if slot.is_video { Codec::Vp8 } else { Codec::Opus };
-        let Some(payload_type) = slot.payload_type.or_else(|| payload_type(&self.rtc, mid, codec)) else {
-            return false;
-        };
-        slot.payload_type = Some(payload_type);
+        slot.payload_type = slot.payload_type.or_else(|| payload_type(&self.rtc, mid, forwarded.codec));
+        let Some(payload_type) = slot.payload_type else { return false };
         let Some(sent) = slot.rewriter.rewrite(numbers) else { return false };
-        let payload = Arc::clone(&forwarded.packet.payload);
-        let mut packet = RtpWrite::new(payload_type, sent.sequence.into(), sent.timestamp, now, payload)
-            .marker(forwarded.packet.marker)
-            .ext_vals(forwarded.packet.extensions())
-            .nackable(slot.is_video);
-        if let Some(patch) = forwarded.descriptor.and_then(|descriptor| patch(&descriptor, sent)) {
-            packet = packet.vp8_patch(patch);
-        }
+        self.downlink.count(slot.is_video);
         let mut api = self.rtc.direct_api();
         let Some(stream) = api.stream_tx_by_mid(mid, None) else { return false };
-        stream.write_rtp(packet);
+        stream.write_rtp(forwarded.renumber(payload_type, sent, now));
         true
     }
 }
@@ -481,15 +488,12 @@ fn payload_type(rtc: &Rtc, mid: Mid, codec: Codec) -> Option<Pt> {
     rtc.codec_config().params().iter().find(fits).map(str0m::format::PayloadParams::pt)
 }
 
-/// Replaces the picture ids in the VP8 descriptor, if it has any.
-fn patch(descriptor: &Vp8Descriptor, sent: Numbers) -> Option<str0m::rtp::Vp8Patch> {
-    let mut patch = descriptor.patch();
-    if descriptor.picture_id().is_some() {
-        patch = patch.picture_id(sent.picture);
-    }
-    if descriptor.tl0_pic_idx().is_some() {
-        patch = patch.tl0_pic_idx(sent.base_picture);
-    }
-    // Short picture ids have only 7 bits.
-    patch.build().or_else(|_| descriptor.patch().picture_id(sent.picture & 0x7f).build()).ok()
+/// Enables one profile of each codec, so that a receiver who has the codec can decode every sender.
+fn with_codecs(config: RtcConfig) -> RtcConfig {
+    let mut config = config.clear_codecs().enable_opus(true, false).enable_vp8(true).enable_av1(true);
+    let codecs = config.codec_config();
+    codecs.add_h264(108.into(), Some(109.into()), true, H264_PROFILE);
+    let vp9 = FormatParams { profile_id: Some(0), ..FormatParams::default() };
+    codecs.add_config(98.into(), Some(99.into()), Codec::Vp9, Frequency::NINETY_KHZ, None, vp9);
+    config.set_extension(12, dependency_descriptor::extension())
 }

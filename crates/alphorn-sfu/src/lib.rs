@@ -4,8 +4,11 @@
 //! [`Sfu`] is a state machine. It has no sockets and no clock: the caller passes in datagrams, signalling messages and
 //! the time, and sends what [`Sfu::poll`] returns. Tests can therefore drop packets and simulate hours.
 
+mod codec;
+mod congestion;
 mod connection;
 mod crypto;
+mod dependency_descriptor;
 mod ids;
 mod join_request;
 mod layers;

@@ -1,5 +1,9 @@
 //! Detects speakers by the audio level in each voice packet (RFC 6464).
 
+use std::time::Instant;
+
+use str0m::media::Mid;
+
 /// The minimum level of speech, in decibels relative to the maximum.
 const VOICE_DB: i8 = -40;
 
@@ -45,6 +49,34 @@ impl Loudness {
     }
 }
 
+/// Selects the one voice that a thin line carries.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct LoudestVoice {
+    /// The section of the voice, its last peak in decibels, and the time of that peak.
+    peak: Option<(Mid, f32, Instant)>,
+}
+
+impl LoudestVoice {
+    /// Another voice has to be this much louder than the peak, which fades. So pauses between words change nothing.
+    const LEAD_DB: f32 = 6.0;
+    const FADING_DB_PER_SECOND: f32 = 20.0;
+
+    /// Returns whether to forward a packet of the voice in this section.
+    pub(crate) fn admit(&mut self, mid: Mid, level_db: Option<i8>, now: Instant) -> bool {
+        let level_db = f32::from(level_db.unwrap_or(VOICE_DB));
+        if let Some((loudest, peak_db, at)) = self.peak {
+            let faded_db =
+                peak_db - Self::FADING_DB_PER_SECOND * now.saturating_duration_since(at).as_secs_f32();
+            let lead_db = if mid == loudest { 0.0 } else { Self::LEAD_DB };
+            if level_db < faded_db + lead_db {
+                return mid == loudest;
+            }
+        }
+        self.peak = Some((mid, level_db, now));
+        true
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -60,6 +92,22 @@ mod tests {
         loudness.count(-90);
         assert_eq!(loudness.evaluate(), Some(0.0));
         assert_eq!(loudness.evaluate(), None);
+    }
+
+    #[test]
+    fn a_speaker_is_replaced_only_after_a_pause() {
+        let (mut voice, start) = (LoudestVoice::default(), Instant::now());
+        for (ms, section, level_db, is_forwarded) in [
+            (0, "a", -70, true),
+            (20, "b", -20, true),
+            (120, "b", -80, true),
+            (140, "a", -20, false),
+            (500, "a", -20, true),
+            (520, "b", -80, false),
+        ] {
+            let now = start + std::time::Duration::from_millis(ms);
+            assert_eq!(voice.admit(section.into(), Some(level_db), now), is_forwarded, "after {ms} ms");
+        }
     }
 
     #[test]

@@ -4,12 +4,15 @@ use std::sync::Arc;
 
 use str0m::rtp::{ExtensionValues, RtpPacket, VideoOrientation};
 
+use crate::dependency_descriptor::DependencyDescriptor;
+
 const MARKER: u8 = 1;
 const HAS_LEVEL: u8 = 1 << 1;
 const HAS_VOICE_ACTIVITY: u8 = 1 << 2;
 const VOICE_ACTIVITY: u8 = 1 << 3;
 const HAS_ORIENTATION: u8 = 1 << 4;
 const ORIENTATION_SHIFT: u8 = 5;
+const HAS_DEPENDENCIES: u8 = 1 << 7;
 
 /// A media packet of one layer of a track.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,6 +27,7 @@ pub(crate) struct MediaPacket {
     pub(crate) audio_level: Option<i8>,
     pub(crate) voice_activity: Option<bool>,
     pub(crate) orientation: Option<VideoOrientation>,
+    pub(crate) dependencies: Option<DependencyDescriptor>,
     pub(crate) payload: Arc<[u8]>,
 }
 
@@ -38,18 +42,24 @@ impl MediaPacket {
             audio_level: header.ext_vals.audio_level,
             voice_activity: header.ext_vals.voice_activity,
             orientation: header.ext_vals.video_orientation,
+            dependencies: header.ext_vals.user_values.get().cloned(),
             payload,
         }
     }
 
-    /// Returns the header extensions for subscribers.
-    pub(crate) fn extensions(&self) -> ExtensionValues {
-        ExtensionValues {
+    /// Returns the header extensions for a subscriber, to whom this frame has the number `frame`.
+    pub(crate) fn extensions(&self, frame: u16) -> ExtensionValues {
+        let mut values = ExtensionValues {
             audio_level: self.audio_level,
             voice_activity: self.voice_activity,
             video_orientation: self.orientation,
             ..ExtensionValues::default()
+        };
+        if let Some(mut descriptor) = self.dependencies.clone() {
+            descriptor.frame = frame;
+            values.user_values.set(descriptor);
         }
+        values
     }
 
     /// Appends the packet in the format for other nodes.
@@ -61,6 +71,7 @@ impl MediaPacket {
             (HAS_VOICE_ACTIVITY, self.voice_activity.is_some()),
             (VOICE_ACTIVITY, self.voice_activity == Some(true)),
             (HAS_ORIENTATION, self.orientation.is_some()),
+            (HAS_DEPENDENCIES, self.dependencies.is_some()),
         ] {
             flags |= if is_set { flag } else { 0 };
         }
@@ -70,6 +81,10 @@ impl MediaPacket {
         bytes.extend(self.audio_level.unwrap_or_default().to_be_bytes());
         bytes.extend(self.sequence.to_be_bytes());
         bytes.extend(self.timestamp.to_be_bytes());
+        if let Some(descriptor) = self.dependencies.as_ref().map(DependencyDescriptor::to_bytes) {
+            bytes.push(u8::try_from(descriptor.len()).unwrap_or(u8::MAX));
+            bytes.extend(descriptor);
+        }
         bytes.extend(&*self.payload);
     }
 
@@ -77,7 +92,9 @@ impl MediaPacket {
     pub(crate) fn decode(bytes: &[u8]) -> Option<Self> {
         let (&[layer, flags, level], rest) = bytes.split_first_chunk()?;
         let (sequence, rest) = rest.split_first_chunk()?;
-        let (timestamp, payload) = rest.split_first_chunk()?;
+        let (timestamp, rest) = rest.split_first_chunk()?;
+        let (length, rest) = if flags & HAS_DEPENDENCIES == 0 { (&0, rest) } else { rest.split_first()? };
+        let (dependencies, payload) = rest.split_at_checked(usize::from(*length))?;
         let orientation = VideoOrientation::from((flags >> ORIENTATION_SHIFT) & 3);
         Some(Self {
             layer: layer.into(),
@@ -87,6 +104,7 @@ impl MediaPacket {
             audio_level: (flags & HAS_LEVEL != 0).then_some(i8::from_be_bytes([level])),
             voice_activity: (flags & HAS_VOICE_ACTIVITY != 0).then_some(flags & VOICE_ACTIVITY != 0),
             orientation: (flags & HAS_ORIENTATION != 0).then_some(orientation),
+            dependencies: DependencyDescriptor::parse(dependencies),
             payload: payload.into(),
         })
     }
@@ -106,6 +124,7 @@ mod tests {
             audio_level: Some(-30),
             voice_activity: Some(false),
             orientation: None,
+            dependencies: None,
             payload: [1, 2, 3].as_slice().into(),
         };
         let picture = MediaPacket {
@@ -114,6 +133,7 @@ mod tests {
             audio_level: None,
             voice_activity: None,
             orientation: Some(VideoOrientation::Deg90),
+            dependencies: DependencyDescriptor::parse(&[1, 2, 3, 4]),
             ..voice.clone()
         };
         for packet in [voice, picture] {

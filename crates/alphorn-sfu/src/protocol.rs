@@ -14,12 +14,12 @@ pub use requests::{
     SimulcastCodec, UpdateMetadata, UpdateSubscription, UpdateTrackSettings, WrappedJoinRequest,
 };
 pub use responses::{
-    ClientConfiguration, IceServer, JoinResponse, Leave, MediaSectionsRequirement, ParticipantUpdate, Pong,
-    RequestResponse, Response, ServerInfo, SessionDescription, SignalResponse, SpeakerInfo, SpeakersChanged,
-    StreamStateInfo, StreamStateUpdate, SubscribedCodec, SubscribedQuality, SubscribedQualityUpdate,
-    TrackPublished, TrackUnpublished,
+    ClientConfiguration, ConnectionQualityInfo, ConnectionQualityUpdate, IceServer, JoinResponse, Leave,
+    MediaSectionsRequirement, ParticipantUpdate, Pong, RequestResponse, Response, ServerInfo,
+    SessionDescription, SignalResponse, SpeakerInfo, SpeakersChanged, StreamStateInfo, StreamStateUpdate,
+    SubscribedCodec, SubscribedQuality, SubscribedQualityUpdate, TrackPublished, TrackUnpublished, Trickle,
 };
 pub use values::{
-    ClientConfigSetting, DisconnectReason, LeaveAction, ParticipantState, SignalTarget, StreamState,
-    TrackSource, TrackType, VideoQuality,
+    ClientConfigSetting, ConnectionQuality, DisconnectReason, LeaveAction, ParticipantState, SignalTarget,
+    StreamState, TrackSource, TrackType, VideoQuality,
 };

@@ -11,13 +11,11 @@ pub(crate) struct Numbers {
     pub(crate) sequence: u64,
     /// The RTP timestamp.
     pub(crate) timestamp: u32,
-    /// VP8's picture id (15 bits).
+    /// The number of the picture. VP8 and VP9 use the lower 15 bits.
     pub(crate) picture: u16,
-    /// VP8's counter of pictures on the base layer (`TL0PICIDX`).
+    /// The counter of pictures on the base layer (`TL0PICIDX`).
     pub(crate) base_picture: u8,
 }
-
-const PICTURE_MASK: u16 = 0x7fff;
 
 /// Rewrites the packets for one media section of one subscriber.
 #[derive(Clone, Debug)]
@@ -76,7 +74,7 @@ impl Rewriter {
         let sent = Numbers {
             sequence: packet.sequence.wrapping_add(self.shift.sequence),
             timestamp: packet.timestamp.wrapping_add(self.shift.timestamp),
-            picture: packet.picture.wrapping_add(self.shift.picture) & PICTURE_MASK,
+            picture: packet.picture.wrapping_add(self.shift.picture),
             base_picture: packet.base_picture.wrapping_add(self.shift.base_picture),
         };
         if sent.sequence > self.newest.sequence {
@@ -112,7 +110,7 @@ mod tests {
             self.next = Numbers {
                 sequence: packet.sequence + 1,
                 timestamp: packet.timestamp.wrapping_add(3000),
-                picture: (packet.picture + 1) & PICTURE_MASK,
+                picture: packet.picture.wrapping_add(1),
                 base_picture: packet.base_picture.wrapping_add(1),
             };
             packet
@@ -120,7 +118,7 @@ mod tests {
     }
 
     fn layer() -> impl Strategy<Value = Layer> {
-        (1_u64..200_000, any::<u32>(), 0..=PICTURE_MASK, any::<u8>()).prop_map(
+        (1_u64..200_000, any::<u32>(), any::<u16>(), any::<u8>()).prop_map(
             |(sequence, timestamp, picture, base)| Layer {
                 next: Numbers { sequence, timestamp, picture, base_picture: base },
             },
@@ -147,7 +145,7 @@ mod tests {
                     let sent = rewriter.rewrite(layers[layer].advance()).unwrap();
                     if let Some(before) = before {
                         prop_assert_eq!(sent.sequence, before.sequence + 1);
-                        prop_assert_eq!(sent.picture, (before.picture + 1) & PICTURE_MASK);
+                        prop_assert_eq!(sent.picture, before.picture.wrapping_add(1));
                         prop_assert_eq!(sent.base_picture, before.base_picture.wrapping_add(1));
                         prop_assert!(is_newer(sent.timestamp, before.timestamp));
                     }

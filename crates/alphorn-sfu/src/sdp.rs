@@ -2,6 +2,8 @@
 
 use std::collections::HashMap;
 
+use crate::{codec, dependency_descriptor};
+
 /// The direction of a media section from the point of view of its author.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Direction {
@@ -24,6 +26,8 @@ pub(crate) struct Section {
     pub(crate) track: Option<String>,
     /// The names of the layers.
     pub(crate) rids: Vec<String>,
+    /// The MIME types of those codecs that the server forwards.
+    pub(crate) codecs: Vec<&'static str>,
 }
 
 /// The maximum number of sections in a description.
@@ -52,12 +56,14 @@ pub(crate) fn sections(sdp: &str) -> Vec<Section> {
         }
         let track = attribute(&lines, "msid:").and_then(|msid| msid.split_ascii_whitespace().nth(1));
         let rids = lines.iter().filter_map(|line| line.strip_prefix("a=rid:")?.split_once(" send"));
+        let codecs = payload_types(&lines).filter_map(|(_, name)| codec::find(name));
         sections.push(Section {
             mid: mid.to_owned(),
             is_video,
             direction: direction(&lines),
             track: track.map(str::to_owned),
             rids: rids.map(|(rid, _)| rid.to_owned()).collect(),
+            codecs: codecs.filter(|(codec, _)| codec.is_video() == is_video).map(|(_, name)| name).collect(),
         });
     }
     sections
@@ -126,8 +132,52 @@ pub(crate) fn describe(sdp: &str, contents: &HashMap<String, Content>) -> String
 
 /// Asks the client to send hardly any packets during silence (RFC 7587, `usedtx`). Otherwise every muted participant takes
 /// up a part of everybody's line.
-pub(crate) fn request_silence_suppression(answer: &str) -> String {
-    answer.replace("useinbandfec=1", "useinbandfec=1;usedtx=1")
+///
+/// `low_bitrate` also asks for 12 kbit/s in packets of 120 ms. With the usual 20 ms, headers and encryption alone take 40
+/// kbit/s.
+pub(crate) fn configure_voices(answer: &str, low_bitrate: bool) -> String {
+    let mut configured = String::with_capacity(answer.len());
+    for line in answer.lines() {
+        configured.push_str(line);
+        if line.starts_with("a=fmtp:") && line.contains("useinbandfec=1") {
+            configured.push_str(";usedtx=1");
+            if low_bitrate {
+                configured.push_str(";maxaveragebitrate=12000\r\na=ptime:120");
+            }
+        }
+        configured.push_str("\r\n");
+    }
+    configured
+}
+
+/// Returns the payload types of a section with the names of their codecs.
+fn payload_types<'a>(lines: &[&'a str]) -> impl Iterator<Item = (&'a str, &'a str)> {
+    lines.iter().filter_map(|line| line.strip_prefix("a=rtpmap:")?.split_once('/')?.0.split_once(' '))
+}
+
+/// Moves a codec to the front of one section of an answer. Clients send the first one (RFC 3264, section 7).
+pub(crate) fn prefer_codec(answer: &str, mid: &str, name: &str) -> String {
+    let mut changed = String::with_capacity(answer.len());
+    for lines in split(answer) {
+        let preferred = payload_types(&lines).find(|(_, codec)| codec.eq_ignore_ascii_case(name));
+        let preferred = preferred.filter(|_| attribute(&lines, "mid:") == Some(mid));
+        for line in &lines {
+            // With this extension, browsers leave out parts of the payload descriptors of VP8 and VP9.
+            if preferred.is_some() && name != "AV1" && line.ends_with(dependency_descriptor::URI) {
+                continue;
+            }
+            if let Some((payload_type, _)) = preferred.filter(|_| line.starts_with("m=")) {
+                // The payload types follow the kind of media, the port and the protocol.
+                let mut words = line.split(' ').collect::<Vec<_>>();
+                words.get_mut(3..).unwrap_or_default().sort_by_key(|word| *word != payload_type);
+                changed.push_str(&words.join(" "));
+            } else {
+                changed.push_str(line);
+            }
+            changed.push_str("\r\n");
+        }
+    }
+    changed
 }
 
 #[cfg(test)]
@@ -138,7 +188,8 @@ mod tests {
 
     const OFFER: &str = "v=0\r\no=- 1 2 IN IP4 127.0.0.1\r\ns=-\r\nt=0 0\r\n\
         m=audio 9 UDP/TLS/RTP/SAVPF 111\r\na=mid:0\r\na=recvonly\r\n\
-        m=video 9 UDP/TLS/RTP/SAVPF 96\r\na=mid:1\r\na=sendonly\r\na=msid:stream camera\r\n\
+        m=video 9 UDP/TLS/RTP/SAVPF 96 108\r\na=mid:1\r\na=sendonly\r\na=msid:stream camera\r\n\
+        a=rtpmap:96 VP8/90000\r\na=rtpmap:108 H264/90000\r\n\
         a=rid:q send\r\na=rid:h send\r\na=simulcast:send q;h\r\n\
         m=video 0 UDP/TLS/RTP/SAVPF 96\r\na=mid:2\r\na=inactive\r\n\
         m=application 9 UDP/DTLS/SCTP webrtc-datachannel\r\na=mid:3\r\n";
@@ -152,6 +203,7 @@ mod tests {
             direction: Direction::ReceiveOnly,
             track: None,
             rids: Vec::new(),
+            codecs: Vec::new(),
         };
         let camera = Section {
             mid: "1".to_owned(),
@@ -159,6 +211,7 @@ mod tests {
             direction: Direction::SendOnly,
             track: Some("camera".to_owned()),
             rids: vec!["q".to_owned(), "h".to_owned()],
+            codecs: vec!["video/VP8", "video/H264"],
         };
         assert_eq!(sections, [microphone, camera]);
     }
@@ -175,6 +228,12 @@ mod tests {
             a=ssrc-group:FID 2 3\r\nm=video 9 X 96\r\na=mid:2\r\na=recvonly\r\n";
         assert_eq!(describe(answer, &contents), expected);
         assert_eq!(describe(OFFER, &HashMap::new()), OFFER);
+    }
+
+    #[test]
+    fn prefers_a_codec_in_one_section() {
+        assert_eq!(prefer_codec(OFFER, "1", "H264"), OFFER.replace("96 108", "108 96"));
+        assert_eq!(prefer_codec(OFFER, "2", "H264"), OFFER);
     }
 
     proptest! {

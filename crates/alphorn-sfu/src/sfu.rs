@@ -2,6 +2,7 @@
 
 mod drain;
 mod layer_choice;
+mod line_quality;
 mod media;
 mod membership;
 mod negotiation;
@@ -26,13 +27,14 @@ use crate::relay::{self, Link, RUN_BYTES};
 use crate::route::Route;
 use crate::settings::Settings;
 use crate::stun::local_fragment;
+use line_quality::LineQuality;
 use track::{Origin, Subscription, Track};
 
 pub use membership::{Join, JoinError, refusal};
 
 /// The time for which packets to a subscriber are collected, because each call of str0m is more expensive than a
 /// packet.
-const FLUSH_INTERVAL: Duration = Duration::from_millis(4);
+const FLUSH_INTERVAL: Duration = Duration::from_millis(2);
 
 /// The interval at which layers, key frames and negotiations are checked.
 const TICK_INTERVAL: Duration = Duration::from_millis(100);
@@ -125,6 +127,7 @@ struct Participant {
     offer_requested: Option<Instant>,
     /// The remaining bytes of data messages that the participant may send until the next tick.
     data_budget: usize,
+    line: LineQuality,
 }
 
 impl Participant {
@@ -346,6 +349,7 @@ impl Sfu {
         }
         if self.ticks.is_multiple_of(10) {
             self.measure_layers(now);
+            self.check_lines();
         }
     }
 

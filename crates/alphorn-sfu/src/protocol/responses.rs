@@ -5,15 +5,15 @@ use std::collections::HashMap;
 use prost::{Message, Oneof};
 
 use super::{
-    ClientConfigSetting, Codec, DisconnectReason, LeaveAction, ParticipantInfo, Room, StreamState, TrackInfo,
-    VideoQuality,
+    ClientConfigSetting, Codec, ConnectionQuality, DisconnectReason, LeaveAction, ParticipantInfo, Room,
+    StreamState, TrackInfo, VideoQuality,
 };
 
 /// A message to a client.
 #[derive(Clone, PartialEq, Message)]
 pub struct SignalResponse {
     /// The message, which is always present.
-    #[prost(oneof = "Response", tags = "1, 2, 3, 5, 6, 8, 10, 13, 14, 17, 18, 20, 22, 25")]
+    #[prost(oneof = "Response", tags = "1, 2, 3, 4, 5, 6, 8, 10, 12, 13, 14, 17, 18, 20, 22, 25")]
     pub message: Option<Response>,
 }
 
@@ -29,6 +29,9 @@ pub enum Response {
     /// An offer for the connection on which the client receives.
     #[prost(message, tag = "3")]
     Offer(SessionDescription),
+    /// An address of the server. Only LiveKit's own server sends this; ours lists them in its descriptions.
+    #[prost(message, tag = "4")]
+    Trickle(Trickle),
     /// Participants who joined, left or changed.
     #[prost(message, tag = "5")]
     Update(ParticipantUpdate),
@@ -41,6 +44,9 @@ pub enum Response {
     /// Participants who started or stopped speaking.
     #[prost(message, tag = "10")]
     SpeakersChanged(SpeakersChanged),
+    /// The lines of participants became weak, or recovered.
+    #[prost(message, tag = "12")]
+    ConnectionQuality(ConnectionQualityUpdate),
     /// Tracks that were paused or resumed.
     #[prost(message, tag = "13")]
     StreamStateUpdate(StreamStateUpdate),
@@ -310,4 +316,31 @@ pub struct MediaSectionsRequirement {
     /// The number of sections for video.
     #[prost(uint32, tag = "2")]
     pub num_videos: u32,
+}
+
+/// The quality of participants' lines.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct ConnectionQualityUpdate {
+    /// The participants whose line changed.
+    #[prost(message, repeated, tag = "1")]
+    pub updates: Vec<ConnectionQualityInfo>,
+}
+
+/// The quality of one participant's line.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct ConnectionQualityInfo {
+    /// The participant.
+    #[prost(string, tag = "1")]
+    pub participant_sid: String,
+    /// The quality.
+    #[prost(enumeration = "ConnectionQuality", tag = "2")]
+    pub quality: i32,
+}
+
+/// An ICE candidate.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct Trickle {
+    /// An `RTCIceCandidateInit`, as JSON.
+    #[prost(string, tag = "1")]
+    pub candidate_init: String,
 }

@@ -123,3 +123,13 @@ pub enum StreamState {
     /// The track is paused, because the bandwidth does not suffice.
     Paused = 1,
 }
+
+/// The quality of a participant's line.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Enumeration)]
+#[repr(i32)]
+pub enum ConnectionQuality {
+    /// People notice losses.
+    Poor = 0,
+    /// They notice none.
+    Good = 1,
+}

@@ -48,6 +48,11 @@ pub(crate) struct RelayedParticipant {
     /// The sending node's number of each track in `info`.
     #[prost(uint64, repeated, tag = "4")]
     pub(crate) tracks: Vec<u64>,
+    #[prost(bool, tag = "5")]
+    pub(crate) is_line_weak: bool,
+    /// The participant can only receive a voice with a low bit rate.
+    #[prost(bool, tag = "6")]
+    pub(crate) is_line_thin: bool,
 }
 
 /// The layers of a track that a node needs.

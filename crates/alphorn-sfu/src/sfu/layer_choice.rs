@@ -3,10 +3,11 @@
 use std::time::Instant;
 
 use super::{ConnectionId, ParticipantId, Sfu, Track, TrackId};
+use crate::codec;
 use crate::layers::{LAYERS, WatchedTrack, choose_layers};
 use crate::protocol::{
     Response, StreamState, StreamStateInfo, StreamStateUpdate, SubscribedCodec, SubscribedQuality,
-    SubscribedQualityUpdate, VideoQuality,
+    SubscribedQualityUpdate, TrackInfo, VideoQuality,
 };
 
 /// The bit rate that is reserved for each voice, and the maximum number of such voices.
@@ -60,7 +61,9 @@ impl Sfu {
         videos.sort_by_key(|(importance, _, _)| *importance);
         let voice = u64::try_from(voices.min(VOICES_MAX)).unwrap_or_default() * VOICE_BITRATE;
         let watched = videos.iter().map(|(_, _, watched)| *watched).collect::<Vec<_>>();
-        let chosen = choose_layers(connection.estimate.saturating_sub(voice), &watched);
+        let is_thin = connection.downlink.is_thin();
+        let budget = if is_thin { 0 } else { connection.estimate.saturating_sub(voice) };
+        let chosen = choose_layers(budget, &watched);
         let mut missing = Vec::new();
         let mut paused = Vec::new();
         let mut desired = voice;
@@ -74,7 +77,8 @@ impl Sfu {
             paused.push((track, is_sent && layer.is_none()));
             desired += watched.bitrates.iter().take(watched.wanted + 1).flatten().max().copied().unwrap_or(0);
         }
-        if connection.set_desired_bitrate(desired * 5 / 4) {
+        // On a thin line, probes for more bandwidth would displace the voice.
+        if connection.set_desired_bitrate(if is_thin { 0 } else { desired * 5 / 4 }) {
             self.wake(subscriber, now);
         }
         for (track, layer) in missing {
@@ -128,7 +132,7 @@ impl Sfu {
             track.requested_layer = layer;
             match track.origin {
                 Some(origin) => demands.push((origin, layer)),
-                None => updates.push((track.publisher, quality_update(&track.info.sid, layer))),
+                None => updates.push((track.publisher, quality_update(&track.info, layer))),
             }
         }
         for (origin, layer) in demands {
@@ -140,7 +144,7 @@ impl Sfu {
     }
 }
 
-fn quality_update(track_sid: &str, largest: Option<usize>) -> SubscribedQualityUpdate {
+fn quality_update(track: &TrackInfo, largest: Option<usize>) -> SubscribedQualityUpdate {
     let qualities = [VideoQuality::Low, VideoQuality::Medium, VideoQuality::High];
     let qualities = (0..LAYERS).zip(qualities).map(|(index, quality)| SubscribedQuality {
         quality: quality.into(),
@@ -148,8 +152,11 @@ fn quality_update(track_sid: &str, largest: Option<usize>) -> SubscribedQualityU
     });
     let qualities = qualities.collect::<Vec<_>>();
     SubscribedQualityUpdate {
-        track_sid: track_sid.to_owned(),
-        subscribed_codecs: vec![SubscribedCodec { codec: "vp8".to_owned(), qualities: qualities.clone() }],
+        track_sid: track.sid.clone(),
+        subscribed_codecs: vec![SubscribedCodec {
+            codec: codec::subtype(&track.mime_type).to_ascii_lowercase(),
+            qualities: qualities.clone(),
+        }],
         subscribed_qualities: qualities,
     }
 }

@@ -10,12 +10,16 @@ use str0m::media::KeyframeRequest;
 use str0m::rtp::{RtpPacket, Ssrc};
 
 use super::{ConnectionId, FLUSH_INTERVAL, ParticipantId, Sfu, TrackId};
-use crate::connection::{Delivery, Forwarded, Source};
+use crate::codec::{self, Forwarded};
+use crate::connection::{Delivery, Source};
 use crate::media_packet::MediaPacket;
 use crate::protocol::{DataPacketAddressees, DataPacketSender, Response, SpeakerInfo, SpeakersChanged};
 
 /// The maximum number of streams that one connection may send, including retransmissions.
 const SOURCES_MAX: usize = 64;
+
+/// With the server's headers, a much larger payload would not fit into the buffer of a subscriber's connection.
+const PAYLOAD_BYTES_MAX: usize = 1_500;
 
 impl Sfu {
     pub(super) fn handle_event(
@@ -65,7 +69,7 @@ impl Sfu {
             track.loudness.count(level);
         }
         // Browsers send empty packets to measure the bandwidth.
-        if packet.payload.is_empty() {
+        if packet.payload.is_empty() || packet.payload.len() > PAYLOAD_BYTES_MAX {
             return;
         }
         for (node, layers) in &track.nodes {
@@ -74,7 +78,8 @@ impl Sfu {
                 self.statistics.packets_sent_to_nodes += 1;
             }
         }
-        let forwarded = Forwarded::new(packet, track.is_video());
+        let Some((codec, _)) = codec::find(&track.info.mime_type) else { return };
+        let forwarded = Forwarded::new(packet, codec);
         for (outlet, mid) in &track.outlets {
             let Some(connection) = self.connections.get_mut(outlet) else { continue };
             if connection.forward(*mid, &forwarded, now) {

@@ -7,7 +7,9 @@ use prost::Message as _;
 use str0m::IceCreds;
 
 use super::layer_choice::DATA_BUDGET;
+use super::line_quality::LineQuality;
 use super::{Conference, ConnectionId, Output, Participant, ParticipantId, Sfu};
+use crate::codec::CODECS;
 use crate::connection::Connection;
 use crate::protocol::{
     AddTrack, ClientConfigSetting, ClientConfiguration, Codec, DisconnectReason, IceServer, JoinResponse,
@@ -26,7 +28,7 @@ const PING_INTERVAL: i32 = 1;
 const PING_TIMEOUT: i32 = 10;
 
 /// The timeout if another node can take over.
-const CLUSTER_PING_TIMEOUT: i32 = 4;
+const CLUSTER_PING_TIMEOUT: i32 = 3;
 
 /// A request to join a conference. The caller has checked the token.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -125,6 +127,7 @@ impl Sfu {
             subscriptions: BTreeMap::new(),
             offer_requested: None,
             data_budget: DATA_BUDGET,
+            line: LineQuality::default(),
         };
         self.add_participant(id, participant);
         self.subscribe_to_all(id);
@@ -189,7 +192,7 @@ impl Sfu {
         let Some(participant) = self.participants.get(&id) else { return };
         let conference = &self.conferences[&participant.conference];
         let others = conference.participants.iter().filter(|other| **other != id);
-        let codecs = || ["audio/opus", "video/VP8"].map(|mime| Codec { mime: mime.to_owned() }).to_vec();
+        let codecs = || CODECS.map(|(_, mime)| Codec { mime: mime.to_owned() }).to_vec();
         let response = JoinResponse {
             room: Some(Room {
                 sid: conference.sid.clone(),

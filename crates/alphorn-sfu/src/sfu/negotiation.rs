@@ -8,6 +8,7 @@ use std::time::{Duration, Instant};
 use str0m::media::{Mid, Rid};
 
 use super::{ConnectionId, ParticipantId, Sfu, TrackId};
+use crate::codec;
 use crate::layers::LAYERS;
 use crate::protocol::{MediaSectionsRequirement, Response, SessionDescription};
 use crate::sdp::{self, Content, Direction, Section};
@@ -61,7 +62,8 @@ impl Sfu {
         };
         let missing = [missing(false), missing(true)];
         let has_free = connection.slots.iter().any(|slot| slot.is_free() && waiting.contains(&slot.is_video));
-        if missing == [0, 0] && !is_stale && !has_free {
+        let changes_bitrate = participant.line.needs_low_bitrate != participant.line.has_low_bitrate;
+        if missing == [0, 0] && !is_stale && !has_free && !changes_bitrate {
             return;
         }
         self.unsettled.insert(id);
@@ -80,6 +82,9 @@ impl Sfu {
     pub(super) fn accept_offer(&mut self, id: ParticipantId, offer: &SessionDescription, now: Instant) {
         let Some(participant) = self.participants.get_mut(&id) else { return };
         participant.offer_requested = None;
+        // The server cannot ask a client with two connections for the offer that restores the bit rate.
+        let has_low_bitrate = participant.line.needs_low_bitrate && participant.has_one_connection();
+        participant.line.has_low_bitrate = participant.line.needs_low_bitrate;
         let (publisher, has_one_connection) = (participant.publisher, participant.has_one_connection());
         let Some(connection) = self.connections.get_mut(&publisher) else { return };
         if offer.sdp.len() > SDP_BYTES_MAX {
@@ -92,7 +97,7 @@ impl Sfu {
         }
         let fragment = connection.fragment.clone();
         let answer = match connection.accept_offer(&offer.sdp) {
-            Ok(answer) => sdp::request_silence_suppression(&answer),
+            Ok(answer) => sdp::configure_voices(&answer, has_low_bitrate),
             Err(error) => {
                 tracing::debug!(%error, "the offer of a participant was refused");
                 return self.send_away(id);
@@ -105,6 +110,7 @@ impl Sfu {
         }
         let sections = sdp::sections(&offer.sdp);
         self.match_tracks(id, &sections, now);
+        let answer = self.select_codecs(id, answer);
         let mut contents = HashMap::new();
         if has_one_connection {
             self.find_slots(id, &sections);
@@ -126,6 +132,17 @@ impl Sfu {
         self.signal(id, Response::Answer(answer));
         self.wake(publisher, now);
         self.choose_layers(id, publisher, now);
+    }
+
+    /// Returns an answer that makes the client send each picture in the codec that subscribers expect.
+    fn select_codecs(&self, id: ParticipantId, mut answer: String) -> String {
+        let own = self.participants.get(&id).map(|participant| participant.tracks.as_slice());
+        for track in own.unwrap_or_default().iter().filter_map(|track| self.tracks.get(track)) {
+            if track.is_video() {
+                answer = sdp::prefer_codec(&answer, &track.info.mid, codec::subtype(&track.info.mime_type));
+            }
+        }
+        answer
     }
 
     /// Stores the sections through which the client receives.
@@ -243,7 +260,14 @@ impl Sfu {
         track.mid = Some(mid);
         track.rids = layer_names(&section.rids);
         track.info.mid = mid.to_string();
+        // Not all clients announce their codec, or have the one that they announced.
+        if let Some(first) = section.codecs.first()
+            && !section.codecs.contains(&track.info.mime_type.as_str())
+        {
+            track.info.mime_type = (*first).to_owned();
+        }
         for codec in &mut track.info.codecs {
+            codec.mime_type.clone_from(&track.info.mime_type);
             codec.mid = mid.to_string();
         }
     }

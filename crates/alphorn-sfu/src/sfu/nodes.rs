@@ -9,6 +9,7 @@ use std::time::Instant;
 use str0m::media::Mid;
 
 use super::layer_choice::DATA_BUDGET;
+use super::line_quality::LineQuality;
 use super::track::{Layer, Origin, Track};
 use super::{ConnectionId, Home, Join, Participant, ParticipantId, Sfu, TrackId};
 use crate::connection::Delivery;
@@ -146,6 +147,8 @@ impl Sfu {
         Some(RelayedParticipant {
             conference: participant.conference.clone(),
             owner: participant.join.owner.clone(),
+            is_line_weak: participant.line.is_weak,
+            is_line_thin: participant.line.is_thin,
             info: Some(self.describe(participant, None)),
             tracks: participant.tracks.iter().filter(is_published).map(|track| track.0).collect(),
         })
@@ -233,6 +236,8 @@ impl Sfu {
         participant.home = Some(Home { node, is_confirmed: true });
         participant.is_active = info.state() == ParticipantState::Active;
         participant.version = info.version;
+        participant.line.is_weak = relayed.is_line_weak;
+        participant.line.is_thin = relayed.is_line_thin;
         let sids = info.tracks.iter().map(|track| track.sid.as_str()).collect::<BTreeSet<_>>();
         for track in participant.tracks.clone() {
             if self.tracks.get(&track).is_some_and(|track| !sids.contains(track.info.sid.as_str())) {
@@ -287,6 +292,7 @@ impl Sfu {
             subscriptions: BTreeMap::new(),
             offer_requested: None,
             data_budget: DATA_BUDGET,
+            line: LineQuality::default(),
         };
         self.add_participant(id, participant);
         Some(id)

@@ -7,6 +7,7 @@ use prost::Message as _;
 
 use super::track::{Layer, Subscription, Track};
 use super::{ParticipantId, Sfu, TrackId};
+use crate::codec;
 use crate::layers::LAYERS;
 use crate::loudness::Loudness;
 use crate::protocol::{
@@ -225,7 +226,12 @@ impl Sfu {
 /// Returns the description of a track for others.
 fn describe(request: &AddTrack, sid: String) -> TrackInfo {
     let is_video = request.r#type() == TrackType::Video;
-    let mime_type = if is_video { "video/VP8" } else { "audio/opus" };
+    let preferred = request.simulcast_codecs.first().and_then(|it| codec::find(&it.codec));
+    let mime_type = match preferred {
+        _ if !is_video => "audio/opus",
+        Some((codec, mime_type)) if codec.is_video() => mime_type,
+        _ => "video/VP8",
+    };
     let codec = CodecInfo {
         mime_type: mime_type.to_owned(),
         mid: String::new(),

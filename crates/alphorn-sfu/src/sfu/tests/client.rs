@@ -104,6 +104,8 @@ pub(super) struct Client {
     pub(super) messages: Vec<Vec<u8>>,
     /// Media sections of the last description of the server.
     pub(super) sections: usize,
+    /// Packets of 1,000 to this client that get lost in addition.
+    pub(super) downlink_loss: u64,
 }
 
 /// A datagram between nodes.
@@ -257,6 +259,7 @@ impl World {
             channel: None,
             messages: Vec::new(),
             sections: 0,
+            downlink_loss: 0,
         });
         usize::from(number)
     }
@@ -317,6 +320,10 @@ impl World {
                         continue;
                     }
                     let client = self.clients.iter().position(|client| client.peer(destination).is_some());
+                    let loss = client.map_or(0, |index| self.clients[index].downlink_loss);
+                    if loss > 0 && self.random(1000) < loss {
+                        continue;
+                    }
                     if let Some(index) = client.filter(|_| !self.is_lost()) {
                         let now = self.now;
                         let peer = self.clients[index].peer_mut(destination);

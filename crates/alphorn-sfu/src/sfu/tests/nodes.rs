@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use super::SECOND;
 use super::client::{Sends, World};
-use crate::protocol::{LeaveAction, MuteTrack, ParticipantState, Request, UpdateTrackSettings};
+use crate::protocol::{
+    ConnectionQuality, LeaveAction, MuteTrack, ParticipantState, Request, Response, UpdateTrackSettings,
+};
 
 /// Checks that each of these clients hears each other one during the next second.
 fn check_voices(world: &mut World, clients: &[(usize, &str)]) {
@@ -175,4 +177,37 @@ fn strangers_cannot_pretend_to_be_a_node() {
         world.nodes[0].receive(world.now, stranger, datagram);
     }
     assert_eq!(world.nodes[0].statistics().datagrams_dropped, before.datagrams_dropped + 3);
+}
+
+/// Senders on all nodes adapt to a thin line, and only as long as necessary.
+#[test]
+fn a_thin_line_gets_one_voice_with_a_low_bitrate() {
+    let mut world = World::with_nodes(2, 1, 0);
+    let anna = world.join_at(0, "anna", true, Sends::Voice);
+    world.join_at(1, "ben", true, Sends::Voice);
+    let carla = world.join_at(1, "carla", true, Sends::Nothing);
+    world.run(SECOND * 2);
+    // Returns how many voices Carla hears, whether Anna has a low bit rate, and whether she sees a weak line.
+    let observe = |world: &mut World| {
+        world.clients[carla].received.clear();
+        world.run(SECOND);
+        let (mut has_low_bitrate, mut is_weak) = (false, false);
+        for response in &world.clients[anna].responses {
+            match response {
+                Response::Answer(answer) => has_low_bitrate = answer.sdp.contains("a=ptime:120"),
+                Response::ConnectionQuality(it) => {
+                    is_weak = it.updates[0].quality() == ConnectionQuality::Poor;
+                }
+                _ => {}
+            }
+        }
+        (world.clients[carla].received.len(), has_low_bitrate, is_weak)
+    };
+    assert_eq!(observe(&mut world), (2, false, false));
+    world.clients[carla].downlink_loss = 500;
+    world.run(SECOND * 8);
+    world.clients[carla].downlink_loss = 0;
+    assert_eq!(observe(&mut world), (1, true, true));
+    world.run(SECOND * 32);
+    assert_eq!(observe(&mut world), (2, false, false));
 }
