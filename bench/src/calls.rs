@@ -5,7 +5,11 @@ use std::time::{Duration, Instant};
 
 use alphorn_tests::caller::{Arrival, Caller, Role, request_token};
 use anyhow::{Context as _, Result, ensure};
+use base64::Engine as _;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use clap::Args;
+use ring::hmac;
+use serde_json::json;
 use tokio::time::sleep;
 
 use crate::latency::{Latencies, as_float};
@@ -14,7 +18,7 @@ use crate::target::Target;
 use crate::{TargetArgs, population};
 
 /// The pause between two participants who join, and the time for the last negotiations.
-const JOIN_INTERVAL: Duration = Duration::from_millis(50);
+const JOIN_INTERVAL: Duration = Duration::from_millis(53);
 const WARM_UP: Duration = Duration::from_secs(5);
 
 /// Settings of the measurement.
@@ -32,11 +36,14 @@ pub(crate) struct CallArgs {
     /// Duration of the measurement.
     #[arg(long, default_value_t = 20)]
     seconds: u64,
+    /// The server of `--attach` is `livekit-server --dev`.
+    #[arg(long)]
+    livekit: bool,
 }
 
 /// Runs the measurement.
 pub(crate) async fn run(target: &TargetArgs, arguments: &CallArgs) -> Result<Report> {
-    let &CallArgs { speakers, cameras, listeners, seconds } = arguments;
+    let &CallArgs { speakers, cameras, listeners, seconds, livekit } = arguments;
     let roles = [vec![Role::Speaker; speakers], vec![Role::Camera; cameras], vec![Role::Listener; listeners]]
         .concat();
     ensure!(speakers + cameras > 0 && roles.len() > 1, "a call needs a sender and another participant");
@@ -44,13 +51,21 @@ pub(crate) async fn run(target: &TargetArgs, arguments: &CallArgs) -> Result<Rep
     let config = format!("{config}\n[calls]\nlisten = \"127.0.0.1:0\"\nmax_participants = {}\n", roles.len());
     let target = Target::open(&TargetArgs { config: Some(config), ..target.clone() }).await?;
     let delays = Arc::new(Mutex::new(Latencies::default()));
-    let _callers = join(&target, &roles, &delays).await?;
+    let address = target.client().address();
+    let (url, tokens) = if livekit {
+        (format!("ws://{address}"), (0..roles.len()).map(livekit_token).collect())
+    } else {
+        (format!("ws://{address}/_alphorn/v1/calls"), request_tokens(&target, roles.len()).await?)
+    };
+    let _callers = join(&url, &tokens, &roles, &delays).await;
     sleep(WARM_UP).await;
 
     let take = || std::mem::take(&mut *delays.lock().unwrap_or_else(PoisonError::into_inner));
     take();
     let (start, cpu_before) = (Instant::now(), target.cpu_time()?);
-    sleep(Duration::from_secs(seconds)).await;
+    sleep(Duration::from_secs(seconds) / 10).await;
+    let early_mb = target.memory()?.resident_mb;
+    sleep(Duration::from_secs(seconds) * 9 / 10).await;
     let (delays, elapsed_s) = (take(), start.elapsed().as_secs_f64());
     let cpu_s = target.cpu_time()?.saturating_sub(cpu_before).as_secs_f64();
     let packets = as_float(delays.count());
@@ -74,23 +89,44 @@ pub(crate) async fn run(target: &TargetArgs, arguments: &CallArgs) -> Result<Rep
     // These include the time that packets wait in this program.
     report.add_measurement("sender to receiver, p50", delays.percentile_ms(50.0), "ms");
     report.add_measurement("sender to receiver, p99", delays.percentile_ms(99.0), "ms");
-    report.add_measurement("resident memory", target.memory()?.resident_mb, "MB");
+    report.add_measurement("resident memory after a tenth", early_mb, "MB");
+    report.add_measurement("resident memory at the end", target.memory()?.resident_mb, "MB");
     Ok(report)
 }
 
-/// Creates a user for each role, and lets them all join one call.
-async fn join(target: &Target, roles: &[Role], delays: &Arc<Mutex<Latencies>>) -> Result<Vec<Caller>> {
-    let users = population::users(target.client(), &population::fresh_prefix("c"), roles.len()).await?;
+/// Creates a user for each participant, and returns their tokens for the call of one room.
+async fn request_tokens(target: &Target, count: usize) -> Result<Vec<String>> {
+    let users = population::users(target.client(), &population::fresh_prefix("c"), count).await?;
     let room = population::public_rooms(&users, 1).await?.pop().context("no room was created")?;
     population::join(users.iter().map(|user| (user, room.as_str()))).await?;
+    let mut tokens = Vec::new();
+    for user in &users {
+        tokens.push(request_token(user, &room).await);
+    }
+    Ok(tokens)
+}
+
+/// Signs a token (RFC 7519) with the fixed key that LiveKit's server has in its development mode.
+fn livekit_token(participant: usize) -> String {
+    let header = json!({ "alg": "HS256", "typ": "JWT" });
+    let grant = json!({ "room": "bench", "roomJoin": true });
+    let claims =
+        json!({ "iss": "devkey", "sub": format!("c{participant}"), "exp": u32::MAX, "video": grant });
+    let signed = [header, claims].map(|part| URL_SAFE_NO_PAD.encode(part.to_string())).join(".");
+    let signature = hmac::sign(&hmac::Key::new(hmac::HMAC_SHA256, b"secret"), signed.as_bytes());
+    format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature))
+}
+
+/// Lets all participants join, one after the other.
+async fn join(url: &str, tokens: &[String], roles: &[Role], delays: &Arc<Mutex<Latencies>>) -> Vec<Caller> {
     let mut callers = Vec::new();
-    for (user, role) in users.iter().zip(roles) {
-        let (token, delays) = (request_token(user, &room).await, Arc::clone(delays));
+    for (token, role) in tokens.iter().zip(roles) {
+        let delays = Arc::clone(delays);
         let count = move |arrival: Arrival<'_>| {
             delays.lock().unwrap_or_else(PoisonError::into_inner).add(arrival.delay);
         };
-        callers.push(Caller::join(target.client().address(), &token, *role, count).await);
+        callers.push(Caller::join_at(url, token, *role, count).await);
         sleep(JOIN_INTERVAL).await;
     }
-    Ok(callers)
+    callers
 }

@@ -7,8 +7,8 @@ use std::sync::{Arc, LazyLock};
 use std::time::{Duration, Instant};
 
 use alphorn_sfu::protocol::{
-    AddTrack, JoinRequest, ParticipantInfo, Request, Response, SessionDescription, SignalRequest,
-    SignalResponse, TrackType, WrappedJoinRequest,
+    AddTrack, ConnectionSettings, JoinRequest, ParticipantInfo, Request, Response, SessionDescription,
+    SignalRequest, SignalResponse, TrackType, WrappedJoinRequest,
 };
 use alphorn_sfu::{Certificate, crypto_provider};
 use base64::Engine as _;
@@ -113,6 +113,16 @@ impl Caller {
         role: Role,
         on_arrival: impl FnMut(Arrival<'_>) + Send + 'static,
     ) -> Self {
+        Self::join_at(&format!("ws://{node}/_alphorn/v1/calls"), token, role, on_arrival).await
+    }
+
+    /// Joins a call through any server that speaks LiveKit's protocol at this WebSocket URL.
+    pub async fn join_at(
+        url: &str,
+        token: &str,
+        role: Role,
+        on_arrival: impl FnMut(Arrival<'_>) + Send + 'static,
+    ) -> Self {
         let socket = UdpSocket::bind("127.0.0.1:0").await.unwrap();
         let (connection, offer) = Connection::new(socket.local_addr().unwrap(), role, Box::new(on_arrival));
         let announce = |kind: &MediaKind| {
@@ -127,12 +137,12 @@ impl Caller {
         let request = JoinRequest {
             add_track_requests: role.kinds().iter().map(announce).collect(),
             publisher_offer: Some(offer),
+            connection_settings: Some(ConnectionSettings { auto_subscribe: true }),
             ..JoinRequest::default()
         };
         let request = WrappedJoinRequest { join_request: request.encode_to_vec(), ..Default::default() };
         let request = URL_SAFE.encode(request.encode_to_vec()).replace('=', "%3D");
-        let path = "/_alphorn/v1/calls/rtc/v1";
-        let url = format!("ws://{node}{path}?access_token={token}&join_request={request}");
+        let url = format!("{url}/rtc/v1?access_token={token}&join_request={request}");
         let (signalling, _) = connect_async(url).await.unwrap();
         Self { task: tokio::spawn(connection.run(socket, signalling)) }
     }
@@ -281,6 +291,9 @@ impl Connection {
         match response {
             Response::Join(join) => self.note_participants(&join.other_participants),
             Response::Update(update) => self.note_participants(&update.participants),
+            Response::Trickle(trickle) => {
+                self.rtc.add_remote_candidate(serde_json::from_str(&trickle.candidate_init).ok()?);
+            }
             Response::Answer(answer) => {
                 let (_, changes) = self.pending.take_if(|(id, _)| *id == answer.id)?;
                 let parsed = SdpAnswer::from_sdp_string(&answer.sdp).unwrap();
