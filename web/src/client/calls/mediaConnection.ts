@@ -22,7 +22,9 @@ const ENDS: Partial<Record<DisconnectReason, ConnectionEnd>> = {
 
 /** Even a silent microphone sends a packet every 400 ms. */
 const AUDIBLE_MS = 500;
-const CHECK_INTERVAL_MS = 250;
+const CHECK_INTERVAL_MS = 500;
+/** The server confirms voice packets at once. After so many checks without any packet from it, the path is broken. */
+const UNANSWERED_CHECKS_MAX = 5;
 
 const CHANGES = [
     RoomEvent.ParticipantConnected,
@@ -54,6 +56,7 @@ export class MediaConnection implements CallConnection {
     readonly #timer = setInterval(() => this.#checkMediaPath(), CHECK_INTERVAL_MS);
     #end: (why: ConnectionEnd) => void = () => undefined;
     #closed = false;
+    #traffic = { packetsSent: 0, bytesReceived: 0, unansweredChecks: 0 };
 
     constructor(
         private readonly node: string,
@@ -125,6 +128,22 @@ export class MediaConnection implements CallConnection {
         const { state, engine } = this.room;
         if (state !== ConnectionState.Connected) return;
         if (engine.pcManager?.publisher.getICEConnectionState() === "disconnected") this.#end("lost");
+        else this.#checkTraffic().catch(() => undefined);
+    }
+
+    /** Browsers need more than five seconds to notice a broken path. */
+    async #checkTraffic(): Promise<void> {
+        const microphone = this.room.localParticipant.getTrackPublication(Track.Source.Microphone);
+        const report = await microphone?.track?.sender?.getStats();
+        const now = { ...this.#traffic, packetsSent: 0, bytesReceived: 0 };
+        report?.forEach((entry) => {
+            if (entry.type === "outbound-rtp") now.packetsSent += entry.packetsSent;
+            if (entry.type === "candidate-pair") now.bytesReceived += entry.bytesReceived;
+        });
+        if (now.bytesReceived === 0 || now.bytesReceived !== this.#traffic.bytesReceived) now.unansweredChecks = 0;
+        else if (now.packetsSent > this.#traffic.packetsSent) now.unansweredChecks += 1;
+        this.#traffic = now;
+        if (now.unansweredChecks >= UNANSWERED_CHECKS_MAX) this.#end("lost");
     }
 
     #publish(name: MediaSourceName): void {
