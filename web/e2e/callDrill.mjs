@@ -1,16 +1,21 @@
 // `npm run e2e:call-drill [-- FAULTS]`: an encrypted call on three nodes, of which one after the other fails. Nobody
 // presses anything. Each microphone plays its own pitch, and each page measures for how long it misses each of the others.
 // PEOPLE (6) and CAMERAS (2) set the size of the call. SLACK (1) multiplies the time limits, for slow machines.
+// With ALPHORN_ELEMENT_CALL (the folder that `npm run e2e:calls` downloads), the first person uses Element Call.
 import assert from "node:assert/strict";
 import { loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Cluster } from "./cluster.mjs";
+import { openElementCall } from "./elementCall.mjs";
 import { Browser, signIn, until } from "./harness.mjs";
+import { LoadBalancer } from "./loadBalancer.mjs";
 import { connectionStatistics, longestSilences, recordPitches, seenColours, withMedia } from "./media.mjs";
 
 const PITCHES = [440, 700, 1000, 1230, 1560, 1870].slice(0, Number(process.env.PEOPLE ?? 6));
 const CAMERAS = Number(process.env.CAMERAS ?? 2);
-const SLACK = Number(process.env.SLACK ?? 1);
+const balancer = process.env.ALPHORN_ELEMENT_CALL ? await LoadBalancer.start() : null;
+/** Element Call may need twice as long. */
+const SLACK = Number(process.env.SLACK ?? 1) * (balancer ? 2 : 1);
 const COLOURS = ["red", "green", "blue"];
 /** Long enough for all nodes and clients to notice a fault. */
 const OBSERVED_MS = 6_000;
@@ -37,16 +42,33 @@ async function createRoom(cluster, people) {
     });
     for (const { token } of people)
         await cluster.node(0).api("POST", `/rooms/${encodeURIComponent(room)}/join`, token, {});
+    return room;
+}
+
+async function startElementCall(person, room) {
+    person.page = await openElementCall(person.page, { api: balancer.url }, person, room);
+    Object.defineProperty(person, "node", { get: () => balancer.callNode });
+    await until("Element Call has joined", () => person.node);
+}
+
+async function joinCall(page, index) {
+    const button = index === 0 ? 'button[aria-label="Call"]' : '.main > header button:has-text("Join")';
+    // The card that announces the call can cover the button.
+    await page.dispatchEvent(button, "click");
+    await page.waitForSelector('.call[data-status="joined"]');
+    if (index < CAMERAS) await page.click('.call-control:has-text("Camera")');
 }
 
 async function startCall(cluster, browser) {
     const people = [];
     for (const [index, hz] of PITCHES.entries())
         people.push({ ...(await cluster.person(`user${index}`)), hz, colour: COLOURS[index % 3], frameMs: 330 });
-    await createRoom(cluster, people);
+    const room = await createRoom(cluster, people);
     for (const [index, person] of people.entries()) {
         const options = { ...withMedia(person, { checked: true }), width: 800, height: 500 };
         person.page = await browser.visit(cluster.node(index % 3), options);
+        person.usesElementCall = balancer !== null && index === 0;
+        if (person.usesElementCall) continue;
         person.page.on("websocket", (socket) => {
             const { port } = new URL(socket.url());
             person.node = cluster.nodes.find((node) => [node.url, node.direct].some((url) => url.endsWith(`:${port}`)));
@@ -54,12 +76,9 @@ async function startCall(cluster, browser) {
         await signIn(person.page, person);
         await person.page.click('.rrow:has-text("Ward")');
     }
-    for (const [index, { page, hz }] of people.entries()) {
-        const button = index === 0 ? 'button[aria-label="Call"]' : '.main > header button:has-text("Join")';
-        // The card that announces the call can cover the button.
-        await page.dispatchEvent(button, "click");
-        await page.waitForSelector('.call[data-status="joined"]');
-        if (index < CAMERAS) await page.click('.call-control:has-text("Camera")');
+    for (const [index, person] of people.entries()) {
+        await (person.usesElementCall ? startElementCall(person, room) : joinCall(person.page, index));
+        const { page, hz } = person;
         const others = PITCHES.filter((other) => other !== hz);
         await recordPitches(page, others);
     }
@@ -68,14 +87,14 @@ async function startCall(cluster, browser) {
 
 /** Waits until everybody hears and sees everybody else. */
 async function checkMedia(people) {
-    for (const { page, name } of people) {
+    for (const { page, name, usesElementCall } of people) {
         for (const [index, other] of people.entries()) {
             if (other.page === page) continue;
             const isHeard = async () => (await longestSilences(page, Date.now() - 1_000))[other.hz] < 600;
             await until(`${name} hears ${other.name}`, isHeard);
             const video = page.locator(`.call-tile[data-user="${other.id}"] video`);
             const isSeen = async () => (await seenColours(video)) === `${other.colour} white`;
-            if (index < CAMERAS) await until(`${name} sees ${other.name}`, isSeen);
+            if (index < CAMERAS && !usesElementCall) await until(`${name} sees ${other.name}`, isSeen);
         }
     }
 }
@@ -133,7 +152,8 @@ async function printStreams(browser) {
 
 const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(FAULTS);
 for (const name of names) assert.ok(name in FAULTS, `the faults are ${Object.keys(FAULTS).join(", ")}`);
-const cluster = await Cluster.start();
+const cluster = await Cluster.start({ publicUrl: balancer?.url });
+for (const node of cluster.nodes) balancer?.add(node);
 const browser = await Browser.start({ shell: true });
 try {
     const people = await startCall(cluster, browser);

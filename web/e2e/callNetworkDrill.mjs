@@ -4,12 +4,15 @@ import assert from "node:assert/strict";
 import { execSync } from "node:child_process";
 import { networkInterfaces } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
+import { startDelayProxy } from "./delayProxy.mjs";
 import { localCandidate, wayOf } from "./firewall.mjs";
 import { Browser, Server, until } from "./harness.mjs";
 import { hears, longestSilences, recordPitches, seenColours } from "./media.mjs";
 import { ANNA, groupCall, join, press } from "./tests/calls.mjs";
 
-const ADDRESS = process.env.IPV6 ? "[2001:db8::1]" : "198.51.100.1";
+/** Clients reach the server through a proxy, which can delay packets. */
+const [PROXY, SERVER] = process.env.IPV6 ? ["2001:db8::1", "::1"] : ["198.51.100.1", "127.0.0.2"];
+const FAMILY = process.env.IPV6 ? "ip6" : "ip";
 const OBSERVED_MS = 8_000;
 const RECOVERY_MAX_MS = 60_000;
 
@@ -54,12 +57,18 @@ async function drill(world) {
     const isSeen = async () =>
         !(await isPaused()) && (await seenColours(b.locator(".call-tile video"))) === "red white";
     await observe(b, "good line: picture", isSeen);
-    setRule("meta l4proto udp numgen random mod 20 0 drop");
-    await observe(b, "5% loss on each leg: picture", isSeen);
+    setRule(`${FAMILY} daddr ${PROXY} meta l4proto udp numgen random mod 20 0 drop`);
+    proxy.delayMs = 100;
+    await observe(b, "5% loss on each leg, 200 ms: picture", isSeen);
+    proxy.delayMs = 0;
     setRule("");
     run(`nft add rule inet drill out udp dport ${(await localCandidate(b)).port} meta priority set 1:2`);
     setBandwidth(100);
     await observe(b, "100 kbit/s: picture paused", isPaused);
+    await press(b, "Mute");
+    setBandwidth(32);
+    await observe(b, "32 kbit/s: weak line shown", () => a.isVisible('.call-tile :text("weak connection")'));
+    await observe(b, "32 kbit/s: voice", () => hears(b, ANNA.hz));
     setBandwidth(10_000);
     await observe(b, "10 Mbit/s: picture back", isSeen);
     setRule("meta l4proto udp drop");
@@ -69,7 +78,10 @@ async function drill(world) {
 }
 
 createNetwork();
-const server = await Server.start({ tls: true, settings: [`calls.listen=${ADDRESS}:3478`] });
+const proxy = startDelayProxy(PROXY, SERVER, 3478);
+const listen = process.env.IPV6 ? `[${SERVER}]` : SERVER;
+const settings = [`calls.listen=${listen}:3478`, `calls.addresses=["${PROXY}"]`];
+const server = await Server.start({ tls: true, settings });
 const browser = await Browser.start({ shell: true, flags: ["--ignore-certificate-errors"] });
 try {
     await drill({ server, browser });

@@ -38,11 +38,12 @@ const KINDS = {
  * builds it. ALPHORN_BIN names the server.
  */
 export class Cluster {
-    /** `standby`: the number of nodes of a standby site. */
-    static async start({ standby = 0 } = {}) {
+    /** `standby`: the number of nodes of a standby site. `publicUrl`: the address of a load balancer. */
+    static async start({ standby = 0, publicUrl } = {}) {
         const cluster = new Cluster();
         const tool = process.env.ALPHORN_CLUSTER;
         const wanted = ["--json", "--open", ...(standby > 0 ? ["--standby", String(standby)] : [])];
+        if (publicUrl) wanted.push("--public-url", publicUrl);
         const [command, args] = tool ? [tool, wanted] : ["cargo", ["xtask", "cluster", ...wanted]];
         cluster.child = spawn(command, args, { cwd: join(root, ".."), stdio: ["ignore", "pipe", "inherit"] });
         const line = await new Promise((resolve, reject) => {

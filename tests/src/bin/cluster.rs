@@ -46,6 +46,9 @@ struct Arguments {
     /// site, SIGUSR2 restores it.
     #[arg(long, default_value_t = 0)]
     standby: usize,
+    /// The address of a load balancer in front of the nodes.
+    #[arg(long)]
+    public_url: Option<String>,
     /// The executable. Default: `ALPHORN_BIN`, or else it is built.
     #[arg(long)]
     bin: Option<PathBuf>,
@@ -119,6 +122,9 @@ async fn start(arguments: &Arguments) -> Result<(Nodes, Option<StandbySite>), No
     // All nodes are on one machine, so each needs a port of its own for calls.
     let config = format!("server_name = {name}\n[calls]\nlisten = \"127.0.0.1:0\"\n");
     let mut builder = Nodes::builder().config(&config);
+    if let Some(url) = &arguments.public_url {
+        builder = builder.config(&format!("public_base_url = {}\n", toml::Value::from(url.as_str())));
+    }
     if !arguments.open {
         builder = builder.config(DEFAULT_CONFIG);
     }
