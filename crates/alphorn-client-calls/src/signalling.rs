@@ -156,6 +156,19 @@ async fn receive(socket: &mut WebSocket, at: Instant) -> Option<Result<Message, 
     socket.recv().await
 }
 
+/// Removes a participant as soon as the user is no longer allowed to take part. Never ends.
+async fn watch_permission(app: App, calls: Calls, claims: Claims, participant: ParticipantId) {
+    let changes = app.engine().notifier().subscribe(vec![Topic::user(&claims.owner.user)]);
+    loop {
+        // The first check is immediate, because the user may have been removed while the connection was opened.
+        if let Ok(false) = may_take_part(&app, &claims.owner, &claims.room).await {
+            // The last message contains the reason, and then the queue is closed.
+            calls.expel(participant).await;
+        }
+        let _elapsed = timeout(CHECK_INTERVAL, changes.changed()).await;
+    }
+}
+
 /// Runs the WebSocket of a client.
 struct Session {
     app: App,
@@ -171,7 +184,12 @@ impl Session {
             Ok(participant) => participant,
             Err(error) => return self.refuse(error).await,
         };
-        self.pass_on(participant, messages).await;
+        // A client that does not read its messages must not delay its removal.
+        let watch = watch_permission(self.app.clone(), self.calls.clone(), self.claims.clone(), participant);
+        tokio::select! {
+            () = self.pass_on(participant, messages) => {}
+            () = watch => {}
+        }
         self.calls.leave(participant).await;
         // The client may already have disconnected.
         let _closed = timeout(SEND_TIME_MAX, self.socket.send(Message::Close(None))).await;
@@ -183,16 +201,12 @@ impl Session {
         let _closed = timeout(SEND_TIME_MAX, self.socket.send(message)).await;
     }
 
-    /// Forwards messages in both directions until one side ends the call, or the user is no longer allowed to take
-    /// part.
+    /// Forwards messages in both directions until one side ends the call.
     async fn pass_on(&mut self, participant: ParticipantId, mut messages: mpsc::Receiver<Vec<u8>>) {
         let shutdown = self.app.shutdown().clone();
-        let changes = self.app.engine().notifier().subscribe(vec![Topic::user(&self.claims.owner.user)]);
         let start = Instant::now();
         let mut read_at = start - MESSAGE_INTERVAL * MESSAGES_AT_ONCE;
         let mut silent_from = start + SILENCE_MAX;
-        // The first check is immediate, because the user may have been removed while the connection was opened.
-        let mut check_at = start;
         loop {
             tokio::select! {
                 message = messages.recv() => {
@@ -205,24 +219,14 @@ impl Session {
                 message = receive(&mut self.socket, read_at) => {
                     let now = Instant::now();
                     silent_from = now + SILENCE_MAX;
-                    match message {
-                        Some(Ok(Message::Binary(message))) => {
-                            let time = self.calls.send(participant, message.into()).await * TIME_FACTOR;
-                            // Messages above the limit are read later.
-                            let earliest = now - MESSAGE_INTERVAL * MESSAGES_AT_ONCE;
-                            read_at = read_at.max(earliest) + time.max(MESSAGE_INTERVAL);
-                        }
+                    let time = match message {
+                        Some(Ok(Message::Binary(message))) => self.calls.send(participant, message.into()).await,
                         Some(Ok(Message::Close(_)) | Err(_)) | None => return,
-                        Some(Ok(_)) => {}
-                    }
-                }
-                () = changes.changed() => check_at = Instant::now(),
-                () = sleep_until(check_at) => {
-                    check_at = Instant::now() + CHECK_INTERVAL;
-                    if let Ok(false) = may_take_part(&self.app, &self.claims.owner, &self.claims.room).await {
-                        // The last message contains the reason, and then the queue is closed.
-                        self.calls.expel(participant).await;
-                    }
+                        Some(Ok(_)) => Duration::ZERO,
+                    };
+                    // Messages above the limit are read later.
+                    let earliest = now - MESSAGE_INTERVAL * MESSAGES_AT_ONCE;
+                    read_at = read_at.max(earliest) + MESSAGE_INTERVAL.max(time * TIME_FACTOR);
                 }
                 () = sleep_until(silent_from) => return,
                 () = shutdown.stopping() => return,

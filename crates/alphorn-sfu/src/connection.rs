@@ -14,6 +14,7 @@ use str0m::net::{Protocol, Receive, TcpType};
 use str0m::rtp::Ssrc;
 use str0m::{Candidate, Event, IceCreds, Input, Output, Reason, Rtc, RtcConfig};
 
+use crate::budget::Budget;
 use crate::codec::Forwarded;
 use crate::congestion::{Congestion, SAMPLE_INTERVAL, Sample};
 use crate::dependency_descriptor;
@@ -21,22 +22,20 @@ use crate::ids::{ParticipantId, TrackId};
 use crate::loudness::LoudestVoice;
 use crate::rewrite::Rewriter;
 use crate::route::Route;
+use crate::sdp;
 use crate::settings::Settings;
 
 /// Bits per second that a new connection is assumed to carry until that is measured.
 const FIRST_ESTIMATE: u64 = 1_500_000;
 
-/// The time that a client's bytes take up: 20 Mbit/s, several times as much as a camera and a shared screen need.
-const TIME_PER_BYTE: Duration = Duration::from_nanos(400);
-
-/// Smaller packets cost as much to handle, so they count as this size.
-const PACKET_BYTES_MIN: usize = 500;
-
-/// How far a client may be ahead of that.
-const BURST: Duration = Duration::from_secs(1);
-
 /// The number of packets that one connection may send before it is the turn of others.
 const PACKETS_PER_TURN: usize = 64;
+
+/// The pause that str0m's pacer asks for after each packet. Timers cannot wait less than a millisecond.
+const PACER_PAUSE: Duration = Duration::from_micros(1);
+
+/// The number of packets of one track that may wait for a slow subscriber.
+const QUEUED_PACKETS_MAX: usize = 1_000;
 
 /// While a connection sends no pictures, its bandwidth estimate can wait this long for the next packet.
 const ESTIMATE_DELAY: Duration = Duration::from_millis(40);
@@ -59,6 +58,9 @@ pub(crate) enum ConnectionError {
     /// The text is not valid SDP.
     #[error("the description cannot be parsed: {0}")]
     Sdp(String),
+    /// The client has named too many streams, or its description is too complex.
+    #[error("the client has exceeded a limit")]
+    Limit,
     /// str0m panicked. Only this connection is closed.
     #[error("the WebRTC library panicked")]
     Panic,
@@ -163,8 +165,9 @@ pub(crate) struct Connection {
     pub(crate) is_negotiated: bool,
     /// Packets were written that have not been sent.
     pub(crate) is_waiting: bool,
-    /// The time that the client's packets have taken up so far.
-    received_until: Instant,
+    pub(crate) budget: Budget,
+    /// The client has completed the handshake, so that it can receive media.
+    is_established: bool,
     desired: u64,
     channels: HashMap<Delivery, ChannelId>,
     pending: Option<PendingOffer>,
@@ -174,17 +177,6 @@ pub(crate) struct Connection {
 }
 
 impl Connection {
-    /// Returns whether the client may send so many bytes now. What exceeds its budget is dropped before it costs more.
-    pub(crate) fn charge(&mut self, now: Instant, bytes: usize) -> bool {
-        let time = TIME_PER_BYTE * u32::try_from(bytes.max(PACKET_BYTES_MIN)).unwrap_or(u32::MAX);
-        let until = self.received_until.max(now) + time;
-        let is_allowed = until <= now + BURST;
-        if is_allowed {
-            self.received_until = until;
-        }
-        is_allowed
-    }
-
     /// A connection that waits for the client's packets.
     pub(crate) fn new(
         settings: &Settings,
@@ -225,7 +217,8 @@ impl Connection {
             loudest: LoudestVoice::default(),
             is_negotiated: false,
             is_waiting: false,
-            received_until: now,
+            budget: Budget::new(now),
+            is_established: false,
             desired: 0,
             channels: HashMap::new(),
             pending: None,
@@ -237,7 +230,7 @@ impl Connection {
 
     /// Returns whether a packet from an unknown address is for this connection. Its signature is verified.
     pub(crate) fn accepts(&self, now: Instant, packet: Receive<'_>) -> bool {
-        self.rtc.accepts(&Input::Receive(now, packet))
+        contain(|| Ok(self.rtc.accepts(&Input::Receive(now, packet)))).unwrap_or(false)
     }
 
     /// Passes a packet or the time to str0m, and collects the packets to send in `sent`.
@@ -250,13 +243,16 @@ impl Connection {
         packet: Option<Receive<'_>>,
         sent: &mut VecDeque<(Route, Vec<u8>)>,
     ) -> Result<Vec<Event>, ConnectionError> {
+        if self.budget.has_too_many_streams() {
+            return Err(ConnectionError::Limit);
+        }
         let mut input = packet.map_or(Input::Timeout(now), |packet| Input::Receive(now, packet));
         let mut events = Vec::new();
-        // str0m's pacer releases one packet for each input, and then sets a deadline that has already passed.
+        // str0m's pacer releases one packet for each input.
         for _ in 0..PACKETS_PER_TURN {
             let before = sent.len();
             contain(|| self.step(input, sent, &mut events))?;
-            if self.deadline > now || sent.len() == before {
+            if self.deadline > now + PACER_PAUSE || sent.len() == before {
                 break;
             }
             input = Input::Timeout(now);
@@ -306,6 +302,7 @@ impl Connection {
                 self.uplink.add_sample(Sample { loss: stats.ingress_loss_fraction, round_trip: None });
                 self.downlink.add_sample(Sample { loss: stats.egress_loss_fraction, round_trip: stats.rtt });
             }
+            Event::Connected => self.is_established = true,
             Event::ChannelClose(id) => self.channels.retain(|_, open| open != id),
             Event::EgressBitrateEstimate(BweKind::Twcc { estimate, .. }) => self.estimate = estimate.as_u64(),
             _ => {}
@@ -351,11 +348,22 @@ impl Connection {
         is_changed
     }
 
+    /// Returns what str0m needs of a client's description, unless that would take too long.
+    fn check_description(&mut self, sdp: &str) -> Result<String, ConnectionError> {
+        let sdp = sdp::remove_candidates(sdp);
+        self.budget.add_streams(sdp::streams(&sdp));
+        if !sdp::is_short(&sdp) || self.budget.has_too_many_streams() {
+            return Err(ConnectionError::Limit);
+        }
+        Ok(sdp)
+    }
+
     /// Answers the client's offer.
     ///
     /// # Errors
     /// If the offer is not acceptable.
     pub(crate) fn accept_offer(&mut self, sdp: &str) -> Result<String, ConnectionError> {
+        let sdp = &self.check_description(sdp)?;
         let rtc = &mut self.rtc;
         let answer = contain(|| {
             let offer =
@@ -392,7 +400,7 @@ impl Connection {
         let mids =
             added.iter().map(|is_video| api.add_media(kind(is_video), Direction::SendOnly, None, None, None));
         let mids = mids.collect();
-        let (offer, changes) = api.apply()?;
+        let (offer, changes) = contain(|| Ok(api.apply())).ok()??;
         self.last_offer += 1;
         self.pending = Some(PendingOffer { id: self.last_offer, changes });
         Some((self.last_offer, offer.to_sdp_string(), mids))
@@ -406,6 +414,7 @@ impl Connection {
         let Some(pending) = self.pending.take_if(|pending| id == 0 || pending.id == id) else {
             return Ok(false);
         };
+        let sdp = &self.check_description(sdp)?;
         let rtc = &mut self.rtc;
         contain(|| {
             let answer =
@@ -457,7 +466,7 @@ impl Connection {
         let is_drowned_out = self.downlink.is_thin()
             && !slot.is_video
             && !self.loudest.admit(mid, forwarded.packet.audio_level, now);
-        if slot.target.is_none() || is_drowned_out {
+        if slot.target.is_none() || is_drowned_out || !self.is_established {
             slot.current = None;
             return false;
         }
@@ -470,10 +479,16 @@ impl Connection {
         }
         slot.payload_type = slot.payload_type.or_else(|| payload_type(&self.rtc, mid, forwarded.codec));
         let Some(payload_type) = slot.payload_type else { return false };
-        let Some(sent) = slot.rewriter.rewrite(numbers) else { return false };
-        self.downlink.count(slot.is_video);
         let mut api = self.rtc.direct_api();
         let Some(stream) = api.stream_tx_by_mid(mid, None) else { return false };
+        let is_full = stream.queue_info().is_some_and(|queue| queue.packet_count() > QUEUED_PACKETS_MAX);
+        if is_full || slot.rewriter.is_jump(numbers) {
+            // The subscriber continues at the next key frame.
+            slot.current = None;
+            return false;
+        }
+        let Some(sent) = slot.rewriter.rewrite(numbers) else { return false };
+        self.downlink.count(slot.is_video);
         stream.write_rtp(forwarded.renumber(payload_type, sent, now));
         true
     }

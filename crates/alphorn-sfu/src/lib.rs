@@ -4,6 +4,7 @@
 //! [`Sfu`] is a state machine. It has no sockets and no clock: the caller passes in datagrams, signalling messages and
 //! the time, and sends what [`Sfu::poll`] returns. Tests can therefore drop packets and simulate hours.
 
+mod budget;
 mod codec;
 mod congestion;
 mod connection;
@@ -22,6 +23,7 @@ mod sdp;
 mod settings;
 mod sfu;
 mod stun;
+mod window;
 
 pub use crypto::provider as crypto_provider;
 pub use ids::ParticipantId;

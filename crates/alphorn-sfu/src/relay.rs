@@ -7,7 +7,6 @@ mod link;
 mod losses;
 mod message;
 mod stream;
-mod window;
 
 use std::net::SocketAddr;
 

@@ -4,6 +4,12 @@
 
 use std::time::Instant;
 
+use crate::window::Window;
+
+/// The largest gap in sequence numbers that is passed on. After a much larger one, a subscriber would guess their upper
+/// bits wrongly, and could not decrypt anything in this section any more (RFC 3711, section 3.3.1).
+const GAP_MAX: u64 = 500;
+
 /// The numbers of a packet that depend on its stream.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Numbers {
@@ -29,19 +35,22 @@ pub(crate) struct Rewriter {
     shift: Numbers,
     /// The first packet of the current stream. Earlier packets are dropped.
     first: u64,
+    /// The sequence numbers that were sent. They are the nonces of the encryption, so none may be used twice.
+    used: Window,
 }
 
 impl Rewriter {
     /// Creates a rewriter whose first sequence number is `sequence`. It must be below 65,536, because receivers cannot
     /// know the upper bits.
-    pub(crate) const fn new(clock_rate: u32, sequence: u16) -> Self {
-        let newest = Numbers { sequence: sequence as u64, timestamp: 0, picture: 0, base_picture: 0 };
+    pub(crate) fn new(clock_rate: u32, sequence: u16) -> Self {
+        let newest = Numbers { sequence: sequence.into(), timestamp: 0, picture: 0, base_picture: 0 };
         Self {
             clock_rate,
             newest,
             origin: None,
             shift: Numbers { sequence: 0, timestamp: 0, picture: 0, base_picture: 0 },
             first: 0,
+            used: Window::default(),
         }
     }
 
@@ -66,6 +75,12 @@ impl Rewriter {
         self.first = first.sequence;
     }
 
+    /// Returns whether a packet is so far from the previous ones that it needs [`Self::switch`].
+    pub(crate) const fn is_jump(&self, packet: Numbers) -> bool {
+        packet.sequence.abs_diff(self.newest.sequence.wrapping_sub(self.shift.sequence).wrapping_add(1))
+            > GAP_MAX
+    }
+
     /// Returns the numbers with which to send a packet of the current stream. `None` if it is too late.
     pub(crate) fn rewrite(&mut self, packet: Numbers) -> Option<Numbers> {
         if packet.sequence < self.first {
@@ -80,7 +95,7 @@ impl Rewriter {
         if sent.sequence > self.newest.sequence {
             self.newest = sent;
         }
-        Some(sent)
+        self.used.accept(sent.sequence).then_some(sent)
     }
 }
 
@@ -156,7 +171,7 @@ mod tests {
 
         /// Packets that overtook each other keep their order, and those from before a switch are dropped.
         #[test]
-        fn late_packets_keep_their_place(first in 100_u64..100_000, late in 1_u64..50) {
+        fn late_packets_keep_their_place(first in 100_u64..100_000, late in 2_u64..50) {
             let packet = |sequence| Numbers { sequence, timestamp: 0, picture: 0, base_picture: 0 };
             let mut rewriter = Rewriter::new(48_000, 7);
             rewriter.switch(packet(first), Instant::now());
@@ -164,6 +179,8 @@ mod tests {
             prop_assert_eq!(rewriter.rewrite(packet(first + late)).unwrap().sequence, start + late);
             prop_assert_eq!(rewriter.rewrite(packet(first + 1)).unwrap().sequence, start + 1);
             prop_assert_eq!(rewriter.rewrite(packet(first - late)), None);
+            prop_assert_eq!(rewriter.rewrite(packet(first + 1)), None);
+            prop_assert!(!rewriter.is_jump(packet(first + 100)) && rewriter.is_jump(packet(first + 200_000)));
         }
     }
 }

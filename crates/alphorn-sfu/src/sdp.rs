@@ -33,9 +33,27 @@ pub(crate) struct Section {
 /// The maximum number of sections in a description.
 pub(crate) const SECTIONS_MAX: usize = 256;
 
-/// Returns whether a description has at most [`SECTIONS_MAX`] sections. More of them take too long to parse.
+/// A video section of a browser has up to 250 lines. The longest line lists all sections.
+const SECTION_LINES_MAX: usize = 500;
+const LINE_BYTES_MAX: usize = 2_000;
+
+/// Returns whether a description can be handled quickly. The time grows with the square of some of its lists.
 pub(crate) fn is_short(sdp: &str) -> bool {
-    sdp.lines().filter(|line| line.starts_with("m=")).count() <= SECTIONS_MAX
+    split(sdp).enumerate().all(|(index, lines)| index <= SECTIONS_MAX && lines.len() <= SECTION_LINES_MAX)
+        && sdp.lines().all(|line| line.len() <= LINE_BYTES_MAX)
+}
+
+/// Removes the addresses of a client. The server learns those that work from its packets (ICE lite).
+pub(crate) fn remove_candidates(sdp: &str) -> String {
+    sdp.split(['\r', '\n'])
+        .filter(|line| !line.is_empty() && !line.starts_with("a=candidate:"))
+        .flat_map(|line| [line, "\r\n"])
+        .collect()
+}
+
+/// Returns the ids of the streams that a description names (RFC 5576).
+pub(crate) fn streams(sdp: &str) -> impl Iterator<Item = u32> {
+    sdp.lines().filter_map(|line| line.strip_prefix("a=ssrc:")?.split(' ').next()?.parse().ok())
 }
 
 /// Returns the audio and video sections of a description, without rejected ones.

@@ -272,11 +272,11 @@ impl Sfu {
             },
         };
         let id = id.filter(|id| {
-            self.connections.get_mut(id).is_some_and(|connection| connection.charge(now, datagram.len()))
+            self.connections.get_mut(id).is_some_and(|connection| connection.budget.charge(now, datagram))
         });
-        match (id, parse()) {
-            (Some(id), Some(packet)) => self.drive(id, now, Some(packet)),
-            _ => self.statistics.datagrams_dropped += 1,
+        match id.and_then(|id| Some((id, parse()?))) {
+            Some((id, packet)) => self.drive(id, now, Some(packet)),
+            None => self.statistics.datagrams_dropped += 1,
         }
     }
 

@@ -30,13 +30,17 @@ pub(crate) fn start(config: &Log) -> anyhow::Result<()> {
 }
 
 /// Libraries that log details about every event.
-const NOISY_TARGETS: [&str; 2] = ["ruma_state_res", "str0m"];
+const NOISY_TARGETS: [&str; 1] = ["ruma_state_res"];
+
+/// The libraries of calls warn about each invalid packet, so that a participant could fill the disk.
+const SILENT_TARGETS: [&str; 4] = ["dimpl", "is::", "sctp_proto", "str0m"];
 
 /// Parses the configured levels. Noisy libraries only log warnings, unless the configuration names them.
 fn levels(text: &str) -> Result<Targets, ParseError> {
     let wanted: Targets = text.parse()?;
     let quiet = wanted.default_level().unwrap_or(LevelFilter::OFF).min(LevelFilter::WARN);
     let named: Vec<_> = wanted.iter().map(|(target, level)| (target.to_owned(), level)).collect();
+    let wanted = wanted.with_targets(SILENT_TARGETS.map(|target| (target, LevelFilter::OFF)));
     Ok(wanted.with_targets(NOISY_TARGETS.map(|target| (target, quiet))).with_targets(named))
 }
 
@@ -61,5 +65,6 @@ mod tests {
             assert_eq!(levels.would_enable("ruma_state_res::event_auth", &level), written, "{text} {level}");
         }
         assert!(levels("info").unwrap().would_enable("alphorn_engine", &Level::INFO));
+        assert!(!levels("info").unwrap().would_enable("is::stun", &Level::WARN));
     }
 }

@@ -10,10 +10,10 @@ use super::cipher::Cipher;
 use super::losses::{Missing, Sent};
 use super::message::{Kind, RelayMessage};
 use super::stream::{Inbox, Outbox, Piece, Position};
-use super::window::Window;
 use super::{ClusterSettings, NodeContact, RUN_BYTES};
 use crate::media_packet::MediaPacket;
 use crate::route::Route;
+use crate::window::Window;
 
 /// How often nodes send each other a sign of life.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_millis(250);

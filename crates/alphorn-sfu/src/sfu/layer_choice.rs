@@ -124,7 +124,6 @@ impl Sfu {
             let watched = subscriptions.filter(|subscription| !subscription.is_hidden || !track.is_video());
             let layer = watched.map(|subscription| subscription.wanted_layer(&track.info)).max();
             let layer = layer.max(track.nodes.values().max().map(|layers| layers.saturating_sub(1)));
-            // Publishers send all layers until they are told otherwise.
             let before = track.requested_layer;
             if layer == before || (layer < before && !may_reduce) {
                 continue;

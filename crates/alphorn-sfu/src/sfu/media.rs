@@ -62,6 +62,9 @@ impl Sfu {
     /// Sends a packet of a track to all subscribers and nodes that need its layer.
     pub(super) fn distribute(&mut self, id: TrackId, packet: MediaPacket, now: Instant) {
         let Some(track) = self.tracks.get_mut(&id) else { return };
+        if packet.layer > 0 && !track.is_video() {
+            return;
+        }
         if let Some(layer) = track.layers.get_mut(packet.layer) {
             layer.count(packet.payload.len(), now);
         }
@@ -69,7 +72,7 @@ impl Sfu {
             track.loudness.count(level);
         }
         // Browsers send empty packets to measure the bandwidth.
-        if packet.payload.is_empty() || packet.payload.len() > PAYLOAD_BYTES_MAX {
+        if packet.payload.is_empty() || packet.payload.len() > PAYLOAD_BYTES_MAX || track.is_flooding() {
             return;
         }
         for (node, layers) in &track.nodes {

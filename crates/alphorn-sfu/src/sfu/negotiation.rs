@@ -91,10 +91,6 @@ impl Sfu {
             tracing::debug!(bytes = offer.sdp.len(), "the offer of a participant is too large");
             return;
         }
-        if !sdp::is_short(&offer.sdp) {
-            tracing::debug!("the offer of a participant has too many sections");
-            return self.send_away(id);
-        }
         let fragment = connection.fragment.clone();
         let answer = match connection.accept_offer(&offer.sdp) {
             Ok(answer) => sdp::configure_voices(&answer, has_low_bitrate),

@@ -68,6 +68,7 @@ impl Sfu {
             && is_media
             && texts.iter().all(|text| text.len() <= TEXT_BYTES_MAX)
             && request.layers.len() <= LAYERS
+            && request.layers.iter().all(|layer| layer.rid.len() <= TEXT_BYTES_MAX)
             && request.audio_features.len() <= 16;
         if !is_acceptable {
             tracing::debug!("a participant of a call may not send this track");
@@ -88,7 +89,8 @@ impl Sfu {
             loudness: Loudness::default(),
             outlets: Vec::new(),
             nodes: BTreeMap::new(),
-            requested_layer: None,
+            // Publishers send all layers until they are told otherwise.
+            requested_layer: Some(LAYERS - 1),
         };
         let track_id = TrackId(self.new_id());
         self.track_sids.insert(track.info.sid.clone(), track_id);

@@ -19,6 +19,10 @@ const KEYFRAME_INTERVAL: Duration = Duration::from_millis(500);
 /// The assumed bit rate of a layer until it is measured.
 const ASSUMED_BITRATES: [u64; LAYERS] = [150_000, 500_000, 1_700_000];
 
+/// What a track with sound may send in a second.
+const AUDIO_BYTES_MAX: u64 = 80_000;
+const AUDIO_PACKETS_MAX: u64 = 200;
+
 /// The node from which a track comes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Origin {
@@ -60,6 +64,13 @@ impl Track {
         self.info.source() == TrackSource::ScreenShare
     }
 
+    /// Returns whether this is sound that has exceeded the limits of Opus in the current second. Sound is forwarded
+    /// regardless of the subscriber's bandwidth, so it could displace all other voices.
+    pub(super) fn is_flooding(&self) -> bool {
+        let [layer, ..] = &self.layers;
+        !self.is_video() && (layer.bytes > AUDIO_BYTES_MAX || layer.packets > AUDIO_PACKETS_MAX)
+    }
+
     /// Returns the index of a layer.
     pub(super) fn layer(&self, rid: Option<Rid>) -> Option<usize> {
         rid.map_or(Some(0), |rid| self.rids.iter().position(|known| *known == Some(rid)))
@@ -80,6 +91,7 @@ impl Track {
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Layer {
     bytes: u64,
+    packets: u64,
     measured_at: Option<Instant>,
     bitrate: Option<u64>,
     last: Option<Instant>,
@@ -90,6 +102,7 @@ impl Layer {
     /// Counts a packet.
     pub(super) fn count(&mut self, bytes: usize, now: Instant) {
         self.bytes = self.bytes.saturating_add(u64::try_from(bytes).unwrap_or(u64::MAX));
+        self.packets += u64::from(bytes > 0);
         self.last = Some(now);
     }
 
@@ -97,6 +110,7 @@ impl Layer {
     pub(super) fn measure(&mut self, now: Instant) {
         let elapsed =
             self.measured_at.replace(now).map(|since| now.saturating_duration_since(since).as_millis());
+        self.packets = 0;
         let bytes = std::mem::take(&mut self.bytes);
         let Some(elapsed) =
             elapsed.and_then(|elapsed| u64::try_from(elapsed).ok()).filter(|elapsed| *elapsed > 0)

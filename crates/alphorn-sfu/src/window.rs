@@ -6,8 +6,8 @@ const WORDS: usize = 32;
 const SIZE: u64 = WORDS as u64 * 64;
 
 /// The numbers that were received.
-#[derive(Debug, Default)]
-pub(super) struct Window {
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Window {
     /// The number after the highest one.
     next: u64,
     received: [u64; WORDS],
@@ -15,12 +15,12 @@ pub(super) struct Window {
 
 impl Window {
     /// Returns the number after the highest one.
-    pub(super) const fn next(&self) -> u64 {
+    pub(crate) const fn next(&self) -> u64 {
         self.next
     }
 
     /// Notes a number. Returns false if it was noted before, or may have been.
-    pub(super) fn accept(&mut self, number: u64) -> bool {
+    pub(crate) fn accept(&mut self, number: u64) -> bool {
         if number >= self.next {
             for skipped in self.next.max(number.saturating_sub(SIZE - 1))..=number {
                 let (word, bit) = place(skipped);
