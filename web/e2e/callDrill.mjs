@@ -1,8 +1,11 @@
 // `npm run e2e:call-drill [-- FAULTS]`: an encrypted call on three nodes, of which one after the other fails. Nobody
 // presses anything. Each microphone plays its own pitch, and each page measures for how long it misses each of the others.
 // PEOPLE (6) and CAMERAS (2) set the size of the call. SLACK (1) multiplies the time limits, for slow machines.
+// Six browsers overload two cores. With MEASURED=2, only the first two people are measured, and the browsers of the others
+// get the processor time that is left.
 // With ALPHORN_ELEMENT_CALL (the folder that `npm run e2e:calls` downloads), the first person uses Element Call.
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Cluster } from "./cluster.mjs";
@@ -12,6 +15,7 @@ import { LoadBalancer } from "./loadBalancer.mjs";
 import { connectionStatistics, longestSilences, recordPitches, seenColours, withMedia } from "./media.mjs";
 
 const PITCHES = [440, 700, 1000, 1230, 1560, 1870].slice(0, Number(process.env.PEOPLE ?? 6));
+const MEASURED = Number(process.env.MEASURED ?? PITCHES.length);
 const CAMERAS = Number(process.env.CAMERAS ?? 2);
 const balancer = process.env.ALPHORN_ELEMENT_CALL ? await LoadBalancer.start() : null;
 /** Element Call may need twice as long. */
@@ -59,14 +63,14 @@ async function joinCall(page, index) {
     if (index < CAMERAS) await page.click('.call-control:has-text("Camera")');
 }
 
-async function startCall(cluster, browser) {
+async function startCall(cluster, browser, background) {
     const people = [];
     for (const [index, hz] of PITCHES.entries())
         people.push({ ...(await cluster.person(`user${index}`)), hz, colour: COLOURS[index % 3], frameMs: 330 });
     const room = await createRoom(cluster, people);
     for (const [index, person] of people.entries()) {
         const options = { ...withMedia(person, { checked: true }), width: 800, height: 500 };
-        person.page = await browser.visit(cluster.node(index % 3), options);
+        person.page = await (index < MEASURED ? browser : background).visit(cluster.node(index % 3), options);
         person.usesElementCall = balancer !== null && index === 0;
         if (person.usesElementCall) continue;
         person.page.on("websocket", (socket) => {
@@ -102,9 +106,10 @@ async function checkMedia(people) {
 /** Returns the longest silence of pairs with somebody from `affected`, and of all other pairs. */
 async function measure(people, affected, since) {
     const longest = { moved: 0, others: 0 };
-    for (const listener of people) {
+    const measured = people.slice(0, MEASURED);
+    for (const listener of measured) {
         const silences = await longestSilences(listener.page, since);
-        for (const speaker of people.filter((one) => one !== listener)) {
+        for (const speaker of measured.filter((one) => one !== listener)) {
             const group = affected.includes(listener) || affected.includes(speaker) ? "moved" : "others";
             longest[group] = Math.max(longest[group], silences[speaker.hz]);
         }
@@ -141,6 +146,24 @@ async function checkNobodyLeft(cluster, { token }) {
     assert.equal(chunk.filter(({ type }) => type.endsWith(".call.member")).length, PITCHES.length);
 }
 
+async function lowerPriority(browser) {
+    const session = await browser.chromium.newBrowserCDPSession();
+    for (const { id } of (await session.send("SystemInfo.getProcessInfo")).processInfo)
+        spawnSync("chrt", ["--all-tasks", "--idle", "--pid", "0", String(id)]);
+}
+
+/** Kills the tab of the last person, who has to disappear from the call without saying goodbye. */
+async function killTab(people) {
+    const { page, id } = people.at(-1);
+    const tile = people.at(-2).page.locator(`.call-tile[data-user="${id}"]`);
+    await tile.waitFor();
+    const session = await page.context().newCDPSession(page);
+    const since = Date.now();
+    session.send("Page.crash").catch(() => undefined);
+    await tile.waitFor({ state: "detached", timeout: 18_000 * SLACK });
+    console.log(`killed tab: gone after ${Date.now() - since} ms`);
+}
+
 /** Shows whether a missing stream was not sent, did not arrive, or was not decoded. */
 async function printStreams(browser) {
     const columns = ["kind", "mid", "packetsSent", "packetsReceived", "packetsLost", "audioLevel", "framesDecoded"];
@@ -155,16 +178,20 @@ for (const name of names) assert.ok(name in FAULTS, `the faults are ${Object.key
 const cluster = await Cluster.start({ publicUrl: balancer?.url });
 for (const node of cluster.nodes) balancer?.add(node);
 const browser = await Browser.start({ shell: true });
+const background = await Browser.start({ shell: true });
 try {
-    const people = await startCall(cluster, browser);
+    const people = await startCall(cluster, browser, background);
+    await lowerPriority(background);
     await checkMedia(people);
     for (const name of names) if (!(await drill(cluster, people, name))) process.exitCode = 1;
     await checkNobodyLeft(cluster, people[0]);
-    assert.deepEqual(browser.faults, []);
+    assert.deepEqual([...browser.faults, ...background.faults], []);
+    await killTab(people);
 } catch (error) {
-    await printStreams(browser);
+    await printStreams(browser).catch(() => undefined);
     throw error;
 } finally {
     await browser.stop();
+    await background.stop();
     await cluster.stop();
 }
