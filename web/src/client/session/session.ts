@@ -155,8 +155,8 @@ export async function saveSession(
     };
     const stored = openVault().then((open) => open.put(SESSION_ENTRY, session));
     await (same ? stored.catch((error: unknown) => console.warn("the session is not kept", error)) : stored);
-    // Asks the browser not to delete the data when space runs low.
-    if (!shared) await navigator.storage?.persist?.().catch(() => false);
+    // Asks the browser not to delete the data when space runs low. Firefox asks the user, who may never answer.
+    if (!shared) void navigator.storage?.persist?.().catch(() => false);
     return session;
 }
 
