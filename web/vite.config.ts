@@ -1,6 +1,7 @@
 import react from "@vitejs/plugin-react";
 import { defineConfig } from "vite";
 import { leftOut } from "./build/leftOut.ts";
+import { liteRtLoader } from "./build/liteRtLoader.ts";
 import { serviceWorker } from "./build/serviceWorker.ts";
 
 /** The server for `npm run dev` and `npm run preview`. */
@@ -29,10 +30,10 @@ const policy = [
 ].join("; ");
 
 export default defineConfig({
-    plugins: [leftOut(), react(), serviceWorker()],
+    plugins: [leftOut(), liteRtLoader(), react(), serviceWorker()],
     server: { proxy },
     preview: { proxy, headers: { "Content-Security-Policy": policy, "X-Content-Type-Options": "nosniff" } },
-    worker: { format: "es" },
+    worker: { format: "es", plugins: () => [liteRtLoader()] },
     build: {
         target: "es2022",
         outDir: "dist",

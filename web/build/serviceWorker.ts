@@ -6,13 +6,15 @@ import { build, type Plugin } from "vite";
 
 /** Files that the service worker does not store: source maps, compressed copies, the manifest, and itself. */
 const LEFT_OUT = /(\.map|\.br|\.gz|^\.vite\/.*|^sw\.js)$/;
+/** Blur and noise suppression are only downloaded by those who switch them on. */
+const CALL_EFFECTS = /^assets\/(blur\.worker|litert|selfie_segmentation|gtcrn|workletProcessor)/;
 
 function filesBelow(folder: string): string[] {
     const found = readdirSync(folder, { recursive: true, withFileTypes: true });
     const files = found
         .filter((entry) => entry.isFile())
         .map((entry) => relative(folder, join(entry.parentPath, entry.name)));
-    return files.filter((file) => !LEFT_OUT.test(file)).sort();
+    return files.filter((file) => !LEFT_OUT.test(file) && !CALL_EFFECTS.test(file)).sort();
 }
 
 export function serviceWorker(): Plugin {

@@ -12,7 +12,7 @@ export function withMedia({ colour, hz, screen = "grey", frameMs = 66, noise = f
             frameMs,
             noise,
         });
-        if (checked) await context.addInitScript(() => localStorage.setItem("alphorn.calls", '{"checked":true}'));
+        if (checked) await context.addInitScript(() => (localStorage["alphorn.calls"] ??= '{"checked":true}'));
     };
     return { prepare };
 }

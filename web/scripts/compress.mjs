@@ -8,6 +8,8 @@ const dist = join(root, "dist");
 const PACKED = /\.(html|js|css|json|svg|webmanifest|wasm|txt)$/;
 // The highest quality takes half a minute for the WebAssembly, and saves only a few per cent.
 const quality = (size) => (size > 1_000_000 ? 9 : 11);
+// Cameras need HTTPS, with which all browsers accept brotli. A third copy would add 3 MB to the program.
+const BROTLI_ONLY = /^litert/;
 
 const page = readFileSync(join(dist, "index.html"), "utf8");
 if (/<script(?![^>]*\bsrc=)[^>]*>|<style|\son\w+=|\sstyle=/i.test(page)) {
@@ -25,7 +27,7 @@ for (const entry of readdirSync(dist, { recursive: true, withFileTypes: true }))
                 [constants.BROTLI_PARAM_SIZE_HINT]: bytes.length,
             },
         }),
-        gz: gzipSync(bytes, { level: 9 }),
+        ...(!BROTLI_ONLY.test(entry.name) && { gz: gzipSync(bytes, { level: 9 }) }),
     };
     for (const [ending, packed] of Object.entries(forms)) {
         if (packed.length < bytes.length * 0.95) writeFileSync(`${path}.${ending}`, packed);

@@ -9,12 +9,12 @@ import { accessible } from "./accessibility.mjs";
 /** Ringing and calls have to end on all devices within a second. On a busy machine, everything takes longer. */
 const endMs = () => 1_000 * Math.max(1, loadavg()[0] / cpus().length);
 export const ANNA = { colour: "red", hz: 440 };
-const BEAT = { colour: "green", hz: 700 };
+export const BEAT = { colour: "green", hz: 700 };
 
 const CALL = 'button[aria-label="Call"]';
 const VIDEO_CALL = 'button[aria-label="Video call"]';
 
-function withCalls(test) {
+export function withCalls(test) {
     return Object.assign(test, { server: { settings: ["calls.listen=127.0.0.1:0"] } });
 }
 
@@ -25,9 +25,9 @@ async function passCheck(page) {
     await page.click('.dlg footer button:has-text("call"), .dlg footer button:has-text("Join")');
 }
 
-const videoOf = (page, person) => page.locator(`.call-tile[data-user="${person.id}"] video`);
+export const videoOf = (page, person) => page.locator(`.call-tile[data-user="${person.id}"] video`);
 
-async function sees(page, person, colours) {
+export async function sees(page, person, colours) {
     await until(`the picture of ${person.name}`, async () => (await seenColours(videoOf(page, person))) === colours);
 }
 
@@ -92,13 +92,13 @@ export async function groupCall({ server, browser }, camera = { frameMs: 330 }) 
 export const join = (page) => page.dispatchEvent('.main > header button:has-text("Join")', "click");
 export const press = (page, label) => page.click(`.call-control:has-text("${label}")`);
 
-async function choose(page, item) {
+export async function choose(page, item) {
     await press(page, "More");
     await page.click(`.menu-item:has-text("${item}")`);
     await page.waitForSelector(".menu", { state: "detached" });
 }
 
-function hearEachOther(a, b, when) {
+export function hearEachOther(a, b, when) {
     return Promise.all([
         until(`Anna hears Beat ${when}`, () => hears(a, BEAT.hz)),
         until(`Beat hears Anna ${when}`, () => hears(b, ANNA.hz)),

@@ -19,9 +19,11 @@ interface MenuProps {
     /** Above the items, for example who is signed in. */
     header?: ReactNode;
     align?: "start" | "end";
+    /** For a menu above a view that is always dark. */
+    theme?: "dark";
 }
 
-export function Menu({ trigger, items, header, align = "end" }: MenuProps) {
+export function Menu({ trigger, items, header, align = "end", theme }: MenuProps) {
     const [open, setOpen] = useState(false);
     useCloseOnBack(open, () => setOpen(false));
     return (
@@ -29,7 +31,7 @@ export function Menu({ trigger, items, header, align = "end" }: MenuProps) {
             <Base.Trigger render={trigger} />
             <Base.Portal>
                 <Base.Positioner sideOffset={6} align={align} className="menu-place">
-                    <Base.Popup className="menu">
+                    <Base.Popup className="menu" data-theme={theme}>
                         {header && <div className="menu-header">{header}</div>}
                         {items.map((item, index) =>
                             item === "line" ? (

@@ -4,11 +4,20 @@ export interface DeviceChoice {
     microphone: string | null;
     camera: string | null;
     speaker: string | null;
+    suppressNoise: boolean;
+    blur: boolean;
     /** The user has seen picture and level once, so that further calls start with one press. */
     checked: boolean;
 }
 
-export const NO_CHOICE: DeviceChoice = { microphone: null, camera: null, speaker: null, checked: false };
+export const NO_CHOICE: DeviceChoice = {
+    microphone: null,
+    camera: null,
+    speaker: null,
+    suppressNoise: false,
+    blur: false,
+    checked: false,
+};
 
 export function parseDeviceChoice(stored: string | null): DeviceChoice {
     try {
@@ -18,6 +27,8 @@ export function parseDeviceChoice(stored: string | null): DeviceChoice {
             microphone: id(found.microphone),
             camera: id(found.camera),
             speaker: id(found.speaker),
+            suppressNoise: found.suppressNoise === true,
+            blur: found.blur === true,
             checked: found.checked === true,
         };
     } catch {

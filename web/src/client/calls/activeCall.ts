@@ -15,8 +15,9 @@ import { toFailure, type FailureKind } from "../failures.ts";
 import { CallToken, callTransport, type CallTransport } from "./callAccess.ts";
 import { isCallEvent, toCallEvent } from "./callEvents.ts";
 import { CallKeys } from "./callKeys.ts";
+import { deviceChoice } from "./deviceChoice.ts";
 import { Gestures } from "./gestures.ts";
-import { LocalMedia, type LocalMediaState } from "./localMedia.ts";
+import { LocalMedia } from "./localMedia.ts";
 import { MediaConnection, type CallResources } from "./mediaConnection.ts";
 import { ParticipantList, type CallParticipant } from "./participants.ts";
 import { PUSH_TO_TALK, PushToTalk } from "./pushToTalk.ts";
@@ -45,7 +46,6 @@ export interface ActiveCallState {
     microphone: boolean;
     camera: boolean;
     screen: boolean;
-    problem: LocalMediaState["problem"];
 }
 
 const INITIAL: ActiveCallState = {
@@ -57,20 +57,20 @@ const INITIAL: ActiveCallState = {
     microphone: false,
     camera: false,
     screen: false,
-    problem: null,
 };
 
 export class ActiveCall extends Store<ActiveCallState> {
     readonly gestures: Gestures;
     readonly talk: PushToTalk;
+    readonly media = new LocalMedia();
     readonly #room: MatrixRoom;
     readonly #session: MatrixRTCSession;
-    readonly #media = new LocalMedia();
     readonly #token: CallToken;
     readonly #keys: CallKeys | null;
     readonly #failover: CallFailover;
     readonly #participants: ParticipantList;
     readonly #update = throttle(() => this.#refresh(), UPDATE_INTERVAL_MS);
+    readonly #stopFollowingSpeaker = deviceChoice.subscribe(() => this.#useSpeaker());
     /** The event with which this device invited the others. */
     #invitationId: string | null = null;
     #unanswered: ReturnType<typeof setTimeout> | undefined;
@@ -94,13 +94,13 @@ export class ActiveCall extends Store<ActiveCallState> {
         this.#keys = this.#room.hasEncryptionStateEvent() ? new CallKeys(this.#session) : null;
         this.#token = new CallToken(sdk, roomId);
         this.gestures = new Gestures(sdk, roomId, this.#session, this.#update);
-        this.talk = new PushToTalk(sdk, this.#room, this.#media, (message) => {
+        this.talk = new PushToTalk(sdk, this.#room, this.media, (message) => {
             if (this.#connected) this.#connection?.send(PUSH_TO_TALK, message);
         });
         this.#participants = new ParticipantList(this.#session, this.#room, this.gestures);
         const resources: CallResources = {
             token: this.#token,
-            media: this.#media,
+            media: this.media,
             keys: this.#keys,
             onChange: this.#update,
             onMessage: (topic, sender, message) => topic === PUSH_TO_TALK && this.talk.receive(sender, message),
@@ -124,7 +124,7 @@ export class ActiveCall extends Store<ActiveCallState> {
             const [transport] = await Promise.all([callTransport(this.sdk), this.#token.get()]);
             if (this.#isEnded()) return;
             this.#announce(transport, camera);
-            if (this.talk.getSnapshot().enabled) void this.#media.openMicrophone();
+            if (this.talk.getSnapshot().enabled) void this.media.openMicrophone();
             else void this.setMicrophone(microphone);
             void this.setCamera(camera);
             const end = await this.#failover.run();
@@ -145,15 +145,15 @@ export class ActiveCall extends Store<ActiveCallState> {
     /** With push-to-talk, this asks for a turn or ends it. */
     async setMicrophone(on: boolean): Promise<void> {
         if (this.talk.getSnapshot().enabled) this.talk.setPressed(on);
-        else await this.#media.setMicrophone(on);
+        else await this.media.setMicrophone(on);
     }
 
     setCamera(on: boolean): Promise<void> {
-        return this.#media.setCamera(on);
+        return this.media.setCamera(on);
     }
 
     setScreen(on: boolean): Promise<void> {
-        return this.#media.setScreen(on);
+        return this.media.setScreen(on);
     }
 
     /** Tells the room that this device takes part. The SDK also invites the others and exchanges the keys. */
@@ -184,7 +184,7 @@ export class ActiveCall extends Store<ActiveCallState> {
         });
         this.#room.on(MatrixRoomEvent.Timeline, this.#onEvent);
         this.sdk.on(RoomStateEvent.Events, this.#onState);
-        this.#media.subscribe(() => this.#refresh());
+        this.media.subscribe(() => this.#refresh());
         globalThis.addEventListener("pagehide", this.#onPageHidden);
     }
 
@@ -209,6 +209,12 @@ export class ActiveCall extends Store<ActiveCallState> {
         const path = "/_matrix/client/unstable/org.matrix.msc4140/delayed_events";
         if (delayId) navigator.sendBeacon(`${this.sdk.baseUrl}${path}/${encodeURIComponent(delayId)}/send`);
     };
+
+    #useSpeaker(): void {
+        const speaker = deviceChoice.getSnapshot().speaker ?? "";
+        // Browsers that cannot change the speaker list none.
+        this.#connection?.room.switchActiveDevice("audiooutput", speaker).catch(() => undefined);
+    }
 
     #onMembers(): void {
         const me = this.#room.myUserId;
@@ -237,15 +243,14 @@ export class ActiveCall extends Store<ActiveCallState> {
 
     #refresh(): void {
         if (this.#isEnded()) return;
-        const media = this.#media.getSnapshot();
+        const media = this.media.getSnapshot();
         const room = this.#connected ? (this.#connection?.room ?? null) : null;
         this.set({
             ...this.getSnapshot(),
             participants: this.#participants.update(room, media),
             microphone: media.microphone !== null && !media.muted,
-            camera: media.camera !== null,
+            camera: media.camera !== null || media.preparingBlur,
             screen: media.screen !== null,
-            problem: media.problem,
         });
     }
 
@@ -267,9 +272,10 @@ export class ActiveCall extends Store<ActiveCallState> {
         this.#room.off(MatrixRoomEvent.Timeline, this.#onEvent);
         this.sdk.off(RoomStateEvent.Events, this.#onState);
         globalThis.removeEventListener("pagehide", this.#onPageHidden);
+        this.#stopFollowingSpeaker();
         this.#failover.stop();
         this.talk.stop();
-        this.#media.stop();
+        this.media.stop();
         this.#token.stop();
         await this.#session.leaveRoomSession(LEAVE_TIMEOUT_MS).catch(() => false);
         await this.#session.stop();

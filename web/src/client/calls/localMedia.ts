@@ -3,19 +3,19 @@
  * node opens no device again, and the browser does not ask again which screen to share.
  */
 import { Store } from "../../model/store.ts";
-import { deviceChoice, deviceProblem, type DeviceProblem } from "./deviceCheck.ts";
+import { InputDevice, type DeviceProblem, type InputKind } from "./inputDevice.ts";
 
-type InputDevice = "microphone" | "camera";
-export type MediaSourceName = InputDevice | "screen" | "screenSound";
+export type MediaSourceName = InputKind | "screen" | "screenSound";
 
 export interface LocalMediaState extends Record<MediaSourceName, MediaStreamTrack | null> {
     /** A muted microphone stays open, so that no word is lost when the user unmutes it. */
     muted: boolean;
-    problem: { device: InputDevice; why: DeviceProblem } | null;
+    /** The camera is on, but has no track until its background can be blurred. */
+    preparingBlur: boolean;
+    problems: readonly { device: InputKind; why: DeviceProblem }[];
 }
 
-const VOICE = { autoGainControl: true, echoCancellation: true, noiseSuppression: true, voiceIsolation: true };
-const PICTURE = { width: 1280, height: 720, frameRate: 30 };
+const INPUTS = ["microphone", "camera"] as const;
 const SCREEN = {
     video: { height: { max: 1440 }, frameRate: 15 },
     audio: { autoGainControl: false, noiseSuppression: false },
@@ -23,12 +23,22 @@ const SCREEN = {
 };
 
 export class LocalMedia extends Store<LocalMediaState> {
-    /** The latest request for each device. Devices open slowly, and the user can switch them off meanwhile. */
-    readonly #requests = { microphone: 0, camera: 0, screen: 0 };
+    readonly #inputs = { microphone: new InputDevice("microphone"), camera: new InputDevice("camera") };
+    /** The user can stop sharing while the browser's dialog is open. */
+    #screenRequest = 0;
     #stopped = false;
 
     constructor() {
-        super({ microphone: null, camera: null, screen: null, screenSound: null, muted: true, problem: null });
+        super({
+            microphone: null,
+            camera: null,
+            screen: null,
+            screenSound: null,
+            muted: true,
+            preparingBlur: false,
+            problems: [],
+        });
+        for (const device of INPUTS) this.#inputs[device].subscribe(() => this.#onInput(device));
     }
 
     async setMicrophone(on: boolean): Promise<void> {
@@ -38,21 +48,20 @@ export class LocalMedia extends Store<LocalMediaState> {
 
     /** Opens the microphone without unmuting it. */
     async openMicrophone(): Promise<void> {
-        if (!this.getSnapshot().microphone) await this.#open("microphone");
+        if (!this.#stopped) await this.#inputs.microphone.open();
     }
 
     async setCamera(on: boolean): Promise<void> {
-        if (on) return this.#open("camera");
-        this.#requests.camera += 1;
-        this.#replace("camera", null);
+        if (on && !this.#stopped) await this.#inputs.camera.open();
+        else this.#inputs.camera.close();
     }
 
     /** Shares the screen of this device, with its sound if the browser allows it. */
     async setScreen(on: boolean): Promise<void> {
-        const request = ++this.#requests.screen;
+        const request = ++this.#screenRequest;
         // The user can close the browser's dialog without a choice.
         const stream = on ? await navigator.mediaDevices.getDisplayMedia(SCREEN).catch(() => null) : null;
-        if (this.#stopped || request !== this.#requests.screen) return stopAll(stream);
+        if (this.#stopped || request !== this.#screenRequest) return stopAll(stream);
         const picture = stream?.getVideoTracks()[0] ?? null;
         if (picture) picture.contentHint = "detail";
         picture?.addEventListener("ended", () => void this.setScreen(false));
@@ -63,29 +72,19 @@ export class LocalMedia extends Store<LocalMediaState> {
     /** Closes all devices. */
     stop(): void {
         this.#stopped = true;
-        for (const name of ["microphone", "camera", "screen", "screenSound"] as const) this.#replace(name, null);
+        for (const device of INPUTS) this.#inputs[device].stop();
+        this.#replace("screen", null);
+        this.#replace("screenSound", null);
     }
 
-    async #open(device: InputDevice): Promise<void> {
-        const request = ++this.#requests[device];
-        const deviceId = deviceChoice.getSnapshot()[device] ?? undefined;
-        const wanted = device === "camera" ? { video: { ...PICTURE, deviceId } } : { audio: { ...VOICE, deviceId } };
-        try {
-            const stream = await navigator.mediaDevices.getUserMedia(wanted);
-            if (this.#stopped || request !== this.#requests[device]) return stopAll(stream);
-            const track = stream.getTracks()[0] ?? null;
-            track?.addEventListener("ended", () => this.#onUnplugged(device));
-            this.#replace(device, track);
-            if (this.getSnapshot().problem?.device === device) this.#change({ problem: null });
-        } catch (error) {
-            this.#change({ problem: { device, why: deviceProblem(error) } });
-        }
-    }
-
-    /** Another microphone takes over. Another camera does not, because it could show what the user does not expect. */
-    #onUnplugged(device: InputDevice): void {
-        this.#replace(device, null);
-        if (device === "microphone") void this.#open(device);
+    #onInput(device: InputKind): void {
+        const { track, problem } = this.#inputs[device].getSnapshot();
+        const others = this.getSnapshot().problems.filter((one) => one.device !== device);
+        this.#change({
+            [device]: track,
+            preparingBlur: this.#inputs.camera.getSnapshot().preparing,
+            problems: problem ? [...others, { device, why: problem }] : others,
+        });
     }
 
     #replace(name: MediaSourceName, track: MediaStreamTrack | null): void {

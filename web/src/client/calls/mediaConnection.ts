@@ -11,7 +11,7 @@ import {
 import type { CallConnection, ConnectionEnd } from "../../continuity/callFailover.ts";
 import { socketUrl, type CallToken } from "./callAccess.ts";
 import type { CallKeys } from "./callKeys.ts";
-import { deviceChoice } from "./deviceCheck.ts";
+import { deviceChoice } from "./deviceChoice.ts";
 import type { LocalMedia, MediaSourceName } from "./localMedia.ts";
 import { TrackPublisher } from "./trackPublisher.ts";
 

@@ -56,6 +56,8 @@ export class TrackPublisher {
 
     async #replace(original: MediaStreamTrack | null): Promise<void> {
         const copy = original?.clone() ?? null;
+        // A microphone that changes while it is muted must not be audible for a moment.
+        if (copy) copy.enabled = !this.#isMuted();
         this.#published?.mediaStreamTrack.stop();
         this.#original = original;
         this.#copy = copy;

@@ -12,9 +12,9 @@ import { CallControls } from "./CallControls.tsx";
 import { CallHeader } from "./CallHeader.tsx";
 import { CallStage, type Layout } from "./CallStage.tsx";
 import { minimised } from "./callView.ts";
+import { DeviceProblems } from "./DeviceSettings.tsx";
 import { floatingWindow } from "./floatingWindow.ts";
 import { MiniCall } from "./MiniCall.tsx";
-import { problemText } from "./Lobby.tsx";
 import { useCallKeys } from "./useCallKeys.ts";
 
 const REASONS: Record<EndReason, TranslationKey> = {
@@ -29,6 +29,7 @@ const REASONS: Record<EndReason, TranslationKey> = {
 export function ActiveCallView({ call }: { call: ActiveCall }) {
     const t = useTranslation();
     const state = useStore(call);
+    const { problems } = useStore(call.media);
     const small = useStore(minimised);
     const room = useRoom(call.roomId);
     const [layout, setLayout] = useState<Layout>("grid");
@@ -73,11 +74,7 @@ export function ActiveCallView({ call }: { call: ActiveCall }) {
                     <p className="call-status" role="status">
                         {words}
                     </p>
-                    {state.problem && (
-                        <p className="call-status problem" role="alert">
-                            {t(problemText(state.problem.device, state.problem.why))}
-                        </p>
-                    )}
+                    <DeviceProblems problems={problems} className="call-status problem" />
                     <CallControls call={call} state={state} />
                 </section>
             )}
@@ -100,12 +97,14 @@ function useStatusText(state: ActiveCallState, call: ActiveCall, name: string): 
     const t = useTranslation();
     const { status, ended, failure, participants } = state;
     const talk = useStore(call.talk);
+    const { preparingBlur } = useStore(call.media);
     if (status === "ended") {
         if (!ended) return "";
         return `${t(REASONS[ended], { name })}${failure ? ` ${t(errorMessage(failure))}` : ""}`;
     }
     if (status === "reconnecting") return t("calls.reconnecting");
     if (status === "joining") return call.direct ? t("calls.calling", { name }) : t("calls.joining");
+    if (preparingBlur) return t("calls.blurPreparing");
     const speaker = talk.enabled && participants.find((one) => one.id === talk.speaker);
     if (speaker) return t("calls.talkOther", { name: speaker.person.name });
     if (participants.some((one) => one.paused)) return t("calls.thin");

@@ -1,11 +1,15 @@
 /** Reactions, and what has no button of its own in a call. */
-import { Ellipsis, PictureInPicture2, RadioTower } from "lucide-react";
+import { AudioLines, Ellipsis, Focus, PictureInPicture2, RadioTower, Settings2 } from "lucide-react";
+import { useState } from "react";
 import type { ActiveCall } from "../../client/calls/activeCall.ts";
+import { deviceChoice, saveDeviceChoice } from "../../client/calls/deviceChoice.ts";
 import { CALL_REACTIONS } from "../../model/calls.ts";
+import { Dialog } from "../../design/Dialog.tsx";
 import { Menu, type MenuItem } from "../../design/Menu.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { showError } from "../showError.ts";
 import { useTranslation } from "../useTranslation.ts";
+import { DeviceSettings } from "./DeviceSettings.tsx";
 import { canFloat, openFloatingWindow } from "./floatingWindow.ts";
 
 const REACTIONS = [
@@ -19,6 +23,8 @@ const REACTIONS = [
 export function CallMenu({ call, overflow }: { call: ActiveCall; overflow: MenuItem[] }) {
     const t = useTranslation();
     const { enabled, configurable } = useStore(call.talk);
+    const [settingsOpen, setSettingsOpen] = useState(false);
+    const devices = useDeviceItems(() => setSettingsOpen(true));
     const reactions = REACTIONS.map(([name, label]) => ({
         label: t(label),
         icon: <span aria-hidden="true">{CALL_REACTIONS[name]}</span>,
@@ -42,5 +48,43 @@ export function CallMenu({ call, overflow }: { call: ActiveCall; overflow: MenuI
             {t("calls.more")}
         </button>
     );
-    return <Menu trigger={trigger} items={[...reactions, "line", ...overflow, ...(canFloat ? [float] : []), talk]} />;
+    return (
+        <>
+            <Menu
+                theme="dark"
+                trigger={trigger}
+                items={[...reactions, "line", ...overflow, ...(canFloat ? [float] : []), talk, "line", ...devices]}
+            />
+            {settingsOpen && (
+                <Dialog
+                    wide
+                    title={t("calls.devices")}
+                    closeLabel={t("shell.close")}
+                    onClose={() => setSettingsOpen(false)}
+                >
+                    <DeviceSettings media={call.media} />
+                </Dialog>
+            )}
+        </>
+    );
+}
+
+function useDeviceItems(openSettings: () => void): MenuItem[] {
+    const t = useTranslation();
+    const { blur, suppressNoise } = useStore(deviceChoice);
+    return [
+        {
+            label: t("calls.blur"),
+            icon: <Focus className="i" aria-hidden="true" />,
+            checked: blur,
+            onSelect: () => saveDeviceChoice({ blur: !blur }),
+        },
+        {
+            label: t("calls.noise"),
+            icon: <AudioLines className="i" aria-hidden="true" />,
+            checked: suppressNoise,
+            onSelect: () => saveDeviceChoice({ suppressNoise: !suppressNoise }),
+        },
+        { label: t("calls.devices"), icon: <Settings2 className="i" aria-hidden="true" />, onSelect: openSettings },
+    ];
 }

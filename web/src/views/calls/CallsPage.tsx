@@ -1,5 +1,5 @@
 /** The page "Calls": those that are running, and those of the last days. */
-import { Phone } from "lucide-react";
+import { Phone, Settings2 } from "lucide-react";
 import { useMemo } from "react";
 import type { RoomCall } from "../../client/calls/calls.ts";
 import { serverNow } from "../../client/serverTime.ts";
@@ -17,6 +17,7 @@ import { MxcAvatar } from "../MxcAvatar.tsx";
 import { router } from "../router.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { startCall, useCalls } from "./callsOf.ts";
+import { lobby } from "./callView.ts";
 import { LineTest } from "./LineTest.tsx";
 import "./calls.css";
 
@@ -42,6 +43,9 @@ export default function CallsPage({ test }: { test?: boolean }) {
         <>
             <header>
                 <h2 className="grow">{t("shell.calls")}</h2>
+                <IconButton label={t("calls.devices")} onClick={() => lobby.set({ roomId: null, camera: true })}>
+                    <Settings2 className="i" aria-hidden="true" />
+                </IconButton>
                 <Button size="small" onClick={() => router.go({ page: "calls", test: true })}>
                     {t("calls.lineTest")}
                 </Button>

@@ -8,11 +8,13 @@ import { MxcAvatar } from "../MxcAvatar.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { Video } from "./CallStage.tsx";
 import { minimised } from "./callView.ts";
+import { DeviceProblems } from "./DeviceSettings.tsx";
 import { TalkButton } from "./TalkButton.tsx";
 
 export function MiniCall({ call, state, words }: { call: ActiveCall; state: ActiveCallState; words: string }) {
     const t = useTranslation();
     const talk = useStore(call.talk);
+    const { problems } = useStore(call.media);
     const others = state.participants.filter((one) => !one.own);
     const shown = others.find((one) => one.screen) ?? others.find((one) => one.speaking) ?? others[0];
     const picture = shown?.screen ?? shown?.camera;
@@ -25,6 +27,7 @@ export function MiniCall({ call, state, words }: { call: ActiveCall; state: Acti
                 )}
             </div>
             <p className="sm ell">{words || (shown && <Name of={shown.person.name} />)}</p>
+            <DeviceProblems problems={problems} className="sm critical ct" />
             <div className="row">
                 {talk.enabled ? (
                     <TalkButton talk={call.talk} />

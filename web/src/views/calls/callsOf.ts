@@ -1,6 +1,6 @@
 /** The calls of the signed-in user. Only views that are loaded on demand may import this. */
 import { Calls } from "../../client/calls/calls.ts";
-import { deviceChoice } from "../../client/calls/deviceCheck.ts";
+import { deviceChoice } from "../../client/calls/deviceChoice.ts";
 import type { AlphornClient } from "../../client/client.ts";
 import { useClient } from "../ClientContext.ts";
 import { Failure } from "../../client/failures.ts";
@@ -26,6 +26,7 @@ export const useCalls = (): Calls => callsOf(useClient());
 export function startCall(calls: Calls, roomId: string, camera: boolean): void {
     minimised.set(false);
     if (!deviceChoice.getSnapshot().checked) return lobby.set({ roomId, camera });
+    lobby.set(null);
     calls.join(roomId, { microphone: true, camera }).catch(showError);
 }
 
