@@ -123,6 +123,23 @@ async function takeTurns(a, b) {
 }
 
 export const tests = {
+    "nothing offers calls while the server has them disabled": withCalls(async ({ server, browser }) => {
+        const anna = await server.person("anna");
+        await (await server.as(anna))("POST", "/createRoom", { name: "Ward 4B" });
+        const page = await browser.visit(server);
+        await signIn(page, anna);
+        await page.click('.rrow:has-text("Ward 4B")');
+        const offers = page.locator(`${CALL}, ${VIDEO_CALL}, nav.rail a:has-text("Calls")`);
+        for (const enabled of [false, true]) {
+            await server.kill();
+            server.settings = ["calls.listen=127.0.0.1:0", `calls.enabled=${enabled}`];
+            await server.up();
+            await page.reload();
+            await page.waitForSelector(".cmp textarea");
+            await until(`calls are offered: ${enabled}`, async () => (await offers.count()) === (enabled ? 3 : 0));
+        }
+    }),
+
     "calls pass firewalls that only allow TCP or HTTPS, and a line test shows what works": withTls(async (world) => {
         const { a, b, anna, beat } = await groupCall(world);
         for (const way of ["ice-tcp", "turn-tcp", "turn-tls"]) {

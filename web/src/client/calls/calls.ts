@@ -24,9 +24,10 @@ import { loadWithRetry } from "../../model/loadWithRetry.ts";
 import { WritableStore } from "../../model/store.ts";
 import type { Person } from "../../model/timeline.ts";
 import { Failure } from "../failures.ts";
-import { withFailure } from "../request.ts";
+import { request, withFailure } from "../request.ts";
 import { serverNow } from "../serverTime.ts";
 import { personOf } from "../timeline/eventToItem.ts";
+import { callsAvailable, saveAvailability } from "./availability.ts";
 import { callMembers, isCallEvent, ownChangeAt, readInvitations, toCallEvent } from "./callEvents.ts";
 import type { ActiveCall } from "./activeCall.ts";
 
@@ -73,8 +74,18 @@ export class Calls {
         sdk.on(ClientEvent.Sync, (state, before) => {
             if (state === SyncState.Prepared || before === SyncState.Reconnecting) this.#updateAll();
         });
-        setInterval(() => this.#updateAll(), REFRESH_MS);
+        setInterval(() => {
+            this.#updateAll();
+            if (!callsAvailable.getSnapshot()) void this.#checkAvailability();
+        }, REFRESH_MS);
         this.#updateAll();
+        void this.#checkAvailability();
+    }
+
+    /** The list of transports does not tell: it is also empty if the server only lacks a public address. */
+    async #checkAvailability(): Promise<void> {
+        const turn = await request<{ uris?: string[] }>(this.sdk, "GET", "/voip/turnServer").catch(() => null);
+        if (turn) saveAvailability(turn.uris !== undefined);
     }
 
     /** Joins the call of a room, or starts one. */

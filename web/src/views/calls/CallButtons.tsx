@@ -1,5 +1,6 @@
 /** The buttons in the header of a room that start its call, or join it. */
 import { Phone, Video } from "lucide-react";
+import { callsAvailable } from "../../client/calls/availability.ts";
 import type { RoomSummary } from "../../model/roomSummary.ts";
 import { Button, IconButton } from "../../design/Button.tsx";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
@@ -16,16 +17,18 @@ export default function CallButtons({ room }: { room: RoomSummary }) {
     const phone = useMedia(PHONE);
     const calls = useCalls();
     const active = useStore(calls.active);
+    const available = useStore(callsAvailable);
     const people = useStore(calls.running).has(room.id) ? calls.peopleIn(room.id) : [];
     const count = people.length;
     if (active?.roomId === room.id) {
         return (
             <Button size="small" variant="primary" onClick={() => minimised.set(false)}>
                 <Phone className="i s" aria-hidden="true" />
-                {t("calls.back")}
+                <span className={phone ? "sr" : undefined}>{t("calls.back")}</span>
             </Button>
         );
     }
+    if (!available) return null;
     if (count > 0) {
         const label = t("calls.joinCount", { count });
         return (
@@ -37,7 +40,7 @@ export default function CallButtons({ room }: { room: RoomSummary }) {
                 onClick={() => startCall(calls, room.id, false)}
             >
                 <Phone className="i s" aria-hidden="true" />
-                {t("calls.join")}
+                {phone ? count : t("calls.join")}
                 {!phone && (
                     <span className="call-faces" aria-hidden="true">
                         {people.slice(0, FACES_MAX).map(({ id, name, avatar }) => (

@@ -1,6 +1,7 @@
 /** The page "Calls": those that are running, and those of the last days. */
 import { Phone, Settings2 } from "lucide-react";
 import { useMemo } from "react";
+import { callsAvailable } from "../../client/calls/availability.ts";
 import type { RoomCall } from "../../client/calls/calls.ts";
 import { serverNow } from "../../client/serverTime.ts";
 import type { CallOutcome } from "../../model/calls.ts";
@@ -39,6 +40,8 @@ export default function CallsPage({ test }: { test?: boolean }) {
     // The list of rooms changes with every event.
     const past = useMemo(() => calls.history().slice(0, SHOWN_MAX), [calls, rooms]);
     const now = rooms.filter((room) => running.has(room.id));
+    if (!useStore(callsAvailable))
+        return <EmptyState title={t("shell.calls")}>{t("calls.lineUnavailable")}</EmptyState>;
     return (
         <>
             <header>

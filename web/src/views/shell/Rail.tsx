@@ -1,6 +1,7 @@
 /** The main navigation: on the left, on phones at the bottom. */
 import { CircleHelp, MessageSquare, Settings as Gear, SlidersHorizontal, Users, type LucideIcon } from "lucide-react";
 import { Suspense } from "react";
+import { callsAvailable } from "../../client/calls/availability.ts";
 import { HIDDEN_PAGES, type Page, type Route } from "../../model/route.ts";
 import { unreadConversations } from "../../model/roomSummary.ts";
 import { Logo } from "../../design/Logo.tsx";
@@ -30,6 +31,7 @@ function useEntries(): Entry[] {
     const rooms = useStore(client.rooms);
     const administrator = useAdministrator();
     const alerts = useStore(alertBadge);
+    const calls = useStore(callsAvailable);
     const all: Entry[] = [
         {
             to: { page: "chats" },
@@ -53,7 +55,7 @@ function useEntries(): Entry[] {
               ]
             : []),
     ];
-    return all.filter((entry) => !HIDDEN_PAGES.includes(entry.page));
+    return all.filter(({ page }) => !HIDDEN_PAGES.includes(page) && (calls || page !== "calls"));
 }
 
 function PageLink({ entry, current }: { entry: Entry; current: boolean }) {
