@@ -55,15 +55,14 @@ class User:
             ensure(response.status == status, f"the service returned {response.status} {content}")
             return content
 
-    async def join(self, room_id, one_connection):
-        """Joins the call, and sends a tone and a coloured picture, both encrypted."""
+    async def join(self, room_id, one_connection, encrypted=True):
+        """Joins the call, and sends a tone and a coloured picture."""
         access = await self.authorize(room_id)
         self.room = rtc.Room()
         self.room.on("track_subscribed", lambda track, _, other: self.record(track, other.identity))
         keys = rtc.KeyProviderOptions(shared_key=KEY)
-        options = rtc.RoomOptions(
-            single_peer_connection=one_connection, dynacast=True, encryption=rtc.E2EEOptions(key_provider_options=keys)
-        )
+        encryption = rtc.E2EEOptions(key_provider_options=keys) if encrypted else None
+        options = rtc.RoomOptions(single_peer_connection=one_connection, dynacast=True, encryption=encryption)
         await self.room.connect(access["url"], access["jwt"], options)
         sound, picture = rtc.AudioSource(RATE, 1), rtc.VideoSource(WIDTH, HEIGHT)
         microphone = rtc.LocalAudioTrack.create_audio_track("microphone", sound)
