@@ -44,6 +44,7 @@ mod schedule_events;
 mod search_messages;
 mod send_messages;
 mod send_receipts_and_reports;
+mod send_sticky_events;
 mod send_to_devices;
 mod share_resources;
 mod sign_in;

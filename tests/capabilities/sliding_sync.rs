@@ -3,6 +3,7 @@
 mod extensions;
 mod lists;
 mod rooms;
+mod sticky_events;
 mod tokens;
 
 use std::time::Duration;

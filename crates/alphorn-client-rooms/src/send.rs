@@ -13,6 +13,7 @@ use alphorn_http::{Client, Result};
 use alphorn_model::Refusal;
 use alphorn_model::fact::Transaction;
 use alphorn_model::ids::ID_BYTES_MAX;
+use alphorn_model::sticky::DURATION_MS_MAX;
 use axum::Router;
 use axum::routing::{post, put};
 use serde::Deserialize;
@@ -36,11 +37,26 @@ struct SendQuery {
     /// The server sends the event after so many milliseconds. Specification: MSC4140, in its older form.
     #[serde(rename = "org.matrix.msc4140.delay")]
     delay_ms: Option<u64>,
+    /// The event is sticky for so many milliseconds. Specification: MSC4354.
+    #[serde(rename = "org.matrix.msc4354.sticky_duration_ms")]
+    sticky_duration_ms: Option<u64>,
 }
 
 impl SendQuery {
     fn timestamp_ms(&self, client: &Client) -> Option<u64> {
         self.ts.filter(|_| client.appservice.is_some())
+    }
+
+    /// Returns for how long an event of this type is to be sticky.
+    fn sticky_ms(&self, event_type: &str) -> Result<Option<u64>, Refusal> {
+        let Some(duration_ms) = self.sticky_duration_ms else { return Ok(None) };
+        if duration_ms > DURATION_MS_MAX {
+            return Err(Refusal::invalid_param(format!("the sticky duration exceeds {DURATION_MS_MAX} ms")));
+        }
+        if matches!(event_type, "m.room.member" | "m.room.redaction") {
+            return Err(Refusal::invalid_param("events of this type cannot be sticky"));
+        }
+        Ok(Some(duration_ms))
     }
 }
 

@@ -12,6 +12,7 @@ mod ignored_invites;
 mod long_poll;
 mod presence;
 mod sliding;
+mod sticky;
 mod to_device;
 mod unread;
 

@@ -21,6 +21,7 @@ mod room_json;
 mod room_name;
 mod room_types;
 mod state;
+mod sticky_events;
 mod timeline;
 
 use std::sync::Arc;

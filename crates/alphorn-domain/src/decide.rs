@@ -73,6 +73,8 @@ pub struct NewEvent {
     pub transaction: Option<Transaction>,
     /// The event's timestamp, if it is not the current time (application services).
     pub timestamp_ms: Option<u64>,
+    /// For how many milliseconds the event is sticky. Specification: MSC4354.
+    pub sticky_ms: Option<u64>,
 }
 
 impl NewEvent {
@@ -91,6 +93,7 @@ impl NewEvent {
             redacts: None,
             transaction: None,
             timestamp_ms: None,
+            sticky_ms: None,
         }
     }
 }
@@ -167,7 +170,10 @@ fn build_event(state: &RoomState, event: NewEvent, ctx: &Context<'_>) -> StepRes
     let auth = authorise::select(state, &event, &event_type)?;
     let draft = Draft::new(state, event, event_type, object, auth, ctx);
     authorise::check(state, &draft)?;
-    if let Some(existing) = content::find_identical_state(state, &draft) {
+    // Repeating a sticky event prolongs it.
+    if draft.sticky_ms.is_none()
+        && let Some(existing) = content::find_identical_state(state, &draft)
+    {
         return Ok(Decision::Existing(existing));
     }
     let transaction = draft.transaction.clone();

@@ -8,12 +8,12 @@ use std::{collections::HashMap, time::Duration};
 
 use alphorn_domain::NewEvent;
 use alphorn_model::{
-    Aggregate, ErrorCode, Fact, OwnedUserId, RawJson, Refusal, TimestampMs,
+    Aggregate, ErrorCode, Fact, OwnedUserId, Refusal, TimestampMs,
     fact::{DelayedEvent, DelayedEventFact, Transaction},
 };
 use alphorn_store::{DelayedEventStatus, ScheduledEvent};
 
-use crate::{AccountHandle, Engine, ReadError, RoomCommand};
+use crate::{AccountHandle, Engine, ReadError, RoomCommand, call_membership::ends_call};
 
 /// The longest delay in milliseconds.
 pub const DELAY_MS_MAX: TimestampMs = 7 * 24 * 60 * 60 * 1_000;
@@ -30,10 +30,6 @@ const PAGE: usize = 200;
 /// The pauses before the server tries again to send an event: if nothing can be written now, and after other temporary errors.
 const WRITE_RETRY_MS: TimestampMs = 1_000;
 const RETRY_MS: TimestampMs = 60_000;
-
-/// The event that ends a user's participation in a call, with empty content. It is sent even if the account was locked
-/// since. Specification: MSC4143.
-const CALL_MEMBER: &str = "org.matrix.msc3401.call.member";
 
 /// What a client can do with a delayed event.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -128,13 +124,15 @@ impl Engine {
     async fn send_delayed_event(&self, scheduled: &ScheduledEvent) -> Result<(), Refusal> {
         let DelayedEvent { id, device, room, event_type, state_key, content, .. } = &scheduled.event;
         let user = OwnedUserId::try_from(scheduled.user.clone()).map_err(|_| Refusal::internal())?;
-        if !ends_call(&scheduled.event) {
+        // Participants must disappear from calls even if their account was locked meanwhile.
+        if !ends_call(event_type, content) {
             self.check_account_may_send(&scheduled.user).await?;
             self.check_device_may_send(scheduled).await?;
         }
         let transaction = Transaction { user: user.clone(), device: device.clone(), id: id.clone() };
         let event = NewEvent::new(user, event_type.clone(), state_key.clone(), content.clone());
-        let event = NewEvent { transaction: Some(transaction), ..event };
+        let event =
+            NewEvent { transaction: Some(transaction), sticky_ms: scheduled.event.sticky_ms, ..event };
         self.room(room).execute(RoomCommand::Event(event)).await?;
         self.end_delayed_event(scheduled, true).await
     }
@@ -239,15 +237,6 @@ impl Engine {
         tracing::info!(%room, %refusal, "a delayed event was refused");
         self.end_delayed_event(scheduled, false).await.err().map(|_| WRITE_RETRY_MS)
     }
-}
-
-/// Returns true if the event only ends the user's participation in a call.
-pub(crate) fn ends_call(event: &DelayedEvent) -> bool {
-    event.event_type == CALL_MEMBER && is_empty_object(&event.content)
-}
-
-fn is_empty_object(content: &RawJson) -> bool {
-    content.get().chars().filter(|letter| !letter.is_ascii_whitespace()).eq("{}".chars())
 }
 
 /// Returns the pause after which the same event may be accepted, or `None` if the refusal is final.

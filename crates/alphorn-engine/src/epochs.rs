@@ -78,7 +78,7 @@ mod tests {
     }
 
     const fn token(epoch: u32, seq: Seq) -> SyncToken {
-        SyncToken { epoch, seq, node: 1, ephemeral: 1, inbox: None }
+        SyncToken { epoch, seq, node: 1, ephemeral: 1, inbox: None, sticky: None }
     }
 
     #[test]

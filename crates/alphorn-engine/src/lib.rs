@@ -8,6 +8,7 @@ mod admin;
 mod audit;
 mod background;
 pub mod budget;
+mod call_membership;
 mod closed_rooms;
 mod delayed_events;
 mod device_list_updates;

@@ -13,6 +13,7 @@ mod join_rules;
 mod loaded_room;
 mod promotion;
 mod relations;
+mod sticky_budget;
 mod task;
 
 use std::{

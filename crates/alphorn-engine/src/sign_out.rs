@@ -8,10 +8,7 @@ use alphorn_model::{
 };
 use alphorn_store::Reader;
 
-use crate::{
-    AccountHandle, ReadError,
-    delayed_events::{DELAYED_EVENTS_MAX, ends_call},
-};
+use crate::{AccountHandle, ReadError, call_membership::ends_call, delayed_events::DELAYED_EVENTS_MAX};
 
 /// Returns the facts that sign out the selected devices of a user, including a dehydrated one, and cancel their delayed
 /// events. `is_selected` also receives the ids of devices that have signed out themselves and left delayed events.
@@ -35,7 +32,8 @@ pub fn sign_out_facts(
     }
     let events =
         reader.delayed_events_of(user, DELAYED_EVENTS_MAX)?.into_iter().map(|scheduled| scheduled.event);
-    let cancelled = events.filter(|event| is_selected(&event.device) && !ends_call(event));
+    let cancelled =
+        events.filter(|event| is_selected(&event.device) && !ends_call(&event.event_type, &event.content));
     facts.extend(
         cancelled.map(|event| Fact::DelayedEvent(DelayedEventFact::Ended { id: event.id, sent: false })),
     );

@@ -43,6 +43,8 @@ pub struct EventHead<'a> {
     /// The content.
     #[serde(borrow)]
     pub content: &'a RawValue,
+    #[serde(rename = "msc4354_sticky", default)]
+    sticky: Option<serde::de::IgnoredAny>,
 }
 
 impl<'a> EventHead<'a> {
@@ -114,6 +116,12 @@ impl<'a> View<'a> {
     #[must_use]
     pub const fn user(&self) -> &str {
         self.user
+    }
+
+    /// The time of the view.
+    #[must_use]
+    pub const fn now_ms(&self) -> TimestampMs {
+        self.now_ms
     }
 
     fn room_info(&self, room: i64) -> Result<Rc<RoomInfo>, ReadError> {
@@ -254,6 +262,12 @@ impl<'a> View<'a> {
             push_field(&mut out, "transaction_id", &sent.id);
         }
         push_field(&mut out, "membership", self.membership_name(event)?);
+        if head.sticky.is_some()
+            && let Some(ttl_ms) = self.reader.sticky_ttl_ms(event.room, event.position, self.now_ms)?
+        {
+            out.push_str(",\"msc4354_sticky_duration_ttl_ms\":");
+            out.push_str(&ttl_ms.to_string());
+        }
         if let Some(redaction) = event.redacted_by {
             let because =
                 self.reader.event_at(redaction)?.map(|because| self.visible_event(because)).transpose()?;

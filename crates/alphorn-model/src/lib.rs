@@ -12,6 +12,7 @@ pub mod position;
 pub mod record;
 pub mod relation;
 pub mod secret;
+pub mod sticky;
 pub mod text;
 pub mod work_profile;
 

@@ -71,9 +71,52 @@ impl Position {
     }
 }
 
+/// A place in the order in which one user receives the sticky events of all rooms.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct StickyCursor {
+    /// The position of the event or, if that is later, of the user's join.
+    pub visible_since: Position,
+    /// The position of the event.
+    pub event: Position,
+}
+
+impl StickyCursor {
+    /// The place before all events.
+    pub const START: Self = Self { visible_since: Position::START, event: Position::START };
+
+    /// The place after all events that were visible at the end of record `seq`.
+    #[must_use]
+    pub const fn end_of(seq: Seq) -> Self {
+        Self { visible_since: Position::end_of(seq), event: Position::end_of(seq) }
+    }
+
+    /// The place of an event for a user who joined its room at `joined`.
+    #[must_use]
+    pub fn of(event: Position, joined: Position) -> Self {
+        Self { visible_since: event.max(joined), event }
+    }
+
+    /// The position after which the events of a room follow this place, for a user who joined it at `joined`.
+    #[must_use]
+    pub fn position_in_room(self, joined: Position) -> Position {
+        match joined.cmp(&self.visible_since) {
+            std::cmp::Ordering::Less => self.visible_since,
+            std::cmp::Ordering::Equal => self.event,
+            std::cmp::Ordering::Greater => Position::START,
+        }
+    }
+
+    /// Parses the part of a sync token: `<visible since>_<event>`.
+    fn parse(text: &str) -> Option<Self> {
+        let position = |text: &str| text.parse().ok().filter(|number| *number >= 0).map(Position);
+        let (visible_since, event) = text.split_once('_')?;
+        Some(Self { visible_since: position(visible_since)?, event: position(event)? })
+    }
+}
+
 /// A `/sync` token: `v1.<epoch>.<seq>.<node>.<ephemeral>`. The last two parts are optional, and only the node that
-/// created the token uses them. If not all to-device messages fitted into the response, `.<inbox>` follows. A token is
-/// valid on every node of the cluster.
+/// created the token uses them. If not all to-device messages fitted into the response, `.<inbox>` follows, and
+/// likewise `_<cursor>` for sticky events. A token is valid on every node of the cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct SyncToken {
     /// The epoch of the log.
@@ -86,6 +129,8 @@ pub struct SyncToken {
     pub ephemeral: u64,
     /// The last record whose to-device messages were delivered; `None` if it is `seq`.
     pub inbox: Option<Seq>,
+    /// The last sticky event that was delivered; `None` if all up to `seq` were.
+    pub sticky: Option<StickyCursor>,
 }
 
 impl SyncToken {
@@ -95,12 +140,23 @@ impl SyncToken {
         self.inbox.map_or(self.seq, |inbox| inbox.min(self.seq))
     }
 
+    /// The place up to which sticky events were delivered.
+    #[must_use]
+    pub fn sticky_cursor(&self) -> StickyCursor {
+        let end = StickyCursor::end_of(self.seq);
+        self.sticky.map_or(end, |cursor| cursor.min(end))
+    }
+
     /// Parses a token. Returns `None` if it is invalid.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
-        if text.len() > 100 {
+        if text.len() > 140 {
             return None;
         }
+        let (text, sticky) = match text.split_once('_') {
+            Some((text, cursor)) => (text, Some(StickyCursor::parse(cursor)?)),
+            None => (text, None),
+        };
         let mut parts = text.strip_prefix("v1.")?.split('.');
         let epoch = parts.next()?.parse().ok()?;
         let seq: Seq = parts.next()?.parse().ok()?;
@@ -113,14 +169,15 @@ impl SyncToken {
             _ => return None,
         };
         let inbox = parts.next().map(str::parse).transpose().ok()?;
-        parts.next().is_none().then_some(Self { epoch, seq, node, ephemeral, inbox })
+        parts.next().is_none().then_some(Self { epoch, seq, node, ephemeral, inbox, sticky })
     }
 }
 
 impl fmt::Display for SyncToken {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "v1.{}.{}.{}.{}", self.epoch, self.seq, self.node, self.ephemeral)?;
-        self.inbox.map_or(Ok(()), |inbox| write!(f, ".{inbox}"))
+        self.inbox.map_or(Ok(()), |inbox| write!(f, ".{inbox}"))?;
+        self.sticky.map_or(Ok(()), |cursor| write!(f, "_{}_{}", cursor.visible_since.0, cursor.event.0))
     }
 }
 
@@ -138,13 +195,17 @@ mod tests {
 
     #[test]
     fn tokens_round_trip_and_invalid_ones_are_rejected() {
-        let token = SyncToken { epoch: 1, seq: 42, node: 9, ephemeral: 3, inbox: None };
+        let token = SyncToken { epoch: 1, seq: 42, node: 9, ephemeral: 3, inbox: None, sticky: None };
         assert_eq!(SyncToken::parse(&token.to_string()), Some(token));
         assert_eq!(token.inbox_seq(), 42);
         let behind = SyncToken { inbox: Some(40), ..token };
         assert_eq!(SyncToken::parse(&behind.to_string()), Some(behind));
         assert_eq!(behind.inbox_seq(), 40);
+        let behind = SyncToken { sticky: Some(StickyCursor::of(Position(5), Position(8))), ..behind };
+        assert_eq!(SyncToken::parse(&behind.to_string()), Some(behind));
         for bad in [
+            "v1.1.2_3",
+            "v1.1.2_3_-4",
             "",
             "v1",
             "v1.",

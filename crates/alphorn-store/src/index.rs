@@ -29,6 +29,7 @@ pub mod rooms;
 pub mod search;
 pub mod settings;
 pub mod state;
+pub mod sticky_events;
 pub mod timeline;
 pub mod to_device;
 pub mod transactions;

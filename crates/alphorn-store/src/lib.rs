@@ -44,6 +44,7 @@ pub use index::{
     retention::{Lifetimes, RoomLifetime},
     rooms::{Purge, RoomMark, RoomRow},
     search::{SearchKey, SearchTerm},
+    sticky_events::{StickyRow, StickyUsage},
     timeline::{StoredEvent, TimelinePage},
     to_device::{QueuedMessage, QueuedMessages},
     words::words,

@@ -32,6 +32,12 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
         "room INTEGER NOT NULL, pos INTEGER NOT NULL, event_id TEXT NOT NULL, state INTEGER NOT NULL, \
          time INTEGER NOT NULL, redacted INTEGER NOT NULL DEFAULT 0, PRIMARY KEY (room, pos)",
     ),
+    // Events that are sticky. Expired ones are deleted when others are added.
+    (
+        "sticky_events",
+        "room INTEGER NOT NULL, pos INTEGER NOT NULL, sender TEXT NOT NULL, expires_at INTEGER NOT NULL, \
+         bytes INTEGER NOT NULL, PRIMARY KEY (room, pos)",
+    ),
     ("redactions", "target TEXT PRIMARY KEY, pos INTEGER NOT NULL"),
     (
         "state_history",
@@ -333,7 +339,8 @@ CREATE TABLE IF NOT EXISTS rooms (
   nid INTEGER PRIMARY KEY, room_id TEXT NOT NULL UNIQUE, version TEXT NOT NULL, head INTEGER NOT NULL,
   bumped INTEGER NOT NULL DEFAULT 0, joined INTEGER NOT NULL DEFAULT 0, invited INTEGER NOT NULL DEFAULT 0, public INTEGER NOT NULL DEFAULT 0,
   open INTEGER NOT NULL DEFAULT 0, created_at INTEGER NOT NULL, closed INTEGER NOT NULL DEFAULT 0,
-  lifetime INTEGER, oldest INTEGER, expired INTEGER NOT NULL DEFAULT 0, purge INTEGER NOT NULL DEFAULT 0
+  lifetime INTEGER, oldest INTEGER, expired INTEGER NOT NULL DEFAULT 0, purge INTEGER NOT NULL DEFAULT 0,
+  sticky_until INTEGER NOT NULL DEFAULT 0
 );
 ";
 
@@ -403,6 +410,8 @@ CREATE INDEX IF NOT EXISTS media_quarantined ON media (id) WHERE quarantined = 1
 CREATE INDEX IF NOT EXISTS media_deleted ON media (id) WHERE deleted = 1;
 CREATE INDEX IF NOT EXISTS relations_in_threads ON relations (room, pos) WHERE rel_type = 'm.thread';
 CREATE INDEX IF NOT EXISTS redactions_by_pos ON redactions (pos);
+CREATE INDEX IF NOT EXISTS sticky_events_by_sender ON sticky_events (sender, expires_at, bytes);
+CREATE INDEX IF NOT EXISTS sticky_events_by_expiry ON sticky_events (expires_at, pos);
 CREATE INDEX IF NOT EXISTS delayed_events_by_user ON delayed_events (user, ended_at);
 CREATE INDEX IF NOT EXISTS delayed_events_due ON delayed_events (due, id) WHERE ended_at IS NULL;
 CREATE INDEX IF NOT EXISTS recovery_requests_open ON recovery_requests (created_at) WHERE open = 1;

@@ -11,11 +11,13 @@ const VERSIONS: [&str; 27] = [
 ];
 
 /// Features that clients look up by their unstable names, although most of them are specified by now.
-const UNSTABLE_FEATURES: [&str; 10] = [
+const UNSTABLE_FEATURES: [&str; 11] = [
     // Simplified sliding sync, in the form that the SDKs speak.
     "org.matrix.simplified_msc3575",
     // Delayed events.
     "org.matrix.msc4140",
+    // Sticky events.
+    "org.matrix.msc4354",
     // `state_after` in syncs.
     "org.matrix.msc4222",
     // Cross-signing.

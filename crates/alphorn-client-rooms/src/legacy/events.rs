@@ -58,6 +58,7 @@ pub(super) async fn events(State(app): State<App>, client: Client, Query(params)
         node: ephemeral.node_run(),
         ephemeral: ephemeral.position(),
         inbox: None,
+        sticky: None,
     };
     let from = match params.from.as_deref() {
         None | Some("" | "END") => current,
@@ -196,6 +197,7 @@ fn read_events(view: &View<'_>, engine: &Engine, query: &EventsQuery) -> Result<
         node: ephemeral.node_run(),
         ephemeral: position,
         inbox: None,
+        sticky: None,
     };
     Ok(StreamChunk { chunk, end })
 }

@@ -83,6 +83,7 @@ fn token(engine: &Engine, seq: Seq) -> String {
         node: ephemera.node_run(),
         ephemeral: ephemera.position(),
         inbox: None,
+        sticky: None,
     };
     token.to_string()
 }

@@ -5,7 +5,8 @@ use alphorn_domain::check_later_event;
 use alphorn_engine::budget::Subject;
 use alphorn_engine::{DELAY_MS_MAX, DelayedEventAction};
 use alphorn_http::{
-    App, Client, JsonBody, JsonResponse, MaybeClient, OptionalJsonBody, Path, PeerAddr, Result, empty_object,
+    App, Client, JsonBody, JsonResponse, MaybeClient, OptionalJsonBody, Path, PeerAddr, Query, Result,
+    empty_object,
 };
 use alphorn_model::fact::DelayedEvent;
 use alphorn_model::{ErrorCode, OwnedRoomId, RawJson, Refusal, RoomId, secret};
@@ -16,7 +17,7 @@ use axum::routing::{get, post, put};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 
-use super::{check_may_send, transaction};
+use super::{SendQuery, check_may_send, transaction};
 
 /// Types whose requests do more than sending an event.
 const NOT_DELAYED: [&str; 5] = [
@@ -51,6 +52,7 @@ pub(super) struct NewDelayedEvent {
     pub(super) state_key: Option<String>,
     pub(super) content: RawJson,
     pub(super) delay_ms: u64,
+    pub(super) sticky_ms: Option<u64>,
     pub(super) transaction: Option<String>,
 }
 
@@ -87,6 +89,7 @@ pub(super) async fn schedule(app: &App, client: &Client, room: OwnedRoomId, new:
         state_key: new.state_key,
         content: new.content,
         delay_ms: new.delay_ms,
+        sticky_ms: new.sticky_ms,
     };
     let id = app.engine().account(&client.user).schedule_event(event).await?;
     JsonResponse::from_value(&json!({ "delay_id": id }))
@@ -125,12 +128,14 @@ async fn schedule_event(
     State(app): State<App>,
     client: Client,
     Path((room, event_type, id)): Path<(OwnedRoomId, String, String)>,
+    Query(query): Query<SendQuery>,
     JsonBody(body): JsonBody<Body>,
 ) -> Result {
     let transaction = Some(transaction(&client, id)?.id);
     let Body { delay_ms, state_key, content } = body;
-    schedule(&app, &client, room, NewDelayedEvent { event_type, state_key, content, delay_ms, transaction })
-        .await
+    let sticky_ms = query.sticky_ms(&event_type)?;
+    let event = NewDelayedEvent { event_type, state_key, content, delay_ms, sticky_ms, transaction };
+    schedule(&app, &client, room, event).await
 }
 
 fn parse_action(text: &str) -> Result<DelayedEventAction, Refusal> {

@@ -31,10 +31,12 @@ pub(super) async fn put(
     let JsonBody(content) = body?;
     if let Some(delay_ms) = query.delay_ms {
         let transaction = Some(transaction.id);
-        let event = NewDelayedEvent { event_type, state_key: None, content, delay_ms, transaction };
+        let sticky_ms = query.sticky_ms(&event_type)?;
+        let event =
+            NewDelayedEvent { event_type, state_key: None, content, delay_ms, sticky_ms, transaction };
         return delayed::schedule(&app, &client, room, event).await;
     }
-    send_event(&app, &client, room, event_type, content, Some(transaction), query.timestamp_ms(&client)).await
+    send_event(&app, &client, room, event_type, content, Some(transaction), &query).await
 }
 
 pub(super) async fn without_transaction(
@@ -44,7 +46,7 @@ pub(super) async fn without_transaction(
     Query(query): Query<SendQuery>,
     JsonBody(content): JsonBody<RawJson>,
 ) -> Result {
-    send_event(&app, &client, room, event_type, content, None, query.timestamp_ms(&client)).await
+    send_event(&app, &client, room, event_type, content, None, &query).await
 }
 
 async fn send_event(
@@ -54,15 +56,16 @@ async fn send_event(
     event_type: String,
     content: RawJson,
     transaction: Option<Transaction>,
-    timestamp_ms: Option<u64>,
+    query: &SendQuery,
 ) -> Result {
+    let (timestamp_ms, sticky_ms) = (query.timestamp_ms(client), query.sticky_ms(&event_type)?);
     check_may_send(app, client).await?;
     tombstone::check(&room, &event_type, content.get())?;
     let command = if event_type == "m.room.redaction" {
         redaction(client, &content, transaction)?
     } else {
         let event = NewEvent::new(client.user.clone(), event_type, None, content);
-        RoomCommand::Event(NewEvent { transaction, timestamp_ms, ..event })
+        RoomCommand::Event(NewEvent { transaction, timestamp_ms, sticky_ms, ..event })
     };
     let sent = app.engine().room(&room).execute(command).await?;
     JsonResponse::from_value(&json!({ "event_id": sent.event_id }))

@@ -40,9 +40,16 @@ async fn put(
     content: RawJson,
     query: &SendQuery,
 ) -> Result {
+    let sticky_ms = query.sticky_ms(&event_type)?;
     if let Some(delay_ms) = query.delay_ms {
-        let event =
-            NewDelayedEvent { event_type, state_key: Some(key), content, delay_ms, transaction: None };
+        let event = NewDelayedEvent {
+            event_type,
+            state_key: Some(key),
+            content,
+            delay_ms,
+            sticky_ms,
+            transaction: None,
+        };
         return delayed::schedule(app, client, room, event).await;
     }
     let timestamp_ms = query.timestamp_ms(client);
@@ -51,7 +58,7 @@ async fn put(
     let changes_guest_access = event_type == "m.room.guest_access" && key.is_empty();
     let tombstone_content = (event_type == "m.room.tombstone" && key.is_empty()).then(|| content.clone());
     let event = NewEvent::new(client.user.clone(), event_type, Some(key), content);
-    let event = NewEvent { timestamp_ms, ..event };
+    let event = NewEvent { timestamp_ms, sticky_ms, ..event };
     let command = match event.event_type.as_str() {
         "m.room.member" => member(app, client, event).await?,
         _ => RoomCommand::Event(event),

@@ -4,7 +4,7 @@ use alphorn_engine::{
     unread::Unread,
     view::{EventHead, UnsignedFields, VisibleEvent},
 };
-use alphorn_model::{Position, RawJson};
+use alphorn_model::{Position, RawJson, sticky};
 use alphorn_store::{Member, RoomRow};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
@@ -35,13 +35,18 @@ struct AliasContent {
 
 impl ClassicContext<'_> {
     /// Returns the content of a joined room, or `None` if nothing has changed.
-    pub(super) fn joined(&self, room: &RoomRow, member: &Member) -> ReadResult<Option<RawJson>> {
+    pub(super) fn joined(
+        &self,
+        room: &RoomRow,
+        member: &Member,
+        sticky_events: Vec<VisibleEvent>,
+    ) -> ReadResult<Option<RawJson>> {
         // A room that the user joined after the token is returned completely.
         let is_new = member.since > self.after();
         let full_state = is_new || self.full_state();
         let mut body = JsonObject::new();
-        if Position(room.head) > self.after() || full_state {
-            self.put_timeline_and_state(&mut body, room, is_new, full_state)?;
+        if Position(room.head) > self.after() || full_state || !sticky_events.is_empty() {
+            self.put_room_events(&mut body, room, sticky_events, is_new, full_state)?;
         }
         put_events(&mut body, "ephemeral", &self.ephemeral_events(room, is_new)?)?;
         let filter = &self.request.filter.room.account_data;
@@ -71,10 +76,12 @@ impl ClassicContext<'_> {
         Ok(Some(to_raw(&body)?))
     }
 
-    fn put_timeline_and_state(
+    /// Adds the timeline, the state, and the sticky events that are not in the timeline.
+    fn put_room_events(
         &self,
         body: &mut JsonObject,
         room: &RoomRow,
+        mut sticky_events: Vec<VisibleEvent>,
         is_new: bool,
         full_state: bool,
     ) -> ReadResult<()> {
@@ -90,11 +97,21 @@ impl ClassicContext<'_> {
             Some(self.after())
         };
         let mut state = self.state(room, &timeline, full_state, self.end(), members_since)?;
-        if timeline.events.is_empty() && state.is_empty() && !timeline.limited && !full_state {
+        sticky_events.retain(|event| timeline.events.iter().all(|sent| sent.position != event.position));
+        let has_events = !(timeline.events.is_empty() && state.is_empty() && sticky_events.is_empty());
+        if !has_events && !timeline.limited && !full_state {
             return Ok(());
         }
-        let heroes = self.put_summary(body, room, &timeline, full_state)?;
-        self.add_heroes(&mut state, room, &timeline, heroes, full_state)?;
+        let mut users = self.put_summary(body, room, &timeline, full_state)?;
+        let mut sticky_json = Vec::new();
+        for event in &sticky_events {
+            // Clients ignore participants of calls whom they do not know as members.
+            users.push(EventHead::parse(event)?.sender.into_owned());
+            // Without the room id, matrix-js-sdk cannot decrypt the events of this section.
+            sticky_json.push(self.view.event(event)?);
+        }
+        put_events(body, sticky::FIELD, &sticky_json)?;
+        self.add_members(&mut state, room, &timeline, users, full_state)?;
         self.put_timeline(body, &timeline)?;
         self.put_state(body, &state)
     }

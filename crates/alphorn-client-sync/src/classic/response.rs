@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use alphorn_http::filter::EventFilter;
-use alphorn_model::{RawJson, SyncToken};
+use alphorn_model::{Position, SyncToken, sticky::StickyCursor};
 use alphorn_store::{Member, Membership, RoomRow};
 use serde_json::{Value, json};
 
@@ -15,6 +15,7 @@ use crate::{
     account_data,
     context::{ReadResult, to_raw},
     long_poll::PollResponse,
+    sticky::{self, StickyPage, StickyRoom},
     to_device,
 };
 
@@ -24,7 +25,9 @@ impl ClassicContext<'_> {
         // If there are more messages than fit, the others are in the next response. Rooms do not wait for them:
         // otherwise a user could delay events in rooms by sending many messages to a device.
         let messages = self.to_device_messages(self.since, to_device::MESSAGES_MAX)?;
-        let rooms = self.rooms()?;
+        let included = self.included_rooms()?;
+        let mut sticky = self.sticky_events(&included)?;
+        let rooms = self.rooms(included, &mut sticky)?;
         put_events(&mut body, "account_data", &self.account_data("", &self.request.filter.account_data)?)?;
         put_events(&mut body, "to_device", &messages.events)?;
         if self.request.presence {
@@ -33,7 +36,7 @@ impl ClassicContext<'_> {
         if let Some(device_lists) = self.device_lists()? {
             body.insert("device_lists".to_owned(), to_raw(&device_lists)?);
         }
-        let is_empty = body.is_empty() && rooms.is_empty();
+        let is_empty = body.is_empty() && rooms.is_empty() && sticky.next.is_none();
         self.put_key_counts(&mut body)?;
         if !rooms.is_empty() {
             body.insert("rooms".to_owned(), to_raw(&rooms)?);
@@ -44,41 +47,65 @@ impl ClassicContext<'_> {
             node: self.engine.ephemeral().node_run(),
             ephemeral: self.ephemeral,
             inbox: Some(messages.up_to).filter(|inbox| *inbox < self.applied),
+            sticky: sticky.next,
         };
         body.insert("next_batch".to_owned(), to_raw(&token.to_string())?);
         let response = to_raw(&body)?.get().to_owned();
         Ok(PollResponse { response, is_empty, seq: self.applied, ephemeral: self.ephemeral })
     }
 
-    fn rooms(&self) -> ReadResult<BTreeMap<&'static str, JsonObject>> {
-        let mut sections: BTreeMap<&'static str, JsonObject> = BTreeMap::new();
+    /// Returns the rooms that may have changed and that the filter includes.
+    fn included_rooms(&self) -> ReadResult<Vec<(RoomRow, Member)>> {
+        let filter = &self.request.filter.room;
+        let mut included = Vec::new();
         for member in self.reader.rooms_of(self.user.as_str())? {
-            if let Some((section, id, content)) = self.room(&member)? {
-                sections.entry(section).or_default().insert(id, content);
+            let is_new = member.position > self.after();
+            if member.membership != Membership::Join && !is_new && !self.full_state() {
+                continue;
+            }
+            let Some(row) = self.reader.room_by_nid(member.room)? else { continue };
+            let is_included = filter.rooms.as_ref().is_none_or(|rooms| rooms.contains(&row.room_id));
+            if is_included && !filter.not_rooms.contains(&row.room_id) {
+                included.push((row, member));
+            }
+        }
+        Ok(included)
+    }
+
+    fn sticky_events(&self, rooms: &[(RoomRow, Member)]) -> ReadResult<StickyPage> {
+        let received = self.since.map_or(StickyCursor::START, |token| token.sticky_cursor());
+        let now = self.view.now_ms();
+        let rooms = rooms
+            .iter()
+            .filter(|(row, member)| member.membership == Membership::Join && row.sticky_until > now)
+            .map(|(row, member)| StickyRoom {
+                nid: row.nid,
+                head: Position(row.head),
+                joined: member.since,
+                received,
+            });
+        self.sticky_page(rooms, sticky::EVENTS_MAX)
+    }
+
+    /// Returns the rooms that have changed, by section and id.
+    fn rooms(
+        &self,
+        rooms: Vec<(RoomRow, Member)>,
+        sticky: &mut StickyPage,
+    ) -> ReadResult<BTreeMap<&'static str, JsonObject>> {
+        let mut sections: BTreeMap<&'static str, JsonObject> = BTreeMap::new();
+        for (row, member) in rooms {
+            let (section, content) = match member.membership {
+                Membership::Join => ("join", self.joined(&row, &member, sticky.take(row.nid))?),
+                Membership::Invite => ("invite", self.invited(&row, &member)?),
+                Membership::Knock => ("knock", Some(self.knocked(&row, &member)?)),
+                Membership::Leave | Membership::Ban => ("leave", self.left(&row, &member)?),
+            };
+            if let Some(content) = content {
+                sections.entry(section).or_default().insert(row.room_id, content);
             }
         }
         Ok(sections)
-    }
-
-    /// Returns the section, the id and the content of a room, or `None` if it has not changed.
-    fn room(&self, member: &Member) -> ReadResult<Option<(&'static str, String, RawJson)>> {
-        let is_new = member.position > self.after();
-        if member.membership != Membership::Join && !is_new && !self.full_state() {
-            return Ok(None);
-        }
-        let Some(row) = self.reader.room_by_nid(member.room)? else { return Ok(None) };
-        let filter = &self.request.filter.room;
-        let is_included = filter.rooms.as_ref().is_none_or(|rooms| rooms.contains(&row.room_id));
-        if !is_included || filter.not_rooms.contains(&row.room_id) {
-            return Ok(None);
-        }
-        let (section, content) = match member.membership {
-            Membership::Join => ("join", self.joined(&row, member)?),
-            Membership::Invite => ("invite", self.invited(&row, member)?),
-            Membership::Knock => ("knock", Some(self.knocked(&row, member)?)),
-            Membership::Leave | Membership::Ban => ("leave", self.left(&row, member)?),
-        };
-        Ok(content.map(|content| (section, row.room_id, content)))
     }
 
     /// Returns the account data that the client does not have yet: of a room or, with an empty id, global.

@@ -69,13 +69,13 @@ impl ClassicContext<'_> {
         Ok(matching)
     }
 
-    /// Adds the memberships of a room's heroes, which the client needs to name the room, if members are loaded lazily.
-    pub(super) fn add_heroes(
+    /// Adds the memberships of further users, such as the heroes that name a room, if members are loaded lazily.
+    pub(super) fn add_members(
         &self,
         state: &mut Vec<VisibleEvent>,
         room: &RoomRow,
         timeline: &Timeline,
-        heroes: Vec<String>,
+        users: Vec<String>,
         full_state: bool,
     ) -> ReadResult<()> {
         let filter = &self.request.filter.room.state;
@@ -83,7 +83,7 @@ impl ClassicContext<'_> {
             return Ok(());
         }
         let at = self.state_position(timeline, self.end());
-        let mut positions = self.unsent_members(room.nid, heroes, full_state, at)?;
+        let mut positions = self.unsent_members(room.nid, users, full_state, at)?;
         positions.retain(|position| !state.iter().any(|event| event.position == position.position()));
         state.extend(self.matching_state(positions)?);
         Ok(())

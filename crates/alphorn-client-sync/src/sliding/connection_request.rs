@@ -77,6 +77,7 @@ impl ConnectionRequest {
             node: engine.ephemeral().node_run(),
             ephemeral: delta.ephemeral,
             inbox: None,
+            sticky: None,
         };
         // Without rooms, the state fits into the token. Such connections survive restarts.
         let is_stateless = self.number == 0 && !self.request.includes_rooms();

@@ -3,17 +3,22 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use alphorn_model::{Seq, SyncToken};
-use alphorn_store::{AccountDataRow, Membership};
-use serde_json::{Map, Value, json};
+use alphorn_model::{RawJson, Seq, SyncToken};
+use alphorn_store::{AccountDataRow, ListedRoom, Membership};
+use serde::Serialize;
+use serde_json::{Value, json};
 
 use super::{
     connection::{ConnectionDelta, ExtensionCoverage},
     context::SlidingContext,
     lists::ListedRoomConfig,
-    request::{ScopedExtension, ToDeviceExtension},
+    request::{PagedExtension, ScopedExtension},
 };
-use crate::{account_data, context::ReadResult, to_device};
+use crate::{
+    account_data,
+    context::{ReadResult, to_raw},
+    to_device,
+};
 
 /// The maximum number of receipts to examine in a room that is new to the client.
 const RECEIPTS_EXAMINED_MAX: usize = 100;
@@ -30,7 +35,7 @@ pub(super) struct RoomInResponse<'a> {
 /// The extensions in a response.
 #[derive(Default)]
 pub(super) struct ExtensionsResult {
-    pub(super) json: Map<String, Value>,
+    pub(super) json: BTreeMap<String, RawJson>,
     pub(super) has_changes: bool,
 }
 
@@ -43,9 +48,10 @@ enum Received {
 }
 
 impl ExtensionsResult {
-    fn put(&mut self, name: &str, json: Value, has_changes: bool) {
-        self.json.insert(name.to_owned(), json);
+    pub(super) fn put(&mut self, name: &str, json: &impl Serialize, has_changes: bool) -> ReadResult<()> {
+        self.json.insert(name.to_owned(), to_raw(json)?);
         self.has_changes |= has_changes;
+        Ok(())
     }
 }
 
@@ -54,6 +60,7 @@ impl SlidingContext<'_> {
     pub(super) fn extensions(
         &self,
         rooms: &[RoomInResponse<'_>],
+        sticky_rooms: &[ListedRoom],
         delta: &mut ConnectionDelta,
     ) -> ReadResult<ExtensionsResult> {
         let enabled = &self.request.extensions;
@@ -72,35 +79,38 @@ impl SlidingContext<'_> {
         if let Some(scope) = &enabled.receipts {
             let rooms = self.in_scope(rooms, scope);
             let receipts = self.receipts(&rooms)?;
-            result.put("receipts", json!({ "rooms": receipts }), !receipts.is_empty());
+            result.put("receipts", &json!({ "rooms": receipts }), !receipts.is_empty())?;
             delta.receipts = self.coverage(&self.connection.receipts, scope, &rooms);
         }
         if let Some(scope) = &enabled.typing {
             let rooms = self.in_scope(rooms, scope);
             let typing = self.typing_in_rooms(&rooms)?;
-            result.put("typing", json!({ "rooms": typing }), !typing.is_empty());
+            result.put("typing", &json!({ "rooms": typing }), !typing.is_empty())?;
             delta.typing = self.coverage(&self.connection.typing, scope, &rooms);
+        }
+        if let Some(extension) = &enabled.sticky_events {
+            self.put_sticky_events(&mut result, extension, sticky_rooms, rooms)?;
         }
         Ok(result)
     }
 
-    fn put_to_device(&self, result: &mut ExtensionsResult, extension: &ToDeviceExtension) -> ReadResult<()> {
-        let limit = extension.limit.and_then(|limit| usize::try_from(limit).ok());
-        let limit = limit.unwrap_or(to_device::MESSAGES_MAX).clamp(1, to_device::MESSAGES_MAX);
-        // A token of another epoch, or one that is ahead of a restored store, does not show which of these messages the
-        // client has received. Messages are rather sent twice than not at all.
-        let is_known =
-            |token: &SyncToken| token.epoch == self.engine.epochs().current() && token.seq <= self.applied;
-        let since =
-            self.request.to_device_since.map(|since| self.engine.epochs().translate(since)).filter(is_known);
+    /// Translates the token of an extension. One of another epoch, or one that is ahead of a restored store, does not show
+    /// what the client has received. That is rather sent twice than not at all.
+    pub(super) fn known_token(&self, token: Option<SyncToken>) -> Option<SyncToken> {
+        let token = self.engine.epochs().translate(token?);
+        (token.epoch == self.engine.epochs().current() && token.seq <= self.applied).then_some(token)
+    }
+
+    fn put_to_device(&self, result: &mut ExtensionsResult, extension: &PagedExtension) -> ReadResult<()> {
+        let limit = extension.limit(to_device::MESSAGES_MAX);
+        let since = self.known_token(self.request.to_device_since);
         let batch = self.to_device_messages(since, limit)?;
         // The token contains only a record, so it survives connections and restarts.
         let token =
             SyncToken { epoch: self.engine.epochs().current(), seq: batch.up_to, ..SyncToken::default() };
         let has_changes = !batch.events.is_empty();
         let json = json!({ "next_batch": token.to_string(), "events": batch.events });
-        result.put("to_device", json, has_changes);
-        Ok(())
+        result.put("to_device", &json, has_changes)
     }
 
     fn put_e2ee(&self, result: &mut ExtensionsResult) -> ReadResult<()> {
@@ -115,8 +125,7 @@ impl SlidingContext<'_> {
         if let Some(device_lists) = device_lists {
             json["device_lists"] = device_lists;
         }
-        result.put("e2ee", json, has_changes);
-        Ok(())
+        result.put("e2ee", &json, has_changes)
     }
 
     fn put_account_data(
@@ -158,8 +167,7 @@ impl SlidingContext<'_> {
             }
         }
         let has_changes = !global.is_empty() || !by_room.is_empty();
-        result.put("account_data", json!({ "global": global, "rooms": by_room }), has_changes);
-        Ok(())
+        result.put("account_data", &json!({ "global": global, "rooms": by_room }), has_changes)
     }
 
     fn all_global_account_data(&self) -> ReadResult<Vec<Value>> {

@@ -27,6 +27,8 @@ pub(super) struct ListedRooms {
     pub(super) counts: Vec<usize>,
     /// The rooms to return, the most recently active first.
     pub(super) rooms: Vec<ListedRoomConfig>,
+    /// The joined rooms of all lists and subscriptions that may have sticky events, also outside the windows.
+    pub(super) with_sticky_events: Vec<ListedRoom>,
 }
 
 impl SlidingContext<'_> {
@@ -45,6 +47,12 @@ impl SlidingContext<'_> {
         let mut windows: Vec<Vec<usize>> = rooms.iter().map(|_| Vec::new()).collect();
         let is_listed: Vec<bool> = rooms.iter().map(|room| self.is_listed(room)).collect();
         let mut counts = Vec::new();
+        let mut with_sticky_events = HashMap::new();
+        let mut note_sticky = |room: &ListedRoom| {
+            if room.membership == Membership::Join && room.sticky_until > self.view.now_ms() {
+                with_sticky_events.entry(room.nid).or_insert_with(|| room.clone());
+            }
+        };
         for (index, list) in self.request.lists.iter().enumerate() {
             let filter = ListFilter::new(self, &list.filters)?;
             let mut count = 0;
@@ -54,11 +62,16 @@ impl SlidingContext<'_> {
                         lists.push(index);
                     }
                     count += 1;
+                    note_sticky(room);
                 }
             }
             counts.push(count);
         }
-        Ok(ListedRooms { counts, rooms: self.with_configs(rooms, windows) })
+        let rooms = self.with_configs(rooms, windows);
+        for listed in &rooms {
+            note_sticky(&listed.room);
+        }
+        Ok(ListedRooms { counts, rooms, with_sticky_events: with_sticky_events.into_values().collect() })
     }
 
     /// Returns true if lists can contain a room.

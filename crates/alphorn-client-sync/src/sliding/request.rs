@@ -76,20 +76,35 @@ pub(super) struct Filters {
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Extensions {
-    pub(super) to_device: Option<ToDeviceExtension>,
+    pub(super) to_device: Option<PagedExtension>,
     pub(super) e2ee: Option<PlainExtension>,
     pub(super) account_data: Option<ScopedExtension>,
     pub(super) receipts: Option<ScopedExtension>,
     pub(super) typing: Option<ScopedExtension>,
+    #[serde(rename = "org.matrix.msc4354.sticky_events")]
+    pub(super) sticky_events: Option<PagedExtension>,
 }
 
-/// MSC3885.
+/// An extension with a token of its own. MSC3885, MSC4480.
 #[derive(Debug, Default, Deserialize)]
 #[serde(default)]
-pub(super) struct ToDeviceExtension {
+pub(super) struct PagedExtension {
     enabled: Option<bool>,
-    pub(super) limit: Option<u64>,
+    limit: Option<u64>,
     since: Option<String>,
+}
+
+impl PagedExtension {
+    /// Returns the requested number of events, from 1 to `max`.
+    pub(super) fn limit(&self, max: usize) -> usize {
+        self.limit.and_then(|limit| usize::try_from(limit).ok()).unwrap_or(max).clamp(1, max)
+    }
+}
+
+fn parse_since(extension: Option<&PagedExtension>, name: &str) -> Result<Option<SyncToken>, Refusal> {
+    let invalid = || Refusal::invalid_param(format!("invalid `{name}.since` token"));
+    let since = extension.and_then(|extension| extension.since.as_deref());
+    since.map(|token| SyncToken::parse(token).ok_or_else(invalid)).transpose()
 }
 
 /// An extension without parameters.
@@ -118,6 +133,7 @@ impl Extensions {
             account_data: self.account_data.filter(|extension| on(extension.enabled)),
             receipts: self.receipts.filter(|extension| on(extension.enabled)),
             typing: self.typing.filter(|extension| on(extension.enabled)),
+            sticky_events: self.sticky_events.filter(|extension| on(extension.enabled)),
         }
     }
 }
@@ -187,6 +203,8 @@ pub(super) struct SyncRequest {
     pub(super) extensions: Extensions,
     /// The token up to which the client has received to-device messages.
     pub(super) to_device_since: Option<SyncToken>,
+    /// The token up to which the client has received sticky events.
+    pub(super) sticky_since: Option<SyncToken>,
 }
 
 impl SyncRequest {
@@ -212,16 +230,20 @@ impl SyncRequest {
             .map(|(room, config)| Ok((room, config.check(user.as_str())?)))
             .collect::<Result<Vec<_>, Refusal>>()?;
         let extensions = body.extensions.enabled();
-        let to_device_since =
-            match extensions.to_device.as_ref().and_then(|extension| extension.since.as_deref()) {
-                Some(token) => Some(
-                    SyncToken::parse(token)
-                        .ok_or_else(|| Refusal::invalid_param("invalid `to_device.since` token"))?,
-                ),
-                None => None,
-            };
+        let to_device_since = parse_since(extensions.to_device.as_ref(), "to_device")?;
+        let sticky_since = parse_since(extensions.sticky_events.as_ref(), "sticky_events")?;
         let txn_id = body.txn_id;
-        Ok(Self { user, device, conn_id, txn_id, lists, subscriptions, extensions, to_device_since })
+        Ok(Self {
+            user,
+            device,
+            conn_id,
+            txn_id,
+            lists,
+            subscriptions,
+            extensions,
+            to_device_since,
+            sticky_since,
+        })
     }
 
     /// Returns true if the request includes any rooms.

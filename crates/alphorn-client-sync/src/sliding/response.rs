@@ -5,6 +5,7 @@ use std::{
     sync::Arc,
 };
 
+use alphorn_model::RawJson;
 use alphorn_store::{Membership, StoreError};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -29,7 +30,7 @@ struct ResponseJson {
     #[serde(skip_serializing_if = "Map::is_empty")]
     lists: Map<String, Value>,
     rooms: BTreeMap<String, RoomJson>,
-    extensions: Map<String, Value>,
+    extensions: BTreeMap<String, RawJson>,
 }
 
 impl SlidingContext<'_> {
@@ -59,7 +60,7 @@ impl SlidingContext<'_> {
         }
         self.record_hidden_rooms(&mut delta, &returned);
         delta.required_states = required_states(&listed.rooms);
-        let extensions = self.extensions(&returned, &mut delta)?;
+        let extensions = self.extensions(&returned, &listed.with_sticky_events, &mut delta)?;
         let is_empty = rooms.is_empty() && !extensions.has_changes;
         let names = self.request.lists.iter().map(|list| list.name.clone());
         let lists = names.zip(listed.counts.iter().map(|count| json!({ "count": count }))).collect();

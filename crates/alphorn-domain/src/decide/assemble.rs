@@ -4,7 +4,9 @@
 use std::sync::Arc;
 
 use alphorn_model::fact::{EventFact, Placement, Transaction};
-use alphorn_model::{Entropy, ErrorCode, EventId, OwnedEventId, OwnedRoomId, OwnedUserId, RawJson, Refusal};
+use alphorn_model::{
+    Entropy, ErrorCode, EventId, OwnedEventId, OwnedRoomId, OwnedUserId, RawJson, Refusal, sticky,
+};
 use js_int::Int;
 use ruma_common::room_version_rules::{EventIdFormatVersion, EventsReferenceFormatVersion, RoomVersionRules};
 use ruma_common::{CanonicalJsonObject, CanonicalJsonValue as Json};
@@ -36,6 +38,7 @@ pub(super) struct Draft {
     pub redacts: Option<OwnedEventId>,
     pub transaction: Option<Transaction>,
     pub timestamp_ms: u64,
+    pub sticky_ms: Option<u64>,
     pub depth: u64,
     pub prev: Vec<(OwnedEventId, Option<Box<str>>)>,
     pub auth: Vec<Arc<Pdu>>,
@@ -65,6 +68,7 @@ impl Draft {
             redacts: event.redacts,
             transaction: event.transaction,
             timestamp_ms: event.timestamp_ms.unwrap_or(ctx.now_ms),
+            sticky_ms: event.sticky_ms,
             depth: extremities.next_depth(),
             prev: extremities
                 .next_prev_events()
@@ -152,6 +156,10 @@ fn serialize_event(rules: &RoomVersionRules, draft: Draft) -> Result<CanonicalJs
     }
     if let Some(target) = draft.redacts {
         event.insert("redacts".to_owned(), Json::String(target.to_string()));
+    }
+    if let Some(duration_ms) = draft.sticky_ms {
+        let fields = [("duration_ms".to_owned(), integer(duration_ms)?)];
+        event.insert(sticky::FIELD.to_owned(), Json::Object(fields.into()));
     }
     Ok(event)
 }

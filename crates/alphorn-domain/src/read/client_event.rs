@@ -2,7 +2,7 @@
 //! text, without parsing values. Specification: Client-Server API, "Room event format", "Stripped state";
 //! `m.room.redaction`.
 
-use alphorn_model::{EventId, RawJson, RoomId, UserId};
+use alphorn_model::{EventId, RawJson, RoomId, UserId, sticky};
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
@@ -35,6 +35,8 @@ struct ClientEventFields<'a> {
     origin_server_ts: &'a RawValue,
     #[serde(borrow, default)]
     redacts: Option<&'a RawValue>,
+    #[serde(rename = "msc4354_sticky", borrow, default)]
+    sticky: Option<&'a RawValue>,
 }
 
 /// Converts a stored event to the client format. `room_id` is `None` if the response already contains it (sync).
@@ -70,6 +72,7 @@ pub fn write_client_event(
     let redacts = write_content(out, &event);
     out.push_str(",\"event_id\":");
     write_text(out, event_id.as_str());
+    write_raw(out, sticky::FIELD, event.sticky);
     write_raw(out, "origin_server_ts", Some(event.origin_server_ts));
     write_raw(out, "redacts", redacts);
     if let Some(room_id) = room_id {

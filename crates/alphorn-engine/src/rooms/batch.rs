@@ -13,6 +13,7 @@ use super::{
     decide::decide,
     loaded_room::{LoadedRoom, aggregate_key},
     relations::PendingRelations,
+    sticky_budget::StickyBudget,
 };
 use crate::{Engine, ReadError, budget::Charge, reads::READ_TIMEOUT};
 
@@ -32,6 +33,7 @@ pub(super) struct DecidedBatch {
     /// The decided commands, to which the task responds when the facts are durable.
     pub(super) responses: Vec<(Request, Result<OwnedEventId, Refusal>)>,
     pending_relations: PendingRelations,
+    sticky_budget: StickyBudget,
     /// Commands that did not fit into this record.
     undecided: Vec<Request>,
     /// Whether another node has written to the room since it was loaded. Then nothing was decided.
@@ -122,6 +124,9 @@ impl DecidedBatch {
             Err(Refusal::internal().into())
         });
         let (facts, event) = decision.map_err(ReadError::into_refusal)?;
+        self.sticky_budget
+            .charge(reader, room.nid, &request.command, &facts, engine.now_ms())
+            .map_err(ReadError::into_refusal)?;
         self.charges.push(engine.write_budget().charge(request.caller.as_deref(), &facts)?);
         Ok((facts, event))
     }

@@ -123,7 +123,14 @@ impl View<'_> {
     /// # Errors
     /// If the store fails.
     pub fn visible_event(&self, event: StoredEvent) -> Result<Option<VisibleEvent>, ReadError> {
-        Ok(self.is_visible(event.room, event.position)?.then(|| VisibleEvent::new(event)))
+        let is_visible = self.is_visible(event.room, event.position)? || self.is_sticky_for_member(&event)?;
+        Ok(is_visible.then(|| VisibleEvent::new(event)))
+    }
+
+    /// Current members may see an event while it is sticky, even if they joined later. Specification: MSC4354.
+    fn is_sticky_for_member(&self, event: &StoredEvent) -> Result<bool, ReadError> {
+        Ok(self.access(event.room)?.joined_since.is_some()
+            && self.reader.sticky_ttl_ms(event.room, event.position, self.now_ms)?.is_some())
     }
 
     /// Returns the viewer's membership event at a position. Users may always see their own membership.

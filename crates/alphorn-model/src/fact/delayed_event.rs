@@ -26,6 +26,9 @@ pub struct DelayedEvent {
     pub content: RawJson,
     /// The delay in milliseconds.
     pub delay_ms: TimestampMs,
+    /// For how many milliseconds the event is sticky after it was sent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sticky_ms: Option<TimestampMs>,
 }
 
 /// A change of a delayed event. The aggregate is the user.

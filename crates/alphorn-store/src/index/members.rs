@@ -90,6 +90,8 @@ pub struct ListedRoom {
     pub head: Position,
     /// The position of the latest event that moves the room up in room lists.
     pub bumped: Position,
+    /// The time from which no event of the room is sticky.
+    pub sticky_until: u64,
 }
 
 const COLUMNS: &str = "room, user, membership, pos, since, forgotten";
@@ -123,7 +125,7 @@ impl Reader<'_> {
     /// Returns all rooms of a user with the data for room lists, in no particular order.
     pub fn room_list(&self, user: &str) -> Result<Vec<ListedRoom>> {
         self.all(
-            "SELECT r.nid, r.room_id, m.membership, m.pos, m.since, m.forgotten, m.put_out, r.head, r.bumped \
+            "SELECT r.nid, r.room_id, m.membership, m.pos, m.since, m.forgotten, m.put_out, r.head, r.bumped, r.sticky_until \
              FROM members m INDEXED BY members_by_user JOIN rooms r ON r.nid = m.room WHERE m.user = ?1",
             [user],
             |row| {
@@ -137,6 +139,7 @@ impl Reader<'_> {
                     put_out: row.get(6)?,
                     head: Position(row.get(7)?),
                     bumped: Position(row.get(8)?),
+sticky_until: row.get(9)?,
                 })
             },
         )

@@ -1,7 +1,7 @@
 //! Redactions: the contents of redacted events are removed from the derived tables.
 
 use super::{
-    Write, media, relations, retention, search,
+    Write, media, relations, retention, search, sticky_events,
     timeline::{Head, REDACTED, mark},
 };
 use crate::Result;
@@ -20,6 +20,7 @@ pub(super) fn apply(write: &Write<'_>, nid: i64, head: &Head<'_>) -> Result<()> 
     mark(write, nid, &target, pos, REDACTED)?;
     media::delete_uses(write, &target, pos)?;
     search::forget(write, pos)?;
+    sticky_events::forget(write, nid, pos)?;
     retention::refresh(write, nid)?;
     relations::forget(write, nid, &target, pos)?;
     relations::remove_edits(write, nid, &target)

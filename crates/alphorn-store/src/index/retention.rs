@@ -12,7 +12,7 @@ use sha2::{Digest as _, Sha256};
 mod lifetimes;
 
 pub use self::lifetimes::Lifetimes;
-use super::{Write, media, relations, search};
+use super::{Write, media, relations, search, sticky_events};
 use crate::{Reader, Result, StoreError};
 
 /// The types of the state event with a room's retention. The stable name has priority.
@@ -220,6 +220,7 @@ pub(super) fn expire(write: &Write<'_>, nid: i64, up_to: Position, state: bool) 
     for (pos, event_id, is_state, redacted) in rows {
         records.entry(pos.seq()).or_default().push(pos.index());
         search::forget(write, pos)?;
+        sticky_events::forget(write, nid, pos)?;
         media::remove_uses(write, pos)?;
         if redacted {
             media::expire_deleted(write, &event_id)?;
@@ -306,13 +307,15 @@ pub(super) fn rewrite_record(
 
 /// The fields that determine an event's id and its place in the room's history. They include all fields that redactions
 /// preserve in any room version.
-const PRESERVED_FIELDS: [&str; 16] = [
+const PRESERVED_FIELDS: [&str; 17] = [
     "auth_events",
     "content",
     "depth",
     "event_id",
     "hashes",
     "membership",
+    // Without it, a rebuild would derive other tables.
+    alphorn_model::sticky::FIELD,
     "origin",
     "origin_server_ts",
     "prev_events",

@@ -6,8 +6,8 @@ use alphorn_model::{
 };
 
 use super::{
-    Write, alerts, media, members, redactions, relations, retention, search, state, timeline, transactions,
-    user_directory, words,
+    Write, alerts, media, members, redactions, relations, retention, search, state, sticky_events, timeline,
+    transactions, user_directory, words,
 };
 use crate::{Reader, Result, StoreError};
 
@@ -38,6 +38,8 @@ pub struct RoomRow {
     pub expired: Position,
     /// Whether it is being purged, or was.
     pub purge: Purge,
+    /// The time from which none of its events is sticky.
+    pub sticky_until: u64,
 }
 
 /// The state of purging a room.
@@ -60,8 +62,7 @@ pub enum RoomMark {
     Closed,
 }
 
-const COLUMNS: &str =
-    "nid, room_id, version, head, joined, invited, public, created_at, closed, lifetime, expired, purge";
+const COLUMNS: &str = "nid, room_id, version, head, joined, invited, public, created_at, closed, lifetime, expired, purge, sticky_until";
 
 fn row(row: &rusqlite::Row<'_>) -> rusqlite::Result<RoomRow> {
     Ok(RoomRow {
@@ -81,6 +82,7 @@ fn row(row: &rusqlite::Row<'_>) -> rusqlite::Result<RoomRow> {
             1 => Purge::UnderWay,
             _ => Purge::Done,
         },
+        sticky_until: row.get(12)?,
     })
 }
 
@@ -270,6 +272,7 @@ fn apply_event(write: &Write<'_>, nid: i64, fact: &EventFact) -> Result<bool> {
     }
     move_extremities(write, nid, fact, &head)?;
     timeline::append(write, nid, fact, &head)?;
+    sticky_events::apply(write, nid, fact, &head)?;
     redactions::apply(write, nid, &head)?;
     if let Some(state_key) = &head.state_key {
         state::set(write, nid, &head.kind, state_key, Some(write.pos))?;

@@ -29,6 +29,16 @@ pub(crate) struct Head<'a> {
     prev_events: Vec<&'a RawValue>,
     #[serde(default)]
     pub(crate) depth: u64,
+    #[serde(default, deserialize_with = "lenient")]
+    pub(crate) origin_server_ts: Option<TimestampMs>,
+    #[serde(rename = "msc4354_sticky", default, deserialize_with = "lenient")]
+    pub(crate) sticky: Option<Sticky>,
+}
+
+/// The field that makes an event sticky.
+#[derive(Debug, Deserialize)]
+pub(crate) struct Sticky {
+    pub(crate) duration_ms: TimestampMs,
 }
 
 /// The fields of an event's content that derived tables need. Fields with a wrong type are ignored.

@@ -1,0 +1,20 @@
+//! Recognises the events with which participants leave calls. Specification: MSC4143.
+
+use std::collections::BTreeMap;
+
+use alphorn_model::RawJson;
+
+/// The maximum size of the content of such an event in bytes.
+const CONTENT_BYTES_MAX: usize = 512;
+
+/// Returns true if an event only ends the user's participation in a call.
+pub(crate) fn ends_call(event_type: &str, content: &RawJson) -> bool {
+    let permitted: &[&str] = match event_type {
+        "org.matrix.msc3401.call.member" => &[],
+        "org.matrix.msc4143.rtc.member" => &["slot_id", "msc4354_sticky_key"],
+        _ => return false,
+    };
+    content.get().len() <= CONTENT_BYTES_MAX
+        && serde_json::from_str::<BTreeMap<String, String>>(content.get())
+            .is_ok_and(|fields| fields.keys().all(|key| permitted.contains(&key.as_str())))
+}
