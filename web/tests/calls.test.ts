@@ -9,6 +9,7 @@ import {
     parseCallMember,
     parseInvitation,
     pastCalls,
+    STICKY_CALL_MEMBER,
     type CallEvent,
     type CallMember,
 } from "../src/model/calls.ts";
@@ -122,4 +123,28 @@ describe("what others send", () => {
 
 it("formats durations", () => {
     expect([0, 245_000, 3_845_000].map(formatDuration)).toEqual(["0:00", "4:05", "1:04:05"]);
+});
+
+describe("a sticky membership", () => {
+    const content = {
+        slot_id: "m.call#ROOM",
+        application: { type: "m.call", "m.call.intent": "audio" },
+        member: { user_id: ME, device_id: "A", id: "1" },
+    };
+    const event: CallEvent = { id: "$1", type: STICKY_CALL_MEMBER, sender: ME, at: 20, content, stickyMs: 500 };
+
+    it("lasts as long as it is sticky, and answers a call", () => {
+        expect(parseCallMember(event)).toEqual({ userId: ME, deviceId: "A", since: 20, until: 520, video: false });
+        expect(pastCalls([ring(NADIA, 10), event], ME)[0]?.outcome).toBe("answered");
+    });
+
+    it.each([
+        { sender: NADIA },
+        { stickyMs: undefined },
+        { content: { slot_id: "m.call#ROOM" } },
+        { content: { ...content, slot_id: "m.call#other" } },
+        { content: { ...content, application: null } },
+    ])("does not count with %j", (change) => {
+        expect(parseCallMember({ ...event, ...change })).toBeNull();
+    });
 });

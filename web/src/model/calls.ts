@@ -2,6 +2,8 @@
 
 /** The state event of a participant. Specification: MSC4143, in the version that Element Call uses. */
 export const CALL_MEMBER = "org.matrix.msc3401.call.member";
+/** The sticky event of a participant, which Element Call sends instead in its Matrix 2.0 mode. */
+export const STICKY_CALL_MEMBER = "org.matrix.msc4143.rtc.member";
 /** Invites people to a call. Specification: MSC4075. */
 export const CALL_NOTIFICATION = "org.matrix.msc4075.rtc.notification";
 /** Declines an invitation. Specification: MSC4310. */
@@ -33,6 +35,8 @@ export interface CallEvent {
     sender: string;
     at: number;
     content: Readonly<Record<string, unknown>>;
+    /** For how long the event is sticky. Specification: MSC4354. */
+    stickyMs?: number | undefined;
 }
 
 const text = (value: unknown): string | null => (typeof value === "string" ? value : null);
@@ -40,7 +44,21 @@ const time = (value: unknown, otherwise: number): number =>
     typeof value === "number" && Number.isFinite(value) && value >= 0 ? value : otherwise;
 
 /** Returns null if the device has left, or if the event is about something else. */
-export function parseCallMember({ sender, at, content }: CallEvent): CallMember | null {
+export function parseCallMember(event: CallEvent): CallMember | null {
+    if (event.type === STICKY_CALL_MEMBER) return parseStickyMember(event);
+    return event.type === CALL_MEMBER ? parseStateMember(event) : null;
+}
+
+function parseStickyMember({ sender, at, content, stickyMs }: CallEvent): CallMember | null {
+    const { member, application } = content as Record<string, Record<string, unknown> | null | undefined>;
+    const deviceId = text(member?.device_id);
+    if (!stickyMs || !deviceId || member?.user_id !== sender) return null;
+    if (content.slot_id !== "m.call#ROOM" || application?.type !== "m.call") return null;
+    const video = application["m.call.intent"] !== "audio";
+    return { userId: sender, deviceId, since: at, until: at + stickyMs, video };
+}
+
+function parseStateMember({ sender, at, content }: CallEvent): CallMember | null {
     const deviceId = text(content.device_id);
     const callId = content.call_id ?? "";
     if (!deviceId || content.application !== "m.call" || (callId !== "" && callId !== "ROOM")) return null;
@@ -135,7 +153,7 @@ export function pastCalls(events: readonly CallEvent[], me: string): PastCall[] 
         const call = declined ? calls.find((one) => one.eventId === declined) : calls.at(-1);
         if (call?.outcome !== "missed") continue;
         if (declined) call.outcome = "declined";
-        else if (event.type === CALL_MEMBER && parseCallMember(event)) call.outcome = "answered";
+        else if (parseCallMember(event)) call.outcome = "answered";
     }
     return calls;
 }

@@ -7,16 +7,17 @@ import {
     declinedInvitation,
     parseCallMember,
     parseInvitation,
+    STICKY_CALL_MEMBER,
     type CallEvent,
     type CallInvitation,
     type CallMember,
 } from "../../model/calls.ts";
 import { serverNow } from "../serverTime.ts";
 
-/** Invitations are searched for in this many recent events. */
+/** Invitations are searched for in the sticky events, and in this many recent events. */
 const EVENTS_MAX = 100;
 
-const TYPES = new Set([CALL_MEMBER, CALL_NOTIFICATION, CALL_DECLINE]);
+const TYPES = new Set([CALL_MEMBER, STICKY_CALL_MEMBER, CALL_NOTIFICATION, CALL_DECLINE]);
 
 export const isCallEvent = (event: MatrixEvent): boolean => TYPES.has(event.getType());
 
@@ -27,11 +28,16 @@ export function toCallEvent(event: MatrixEvent): CallEvent {
         sender: event.getSender() ?? "",
         at: event.getTs(),
         content: event.getContent(),
+        stickyMs: event.unstableStickyInfo?.duration_ms,
     };
 }
 
 function memberEvents(room: Room): MatrixEvent[] {
-    return room.getLiveTimeline().getState(EventTimeline.FORWARDS)?.getStateEvents(CALL_MEMBER) ?? [];
+    const state = room.getLiveTimeline().getState(EventTimeline.FORWARDS)?.getStateEvents(CALL_MEMBER) ?? [];
+    return [
+        ...state,
+        ...[...room._unstable_getStickyEvents()].filter((event) => event.getType() === STICKY_CALL_MEMBER),
+    ];
 }
 
 /** The devices that take part in the call of a room, those that joined first at the beginning. */
@@ -57,7 +63,8 @@ export async function readInvitations(
 ): Promise<{ latest: CallInvitation | null; declined: ReadonlySet<string> }> {
     const declined = new Set<string>();
     let latest: CallInvitation | null = null;
-    for (const event of room.getLiveTimeline().getEvents().slice(-EVENTS_MAX)) {
+    const events = [...room._unstable_getStickyEvents(), ...room.getLiveTimeline().getEvents().slice(-EVENTS_MAX)];
+    for (const event of events.sort((a, b) => a.getTs() - b.getTs())) {
         if (event.isEncrypted()) await client.decryptEventIfNeeded(event).catch(() => undefined);
         if (event.isRedacted()) continue;
         const one = toCallEvent(event);

@@ -10,6 +10,7 @@ import {
     type MatrixEvent,
     type Room,
 } from "matrix-js-sdk";
+import { RoomStickyEventsEvent } from "matrix-js-sdk/lib/models/room-sticky-events";
 import type { CallNodes } from "../../continuity/callFailover.ts";
 import {
     CALL_DECLINE,
@@ -78,6 +79,8 @@ export class Calls {
             this.#updateAll();
             if (!callsAvailable.getSnapshot()) void this.#checkAvailability();
         }, REFRESH_MS);
+        sdk.on(ClientEvent.Room, (room) => this.#watchStickyEvents(room));
+        for (const room of sdk.getRooms()) this.#watchStickyEvents(room);
         this.#updateAll();
         void this.#checkAvailability();
     }
@@ -149,6 +152,12 @@ export class Calls {
     async #onEvent(event: MatrixEvent, room: Room): Promise<void> {
         if (event.isEncrypted()) await this.sdk.decryptEventIfNeeded(event).catch(() => undefined);
         if (isCallEvent(event)) this.#update(room);
+    }
+
+    /** The SDK reports sticky events only on their room. */
+    #watchStickyEvents(room: Room): void {
+        room.on(RoomStickyEventsEvent.Update, () => this.#update(room));
+        if (callMembers(room).length > 0) this.#update(room);
     }
 
     #updateAll(): void {
