@@ -41,17 +41,28 @@ function host() {
     return hosted;
 }
 
-/** Opens Element Call for a user, who joins the call of the room at once. Returns its frame. */
-export async function openElementCall(page, server, person, room, { intent = "join_existing" } = {}) {
+/** Signs a user in. Returns a function that joins the call of the room with Element Call, and returns its frame. */
+export async function prepareElementCall(
+    page,
+    server,
+    person,
+    room,
+    { intent = "join_existing", mode = "compatibility" } = {},
+) {
     const query = new URLSearchParams({
         server: server.api,
         user: person.name,
         password: person.password,
         room,
         intent,
+        mode,
     });
     await page.goto(`${await host()}/?${query}`);
     // Before the first click, browsers generate no sound, which is the microphone here.
     await page.mouse.click(5, 5);
-    return until("Element Call", () => page.frames().find((frame) => frame.url().includes("/element-call/")));
+    await page.waitForFunction(() => "joinCall" in globalThis);
+    return async () => {
+        await page.evaluate(() => globalThis.joinCall());
+        return until("Element Call", () => page.frames().find((frame) => frame.url().includes("/element-call/")));
+    };
 }

@@ -60,6 +60,23 @@ class Driver extends WidgetDriver {
         return { roomId, delayId: delay_id };
     }
 
+    async sendStickyEvent(duration, type, content) {
+        const { event_id } = await this.client._unstable_sendStickyEvent(roomId, duration, null, type, content);
+        return { roomId, eventId: event_id };
+    }
+
+    async sendDelayedStickyEvent(delay, duration, type, content) {
+        const sent = await this.client._unstable_sendStickyDelayedEvent(
+            roomId,
+            duration,
+            { delay },
+            null,
+            type,
+            content,
+        );
+        return { roomId, delayId: sent.delay_id };
+    }
+
     cancelScheduledDelayedEvent(id) {
         return this.#change(id, "cancel");
     }
@@ -107,7 +124,7 @@ class Driver extends WidgetDriver {
     }
 
     async readStickyEvents() {
-        return [];
+        return [...this.client.getRoom(roomId)._unstable_getStickyEvents()].map((event) => event.getEffectiveEvent());
     }
 
     async readEventRelations() {
@@ -191,4 +208,7 @@ function feed(client, api) {
     });
 }
 
-embed(await signIn());
+// Element Call has the same origin, and reads its developer settings from here.
+localStorage.setItem("matrix-setting-matrix-rtc-mode", JSON.stringify(asked.get("mode")));
+const signedIn = await signIn();
+globalThis.joinCall = () => embed(signedIn);

@@ -1,6 +1,6 @@
 // Calls with Element Call, which is part of Element Web and Element X. `npm run e2e:calls` runs these tests.
 import assert from "node:assert/strict";
-import { openElementCall, withElementCall } from "../elementCall.mjs";
+import { prepareElementCall, withElementCall } from "../elementCall.mjs";
 import { signIn, until } from "../harness.mjs";
 import { hears, seenColours, withMedia } from "../media.mjs";
 
@@ -46,7 +46,28 @@ async function pictures(frame) {
 
 async function enter(browser, server, person, room, media) {
     const page = await browser.visit(server, withMedia(media));
-    return openElementCall(page, server, person, room);
+    return (await prepareElementCall(page, server, person, room))();
+}
+
+/** Sticky memberships are encrypted for the devices that exist, so all users sign in before the first one joins. */
+async function prepareSticky({ browser, server }, person, room, media, intent) {
+    const page = await browser.visit(server, withMedia(media));
+    return prepareElementCall(page, server, person, room, { mode: "matrix_2_0", intent });
+}
+
+/** The users who have announced themselves with state events instead of sticky ones. */
+async function stateMembers(server, person, room) {
+    const state = await (await server.as(person))("GET", `/rooms/${encodeURIComponent(room)}/state`);
+    return state.filter(({ type }) => type === "org.matrix.msc3401.call.member").map(({ sender }) => sender);
+}
+
+/** The user of this client, with the first media, and `person` in Element Call see and hear each other. */
+async function checkMixedMedia(page, frame, person) {
+    const video = page.locator(`.call-tile[data-user="${person.id}"] video`);
+    await until("the picture from Element Call", async () => (await seenColours(video)) === "green white");
+    await until("the sound from Element Call", () => hears(page, MEDIA[1].hz));
+    await until("the sound to Element Call", () => hears(frame, MEDIA[0].hz));
+    await until("the picture to Element Call", async () => (await pictures(frame)).includes("red white"));
 }
 
 /** Everybody sees everybody, and hears everybody else. */
@@ -86,11 +107,7 @@ export const tests = withElementCall({
         const frame = await enter(browser, server, people[1], room, MEDIA[1]);
         await page.click('.main > header button:has-text("Join")');
         await page.click('.call-control:has-text("Camera")');
-        const video = page.locator(`.call-tile[data-user="${people[1].id}"] video`);
-        await until("the picture from Element Call", async () => (await seenColours(video)) === "green white");
-        await until("the sound from Element Call", () => hears(page, MEDIA[1].hz));
-        await until("the sound to Element Call", () => hears(frame, MEDIA[0].hz));
-        await until("the picture to Element Call", async () => (await pictures(frame)).includes("red white"));
+        await checkMixedMedia(page, frame, people[1]);
         await page.click('.call-control:has-text("Raise")');
         await frame.getByText("✋").first().waitFor();
         await frame.getByRole("button", { name: "Reactions" }).click();
@@ -98,6 +115,61 @@ export const tests = withElementCall({
         await page.waitForSelector(`.call-tile[data-user="${people[1].id}"] .call-hand`);
         await page.click('.call-control:has-text("Leave")');
         await until("one tile is left", async () => (await frame.locator("video").count()) === 1);
+    }),
+
+    "with sticky events, two users of Element Call talk, and one whose page crashes disappears": withCalls(
+        async (world) => {
+            const { people, room } = await team(world.server, 2);
+            const first = await prepareSticky(world, people[0], room, MEDIA[0]);
+            const second = await prepareSticky(world, people[1], room, MEDIA[1]);
+            const frames = [await first(), await second()];
+            await checkMedia(frames, MEDIA.slice(0, 2));
+            await until("the second picture", async () => (await pictures(frames[0])).includes("green white"));
+            await until("the first picture", async () => (await pictures(frames[1])).includes("red white"));
+            assert.deepEqual(await stateMembers(world.server, people[0], room), []);
+            const name = frames[0].getByText("User 1").first();
+            await name.waitFor({ state: "attached" });
+            await frames[1].page().context().setOffline(true);
+            await frames[1].page().close();
+            await name.waitFor({ state: "detached", timeout: 60_000 });
+        },
+    ),
+
+    "with sticky events, Element Call rings this client, and both talk": withCalls(async (world) => {
+        const { server, browser } = world;
+        const { people, room } = await team(server, 2);
+        const page = await browser.visit(server, withMedia(MEDIA[0], { checked: true }));
+        await signIn(page, people[0]);
+        await page.click('.rrow:has-text("Team")');
+        const frame = await (await prepareSticky(world, people[1], room, MEDIA[1], "start_call_dm"))();
+        await page.click('.call-card.rings button:has-text("Answer with video")');
+        await checkMixedMedia(page, frame, people[1]);
+        assert.deepEqual(await stateMembers(server, people[0], room), [people[0].id]);
+        await frame.getByTestId("incall_leave").dispatchEvent("click");
+        await page.waitForSelector(`.call-tile[data-user="${people[1].id}"]`, { state: "detached" });
+        await page.click('.call-control:has-text("Leave")');
+        await page.waitForSelector('button[aria-label="Video call"]');
+        await page.waitForSelector(".call-faces .av", { state: "detached" });
+    }),
+
+    "with sticky events, this client finds a call that began many messages ago": withCalls(async (world) => {
+        const { server, browser } = world;
+        const { people, room } = await team(server, 2);
+        const page = await browser.visit(server, withMedia(MEDIA[0], { checked: true }));
+        await signIn(page, people[0]);
+        const join = await prepareSticky(world, people[1], room, MEDIA[1]);
+        await page.goto(`${server.url}/_matrix/client/versions`);
+        const frame = await join();
+        const [api, path] = [await server.as(people[0]), `/rooms/${encodeURIComponent(room)}`];
+        await until("the membership", async () =>
+            (await api("GET", `${path}/messages?dir=b`)).chunk.some((event) => event.msc4354_sticky),
+        );
+        for (let index = 0; index < 30; index++)
+            await api("PUT", `${path}/send/m.room.message/${index}`, { msgtype: "m.text", body: "later" });
+        await page.goto(`${server.url}/chats/${encodeURIComponent(room)}`);
+        await page.click('.main > header button:has-text("Join")');
+        await page.click('.call-control:has-text("Camera")');
+        await checkMixedMedia(page, frame, people[1]);
     }),
 
     "eight users of Element Call see and hear each other": withCalls(async ({ server, browser }) => {
