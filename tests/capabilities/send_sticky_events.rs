@@ -220,6 +220,18 @@ async fn a_flood_uses_up_only_the_budget_of_its_sender() {
 }
 
 #[tokio::test]
+async fn edits_do_not_bypass_the_budget() {
+    let (_server, anna, beat, room) = two_members().await;
+    let sticky = stick(&anna, &room).await;
+    let relation = json!({"rel_type": "m.replace", "event_id": sticky});
+    let edit = json!({"m.new_content": {"text": "x".repeat(60_000)}, "m.relates_to": relation});
+    anna.send(&room, "org.example.note", edit).await;
+    let response = sync(&beat, &Value::Null).await;
+    assert_eq!(sticky_ids(&response, &room), [sticky]);
+    assert!(response.to_string().len() < 60_000);
+}
+
+#[tokio::test]
 async fn many_arrive_in_several_responses_while_the_user_joins_rooms() {
     let (_server, anna, beat, known) = two_members().await;
     let rooms = [known, create_room(&anna).await, create_room(&anna).await];

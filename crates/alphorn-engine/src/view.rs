@@ -149,6 +149,16 @@ impl<'a> View<'a> {
         RawJson::from_text(text).map_err(|error| invalid_event(event, &error))
     }
 
+    /// Returns an event with its room id, but without edits, replies or replaced state, which can be much larger.
+    ///
+    /// # Errors
+    /// If the store fails.
+    pub fn plain_event(&self, event: &VisibleEvent) -> Result<RawJson, ReadError> {
+        let mut text = String::new();
+        self.write(&mut text, event, true, UnsignedFields::Plain)?;
+        RawJson::from_text(text).map_err(|error| invalid_event(event, &error))
+    }
+
     /// Returns an event without its room id, as in sync responses.
     ///
     /// # Errors

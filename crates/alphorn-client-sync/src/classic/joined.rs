@@ -108,7 +108,7 @@ impl ClassicContext<'_> {
             // Clients ignore participants of calls whom they do not know as members.
             users.push(EventHead::parse(event)?.sender.into_owned());
             // Without the room id, matrix-js-sdk cannot decrypt the events of this section.
-            sticky_json.push(self.view.event(event)?);
+            sticky_json.push(self.view.plain_event(event)?);
         }
         put_events(body, sticky::FIELD, &sticky_json)?;
         self.add_members(&mut state, room, &timeline, users, full_state)?;
