@@ -12,9 +12,11 @@ need cc || packages+=(gcc)
 [ -e /usr/include/stdlib.h ] || packages+=(libc6-dev)
 need git || packages+=(git)
 [ -e /etc/ssl/certs/ca-certificates.crt ] || packages+=(ca-certificates)
-# Tests use a real ACME server.
+# Tests use a real ACME server, and compare rotas with a second implementation in Python.
 if [ "${for_tests:-}" = true ]; then
   need pebble || packages+=(pebble)
+  python3 -c 'import json, zoneinfo' 2>/dev/null || packages+=(python3)
+  [ -e /usr/share/zoneinfo/Europe/Zurich ] || packages+=(tzdata)
 fi
 
 if [ ${#packages[@]} -gt 0 ]; then

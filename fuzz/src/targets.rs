@@ -1,5 +1,6 @@
 //! The targets: one function for each parser of untrusted input.
 
+mod alert_source;
 mod alert_text;
 mod api;
 mod call;
@@ -42,6 +43,7 @@ pub const ALL: &[Target] = &[
     media_thumbnail::TARGET,
     link_preview::TARGET,
     search_term::TARGET,
+    alert_source::TARGET,
     alert_text::TARGET,
     room::TARGET,
     api::TARGET,

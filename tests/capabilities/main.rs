@@ -12,6 +12,7 @@ mod administer_server;
 mod alert_people;
 mod audit_log;
 mod back_up_keys;
+mod be_on_call;
 mod call_through_firewalls;
 mod configure_notifications;
 mod create_rooms;

@@ -3,16 +3,22 @@
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Refusal,
-    alert::{Roles, Severity},
+    alert::{Plan, Roles, Severity},
+    integration::{Source, SourceFormat},
 };
 use alphorn_store::{Alert, Reader};
 
 use crate::people::is_active_account;
 
+/// Most people with roles who are read at once.
+pub(crate) const ROLE_HOLDERS_MAX: usize = 5_000;
+
 /// The permissions of one person.
 pub(crate) struct Access {
     pub(crate) user: String,
     pub(crate) roles: Roles,
+    /// Whether the account is neither locked nor suspended.
+    pub(crate) is_unrestricted: bool,
     is_admin: bool,
 }
 
@@ -26,13 +32,53 @@ pub(crate) fn unknown_alert() -> Refusal {
     Refusal::not_found("alert not found")
 }
 
+/// Returns the officers whose role applies.
+pub(crate) fn officers(reader: &Reader<'_>) -> Result<Vec<String>, ReadError> {
+    let mut officers = Vec::new();
+    for holder in reader.alert_role_holders("", ROLE_HOLDERS_MAX)? {
+        if holder.roles.officer && Access::of(reader, &holder.user)?.roles.officer {
+            officers.push(holder.user);
+        }
+    }
+    Ok(officers)
+}
+
+/// Returns the duty officer for the alerts of a source: that of the template, the person who saved the source, or else any
+/// officer.
+pub(crate) fn duty_officer_of(
+    reader: &Reader<'_>,
+    template: &Plan,
+    saved_by: &str,
+) -> Result<String, ReadError> {
+    if let Some(officer) = &template.duty_officer
+        && Access::of(reader, officer)?.roles.officer
+    {
+        return Ok(officer.clone());
+    }
+    let roles = Access::of(reader, saved_by)?.roles;
+    let substitute =
+        if roles.officer || roles.sender.is_some() { None } else { officers(reader)?.into_iter().next() };
+    Ok(substitute.unwrap_or_else(|| saved_by.to_owned()))
+}
+
 impl Access {
+    /// For the command line, when it acts in nobody's name.
+    pub(crate) fn read_only() -> Self {
+        let roles = Roles { auditor: true, ..Roles::default() };
+        Self { user: String::new(), roles, is_unrestricted: false, is_admin: false }
+    }
+
     /// Roles do not apply while an account is locked or suspended.
     pub(crate) fn of(reader: &Reader<'_>, user: &str) -> Result<Self, ReadError> {
         let account =
             reader.account(user)?.filter(|account| is_active_account(account) && !account.suspended);
         let roles = if account.is_some() { reader.alert_roles(user)?.roles } else { Roles::default() };
-        Ok(Self { user: user.to_owned(), roles, is_admin: account.is_some_and(|account| account.admin) })
+        Ok(Self {
+            user: user.to_owned(),
+            roles,
+            is_unrestricted: account.is_some(),
+            is_admin: account.is_some_and(|account| account.admin),
+        })
     }
 
     /// `template`: the template from which the alert is sent unchanged.
@@ -52,6 +98,30 @@ impl Access {
 
     pub(crate) const fn can_edit_templates(&self) -> bool {
         self.roles.planner
+    }
+
+    pub(crate) const fn can_see_rotas(&self) -> bool {
+        self.roles.planner || self.can_see_all_alerts()
+    }
+
+    pub(crate) const fn can_edit_rotas(&self) -> bool {
+        self.roles.planner
+    }
+
+    pub(crate) const fn can_override(&self) -> bool {
+        self.roles.planner || self.roles.officer
+    }
+
+    /// Whether the person can pass alerts and addresses on to other systems.
+    pub(crate) const fn can_export(&self) -> bool {
+        self.roles.planner && self.roles.officer
+    }
+
+    /// `severity` is that of the source's template.
+    pub(crate) fn can_edit_source(&self, source: &Source, severity: Severity) -> bool {
+        self.roles.planner
+            && self.can_send(severity, Some(&source.template))
+            && (source.format != SourceFormat::Watcher || self.can_export())
     }
 
     pub(crate) const fn can_see_all_alerts(&self) -> bool {
@@ -76,7 +146,8 @@ impl Access {
 
     /// Whether the person can end, withdraw and escalate an alert, and answer for others.
     pub(crate) fn can_manage(&self, alert: &Alert) -> bool {
-        self.roles.officer || (self.roles.sender.is_some() && alert.sender == self.user)
+        let responsible = if alert.is_from_source() { alert.duty_officer() } else { alert.sender.as_str() };
+        self.roles.officer || (self.roles.sender.is_some() && responsible == self.user)
     }
 
     /// Returns an alert whose board the person can see.

@@ -4,9 +4,12 @@ mod audiences;
 mod boards;
 mod channels;
 mod inbox;
+mod integrations;
 mod lifecycle;
 mod request;
 mod role_holders;
+mod rotas;
+mod source_calls;
 mod templates;
 
 use alphorn_http::{App, Json};
@@ -25,6 +28,10 @@ fn api() -> ApiBuilder {
         audiences::add,
         role_holders::add,
         channels::add,
+        rotas::add,
+        rotas::add_exceptions,
+        integrations::add,
+        source_calls::add,
     ];
     areas.into_iter().fold(ApiBuilder::default(), |api, add| add(api))
 }
@@ -36,6 +43,7 @@ pub fn routes(alerts: Alerts) -> Router<App> {
         .router
         .route(&format!("{BASE}/openapi.json"), get(move || std::future::ready(Json(document.clone()))))
         .route(&format!("{BASE}/{{alert_id}}/report"), get(boards::report))
+        .route(&format!("{BASE}/calendar/{{token}}/shifts.ics"), get(rotas::feed))
         .route(&format!("{}/{{token}}", link::PATH), get(link_page::show).post(link_page::submit))
         .layer(Extension(alerts))
 }
@@ -46,15 +54,33 @@ pub fn document() -> Value {
     let description = "Sending, answering and following alerts. Permissions follow from alert roles, not from administrator \
                        rights. Lists are paginated: pass `next` of a response as `from` in the next request.";
     let mut document = api().document.finish("Alphorn alerts API", description);
-    document["paths"][format!("{BASE}/{{alert_id}}/report")]["get"] = json!({
-        "operationId": "getReport",
-        "tags": ["boards"],
-        "summary": "Returns the report of an alert, with one line for each recipient.",
-        "parameters": [{ "name": "alert_id", "in": "path", "required": true, "schema": { "type": "string" } }],
+    let summary = "Returns the report of an alert, with one line for each recipient.";
+    document["paths"][format!("{BASE}/{{alert_id}}/report")]["get"] =
+        text_operation(("boards", "getReport"), summary, "alert_id", "text/csv");
+
+    let mut feed =
+        text_operation(("rotas", "getCalendar"), "Returns a calendar feed.", "token", "text/calendar");
+    feed["security"] = json!([]);
+    document["paths"][format!("{BASE}/calendar/{{token}}/shifts.ics")]["get"] = feed;
+
+    let summary = "Reports problems in the format of the source, and counts as its heartbeat. It needs the token of the \
+                   source, as a bearer token or in the query parameter `access_token`.";
+    let mut signals = text_operation(("sources", "sendSignals"), summary, "source_id", "text/plain");
+    signals["requestBody"] = json!({ "content": { "application/json": { "schema": { "type": "object" } } } });
+    document["paths"][format!("{BASE}/sources/{{source_id}}/signals")]["post"] = signals;
+    document
+}
+
+/// Describes an endpoint whose response is not JSON.
+fn text_operation((tag, id): (&str, &str), summary: &str, parameter: &str, content_type: &str) -> Value {
+    json!({
+        "operationId": id,
+        "tags": [tag],
+        "summary": summary,
+        "parameters": [{ "name": parameter, "in": "path", "required": true, "schema": { "type": "string" } }],
         "responses": {
-            "200": { "description": "Success.", "content": { "text/csv": { "schema": { "type": "string" } } } },
+            "200": { "description": "Success.", "content": { content_type: { "schema": { "type": "string" } } } },
             "default": { "$ref": "#/components/responses/Refused" },
         },
-    });
-    document
+    })
 }

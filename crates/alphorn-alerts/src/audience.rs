@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use alphorn_engine::ReadError;
 use alphorn_model::{
-    ErrorCode, Refusal,
+    ErrorCode, Refusal, TimestampMs,
     alert::{Stage, Step, Target},
     fact::NewRecipient,
     work_profile::{DEPARTMENT, ROLE},
@@ -12,6 +12,7 @@ use alphorn_model::{
 use alphorn_store::{Alert, Membership, Reader};
 
 use crate::{
+    duty::on_call,
     people::{is_active, is_active_account, profile_text},
     plan::check_line,
 };
@@ -33,6 +34,7 @@ pub(crate) fn check_target(reader: &Reader<'_>, user: &str, target: &Target) -> 
             return Ok(check_line("a department or role", name, 1..=255)?);
         }
         Target::Group(id) if reader.group(id)?.is_none() => Refusal::invalid_param("unknown group"),
+        Target::OnCall(id) if reader.rota(id)?.is_none() => Refusal::invalid_param("unknown rota"),
         Target::Person(id) if reader.account(id)?.is_none() => Refusal::invalid_param("unknown person"),
         Target::Room(id) if !is_member(reader, id, user)? => Refusal::forbidden("you are not in this room"),
         _ => return Ok(()),
@@ -46,7 +48,11 @@ fn is_member(reader: &Reader<'_>, room: &str, user: &str) -> Result<bool, ReadEr
 }
 
 /// Returns the people of an audience, and stops when there are more than [`RECIPIENTS_MAX`].
-pub(crate) fn resolve(reader: &Reader<'_>, audience: &[Target]) -> Result<BTreeSet<String>, ReadError> {
+pub(crate) fn resolve(
+    reader: &Reader<'_>,
+    audience: &[Target],
+    now: TimestampMs,
+) -> Result<BTreeSet<String>, ReadError> {
     let mut people = BTreeSet::new();
     for target in audience {
         let candidates = match target {
@@ -55,6 +61,7 @@ pub(crate) fn resolve(reader: &Reader<'_>, audience: &[Target]) -> Result<BTreeS
             Target::Department(name) => reader.people_by_work(DEPARTMENT, name, CANDIDATES_MAX)?,
             Target::Role(name) => reader.people_by_work(ROLE, name, CANDIDATES_MAX)?,
             Target::Person(id) => vec![id.clone()],
+            Target::OnCall(id) => on_call(reader, id, now)?,
             Target::Room(id) => {
                 let Some(room) = reader.room(id)? else { continue };
                 let members = reader.members_with_membership(room.nid, Membership::Join, CANDIDATES_MAX)?;
@@ -81,7 +88,7 @@ fn everybody(reader: &Reader<'_>) -> Result<BTreeSet<String>, ReadError> {
     Ok(people)
 }
 
-fn new_recipient(
+pub(crate) fn new_recipient(
     reader: &Reader<'_>,
     user: String,
     deputy_of: Option<String>,
@@ -94,8 +101,9 @@ fn new_recipient(
 pub(crate) fn first_recipients(
     reader: &Reader<'_>,
     audience: &[Target],
+    now: TimestampMs,
 ) -> Result<Vec<NewRecipient>, ReadError> {
-    let people = resolve(reader, audience)?;
+    let people = resolve(reader, audience, now)?;
     if people.is_empty() {
         return Err(Refusal::invalid_param("the audience contains nobody").into());
     }
@@ -111,9 +119,10 @@ pub(crate) fn further_recipients(
     reader: &Reader<'_>,
     alert: &Alert,
     step: &Step,
+    now: TimestampMs,
 ) -> Result<Vec<NewRecipient>, ReadError> {
     let mut people = if step.deputies { deputies(reader, alert)? } else { BTreeMap::new() };
-    people.extend(resolve(reader, &step.audience)?.into_iter().map(|user| (user, None)));
+    people.extend(resolve(reader, &step.audience, now)?.into_iter().map(|user| (user, None)));
     let space = RECIPIENTS_MAX.saturating_sub(alert.recipients as usize);
     let mut added = Vec::new();
     for (user, deputy_of) in people {

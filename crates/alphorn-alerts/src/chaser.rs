@@ -50,13 +50,22 @@ fn decide(reader: &Reader<'_>, id: &str, now: TimestampMs) -> Result<Vec<AlertFa
             Closure { ending: Ending::Expired, at: alert.expires_at(), by: None, note: String::new() };
         return Ok(report.into_iter().chain([AlertFact::Closed(closure)]).collect());
     }
-    alert.next_step_at().filter(|due| *due <= now).map(|_| next_step(reader, &alert)).into_iter().collect()
+    alert
+        .next_step_at()
+        .filter(|due| *due <= now)
+        .map(|_| next_step(reader, &alert, now))
+        .into_iter()
+        .collect()
 }
 
 /// Returns the next step of an alert. After the last one, the duty officer is notified.
-pub(crate) fn next_step(reader: &Reader<'_>, alert: &Alert) -> Result<AlertFact, ReadError> {
+pub(crate) fn next_step(
+    reader: &Reader<'_>,
+    alert: &Alert,
+    now: TimestampMs,
+) -> Result<AlertFact, ReadError> {
     Ok(match alert.plan.steps.get(alert.steps_at.len()) {
-        Some(step) => AlertFact::StepTaken { added: further_recipients(reader, alert, step)? },
+        Some(step) => AlertFact::StepTaken { added: further_recipients(reader, alert, step, now)? },
         None => AlertFact::ShortfallReported {},
     })
 }

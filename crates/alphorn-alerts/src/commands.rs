@@ -22,7 +22,7 @@ use crate::{
 };
 
 /// Most open alerts of one sender. Critical alerts are counted separately, so that others cannot block them.
-const OPEN_ALERTS_MAX: usize = 25;
+pub(crate) const OPEN_ALERTS_MAX: usize = 25;
 
 /// The lifetime of an alert that the sender sends only to themselves.
 const TRIAL_SECONDS: u32 = 600;
@@ -142,7 +142,7 @@ pub(crate) fn is_emergency(plan: &Plan, drill: bool) -> bool {
 /// If the sender lacks permission, the alert is invalid, or nothing can be written now.
 pub async fn raise(engine: &Engine, actor: Actor, sender: String, new: NewAlert) -> Result<String, Refusal> {
     check_line("`transaction_id`", &new.transaction_id, 1..=128)?;
-    let (id, drill) = (new.id(&sender), new.is_drill());
+    let (id, drill, now) = (new.id(&sender), new.is_drill(), engine.now_ms());
     let decision = engine.decide(Aggregate::Alert(id.clone()), move |reader| {
         let plan = new.resolve(reader, &Access::of(reader, &sender)?)?;
         if let Some(existing) = reader.alert(&id)? {
@@ -156,7 +156,7 @@ pub async fn raise(engine: &Engine, actor: Actor, sender: String, new: NewAlert)
         if open.len() >= OPEN_ALERTS_MAX {
             return Err(conflict("you have too many open alerts: end some of them").into());
         }
-        let added = first_recipients(reader, plan.steps.first().map_or(&[], |step| &step.audience))?;
+        let added = first_recipients(reader, plan.steps.first().map_or(&[], |step| &step.audience), now)?;
         let action = AuditAction::new(actor.clone(), "alerts.raise").on_target(&id);
         let action =
             action.with("sender", sender.as_str()).with("recipients", added.len()).with("drill", drill);
@@ -213,7 +213,7 @@ pub(crate) async fn escalate(
         if !alert.is_open(now) || alert.next_step_at().is_none() {
             return Err(conflict("the alert has no next step").into());
         }
-        Ok((vec![Fact::Alert(next_step(reader, &alert)?), audit(action.clone())], ()))
+        Ok((vec![Fact::Alert(next_step(reader, &alert, now)?), audit(action.clone())], ()))
     });
     decision.await
 }

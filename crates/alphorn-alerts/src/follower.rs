@@ -17,6 +17,9 @@ const PAUSE_MIN: Duration = Duration::from_millis(100);
 pub(crate) enum Trigger {
     AlertFacts,
     RoleChanges,
+    RotaChanges,
+    RotaMessages,
+    SourceFacts,
     AnyRecord,
 }
 
@@ -36,6 +39,9 @@ where
     let notifier = alerts.engine.notifier();
     let mut changes = match trigger {
         Trigger::RoleChanges => alerts.role_changes.clone(),
+        Trigger::RotaChanges => alerts.rota_changes.clone(),
+        Trigger::RotaMessages => alerts.rota_messages.clone(),
+        Trigger::SourceFacts => alerts.source_facts.clone(),
         Trigger::AlertFacts | Trigger::AnyRecord => alerts.alert_facts.clone(),
     };
     // A node that takes over must know everything that the previous one did.

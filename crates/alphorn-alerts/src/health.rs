@@ -13,7 +13,7 @@ use alphorn_store::{ProviderHealth, Reader};
 use serde_json::json;
 
 use crate::{
-    access::Access,
+    access,
     provider::{Envelope, Provider, ProviderError, Route, with_timeout},
     rooms,
     service::{Alerts, Settings},
@@ -22,9 +22,6 @@ use crate::{
 
 /// The channels that have providers.
 pub(crate) const CHANNELS: [Channel; 2] = [Channel::Email, Channel::Sms];
-
-/// Most people with roles who are read at once.
-pub(crate) const ROLE_HOLDERS_MAX: usize = 5_000;
 
 const WATCH_INTERVAL: Duration = Duration::from_secs(5);
 const HOUR_MS: TimestampMs = 3_600_000;
@@ -167,10 +164,8 @@ async fn warn_officers(alerts: &Alerts, id: &str, text: &str) -> Result<(), Refu
     let service = alerts.user.clone();
     let officers = alerts.read(move |reader| {
         let mut officers = Vec::new();
-        for holder in reader.alert_role_holders("", ROLE_HOLDERS_MAX)? {
-            if Access::of(reader, &holder.user)?.roles.officer {
-                officers.push((rooms::find(reader, &service, &holder.user)?, holder.user));
-            }
+        for user in access::officers(reader)? {
+            officers.push((rooms::find(reader, &service, &user)?, user));
         }
         Ok(officers)
     });

@@ -6,9 +6,11 @@ mod answers;
 mod api;
 mod audience;
 mod board;
+mod call_list;
 mod chaser;
 mod commands;
 mod delivery;
+mod duty;
 mod follower;
 mod health;
 mod link;
@@ -16,16 +18,22 @@ mod link_page;
 mod message;
 mod people;
 mod plan;
+mod principal;
 mod provider;
 mod replies;
 mod report;
 mod roles;
 mod rooms;
+pub mod rotas;
+mod schedule;
 mod service;
 mod sms;
+pub mod sources;
 #[cfg(test)]
 mod tests;
 mod texts;
+mod watcher;
+pub mod webhooks;
 
 use alphorn_engine::supervise;
 use alphorn_model::alert::Channel;
@@ -38,18 +46,25 @@ pub use health::test_message;
 pub use link::LinkKey;
 pub use people::parse_phone_number;
 pub use plan::fill_blanks;
+pub use principal::Principal;
 pub use provider::{Envelope, Provider, ProviderError, Route};
 pub use report::report_csv;
 pub use roles::set_roles;
+pub use schedule::{Shift, Zone, final_shifts};
 pub use service::{Alerts, Settings};
 pub use sms::{BodyFormat, SmsGateway};
+pub use watcher::{WatchSettings, WatchState, Watcher};
 
 use follower::{Trigger, follow};
+use rotas::handover;
+use sources::raising;
+use webhooks::sending;
 
 /// Runs the followers until the future is dropped. Only one node of a cluster runs this. Each channel has a follower of
 /// its own, so that a provider that hangs delays no other channel.
 pub async fn run(alerts: Alerts) {
     let alerts = &alerts;
+    let started = alerts.engine.now_ms();
     let send =
         |channel| follow(alerts, Trigger::AlertFacts, move || delivery::send_external(alerts, channel));
     tokio::join!(
@@ -60,5 +75,13 @@ pub async fn run(alerts: Alerts) {
         supervise("alert replies", || follow(alerts, Trigger::AnyRecord, || replies::process(alerts))),
         supervise("alert providers", || health::watch(alerts)),
         supervise("alert rooms", || follow(alerts, Trigger::RoleChanges, || rooms::prepare(alerts))),
+        supervise("alert sources", || follow(alerts, Trigger::SourceFacts, || raising::process(
+            alerts, started
+        ))),
+        supervise("alert webhooks", || follow(alerts, Trigger::AlertFacts, || sending::send_all(alerts))),
+        supervise("rota handovers", || follow(alerts, Trigger::RotaChanges, || handover::announce(alerts))),
+        supervise("rota messages", || follow(alerts, Trigger::RotaMessages, || handover::send_messages(
+            alerts
+        ))),
     );
 }

@@ -31,6 +31,17 @@ impl LinkKey {
         format!("{subject}{}", URL_SAFE_NO_PAD.encode(tag.get(..TAG_BYTES).unwrap_or_default()))
     }
 
+    /// Derives the secret of a webhook. The input is longer than the subject of any link, so no link reveals it.
+    pub(crate) fn webhook_secret(&self, salt: &str) -> [u8; 32] {
+        self.0
+            .clone()
+            .chain_update("the secret of the webhook with the salt ")
+            .chain_update(salt)
+            .finalize()
+            .into_bytes()
+            .into()
+    }
+
     /// Returns the id of the alert and the handle of the recipient, if the token is genuine.
     #[must_use]
     pub fn verify<'a>(&self, token: &'a str) -> Option<(&'a str, &'a str)> {
@@ -44,4 +55,9 @@ impl LinkKey {
 /// Returns the first hexadecimal digits of the hash of a text.
 pub(crate) fn short_hash(text: &str, digits: usize) -> String {
     Sha256::digest(text).iter().take(digits / 2).map(|byte| format!("{byte:02x}")).collect()
+}
+
+/// Returns what the log contains instead of a random token.
+pub(crate) fn token_hash(token: &str) -> String {
+    short_hash(token, 64)
 }

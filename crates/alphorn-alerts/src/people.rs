@@ -3,6 +3,7 @@
 use alphorn_engine::ReadError;
 use alphorn_model::{
     alert::Channel,
+    integration::SOURCE_PREFIX,
     work_profile::{EMAIL, PHONE},
 };
 use alphorn_store::{Account, Reader};
@@ -17,7 +18,7 @@ const FIELD_CHARS_MAX: usize = 100;
 /// A person.
 #[derive(Debug, Serialize, JsonSchema)]
 pub(crate) struct Person {
-    /// The user id.
+    /// The user id. For the sender of an alert, it can also be `source:` and the id of a source.
     pub(crate) user_id: String,
     /// The display name, or the user id without one.
     pub(crate) name: String,
@@ -25,7 +26,11 @@ pub(crate) struct Person {
 
 impl Person {
     pub(crate) fn find(reader: &Reader<'_>, user: &str) -> Result<Self, ReadError> {
-        let name = profile_text(reader, user, "displayname")?.unwrap_or_else(|| user.to_owned());
+        let name = match user.strip_prefix(SOURCE_PREFIX) {
+            Some(id) => reader.alert_source(id)?.map(|stored| stored.source.name),
+            None => profile_text(reader, user, "displayname")?,
+        };
+        let name = name.unwrap_or_else(|| user.to_owned());
         Ok(Self { user_id: user.to_owned(), name })
     }
 

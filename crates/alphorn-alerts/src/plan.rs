@@ -14,6 +14,15 @@ pub(crate) const TARGETS_MAX: usize = 100;
 /// Longest remark or closing note, in characters.
 pub(crate) const NOTE_CHARS_MAX: usize = 300;
 
+/// Longest title of an alert, in characters.
+pub(crate) const TITLE_CHARS_MAX: usize = 120;
+
+/// Longest text that a person or a source can write, in characters.
+pub(crate) const TEXT_CHARS_MAX: usize = 600;
+
+/// Most templates.
+pub(crate) const TEMPLATES_MAX: usize = 200;
+
 const WEEK_SECONDS: u32 = 7 * 24 * 3_600;
 
 /// Refuses a number outside a range.
@@ -41,12 +50,12 @@ pub(crate) fn check_line(what: &str, text: &str, length: RangeInclusive<usize>) 
     check_range(&what, text.chars().count(), length)
 }
 
-/// Refuses an id that cannot be that of a template.
-pub(crate) fn check_template_id(id: &str) -> Result<(), Refusal> {
+/// Refuses an id that cannot be that of a template, rota, source or webhook.
+pub(crate) fn check_id(id: &str) -> Result<(), Refusal> {
     if !id.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-') {
-        return Err(Refusal::invalid_param("the id of a template can contain only a-z, 0-9 and -"));
+        return Err(Refusal::invalid_param("an id can contain only a-z, 0-9 and -"));
     }
-    check_line("the id of a template", id, 1..=64)
+    check_line("an id", id, 1..=64)
 }
 
 /// All parts of the audiences of all steps.
@@ -56,8 +65,8 @@ pub(crate) fn targets(plan: &Plan) -> impl Iterator<Item = &Target> {
 
 /// Checks everything about a plan that does not depend on the store.
 pub(crate) fn check(plan: &Plan) -> Result<(), Refusal> {
-    check_line("the title", &plan.title, 1..=120)?;
-    check_line("the text", &plan.text.replace('\n', " "), 0..=600)?;
+    check_line("the title", &plan.title, 1..=TITLE_CHARS_MAX)?;
+    check_line("the text", &plan.text.replace('\n', " "), 0..=TEXT_CHARS_MAX)?;
     check_range("the number of answers", plan.answers.len(), 1..=9)?;
     for (index, answer) in plan.answers.iter().enumerate() {
         check_line("an answer", answer, 1..=40)?;

@@ -13,7 +13,7 @@ use crate::{
     access::{Access, require},
     commands::{audit, conflict},
     people::is_active,
-    plan::{check_range, check_template_id},
+    plan::{check_id, check_range},
 };
 
 /// Returns the part of a change that applies without a second person. Revocations always do.
@@ -50,7 +50,7 @@ pub(crate) fn immediate_part(old: &Roles, new: &Roles, is_own: bool) -> Roles {
 /// If the actor is not an administrator, the person is unknown, or nothing can be written now.
 pub async fn set_roles(engine: &Engine, actor: Actor, user: String, mut new: Roles) -> Result<(), Refusal> {
     check_range("the number of templates", new.templates.len(), 0..=50)?;
-    new.templates.iter().try_for_each(|id| check_template_id(id))?;
+    new.templates.iter().try_for_each(|id| check_id(id))?;
     if new.sender.is_none() {
         new.templates.clear();
     }

@@ -2,11 +2,12 @@
 
 use std::{net::Ipv4Addr, sync::Arc};
 
+use alphorn_egress::Egress;
 use alphorn_engine::{Engine, ReadError, budget::Caller};
 use alphorn_model::{
     Aggregate, Fact, OwnedUserId, Refusal, RoomVersionId, UserId,
     alert::{Channel, Language, SERVICE_LOCALPART},
-    fact::{AlertProgressFact, AlertSetupFact},
+    fact::{AlertProgressFact, AlertSetupFact, RotaFact, SourceFact, WebhookFact},
 };
 use alphorn_store::Reader;
 use tokio::sync::watch;
@@ -31,6 +32,8 @@ pub struct Settings {
     pub sms_prefixes: Vec<String>,
     /// The country code for numbers in national format, such as `41`.
     pub country_code: Option<u16>,
+    /// The client for outgoing webhooks.
+    pub webhook_egress: Egress,
 }
 
 /// The alert service. Cheap to clone.
@@ -44,6 +47,14 @@ pub struct Alerts {
     pub(crate) alert_facts: watch::Receiver<()>,
     /// Changes with each record about roles.
     pub(crate) role_changes: watch::Receiver<()>,
+    /// Changes with the rules and overrides of rotas.
+    pub(crate) rota_changes: watch::Receiver<()>,
+    /// Changes when a message about a rota is queued.
+    pub(crate) rota_messages: watch::Receiver<()>,
+    /// Changes with sources and their signals.
+    pub(crate) source_facts: watch::Receiver<()>,
+    /// Changes when a webhook is saved or deleted.
+    pub(crate) webhook_changes: watch::Receiver<()>,
 }
 
 impl Alerts {
@@ -54,13 +65,42 @@ impl Alerts {
     pub fn new(engine: Engine, settings: Settings) -> Result<Self, Refusal> {
         let user = UserId::parse(format!("@{SERVICE_LOCALPART}:{}", engine.server_name()))
             .map_err(|_| Refusal::invalid_param("the server name is too long for alerts"))?;
-        let ((alerts, alert_facts), (roles, role_changes)) = (watch::channel(()), watch::channel(()));
-        engine.notifier().add_record_hook(move |record| match record.facts.first() {
-            Some(Fact::Alert(_) | Fact::AlertProgress(_)) => alerts.send_replace(()),
-            Some(Fact::AlertSetup(AlertSetupFact::RolesChanged { .. })) => roles.send_replace(()),
-            _ => {}
-        });
-        Ok(Self { engine, settings: Arc::new(settings), user, alert_facts, role_changes })
+        let on = |is_trigger: fn(&Fact) -> bool| {
+            let (sender, receiver) = watch::channel(());
+            engine.notifier().add_record_hook(move |record| {
+                if record.facts.iter().any(is_trigger) {
+                    sender.send_replace(());
+                }
+            });
+            receiver
+        };
+        Ok(Self {
+            alert_facts: on(|fact| {
+                matches!(
+                    fact,
+                    Fact::Alert(_) | Fact::AlertProgress(_) | Fact::Webhook(WebhookFact::TestRequested(_))
+                )
+            }),
+            role_changes: on(|fact| matches!(fact, Fact::AlertSetup(AlertSetupFact::RolesChanged { .. }))),
+            rota_changes: on(|fact| {
+                matches!(
+                    fact,
+                    Fact::Rota(
+                        RotaFact::Saved(_) | RotaFact::OverrideAdded(_) | RotaFact::OverrideRemoved(_)
+                    )
+                )
+            }),
+            rota_messages: on(|fact| matches!(fact, Fact::Rota(RotaFact::MessageQueued { .. }))),
+            source_facts: on(
+                |fact| matches!(fact, Fact::Source(fact) if !matches!(fact, SourceFact::Called {})),
+            ),
+            webhook_changes: on(|fact| {
+                matches!(fact, Fact::Webhook(WebhookFact::Saved { .. } | WebhookFact::Deleted(_)))
+            }),
+            engine,
+            settings: Arc::new(settings),
+            user,
+        })
     }
 
     /// Reads for a follower. These reads have their own share of the store, and do not wait for other background work.

@@ -1,6 +1,10 @@
 //! The words that the server adds to alerts, in the languages of the web client.
 
+mod on_call;
+
 use alphorn_model::alert::Language;
+
+pub(crate) use on_call::OnCallTexts;
 
 /// The texts of one language.
 pub(crate) struct Texts {

@@ -68,6 +68,8 @@ pub enum Target {
     Room(String),
     /// One person, by user id.
     Person(String),
+    /// The people who are on duty when the step is taken, by the id of a rota.
+    OnCall(String),
 }
 
 /// One round of an alert. Everybody who has not answered receives a chat message.
@@ -126,7 +128,7 @@ pub struct Roles {
     pub templates: Vec<String>,
     /// Sees all boards, answers for others, escalates, ends and withdraws.
     pub officer: bool,
-    /// Edits templates.
+    /// Edits templates and rotas.
     pub planner: bool,
     /// Reads everything, and changes nothing.
     pub auditor: bool,

@@ -11,6 +11,7 @@ mod keys;
 mod log;
 mod mail;
 mod media;
+mod on_call;
 mod recovery;
 mod room;
 
@@ -26,6 +27,7 @@ pub use keys::{KeysFact, ToDeviceMessage};
 pub use log::LogFact;
 pub use mail::MailFact;
 pub use media::MediaFact;
+pub use on_call::{RotaFact, SourceFact, WebhookFact};
 pub use recovery::{CONSENTS_NEEDED, REQUEST_LIFETIME_MS, RecoveryFact, RecoveryRequest, SealedKeys};
 pub use room::{EventFact, Placement, RoomFact, Transaction};
 
@@ -63,6 +65,13 @@ pub enum Fact {
     AlertProgress(AlertProgressFact),
     /// About templates, roles, contact details and rooms for alerts (aggregates: server, user).
     AlertSetup(AlertSetupFact),
+    /// About a rota. This and the next two kinds of facts are written only when their feature is used, because older
+    /// versions of this program cannot read them.
+    Rota(RotaFact),
+    /// About a system that raises alerts.
+    Source(SourceFact),
+    /// About a system that is notified of alerts.
+    Webhook(WebhookFact),
     /// About invitations by e-mail (aggregate: the user). These facts are written only when e-mail is configured, because
     /// older versions of this program cannot read them.
     Mail(MailFact),

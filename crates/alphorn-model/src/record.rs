@@ -32,6 +32,10 @@ pub enum Aggregate {
     Alert(String),
     /// Messages and answers of all alerts. These records have no precondition, and do not conflict with steps.
     AlertProgress,
+    /// A rota with its overrides and swaps, by its id.
+    Rota(String),
+    /// A source of alerts with its signals, by its id.
+    Source(String),
 }
 
 impl Aggregate {
@@ -47,6 +51,8 @@ impl Aggregate {
             Self::Node(_) => "node",
             Self::Alert(_) => "alert",
             Self::AlertProgress => "alert_progress",
+            Self::Rota(_) => "rota",
+            Self::Source(_) => "source",
         }
     }
 
@@ -62,6 +68,8 @@ impl Aggregate {
             Self::Node(number) => format!("n{number}"),
             Self::Alert(id) => format!("l{id}"),
             Self::AlertProgress => "p".to_owned(),
+            Self::Rota(id) => format!("o{id}"),
+            Self::Source(id) => format!("w{id}"),
         }
     }
 }

@@ -75,7 +75,9 @@ pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Resul
         | Aggregate::User(id)
         | Aggregate::Alias(id)
         | Aggregate::Media(id)
-        | Aggregate::Alert(id) => id.as_str(),
+        | Aggregate::Alert(id)
+        | Aggregate::Rota(id)
+        | Aggregate::Source(id) => id.as_str(),
         Aggregate::Server | Aggregate::Node(_) | Aggregate::AlertProgress => "",
     };
     // Removing expired contents is no activity in the room.
@@ -111,6 +113,9 @@ pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Resul
             Fact::Alert(fact) => alerts::apply_alert(&write, fact)?,
             Fact::AlertProgress(fact) => alerts::apply_progress(&write, fact)?,
             Fact::AlertSetup(fact) => alerts::apply_setup(&write, fact)?,
+            Fact::Rota(fact) => alerts::apply_rota(&write, fact)?,
+            Fact::Source(fact) => alerts::apply_source(&write, fact)?,
+            Fact::Webhook(fact) => alerts::apply_webhook(&write, fact)?,
             Fact::Mail(fact) => invitation_mails::apply(&write, fact)?,
             Fact::Administration(AdministrationFact::Acted(act)) => audit::append(&write, act)?,
             Fact::Administration(AdministrationFact::SettingsChanged { changes }) => {

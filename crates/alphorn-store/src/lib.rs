@@ -23,7 +23,8 @@ pub use index::{
     account_data::AccountDataRow,
     accounts::{Account, AccountKind},
     alerts::{
-        Alert, Delivery, ProviderHealth, Recipient, RecipientCount, Reply, RoleHolder, recipient_handle,
+        Alert, Delivery, ProviderHealth, Recipient, RecipientCount, Reply, RoleHolder, RotaMessage,
+        StoredRota, StoredSignal, StoredSource, StoredWebhook, WebhookDelivery, recipient_handle,
     },
     audit::{AuditCheck, AuditEntry, AuditFilter},
     backups::{Backup, BackupSession},

@@ -281,6 +281,43 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
     ("alert_roles", "user TEXT PRIMARY KEY, roles TEXT NOT NULL, proposal TEXT NOT NULL"),
     ("alert_contacts", "user TEXT PRIMARY KEY, contact TEXT NOT NULL"),
     ("alert_rooms", "user TEXT PRIMARY KEY, room INTEGER NOT NULL"),
+    // --- rotas, sources of alerts and webhooks
+    ("rotas", "id TEXT PRIMARY KEY, rota TEXT NOT NULL, announced TEXT NOT NULL, note TEXT NOT NULL"),
+    (
+        "rota_overrides",
+        "rota TEXT NOT NULL, ends INTEGER NOT NULL, pos INTEGER NOT NULL, starts INTEGER NOT NULL, \
+         id TEXT NOT NULL, person TEXT NOT NULL, content TEXT NOT NULL, PRIMARY KEY (rota, ends, pos)",
+    ),
+    (
+        "rota_swaps",
+        "rota TEXT NOT NULL, id TEXT NOT NULL, ends INTEGER NOT NULL, content TEXT NOT NULL, PRIMARY KEY (rota, id)",
+    ),
+    (
+        "rota_messages",
+        "pos INTEGER PRIMARY KEY, time INTEGER NOT NULL, user TEXT NOT NULL, text TEXT NOT NULL",
+    ),
+    ("rota_feeds", "user TEXT PRIMARY KEY, token_hash TEXT NOT NULL"),
+    (
+        "alert_sources",
+        "id TEXT PRIMARY KEY, source TEXT NOT NULL, permission TEXT NOT NULL, expected_since INTEGER NOT NULL, \
+         called_at INTEGER",
+    ),
+    (
+        "alert_signals",
+        "pos INTEGER PRIMARY KEY, source TEXT NOT NULL, key TEXT NOT NULL, time INTEGER NOT NULL, alert TEXT, \
+         active INTEGER NOT NULL, signal TEXT NOT NULL",
+    ),
+    (
+        "webhooks",
+        "id TEXT PRIMARY KEY, webhook TEXT NOT NULL, salt TEXT NOT NULL, attempted_at INTEGER, error TEXT, \
+         expired INTEGER NOT NULL",
+    ),
+    (
+        "webhook_deliveries",
+        "webhook TEXT NOT NULL, pos INTEGER NOT NULL, time INTEGER NOT NULL, due INTEGER NOT NULL, \
+         pause INTEGER NOT NULL, event TEXT NOT NULL, alert TEXT NOT NULL, details TEXT NOT NULL, \
+         PRIMARY KEY (webhook, pos)",
+    ),
     // --- groups of people
     // `key` is the name without differences of case and accents.
     (
@@ -385,6 +422,12 @@ CREATE INDEX IF NOT EXISTS alert_recipients_by_user ON alert_recipients (user, p
 CREATE INDEX IF NOT EXISTS alert_recipients_by_handle ON alert_recipients (alert, handle);
 CREATE INDEX IF NOT EXISTS alert_recipients_by_stage ON alert_recipients (alert, stage, user);
 CREATE INDEX IF NOT EXISTS alert_deliveries_due ON alert_deliveries (channel, priority, due, cause);
+CREATE INDEX IF NOT EXISTS alert_signals_by_source ON alert_signals (source, pos);
+CREATE INDEX IF NOT EXISTS alert_signals_by_key ON alert_signals (source, key, active, pos);
+CREATE INDEX IF NOT EXISTS alert_signals_active ON alert_signals (alert, source, pos) WHERE active = 1;
+CREATE INDEX IF NOT EXISTS rota_feeds_by_token ON rota_feeds (token_hash);
+CREATE INDEX IF NOT EXISTS webhook_deliveries_due ON webhook_deliveries (webhook, due, pos);
+CREATE INDEX IF NOT EXISTS webhook_deliveries_by_time ON webhook_deliveries (webhook, time);
 CREATE INDEX IF NOT EXISTS profiles_by_work ON profiles (key, value, user)
     WHERE key IN ('io.alphorn.department', 'io.alphorn.role') AND length(value) < 300;
 CREATE INDEX IF NOT EXISTS audit_by_actor ON audit (actor, entry);

@@ -21,6 +21,9 @@ use crate::mail::mailer_of;
 /// The timeout of requests to SMS gateways.
 const SMS_TIMEOUT: Duration = Duration::from_secs(10);
 
+/// The timeout of requests to webhooks.
+const WEBHOOK_TIMEOUT: Duration = Duration::from_secs(15);
+
 /// Creates the alert service.
 pub(crate) fn service(config: &Config, key: &SigningKey, engine: &Engine) -> anyhow::Result<Alerts> {
     // All nodes share the signing key, so each of them accepts the links of the others.
@@ -37,8 +40,17 @@ pub(crate) fn service(config: &Config, key: &SigningKey, engine: &Engine) -> any
         sms: sms_route(config)?,
         sms_prefixes: config.alerts.sms_prefixes.clone(),
         country_code: config.alerts.country_code,
+        webhook_egress: webhook_egress(config)?,
     };
     Ok(Alerts::new(engine.clone(), settings)?)
+}
+
+/// Planners choose these URLs, so private addresses need the consent of the operator.
+fn webhook_egress(Config { alerts, .. }: &Config) -> anyhow::Result<Egress> {
+    let authorities = alerts.webhook_ca_file.as_ref().map(std::fs::read).transpose();
+    let authorities = authorities.context("cannot read alerts.webhook_ca_file")?;
+    let destinations = Destinations::Public { internal_hosts: alerts.webhook_internal_hosts.clone() };
+    Ok(Egress::new(destinations, WEBHOOK_TIMEOUT, authorities.as_deref())?)
 }
 
 /// Returns the configured mail servers.

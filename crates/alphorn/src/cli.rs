@@ -1,6 +1,7 @@
 //! Definition of the command line.
 
 mod alert;
+mod on_call;
 
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -11,6 +12,7 @@ use crate::config::Flag;
 use crate::log_server::token::Token;
 
 pub(crate) use alert::{AlertCommand, AlertRequest, Closing};
+pub(crate) use on_call::{ChangeOptions, RotaRequest, SourceRequest, WebhookRequest};
 
 /// A Matrix homeserver in a single program.
 #[derive(Debug, Parser)]
@@ -63,6 +65,17 @@ pub(crate) enum Command {
     /// Send and follow alerts.
     #[command(subcommand)]
     Alert(AlertCommand),
+    /// Show who is on duty, and manage rotas.
+    #[command(subcommand)]
+    Oncall(RotaRequest),
+    /// Manage the systems that raise alerts.
+    #[command(subcommand)]
+    Source(SourceRequest),
+    /// Manage the systems that are notified of alerts.
+    #[command(subcommand)]
+    Webhook(WebhookRequest),
+    /// Watch a server from another machine, and alert people when it fails.
+    Watch,
     /// Manage registration tokens.
     #[command(subcommand)]
     Token(TokenCommand),

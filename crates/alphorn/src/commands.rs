@@ -9,12 +9,14 @@ mod doctor;
 mod epoch;
 mod log;
 mod media;
+mod on_call;
 mod password;
 mod progress;
 mod restore;
 mod setup;
 mod show;
 mod store;
+mod watch;
 
 use serde_json::{Value, json};
 
@@ -30,9 +32,11 @@ pub(crate) use backup::backup;
 pub(crate) use cluster::cluster;
 pub(crate) use doctor::doctor;
 pub(crate) use log::log;
+pub(crate) use on_call::{oncall, source, webhook};
 pub(crate) use restore::restore;
 pub(crate) use setup::setup;
 pub(crate) use store::{check, new_epoch, rebuild};
+pub(crate) use watch::watch;
 
 /// The format of a command's result.
 #[derive(Clone, Copy)]

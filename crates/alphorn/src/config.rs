@@ -7,6 +7,7 @@ mod problem;
 mod reference;
 mod sections;
 mod sources;
+mod watch;
 
 #[cfg(test)]
 mod tests;
@@ -69,6 +70,8 @@ pub(crate) struct Config {
     pub(crate) email: Email,
     /// Alerts: see docs/alerts.md.
     pub(crate) alerts: Alerts,
+    /// `alphorn watch`, which runs on another machine: see docs/watcher.md.
+    pub(crate) watch: watch::Watch,
     /// Federation with other servers.
     pub(crate) federation: Federation,
     /// Application services, such as bridges.
@@ -112,6 +115,7 @@ impl Default for Config {
             calls: Calls::default(),
             email: Email::default(),
             alerts: Alerts::default(),
+            watch: watch::Watch::default(),
             federation: Federation::default(),
             appservices: AppServices::default(),
             egress: Egress::default(),

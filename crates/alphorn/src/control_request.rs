@@ -6,7 +6,7 @@ mod handle;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::cli::AlertRequest;
+use crate::cli::{AlertRequest, RotaRequest, SourceRequest, WebhookRequest};
 use crate::setup::answers::Answers;
 pub(crate) use handle::{check_account, handle};
 
@@ -76,6 +76,21 @@ pub(crate) enum ControlRequest {
     Alert {
         /// What is requested.
         request: AlertRequest,
+    },
+    /// Shows or changes rotas.
+    Rota {
+        /// What is requested.
+        request: RotaRequest,
+    },
+    /// Shows or changes sources.
+    Source {
+        /// What is requested.
+        request: SourceRequest,
+    },
+    /// Shows or changes webhooks.
+    Webhook {
+        /// What is requested.
+        request: WebhookRequest,
     },
     /// Creates a registration token.
     TokenAdd {

@@ -145,6 +145,11 @@ fn rates(config: &Config, clock: Arc<dyn Clock>) -> RateLimits {
         ("critical alert", Rate { per_second: 1.0 / 30.0, burst: 10.0 }),
         ("alert answer", Rate { per_second: 0.5, burst: 50.0 }),
         ("alert setup", Rate { per_second: 1.0, burst: 60.0 }),
+        ("alert overview", Rate { per_second: 2.0, burst: 100.0 }),
+        ("alert source", Rate { per_second: 5.0, burst: 300.0 }),
+        // Each request for a swap notifies a colleague.
+        ("rota swap", Rate { per_second: 1.0 / 300.0, burst: 20.0 }),
+        ("rota calendar", Rate { per_second: 1.0 / 30.0, burst: 20.0 }),
         ("unknown delay", Rate { per_second: 10.0, burst: 1_000.0 }),
         ("link preview", Rate { per_second: 0.2, burst: 30.0 }),
         // Each request for lost history concerns several people.

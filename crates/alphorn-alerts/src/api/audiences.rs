@@ -5,6 +5,7 @@ use std::sync::Arc;
 use alphorn_engine::ReadError;
 use alphorn_http::{Result, openapi::Empty};
 use alphorn_model::{
+    TimestampMs,
     alert::{Channel, Target},
     work_profile::{DEPARTMENT, ROLE},
 };
@@ -15,9 +16,8 @@ use serde::{Deserialize, Serialize};
 
 use super::request::{ApiBuilder, Request};
 use crate::{
-    access::{Access, require},
+    access::{Access, ROLE_HOLDERS_MAX, require},
     audience::{check_target, resolve},
-    health::ROLE_HOLDERS_MAX,
     people::{Person, address},
     plan::{self, TARGETS_MAX, check_range},
     service::Settings,
@@ -30,7 +30,7 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     api.on(
         Method::GET,
         "/audiences",
-        ("audiences.listAudiences", "Lists groups, departments, roles and officers."),
+        ("audiences.listAudiences", "Lists rotas, groups, departments, roles and officers."),
         choices,
     )
     .on(
@@ -41,7 +41,7 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     )
 }
 
-/// A group of people.
+/// A group of people, or a rota.
 #[derive(Serialize, JsonSchema)]
 struct Group {
     id: String,
@@ -51,6 +51,7 @@ struct Group {
 /// What can be chosen for an alert, in addition to people and your rooms.
 #[derive(Serialize, JsonSchema)]
 struct Choices {
+    rotas: Vec<Group>,
     groups: Vec<Group>,
     departments: Vec<String>,
     roles: Vec<String>,
@@ -67,6 +68,11 @@ async fn choices(Request { session, .. }: Request) -> Result<Choices> {
             .into_iter()
             .filter(|holder| holder.roles.officer);
         Ok(Choices {
+            rotas: reader
+                .rotas()?
+                .into_iter()
+                .map(|stored| Group { id: stored.id, name: stored.rota.name })
+                .collect(),
             groups: groups.map(|group| Group { id: group.id, name: group.name }).collect(),
             departments: reader.work_values(DEPARTMENT, CHOICES_MAX)?,
             roles: reader.work_values(ROLE, CHOICES_MAX)?,
@@ -106,10 +112,10 @@ struct Preview {
 async fn preview(Request { session, body, .. }: Request<(), Empty, Audience>) -> Result<Preview> {
     check_range("the number of audiences", body.audience.len(), 0..=TARGETS_MAX)?;
     session.limit("alert setup")?;
-    let settings = Arc::clone(&session.alerts.settings);
+    let (settings, now) = (Arc::clone(&session.alerts.settings), session.alerts.engine.now_ms());
     let read = session.read(move |reader, access| {
         check(reader, &access, &body)?;
-        count(reader, &settings, &body.audience)
+        count(reader, &settings, &body.audience, now)
     });
     read.await
 }
@@ -126,9 +132,14 @@ fn check(reader: &Reader<'_>, access: &Access, request: &Audience) -> Result<(),
     Ok(())
 }
 
-fn count(reader: &Reader<'_>, settings: &Settings, audience: &[Target]) -> Result<Preview, ReadError> {
+fn count(
+    reader: &Reader<'_>,
+    settings: &Settings,
+    audience: &[Target],
+    now: TimestampMs,
+) -> Result<Preview, ReadError> {
     let mut preview = Preview::default();
-    for user in resolve(reader, audience)? {
+    for user in resolve(reader, audience, now)? {
         let reaches = |channel| -> Result<bool, ReadError> {
             Ok(!settings.route(channel).providers.is_empty()
                 && address(reader, settings, &user, channel)?.is_some())

@@ -17,7 +17,7 @@ use http::Method;
 use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
 
-use crate::{access::Access, service::Alerts};
+use crate::{access::Access, principal::Principal, service::Alerts};
 
 /// The path of all endpoints.
 pub(super) const BASE: &str = "/_alphorn/v1/alerts";
@@ -43,6 +43,12 @@ impl Session {
     /// Charges the person for an action with a rate limit.
     pub(super) fn limit(&self, action: &str) -> Result<()> {
         self.app.limits().check(action, Subject::User(self.user()))
+    }
+
+    /// Charges the person for an action, and returns them as its principal.
+    pub(super) fn principal(&self, action: &str) -> Result<Principal> {
+        self.limit(action)?;
+        Ok(Principal { engine: self.alerts.engine.clone(), actor: self.actor(), user: Some(self.user()) })
     }
 
     /// Takes back the charge for an action that failed.

@@ -14,10 +14,8 @@ use super::request::{ApiBuilder, Request, Session};
 use crate::{
     access::{Access, require},
     commands::{audit, check_plan, conflict},
-    plan::check_template_id,
+    plan::{TEMPLATES_MAX, check_id},
 };
-
-const TEMPLATES_MAX: usize = 200;
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     let path = "/templates/{template_id}";
@@ -70,7 +68,7 @@ async fn delete(Request { session, path, .. }: Request<String>) -> Result<Empty>
 
 async fn change(session: Session, id: String, plan: Option<Plan>) -> Result<Empty> {
     session.limit("alert setup")?;
-    check_template_id(&id)?;
+    check_id(&id)?;
     let name = if plan.is_some() { "alerts.save_template" } else { "alerts.delete_template" };
     let (user, action) = (session.user(), AuditAction::new(session.actor(), name).on_target(&id));
     let decision = session.alerts.engine.decide(Aggregate::Server, move |reader| {
@@ -81,6 +79,9 @@ async fn change(session: Session, id: String, plan: Option<Plan>) -> Result<Empt
         }
         if let Some(plan) = &plan {
             check_plan(reader, &user, plan, stored.as_ref())?;
+        } else if let Some(using) = reader.alert_sources()?.iter().find(|stored| stored.source.template == id)
+        {
+            return Err(conflict(&format!("the source `{}` uses this template", using.id)).into());
         }
         if stored.is_none() && reader.alert_templates(TEMPLATES_MAX)?.len() == TEMPLATES_MAX {
             return Err(conflict("there are too many templates: delete some of them").into());

@@ -73,6 +73,8 @@ fn read_batch(
         // Withdrawals are limited by the messages that they correct, and the duty officer receives one per alert.
         let budget = match is_emergency(&alert.plan, alert.drill) {
             _ if notice == Notice::Shortfall || is_withdrawal(alert, notice) => return Ok(()),
+            // Machines must not use up the budget that people need.
+            true if alert.is_from_source() => ordinary_budget(route).midpoint(route.messages_per_day_max),
             true => route.messages_per_day_max,
             false => ordinary_budget(route),
         };

@@ -70,7 +70,7 @@ impl Priority {
         match fact {
             Fact::Administration(_) => Self::Essential,
             // Alerts have rate limits of their own, and must not fail because of other writes from the same network.
-            Fact::Alert(_) | Fact::AlertProgress(_) => Self::Essential,
+            Fact::Alert(_) | Fact::AlertProgress(_) | Fact::Source(_) => Self::Essential,
             Fact::Account(fact) => match fact {
                 AccountFact::PasswordChanged { .. }
                 | AccountFact::Deactivated { .. }

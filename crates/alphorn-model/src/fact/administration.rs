@@ -9,7 +9,7 @@ use crate::OwnedUserId;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Actor {
     /// `person`: an administrator's account; `command_line`: somebody on the server's machine; `script`: a client that
-    /// knows the secret for registration with a shared secret.
+    /// knows the secret for registration with a shared secret, or a source of alerts.
     pub via: String,
     /// The account, if it is a person.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -33,7 +33,7 @@ impl Actor {
         Self { via: "command_line".to_owned(), user: None, device: None }
     }
 
-    /// A client that knows the secret for registration with a shared secret.
+    /// A client that knows the secret for registration with a shared secret, or a source of alerts.
     #[must_use]
     pub fn script() -> Self {
         Self { via: "script".to_owned(), user: None, device: None }

@@ -357,6 +357,7 @@ fn deactivate(write: &Write<'_>, erase: bool) -> Result<()> {
         "account_data_totals",
         "alert_contacts",
         "alert_roles",
+        "rota_feeds",
         "invitation_mails",
     ] {
         write.run(&format!("DELETE FROM {table} WHERE user = ?1"), [write.subject])?;

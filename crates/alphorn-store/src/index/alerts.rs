@@ -6,8 +6,11 @@ mod deliveries;
 mod providers;
 mod recipients;
 mod replies;
+mod rotas;
 mod setup;
+mod sources;
 mod state;
+mod webhooks;
 
 use rusqlite::{Row, types::Type};
 use serde::{Serialize, de::DeserializeOwned};
@@ -20,9 +23,15 @@ pub use providers::ProviderHealth;
 pub use recipients::{Recipient, RecipientCount, recipient_handle};
 pub use replies::Reply;
 pub(super) use replies::note_reply;
+pub(super) use rotas::apply_rota;
+pub use rotas::{RotaMessage, StoredRota};
 pub use setup::RoleHolder;
 pub(super) use setup::apply_setup;
+pub(super) use sources::apply_source;
+pub use sources::{StoredSignal, StoredSource};
 pub use state::Alert;
+pub(super) use webhooks::apply_webhook;
+pub use webhooks::{StoredWebhook, WebhookDelivery};
 
 /// Reads a column with JSON.
 fn from_json<T: DeserializeOwned>(row: &Row<'_>, column: usize) -> rusqlite::Result<T> {

@@ -28,6 +28,10 @@ pub(crate) struct Alerts {
     pub(crate) sms_test_number: Option<String>,
     /// PEM file with additional certificate authorities that are trusted for SMS gateways.
     pub(crate) sms_ca_file: Option<PathBuf>,
+    /// Hosts with private addresses to which outgoing webhooks can be sent, for example `["tickets.example.org"]`.
+    pub(crate) webhook_internal_hosts: Vec<String>,
+    /// PEM file with additional certificate authorities that are trusted for outgoing webhooks.
+    pub(crate) webhook_ca_file: Option<PathBuf>,
     /// SMS gateways with an HTTP API, in the order of preference.
     pub(crate) sms_gateways: Vec<SmsGateway>,
     /// A second mail server, which sends alerts if that of `[email]` fails.
@@ -44,6 +48,8 @@ impl Default for Alerts {
             country_code: None,
             sms_test_number: None,
             sms_ca_file: None,
+            webhook_internal_hosts: Vec::new(),
+            webhook_ca_file: None,
             sms_gateways: Vec::new(),
             fallback_email: Email::default(),
         }

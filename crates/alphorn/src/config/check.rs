@@ -76,6 +76,7 @@ pub(super) fn check(
         email(&mut check, config, section, server);
     }
     alerts(&mut check, config);
+    watch(&mut check, config);
     rest(&mut check, config, warnings);
 }
 
@@ -384,6 +385,9 @@ fn email(check: &mut Check<'_>, config: &Config, section: &str, email: &Email) {
 fn alerts(check: &mut Check<'_>, config: &Config) {
     const GATEWAYS: &str = "alerts.sms_gateways";
     let alerts = &config.alerts;
+    if let Some(path) = &alerts.webhook_ca_file {
+        check.file("alerts.webhook_ca_file", path);
+    }
     if alerts.sms_gateways.is_empty() {
         return;
     }
@@ -426,6 +430,22 @@ fn alerts(check: &mut Check<'_>, config: &Config) {
             check.fail(GATEWAYS, format!("`{name}` has an invalid header"), "write it like `Name: value`");
         }
     }
+}
+
+fn watch(check: &mut Check<'_>, Config { watch, .. }: &Config) {
+    for (key, urls) in [("watch.nodes", &watch.nodes), ("watch.reference_urls", &watch.reference_urls)] {
+        if !urls.iter().all(|url| is_base_url(url)) {
+            check.fail(key, "contains an invalid URL", "write it like https://node1.example.org");
+        }
+    }
+    if watch.token.is_some() && watch.recipients.is_empty() {
+        check.fail("watch.recipients", "is empty", "name a phone number or an e-mail address");
+    }
+    if let Some(path) = &watch.ca_file {
+        check.file("watch.ca_file", path);
+    }
+    check.positive("watch.interval_seconds", watch.interval_seconds.into());
+    check.positive("watch.alert_after_seconds", watch.alert_after_seconds.into());
 }
 
 fn calls(check: &mut Check<'_>, config: &Config) {

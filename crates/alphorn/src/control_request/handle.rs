@@ -1,6 +1,7 @@
 //! Executes control requests with the engine.
 
 mod alert;
+mod on_call;
 
 use alphorn_engine::{Admin, DeviceSignOut, Engine, NewAccount, NewGroupRooms};
 use alphorn_model::fact::{Actor, AdministrationFact};
@@ -40,6 +41,9 @@ pub(crate) async fn handle(engine: &Engine, passwords: &Passwords, request: Cont
             change_group(engine, group, &add, &remove, create).await
         }
         ControlRequest::Alert { request } => alert::handle(engine, request).await,
+        ControlRequest::Rota { request } => on_call::rota(engine, request).await,
+        ControlRequest::Source { request } => on_call::source(engine, request).await,
+        ControlRequest::Webhook { request } => on_call::webhook(engine, request).await,
         ControlRequest::TokenAdd { token, uses, expires_in_ms } => {
             add_token(engine, token, uses, expires_in_ms).await
         }

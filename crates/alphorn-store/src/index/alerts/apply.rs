@@ -4,12 +4,15 @@ use alphorn_model::{
     Position,
     alert::{Answer, Channel, Closure, DeliveryOutcome, Ending, Notice, Plan, Severity, Stage, Step},
     fact::{AlertFact, AlertProgressFact, DeliveryKey, NewRecipient},
+    integration::WebhookEvent,
 };
+use serde_json::json;
 
 use super::{
     deliveries::{self, Selection},
-    providers, recipients, replies,
+    providers, recipients, replies, sources,
     state::{self, Alert},
+    webhooks::publish,
 };
 use crate::{Result, index::Write};
 
@@ -22,7 +25,11 @@ const ALL_CHANNELS: &[Channel] = &[Channel::Chat, Channel::Email, Channel::Sms];
 
 pub(in crate::index) fn apply_alert(write: &Write<'_>, fact: &AlertFact) -> Result<()> {
     let alert = match (fact, write.reader().alert(write.subject)?) {
-        (AlertFact::Raised { sender, plan, drill }, None) => raise(write, sender, plan, *drill),
+        (AlertFact::Raised { sender, plan, drill }, None) => {
+            let alert = raise(write, sender, plan, *drill);
+            publish(write, WebhookEvent::Raised, &alert, &json!({}))?;
+            alert
+        }
         (AlertFact::StepTaken { added }, Some(alert)) => take_step(write, alert, added)?,
         (AlertFact::ShortfallReported {}, Some(alert)) => report_shortfall(write, alert)?,
         (AlertFact::Closed(closure), Some(alert)) => close(write, alert, closure)?,
@@ -88,12 +95,16 @@ fn report_shortfall(write: &Write<'_>, mut alert: Alert) -> Result<Alert> {
         deliveries::queue_one(write, &alert, Notice::Shortfall, channel, alert.duty_officer())?;
     }
     alert.reported_at = Some(write.time);
+    let details = json!({ "recipients": alert.recipients, "answered": alert.answered });
+    publish(write, WebhookEvent::Unanswered, &alert, &details)?;
     Ok(alert)
 }
 
 fn close(write: &Write<'_>, mut alert: Alert, closure: &Closure) -> Result<Alert> {
     alert.closure = Some(closure.clone());
     alert.closed_position.get_or_insert(write.pos);
+    sources::release_signals(write, &alert.id)?;
+    publish(write, WebhookEvent::Closed, &alert, &json!({ "closure": closure }))?;
     for notice in [Notice::Alert, Notice::Confirmation, Notice::Closure] {
         deliveries::cancel(write, &alert.id, notice)?;
     }
@@ -165,6 +176,9 @@ fn record_answer(write: &Write<'_>, id: &str, user: &str, answer: &Answer, posit
             recipient.answer = Some(answer.clone());
         }
     })?;
+    if before.choice() != answer.choice {
+        publish(write, WebhookEvent::Answered, &alert, &json!({ "user_id": user, "answer": answer }))?;
+    }
     alert.answered += u32::from(before.answer.is_none());
     alert.accepted =
         (alert.accepted + u32::from(answer.choice == 1)).saturating_sub(u32::from(before.choice() == 1));

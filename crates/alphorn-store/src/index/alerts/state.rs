@@ -3,6 +3,7 @@
 use alphorn_model::{
     Position, TimestampMs,
     alert::{Closure, Plan},
+    integration::SOURCE_PREFIX,
 };
 use serde::{Deserialize, Serialize};
 
@@ -16,7 +17,7 @@ pub struct Alert {
     pub id: String,
     /// The position at which it was raised.
     pub position: Position,
-    /// The user id of the sender.
+    /// The user id of the sender, or the prefixed id of a source.
     pub sender: String,
     /// Its content and steps.
     pub plan: Plan,
@@ -61,6 +62,12 @@ impl Alert {
     #[must_use]
     pub fn is_satisfied(&self) -> bool {
         self.plan.needed.map_or(self.answered >= self.recipients, |needed| self.accepted >= needed)
+    }
+
+    /// Returns true if another system raised it, and not a person.
+    #[must_use]
+    pub fn is_from_source(&self) -> bool {
+        self.sender.starts_with(SOURCE_PREFIX)
     }
 
     /// Who is notified of missing answers.

@@ -150,6 +150,8 @@ fn describe(record: &LostRecord) -> Value {
         Aggregate::Node(_) => ("node", ""),
         Aggregate::Alert(id) => ("alert", id.as_str()),
         Aggregate::AlertProgress => ("alert_progress", ""),
+        Aggregate::Rota(id) => ("rota", id.as_str()),
+        Aggregate::Source(id) => ("source", id.as_str()),
     };
     let events: Vec<_> = record.record.facts.iter().filter_map(event).collect();
     json!({ "seq": record.seq, "time": record.record.time, kind: id, "facts": record.record.facts.len(), "events": events })

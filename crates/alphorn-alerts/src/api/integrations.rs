@@ -1,0 +1,101 @@
+//! The settings of sources and outgoing webhooks.
+
+use alphorn_http::{Result, openapi::Empty};
+use alphorn_model::integration::{Source, Webhook};
+use base64::{Engine as _, engine::general_purpose::STANDARD};
+use http::Method;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::request::{ApiBuilder, Request};
+use crate::{
+    sources::{self, SignalList, SourceList, SourceToken},
+    webhooks::{self, WebhookList},
+};
+
+pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
+    let (source, webhook) = ("/sources/{source_id}", "/webhooks/{webhook_id}");
+    api.on(Method::GET, "/sources", ("sources.listSources", "Lists the sources."), list_sources)
+        .on(
+            Method::PUT,
+            source,
+            ("sources.saveSource", "Creates or changes a source. For planners who can send its template."),
+            save_source,
+        )
+        .on(Method::DELETE, source, ("sources.deleteSource", "Deletes a source."), delete_source)
+        .on(
+            Method::GET,
+            "/sources/{source_id}/history",
+            ("sources.listSignals", "Lists the last signals of a source. For officers and auditors."),
+            signals,
+        )
+        .on(Method::GET, "/webhooks", ("webhooks.listWebhooks", "Lists the webhooks."), list_webhooks)
+        .on(
+            Method::PUT,
+            webhook,
+            ("webhooks.saveWebhook", "Creates or changes a webhook. For planners who are officers."),
+            save_webhook,
+        )
+        .on(Method::DELETE, webhook, ("webhooks.deleteWebhook", "Deletes a webhook."), delete_webhook)
+        .on(
+            Method::POST,
+            "/webhooks/{webhook_id}/test",
+            ("webhooks.testWebhook", "Queues a test event."),
+            test_webhook,
+        )
+}
+
+#[derive(Deserialize, JsonSchema)]
+struct Renewal {
+    /// Whether the token or secret is replaced. The previous one is invalid immediately.
+    #[serde(default)]
+    renew: bool,
+}
+
+async fn list_sources(Request { session, .. }: Request) -> Result<SourceList> {
+    Ok(sources::list(&session.principal("alert overview")?).await?)
+}
+
+async fn save_source(
+    Request { session, path, query, body }: Request<String, Renewal, Source>,
+) -> Result<SourceToken> {
+    Ok(sources::save(&session.principal("alert setup")?, path, body, query.renew).await?)
+}
+
+async fn delete_source(Request { session, path, .. }: Request<String>) -> Result<Empty> {
+    sources::delete(&session.principal("alert setup")?, path).await?;
+    Ok(Empty {})
+}
+
+async fn signals(Request { session, path, .. }: Request<String>) -> Result<SignalList> {
+    Ok(sources::signals(&session.principal("alert overview")?, path).await?)
+}
+
+async fn list_webhooks(Request { session, .. }: Request) -> Result<WebhookList> {
+    Ok(webhooks::list(&session.principal("alert overview")?).await?)
+}
+
+/// The result of saving a webhook.
+#[derive(Serialize, JsonSchema)]
+struct WebhookSecret {
+    /// The secret for verifying signatures, if it is new. It is returned only once.
+    secret: Option<String>,
+}
+
+async fn save_webhook(
+    Request { session, path, query, body }: Request<String, Renewal, Webhook>,
+) -> Result<WebhookSecret> {
+    let salt = webhooks::save(&session.principal("alert setup")?, path, body, query.renew).await?;
+    let secret = salt.map(|salt| session.alerts.settings.link_key.webhook_secret(&salt));
+    Ok(WebhookSecret { secret: secret.map(|secret| format!("whsec_{}", STANDARD.encode(secret))) })
+}
+
+async fn delete_webhook(Request { session, path, .. }: Request<String>) -> Result<Empty> {
+    webhooks::delete(&session.principal("alert setup")?, path).await?;
+    Ok(Empty {})
+}
+
+async fn test_webhook(Request { session, path, .. }: Request<String>) -> Result<Empty> {
+    webhooks::test(&session.principal("alert setup")?, path).await?;
+    Ok(Empty {})
+}

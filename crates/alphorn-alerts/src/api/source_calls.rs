@@ -1,0 +1,108 @@
+//! The endpoints that sources call with their own tokens.
+
+use alphorn_engine::budget::{Caller, Subject};
+use alphorn_http::{
+    ApiError, App, Json, Path, RawBody, Result, bearer_token,
+    openapi::{Empty, OperationInfo, OperationTypes},
+};
+use alphorn_model::{
+    ErrorCode, Refusal, TimestampMs,
+    integration::{SOURCE_PREFIX, SourceFormat},
+};
+use alphorn_store::StoredSource;
+use axum::{
+    Extension,
+    extract::FromRequestParts,
+    routing::{get, post},
+};
+use http::{Method, request::Parts};
+
+use super::request::{ApiBuilder, BASE};
+use crate::{
+    access::require,
+    call_list::CallList,
+    link::token_hash,
+    service::Alerts,
+    sources::{intake, parse_updates},
+};
+
+/// Larger bodies take so long to parse that other requests would wait for a thread.
+const LARGE_BODY_BYTES: usize = 16 << 10;
+
+/// If a step is this late, no node runs the followers.
+const OVERDUE_MS: TimestampMs = 60_000;
+
+pub(super) fn add(mut api: ApiBuilder) -> ApiBuilder {
+    let path = format!("{BASE}/sources/{{source_id}}/call_list");
+    let summary = "Returns whom a watcher alerts. It needs the token of that watcher.";
+    let types = OperationTypes::of::<Empty, Empty, CallList>(true);
+    api.document.add(&Method::GET, &path, OperationInfo { id: "sources.getCallList", summary }, &types);
+    api.router = api
+        .router
+        .route(&path, get(call_list))
+        .route(&format!("{BASE}/sources/{{source_id}}/signals"), post(receive));
+    api
+}
+
+/// The source that makes a request. From here on, the request uses the budgets of that source.
+struct CallingSource(StoredSource);
+
+impl FromRequestParts<App> for CallingSource {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
+        let Path(id) = Path::<String>::from_request_parts(parts, app).await?;
+        let token =
+            bearer_token(parts).ok_or_else(|| Refusal::new(ErrorCode::MissingToken, "missing token"))?;
+        let find = || {
+            let (id, hash) = (id.clone(), token_hash(&token));
+            app.engine().read(move |reader| intake::authenticate(reader, &id, &hash))
+        };
+        let stored = match find().await {
+            // Sources do not retry after this refusal, and another node may have issued the token a moment ago.
+            Err(refusal) if refusal.code == ErrorCode::UnknownToken => {
+                app.engine().read_barrier().await?;
+                find().await?
+            }
+            found => found?,
+        };
+        let subject = format!("{SOURCE_PREFIX}{}", stored.id);
+        Caller::identify(&subject);
+        app.limits().check("alert source", Subject::User(subject))?;
+        Ok(Self(stored))
+    }
+}
+
+/// Programs that were written for Slack expect exactly this response.
+async fn receive(
+    Extension(alerts): Extension<Alerts>,
+    CallingSource(stored): CallingSource,
+    RawBody(body): RawBody,
+) -> Result<&'static str> {
+    let (engine, format) = (&alerts.engine, stored.source.format);
+    let mapping = stored.source.mapping.clone().unwrap_or_default();
+    let updates = if body.len() <= LARGE_BODY_BYTES {
+        parse_updates(format, &mapping, &body)?
+    } else {
+        let _turn = engine.wait_for_body_turn().await?;
+        tokio::task::block_in_place(|| parse_updates(format, &mapping, &body))?
+    };
+    drop(body);
+    intake::receive(engine, stored, updates).await?;
+    if format == SourceFormat::Watcher {
+        let timers = engine.read(|reader| Ok(reader.alert_timers(1)?)).await?;
+        if timers.iter().any(|(_, due)| engine.now_ms().saturating_sub(*due) > OVERDUE_MS) {
+            return Err(Refusal::writes_unavailable("the steps of alerts are overdue").into());
+        }
+    }
+    Ok("ok")
+}
+
+async fn call_list(
+    Extension(alerts): Extension<Alerts>,
+    CallingSource(stored): CallingSource,
+) -> Result<Json<CallList>> {
+    require(stored.source.format == SourceFormat::Watcher)?;
+    let (settings, now) = (alerts.settings.clone(), alerts.engine.now_ms());
+    Ok(Json(alerts.engine.read(move |reader| CallList::read(reader, &settings, &stored, now)).await?))
+}

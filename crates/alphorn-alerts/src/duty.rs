@@ -1,0 +1,54 @@
+//! Who is on duty, according to the rotas, overrides and accounts in the store.
+
+use std::collections::HashMap;
+
+use alphorn_engine::ReadError;
+use alphorn_model::{
+    TimestampMs,
+    rota::{Override, Period, Rota},
+};
+use alphorn_store::{Reader, StoredRota};
+
+use crate::{
+    access::officers,
+    people::is_active,
+    schedule::{Shift, final_shifts},
+};
+
+/// Returns the final shifts of rules and overrides that need not be stored.
+pub(crate) fn shifts_with(
+    reader: &Reader<'_>,
+    rota: &Rota,
+    overrides: &[Override],
+    within: Period,
+) -> Result<Vec<Shift>, ReadError> {
+    let mut known = HashMap::<String, bool>::new();
+    final_shifts(rota, overrides, within, |user| match known.get(user) {
+        Some(active) => Ok(*active),
+        None => Ok(*known.entry(user.to_owned()).or_insert(is_active(reader, user)?)),
+    })
+}
+
+/// Returns the final shifts of a rota.
+pub(crate) fn shifts(
+    reader: &Reader<'_>,
+    stored: &StoredRota,
+    within: Period,
+) -> Result<Vec<Shift>, ReadError> {
+    shifts_with(reader, &stored.rota, &reader.rota_overrides(&stored.id, within)?, within)
+}
+
+/// Returns the people who are on duty at an instant.
+pub(crate) fn on_duty(
+    reader: &Reader<'_>,
+    stored: &StoredRota,
+    at: TimestampMs,
+) -> Result<Vec<String>, ReadError> {
+    Ok(shifts(reader, stored, Period::at(at))?.into_iter().flat_map(|shift| shift.people).collect())
+}
+
+/// Returns whom an alert to a rota reaches. If the rota was deleted or has no active account left, these are the officers.
+pub(crate) fn on_call(reader: &Reader<'_>, id: &str, at: TimestampMs) -> Result<Vec<String>, ReadError> {
+    let people = reader.rota(id)?.map(|stored| on_duty(reader, &stored, at)).transpose()?.unwrap_or_default();
+    if people.is_empty() { officers(reader) } else { Ok(people) }
+}

@@ -1,0 +1,36 @@
+//! Sources: systems that raise alerts. A request only stores signals, and a follower turns them into alerts. So a flood
+//! is bounded in one place, whichever nodes it arrives at. `docs/integrations.md` describes what users see.
+
+mod formats;
+pub(crate) mod intake;
+pub(crate) mod raising;
+mod setup;
+
+use alphorn_model::{TimestampMs, integration::Source};
+
+pub use formats::{Update, parse_updates};
+pub(crate) use setup::{SignalList, signals};
+pub use setup::{SourceList, SourceToken, delete, list, save};
+
+/// The key of the signal that a heartbeat is missing. All other keys are hashes.
+const SILENCE: &str = "";
+
+/// Most new signals of one source within [`WINDOW_MS`].
+const SIGNALS_MAX: usize = 200;
+const WINDOW_MS: TimestampMs = 5 * 60_000;
+
+/// How old the recorded call of a source can be before another one is recorded. A heartbeat is missing only after this
+/// time in addition to its interval.
+fn call_precision_ms(source: &Source) -> TimestampMs {
+    source.heartbeat_seconds.map_or(WINDOW_MS, |seconds| WINDOW_MS.min(u64::from(seconds) * 250))
+}
+
+/// Cuts a text to a number of characters.
+fn shorten(text: &str, chars_max: usize) -> String {
+    let text = text.trim();
+    match text.chars().nth(chars_max) {
+        None => text.to_owned(),
+        Some(_) if chars_max == 0 => String::new(),
+        Some(_) => text.chars().take(chars_max - 1).chain(['…']).collect(),
+    }
+}

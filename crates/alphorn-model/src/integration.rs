@@ -1,0 +1,113 @@
+//! How other systems raise alerts and learn of them. These types are part of the log's format and of the alerts API.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::alert::Severity;
+
+/// The sender of an alert from a source is this text, followed by the id of the source.
+pub const SOURCE_PREFIX: &str = "source:";
+
+/// A system that raises alerts.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Source {
+    /// The name that recipients see as the sender.
+    pub name: String,
+    /// The id of the template of its alerts.
+    pub template: String,
+    /// What it sends.
+    pub format: SourceFormat,
+    /// For the format `json`: where the parts of a signal are.
+    #[serde(default)]
+    pub mapping: Option<Mapping>,
+    /// An alert is raised if the source does not call for this time.
+    #[serde(default)]
+    pub heartbeat_seconds: Option<u32>,
+    /// For this time, a repeated signal belongs to its open alert. Afterwards, it raises another one.
+    pub repeat_seconds: u32,
+}
+
+/// What a source sends.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum SourceFormat {
+    /// The webhook of Prometheus Alertmanager.
+    Alertmanager,
+    /// A message for an incoming webhook of Slack.
+    Slack,
+    /// Any JSON, with a mapping.
+    Json,
+    /// Only signs of life. The body is ignored.
+    Heartbeat,
+    /// The heartbeat of `alphorn watch`, which can also read the addresses of the people whom it alerts.
+    Watcher,
+}
+
+/// JSON pointers (RFC 6901) to the parts of a signal, such as `/event/name`. Empty ones are not used.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct Mapping {
+    /// What happened.
+    pub title: String,
+    /// Details.
+    pub text: String,
+    /// What is equal in all signals about one problem; by default, the title.
+    pub key: String,
+    /// The state of the problem.
+    pub status: String,
+    /// Not a pointer: the value of `status` which means that the problem is over.
+    pub resolved: String,
+}
+
+/// What permits a source to raise alerts.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SourceGrant {
+    /// The user id of the person who saved the source last.
+    pub by: String,
+    /// The highest severity that this person could send.
+    pub severity_max: Severity,
+    /// The hash of the token.
+    pub token_hash: String,
+}
+
+/// A problem that a source reports.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Signal {
+    /// Equal in all signals about this problem. It is empty for a missed heartbeat.
+    pub key: String,
+    /// What happened.
+    pub title: String,
+    /// Details.
+    pub text: String,
+}
+
+/// A system that is notified of alerts.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Webhook {
+    /// The name that people see.
+    pub name: String,
+    /// Where events are sent with `POST`.
+    pub url: String,
+    /// Which events are sent.
+    pub events: Vec<WebhookEvent>,
+}
+
+/// What a webhook reports.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum WebhookEvent {
+    /// An alert was raised.
+    #[serde(rename = "alert.raised")]
+    Raised,
+    /// A recipient gave or changed an answer.
+    #[serde(rename = "alert.answered")]
+    Answered,
+    /// Answers are missing after the last step.
+    #[serde(rename = "alert.unanswered")]
+    Unanswered,
+    /// An alert has ended, has expired or was withdrawn.
+    #[serde(rename = "alert.closed")]
+    Closed,
+    /// Somebody tests the webhook. This event is always sent.
+    #[serde(rename = "webhook.test")]
+    Test,
+}

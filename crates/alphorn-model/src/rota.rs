@@ -1,0 +1,112 @@
+//! What rotas consist of. These types are part of the log's format and of the alerts API.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::alert::Language;
+
+/// How long overrides are kept after their end.
+pub const HISTORY_MS: u64 = 45 * 24 * 3_600_000;
+
+/// The rules that say who is on duty.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Rota {
+    /// The name that people see.
+    pub name: String,
+    /// The time zone of all days and times, such as `Europe/Zurich`.
+    pub zone: String,
+    /// Where layers overlap, the people of all of them are on duty.
+    pub layers: Vec<Layer>,
+    /// The user id of the person who is on duty when nobody else is.
+    pub fallback: String,
+    /// Whether everybody with an account can see who is on duty now.
+    #[serde(default)]
+    pub public: bool,
+    /// The language of messages about shifts.
+    #[serde(default)]
+    pub language: Language,
+}
+
+/// A daily shift, and the people who take turns at it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Layer {
+    /// The name, such as `Nights`.
+    pub name: String,
+    /// User ids, in the order of their turns.
+    pub people: Vec<String>,
+    /// The day from which shifts are counted, such as `2027-01-04`.
+    pub first_day: String,
+    /// The last day on which a shift can start.
+    #[serde(default)]
+    pub last_day: Option<String>,
+    /// The days on which a shift starts, from 1 for Monday to 7 for Sunday.
+    pub weekdays: Vec<u8>,
+    /// When a shift starts, such as `08:00`.
+    pub from: String,
+    /// When it ends: on the next day, unless this is later than `from`.
+    pub to: String,
+    /// How many shifts in a row each person has.
+    pub shifts_per_turn: u16,
+}
+
+/// A span of time, in milliseconds since the Unix epoch.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Period {
+    /// The first instant.
+    pub start: u64,
+    /// The first instant after it.
+    pub end: u64,
+}
+
+impl Period {
+    /// The period that consists of one instant.
+    #[must_use]
+    pub const fn at(instant: u64) -> Self {
+        Self { start: instant, end: instant.saturating_add(1) }
+    }
+
+    /// Returns true if an instant is in the period.
+    #[must_use]
+    pub const fn contains(self, instant: u64) -> bool {
+        self.start <= instant && instant < self.end
+    }
+}
+
+/// An exception to the layers. It always names a person, so it cannot leave a gap.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Override {
+    /// The id. Both halves of a swap have the id of that swap.
+    pub id: String,
+    /// When it applies.
+    pub period: Period,
+    /// The user id of the person who takes over.
+    pub person: String,
+    /// Whose duty is taken over; by default, everybody's.
+    pub replaces: Option<String>,
+    /// Who asked for the swap from which it results.
+    pub asked_by: Option<String>,
+}
+
+/// A request to take over a shift.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Swap {
+    /// The id.
+    pub id: String,
+    /// The user id of the person who asks.
+    pub from: String,
+    /// The user id of the person who is asked.
+    pub to: String,
+    /// The duty that `from` gives away.
+    pub give: Period,
+    /// The duty that `from` takes in return.
+    pub take: Option<Period>,
+}
+
+/// What somebody on duty leaves for the next person.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct HandoverNote {
+    /// The user id of the author.
+    pub by: String,
+    /// The text.
+    pub text: String,
+}

@@ -1,0 +1,111 @@
+//! `alphorn oncall`, `alphorn source` and `alphorn webhook`.
+
+use alphorn_alerts::Zone;
+use serde_json::Value;
+
+use super::show::{items, table, text, timestamp};
+use super::{Output, execute};
+use crate::cli::{RotaRequest, SourceRequest, WebhookRequest};
+use crate::config::Config;
+use crate::control_request::ControlRequest;
+
+/// `alphorn oncall`
+pub(crate) fn oncall(config: &Config, output: Output, request: &RotaRequest) -> anyhow::Result<()> {
+    let result = execute(config, ControlRequest::Rota { request: request.clone() })?;
+    output.print(&result, |result| match request {
+        RotaRequest::Now => {
+            let row = |duty| {
+                let people: Vec<_> = items(duty, "people").map(|person| text(person, "name")).collect();
+                [
+                    text(duty, "id"),
+                    text(duty, "name"),
+                    people.join(", "),
+                    timestamp(duty, "until"),
+                    text(duty, "gap"),
+                ]
+            };
+            table(["ID", "ROTA", "ON DUTY", "UNTIL", "FALLBACK"], items(result, "rotas").map(row).collect())
+        }
+        RotaRequest::Shifts { .. } => shifts(result),
+        RotaRequest::Export { .. } => format!("{result:#}\n"),
+        RotaRequest::Save { .. } => "Saved the rota.\n".to_owned(),
+        RotaRequest::Delete(_) => "Deleted the rota.\n".to_owned(),
+        RotaRequest::Override { .. } => format!("Added the override {}.\n", text(result, "id")),
+        RotaRequest::RemoveOverride { .. } => "Removed the override.\n".to_owned(),
+    })
+}
+
+fn shifts(result: &Value) -> String {
+    let zone_name = text(&result["rota"], "zone");
+    let zone = Zone::named(&zone_name).ok();
+    let time = |of: &Value, bound: &str| {
+        zone.as_ref().zip(of["period"][bound].as_u64()).map(|(zone, at)| zone.format(at)).unwrap_or_default()
+    };
+    let name = |user: &Value| text(&result["names"], user.as_str().unwrap_or_default());
+    let shifts = items(result, "shifts").map(|shift| {
+        let people: Vec<_> = items(shift, "people").map(name).collect();
+        [time(shift, "start"), time(shift, "end"), people.join(", "), text(shift, "gap")]
+    });
+    let overrides = items(result, "overrides").map(|change| {
+        [
+            text(change, "id"),
+            time(change, "start"),
+            time(change, "end"),
+            name(&change["person"]),
+            name(&change["replaces"]),
+        ]
+    });
+    format!(
+        "{} ({zone_name})\n\n{}\n{}",
+        text(&result["rota"], "name"),
+        table(["START", "END", "ON DUTY", "FALLBACK"], shifts.collect()),
+        table(["OVERRIDE", "START", "END", "PERSON", "REPLACES"], overrides.collect())
+    )
+}
+
+/// `alphorn source`
+pub(crate) fn source(config: &Config, output: Output, request: &SourceRequest) -> anyhow::Result<()> {
+    let result = execute(config, ControlRequest::Source { request: request.clone() })?;
+    output.print(&result, |result| match request {
+        SourceRequest::List => {
+            let rows = items(result, "sources").map(|status| {
+                let [format, template] = ["format", "template"].map(|field| text(&status["source"], field));
+                [text(status, "id"), format, template, timestamp(status, "called_at"), text(status, "silent")]
+            });
+            table(["ID", "FORMAT", "TEMPLATE", "LAST CALL", "SILENT"], rows.collect())
+        }
+        SourceRequest::Save { change, .. } => format!(
+            "Saved the source.\nURL:   {}/_alphorn/v1/alerts/sources/{}/signals\nToken: {}\n",
+            config.public_base_url.as_deref().unwrap_or_default().trim_end_matches('/'),
+            change.id,
+            result["token"].as_str().unwrap_or("(unchanged)")
+        ),
+        SourceRequest::Delete(_) => "Deleted the source.\n".to_owned(),
+    })
+}
+
+/// `alphorn webhook`
+pub(crate) fn webhook(config: &Config, output: Output, request: &WebhookRequest) -> anyhow::Result<()> {
+    let result = execute(config, ControlRequest::Webhook { request: request.clone() })?;
+    output.print(&result, |result| match request {
+        WebhookRequest::List => {
+            let rows = items(result, "webhooks").map(|status| {
+                let [id, waiting, expired, error] =
+                    ["id", "waiting", "expired", "error"].map(|field| text(status, field));
+                [
+                    id,
+                    text(&status["webhook"], "url"),
+                    timestamp(status, "attempted_at"),
+                    waiting,
+                    expired,
+                    error,
+                ]
+            });
+            table(["ID", "HOST", "LAST ATTEMPT", "WAITING", "GIVEN UP", "ERROR"], rows.collect())
+        }
+        WebhookRequest::Test(_) => {
+            "Queued a test event. `alphorn webhook list` shows the result.\n".to_owned()
+        }
+        WebhookRequest::Delete(_) => "Deleted the webhook.\n".to_owned(),
+    })
+}

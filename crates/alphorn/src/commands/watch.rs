@@ -1,0 +1,83 @@
+//! `alphorn watch`.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use alphorn_alerts::{WatchSettings, WatchState, Watcher, parse_phone_number};
+use alphorn_egress::{Destinations, Egress};
+use alphorn_model::SystemClock;
+use anyhow::Context as _;
+
+use crate::alerts::{email_route, sms_route};
+use crate::config::Config;
+use crate::data_dir::{DataDir, read_text, write_file};
+use crate::logging;
+
+/// The timeout of requests to nodes and references.
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Runs the watcher until the process is ended. Its state is written atomically, so that any moment is safe.
+pub(crate) fn watch(config: &Config) -> anyhow::Result<()> {
+    logging::start(&config.log)?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let _context = runtime.enter();
+    let settings = settings(config)?;
+    let data_dir = DataDir::open_or_create(&config.data_dir)?;
+    let path = data_dir.path("watch.json");
+    // Neither a damaged file nor a full disk must keep the watcher from alerting.
+    let load =
+        || anyhow::Ok(read_text(&path)?.map(|text| serde_json::from_str::<WatchState>(&text)).transpose()?);
+    let state = load()
+        .inspect_err(|_| tracing::warn!("could not read the saved call list"))
+        .ok()
+        .flatten()
+        .unwrap_or_default();
+    let mut saved = state.clone();
+    let save = |state: &WatchState| {
+        if *state != saved {
+            match write_file(&path, serde_json::json!(state).to_string().as_bytes(), 0o600) {
+                Ok(()) => saved.clone_from(state),
+                Err(error) => tracing::warn!(%error, "could not save the call list"),
+            }
+        }
+    };
+    tracing::info!(nodes = ?settings.nodes, "watching");
+    runtime.block_on(Watcher::new(settings, state, save).run());
+    Ok(())
+}
+
+fn settings(config: &Config) -> anyhow::Result<WatchSettings> {
+    let watch = &config.watch;
+    let token = watch.token.as_ref().context("`watch.token` is missing: see docs/watcher.md")?;
+    let base_url = config.public_base_url.as_ref().context("`public_base_url` is missing")?;
+    let authorities =
+        watch.ca_file.as_ref().map(std::fs::read).transpose().context("cannot read watch.ca_file")?;
+    let recipient = |to: &String| match to.contains('@') {
+        true => Ok(to.clone()),
+        false => parse_phone_number(to, config.alerts.country_code)
+            .with_context(|| format!("`{to}` in `watch.recipients` is not a phone number")),
+    };
+    let settings = WatchSettings {
+        server: base_url.trim().parse::<http::Uri>()?.host().unwrap_or_default().to_owned(),
+        nodes: if watch.nodes.is_empty() { vec![base_url.clone()] } else { watch.nodes.clone() },
+        reference_urls: watch.reference_urls.clone(),
+        source: watch.source.clone(),
+        token: token.reveal().trim().to_owned(),
+        recipients: watch.recipients.iter().map(recipient).collect::<Result<_, _>>()?,
+        interval: Duration::from_secs(watch.interval_seconds.into()),
+        alert_after: Duration::from_secs(watch.alert_after_seconds.into()),
+        language: config.alerts.language,
+        email: email_route(config)?,
+        sms: sms_route(config)?,
+        sms_prefixes: config.alerts.sms_prefixes.clone(),
+        egress: Egress::new(Destinations::All, TIMEOUT, authorities.as_deref())?,
+        clock: Arc::new(SystemClock),
+    };
+    for to in &settings.recipients {
+        anyhow::ensure!(
+            !settings.providers(to).is_empty(),
+            "no provider is configured and allowed to send to {to}"
+        );
+    }
+    Ok(settings)
+}
