@@ -22,6 +22,7 @@ const REPEATABLE_POSTS: readonly RegExp[] = [
     /\/org\.matrix\.(msc3575|simplified_msc3575)\/sync$/,
     /\/room_keys\/version$/,
     /\/_alphorn\/v1\/alerts(\/audiences\/preview|\/[^/]+\/(end|withdraw|escalate))?$/,
+    /\/_alphorn\/v1\/alerts\/rotas\/[^/]+\/(preview|swaps\/[^/]+\/accept)$/,
 ];
 
 export interface RequestPolicy {

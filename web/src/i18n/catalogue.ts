@@ -18,6 +18,7 @@ import type audit from "./audit.en.json";
 import type calls from "./calls.en.json";
 import type composer from "./composer.en.json";
 import type details from "./details.en.json";
+import type onCall from "./onCall.en.json";
 import type people from "./people.en.json";
 import type governance from "./governance.en.json";
 import type spaces from "./spaces.en.json";
@@ -59,6 +60,7 @@ export interface Catalogue {
     calls: typeof calls;
     composer: typeof composer;
     details: typeof details;
+    onCall: typeof onCall;
     people: typeof people;
     governance: typeof governance;
     spaces: typeof spaces;

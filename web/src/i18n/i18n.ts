@@ -38,6 +38,12 @@ const LAZY_LOADERS = {
         de: () => import("./languages/alerts/de.ts"),
         it: () => import("./languages/alerts/it.ts"),
     },
+    onCall: {
+        en: () => import("./languages/onCall/en.ts"),
+        de: () => import("./languages/onCall/de.ts"),
+        fr: () => import("./languages/onCall/fr.ts"),
+        it: () => import("./languages/onCall/it.ts"),
+    },
     keys: {
         en: () => import("./languages/keys/en.ts"),
         fr: () => import("./languages/keys/fr.ts"),

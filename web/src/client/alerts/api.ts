@@ -19,6 +19,8 @@ export type Template = Schemas["Template"];
 /** A request that is invalid, or does not fit the state of an alert. The message is that of the server. */
 export class Rejection extends Error {}
 
+const daysQuery = (from: string, days = 7): string => `?days=${days}${from && `&from=${from}`}`;
+
 export class AlertsApi {
     constructor(private readonly token: () => string | null) {}
 
@@ -51,6 +53,35 @@ export class AlertsApi {
     confirmRoles = (user: string, roles: Roles) => this.#call("POST", apiPath`/roles/${user}/confirm`, roles);
     channels = () => this.#call<"ChannelList">("GET", "/channels");
     testChannel = (channel: string) => this.#call<"ChannelStatus">("POST", apiPath`/channels/${channel}/test`);
+
+    rotas = () => this.#call<"RotaList">("GET", "/rotas");
+    rota = (id: string, from: string, days?: number) =>
+        this.#call<"Schedule">("GET", apiPath`/rotas/${id}` + daysQuery(from, days));
+    previewRota = (id: string, rota: Schemas["Rota"], from: string) =>
+        this.#call<"Schedule">("POST", apiPath`/rotas/${id}/preview` + daysQuery(from), rota);
+    saveRota = (id: string, rota: Schemas["Rota"]) => this.#call("PUT", apiPath`/rotas/${id}`, rota);
+    deleteRota = (id: string) => this.#call("DELETE", apiPath`/rotas/${id}`);
+    setNote = (id: string, text: string) => this.#call("PUT", apiPath`/rotas/${id}/note`, { text });
+    addOverride = (rota: string, id: string, change: Schemas["NewOverride"]) =>
+        this.#call("PUT", apiPath`/rotas/${rota}/overrides/${id}`, change);
+    removeOverride = (rota: string, id: string) => this.#call("DELETE", apiPath`/rotas/${rota}/overrides/${id}`);
+    askSwap = (rota: string, id: string, swap: Schemas["NewSwap"]) =>
+        this.#call("PUT", apiPath`/rotas/${rota}/swaps/${id}`, swap);
+    acceptSwap = (rota: string, id: string) => this.#call("POST", apiPath`/rotas/${rota}/swaps/${id}/accept`);
+    cancelSwap = (rota: string, id: string) => this.#call("DELETE", apiPath`/rotas/${rota}/swaps/${id}`);
+    createCalendar = () => this.#call<"CalendarFeed">("POST", "/calendar");
+    revokeCalendar = () => this.#call("DELETE", "/calendar");
+
+    sources = () => this.#call<"SourceList">("GET", "/sources");
+    signals = (id: string) => this.#call<"SignalList">("GET", apiPath`/sources/${id}/history`);
+    saveSource = (id: string, source: Schemas["Source"], renew: boolean) =>
+        this.#call<"SourceToken">("PUT", apiPath`/sources/${id}?renew=${String(renew)}`, source);
+    deleteSource = (id: string) => this.#call("DELETE", apiPath`/sources/${id}`);
+    webhooks = () => this.#call<"WebhookList">("GET", "/webhooks");
+    saveWebhook = (id: string, webhook: Schemas["Webhook"], renew: boolean) =>
+        this.#call<"WebhookSecret">("PUT", apiPath`/webhooks/${id}?renew=${String(renew)}`, webhook);
+    testWebhook = (id: string) => this.#call("POST", apiPath`/webhooks/${id}/test`);
+    deleteWebhook = (id: string) => this.#call("DELETE", apiPath`/webhooks/${id}`);
 
     async allRecipients(id: string, from = ""): Promise<Recipient[]> {
         const { recipients, next } = await this.recipients(id, { from });

@@ -23,14 +23,15 @@ export function defaultSteps(severity: Severity, audience: Target[], channels: r
     return [{ ...all, audience }, all, { ...all, deputies: true }].map((step) => ({ ...step, wait_seconds: 120 }));
 }
 
-/** An id for a new template, which can be typed on the command line. */
-export function templateId(title: string, taken: readonly string[]): string {
+/** An id for a new template, rota, source or webhook, which can be typed on the command line. */
+export function unusedId(title: string, existing: readonly { id: string }[], kind: string): string {
+    const taken = existing.map(({ id }) => id);
     const letters = title.replace(BLANK, " ").normalize("NFD").replace(/\p{M}/gu, "").toLowerCase();
     const base =
         letters
             .slice(0, 50)
             .match(/[a-z0-9]+/g)
-            ?.join("-") ?? "template";
+            ?.join("-") ?? kind;
     let id = base;
     for (let number = 2; taken.includes(id); number++) id = `${base}-${number}`;
     return id;

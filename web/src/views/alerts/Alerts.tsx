@@ -1,8 +1,10 @@
 /** Alerts: those to this user, and sending, following and preparing them for people with roles. */
-import { useEffect } from "react";
+import { Suspense, useEffect } from "react";
 import { EmptyState } from "../../design/Empty.tsx";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
 import { useStore } from "../../design/useStore.ts";
+import { language } from "../../i18n/i18n.ts";
+import { lazy } from "../lazy.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { AlertsNav } from "./AlertsNav.tsx";
 import { HistoryPage } from "./HistoryPage.tsx";
@@ -17,6 +19,11 @@ import { TemplatesPage } from "./setup/TemplatesPage.tsx";
 import { useInboxStore } from "./useAlerts.ts";
 import "./alertCard.css";
 import "./alerts.css";
+
+const OnCallPage = lazy(() => language.loadNamespace("onCall").then(() => import("./onCall/OnCallPage.tsx")));
+const IntegrationsPage = lazy(() =>
+    language.loadNamespace("onCall").then(() => import("./integrations/IntegrationsPage.tsx")),
+);
 
 export default function Alerts({ section, item }: { section?: string; item?: string }) {
     const t = useTranslation();
@@ -36,7 +43,11 @@ export default function Alerts({ section, item }: { section?: string; item?: str
             {(!phone || !section) && (
                 <AlertsNav inbox={inbox} section={section ?? (phone ? "" : "inbox")} item={item} />
             )}
-            {(!phone || section) && <Section key={`${section} ${item}`} section={section} item={item} />}
+            {(!phone || section) && (
+                <Suspense>
+                    <Section key={`${section} ${item}`} section={section} item={item} />
+                </Suspense>
+            )}
         </div>
     );
 }
@@ -51,6 +62,10 @@ function Section({ section, item }: { section?: string; item?: string }) {
             return <HistoryPage />;
         case "templates":
             return <TemplatesPage id={item} />;
+        case "oncall":
+            return <OnCallPage id={item} />;
+        case "integrations":
+            return <IntegrationsPage />;
         case "roles":
             return <RolesPage />;
         case "channels":

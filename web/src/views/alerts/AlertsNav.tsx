@@ -2,9 +2,11 @@
 import {
     Archive,
     BellRing,
+    CalendarClock,
     FileText,
     Megaphone,
     Monitor,
+    Plug,
     RadioTower,
     Smartphone,
     Users,
@@ -46,12 +48,14 @@ export function AlertsNav({ inbox, section, item }: { inbox: Schemas["Inbox"]; s
             {hasBoards && <OpenAlerts current={item} />}
             <div className="nav">
                 {link("inbox", "alerts.inbox", BellRing, waiting)}
+                {link("oncall", "alerts.onCall", CalendarClock)}
                 {link("contact", "alerts.contact", Smartphone)}
                 {hasBoards && link("history", "alerts.history", Archive)}
                 {hasBoards && link("wall", "alerts.wall", Monitor)}
                 {planner && link("templates", "alerts.templates", FileText)}
                 {inbox.can_see_setup && link("roles", "alerts.roles", Users)}
                 {inbox.can_see_setup && link("channels", "alerts.channels", RadioTower)}
+                {inbox.can_see_setup && link("integrations", "alerts.integrations", Plug)}
             </div>
         </nav>
     );

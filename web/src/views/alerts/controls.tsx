@@ -10,7 +10,8 @@ import { ErrorText } from "../ErrorLine.tsx";
 import { FormButtons } from "../FormButtons.tsx";
 import { PersonSelect } from "../people/PersonSelect.tsx";
 import { useColleague } from "../people/usePeople.ts";
-import { useTranslation } from "../useTranslation.ts";
+import { useLanguage, useTranslation } from "../useTranslation.ts";
+import { durationText } from "./labels.ts";
 import { useAlertAction } from "./useAlerts.ts";
 
 interface SelectProps<T> {
@@ -39,6 +40,20 @@ export function Select<T>({ label, value, options, onChange }: SelectProps<T>) {
             </select>
         </div>
     );
+}
+
+export function DurationSelect({
+    usual,
+    ...props
+}: {
+    label: string;
+    value: number;
+    usual: number[];
+    onChange: (seconds: number) => void;
+}) {
+    const language = useLanguage();
+    const all = [...new Set([...usual, props.value])].sort((one, other) => one - other);
+    return <Select {...props} options={all.map((seconds) => [seconds, durationText(seconds, language)] as const)} />;
 }
 
 export function Checkbox(props: { label: string; checked: boolean; onChange: (checked: boolean) => void }) {
@@ -89,24 +104,42 @@ export function FormDialog({ title, submit, onClose, children, ...button }: Form
     );
 }
 
+/** A button that deletes something after a confirmation. */
+export function ConfirmButton(props: Pick<FormDialogProps, "label" | "submit" | "children">) {
+    const [asking, setAsking] = useState(false);
+    return (
+        <>
+            <Button size="small" onClick={() => setAsking(true)}>
+                {props.label}
+            </Button>
+            {asking && <FormDialog title={props.label} critical onClose={() => setAsking(false)} {...props} />}
+        </>
+    );
+}
+
+interface PersonButtonProps {
+    label: string;
+    /** Whether users can choose themselves. */
+    withMe?: boolean;
+    onChoose: (person: Schemas["Person"]) => void;
+}
+
 /** A button that asks for a person. */
-export function PersonButton({ label, onChoose }: { label: string; onChoose: (person: Schemas["Person"]) => void }) {
+export function PersonButton({ label, withMe, onChoose }: PersonButtonProps) {
     const t = useTranslation();
     const [words, setWords] = useState<string | null>(null);
+    const me = useStore(useClient().me);
+    const choose = ({ id, name }: { id: string; name: string }): void => {
+        setWords(null);
+        onChoose({ user_id: id, name });
+    };
     return (
         <>
             <Button onClick={() => setWords("")}>{label}</Button>
             {words !== null && (
                 <Dialog title={label} closeLabel={t("shell.close")} onClose={() => setWords(null)}>
-                    <PersonSelect
-                        label={t("alerts.person")}
-                        words={words}
-                        onWords={setWords}
-                        onChoose={({ id, name }) => {
-                            setWords(null);
-                            onChoose({ user_id: id, name });
-                        }}
-                    />
+                    <PersonSelect label={t("alerts.person")} words={words} onWords={setWords} onChoose={choose} />
+                    {withMe && <Button onClick={() => choose(me)}>{t("alerts.myself")}</Button>}
                 </Dialog>
             )}
         </>

@@ -64,6 +64,13 @@ export function useResource<T>(key: string, load: (api: AlertsApi) => Promise<T>
     return state.key === key ? state : empty;
 }
 
+/** The last value that was loaded, so that a page stays in place while the next one loads. */
+export function useLatest<T>(value: T | null): T | null {
+    const [latest, setLatest] = useState(value);
+    if (value !== null && value !== latest) setLatest(value);
+    return value ?? latest;
+}
+
 export interface AlertAction {
     busy: boolean;
     error: string | null;

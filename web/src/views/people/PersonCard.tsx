@@ -26,6 +26,7 @@ import "./people.css";
 
 const CallPerson = lazy(() => language.loadNamespace("calls").then(() => import("../calls/CallPerson.tsx")));
 const PersonKeys = lazy(() => language.loadNamespace("keys").then(() => import("../security/PersonKeys.tsx")));
+const DutyTags = lazy(() => language.loadNamespace("alerts").then(() => import("../alerts/onCall/DutyTags.tsx")));
 const SHARED_ROOMS_SHOWN = 6;
 
 export default function PersonCard({ userId, roomId, onClose }: OpenCard & { onClose: () => void }) {
@@ -66,6 +67,9 @@ export default function PersonCard({ userId, roomId, onClose }: OpenCard & { onC
                             <bdi>{workLine(profile)}</bdi>
                         </p>
                     )}
+                    <Suspense fallback={null}>
+                        <DutyTags userId={userId} />
+                    </Suspense>
                     {profile.status && (
                         <p>
                             <StatusText status={profile.status} />

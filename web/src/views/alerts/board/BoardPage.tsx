@@ -30,7 +30,8 @@ export function BoardPage({ id }: { id: string }) {
             </AlertPage>
         );
     const { alert } = board;
-    const canManage = !!roles && (roles.officer || (roles.sender !== null && alert.sender.user_id === session.userId));
+    const responsible = alert.sender.user_id.startsWith("source:") ? board.duty_officer : alert.sender;
+    const canManage = !!roles && (roles.officer || (roles.sender !== null && responsible.user_id === session.userId));
     return (
         <AlertPage
             title={<AlertTitle of={alert} />}

@@ -1,4 +1,4 @@
-/** An audience: groups, departments, roles, rooms and people. */
+/** An audience: rotas, groups, departments, roles, rooms and people. */
 import { Plus, X } from "lucide-react";
 import { useState } from "react";
 import type { Schemas, Target } from "../../../client/alerts/api.ts";
@@ -15,6 +15,7 @@ import { PersonName } from "../controls.tsx";
 
 const KIND_LABELS: Record<Target["kind"], TranslationKey> = {
     everybody: "alerts.everybody",
+    on_call: "alerts.onCall",
     group: "alerts.group",
     department: "alerts.department",
     role: "alerts.role",
@@ -43,6 +44,9 @@ function useOptions(choices: Props["choices"]): Option[] {
     const rooms = useStore(useClient().rooms).filter((room) => room.kind !== "person" && room.membership === "join");
     return [
         { target: { kind: "everybody" }, name: t("alerts.everybody") },
+        ...(choices?.rotas ?? []).map(
+            ({ id, name }): Option => ({ target: { kind: "on_call", id }, name: t("alerts.onDutyIn", { name }) }),
+        ),
         ...(choices?.groups ?? []).map(({ id, name }): Option => ({ target: { kind: "group", id }, name })),
         ...(choices?.departments ?? []).map((id): Option => ({ target: { kind: "department", id }, name: id })),
         ...(choices?.roles ?? []).map((id): Option => ({ target: { kind: "role", id }, name: id })),

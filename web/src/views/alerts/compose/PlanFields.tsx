@@ -9,8 +9,8 @@ import { LANGUAGES, type TranslationKey } from "../../../i18n/i18n.ts";
 import { useTranslation, useLanguage } from "../../useTranslation.ts";
 import { toneOf } from "../AlertCard.tsx";
 import { AudienceField } from "./AudienceField.tsx";
-import { Select, Checkbox } from "../controls.tsx";
-import { SEVERITY_LABELS, CHANNEL_LABELS, durationText } from "../labels.ts";
+import { Select, Checkbox, DurationSelect } from "../controls.tsx";
+import { SEVERITY_LABELS, CHANNEL_LABELS } from "../labels.ts";
 import { useInbox } from "../useAlerts.ts";
 
 const SEVERITY_HINTS: Record<Severity, TranslationKey> = {
@@ -185,20 +185,6 @@ function AnswerFields({ plan, onChange }: Props) {
             />
         </>
     );
-}
-
-function DurationSelect({
-    usual,
-    ...props
-}: {
-    label: string;
-    value: number;
-    usual: number[];
-    onChange: (seconds: number) => void;
-}) {
-    const language = useLanguage();
-    const all = [...new Set([...usual, props.value])].sort((one, other) => one - other);
-    return <Select {...props} options={all.map((seconds) => [seconds, durationText(seconds, language)] as const)} />;
 }
 
 function EscalationFields(props: Props) {

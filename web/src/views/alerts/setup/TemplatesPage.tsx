@@ -1,7 +1,7 @@
 /** Templates, with their editor and examples to start from. */
 import { useState } from "react";
 import type { Plan, AlertsApi } from "../../../client/alerts/api.ts";
-import { defaultSteps, templateId } from "../../../client/alerts/plans.ts";
+import { defaultSteps, unusedId } from "../../../client/alerts/plans.ts";
 import { Button } from "../../../design/Button.tsx";
 import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { router } from "../../router.ts";
@@ -76,8 +76,7 @@ function TemplateEditor({ id, initial }: { id?: string; initial: Plan }) {
     const audience = { audience: plan.steps[0]!.audience, template: id };
     const preview = useResource(JSON.stringify(audience), (api) => api.preview(audience));
     const save = async (api: AlertsApi): Promise<void> => {
-        const taken = (await api.templates()).templates.map((template) => template.id);
-        await api.saveTemplate(id ?? templateId(plan.title, taken), plan);
+        await api.saveTemplate(id ?? unusedId(plan.title, (await api.templates()).templates, "template"), plan);
         showList();
     };
     return (

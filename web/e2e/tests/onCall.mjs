@@ -1,0 +1,121 @@
+// On call from start to end: a rota, an override, a swap, a source whose alert reaches the person on duty, and a webhook.
+import assert from "node:assert/strict";
+import { signIn } from "../harness.mjs";
+import { look } from "../look.mjs";
+
+const PHONE = { width: 360, height: 740 };
+const DESKTOP = { width: 1366, height: 768 };
+const ALERTS = "/../../v1/alerts";
+
+const press = (page, name) => page.getByRole("button", { name, exact: true }).last().click();
+const open = (page, name) => page.getByRole("link", { name }).first().click();
+const field = (page, label) => page.getByLabel(label, { exact: true }).last();
+
+async function submit(page, name) {
+    await press(page, name);
+    await page.getByRole("dialog").waitFor({ state: "detached" });
+}
+
+async function choose(page, label, person) {
+    await press(page, label);
+    await page.locator(`[role="option"][data-person="${person.id}"]`).click();
+}
+
+async function prepare(server) {
+    const mirjam = await server.person("mirjam", { shown: "Mirjam Oberholzer", admin: true });
+    const anna = await server.person("anna", { shown: "Anna Meier" });
+    const ben = await server.person("ben", { shown: "Ben Caduff", admin: true });
+    const roles = { sender: "critical", officer: true, planner: true };
+    const api = await server.admin(mirjam);
+    await api("PUT", `${ALERTS}/roles/${mirjam.id}`, roles);
+    await (await server.admin(ben))("POST", `${ALERTS}/roles/${mirjam.id}/confirm`, roles);
+    return { mirjam, anna, ben, api };
+}
+
+async function createRota(desk, people) {
+    await open(desk, "Alerts");
+    await open(desk, "On call");
+    await open(desk, "New rota");
+    await field(desk, "Name").fill("IT operations");
+    await field(desk, "Time zone").selectOption("Europe/Zurich");
+    await field(desk, "Sun").uncheck();
+    for (const person of people) await choose(desk, "Add person", person);
+    await look(desk, "oncall-editor");
+    await press(desk, "Preview");
+    await desk.getByText("notified: Anna Meier, Ben Caduff, Mirjam Oberholzer").waitFor();
+    await press(desk, "Publish");
+    await press(desk, "Add override");
+    await press(desk, "Choose person");
+    await press(desk, "Choose myself");
+    await look(desk, "oncall-override");
+    await submit(desk, "Save");
+    await desk.getByRole("heading", { name: "Overrides" }).waitFor();
+    await look(desk, "oncall-rota");
+}
+
+async function swap(desk, phone) {
+    await press(desk, "Swap a shift");
+    await field(desk, "Your shift").selectOption({ index: 1 });
+    await submit(desk, "Send request");
+    await open(phone, /^Alarme$/);
+    await open(phone, "Bereitschaft");
+    await press(phone, "Adresse erstellen");
+    assert.match(
+        await (await fetch(await field(phone, "Adresse").inputValue())).text(),
+        /SUMMARY:On call: IT operations/,
+    );
+    await look(phone, "oncall-phone-now");
+    await phone.getByRole("button", { name: "Mirjam Oberholzer" }).click();
+    await phone.getByText("Im Dienst: IT operations").waitFor();
+    await phone.keyboard.press("Escape");
+    await open(phone, "IT operations");
+    await look(phone, "oncall-phone-rota");
+    await press(phone, "Annehmen");
+    await phone.getByRole("button", { name: "Übergabenotiz" }).waitFor();
+}
+
+async function scene({ server, browser }) {
+    const { mirjam, anna, ben, api } = await prepare(server);
+    const desk = await browser.visit(server, DESKTOP);
+    const phone = await browser.visit(server, { ...PHONE, language: "de-CH" });
+    await signIn(desk, mirjam);
+    await signIn(phone, anna);
+    await createRota(desk, [anna, ben]);
+    await swap(desk, phone);
+
+    const steps = [{ audience: [{ kind: "on_call", id: "it-operations" }], wait_seconds: 600 }];
+    await api("PUT", `${ALERTS}/templates/it`, {
+        severity: "critical",
+        title: "IT",
+        answers: ["On it"],
+        steps,
+        lifetime_seconds: 3_600,
+    });
+    await open(desk, "Integrations");
+    await press(desk, "New source");
+    await field(desk, "Name").fill("Monitoring");
+    await field(desk, "Format").selectOption("json");
+    await field(desk, "Path of the title").fill("/what");
+    await look(desk, "oncall-source");
+    await submit(desk, "Save");
+    await fetch(await field(desk, "Address for POST requests").inputValue(), {
+        method: "POST",
+        body: '{"what":"Disk full"}',
+    });
+    await phone.getByRole("alertdialog").getByText("IT: Disk full").waitFor();
+
+    await press(desk, "New webhook");
+    await field(desk, "Name").fill("Tickets");
+    await field(desk, "Address").fill("http://127.0.0.1:1/tickets");
+    await submit(desk, "Save");
+    assert.match(await field(desk, "Signing secret").inputValue(), /^whsec_/);
+    await press(desk, "Send test");
+    await desk.getByText("Tickets · Not working").waitFor();
+    await look(desk, "oncall-integrations");
+    await desk.setViewportSize(PHONE);
+    await look(desk, "oncall-phone-integrations");
+}
+
+export const tests = {
+    "a rota decides whom the alert of a source reaches": Object.assign(scene, { server: { registration: "closed" } }),
+};

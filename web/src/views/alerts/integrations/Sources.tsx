@@ -1,0 +1,134 @@
+/** The systems that raise alerts, with their state and their last signals. */
+import { useState } from "react";
+import type { Schemas } from "../../../client/alerts/api.ts";
+import { Button } from "../../../design/Button.tsx";
+import { Dialog } from "../../../design/Dialog.tsx";
+import { exactTime } from "../../../model/time.ts";
+import { ErrorLine } from "../../ErrorLine.tsx";
+import { Link } from "../../Link.tsx";
+import { useLanguage, useTranslation } from "../../useTranslation.ts";
+import { SecretField } from "../SecretField.tsx";
+import { ConfirmButton } from "../controls.tsx";
+import { useInbox, useResource } from "../useAlerts.ts";
+import { FORMAT_LABELS, SourceDialog, type IssuedToken } from "./SourceDialog.tsx";
+
+type Status = Schemas["SourceStatus"];
+
+const REFRESH_MS = 5_000;
+
+export function Sources() {
+    const t = useTranslation();
+    const roles = useInbox()?.roles;
+    const { value, error } = useResource("sources", (api) => api.sources(), REFRESH_MS);
+    const [editing, setEditing] = useState<Partial<Status> | null>(null);
+    const [issued, setIssued] = useState<IssuedToken | null>(null);
+    return (
+        <div className="card al-box al-narrow">
+            <div className="row wrap">
+                <h2 className="grow">{t("onCall.sources")}</h2>
+                {roles?.planner && roles.sender && (
+                    <Button onClick={() => setEditing({})}>{t("onCall.newSource")}</Button>
+                )}
+            </div>
+            <p className="hint">{t("onCall.sourcesHint")}</p>
+            <ErrorLine error={error} />
+            {issued && (
+                <div className="al-note info al-form">
+                    <b role="status">
+                        {issued.id} · {t("onCall.shownOnce")}
+                    </b>
+                    <SecretField label={t("onCall.token")} value={issued.token} />
+                    <SecretField
+                        label={t("onCall.sourceAddress")}
+                        value={`${location.origin}/_alphorn/v1/alerts/sources/${issued.id}/signals?access_token=${issued.token}`}
+                    />
+                </div>
+            )}
+            {value?.sources.map((status) => (
+                <SourceCard key={status.id} status={status} onEdit={() => setEditing(status)} />
+            ))}
+            {editing && (
+                <SourceDialog
+                    id={editing.id}
+                    initial={editing.source}
+                    onToken={setIssued}
+                    onClose={() => setEditing(null)}
+                />
+            )}
+        </div>
+    );
+}
+
+function SourceCard({
+    status: { id, source, silent, called_at, can_edit },
+    onEdit,
+}: {
+    status: Status;
+    onEdit: () => void;
+}) {
+    const t = useTranslation();
+    const language = useLanguage();
+    const roles = useInbox()?.roles;
+    const [showing, setShowing] = useState(false);
+    return (
+        <div className={`al-note al-form ${silent ? "critical" : called_at ? "ok" : "offline"}`}>
+            <div>
+                <b>
+                    {source.name}
+                    {silent && ` · ${t("onCall.silent")}`}
+                </b>
+                <p className="sm">
+                    <span className="mono">{id}</span> · {t(FORMAT_LABELS[source.format])} ·{" "}
+                    {called_at
+                        ? t("onCall.lastCall", { time: exactTime(called_at, language) })
+                        : t("onCall.neverCalled")}
+                </p>
+            </div>
+            <div className="row wrap">
+                {(roles?.officer || roles?.auditor) && (
+                    <Button size="small" onClick={() => setShowing(true)}>
+                        {t("onCall.signals")}
+                    </Button>
+                )}
+                {can_edit && (
+                    <Button size="small" onClick={onEdit}>
+                        {t("onCall.edit")}
+                    </Button>
+                )}
+                {can_edit && (
+                    <ConfirmButton label={t("onCall.delete")} submit={(api) => api.deleteSource(id)}>
+                        <b>{source.name}</b>
+                    </ConfirmButton>
+                )}
+            </div>
+            {showing && <Signals id={id} onClose={() => setShowing(false)} />}
+        </div>
+    );
+}
+
+function Signals({ id, onClose }: { id: string; onClose: () => void }) {
+    const t = useTranslation();
+    const language = useLanguage();
+    const { value, error } = useResource(id, (api) => api.signals(id), REFRESH_MS);
+    return (
+        <Dialog title={t("onCall.signals")} closeLabel={t("shell.close")} onClose={onClose}>
+            <ErrorLine error={error} />
+            {value?.signals.length === 0 && <p className="muted">{t("onCall.noSignals")}</p>}
+            {value?.signals.map(({ signal, at, alert, active }) => (
+                <div key={`${at} ${signal.key}`} className={`al-note ${active ? "urgent" : "offline"}`}>
+                    <b>
+                        {alert ? (
+                            <Link to={{ page: "alerts", section: "board", item: alert }}>{signal.title}</Link>
+                        ) : (
+                            signal.title
+                        )}
+                    </b>
+                    <p className="sm al-lines">{signal.text}</p>
+                    <p className="sm">
+                        {exactTime(at, language)} · {t(active ? "alerts.open" : "alerts.ended")}
+                    </p>
+                </div>
+            ))}
+        </Dialog>
+    );
+}

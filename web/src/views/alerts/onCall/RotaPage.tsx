@@ -1,0 +1,183 @@
+/** A rota with its shifts, swaps, overrides and handover note. */
+import { useState } from "react";
+import { DAY_MS, shiftFormat, type Period, type Schedule } from "../../../client/alerts/rotas.ts";
+import { Button } from "../../../design/Button.tsx";
+import { Name } from "../../../design/Name.tsx";
+import { useClient } from "../../ClientContext.ts";
+import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
+import { useLanguage, useTranslation } from "../../useTranslation.ts";
+import { AlertPage } from "../AlertPage.tsx";
+import { ConfirmButton } from "../controls.tsx";
+import { useAlertAction, useInbox, useLatest, useResource } from "../useAlerts.ts";
+import { RotaEditor } from "./RotaEditor.tsx";
+import { Week, namesOf } from "./Week.tsx";
+import { NoteDialog, OverrideDialog, SwapDialog } from "./dialogs.tsx";
+
+const REFRESH_MS = 15_000;
+/** How far ahead shifts are offered for swaps. */
+const SWAP_DAYS = 92;
+
+export function RotaPage({ id }: { id: string }) {
+    const t = useTranslation();
+    const roles = useInbox()?.roles;
+    const me = useClient().session.userId;
+    const [from, setFrom] = useState("");
+    const [open, setOpen] = useState<"editor" | "swap" | "note" | Period>();
+    const { value, error } = useResource(from, (api) => api.rota(id, from), REFRESH_MS);
+    const future = useResource(String(open === "swap"), async (api) =>
+        open === "swap" ? api.rota(id, "", SWAP_DAYS) : null,
+    );
+    const schedule = useLatest(value);
+    const close = () => setOpen(undefined);
+    if (!schedule)
+        return (
+            <AlertPage title={t("alerts.onCall")}>
+                <ErrorLine error={error} />
+            </AlertPage>
+        );
+    const { rota, note, now, inactive } = schedule;
+    if (open === "editor") return <RotaEditor id={id} initial={rota} onClose={close} />;
+    const canOverride = !!roles && (roles.planner || roles.officer);
+    const actions = (
+        <>
+            {schedule.on_duty.includes(me) && <Button onClick={() => setOpen("note")}>{t("onCall.note")}</Button>}
+            {me in schedule.names && <Button onClick={() => setOpen("swap")}>{t("onCall.askSwap")}</Button>}
+            {canOverride && (
+                <Button onClick={() => setOpen({ start: now, end: now + DAY_MS })}>{t("onCall.addOverride")}</Button>
+            )}
+            {roles?.planner && <Button onClick={() => setOpen("editor")}>{t("onCall.edit")}</Button>}
+        </>
+    );
+    return (
+        <AlertPage
+            title={<Name of={rota.name} />}
+            subtitle={<p className="sm muted">{t("onCall.timesIn", { zone: rota.zone })}</p>}
+            actions={actions}
+        >
+            <ErrorLine error={error ?? future.error} />
+            {inactive.length > 0 && (
+                <p className="al-note urgent">{t("onCall.inactive", { names: namesOf(schedule, inactive) })}</p>
+            )}
+            {note && (
+                <div className="al-note info">
+                    <b>
+                        {t("onCall.note")} · {namesOf(schedule, [note.by])}
+                    </b>
+                    <p className="al-lines">{note.text}</p>
+                </div>
+            )}
+            <Swaps id={id} schedule={schedule} />
+            <Week schedule={schedule} onMove={setFrom} onOverride={canOverride ? setOpen : undefined} />
+            {schedule.overrides.length > 0 && <Overrides id={id} schedule={schedule} canRemove={canOverride} />}
+            {typeof open === "object" && <OverrideDialog id={id} schedule={schedule} initial={open} onClose={close} />}
+            {future.value && <SwapDialog id={id} schedule={future.value} onClose={close} />}
+            {open === "note" && <NoteDialog id={id} schedule={schedule} onClose={close} />}
+        </AlertPage>
+    );
+}
+
+function Takeover({
+    schedule,
+    period,
+    person,
+    replaces,
+}: {
+    schedule: Schedule;
+    period: Period;
+    person: string;
+    replaces?: string | null;
+}) {
+    const t = useTranslation();
+    const name = namesOf(schedule, [person]);
+    return (
+        <>
+            <span className="sm muted">
+                {shiftFormat(useLanguage(), schedule.rota.zone).formatRange(period.start, period.end)}
+            </span>
+            <b>{replaces ? t("onCall.insteadOf", { name, other: namesOf(schedule, [replaces]) }) : name}</b>
+        </>
+    );
+}
+
+function Swaps({ id, schedule }: { id: string; schedule: Schedule }) {
+    const t = useTranslation();
+    const me = useClient().session.userId;
+    const action = useAlertAction();
+    return (
+        <>
+            {action.error && <ErrorText text={action.error} />}
+            {schedule.swaps
+                .filter((swap) => [swap.from, swap.to].includes(me))
+                .map((swap) => (
+                    <div key={swap.id} className="card al-box">
+                        <h2>{t(swap.to === me ? "onCall.askedYou" : "onCall.youAsked")}</h2>
+                        <ul className="oc-list">
+                            <li>
+                                <Takeover
+                                    schedule={schedule}
+                                    period={swap.give}
+                                    person={swap.to}
+                                    replaces={swap.from}
+                                />
+                            </li>
+                            {swap.take && (
+                                <li>
+                                    <Takeover
+                                        schedule={schedule}
+                                        period={swap.take}
+                                        person={swap.from}
+                                        replaces={swap.to}
+                                    />
+                                </li>
+                            )}
+                        </ul>
+                        <div className="row wrap">
+                            {swap.to === me && (
+                                <Button
+                                    variant="primary"
+                                    disabled={action.busy}
+                                    onClick={() => action.run((api) => api.acceptSwap(id, swap.id))}
+                                >
+                                    {t("onCall.accept")}
+                                </Button>
+                            )}
+                            <Button
+                                disabled={action.busy}
+                                onClick={() => action.run((api) => api.cancelSwap(id, swap.id))}
+                            >
+                                {t(swap.to === me ? "onCall.decline" : "onCall.takeBack")}
+                            </Button>
+                        </div>
+                    </div>
+                ))}
+        </>
+    );
+}
+
+function Overrides({ id, schedule, canRemove }: { id: string; schedule: Schedule; canRemove: boolean }) {
+    const t = useTranslation();
+    return (
+        <div className="card al-box">
+            <h2>{t("onCall.overrides")}</h2>
+            <ul className="oc-list">
+                {schedule.overrides.map((change) => (
+                    <li key={`${change.id} ${change.person}`}>
+                        <Takeover schedule={schedule} {...change} />
+                        {canRemove && (
+                            <ConfirmButton
+                                label={t("alerts.remove")}
+                                submit={(api) => api.removeOverride(id, change.id)}
+                            >
+                                {schedule.overrides
+                                    .filter((half) => half.id === change.id)
+                                    .map((half) => (
+                                        <Takeover key={half.person} schedule={schedule} {...half} />
+                                    ))}
+                            </ConfirmButton>
+                        )}
+                    </li>
+                ))}
+            </ul>
+        </div>
+    );
+}
