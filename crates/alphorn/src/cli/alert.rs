@@ -66,7 +66,7 @@ pub(crate) enum AlertRequest {
         /// Allow following and managing all alerts.
         #[arg(long)]
         officer: bool,
-        /// Allow editing templates.
+        /// Allow editing templates and rotas.
         #[arg(long)]
         planner: bool,
         /// Allow reading everything.
