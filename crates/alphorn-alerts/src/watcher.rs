@@ -160,7 +160,7 @@ impl<F: FnMut(&WatchState)> Watcher<F> {
             match probe::call_list(&self.settings, node).await {
                 Some(list) => self.state.call_list = list,
                 None => {
-                    tracing::warn!("could not fetch the call list: the source needs the format `watcher`")
+                    tracing::warn!("could not fetch the call list: the source needs the format `watcher`");
                 }
             }
         }
@@ -202,7 +202,13 @@ impl<F: FnMut(&WatchState)> Watcher<F> {
         let text = match problem {
             Problem::NotWorking => texts.not_working,
             Problem::Refused => texts.watcher_refused,
-            Problem::NoContact if probe::reaches_site(&self.settings).await => texts.down,
+            Problem::NoContact if probe::reaches_site(&self.settings).await => {
+                // The line may have come back between the two requests.
+                if probe::find_node(&self.settings).await != Err(Problem::NoContact) {
+                    return;
+                }
+                texts.down
+            }
             Problem::NoContact => texts.no_contact,
         };
         // Whoever may receive this message learns of the end of the outage, even after a crash.

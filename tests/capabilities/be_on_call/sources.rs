@@ -132,7 +132,7 @@ async fn a_token_does_no_more_than_the_person_who_created_it() {
 async fn a_missing_heartbeat_raises_an_alert_and_the_next_one_ends_it() {
     let (server, _providers, _officer, [anna]) = hospital("").await;
     add_source(&server, "daily", "--format heartbeat --heartbeat 86400").await;
-    let token = add_source(&server, "backup", "--format heartbeat --heartbeat 2").await;
+    let token = add_source(&server, "backup", "--format slack --heartbeat 2").await;
     let text = "CRITICAL: IT: No heartbeat: backup";
     wait_for_chat(&anna, text).await;
     report(&server, "backup", &token, "").await;

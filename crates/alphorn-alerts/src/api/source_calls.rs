@@ -81,7 +81,9 @@ async fn receive(
 ) -> Result<&'static str> {
     let (engine, format) = (&alerts.engine, stored.source.format);
     let mapping = stored.source.mapping.clone().unwrap_or_default();
-    let updates = if body.len() <= LARGE_BODY_BYTES {
+    let updates = if body.is_empty() && stored.source.heartbeat_seconds.is_some() {
+        Vec::new()
+    } else if body.len() <= LARGE_BODY_BYTES {
         parse_updates(format, &mapping, &body)?
     } else {
         let _turn = engine.wait_for_body_turn().await?;

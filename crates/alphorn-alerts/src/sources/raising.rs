@@ -52,7 +52,7 @@ pub(crate) async fn process(alerts: &Alerts, started: TimestampMs) -> Result<Nex
             match next_change(reader, &stored, started, now) {
                 Ok(change) => due.extend(change.map(|(aggregate, _)| (stored.id, aggregate))),
                 Err(error) => {
-                    tracing::warn!(source = stored.id, ?error, "could not process a source of alerts")
+                    tracing::warn!(source = stored.id, ?error, "could not process a source of alerts");
                 }
             }
         }
