@@ -3,6 +3,7 @@
 #![expect(clippy::unwrap_used, reason = "a failed helper function fails the test")]
 
 pub mod drill;
+pub mod watcher;
 
 use std::time::{Duration, Instant};
 

@@ -132,4 +132,5 @@ async fn only_planners_write_rotas_and_handovers_follow_the_clock_on_the_wall() 
         assert_eq!(Zone::named("UTC").unwrap().format(start), format!("{day} {utc}"));
     }
     assert!(run(&server, "oncall shifts icu --start 2024-03-31").await.contains("2024-03-31 03:00"));
+    assert!(run(&server, "oncall shifts icu --start 2024-03-30 --days 1").await.contains("2024-03-31 03:00"));
 }

@@ -1,6 +1,6 @@
 //! `alert-drill`: alerts many people while servers are killed, or measures how long that takes.
 
-use alphorn_tests::alerts::drill;
+use alphorn_tests::alerts::{drill, watcher};
 use clap::{Parser, ValueEnum};
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
@@ -11,6 +11,8 @@ enum Drill {
     Cluster,
     /// Measure delivery and answers, without faults.
     Measure,
+    /// Kill a whole cluster, and measure when `alphorn watch` reports that.
+    Watcher,
 }
 
 /// Send an alert, and check what arrives at a mail server, at SMS gateways and at Matrix clients.
@@ -29,6 +31,7 @@ async fn main() {
     match drill {
         Drill::Server => Box::pin(drill::kill_server(people.into())).await,
         Drill::Cluster => Box::pin(drill::kill_machines(people.into())).await,
+        Drill::Watcher => Box::pin(watcher::drill()).await,
         Drill::Measure => Box::pin(drill::measure(people.into())).await,
     }
     println!("passed");

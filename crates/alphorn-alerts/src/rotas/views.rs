@@ -19,11 +19,14 @@ use crate::{
     people::{Person, is_active},
     plan::check_range,
     principal::{Context, Principal},
-    schedule::{DAY_MS, Shift, Zone, days_from, layer_shifts, parse_day},
+    schedule::{DAY_MS, Shift, Zone, clip, days_from, layer_shifts, parse_day},
 };
 
 /// How far ahead the next handover is looked for.
 const NEXT_HANDOVER_MS: TimestampMs = 8 * DAY_MS;
+
+/// How far shifts are followed beyond the days that are shown, so that people replace and swap whole shifts.
+const MARGIN_MS: TimestampMs = 35 * DAY_MS;
 
 /// Who is on duty in one rota.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -97,15 +100,15 @@ pub struct Days {
     pub days: Option<usize>,
 }
 
-/// A rota with its shifts on some days. Shifts are cut at the first and the last midnight.
+/// A rota with its shifts on some days.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct Schedule {
     rota: Rota,
     /// The days. Those with a clock change are not 24 hours long.
     days: Vec<Period>,
-    /// Who is on duty, after all overrides.
+    /// Who is on duty, after all overrides. Shifts are whole, unless they reach more than 35 days beyond these days.
     shifts: Vec<Shift>,
-    /// The shifts of each layer, before overrides.
+    /// The shifts of each layer, before overrides, and cut at the first and the last midnight.
     layers: Vec<Vec<Shift>>,
     /// All overrides that have not ended.
     overrides: Vec<Override>,
@@ -142,7 +145,9 @@ fn schedule_of(
         .copied()
         .reduce(|first, last| Period { end: last.end, ..first })
         .ok_or_else(Refusal::internal)?;
-    let shifts = shifts(reader, &stored, within)?;
+    let around = Period { start: within.start.saturating_sub(MARGIN_MS), end: within.end + MARGIN_MS };
+    let mut shifts = shifts(reader, &stored, around)?;
+    shifts.retain(|shift| clip(shift.period, within).is_some());
     let layers = stored
         .rota
         .layers

@@ -8,6 +8,9 @@ import { cleanName } from "../../../model/names.ts";
 import { useClient } from "../../ClientContext.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 
+/** The server cuts shifts that reach this far beyond the week. */
+const MARGIN_MS = 35 * DAY_MS;
+
 export const namesOf = ({ names }: Schedule, people: readonly string[]): string =>
     people.map((user) => cleanName(names[user] ?? user, "—")).join(", ") || "—";
 
@@ -52,8 +55,8 @@ export function Week({ schedule, onMove, onOverride }: Props) {
                 {shifts.map(({ period, people, gap }) => (
                     <li key={period.start}>
                         <span className="sm muted">
-                            {period.start === week.start ? "…" : format.format(period.start)} –{" "}
-                            {period.end === week.end ? "…" : format.format(period.end)}
+                            {period.start <= week.start - MARGIN_MS ? "…" : format.format(period.start)} –{" "}
+                            {period.end >= week.end + MARGIN_MS ? "…" : format.format(period.end)}
                         </span>
                         <span className="row wrap">
                             <b>{namesOf(schedule, people)}</b>
@@ -85,7 +88,10 @@ function Chart({ schedule, week }: { schedule: Schedule; week: Period }) {
     const format = shiftFormat(language, rota.zone);
     const dayFormat = new Intl.DateTimeFormat(language, { timeZone: rota.zone, weekday: "short", day: "numeric" });
     const share = (ms: number) => `${(100 * ms) / (week.end - week.start)}%`;
-    const place = ({ start, end }: Period) => ({ left: share(start - week.start), width: share(end - start) });
+    const place = ({ start, end }: Period) => ({
+        left: share(Math.max(0, start - week.start)),
+        right: share(Math.max(0, week.end - end)),
+    });
     const row = (name: string, shifts: Schemas["Shift"][], index: number) => (
         <div key={index} className={index < 0 ? "oc-final" : "oc-layer"}>
             <Name of={name} className="ell" />
