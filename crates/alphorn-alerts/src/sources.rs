@@ -9,7 +9,7 @@ mod setup;
 use alphorn_model::{TimestampMs, integration::Source};
 
 pub use formats::{Update, parse_updates};
-pub(crate) use setup::{SignalList, signals};
+pub(crate) use setup::{SignalList, signals, signals_of_alert};
 pub use setup::{SourceList, SourceToken, delete, list, save};
 
 /// The key of the signal that a heartbeat is missing. All other keys are hashes.
@@ -17,7 +17,9 @@ const SILENCE: &str = "";
 
 /// Most new signals of one source within [`WINDOW_MS`].
 const SIGNALS_MAX: usize = 200;
-const WINDOW_MS: TimestampMs = 5 * 60_000;
+
+/// The period in which floods are measured, and the longest time for which a signal waits.
+pub(crate) const WINDOW_MS: TimestampMs = 5 * 60_000;
 
 /// How old the recorded call of a source can be before another one is recorded. A heartbeat is missing only after this
 /// time in addition to its interval.

@@ -119,6 +119,8 @@ pub struct Watcher<F> {
     /// When the last outage ended, or the watcher started.
     recovered_at: TimestampMs,
     successes: u32,
+    /// The problems of the current outage. A new one does not wait for the next reminder.
+    reported: BTreeSet<Problem>,
     refresh_at: Instant,
     pauses: HashMap<String, Pause>,
 }
@@ -134,6 +136,7 @@ impl<F: FnMut(&WatchState)> Watcher<F> {
             failing_since: None,
             recovered_at,
             successes: 0,
+            reported: BTreeSet::new(),
             refresh_at,
             pauses: HashMap::new(),
         }
@@ -153,7 +156,6 @@ impl<F: FnMut(&WatchState)> Watcher<F> {
     }
 
     async fn on_success(&mut self, node: &str) {
-        self.failing_since = None;
         self.successes = self.successes.saturating_add(1);
         if self.refresh_at <= Instant::now() {
             self.refresh_at = Instant::now() + self.settings.interval * REFRESH_INTERVALS;
@@ -167,6 +169,9 @@ impl<F: FnMut(&WatchState)> Watcher<F> {
         if self.successes < RECOVERY_CHECKS {
             return;
         }
+        // A single success does not count, or a server that keeps crashing would never be reported.
+        self.failing_since = None;
+        self.reported.clear();
         if self.state.outage_since.take().is_some() {
             tracing::info!("the server works again");
             self.recovered_at = self.settings.clock.now_ms();
@@ -190,8 +195,10 @@ impl<F: FnMut(&WatchState)> Watcher<F> {
             return;
         }
         if self.state.outage_since.is_none() {
-            self.pauses.clear();
             self.state.alerted.values_mut().for_each(|count| *count = 0);
+        }
+        if self.reported.insert(problem) {
+            self.pauses.clear();
         }
         let since = *self.state.outage_since.get_or_insert(now.saturating_sub(failing.as_secs() * 1_000));
         let due = self.due(self.state.call_list.at(now).chain(&self.settings.recipients));

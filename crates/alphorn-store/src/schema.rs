@@ -308,6 +308,11 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
          active INTEGER NOT NULL, signal TEXT NOT NULL",
     ),
     (
+        "alert_source_usage",
+        "channel INTEGER NOT NULL, hour INTEGER NOT NULL, sender TEXT NOT NULL, sent INTEGER NOT NULL, \
+         PRIMARY KEY (channel, hour, sender)",
+    ),
+    (
         "webhooks",
         "id TEXT PRIMARY KEY, webhook TEXT NOT NULL, salt TEXT NOT NULL, attempted_at INTEGER, error TEXT, \
          expired INTEGER NOT NULL",
@@ -423,6 +428,7 @@ CREATE INDEX IF NOT EXISTS alert_recipients_by_handle ON alert_recipients (alert
 CREATE INDEX IF NOT EXISTS alert_recipients_by_stage ON alert_recipients (alert, stage, user);
 CREATE INDEX IF NOT EXISTS alert_deliveries_due ON alert_deliveries (channel, priority, due, cause);
 CREATE INDEX IF NOT EXISTS alert_signals_by_source ON alert_signals (source, pos);
+CREATE INDEX IF NOT EXISTS alert_signals_by_alert ON alert_signals (alert, pos);
 CREATE INDEX IF NOT EXISTS alert_signals_by_key ON alert_signals (source, key, active, pos);
 CREATE INDEX IF NOT EXISTS alert_signals_active ON alert_signals (alert, source, pos) WHERE active = 1;
 CREATE INDEX IF NOT EXISTS rota_feeds_by_token ON rota_feeds (token_hash);

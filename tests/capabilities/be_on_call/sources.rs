@@ -60,6 +60,10 @@ async fn a_problem_is_alerted_once_survives_a_crash_and_ends_when_it_is_resolved
     })
     .await;
 
+    let token = add_source(&server, "cut", "--format alertmanager").await;
+    report(&server, "cut", &token, json!({ "alerts": [], "truncatedAlerts": 7 })).await;
+    wait_for_chat(&anna, "truncatedAlerts = 7").await;
+
     let options = "--format json --map title=/event/name --map key=/id --map status=/up --map resolved=true";
     let token = add_source(&server, "any", options).await;
     report(&server, "any", &token, json!({ "id": 7, "event": { "name": "Lift\nstuck" }, "up": false })).await;
@@ -72,10 +76,14 @@ async fn a_problem_is_alerted_once_survives_a_crash_and_ends_when_it_is_resolved
 
 #[tokio::test]
 async fn a_flood_becomes_one_summary_and_delays_nobody_else() {
-    let (server, providers, officer, [anna]) = hospital("").await;
+    let (server, providers, officer, [anna, ben]) = hospital("[alerts]\nmax_sms_per_day = 20").await;
     let token = add_source(&server, "am", "--format alertmanager").await;
     call(&server, "am", &token, disks("firing", 0..1_000)).await.expect_error(429, "M_LIMIT_EXCEEDED");
     wait_for_chat(&anna, "Disk 0 is full (+199)").await;
+    let inbox = anna.get(&format!("{ALERTS}/inbox")).await.expect_ok();
+    let signals = format!("{ALERTS}/{}/signals", inbox["entries"][0]["alert"]["id"].as_str().unwrap());
+    assert_eq!(anna.get(&signals).await.expect_ok()["signals"][0]["signal"]["title"], "Disk 199 is full");
+    ben.get(&signals).await.expect_status(404);
     report(&server, "am", &token, disks("resolved", 1..1_000)).await;
 
     let other = add_source(&server, "chat", "--format slack").await;
@@ -89,6 +97,9 @@ async fn a_flood_becomes_one_summary_and_delays_nobody_else() {
     raise(&officer, plan("Fire")).await;
     recipients(&providers, "Fire", 1).await;
     wait_for_chat(&anna, "Lift stuck").await;
+    recipients(&providers, "Lift stuck", 1).await;
+    assert_eq!(recipients(&providers, "Noise 1", 1).await, [number(0)]);
+    assert!(providers.sms.messages("Noise 2").is_empty(), "one source has a tenth of the budget");
     assert!(count(&anna, "Noise").await as u64 <= 3 + start.elapsed().as_secs() / 60);
     assert_eq!(count(&anna, "Disk").await, 1);
     report(&server, "am", &token, disks("resolved", 0..1)).await;
@@ -111,7 +122,8 @@ async fn a_token_does_no_more_than_the_person_who_created_it() {
     let token = anna.put(&path, source).await.expect_ok()["token"].as_str().unwrap().to_owned();
     let mut critical = plan("Failure of {what}");
     critical["steps"][0]["audience"][0]["id"] = "A department without people".into();
-    anna.put(&template, critical).await.expect_ok();
+    anna.put(&template, critical.clone()).await.expect_status(403);
+    officer.put(&template, critical).await.expect_ok();
     let body = json!({ "text": "the lift" });
     report(&server, "own", &token, &body).await;
     wait_for_chat(&anna, "URGENT: Failure of the lift").await;

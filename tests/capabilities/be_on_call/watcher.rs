@@ -28,6 +28,12 @@ async fn a_dead_server_is_reported_to_those_on_duty_even_after_a_restart_of_the_
     assert_eq!(recipients(&own, "chat.example.org: SERVER DOWN", 3).await, expected);
     server.start_again().await;
     assert_eq!(recipients(&own, "ALL CLEAR", 3).await, expected);
+
+    // A new problem does not wait for the reminder of the previous one.
+    add_source(&server, "watcher", "--format watcher --heartbeat 600 --renew").await;
+    recipients(&own, "NOT WATCHED", 3).await;
+    server.kill();
+    until("the second outage", async || own.sms.messages("SERVER DOWN").len() > 3).await;
 }
 
 #[tokio::test]

@@ -57,7 +57,7 @@ pub async fn drill() {
     let saved = officer.put(&format!("{ALERTS}/sources/watcher"), source).await.expect_ok();
     let addresses = [0, 1, 2].map(|index| nodes.node(index).address());
     configure(home.path(), &own, saved["token"].as_str().unwrap(), &addresses, neighbour.address(), "");
-    let mut watcher = start(&neighbour, home.path()).await;
+    let _watcher = start(&neighbour, home.path()).await;
     nodes.kill_machine(0);
     tokio::time::sleep(Duration::from_secs(70)).await;
     assert_eq!(own.sms.messages("").len(), 0);
@@ -66,8 +66,5 @@ pub async fn drill() {
         nodes.kill_machine(index);
         until(text, async || own.sms.messages(text).len() >= 2).await;
         println!("{text} after {:.0?}", killed.elapsed());
-        // Otherwise, the next message would be the reminder after five minutes.
-        watcher.kill().await.unwrap();
-        watcher = start(&neighbour, home.path()).await;
     }
 }

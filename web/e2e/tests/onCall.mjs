@@ -114,6 +114,11 @@ async function scene({ server, browser }) {
     await look(desk, "oncall-integrations");
     await desk.setViewportSize(PHONE);
     await look(desk, "oncall-phone-integrations");
+    await desk.setViewportSize(DESKTOP);
+    await open(desk, "IT: Disk full");
+    await press(desk, "All signals");
+    await desk.getByRole("dialog").getByText("Disk full").waitFor();
+    await look(desk, "oncall-signals");
 }
 
 export const tests = {

@@ -17,6 +17,12 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     let (source, webhook) = ("/sources/{source_id}", "/webhooks/{webhook_id}");
     api.on(Method::GET, "/sources", ("sources.listSources", "Lists the sources."), list_sources)
         .on(
+            Method::GET,
+            "/{alert_id}/signals",
+            ("sources.listAlertSignals", "Lists the signals of an alert. Also for its recipients."),
+            signals_of_alert,
+        )
+        .on(
             Method::PUT,
             source,
             ("sources.saveSource", "Creates or changes a source. For planners who can send its template."),
@@ -26,7 +32,7 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
         .on(
             Method::GET,
             "/sources/{source_id}/history",
-            ("sources.listSignals", "Lists the last signals of a source. For officers and auditors."),
+            ("sources.listSignals", "Lists the last 200 signals of a source. For officers and auditors."),
             signals,
         )
         .on(Method::GET, "/webhooks", ("webhooks.listWebhooks", "Lists the webhooks."), list_webhooks)
@@ -69,6 +75,10 @@ async fn delete_source(Request { session, path, .. }: Request<String>) -> Result
 
 async fn signals(Request { session, path, .. }: Request<String>) -> Result<SignalList> {
     Ok(sources::signals(&session.principal("alert overview")?, path).await?)
+}
+
+async fn signals_of_alert(Request { session, path, .. }: Request<String>) -> Result<SignalList> {
+    Ok(sources::signals_of_alert(&session.principal("alert overview")?, path).await?)
 }
 
 async fn list_webhooks(Request { session, .. }: Request) -> Result<WebhookList> {

@@ -23,13 +23,13 @@ use crate::{
     call_list::CallList,
     link::token_hash,
     service::Alerts,
-    sources::{intake, parse_updates},
+    sources::{WINDOW_MS, intake, parse_updates},
 };
 
 /// Larger bodies take so long to parse that other requests would wait for a thread.
 const LARGE_BODY_BYTES: usize = 16 << 10;
 
-/// If a step is this late, no node runs the followers.
+/// If a step or a summary is this late, no node runs the followers.
 const OVERDUE_MS: TimestampMs = 60_000;
 
 pub(super) fn add(mut api: ApiBuilder) -> ApiBuilder {
@@ -92,9 +92,12 @@ async fn receive(
     drop(body);
     intake::receive(engine, stored, updates).await?;
     if format == SourceFormat::Watcher {
-        let timers = engine.read(|reader| Ok(reader.alert_timers(1)?)).await?;
-        if timers.iter().any(|(_, due)| engine.now_ms().saturating_sub(*due) > OVERDUE_MS) {
-            return Err(Refusal::writes_unavailable("the steps of alerts are overdue").into());
+        let read = engine.read(|reader| {
+            let summary_due = reader.signal_waiting_since()?.map(|since| since + WINDOW_MS);
+            Ok(reader.alert_timers(1)?.into_iter().map(|(_, due)| due).chain(summary_due).min())
+        });
+        if read.await?.is_some_and(|due| engine.now_ms().saturating_sub(due) > OVERDUE_MS) {
+            return Err(Refusal::writes_unavailable("alerts are overdue").into());
         }
     }
     Ok("ok")

@@ -72,16 +72,23 @@ async fn change(session: Session, id: String, plan: Option<Plan>) -> Result<Empt
     let name = if plan.is_some() { "alerts.save_template" } else { "alerts.delete_template" };
     let (user, action) = (session.user(), AuditAction::new(session.actor(), name).on_target(&id));
     let decision = session.alerts.engine.decide(Aggregate::Server, move |reader| {
-        require(Access::of(reader, &user)?.can_edit_templates())?;
+        let access = Access::of(reader, &user)?;
+        require(access.can_edit_templates())?;
         let stored = reader.alert_template(&id)?;
         if stored == plan {
             return Ok((Vec::new(), Empty {}));
         }
         if let Some(plan) = &plan {
             check_plan(reader, &user, plan, stored.as_ref())?;
-        } else if let Some(using) = reader.alert_sources()?.iter().find(|stored| stored.source.template == id)
-        {
-            return Err(conflict(&format!("the source `{}` uses this template", using.id)).into());
+        }
+        // A source sends its template without a sender, so changing that is like changing the source.
+        for using in reader.alert_sources()?.iter().filter(|using| using.source.template == id) {
+            if plan.is_none() {
+                return Err(conflict(&format!("the source `{}` uses this template", using.id)).into());
+            }
+            require(
+                plan.iter().chain(&stored).all(|plan| access.can_edit_source(&using.source, plan.severity)),
+            )?;
         }
         if stored.is_none() && reader.alert_templates(TEMPLATES_MAX)?.len() == TEMPLATES_MAX {
             return Err(conflict("there are too many templates: delete some of them").into());

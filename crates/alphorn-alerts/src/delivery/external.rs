@@ -1,6 +1,6 @@
 //! Sending e-mail and text messages: within the channel's budget, and through the next provider if one fails.
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use alphorn_engine::ReadError;
 use alphorn_model::{
@@ -28,6 +28,10 @@ const PASSED_OVER_MS: TimestampMs = 5 * 60_000;
 
 /// The pause after a round in which all messages have to be tried again.
 const FAILURE_PAUSE: Duration = Duration::from_secs(1);
+
+/// Sources can use a quarter of the budget, and each of them a tenth, so that a noisy one silences nobody else.
+const ALL_SOURCES_DIVISOR: u32 = 4;
+const ONE_SOURCE_DIVISOR: u32 = 10;
 
 /// A message with its result so far.
 type Attempt = (Job, DeliveryOutcome);
@@ -69,17 +73,25 @@ fn read_batch(
     let route = settings.route(channel);
     let mut states = provider_states(reader, settings, channel, now)?;
     let mut used = reader.used_alert_budget(channel, now)?;
+    let mut by_source: HashMap<_, _> = reader.used_source_budgets(channel, now)?.into_iter().collect();
     let admit = |alert: &Alert, notice| {
         // Withdrawals are limited by the messages that they correct, and the duty officer receives one per alert.
         let budget = match is_emergency(&alert.plan, alert.drill) {
             _ if notice == Notice::Shortfall || is_withdrawal(alert, notice) => return Ok(()),
-            // Machines must not use up the budget that people need.
-            true if alert.is_from_source() => ordinary_budget(route).midpoint(route.messages_per_day_max),
             true => route.messages_per_day_max,
             false => ordinary_budget(route),
         };
         if used >= budget {
             return Err(DeliveryOutcome::OverBudget);
+        }
+        if alert.is_from_source() {
+            let share = |divisor| route.messages_per_day_max.div_ceil(divisor);
+            let all: u32 = by_source.values().sum();
+            let own = by_source.entry(alert.sender.clone()).or_default();
+            if all >= share(ALL_SOURCES_DIVISOR) || *own >= share(ONE_SOURCE_DIVISOR) {
+                return Err(DeliveryOutcome::OverBudget);
+            }
+            *own += 1;
         }
         used += 1;
         Ok(())

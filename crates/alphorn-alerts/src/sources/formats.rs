@@ -79,7 +79,16 @@ fn alertmanager(body: &Value) -> Result<Vec<Update>, Refusal> {
         let text = texts_at(alert, &["/labels/instance", "/annotations/description"]).join("\n");
         Update::new(&key, &title.unwrap_or_default(), &text, alert["status"] == "resolved")
     };
-    Ok(alerts.iter().map(update).collect())
+    // With `max_alerts`, Alertmanager only counts the rest. That comes first, so that it is not refused in a flood.
+    let truncated = body["truncatedAlerts"].as_u64().map(|count| {
+        Update::new(
+            &format!("truncated {}", body["groupKey"]),
+            &format!("Alertmanager: truncatedAlerts = {count}"),
+            "",
+            count == 0 || body["status"] == "resolved",
+        )
+    });
+    Ok(truncated.into_iter().chain(alerts.iter().map(update)).collect())
 }
 
 fn mapped(mapping: &Mapping, body: &Value) -> Result<Update, Refusal> {

@@ -7,6 +7,13 @@ use alphorn_model::{Aggregate, ErrorCode, Fact, Refusal, TimestampMs, fact::Sour
 use alphorn_store::{Reader, StoredSource};
 
 use super::{SIGNALS_MAX, SILENCE, WINDOW_MS, call_precision_ms, formats::Update};
+use crate::schedule::DAY_MS;
+
+/// After this many signals within a day, a source is throttled, so that it cannot fill the log.
+const DAILY_SIGNALS_MAX: usize = 2_000;
+
+/// Replaces [`SIGNALS_MAX`] for a source that is throttled.
+const THROTTLED_SIGNALS_MAX: usize = 5;
 
 /// Returns the source if it has a token with this hash. An unknown id cannot be told from a wrong token.
 pub(crate) fn authenticate(
@@ -52,7 +59,7 @@ fn decide(
     if !facts.is_empty() || stored.called_at.is_none_or(|at| now.abs_diff(at) >= call_precision_ms(source)) {
         facts.push(SourceFact::Called {});
     }
-    let (mut keys, mut new) = (HashSet::new(), Vec::new());
+    let (mut keys, mut new, mut repeated) = (HashSet::new(), Vec::new(), Vec::new());
     for Update { signal, is_resolved } in
         updates.iter().filter(|update| keys.insert(update.signal.key.clone()))
     {
@@ -60,15 +67,20 @@ fn decide(
             (Some(_), true) => facts.push(SourceFact::SignalResolved(signal.key.clone())),
             (Some(last), false)
                 if last.alert.is_none() || now < last.time + u64::from(source.repeat_seconds) * 1_000 => {}
-            (_, false) => new.push(signal),
+            (Some(_), false) => repeated.push(signal),
+            (None, false) => new.push(signal),
             (None, true) => {}
         }
     }
+    // Known problems must not crowd out unknown ones.
+    new.append(&mut repeated);
     if new.is_empty() {
         return Ok((facts, true));
     }
-    let recent = reader.recent_signals(id, SIGNALS_MAX)?;
-    let space = SIGNALS_MAX - recent.iter().filter(|signal| now.abs_diff(signal.time) < WINDOW_MS).count();
+    let is_throttled = reader.signal_time(id, DAILY_SIGNALS_MAX)?.is_some_and(|at| now.abs_diff(at) < DAY_MS);
+    let limit = if is_throttled { THROTTLED_SIGNALS_MAX } else { SIGNALS_MAX };
+    let recent = reader.recent_signals(id, limit)?;
+    let space = limit - recent.iter().filter(|signal| now.abs_diff(signal.time) < WINDOW_MS).count();
     let is_complete = new.len() <= space;
     facts.extend(new.into_iter().take(space).cloned().map(SourceFact::SignalReceived));
     Ok((facts, is_complete))

@@ -85,11 +85,20 @@ fn next_change(
     }
     for (index, (id, is_resolved)) in reader.open_source_alerts(&stored.id)?.into_iter().enumerate() {
         if is_resolved || index >= OPEN_ALERTS_MAX {
-            let texts = OnCallTexts::of(reader.alert(&id)?.ok_or_else(Refusal::internal)?.plan.language);
-            let note = if is_resolved { texts.resolved } else { texts.superseded }.to_owned();
-            let closed = AlertFact::Closed(Closure { ending: Ending::Ended, at: now, by: None, note });
-            let action = action("alerts.end", stored, &id);
-            return Ok(Some((Aggregate::Alert(id), vec![Fact::Alert(closed), audit(action)])));
+            let alert = reader.alert(&id)?.ok_or_else(Refusal::internal)?;
+            // An alert that makes space for newer ones expires, and the duty officer learns if answers are missing.
+            let report =
+                alert.next_step_at().filter(|_| !is_resolved).map(|_| AlertFact::ShortfallReported {});
+            let texts = OnCallTexts::of(alert.plan.language);
+            let (ending, note) = if is_resolved {
+                (Ending::Ended, texts.resolved)
+            } else {
+                (Ending::Expired, texts.superseded)
+            };
+            let closed = AlertFact::Closed(Closure { ending, at: now, by: None, note: note.to_owned() });
+            let mut facts: Vec<_> = report.into_iter().chain([closed]).map(Fact::Alert).collect();
+            facts.push(audit(action("alerts.end", stored, &id)));
+            return Ok(Some((Aggregate::Alert(id), facts)));
         }
     }
     if !is_silent(reader, stored, started, now)? {

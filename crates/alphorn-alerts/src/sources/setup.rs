@@ -8,7 +8,7 @@ use alphorn_model::{
     integration::{Signal, Source, SourceFormat, SourceGrant},
     secret,
 };
-use alphorn_store::Reader;
+use alphorn_store::{Reader, StoredSignal};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -111,7 +111,10 @@ pub async fn delete(principal: &Principal, id: String) -> Result<(), Refusal> {
         require(context.access.can_see_setup())?;
         let stored = reader.alert_source(&id)?.ok_or_else(|| Refusal::not_found("source not found"))?;
         authorise(reader, &context.access, &stored.source)?;
-        Ok(vec![Fact::Source(SourceFact::Deleted {}), audit(context.action("alerts.delete_source", &id))])
+        // Deleting has to work during a flood, too.
+        let dropped = reader.waiting_signals(&id, 2 * SIGNALS_MAX)?.len();
+        let action = context.action("alerts.delete_source", &id).with("dropped_signals", dropped);
+        Ok(vec![Fact::Source(SourceFact::Deleted {}), audit(action)])
     });
     decision.await
 }
@@ -177,22 +180,38 @@ struct ReceivedSignal {
     active: bool,
 }
 
-/// The last 200 signals, newest first.
+/// Signals, newest first.
 #[derive(Serialize, JsonSchema)]
 pub(crate) struct SignalList {
     signals: Vec<ReceivedSignal>,
 }
 
-pub(crate) async fn signals(principal: &Principal, id: String) -> Result<SignalList, Refusal> {
-    let read = principal.read(move |reader, context| {
-        require(context.access.can_see_all_alerts())?;
-        let signals = reader.recent_signals(&id, SIGNALS_MAX)?.into_iter().map(|stored| ReceivedSignal {
+impl SignalList {
+    fn of(signals: Vec<StoredSignal>) -> Self {
+        let signals = signals.into_iter().map(|stored| ReceivedSignal {
             signal: stored.signal,
             at: stored.time,
             alert: stored.alert,
             active: stored.is_active,
         });
-        Ok(SignalList { signals: signals.collect() })
+        Self { signals: signals.collect() }
+    }
+}
+
+pub(crate) async fn signals(principal: &Principal, id: String) -> Result<SignalList, Refusal> {
+    let read = principal.read(move |reader, context| {
+        require(context.access.can_see_all_alerts())?;
+        Ok(SignalList::of(reader.recent_signals(&id, SIGNALS_MAX)?))
+    });
+    read.await
+}
+
+pub(crate) async fn signals_of_alert(principal: &Principal, id: String) -> Result<SignalList, Refusal> {
+    let read = principal.read(move |reader, context| {
+        if reader.recipient(&id, &context.access.user)?.is_none() {
+            context.access.visible_alert(reader, &id)?;
+        }
+        Ok(SignalList::of(reader.signals_of_alert(&id)?))
     });
     read.await
 }

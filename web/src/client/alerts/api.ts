@@ -19,6 +19,8 @@ export type Template = Schemas["Template"];
 /** A request that is invalid, or does not fit the state of an alert. The message is that of the server. */
 export class Rejection extends Error {}
 
+export const isFromSource = (alert: Summary): boolean => alert.sender.user_id.startsWith("source:");
+
 const daysQuery = (from: string, days = 7): string => `?days=${days}${from && `&from=${from}`}`;
 
 export class AlertsApi {
@@ -74,6 +76,7 @@ export class AlertsApi {
 
     sources = () => this.#call<"SourceList">("GET", "/sources");
     signals = (id: string) => this.#call<"SignalList">("GET", apiPath`/sources/${id}/history`);
+    signalsOfAlert = (id: string) => this.#call<"SignalList">("GET", apiPath`/${id}/signals`);
     saveSource = (id: string, source: Schemas["Source"], renew: boolean) =>
         this.#call<"SourceToken">("PUT", apiPath`/sources/${id}?renew=${String(renew)}`, source);
     deleteSource = (id: string) => this.#call("DELETE", apiPath`/sources/${id}`);

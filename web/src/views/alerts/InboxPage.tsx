@@ -6,6 +6,7 @@ import { ErrorText } from "../ErrorLine.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { AlertHead, SentBy, AlertState } from "./AlertCard.tsx";
 import { AlertPage } from "./AlertPage.tsx";
+import { SignalsButton } from "./integrations/SignalsButton.tsx";
 import { useInboxStore, useInbox, useAlertAction, useSeen } from "./useAlerts.ts";
 
 export function InboxPage() {
@@ -50,6 +51,7 @@ function Entry({ entry }: { entry: InboxEntry }) {
                             {text}
                         </Button>
                     ))}
+                <SignalsButton alert={alert} />
                 <p role="status">
                     {answer && t("alerts.yourAnswer", { answer: alert.answers[answer.choice - 1] ?? "" })}
                 </p>

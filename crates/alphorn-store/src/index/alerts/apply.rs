@@ -144,6 +144,8 @@ fn end_attempt(write: &Write<'_>, key: &DeliveryKey, outcome: DeliveryOutcome) -
     let is_exempt = key.channel != Channel::Chat && matches!(key.notice, Notice::Closure | Notice::Shortfall);
     if is_exempt && outcome == DeliveryOutcome::Sent {
         providers::record_exemption(write, key.channel)?;
+    } else if key.channel != Channel::Chat && outcome == DeliveryOutcome::Sent {
+        providers::record_source_use(write, key.channel, &key.alert)?;
     }
     if key.notice != Notice::Alert {
         return Ok(());

@@ -1,6 +1,6 @@
 //! The health of mail servers and SMS gateways, and how much they were used.
 
-use alphorn_model::{TimestampMs, alert::Channel};
+use alphorn_model::{TimestampMs, alert::Channel, integration::SOURCE_PREFIX};
 
 use crate::{Reader, Result, index::Write};
 
@@ -37,6 +37,12 @@ impl Reader<'_> {
         let sql = "SELECT max(0, coalesce(sum(iif(provider = ?2, -sent, sent)), 0)) FROM alert_usage \
                    WHERE channel = ?1 AND hour >= ?3";
         Ok(self.one(sql, (channel as u8, EXEMPT, day_before(now)), |row| row.get(0))?.unwrap_or(0))
+    }
+
+    /// Returns how many of these messages each source has caused, by the sender of its alerts.
+    pub fn used_source_budgets(&self, channel: Channel, now: TimestampMs) -> Result<Vec<(String, u32)>> {
+        let sql = "SELECT sender, sum(sent) FROM alert_source_usage WHERE channel = ?1 AND hour >= ?2 GROUP BY sender";
+        self.all(sql, (channel as u8, day_before(now)), |row| Ok((row.get(0)?, row.get(1)?)))
     }
 
     /// Returns what is known about a provider.
@@ -86,6 +92,17 @@ pub(super) fn record_use(
 /// Notes that a message which was sent needs no budget, so that it does not use up the reserve for critical alerts.
 pub(super) fn record_exemption(write: &Write<'_>, channel: Channel) -> Result<()> {
     add_usage(write, channel, EXEMPT, 1, 0)
+}
+
+/// Counts a message against the budget of a source, if its alert is from one.
+pub(super) fn record_source_use(write: &Write<'_>, channel: Channel, alert: &str) -> Result<()> {
+    let sql = "INSERT INTO alert_source_usage SELECT ?1, ?2, sender, 1 FROM alerts \
+               WHERE id = ?3 AND instr(sender, ?4) = 1 ON CONFLICT DO UPDATE SET sent = sent + 1";
+    if write.run(sql, (channel as u8, write.time / HOUR_MS, alert, SOURCE_PREFIX))? > 0 {
+        let sql = "DELETE FROM alert_source_usage WHERE channel = ?1 AND hour < ?2";
+        write.run(sql, (channel as u8, day_before(write.time)))?;
+    }
+    Ok(())
 }
 
 fn add_usage(write: &Write<'_>, channel: Channel, provider: &str, sent: u32, failed: u32) -> Result<()> {

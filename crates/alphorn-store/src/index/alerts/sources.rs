@@ -9,6 +9,9 @@ use alphorn_model::{
 use super::{from_json, to_json};
 use crate::{Reader, Result, index::Write};
 
+/// How long signals are kept. No repetition looks back further.
+const HISTORY_MS: TimestampMs = 32 * 24 * 3_600_000;
+
 const SOURCES: &str = "SELECT id, source, permission, expected_since, called_at FROM alert_sources";
 const SIGNALS: &str = "SELECT pos, time, signal, alert, active FROM alert_signals";
 
@@ -95,6 +98,25 @@ impl Reader<'_> {
         self.all(&format!("{SIGNALS} INDEXED BY alert_signals_active {filter}"), (source, limit), signal)
     }
 
+    /// Returns when the oldest signal that waits for an alert was received.
+    pub fn signal_waiting_since(&self) -> Result<Option<TimestampMs>> {
+        let sql = "SELECT min(time) FROM alert_signals INDEXED BY alert_signals_active WHERE active = 1 AND alert IS NULL";
+        Ok(self.one(sql, [], |row| row.get::<_, Option<TimestampMs>>(0))?.flatten())
+    }
+
+    /// Returns the signals of an alert, newest first.
+    pub fn signals_of_alert(&self, alert: &str) -> Result<Vec<StoredSignal>> {
+        let sql = format!("{SIGNALS} INDEXED BY alert_signals_by_alert WHERE alert = ?1 ORDER BY pos DESC");
+        self.all(&sql, [alert], signal)
+    }
+
+    /// Returns the time of the signal of a source that has `newer` signals after it.
+    pub fn signal_time(&self, source: &str, newer: usize) -> Result<Option<TimestampMs>> {
+        let sql = "SELECT time FROM alert_signals INDEXED BY alert_signals_by_source WHERE source = ?1 \
+                   ORDER BY pos DESC LIMIT 1 OFFSET ?2";
+        self.one(sql, (source, newer), |row| row.get(0))
+    }
+
     /// Returns the ids of the open alerts of a source, newest first, and whether all their signals are resolved.
     pub fn open_source_alerts(&self, source: &str) -> Result<Vec<(String, bool)>> {
         let sql = "SELECT a.id, NOT EXISTS (SELECT 1 FROM alert_signals s INDEXED BY alert_signals_active \
@@ -135,10 +157,16 @@ pub(in crate::index) fn apply_source(write: &Write<'_>, fact: &SourceFact) -> Re
             "UPDATE alert_sources SET expected_since = ?2, called_at = ?2 WHERE id = ?1",
             (subject, write.time),
         )?,
-        SourceFact::SignalReceived(signal) => write.run(
-            "INSERT OR REPLACE INTO alert_signals VALUES (?1, ?2, ?3, ?4, NULL, 1, ?5)",
-            (write.pos.0, subject, &signal.key, write.time, to_json(signal)?),
-        )?,
+        SourceFact::SignalReceived(signal) => {
+            // Each new signal removes more old ones than it adds, including those of deleted sources.
+            let sql = "DELETE FROM alert_signals WHERE time < ?1 AND active = 0 \
+                       AND pos IN (SELECT pos FROM alert_signals ORDER BY pos LIMIT 20)";
+            write.run(sql, [write.time.saturating_sub(HISTORY_MS)])?;
+            write.run(
+                "INSERT OR REPLACE INTO alert_signals VALUES (?1, ?2, ?3, ?4, NULL, 1, ?5)",
+                (write.pos.0, subject, &signal.key, write.time, to_json(signal)?),
+            )?
+        }
         SourceFact::SignalResolved(key) => write.run(
             "UPDATE alert_signals INDEXED BY alert_signals_by_key SET active = 0 \
              WHERE source = ?1 AND key = ?2 AND active = 1",

@@ -1,6 +1,6 @@
 /** The live board of an alert, with the actions of its sender and of officers. */
 import { useState } from "react";
-import type { Board } from "../../../client/alerts/api.ts";
+import { isFromSource, type Board } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
 import { Field } from "../../../design/Field.tsx";
 import { useClient } from "../../ClientContext.ts";
@@ -8,6 +8,7 @@ import { ErrorLine } from "../../ErrorLine.tsx";
 import { Link } from "../../Link.tsx";
 import { useTranslation } from "../../useTranslation.ts";
 import { SeverityIcon, AlertTitle, SentBy } from "../AlertCard.tsx";
+import { SignalsButton } from "../integrations/SignalsButton.tsx";
 import { AlertPage } from "../AlertPage.tsx";
 import { TakenSteps } from "../StepList.tsx";
 import { Freshness, Figures, Departments, Curve } from "./Figures.tsx";
@@ -30,7 +31,7 @@ export function BoardPage({ id }: { id: string }) {
             </AlertPage>
         );
     const { alert } = board;
-    const responsible = alert.sender.user_id.startsWith("source:") ? board.duty_officer : alert.sender;
+    const responsible = isFromSource(alert) ? board.duty_officer : alert.sender;
     const canManage = !!roles && (roles.officer || (roles.sender !== null && responsible.user_id === session.userId));
     return (
         <AlertPage
@@ -43,6 +44,7 @@ export function BoardPage({ id }: { id: string }) {
                 <p className="grow al-text" dir="auto">
                     {alert.text}
                 </p>
+                <SignalsButton alert={alert} />
                 <Freshness at={at} />
             </div>
             <Figures board={board} at={at} />

@@ -2,14 +2,13 @@
 import { useState } from "react";
 import type { Schemas } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
-import { Dialog } from "../../../design/Dialog.tsx";
 import { exactTime } from "../../../model/time.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
-import { Link } from "../../Link.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { SecretField } from "../SecretField.tsx";
 import { ConfirmButton } from "../controls.tsx";
 import { useInbox, useResource } from "../useAlerts.ts";
+import { SignalsDialog } from "./SignalsDialog.tsx";
 import { FORMAT_LABELS, SourceDialog, type IssuedToken } from "./SourceDialog.tsx";
 
 type Status = Schemas["SourceStatus"];
@@ -101,34 +100,13 @@ function SourceCard({
                     </ConfirmButton>
                 )}
             </div>
-            {showing && <Signals id={id} onClose={() => setShowing(false)} />}
+            {showing && (
+                <SignalsDialog
+                    title={t("onCall.signals")}
+                    load={(api) => api.signals(id)}
+                    onClose={() => setShowing(false)}
+                />
+            )}
         </div>
-    );
-}
-
-function Signals({ id, onClose }: { id: string; onClose: () => void }) {
-    const t = useTranslation();
-    const language = useLanguage();
-    const { value, error } = useResource(id, (api) => api.signals(id), REFRESH_MS);
-    return (
-        <Dialog title={t("onCall.signals")} closeLabel={t("shell.close")} onClose={onClose}>
-            <ErrorLine error={error} />
-            {value?.signals.length === 0 && <p className="muted">{t("onCall.noSignals")}</p>}
-            {value?.signals.map(({ signal, at, alert, active }) => (
-                <div key={`${at} ${signal.key}`} className={`al-note ${active ? "urgent" : "offline"}`}>
-                    <b>
-                        {alert ? (
-                            <Link to={{ page: "alerts", section: "board", item: alert }}>{signal.title}</Link>
-                        ) : (
-                            signal.title
-                        )}
-                    </b>
-                    <p className="sm al-lines">{signal.text}</p>
-                    <p className="sm">
-                        {exactTime(at, language)} · {t(active ? "alerts.open" : "alerts.ended")}
-                    </p>
-                </div>
-            ))}
-        </Dialog>
     );
 }
