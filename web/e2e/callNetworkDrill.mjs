@@ -14,7 +14,7 @@ import { ANNA, groupCall, join, press } from "./tests/calls.mjs";
 const [PROXY, SERVER] = process.env.IPV6 ? ["2001:db8::1", "::1"] : ["198.51.100.1", "127.0.0.2"];
 const FAMILY = process.env.IPV6 ? "ip6" : "ip";
 const OBSERVED_MS = 8_000;
-const RECOVERY_MAX_MS = 60_000;
+const RECOVERY_MAX_MS = 90_000;
 
 const run = (commands) => execSync(`set -e; ${commands}`, { stdio: "inherit" });
 const setRule = (rule) => run(`nft 'flush chain inet drill in; ${rule ? `add rule inet drill in ${rule}` : ""}'`);

@@ -55,7 +55,7 @@ impl Budget {
 }
 
 /// Returns the SSRC if this is RTP, and neither another protocol (RFC 7983) nor RTCP (RFC 5761, section 4).
-fn stream_of(datagram: &[u8]) -> Option<u32> {
+pub(crate) fn stream_of(datagram: &[u8]) -> Option<u32> {
     let &[first, second, .., a, b, c, d] = datagram.first_chunk::<12>()?;
     let is_rtp = (128..192).contains(&first) && !(64..96).contains(&(second & 0x7f));
     is_rtp.then_some(u32::from_be_bytes([a, b, c, d]))

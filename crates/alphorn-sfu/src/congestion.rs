@@ -7,7 +7,7 @@ use std::time::Duration;
 pub(crate) const SAMPLE_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The error correction of Opus hides smaller losses.
-const LOSS_MAX: f32 = 0.2;
+const LOSS_MAX: f64 = 0.2;
 
 /// A line with a large buffer delays packets instead of losing them.
 const ROUND_TRIP_MAX: Duration = Duration::from_millis(1_500);
@@ -35,6 +35,8 @@ pub(crate) struct Sample {
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Congestion {
     packets: u32,
+    /// The same with padding and retransmissions, if they are known.
+    all_packets: u32,
     has_video: bool,
     /// Consecutive bad samples: all, and those without video.
     bad_samples: u32,
@@ -50,11 +52,19 @@ impl Congestion {
         self.has_video |= is_video;
     }
 
+    /// Counts any packet that the loss refers to.
+    pub(crate) const fn count_transmission(&mut self) {
+        self.all_packets = self.all_packets.saturating_add(1);
+    }
+
     /// Evaluates the packets since the last sample.
     pub(crate) fn add_sample(&mut self, sample: Sample) {
         let (packets, has_video) = (std::mem::take(&mut self.packets), std::mem::take(&mut self.has_video));
+        // Probes for more bandwidth may be lost, and not all clients confirm them.
+        let others = std::mem::take(&mut self.all_packets).saturating_sub(packets);
+        let lost = f64::from(sample.loss.unwrap_or(0.0)) * f64::from(packets + others) - f64::from(others);
         let is_bad = packets >= PACKETS_MIN
-            && (sample.loss >= Some(LOSS_MAX) || sample.round_trip >= Some(ROUND_TRIP_MAX));
+            && (lost >= LOSS_MAX * f64::from(packets) || sample.round_trip >= Some(ROUND_TRIP_MAX));
         self.bad_samples = if is_bad { self.bad_samples + 1 } else { 0 };
         self.bad_voice_samples = if is_bad && !has_video { self.bad_voice_samples + 1 } else { 0 };
         self.samples_since_thin += 1;

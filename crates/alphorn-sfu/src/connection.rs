@@ -14,7 +14,7 @@ use str0m::net::{Protocol, Receive, TcpType};
 use str0m::rtp::Ssrc;
 use str0m::{Candidate, Event, IceCreds, Input, Output, Reason, Rtc, RtcConfig};
 
-use crate::budget::Budget;
+use crate::budget::{Budget, stream_of};
 use crate::codec::Forwarded;
 use crate::congestion::{Congestion, SAMPLE_INTERVAL, Sample};
 use crate::dependency_descriptor;
@@ -283,11 +283,24 @@ impl Connection {
                     return Ok(());
                 }
                 Output::Transmit(packet) => {
+                    if stream_of(&packet.contents).is_some() {
+                        self.downlink.count_transmission();
+                        // str0m pads to at least 40 kbit/s, which a thin line cannot carry.
+                        if self.downlink.is_thin() && !self.is_voice(&packet.contents) {
+                            continue;
+                        }
+                    }
                     sent.push_back((Route::new(packet.proto, packet.destination), packet.contents.into()));
                 }
                 Output::Event(event) => events.push(event),
             }
         }
+    }
+
+    /// Returns whether an RTP packet has the payload type of a voice.
+    fn is_voice(&self, packet: &[u8]) -> bool {
+        let payload_type = packet.get(1).map(|byte| Pt::from(byte & 0x7f));
+        self.slots.iter().any(|slot| !slot.is_video && slot.payload_type == payload_type)
     }
 
     fn note(&mut self, event: &Event) {

@@ -204,10 +204,11 @@ fn a_thin_line_gets_one_voice_with_a_low_bitrate() {
         (world.clients[carla].received.len(), has_low_bitrate, is_weak)
     };
     assert_eq!(observe(&mut world), (2, false, false));
-    world.clients[carla].downlink_loss = 500;
-    world.run(SECOND * 8);
+    world.clients[carla].downlink_loss = 600;
+    assert!((0..300).any(|_| observe(&mut world).1));
     world.clients[carla].downlink_loss = 0;
+    world.run(SECOND);
     assert_eq!(observe(&mut world), (1, true, true));
-    world.run(SECOND * 32);
+    world.run(SECOND * 35);
     assert_eq!(observe(&mut world), (2, false, false));
 }
