@@ -4,7 +4,7 @@
 use alphorn_model::{EventId, OwnedEventId, Position, Relation as Reference};
 
 use super::{
-    Write, media, search,
+    Write, media, search, sticky_events,
     timeline::{Head, WITHDRAWN, mark},
 };
 use crate::{Reader, Result};
@@ -252,6 +252,7 @@ fn withdraw(write: &Write<'_>, nid: i64, event_id: &str, pos: Position, redactio
     write.run("INSERT INTO redactions VALUES (?1, ?2) ON CONFLICT DO NOTHING", (event_id, redaction.0))?;
     mark(write, nid, event_id, pos, WITHDRAWN)?;
     media::delete_uses(write, event_id, pos)?;
+    sticky_events::forget(write, nid, pos)?;
     search::forget(write, pos)
 }
 
