@@ -97,6 +97,11 @@ describe("past calls", () => {
         ];
         expect(pastCalls(events, ME).map(({ outcome }) => outcome)).toEqual(["missed", "declined", "answered", "made"]);
     });
+
+    it("stays missed when the user calls back", () => {
+        const events = [join(NADIA, 1), ring(NADIA, 2), leave(NADIA, 3), join(ME, 4), ring(ME, 5)];
+        expect(pastCalls(events, ME).map(({ outcome }) => outcome)).toEqual(["missed", "made"]);
+    });
 });
 
 describe("what others send", () => {

@@ -141,16 +141,25 @@ export interface PastCall {
 /** The calls that the events of a room contain, oldest first. The events have to be in their order. */
 export function pastCalls(events: readonly CallEvent[], me: string): PastCall[] {
     const calls: PastCall[] = [];
+    const participants = new Set<string>();
+    // Joining after everybody has left starts a new call, and does not answer the last one.
+    let running: PastCall | undefined;
     for (const event of events) {
         const invitation = parseInvitation(event);
         if (invitation) {
             const { eventId, caller, at, video } = invitation;
             calls.push({ eventId, caller, at, video, outcome: caller === me ? "made" : "missed" });
+            running = calls.at(-1);
             continue;
+        }
+        if (parseCallMember(event)) participants.add(event.sender);
+        else if (event.type === CALL_MEMBER || event.type === STICKY_CALL_MEMBER) {
+            participants.delete(event.sender);
+            if (participants.size === 0) running = undefined;
         }
         if (event.sender !== me) continue;
         const declined = declinedInvitation(event);
-        const call = declined ? calls.find((one) => one.eventId === declined) : calls.at(-1);
+        const call = declined ? calls.find((one) => one.eventId === declined) : running;
         if (call?.outcome !== "missed") continue;
         if (declined) call.outcome = "declined";
         else if (parseCallMember(event)) call.outcome = "answered";

@@ -177,7 +177,14 @@ export type Row =
 const GROUP_MS = 5 * 60 * 1000;
 const STATE_EVENTS_GROUP_MAX = 50;
 /** In a direct chat, the other state events say nothing that both do not know. */
-const SHOWN_IN_DIRECT_CHATS: readonly StateChange["kind"][] = ["left", "rejected", "removed", "banned", "upgraded"];
+const SHOWN_IN_DIRECT_CHATS: readonly StateChange["kind"][] = [
+    "left",
+    "rejected",
+    "removed",
+    "banned",
+    "upgraded",
+    "called",
+];
 
 /**
  * Adds date lines and the "new" line, and groups messages of one sender. `readUpTo`: the last event before the "new" line.

@@ -1,4 +1,4 @@
-/** State events. Several in a row are collapsed to one line. */
+/** State events. Several in a row are collapsed to one line, unless the last one is a call. */
 import { Info, Lock, Phone, type LucideIcon } from "lucide-react";
 import { useState } from "react";
 import type { StateEventItem } from "../../model/timeline.ts";
@@ -60,7 +60,7 @@ function Line({ item }: { item: StateEventItem }) {
 export function StateEvents({ items }: { items: readonly StateEventItem[] }) {
     const t = useTranslation();
     const [open, setOpen] = useState(false);
-    if (items.length > SHOWN_MAX && !open) {
+    if (items.length > SHOWN_MAX && !open && items.at(-1)?.change.kind !== "called") {
         return (
             <div className="sys">
                 <Info className="i s" aria-hidden="true" />
