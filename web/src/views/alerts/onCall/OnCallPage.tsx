@@ -41,7 +41,7 @@ function Overview() {
             }
         >
             <ErrorLine error={error} />
-            {value?.rotas.length === 0 && <EmptyState title={t("onCall.noRotas")} />}
+            {value?.rotas.length === 0 && <EmptyState title={t("onCall.noRotas")}>{t("onCall.noRotasWhy")}</EmptyState>}
             <div className="al-tiles">
                 {value?.rotas.map((duty) => (
                     <DutyCard key={duty.id} duty={duty} />
