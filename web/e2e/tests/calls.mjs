@@ -111,7 +111,7 @@ async function takeTurns(a, b) {
     await a.hover(".call-control.talk");
     await a.mouse.down();
     await b.waitForSelector('.call-status:has-text("Anna Meier is speaking.")');
-    await b.focus(".call");
+    await b.focus('.call-control:has-text("More")');
     await b.keyboard.down("Space");
     await b.waitForSelector('.call-control.talk:has-text("Wait")');
     await until("Anna has her turn", () => hears(b, ANNA.hz));
@@ -177,7 +177,11 @@ export const tests = {
         await b.waitForSelector(".call-hand", { state: "detached" });
 
         await press(a, "Share");
-        await press(b, "Mute");
+        await b.focus(".call");
+        for (const label of ["Muted", "Mute", "Muted"]) {
+            await b.keyboard.press("m");
+            await b.waitForSelector(`.call-control:text-is("${label}")`);
+        }
         await b.click('button[aria-label="Pin Anna Meier"]');
         await world.server.kill();
         await b.waitForSelector('.call[data-status="reconnecting"]');
@@ -256,5 +260,7 @@ export const tests = {
         await b.click('nav.rail a:has-text("Calls")');
         await b.waitForSelector('.call-list li.missed:has-text("Anna Meier")');
         assert.equal(await b.locator(".call-list li.declined").count(), 1);
+        await b.click(".call-list li.missed a");
+        await b.waitForSelector('.sys:has-text("Anna Meier")');
     }),
 };

@@ -23,7 +23,7 @@ const ENDS: Partial<Record<DisconnectReason, ConnectionEnd>> = {
 /** Even a silent microphone sends a packet every 400 ms. */
 const AUDIBLE_MS = 500;
 const CHECK_INTERVAL_MS = 500;
-/** The server confirms voice packets at once. After so many checks without any packet from it, the path is broken. */
+/** The server confirms voice packets at once. After this number of checks without any packet from it, the path is broken. */
 const UNANSWERED_CHECKS_MAX = 5;
 
 const CHANGES = [

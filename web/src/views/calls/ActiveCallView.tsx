@@ -41,6 +41,7 @@ export function ActiveCallView({ call }: { call: ActiveCall }) {
         if (!small) screen.current?.focus();
         return small ? () => floatingWindow.getSnapshot()?.close() : leaveFullScreen;
     }, [small]);
+    useEffect(() => (small ? undefined : disableCoveredPage()), [small]);
     const floating = useStore(floatingWindow);
     const mini = <MiniCall call={call} state={state} words={words} />;
     return (
@@ -70,7 +71,10 @@ export function ActiveCallView({ call }: { call: ActiveCall }) {
                         onLayout={setLayout}
                         onFullScreen={toggleFullScreen}
                     />
-                    <CallStage participants={state.participants} layout={layout} />
+                    <CallStage
+                        participants={state.participants.filter((one) => one.own || state.status !== "ended")}
+                        layout={layout}
+                    />
                     <p className="call-status" role="status">
                         {words}
                     </p>
@@ -80,6 +84,15 @@ export function ActiveCallView({ call }: { call: ActiveCall }) {
             )}
         </>
     );
+}
+
+/** Keeps keyboards and screen readers out of the page behind the call. Returns a function that undoes this. */
+function disableCoveredPage(): () => void {
+    const parts = document.querySelectorAll<HTMLElement>(".app > :is(nav, main, aside, [data-region])");
+    for (const part of parts) part.inert = true;
+    return () => {
+        for (const part of parts) part.inert = false;
+    };
 }
 
 /** The whole page fills the screen, because menus are outside the element of the call. */

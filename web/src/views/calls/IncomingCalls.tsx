@@ -16,7 +16,7 @@ import { router } from "../router.ts";
 import { showError } from "../showError.ts";
 import { Trans } from "../Trans.tsx";
 import { useTranslation } from "../useTranslation.ts";
-import { startCall, useCalls } from "./callsOf.ts";
+import { joinAtOnce, startCall, useCalls } from "./callsOf.ts";
 import { lobby } from "./callView.ts";
 import { ring } from "./ringtone.ts";
 
@@ -88,7 +88,11 @@ function IncomingCard({ call }: { call: IncomingCall }) {
                 )}
             </h2>
             <div className="call-answers">
-                <Button variant="primary" size="big" onClick={() => startCall(calls, call.roomId, false)}>
+                <Button
+                    variant="primary"
+                    size="big"
+                    onClick={() => (call.rings ? joinAtOnce : startCall)(calls, call.roomId, false)}
+                >
                     <Phone className="i" aria-hidden="true" />
                     {t(call.rings ? "calls.answer" : "calls.join")}
                 </Button>

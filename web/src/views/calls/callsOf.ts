@@ -26,6 +26,12 @@ export const useCalls = (): Calls => callsOf(useClient());
 export function startCall(calls: Calls, roomId: string, camera: boolean): void {
     minimised.set(false);
     if (!deviceChoice.getSnapshot().checked) return lobby.set({ roomId, camera });
+    joinAtOnce(calls, roomId, camera);
+}
+
+/** Joins without the check of the devices, for example because a caller is waiting. */
+export function joinAtOnce(calls: Calls, roomId: string, camera: boolean): void {
+    minimised.set(false);
     lobby.set(null);
     calls.join(roomId, { microphone: true, camera }).catch(showError);
 }

@@ -13,11 +13,13 @@ export function useCallKeys(call: ActiveCall, on: boolean): void {
             const target = event.target as Element;
             if (event.ctrlKey || event.metaKey || event.altKey || event.repeat || target.closest(TYPING)) return;
             const { microphone, camera, screen } = call.getSnapshot();
+            // With push-to-talk, Enter presses the other buttons.
+            const spaceButtons = call.talk.getSnapshot().enabled ? ".talk" : "button";
             if (event.key === "m") void call.setMicrophone(!microphone);
             else if (event.key === "v") void call.setCamera(!camera);
             else if (event.key === "s") void call.setScreen(!screen);
             else if (event.key === "h") call.gestures.toggleHand().catch(showError);
-            else if (event.key === " " && !microphone && !target.closest("button")) {
+            else if (event.key === " " && !microphone && !target.closest(spaceButtons)) {
                 talking = true;
                 void call.setMicrophone(true);
             } else return;
@@ -28,8 +30,10 @@ export function useCallKeys(call: ActiveCall, on: boolean): void {
             talking = false;
             void call.setMicrophone(false);
         };
-        const released = ({ key }: KeyboardEvent): void => {
-            if (key === " ") stopTalking();
+        const released = (event: KeyboardEvent): void => {
+            if (event.key !== " " || !talking) return;
+            event.preventDefault();
+            stopTalking();
         };
         // A window without the focus does not learn that the key was released.
         addEventListener("blur", stopTalking);

@@ -1,7 +1,7 @@
 /** Keyboard shortcuts that work on all pages. */
 import { useEffect } from "react";
 import { isUnread } from "../../model/roomSummary.ts";
-import type { Page, Route } from "../../model/route.ts";
+import type { Route } from "../../model/route.ts";
 import { useClient } from "../ClientContext.ts";
 import { redirectTyping } from "../composer/composerFocus.ts";
 import { quickSwitcherOpen, shortcutsOpen } from "../quickSwitcher/quickSwitcherStore.ts";
@@ -9,7 +9,7 @@ import { togglePanel } from "../roomPanel/panelState.ts";
 import { router } from "../router.ts";
 import type { AlphornClient } from "../../client/client.ts";
 
-const PAGES: readonly Page[] = ["chats", "alerts", "approvals", "calls", "people", "admin"];
+const PAGES = ["chats", "alerts", "approvals", "calls", "people", "admin"] as const;
 
 export function isTextField(target: EventTarget | null): boolean {
     return (
@@ -53,7 +53,7 @@ export function useKeyboardShortcuts(route: Route): void {
             } else if (event.altKey && !ctrl && /^[1-6]$/.test(event.key)) {
                 handled();
                 const page = PAGES[Number(event.key) - 1];
-                if (page === "chats" || page === "alerts" || page === "people" || page === "admin") router.go({ page });
+                if (page && page !== "approvals") router.go({ page });
             } else if (ctrl && event.key.toLowerCase() === "k") {
                 handled();
                 quickSwitcherOpen.set(true);
@@ -74,7 +74,7 @@ export function useKeyboardShortcuts(route: Route): void {
                 shortcutsOpen.set(true);
             } else if (event.key === "Escape" && route.page === "chats" && route.panel && !event.defaultPrevented) {
                 router.go({ page: "chats", room: route.room });
-            } else redirectTyping(event);
+            } else if (!document.querySelector(".call")) redirectTyping(event);
         };
         addEventListener("keydown", press);
         return () => removeEventListener("keydown", press);
