@@ -50,7 +50,15 @@ fn build(profile_dir: &Path) -> Result<(), String> {
     };
     let target_dir = profile_dir.parent().ok_or_else(|| format!("{profile_dir:?} has no parent"))?;
     let cargo = environment("CARGO").unwrap_or_else(|| "cargo".to_owned());
-    let output = Command::new(cargo)
+    let mut command = Command::new(cargo);
+    // Cargo has described the running package in these variables. `ring` and all that depends on it would be compiled
+    // again whenever they change.
+    for (name, _) in std::env::vars_os() {
+        if ["CARGO_PKG_", "CARGO_MANIFEST_"].iter().any(|start| name.to_string_lossy().starts_with(start)) {
+            command.env_remove(name);
+        }
+    }
+    let output = command
         // This selection has the same features as `cargo test --workspace`, so nothing is compiled twice.
         .args(["build", "--quiet", "--workspace", "--examples", "--bin", "alphorn", "--profile", profile])
         .arg("--target-dir")

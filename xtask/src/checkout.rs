@@ -40,6 +40,14 @@ impl Checkout {
     pub(crate) fn cargo(&self) -> Command {
         let program = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
         let mut command = Command::new(program);
+        // Cargo has described the running package in these variables. `ring` and all that depends on it would be compiled
+        // again whenever they change.
+        for (name, _) in std::env::vars_os() {
+            if ["CARGO_PKG_", "CARGO_MANIFEST_"].iter().any(|start| name.to_string_lossy().starts_with(start))
+            {
+                command.env_remove(name);
+            }
+        }
         command.current_dir(&self.root);
         command
     }
