@@ -76,7 +76,9 @@ pub(super) async fn seal(client: &Client, remote: &RemoteStream) -> Result<bool,
     if info.config.sealed {
         return Ok(false);
     }
-    let config = Config { sealed: true, ..info.config };
+    // NATS changes these settings when it seals a stream. Without them, it refuses the second of two simultaneous requests.
+    let config =
+        Config { sealed: true, deny_delete: true, deny_purge: true, allow_rollup: false, ..info.config };
     let sealed = tokio::time::timeout(RESPONSE_TIMEOUT, remote.context(client).update_stream(config)).await;
     sealed.map_err(|_| "it does not respond".to_owned())?.map_err(|error| error.to_string())?;
     Ok(true)
