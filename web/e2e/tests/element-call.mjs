@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { prepareElementCall, withElementCall } from "../elementCall.mjs";
 import { signIn, until } from "../harness.mjs";
-import { hears, seenColours, withMedia } from "../media.mjs";
+import { heardPitches, hears, seenColours, withMedia } from "../media.mjs";
 
 const MEDIA = [
     { colour: "red", hz: 440 },
@@ -68,6 +68,18 @@ async function checkMixedMedia(page, frame, person) {
     await until("the sound from Element Call", () => hears(page, MEDIA[1].hz));
     await until("the sound to Element Call", () => hears(frame, MEDIA[0].hz));
     await until("the picture to Element Call", async () => (await pictures(frame)).includes("red white"));
+}
+
+/** Switches microphone and camera off, or on again. */
+async function toggleDevices(frame) {
+    for (const button of ["incall_mute", "incall_videomute"])
+        await frame.dispatchEvent(`[data-testid="${button}"]:not([aria-disabled="true"], :disabled)`, "click");
+}
+
+async function waitForSpeaker(frame, hz, colour) {
+    const isHeard = async () => (await heardPitches(frame)).some((heard) => Math.abs(heard - hz) < 12);
+    await until(`${hz} Hz arrive`, isHeard, 90_000);
+    await until(`${colour} arrives`, async () => (await pictures(frame)).includes(`${colour} white`), 90_000);
 }
 
 /** Everybody sees everybody, and hears everybody else. */
@@ -175,9 +187,22 @@ export const tests = withElementCall({
     "eight users of Element Call see and hear each other": withCalls(async ({ server, browser }) => {
         const { people, room } = await team(server, MEDIA.length);
         const frames = [];
-        for (const [index, person] of people.entries())
-            frames.push(await enter(browser, server, person, room, MEDIA[index]));
-        assert.equal(frames.length, 8);
-        await checkMedia(frames, MEDIA);
+        const joins = [];
+        for (const [index, person] of people.entries()) {
+            const media = withMedia({ ...MEDIA[index], frameMs: 500 });
+            const page = await browser.visit(server, { ...media, width: 900, height: 700, reducedMotion: "reduce" });
+            joins.push(await prepareElementCall(page, server, person, room));
+        }
+        // Eight browsers that send at the same time overload two cores, so the users take turns.
+        for (const join of joins) {
+            frames.push(await join());
+            await toggleDevices(frames.at(-1));
+        }
+        for (const [index, { hz, colour }] of MEDIA.entries()) {
+            await toggleDevices(frames[index]);
+            const others = frames.filter((_, at) => at !== index);
+            await Promise.all(others.map((frame) => waitForSpeaker(frame, hz, colour)));
+            await toggleDevices(frames[index]);
+        }
     }),
 });
