@@ -37,7 +37,7 @@ struct SendQuery {
     /// The server sends the event after so many milliseconds. Specification: MSC4140, in its older form.
     #[serde(rename = "org.matrix.msc4140.delay")]
     delay_ms: Option<u64>,
-    /// The event is sticky for so many milliseconds. Specification: MSC4354.
+    /// The time for which the event is sticky, in milliseconds. Specification: MSC4354.
     #[serde(rename = "org.matrix.msc4354.sticky_duration_ms")]
     sticky_duration_ms: Option<u64>,
 }
