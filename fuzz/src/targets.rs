@@ -3,6 +3,7 @@
 mod alert_source;
 mod alert_text;
 mod api;
+mod approval_proof;
 mod call;
 mod canary;
 mod canonical_json;
@@ -42,6 +43,7 @@ pub const ALL: &[Target] = &[
     media_name::TARGET,
     media_thumbnail::TARGET,
     link_preview::TARGET,
+    approval_proof::TARGET,
     search_term::TARGET,
     alert_source::TARGET,
     alert_text::TARGET,

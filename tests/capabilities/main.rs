@@ -10,6 +10,7 @@ mod administer_registration_tokens;
 mod administer_rooms;
 mod administer_server;
 mod alert_people;
+mod approve_requests;
 mod audit_log;
 mod back_up_keys;
 mod be_on_call;

@@ -28,6 +28,8 @@ pub enum Topic {
     User(Arc<str>),
     /// The upload of a media file, by its id.
     Media(Arc<str>),
+    /// Changes of an approval policy and its requests, by its id.
+    Approvals(Arc<str>),
 }
 
 impl Topic {
@@ -165,6 +167,7 @@ impl Notifier {
             Aggregate::Room(id) => self.notify(&Topic::room(id)),
             Aggregate::User(id) => self.notify(&Topic::user(id)),
             Aggregate::Media(id) => self.notify(&Topic::media(id)),
+            Aggregate::Approvals(id) => self.notify(&Topic::Approvals(id.as_str().into())),
             _ => {}
         }
         for fact in &record.facts {

@@ -4,6 +4,7 @@
 mod account;
 mod administration;
 mod alert;
+mod approval;
 mod delayed_event;
 mod directory;
 mod group;
@@ -20,6 +21,7 @@ use serde::{Deserialize, Serialize};
 pub use account::{AccountFact, FollowUp};
 pub use administration::{Actor, AdministrationFact, AuditAction};
 pub use alert::{AlertFact, AlertProgressFact, AlertSetupFact, DeliveryKey, NewRecipient};
+pub use approval::ApprovalFact;
 pub use delayed_event::{DelayedEvent, DelayedEventFact};
 pub use directory::DirectoryFact;
 pub use group::GroupFact;
@@ -58,6 +60,9 @@ pub enum Fact {
     /// About groups of people (aggregate: the server). These facts are written only when groups are used, because older
     /// versions of this program cannot read them.
     Group(GroupFact),
+    /// About approvals (aggregate: the policy, or the list of key officers). These facts are written only when approvals
+    /// are used, because older versions of this program cannot read them.
+    Approval(ApprovalFact),
     /// About an alert (aggregate: the alert). This and the next two kinds of facts are written only when alerts are used,
     /// because older versions of this program cannot read them.
     Alert(AlertFact),

@@ -3,6 +3,7 @@
 //! here.
 
 pub mod alert;
+pub mod approval;
 pub mod error;
 pub mod fact;
 pub mod ids;

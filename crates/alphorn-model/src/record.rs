@@ -28,6 +28,8 @@ pub enum Aggregate {
     Server,
     /// A cluster node, by its number: its heartbeats.
     Node(u32),
+    /// An approval policy with its requests, or the list of key officers with the confirmed keys, by its id.
+    Approvals(String),
     /// An alert, by its id.
     Alert(String),
     /// Messages and answers of all alerts. These records have no precondition, and do not conflict with steps.
@@ -49,6 +51,7 @@ impl Aggregate {
             Self::Media(_) => "media",
             Self::Server => "server",
             Self::Node(_) => "node",
+            Self::Approvals(_) => "approvals",
             Self::Alert(_) => "alert",
             Self::AlertProgress => "alert_progress",
             Self::Rota(_) => "rota",
@@ -66,6 +69,7 @@ impl Aggregate {
             Self::Media(id) => format!("m{id}"),
             Self::Server => "s".to_owned(),
             Self::Node(number) => format!("n{number}"),
+            Self::Approvals(id) => format!("v{id}"),
             Self::Alert(id) => format!("l{id}"),
             Self::AlertProgress => "p".to_owned(),
             Self::Rota(id) => format!("o{id}"),

@@ -4,6 +4,7 @@
 pub mod account_data;
 pub mod accounts;
 pub mod alerts;
+pub mod approvals;
 pub mod audit;
 pub mod backups;
 pub mod delayed_events;
@@ -74,6 +75,7 @@ pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Resul
         Aggregate::Room(id)
         | Aggregate::User(id)
         | Aggregate::Alias(id)
+        | Aggregate::Approvals(id)
         | Aggregate::Media(id)
         | Aggregate::Alert(id)
         | Aggregate::Rota(id)
@@ -109,6 +111,7 @@ pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Resul
             Fact::Log(fact) => epochs::apply(&write, fact)?,
             Fact::Recovery(fact) => recovery::apply(&write, fact)?,
             Fact::DelayedEvent(fact) => delayed_events::apply(&write, fact)?,
+            Fact::Approval(fact) => approvals::apply(&write, fact)?,
             Fact::Group(fact) => groups::apply(&write, fact)?,
             Fact::Alert(fact) => alerts::apply_alert(&write, fact)?,
             Fact::AlertProgress(fact) => alerts::apply_progress(&write, fact)?,

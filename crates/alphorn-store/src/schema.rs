@@ -233,6 +233,34 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
         "invitations",
         "user TEXT PRIMARY KEY, code_hash TEXT NOT NULL, expires_at INTEGER NOT NULL, log_out INTEGER NOT NULL",
     ),
+    // --- approvals
+    (
+        "approval_documents",
+        "id TEXT PRIMARY KEY, version INTEGER NOT NULL, suspended INTEGER NOT NULL, proposal TEXT NOT NULL",
+    ),
+    (
+        "approval_versions",
+        "id TEXT NOT NULL, version INTEGER NOT NULL, document TEXT NOT NULL, PRIMARY KEY (id, version)",
+    ),
+    ("approval_keys", "user TEXT PRIMARY KEY, confirmation TEXT NOT NULL"),
+    // `open_until` is 0 after a request was decided, withdrawn or cancelled.
+    (
+        "approvals",
+        "id TEXT PRIMARY KEY, pos INTEGER NOT NULL, policy TEXT NOT NULL, owner TEXT NOT NULL, \
+         open_until INTEGER NOT NULL, state TEXT NOT NULL, submission TEXT NOT NULL",
+    ),
+    (
+        "approval_decisions",
+        "id TEXT NOT NULL, pos INTEGER NOT NULL, decision TEXT NOT NULL, PRIMARY KEY (id, pos)",
+    ),
+    (
+        "approval_people",
+        "user TEXT NOT NULL, pos INTEGER NOT NULL, id TEXT NOT NULL, PRIMARY KEY (user, pos)",
+    ),
+    (
+        "approval_turns",
+        "id TEXT NOT NULL, user TEXT NOT NULL, expires_at INTEGER NOT NULL, PRIMARY KEY (id, user)",
+    ),
     // --- alerts
     (
         "alerts",
@@ -365,6 +393,10 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
 const WITH_ROW_ID: &[&str] = &[
     "account_data",
     "alerts",
+    "approval_decisions",
+    "approval_documents",
+    "approval_versions",
+    "approvals",
     "audit",
     "backups",
     "dehydrated_devices",
@@ -436,6 +468,9 @@ CREATE INDEX IF NOT EXISTS webhook_deliveries_due ON webhook_deliveries (webhook
 CREATE INDEX IF NOT EXISTS webhook_deliveries_by_time ON webhook_deliveries (webhook, time);
 CREATE INDEX IF NOT EXISTS profiles_by_work ON profiles (key, value, user)
     WHERE key IN ('io.alphorn.department', 'io.alphorn.role') AND length(value) < 300;
+CREATE INDEX IF NOT EXISTS approvals_by_position ON approvals (pos);
+CREATE INDEX IF NOT EXISTS approvals_open ON approvals (policy, open_until, owner);
+CREATE INDEX IF NOT EXISTS approval_turns_by_user ON approval_turns (user, expires_at);
 CREATE INDEX IF NOT EXISTS audit_by_actor ON audit (actor, entry);
 CREATE INDEX IF NOT EXISTS audit_by_target ON audit (target, entry);
 CREATE INDEX IF NOT EXISTS audit_by_action ON audit (action, entry);

@@ -1,6 +1,7 @@
 //! Definition of the command line.
 
 mod alert;
+mod approvals;
 mod on_call;
 
 use std::net::IpAddr;
@@ -12,6 +13,7 @@ use crate::config::Flag;
 use crate::log_server::token::Token;
 
 pub(crate) use alert::{AlertCommand, AlertRequest, Closing};
+pub(crate) use approvals::{ApprovalsCommand, VerifyOptions};
 pub(crate) use on_call::{ChangeOptions, RotaRequest, SourceRequest, WebhookRequest};
 
 /// A Matrix homeserver in a single program.
@@ -76,6 +78,9 @@ pub(crate) enum Command {
     Webhook(WebhookRequest),
     /// Watch a server from another machine, and alert people when it fails.
     Watch,
+    /// Verify proofs of approvals.
+    #[command(subcommand)]
+    Approvals(ApprovalsCommand),
     /// Manage registration tokens.
     #[command(subcommand)]
     Token(TokenCommand),

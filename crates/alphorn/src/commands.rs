@@ -2,6 +2,7 @@
 //! runs.
 
 mod alert;
+mod approvals;
 mod archive;
 mod backup;
 mod cluster;
@@ -28,6 +29,7 @@ use crate::control_socket::client;
 use crate::data_dir::DataDir;
 
 pub(crate) use alert::alert;
+pub(crate) use approvals::{approval_token, verify_approval};
 pub(crate) use backup::backup;
 pub(crate) use cluster::cluster;
 pub(crate) use doctor::doctor;
@@ -63,6 +65,13 @@ fn execute(config: &Config, request: ControlRequest) -> anyhow::Result<Value> {
     let outcome =
         backend::run_stopped(&folder, config, async |engine| handle(engine, passwords, request).await);
     Ok(outcome??)
+}
+
+/// `alphorn approvals reset-officers`
+pub(crate) fn reset_officers(config: &Config, output: Output) -> anyhow::Result<()> {
+    output.print(&execute(config, ControlRequest::ResetOfficers)?, |_| {
+        "The key officers were removed. An administrator can now propose new ones.\n".to_owned()
+    })
 }
 
 /// Requests all pages of a list, and joins them.

@@ -56,6 +56,8 @@ pub(crate) enum ControlRequest {
         /// Whether the account becomes an administrator.
         admin: bool,
     },
+    /// Removes the key officers of approvals.
+    ResetOfficers,
     /// Lists groups of people.
     GroupList {
         /// The last group of the previous page.

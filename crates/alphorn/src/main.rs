@@ -42,7 +42,7 @@ use std::process::ExitCode;
 use anyhow::Context as _;
 use clap::{CommandFactory as _, Parser as _};
 
-use cli::{Cli, ClusterCommand, Command, ConfigCommand, LogCommand, StoreCommand};
+use cli::{ApprovalsCommand, Cli, ClusterCommand, Command, ConfigCommand, LogCommand, StoreCommand};
 use commands::Output;
 use config::Environment;
 use services::Services;
@@ -72,6 +72,12 @@ fn run(cli: &Cli) -> anyhow::Result<()> {
         Command::Man { dir } => man_pages(dir),
         Command::Config(ConfigCommand::Reference) => print(&config::reference_page()),
         Command::Config(ConfigCommand::Check) => check_config(cli),
+        Command::Approvals(ApprovalsCommand::Verify(options)) => {
+            commands::verify_approval(Output { json: cli.common.json }, options)
+        }
+        Command::Approvals(ApprovalsCommand::Token) => {
+            commands::approval_token(Output { json: cli.common.json })
+        }
         Command::Serve(_) => {
             os::configure_allocator();
             let mut loaded = load(cli)?;
@@ -108,6 +114,9 @@ fn administer(cli: &Cli) -> anyhow::Result<()> {
         Command::Webhook(request) => commands::webhook(&config, output, request),
         Command::Watch => commands::watch(&config),
         Command::Token(command) => commands::token(&config, output, command),
+        Command::Approvals(ApprovalsCommand::ResetOfficers { yes: true }) => {
+            commands::reset_officers(&config, output)
+        }
         Command::Audit(command) => commands::audit(&config, output, command),
         Command::Room(command) => commands::room(&config, output, command),
         Command::Store(StoreCommand::Rebuild) => commands::rebuild(&config, output),

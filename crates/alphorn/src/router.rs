@@ -61,6 +61,10 @@ pub(crate) fn router(
     });
     let routes = routes(media, machine, &connections, calls, outgoing::link_previews(config)?);
     let routes = routes.merge(alphorn_alerts::routes(alerts));
+    let routes = routes.merge(alphorn_approvals::routes(alphorn_approvals::Settings {
+        base_url: app.config().public_base_url.clone(),
+        language: config.alerts.language,
+    }));
     let routes = match members {
         Some(members) => alphorn_cluster::reject_when_fenced(routes, members.state()),
         None => routes,
@@ -151,6 +155,8 @@ fn rates(config: &Config, clock: Arc<dyn Clock>) -> RateLimits {
         ("rota swap", Rate { per_second: 1.0 / 300.0, burst: 20.0 }),
         ("rota calendar", Rate { per_second: 1.0 / 30.0, burst: 20.0 }),
         ("unknown delay", Rate { per_second: 10.0, burst: 1_000.0 }),
+        ("approval query", Rate { per_second: 10.0, burst: 300.0 }),
+        ("approval change", Rate { per_second: 0.2, burst: 200.0 }),
         ("link preview", Rate { per_second: 0.2, burst: 30.0 }),
         // Each request for lost history concerns several people.
         ("recovery", Rate { per_second: 1.0 / 600.0, burst: 10.0 }),

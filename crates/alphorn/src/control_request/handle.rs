@@ -36,6 +36,7 @@ pub(crate) async fn handle(engine: &Engine, passwords: &Passwords, request: Cont
         ControlRequest::UserDeactivate { name } => deactivate(engine, &name).await,
         ControlRequest::UserList { after } => list_users(engine, after).await,
         ControlRequest::UserAdmin { name, admin } => change_rights(engine, &name, admin).await,
+        ControlRequest::ResetOfficers => alphorn_approvals::reset_officers(engine).await.map(|()| json!({})),
         ControlRequest::GroupList { after } => list_groups(engine, after).await,
         ControlRequest::GroupMembers { group, add, remove, create } => {
             change_group(engine, group, &add, &remove, create).await

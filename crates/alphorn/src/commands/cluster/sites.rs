@@ -146,6 +146,7 @@ fn describe(record: &LostRecord) -> Value {
         Aggregate::User(id) => ("user", id.as_str()),
         Aggregate::Alias(id) => ("alias", id.as_str()),
         Aggregate::Media(id) => ("media", id.as_str()),
+        Aggregate::Approvals(id) => ("approvals", id.as_str()),
         Aggregate::Server => ("server", ""),
         Aggregate::Node(_) => ("node", ""),
         Aggregate::Alert(id) => ("alert", id.as_str()),

@@ -1,0 +1,144 @@
+//! The endpoints for requesters, approvers and auditors.
+
+use alphorn_engine::ReadError;
+use alphorn_http::{Result, openapi::Empty};
+use alphorn_model::approval::{Content, Jws, Message, State, Submission};
+use http::Method;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::call::{ApiBuilder, Person, done};
+use crate::{
+    context::Context,
+    requests::{self, Details, policy_of},
+};
+
+const PAGE: usize = 30;
+const INBOX_MAX: usize = 100;
+
+pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
+    let one = "/requests/{request_id}";
+    api.on(
+        Method::GET,
+        "/inbox",
+        ("requests.getInbox", "Lists the requests that wait for your decision."),
+        inbox,
+    )
+    .on(
+        Method::GET,
+        "/requests",
+        ("requests.listRequests", "Lists the requests that concern you. Auditors see all."),
+        list,
+    )
+    .on(Method::GET, one, ("requests.getRequest", "Returns a request with its proof."), get)
+    .on(Method::PUT, one, ("requests.ask", "Makes a request that this device has signed."), ask)
+    .on(Method::DELETE, one, ("requests.withdraw", "Withdraws your open request."), withdraw)
+    .on(
+        Method::PUT,
+        &format!("{one}/decision"),
+        ("requests.decide", "Adds a decision that this device has signed."),
+        decide,
+    )
+}
+
+/// A request in a list.
+#[derive(Serialize, JsonSchema)]
+struct Summary {
+    id: String,
+    /// Its position on the log.
+    position: u64,
+    state: State,
+    policy_name: String,
+    /// The payload of the request, in base64url.
+    payload: String,
+    message: Option<Message>,
+    content: Option<Content>,
+}
+
+fn summaries(context: &Context<'_>, ids: &[String]) -> Result<Vec<Summary>, ReadError> {
+    let summary = |id: &String| {
+        let stored = context.access.visible_request(context.reader, id, context.now)?;
+        let Submission { id, policy_name, request: Jws { payload, .. }, message, content, .. } =
+            stored.submission;
+        Ok(Summary {
+            id,
+            position: stored.position,
+            state: stored.state,
+            policy_name,
+            payload,
+            message,
+            content,
+        })
+    };
+    ids.iter().map(summary).collect()
+}
+
+/// What waits for a person.
+#[derive(Serialize, JsonSchema)]
+struct Inbox {
+    /// Whether this server has key officers, or a proposal for them.
+    in_use: bool,
+    /// The 100 requests that expire first.
+    requests: Vec<Summary>,
+}
+
+async fn inbox(Person(principal, ()): Person<()>, _: Empty, _: Empty) -> Result<Inbox> {
+    let read = principal.read(|context| {
+        let ids = context.reader.approvals_waiting_for(&context.access.caller, context.now, INBOX_MAX)?;
+        Ok(Inbox {
+            in_use: !context.reader.approval_document_ids()?.is_empty(),
+            requests: summaries(context, &ids)?,
+        })
+    });
+    Ok(read.await?)
+}
+
+#[derive(Deserialize, JsonSchema)]
+struct PageQuery {
+    /// `next` of the previous page.
+    from: Option<u64>,
+}
+
+/// A page of requests, newest first.
+#[derive(Serialize, JsonSchema)]
+struct RequestList {
+    requests: Vec<Summary>,
+    next: Option<u64>,
+}
+
+async fn list(Person(principal, ()): Person<()>, query: PageQuery, _: Empty) -> Result<RequestList> {
+    let read = principal.read(move |context| {
+        let user = (!context.access.is_auditor).then_some(context.access.caller.as_str());
+        let ids =
+            context.reader.approvals_before(user, query.from.unwrap_or(i64::MAX.unsigned_abs()), PAGE)?;
+        let requests = summaries(context, &ids)?;
+        Ok(RequestList { next: requests.get(PAGE - 1).map(|last| last.position), requests })
+    });
+    Ok(read.await?)
+}
+
+async fn get(Person(principal, id): Person, _: Empty, _: Empty) -> Result<Details> {
+    Ok(principal.read(move |context| requests::details(context, &id)).await?)
+}
+
+/// The request of a person.
+#[derive(Deserialize, JsonSchema)]
+struct NewRequest {
+    request: Jws,
+    message: Message,
+}
+
+async fn ask(Person(principal, id): Person, _: Empty, body: NewRequest) -> Result<Empty> {
+    let change = principal.change(policy_of(&id), move |context| {
+        requests::ask_as_person(context, &id, &body.request, &body.message)
+    });
+    done(change.await)
+}
+
+async fn decide(Person(principal, id): Person, _: Empty, decision: Jws) -> Result<Empty> {
+    done(principal.change(policy_of(&id), move |context| requests::decide(context, &id, &decision)).await)
+}
+
+async fn withdraw(Person(principal, id): Person, _: Empty, _: Empty) -> Result<Empty> {
+    done(principal.change(policy_of(&id), move |context| requests::withdraw(context, &id)).await)
+}

@@ -1,0 +1,164 @@
+//! JSON Web Signatures with Ed25519 (RFC 7515, RFC 9864), and the chain from an identity key to a device key.
+
+use std::collections::BTreeMap;
+
+use alphorn_engine::ReadError;
+use alphorn_model::{
+    Refusal,
+    approval::{Jws, KeyChain, Signature, SignedKey},
+    json,
+};
+use base64::{
+    Engine as _,
+    engine::{
+        GeneralPurpose,
+        general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD},
+    },
+};
+use ed25519_dalek::VerifyingKey;
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde_json::Value;
+use sha2::{Digest as _, Sha256};
+
+/// The longest encoded header. A user id has at most 255 bytes.
+const HEADER_BYTES_MAX: usize = 512;
+
+/// Why a proof, or a part of it, is not valid.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct Flaw(pub(crate) &'static str);
+
+impl From<Flaw> for ReadError {
+    fn from(flaw: Flaw) -> Self {
+        Refusal::invalid_param(flaw.0).into()
+    }
+}
+
+const MALFORMED: Flaw = Flaw("the data does not have the expected format");
+
+pub(crate) const fn ensure(holds: bool, otherwise: &'static str) -> Result<(), Flaw> {
+    if holds { Ok(()) } else { Err(Flaw(otherwise)) }
+}
+
+/// Returns the SHA-256 hash of a text, in lower-case hexadecimal digits.
+#[must_use]
+pub fn sha256(text: &str) -> String {
+    format!("{:x}", Sha256::digest(text))
+}
+
+pub(crate) fn is_hash(text: &str) -> bool {
+    text.len() == 64 && text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
+}
+
+/// Parses JSON that has exactly the fields of `T`, each of them once, so that all programs read the same values.
+pub(crate) fn parse<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<T, Flaw> {
+    let value: T = json::parse(bytes).or(Err(MALFORMED))?;
+    let original: Value = json::parse(bytes).or(Err(MALFORMED))?;
+    if serde_json::to_value(&value).is_ok_and(|known| known == original) { Ok(value) } else { Err(MALFORMED) }
+}
+
+/// Reads a payload or header, without checking a signature.
+pub(crate) fn decode<T: Serialize + DeserializeOwned>(encoded: &str) -> Result<T, Flaw> {
+    parse(&URL_SAFE_NO_PAD.decode(encoded).or(Err(MALFORMED))?)
+}
+
+pub(crate) fn encode(value: &impl Serialize) -> Result<String, Flaw> {
+    Ok(URL_SAFE_NO_PAD.encode(serde_json::to_vec(value).or(Err(MALFORMED))?))
+}
+
+/// What a signature is for. It is signed, too, so that no signature can be used for something else.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    Officers,
+    Policy,
+    Key,
+    Request,
+    Decision,
+}
+
+impl Purpose {
+    const fn as_str(self) -> &'static str {
+        match self {
+            Self::Officers => "alphorn-officers",
+            Self::Policy => "alphorn-policy",
+            Self::Key => "alphorn-key",
+            Self::Request => "alphorn-request",
+            Self::Decision => "alphorn-decision",
+        }
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+struct Header {
+    alg: String,
+    typ: String,
+    kid: String,
+}
+
+/// Returns the person whom a signature names, without checking it.
+pub(crate) fn signer(signature: &Signature) -> Result<String, Flaw> {
+    Ok(decode::<Header>(&signature.protected)?.kid)
+}
+
+pub(crate) fn only_signature(jws: &Jws) -> Result<&Signature, Flaw> {
+    match jws.signatures.as_slice() {
+        [signature] => Ok(signature),
+        _ => Err(Flaw("expected exactly one signature")),
+    }
+}
+
+/// Checks a signature, and returns who made it. Devices sign requests and decisions, and identity keys sign the rest.
+pub(crate) fn check_signature<'a>(
+    payload: &str,
+    signature: &Signature,
+    purpose: Purpose,
+    identity_key: impl FnOnce(&str) -> Result<&'a str, Flaw>,
+) -> Result<String, Flaw> {
+    ensure(signature.protected.len() <= HEADER_BYTES_MAX, "the header of a signature is too long")?;
+    let Header { alg, typ, kid } = decode(&signature.protected)?;
+    ensure(alg == "Ed25519" && typ == purpose.as_str(), "a signature was made for another purpose")?;
+    let identity = identity_key(&kid)?;
+    let key = match (&signature.header, matches!(purpose, Purpose::Request | Purpose::Decision)) {
+        (Some(chain), true) => device_key(chain, &kid, identity)
+            .ok_or(Flaw("the device does not belong to the identity key in the policy"))?,
+        (None, false) => identity.to_owned(),
+        _ => return Err(MALFORMED),
+    };
+    let input = format!("{}.{payload}", signature.protected);
+    check_ed25519(&key, &input, &signature.signature, &URL_SAFE_NO_PAD)
+        .ok_or(Flaw("a signature is not valid"))?;
+    Ok(kid)
+}
+
+fn check_ed25519(key: &str, text: &str, signature: &str, encoding: &GeneralPurpose) -> Option<()> {
+    let key = VerifyingKey::from_bytes(&STANDARD_NO_PAD.decode(key).ok()?.try_into().ok()?).ok()?;
+    let signature = ed25519_dalek::Signature::from_slice(&encoding.decode(signature).ok()?).ok()?;
+    key.verify_strict(text.as_bytes(), &signature).ok()
+}
+
+/// A cross-signing key or the keys of a device (Client-Server API, "Key management API").
+#[derive(Deserialize)]
+pub(crate) struct KeyObject {
+    user_id: String,
+    device_id: Option<String>,
+    #[serde(default)]
+    usage: Vec<String>,
+    keys: BTreeMap<String, String>,
+}
+
+impl KeyObject {
+    /// Returns the public key, if this is a cross-signing key with that usage.
+    pub(crate) fn cross_signing_key(self, usage: &str) -> Option<String> {
+        if self.usage == [usage] && self.keys.len() == 1 { self.keys.into_values().next() } else { None }
+    }
+}
+
+fn device_key(chain: &KeyChain, user: &str, identity: &str) -> Option<String> {
+    let open = |signed: &SignedKey, key: &str| {
+        check_ed25519(key, &signed.json, &signed.signature, &STANDARD_NO_PAD)?;
+        json::parse::<KeyObject>(signed.json.as_bytes()).ok().filter(|object| object.user_id == user)
+    };
+    let self_signing = open(&chain.self_signing, identity)?.cross_signing_key("self_signing")?;
+    let mut device = open(&chain.device, &self_signing)?;
+    device.keys.remove(&format!("ed25519:{}", device.device_id?))
+}

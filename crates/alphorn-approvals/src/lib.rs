@@ -1,0 +1,21 @@
+//! Layer 4: approvals. People sign policies, requests and decisions on their own devices. The server checks them with
+//! the same code as [`verify`], which needs no server. `docs/approvals.md` describes what users see, and
+//! `docs/approval-proofs.md` defines the format.
+
+mod access;
+mod api;
+mod context;
+mod documents;
+mod jws;
+mod keys;
+mod notices;
+mod policy;
+mod proof;
+mod requests;
+mod tally;
+
+pub use api::routes;
+pub use documents::reset_officers;
+pub use jws::{Flaw, sha256};
+pub use notices::Settings;
+pub use proof::{Approval, PROOF_BYTES_MAX, Trust, verify};

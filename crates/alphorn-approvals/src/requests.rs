@@ -1,0 +1,211 @@
+//! Making, deciding, withdrawing and reading requests.
+
+use alphorn_engine::ReadError;
+use alphorn_model::{
+    ErrorCode, Fact, Refusal, TimestampMs,
+    approval::{Content, Jws, Message, State, Submission},
+    fact::ApprovalFact,
+};
+use alphorn_store::Membership;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use crate::{
+    access::{is_active, require},
+    context::{Context, Facts, conflict},
+    jws::{Flaw, decode, encode, ensure, only_signature},
+    keys::with_chain,
+    notices::Notice,
+    policy::{OFFICERS, TrustedPolicy},
+    proof::{FORMAT, Proof},
+    tally::{Decision, Request, Tally, text_hash},
+};
+
+/// How far the time in a signed statement can differ from that of the server.
+const CLOCK_TOLERANCE_MS: u64 = 5 * 60_000;
+
+const OPEN_PER_PERSON_MAX: usize = 20;
+const OPEN_PER_SYSTEM_MAX: usize = 200;
+
+/// A person with this many waiting requests is not notified of further ones.
+const NOTICES_MAX: usize = 5;
+
+/// The id of a request starts with that of its policy.
+pub(crate) fn policy_of(id: &str) -> String {
+    id.split('.').next().unwrap_or_default().to_owned()
+}
+
+fn current_policy(context: &Context<'_>, request_id: &str) -> Result<TrustedPolicy, ReadError> {
+    let id = policy_of(request_id);
+    let stored = context.reader.approval_document(&id)?;
+    let document =
+        stored.current.filter(|_| id != OFFICERS).ok_or_else(|| Refusal::not_found("policy not found"))?;
+    if stored.is_suspended {
+        return Err(conflict("the policy is suspended"));
+    }
+    TrustedPolicy::open(&document, &context.access.list.officers)
+        .map_err(|_| conflict("the key officers have changed, and have to sign the policy again"))
+}
+
+const fn check_clock(context: &Context<'_>, time: TimestampMs) -> Result<(), Flaw> {
+    ensure(
+        context.now.abs_diff(time) <= CLOCK_TOLERANCE_MS,
+        "the signed time is more than 5 minutes from now",
+    )
+}
+
+fn repetition(is_same: bool) -> Facts {
+    if is_same { Ok(Vec::new()) } else { Err(conflict("a different request has this id")) }
+}
+
+pub(crate) fn ask_as_person(context: &Context<'_>, id: &str, request: &Jws, message: &Message) -> Facts {
+    let (reader, user) = (context.reader, &context.access.caller);
+    let (policy, request) = (current_policy(context, id)?, with_chain(context, request)?);
+    let tally = Tally::new(&policy, &request, &[])?;
+    ensure(tally.request.id == id, "the request has another id")?;
+    if let Some(stored) = reader.approval(id, context.now)? {
+        return repetition(stored.submission.request.payload == request.payload);
+    }
+    check_clock(context, tally.request.created_at)?;
+    let room = reader.event_position(&message.event_id)?.map(|(room, _)| room);
+    let is_known = match reader.room(&message.room_id)?.filter(|named| Some(named.nid) == room) {
+        Some(room) => {
+            reader.member(room.nid, user)?.is_some_and(|member| member.membership == Membership::Join)
+        }
+        None => false,
+    };
+    ensure(is_known, "the message is not in one of your rooms")?;
+    submit(context, &tally, request, Some(message.clone()), None)
+}
+
+pub(crate) fn ask_as_system(
+    context: &Context<'_>,
+    (id, system): (&str, &str),
+    content: &Content,
+    requester: Option<&String>,
+) -> Facts {
+    if let Some(stored) = context.reader.approval(id, context.now)? {
+        let before: Request = decode(&stored.submission.request.payload)?;
+        let has_same_text = stored.submission.content.is_some_and(|before| before.text == content.text);
+        return repetition(has_same_text && before.requester.as_ref() == requester);
+    }
+    // With a mistyped user id, the real requester could approve.
+    if let Some(user) = requester {
+        ensure(is_active(context.reader, user)?, "the requester has no active account")?;
+    }
+    let policy = current_policy(context, id)?;
+    let payload = encode(&Request {
+        id: id.to_owned(),
+        policy_sha256: policy.hash.clone(),
+        text_sha256: text_hash(content)?,
+        requester: requester.cloned(),
+        system: Some(system.to_owned()),
+        created_at: context.now,
+        expires_at: context.now + u64::from(policy.rules.lifetime_seconds) * 1_000,
+    })?;
+    let request = Jws { payload, signatures: Vec::new() };
+    submit(context, &Tally::new(&policy, &request, &[])?, request, None, Some(content.clone()))
+}
+
+fn submit(
+    context: &Context<'_>,
+    tally: &Tally<'_>,
+    request: Jws,
+    message: Option<Message>,
+    content: Option<Content>,
+) -> Facts {
+    let (rules, owner, requester) = (&tally.policy.rules, &context.access.caller, &tally.request.requester);
+    let limit = if tally.request.system.is_some() { OPEN_PER_SYSTEM_MAX } else { OPEN_PER_PERSON_MAX };
+    if context.reader.open_approvals(&rules.id, owner, context.now)? >= limit {
+        let refusal = Refusal::new(ErrorCode::LimitExceeded, "too many of your requests are open");
+        return Err(refusal.with("retry_after_ms", 60_000).into());
+    }
+    for group in &rules.groups {
+        let mut available = 0;
+        for user in group.members.iter().filter(|user| Some(*user) != requester.as_ref()) {
+            available += usize::from(is_active(context.reader, user)?);
+        }
+        if available < group.needed {
+            return Err(conflict("a group has too few active members other than the requester"));
+        }
+    }
+    let submission = Box::new(Submission {
+        id: tally.request.id.clone(),
+        owner: owner.clone(),
+        policy_version: rules.version,
+        policy_name: rules.name.clone(),
+        expires_at: tally.request.expires_at,
+        request,
+        message,
+        content,
+    });
+    let people = rules.approvers().chain(requester).cloned().collect();
+    advance(context, ApprovalFact::Requested { submission, people }, tally, &[])
+}
+
+pub(crate) fn decide(context: &Context<'_>, id: &str, decision: &Jws) -> Facts {
+    let stored = context.access.visible_request(context.reader, id, context.now)?;
+    let (decision, earlier) = (with_chain(context, decision)?, context.reader.approval_decisions(id)?);
+    let signature = only_signature(&decision)?;
+    if earlier.iter().any(|other| other.payload == decision.payload && other.signatures.contains(signature)) {
+        return Ok(Vec::new());
+    }
+    if stored.state != State::Open {
+        return Err(conflict("the request is no longer open"));
+    }
+    let policy = current_policy(context, id)?;
+    let mut tally = Tally::new(&policy, &stored.submission.request, &earlier)?;
+    let notified = tally.turn();
+    tally.add(&decision)?;
+    check_clock(context, decode::<Decision>(&decision.payload)?.signed_at)?;
+    advance(context, ApprovalFact::Decided { id: id.to_owned(), decision }, &tally, &notified)
+}
+
+/// Returns `cause`, the new state, and the messages about it.
+fn advance(context: &Context<'_>, cause: ApprovalFact, tally: &Tally<'_>, notified: &[String]) -> Facts {
+    let (id, state, turn) = (tally.request.id.clone(), tally.state(), tally.turn());
+    let (mut facts, page) = (vec![Fact::Approval(cause)], format!("request/{id}"));
+    for user in turn.iter().filter(|user| !notified.contains(user)) {
+        if context.reader.approvals_waiting_for(user, context.now, NOTICES_MAX)?.len() < NOTICES_MAX {
+            facts.push(context.settings.notify(user, Notice::Turn, &page));
+        }
+    }
+    if let Some(requester) = tally.request.requester.as_ref().filter(|_| state != State::Open) {
+        let notice = if state == State::Approved { Notice::Approved } else { Notice::Declined };
+        facts.push(context.settings.notify(requester, notice, &page));
+    }
+    facts.push(Fact::Approval(ApprovalFact::Advanced { id, state, turn }));
+    Ok(facts)
+}
+
+pub(crate) fn withdraw(context: &Context<'_>, id: &str) -> Facts {
+    let stored = context.access.visible_request(context.reader, id, context.now)?;
+    require(context.access.owns(&stored))?;
+    let fact = ApprovalFact::Advanced { id: id.to_owned(), state: State::Withdrawn, turn: Vec::new() };
+    match stored.state {
+        State::Open => Ok(vec![Fact::Approval(fact)]),
+        State::Withdrawn => Ok(Vec::new()),
+        _ => Err(conflict("the request is no longer open")),
+    }
+}
+
+/// A request with all signatures so far. Do not act on its state: verify the proof.
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct Details {
+    id: String,
+    pub(crate) state: State,
+    /// In milliseconds since the Unix epoch.
+    pub(crate) expires_at: TimestampMs,
+    message: Option<Message>,
+    proof: Proof,
+}
+
+pub(crate) fn details(context: &Context<'_>, id: &str) -> Result<Details, ReadError> {
+    let stored = context.access.visible_request(context.reader, id, context.now)?;
+    let Submission { id, policy_version, expires_at, request, message, content, .. } = stored.submission;
+    let policy =
+        context.reader.approval_version(&policy_of(&id), policy_version)?.ok_or_else(Refusal::internal)?;
+    let decisions = context.reader.approval_decisions(&id)?;
+    let proof = Proof { format: FORMAT.to_owned(), content, policy, request, decisions };
+    Ok(Details { id, state: stored.state, expires_at, message, proof })
+}
