@@ -13,7 +13,7 @@ export const PATIENCE_MS = Number(process.env.E2E_PATIENCE_MS ?? 30_000);
 const tokens = new WeakMap();
 
 /** The server: ALPHORN_BIN, otherwise the most recent build. */
-function program() {
+export function program() {
     const target = process.env.CARGO_TARGET_DIR ?? join(root, "../target");
     const built = [join(target, "release/alphorn"), join(target, "debug/alphorn")].filter((path) => existsSync(path));
     const newest = built.sort((one, other) => statSync(other).mtimeMs - statSync(one).mtimeMs)[0];

@@ -3,7 +3,7 @@
 import { writeFileSync } from "node:fs";
 import openapi, { astToString } from "openapi-typescript";
 
-for (const api of ["admin", "alerts"]) {
+for (const api of ["admin", "alerts", "approvals"]) {
     const from = new URL(`../../docs/${api}-api.openapi.json`, import.meta.url);
     const to = new URL(`../src/client/${api}/api.gen.ts`, import.meta.url);
     const head = `/** Made by \`npm run admin-types\` from docs/${api}-api.openapi.json: do not edit. */\n`;

@@ -14,6 +14,7 @@ import type adminRooms from "./adminRooms.en.json";
 import type adminSettings from "./adminSettings.en.json";
 import type adminTokens from "./adminTokens.en.json";
 import type alerts from "./alerts.en.json";
+import type approvals from "./approvals.en.json";
 import type audit from "./audit.en.json";
 import type calls from "./calls.en.json";
 import type composer from "./composer.en.json";
@@ -56,6 +57,7 @@ export interface Catalogue {
     adminSettings: typeof adminSettings;
     adminTokens: typeof adminTokens;
     alerts: typeof alerts;
+    approvals: typeof approvals;
     audit: typeof audit;
     calls: typeof calls;
     composer: typeof composer;

@@ -32,6 +32,12 @@ const LAZY_LOADERS = {
         de: () => import("./languages/admin/de.ts"),
         it: () => import("./languages/admin/it.ts"),
     },
+    approvals: {
+        en: () => import("./languages/approvals/en.ts"),
+        de: () => import("./languages/approvals/de.ts"),
+        fr: () => import("./languages/approvals/fr.ts"),
+        it: () => import("./languages/approvals/it.ts"),
+    },
     alerts: {
         en: () => import("./languages/alerts/en.ts"),
         fr: () => import("./languages/alerts/fr.ts"),

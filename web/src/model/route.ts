@@ -13,7 +13,7 @@ export type Route =
           space?: string;
       }
     | { page: "alerts"; section?: string; item?: string }
-    | { page: "approvals" }
+    | { page: "approvals"; section?: string; item?: string }
     | { page: "calls"; test?: true }
     | { page: "people"; user?: string }
     | { page: "settings"; section?: SettingsSection }
@@ -26,9 +26,6 @@ export type Page = Route["page"];
 
 /** The first path segments of the client. `crates/alphorn-web` contains the same list. */
 export const CLIENT_PATHS = ["chats", "alerts", "approvals", "calls", "people", "settings", "admin", "help", "invite"];
-
-/** Pages that are not implemented yet: no link leads to them. */
-export const HIDDEN_PAGES: readonly Page[] = ["approvals"];
 
 function decode(segment: string | undefined): string | undefined {
     if (!segment) return undefined;
@@ -47,8 +44,6 @@ export function parseRoute(pathname: string): Route {
             return { page: "chats" };
         case "chats":
             return chatRoute(one, second, decode(third));
-        case "approvals":
-            return { page: place };
         case "calls":
             return one === "test" ? { page: place, test: true } : { page: place };
         case "people":
@@ -56,6 +51,7 @@ export function parseRoute(pathname: string): Route {
         case "settings":
             return one ? { page: place, section: one } : { page: place };
         case "alerts":
+        case "approvals":
         case "admin":
             return { page: place, section: one, item: decode(second) };
         case "help":
@@ -103,6 +99,7 @@ export function formatRoute(route: Route): string {
         case "settings":
             return path("settings", route.section);
         case "alerts":
+        case "approvals":
         case "admin":
             return path(route.page, route.section, route.item);
         case "help":
@@ -111,7 +108,5 @@ export function formatRoute(route: Route): string {
             return path("invite", route.token);
         case "unknown":
             return "/";
-        default:
-            return path(route.page);
     }
 }

@@ -45,6 +45,9 @@ export interface FileInfo {
     blurhash?: string;
 }
 
+/** The field of a message that contains the id, salt and text of a request for approval. */
+export const APPROVAL_FIELD = "io.alphorn.approval";
+
 export type MessageContent =
     | {
           type: "text";
@@ -52,6 +55,8 @@ export type MessageContent =
           html: string | null;
           style: "text" | "emote" | "notice";
           previews?: readonly LinkPreview[];
+          /** The id of the request for approval that the message claims to be. */
+          approval?: string;
       }
     | {
           type: "image" | "video" | "audio" | "voice" | "file";

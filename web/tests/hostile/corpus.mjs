@@ -60,6 +60,7 @@ const FIELDS = [
     "org.matrix.msc1767.audio",
     "org.matrix.msc3245.voice",
     "com.beeper.linkpreviews",
+    "io.alphorn.approval",
 ];
 
 /** Contents of messages. */

@@ -16,7 +16,7 @@ import type {
 } from "../../model/timeline.ts";
 import { isBeforeDevice } from "../encryption/deviceCreatedAt.ts";
 import { priorityOf } from "./priority.ts";
-import { withoutTextTricks } from "../../model/timeline.ts";
+import { APPROVAL_FIELD, withoutTextTricks } from "../../model/timeline.ts";
 import { withoutReplyFallback } from "./preview.ts";
 
 const HTML_MAX = 200_000;
@@ -210,6 +210,7 @@ export function messageContent(content: Record<string, unknown>): MessageContent
                 html,
                 style: "text",
                 ...previewsOf(content, body),
+                ...approvalOf(content),
             };
         case "m.emote":
             return { type: "text", body, html, style: "emote" };
@@ -231,6 +232,11 @@ export function messageContent(content: Record<string, unknown>): MessageContent
         default:
             return body === "" ? { type: "unknown", body: "" } : { type: "text", body, html: null, style: "text" };
     }
+}
+
+function approvalOf(content: Record<string, unknown>): { approval?: string } {
+    const id = text(record(content[APPROVAL_FIELD])?.id);
+    return id && /^[\w-]{1,64}\.[\w-]{1,64}$/.test(id) ? { approval: id } : {};
 }
 
 function previewsOf(content: Record<string, unknown>, body: string): { previews?: LinkPreview[] } {

@@ -5,7 +5,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../admin*.de.json",
         "!../{governance,exporting,jump,help}.de.json",
         "!../{pictures,recovery,security,settings,notifications}.de.json",
-        "!../{alerts,audit,onCall}.de.json",
+        "!../{alerts,approvals,audit,onCall}.de.json",
         "!../{setup,trust}.de.json",
         "!../calls.de.json",
     ],

@@ -5,7 +5,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../admin*.en.json",
         "!../{governance,exporting,jump,help}.en.json",
         "!../{pictures,recovery,security,settings,notifications}.en.json",
-        "!../{alerts,audit,onCall}.en.json",
+        "!../{alerts,approvals,audit,onCall}.en.json",
         "!../{setup,trust}.en.json",
         "!../calls.en.json",
     ],

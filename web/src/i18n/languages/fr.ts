@@ -5,7 +5,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../admin*.fr.json",
         "!../{governance,exporting,jump,help}.fr.json",
         "!../{pictures,recovery,security,settings,notifications}.fr.json",
-        "!../{alerts,audit,onCall}.fr.json",
+        "!../{alerts,approvals,audit,onCall}.fr.json",
         "!../{setup,trust}.fr.json",
         "!../calls.fr.json",
     ],

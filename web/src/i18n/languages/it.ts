@@ -5,7 +5,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../admin*.it.json",
         "!../{governance,exporting,jump,help}.it.json",
         "!../{pictures,recovery,security,settings,notifications}.it.json",
-        "!../{alerts,audit,onCall}.it.json",
+        "!../{alerts,approvals,audit,onCall}.it.json",
         "!../{setup,trust}.it.json",
         "!../calls.it.json",
     ],

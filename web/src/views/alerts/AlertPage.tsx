@@ -5,6 +5,8 @@ import { Link } from "../Link.tsx";
 import { useTranslation } from "../useTranslation.ts";
 
 interface Props {
+    /** Where the Back button of phones leads. */
+    back?: "alerts" | "approvals";
     title: ReactNode;
     icon?: ReactNode;
     subtitle?: ReactNode;
@@ -12,12 +14,12 @@ interface Props {
     children?: ReactNode;
 }
 
-export function AlertPage({ title, icon, subtitle, actions, children }: Props) {
+export function AlertPage({ back = "alerts", title, icon, subtitle, actions, children }: Props) {
     const t = useTranslation();
     return (
         <section className="al-main">
             <header>
-                <Link to={{ page: "alerts" }} className="ib al-back" aria-label={t("shell.back")}>
+                <Link to={{ page: back }} className="ib al-back" aria-label={t("shell.back")}>
                     <ArrowLeft className="i l" aria-hidden="true" />
                 </Link>
                 {icon}

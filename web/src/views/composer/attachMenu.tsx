@@ -1,11 +1,13 @@
 /** The menu with attachments and priorities. */
-import { ChartBarBig, Clock, MapPin, OctagonAlert, Paperclip, TriangleAlert } from "lucide-react";
+import { ChartBarBig, Clock, MapPin, OctagonAlert, Paperclip, Signature, TriangleAlert } from "lucide-react";
 import type { AlphornClient } from "../../client/client.ts";
 import { scheduledMessagesOf } from "../../client/messages/scheduledMessages.ts";
 import type { Timeline } from "../../client/timeline/timeline.ts";
 import { toasts } from "../../design/Toasts.tsx";
 import { t } from "../../i18n/i18n.ts";
 import type { Urgency } from "../../model/compose.ts";
+import { approvalBadge } from "../approvals/approvalBadge.ts";
+import { router } from "../router.ts";
 import { composerUrgency } from "../timeline/composerState.ts";
 import { type Action, overlay, anchorAt } from "../timeline/overlays.ts";
 
@@ -29,6 +31,12 @@ function urgencyActions(client: AlphornClient, { roomId, threadId }: Timeline): 
             run: () => mark("critical"),
         },
     ];
+}
+
+function approvalActions(roomId: string): Action[] {
+    if (approvalBadge.getSnapshot() === null) return [];
+    const run = (): void => router.go({ page: "approvals", section: "new", item: roomId });
+    return [{ id: "approval", label: "composer.approval", icon: <Signature className="i" aria-hidden="true" />, run }];
 }
 
 /** `schedule`: sends the text in the message field later; null if there is none. */
@@ -63,6 +71,7 @@ export function openAttachMenu(
                 icon: <MapPin className="i" aria-hidden="true" />,
                 run: () => overlay.set({ kind: "location", roomId, threadId }),
             },
+            ...approvalActions(roomId),
             ...urgencyActions(client, timeline),
             ...(schedule && scheduledMessagesOf(client).getSnapshot()
                 ? [

@@ -2,12 +2,13 @@
 import { CircleHelp, MessageSquare, Settings as Gear, SlidersHorizontal, Users, type LucideIcon } from "lucide-react";
 import { Suspense } from "react";
 import { callsAvailable } from "../../client/calls/availability.ts";
-import { HIDDEN_PAGES, type Page, type Route } from "../../model/route.ts";
+import type { Page, Route } from "../../model/route.ts";
 import { unreadConversations } from "../../model/roomSummary.ts";
 import { Logo } from "../../design/Logo.tsx";
 import { useStore } from "../../design/useStore.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { alertBadge } from "../alerts/alertBadge.ts";
+import { approvalBadge } from "../approvals/approvalBadge.ts";
 import { useClient } from "../ClientContext.ts";
 import { Link } from "../Link.tsx";
 import { useTranslation } from "../useTranslation.ts";
@@ -26,11 +27,14 @@ interface Entry {
     badge?: number;
 }
 
-function useEntries(): Entry[] {
+/** Until approvals are in use, only administrators see them, and only where there is space. */
+function useEntries(wide: boolean): Entry[] {
     const client = useClient();
     const rooms = useStore(client.rooms);
     const administrator = useAdministrator();
     const alerts = useStore(alertBadge);
+    const approvals = useStore(approvalBadge);
+    const setsUp = wide && administrator;
     const calls = useStore(callsAvailable);
     const all: Entry[] = [
         {
@@ -41,7 +45,13 @@ function useEntries(): Entry[] {
             badge: unreadConversations(rooms),
         },
         { to: { page: "alerts" }, page: "alerts", words: "shell.alerts", icon: PAGE_ICONS.alerts, badge: alerts },
-        { to: { page: "approvals" }, page: "approvals", words: "shell.approvals", icon: PAGE_ICONS.approvals },
+        {
+            to: { page: "approvals" },
+            page: "approvals",
+            words: "shell.approvals",
+            icon: PAGE_ICONS.approvals,
+            badge: approvals ?? 0,
+        },
         { to: { page: "calls" }, page: "calls", words: "shell.calls", icon: PAGE_ICONS.calls },
         { to: { page: "people" }, page: "people", words: "shell.people", icon: Users },
         ...(administrator
@@ -55,7 +65,9 @@ function useEntries(): Entry[] {
               ]
             : []),
     ];
-    return all.filter(({ page }) => !HIDDEN_PAGES.includes(page) && (calls || page !== "calls"));
+    return all.filter(
+        ({ page }) => (approvals !== null || setsUp || page !== "approvals") && (calls || page !== "calls"),
+    );
 }
 
 function PageLink({ entry, current }: { entry: Entry; current: boolean }) {
@@ -79,7 +91,7 @@ function PageLink({ entry, current }: { entry: Entry; current: boolean }) {
 
 export function Rail({ route }: { route: Route }) {
     const t = useTranslation();
-    const entries = useEntries();
+    const entries = useEntries(true);
     return (
         <nav className="rail" aria-label={t("shell.main")} tabIndex={-1} data-region="rail">
             <Logo />
@@ -102,7 +114,7 @@ export function Rail({ route }: { route: Route }) {
 
 export function TabBar({ route }: { route: Route }) {
     const t = useTranslation();
-    const entries = useEntries();
+    const entries = useEntries(false);
     return (
         <nav className="tabs" aria-label={t("shell.main")}>
             {entries.map((entry) => (

@@ -52,6 +52,13 @@ const Help = lazy(() => language.loadNamespace("rooms").then(() => import("../he
 const People = lazy(() => import("../people/People.tsx"));
 const Alerts = lazy(() => language.loadNamespace("alerts").then(() => import("../alerts/Alerts.tsx")));
 const AlertLayer = lazy(() => language.loadNamespace("alerts").then(() => import("../alerts/AlertLayer.tsx")));
+const Approvals = lazy(() =>
+    language
+        .loadNamespace("alerts")
+        .then(() => language.loadNamespace("approvals"))
+        .then(() => import("../approvals/Approvals.tsx")),
+);
+const ApprovalLayer = lazy(() => import("../approvals/ApprovalLayer.tsx"));
 const CallsPage = lazy(() => language.loadNamespace("calls").then(() => import("../calls/CallsPage.tsx")));
 const CallLayer = lazy(() => language.loadNamespace("calls").then(() => import("../calls/CallLayer.tsx")));
 const NotificationLayer = lazy(() =>
@@ -74,6 +81,8 @@ function pageOf(route: Route) {
             return <Help topic={route.topic} />;
         case "alerts":
             return <Alerts section={route.section} item={route.item} />;
+        case "approvals":
+            return <Approvals section={route.section} item={route.item} />;
         case "calls":
             return <CallsPage test={route.test} />;
         case "people":
@@ -196,6 +205,7 @@ export default function Shell() {
             <Layer>{opened && SHARES && <ShareLayer />}</Layer>
             <Layer>{opened && <SecurityLayer />}</Layer>
             <Layer>{opened && <NotificationLayer />}</Layer>
+            <Layer>{opened && <ApprovalLayer />}</Layer>
             <Layer>{opened && <CallLayer />}</Layer>
             <Layer>{opened && <AlertLayer />}</Layer>
         </div>

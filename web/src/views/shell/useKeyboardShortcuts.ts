@@ -53,7 +53,7 @@ export function useKeyboardShortcuts(route: Route): void {
             } else if (event.altKey && !ctrl && /^[1-6]$/.test(event.key)) {
                 handled();
                 const page = PAGES[Number(event.key) - 1];
-                if (page && page !== "approvals") router.go({ page });
+                if (page) router.go({ page });
             } else if (ctrl && event.key.toLowerCase() === "k") {
                 handled();
                 quickSwitcherOpen.set(true);

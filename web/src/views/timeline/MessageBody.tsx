@@ -16,6 +16,9 @@ import { lazy } from "../lazy.tsx";
 const DecryptionError = lazy(() =>
     language.loadNamespace("keys").then(() => import("../security/DecryptionError.tsx")),
 );
+const ApprovalCard = lazy(() =>
+    language.loadNamespace("approvals").then(() => import("../approvals/ApprovalCard.tsx")),
+);
 const PollCard = lazy(() => import("./PollCard.tsx"));
 const LocationCard = lazy(() => import("./LocationCard.tsx"));
 
@@ -24,6 +27,7 @@ export function MessageBody({ item, timeline }: { item: MessageItem; timeline: T
     const { content } = item;
     switch (content.type) {
         case "text":
+            if (content.approval) return <ApprovalMessage id={content.approval} body={content.body} item={item} />;
             return content.style === "emote" ? (
                 <div className="emote">
                     <Name of={item.sender.name} className="b" /> <MessageText body={content.body} html={content.html} />
@@ -80,6 +84,15 @@ export function MessageBody({ item, timeline }: { item: MessageItem; timeline: T
         default:
             return <p className="dim">{t("timeline.unknown")}</p>;
     }
+}
+
+function ApprovalMessage({ id, body, item }: { id: string; body: string; item: MessageItem }) {
+    const text = <MessageText body={body} html={null} />;
+    return (
+        <Suspense fallback={text}>
+            <ApprovalCard id={id} item={item} fallback={text} />
+        </Suspense>
+    );
 }
 
 function FileContent({

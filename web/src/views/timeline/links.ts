@@ -1,6 +1,7 @@
 /** Opens links to rooms, users and messages within the client. */
 import type { MouseEvent, SyntheticEvent } from "react";
 import { parseMatrixLink, matrixLinkPath, type MatrixLink } from "../../model/permalink.ts";
+import { formatRoute, parseRoute } from "../../model/route.ts";
 import type { RoomList } from "../../client/rooms/roomList.ts";
 import { showPerson } from "../people/personStore.ts";
 import { router } from "../router.ts";
@@ -16,8 +17,17 @@ export function matrixLinkIn(href: string): MatrixLink | null {
     return parseMatrixLink(href, origins());
 }
 
+/** The path of a link to the approvals of this client. */
+function approvalsPath(href: string): string | null {
+    const url = URL.canParse(href) ? new URL(href) : null;
+    const route = url && origins().includes(url.origin) ? parseRoute(url.pathname) : null;
+    return route?.page === "approvals" ? formatRoute(route) : null;
+}
+
 /** The attributes of a link. Internal ones use addresses of this client, so that they also work in another tab. */
 export function linkAttributes(href: string): Record<string, string | undefined> {
+    const path = approvalsPath(href);
+    if (path) return { href: path, "data-path": path };
     const inside = matrixLinkIn(href);
     if (!inside) return { href, target: "_blank", rel: "noreferrer noopener nofollow" };
     return {
@@ -39,10 +49,11 @@ export function revealSpoiler(event: SyntheticEvent<HTMLElement>): boolean {
 
 export function followLink(event: MouseEvent<HTMLElement>, roomId: string, rooms: RoomList): void {
     const anchor = (event.target as HTMLElement).closest("a");
-    const { person, room, event: message } = anchor?.dataset ?? {};
+    const { person, room, event: message, path } = anchor?.dataset ?? {};
     if (event.metaKey || event.ctrlKey || event.shiftKey) return;
     if (person) showPerson(person, roomId);
     else if (room) router.go({ page: "chats", room: rooms.byIdOrAlias(room)?.id ?? room, event: message });
+    else if (path) router.go(parseRoute(path));
     else return;
     event.preventDefault();
 }

@@ -43,14 +43,14 @@ export class Identities {
         return this.#crypto().getCrossSigningKeyId();
     }
 
-    /** Signs a text with one's own master key. */
-    async sign(text: string): Promise<string> {
-        const master = await this.ownMasterKey();
+    /** Signs a text with one's own master key or, with the id of this device, with its key. */
+    async sign(text: string, deviceId: string | null = null): Promise<string> {
+        const keyId = deviceId ?? (await this.ownMasterKey());
         const signatures = JSON.parse((await this.#internals().olmMachine.sign(text)).asJSON()) as Record<
             string,
             Record<string, string>
         >;
-        const signature = signatures[this.client.getSafeUserId()]?.[`ed25519:${master}`];
+        const signature = signatures[this.client.getSafeUserId()]?.[`ed25519:${keyId}`];
         if (!signature) throw new Failure("unknown");
         return signature;
     }

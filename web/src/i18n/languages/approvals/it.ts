@@ -1,0 +1,5 @@
+/** Texts of approvals. */
+export const words = import.meta.glob<Record<string, unknown>>("../../approvals.it.json", {
+    eager: true,
+    import: "default",
+});
