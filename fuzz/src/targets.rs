@@ -1,5 +1,6 @@
 //! The targets: one function for each parser of untrusted input.
 
+mod alert_phone;
 mod alert_source;
 mod alert_text;
 mod api;
@@ -45,6 +46,7 @@ pub const ALL: &[Target] = &[
     link_preview::TARGET,
     approval_proof::TARGET,
     search_term::TARGET,
+    alert_phone::TARGET,
     alert_source::TARGET,
     alert_text::TARGET,
     room::TARGET,

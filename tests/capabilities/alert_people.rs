@@ -2,6 +2,7 @@
 //! arrives there.
 
 mod abuse;
+mod calls;
 mod channels;
 
 use alphorn_tests::alerts::{

@@ -2,6 +2,8 @@
 
 #![expect(clippy::unwrap_used, reason = "a failed helper function fails the test")]
 
+pub mod ari;
+pub mod asterisk;
 pub mod drill;
 pub mod watcher;
 

@@ -17,7 +17,7 @@ use axum::{Extension, Router, routing::get};
 use serde_json::{Value, json};
 
 use self::request::{ApiBuilder, BASE};
-use crate::{link, link_page, service::Alerts};
+use crate::{link, link_page, service::Alerts, voice};
 
 fn api() -> ApiBuilder {
     let areas = [
@@ -45,6 +45,7 @@ pub fn routes(alerts: Alerts) -> Router<App> {
         .route(&format!("{BASE}/{{alert_id}}/report"), get(boards::report))
         .route(&format!("{BASE}/calendar/{{token}}/shifts.ics"), get(rotas::feed))
         .route(&format!("{}/{{token}}", link::PATH), get(link_page::show).post(link_page::submit))
+        .route(&format!("{}/{{file}}", voice::AUDIO_PATH), get(voice::audio))
         .layer(Extension(alerts))
 }
 
@@ -57,6 +58,11 @@ pub fn document() -> Value {
     let summary = "Returns the report of an alert, with one line for each recipient.";
     document["paths"][format!("{BASE}/{{alert_id}}/report")]["get"] =
         text_operation(("boards", "getReport"), summary, "alert_id", "text/csv");
+
+    let summary = "Returns the speech of a current call to Asterisk. The name of the file is the secret.";
+    let mut audio = text_operation(("channels", "getSpeech"), summary, "file", "audio/wav");
+    audio["security"] = json!([]);
+    document["paths"][format!("{}/{{file}}", voice::AUDIO_PATH)]["get"] = audio;
 
     let mut feed =
         text_operation(("rotas", "getCalendar"), "Returns a calendar feed.", "token", "text/calendar");

@@ -126,6 +126,7 @@ fn trial(plan: Plan, sender: &str) -> Plan {
         deputies: false,
         email: plan.steps.iter().any(|step| step.email),
         sms: plan.steps.iter().any(|step| step.sms),
+        voice: plan.steps.iter().any(|step| step.voice),
         wait_seconds: TRIAL_SECONDS / 2,
     };
     Plan { steps: vec![step], needed: None, duty_officer: None, lifetime_seconds: TRIAL_SECONDS, ..plan }

@@ -1,6 +1,7 @@
 //! The followers that work off the outbox. A message stays in it until its result is on the log, so after a crash it is
 //! sent again, with the same id.
 
+mod calls;
 mod chat;
 mod external;
 
@@ -23,6 +24,7 @@ use crate::{
     service::Settings,
 };
 
+pub(crate) use calls::make_calls;
 pub(crate) use chat::send_chat;
 pub(crate) use external::send_external;
 
@@ -44,6 +46,8 @@ struct Job {
     alert: Arc<Alert>,
     address: String,
     message: Message,
+    /// Whether an earlier attempt has no result.
+    in_doubt: bool,
 }
 
 impl Job {
@@ -116,7 +120,7 @@ impl Batch {
             match admitted {
                 Ok(address) => {
                     let message = compose(reader, settings, &alert, &delivery)?;
-                    batch.jobs.push(Job { key, alert, address, message });
+                    batch.jobs.push(Job { key, alert, address, message, in_doubt: delivery.in_doubt });
                 }
                 Err(outcome) => batch.results.push(AlertProgressFact::AttemptEnded(key, outcome)),
             }

@@ -21,7 +21,7 @@ use crate::{
 };
 
 /// The channels that have providers.
-pub(crate) const CHANNELS: [Channel; 2] = [Channel::Email, Channel::Sms];
+pub(crate) const CHANNELS: [Channel; 3] = [Channel::Email, Channel::Sms, Channel::Voice];
 
 const WATCH_INTERVAL: Duration = Duration::from_secs(5);
 const HOUR_MS: TimestampMs = 3_600_000;
@@ -126,8 +126,12 @@ async fn watch_channel(
         Ok((states, reader.used_alert_budget(channel, now)?))
     });
     let ((states, used), route) = (read.await?, alerts.settings.route(channel));
-    let (texts, name) =
-        (Texts::of(alerts.settings.language), if channel == Channel::Sms { "SMS" } else { "SMTP" });
+    let texts = Texts::of(alerts.settings.language);
+    let name = match channel {
+        Channel::Sms => "SMS",
+        Channel::Voice => "Asterisk",
+        _ => "SMTP",
+    };
     let mut warnings = Vec::new();
     for (provider, health) in &states {
         let interval = if health.error.is_some() { RETEST_INTERVAL_MS } else { HOUR_MS };

@@ -32,6 +32,7 @@ pub mod sources;
 #[cfg(test)]
 mod tests;
 mod texts;
+pub mod voice;
 mod watcher;
 pub mod webhooks;
 
@@ -72,6 +73,7 @@ pub async fn run(alerts: Alerts) {
         supervise("alert chat", || follow(alerts, Trigger::AlertFacts, || delivery::send_chat(alerts))),
         supervise("alert e-mail", || send(Channel::Email)),
         supervise("alert SMS", || send(Channel::Sms)),
+        supervise("alert calls", || delivery::make_calls(alerts)),
         supervise("alert replies", || follow(alerts, Trigger::AnyRecord, || replies::process(alerts))),
         supervise("alert providers", || health::watch(alerts)),
         supervise("alert rooms", || follow(alerts, Trigger::RoleChanges, || rooms::prepare(alerts))),

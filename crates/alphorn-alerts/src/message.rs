@@ -4,7 +4,12 @@ use alphorn_engine::ReadError;
 use alphorn_model::alert::{Channel, DeliveryOutcome, Ending, Notice, Severity};
 use alphorn_store::{Alert, Delivery, Reader, Recipient};
 
-use crate::{link, people::Person, service::Settings, texts::Texts};
+use crate::{
+    link,
+    people::Person,
+    service::Settings,
+    texts::{PhoneTexts, Texts},
+};
 
 /// A message about an alert.
 pub(crate) struct Message {
@@ -69,6 +74,9 @@ pub(crate) fn compose(
         }
         Notice::Filled => (texts.filled, vec![texts.filled_text.to_owned()]),
         Notice::Closure => closure_lines(texts, alert),
+        Notice::Shortfall if key.channel == Channel::Voice => {
+            (texts.shortfall, vec![texts.shortfall_text.to_owned()])
+        }
         Notice::Shortfall => (texts.shortfall, shortfall_lines(settings, alert)),
         Notice::Confirmation => {
             let answer =
@@ -94,6 +102,13 @@ fn how_to_answer(settings: &Settings, alert: &Alert, delivery: &Delivery) -> Str
     if delivery.key.channel == Channel::Chat {
         let answers = (1..).zip(&alert.plan.answers).map(|(number, answer)| format!("{number} {answer}\n"));
         return answers.collect::<String>() + texts.reply_with_digit;
+    }
+    if delivery.key.channel == Channel::Voice {
+        let press = PhoneTexts::of(alert.plan.language).press;
+        return (1..)
+            .zip(&alert.plan.answers)
+            .map(|(key, answer)| format!("{answer}: {press} {key}!\n"))
+            .collect();
     }
     let token = settings.link_key.token(&alert.id, &delivery.key.user);
     texts.labelled(texts.answer_here, &format!("{}{}/{token}", settings.base_url, link::PATH))

@@ -70,17 +70,18 @@ pub(crate) fn address(
     Ok(match channel {
         Channel::Chat => Some(user.to_owned()),
         Channel::Email => profile_text(reader, user, EMAIL)?.filter(|address| address.contains('@')),
-        Channel::Sms => {
+        Channel::Sms | Channel::Voice => {
             let numbers = [reader.alert_contact(user)?.mobile, profile_text(reader, user, PHONE)?];
-            numbers.into_iter().flatten().find_map(|number| allowed_number(settings, &number))
+            numbers.into_iter().flatten().find_map(|number| allowed_number(settings, channel, &number))
         }
     })
 }
 
-/// Returns a number in international format, if text messages may be sent to it.
-pub(crate) fn allowed_number(settings: &Settings, text: &str) -> Option<String> {
+/// Returns a number in international format, if the channel may use it.
+pub(crate) fn allowed_number(settings: &Settings, channel: Channel, text: &str) -> Option<String> {
     let number = parse_phone_number(text, settings.country_code)?;
-    settings.sms_prefixes.iter().any(|prefix| number.starts_with(prefix)).then_some(number)
+    let prefixes = if channel == Channel::Voice { &settings.voice.prefixes } else { &settings.sms_prefixes };
+    prefixes.iter().any(|prefix| number.starts_with(prefix)).then_some(number)
 }
 
 /// Converts a phone number as people write it into the format of E.164. Extensions result in `None`.

@@ -15,7 +15,7 @@ use crate::{
 
 /// With the byte order mark, spreadsheets recognise UTF-8.
 const HEADER: &str = "\u{feff}alert,drill,raised_at,user_id,name,department,deputy_of,stage,reached_at,answer,\
-                      answered_at,answered_via,entered_by,remark,chat,email,sms\r\n";
+                      answered_at,answered_via,entered_by,remark,chat,email,sms,voice\r\n";
 
 /// Returns the report of an alert. Missing people come first.
 ///
@@ -45,6 +45,7 @@ pub fn report_csv(reader: &Reader<'_>, alert: &Alert) -> Result<String, ReadErro
                 outcome(Channel::Chat),
                 outcome(Channel::Email),
                 outcome(Channel::Sms),
+                outcome(Channel::Voice),
             ];
             csv.extend([cells.join(",").as_str(), "\r\n"]);
         }

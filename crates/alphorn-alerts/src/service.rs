@@ -12,7 +12,7 @@ use alphorn_model::{
 use alphorn_store::Reader;
 use tokio::sync::watch;
 
-use crate::{link::LinkKey, provider::Route};
+use crate::{link::LinkKey, provider::Route, voice::Voice};
 
 /// The configuration of alerts.
 pub struct Settings {
@@ -30,6 +30,8 @@ pub struct Settings {
     pub sms: Route,
     /// Text messages are sent only to numbers that start with one of these.
     pub sms_prefixes: Vec<String>,
+    /// How people are called.
+    pub voice: Voice,
     /// The country code for numbers in national format, such as `41`.
     pub country_code: Option<u16>,
     /// The client for outgoing webhooks.
@@ -133,6 +135,7 @@ impl Settings {
             Channel::Chat => &NONE,
             Channel::Email => &self.email,
             Channel::Sms => &self.sms,
+            Channel::Voice => &self.voice.route,
         }
     }
 }

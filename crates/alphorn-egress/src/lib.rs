@@ -56,6 +56,11 @@ pub enum EgressError {
     Response(&'static str),
 }
 
+/// A connection with or without TLS.
+pub trait Stream: AsyncRead + AsyncWrite + Unpin + Send {}
+
+impl<T: AsyncRead + AsyncWrite + Unpin + Send> Stream for T {}
+
 /// Sends requests to other servers.
 pub struct Egress {
     tls: TlsConnector,
@@ -102,14 +107,29 @@ impl Egress {
     }
 
     async fn connect(&self, target: &Target) -> Result<Connection, EgressError> {
+        Connection::open(self.open_stream(target).await?).await
+    }
+
+    /// Connects to the host of an `http` or `https` URL, for a WebSocket. The caller limits what it reads.
+    ///
+    /// # Errors
+    /// [`EgressError`] if there is no connection.
+    pub async fn open(&self, url: &str) -> Result<Box<dyn Stream>, EgressError> {
+        let target = Target::parse(url)?;
+        tokio::time::timeout(self.timeout, self.open_stream(&target))
+            .await
+            .unwrap_or(Err(EgressError::TimedOut))
+    }
+
+    async fn open_stream(&self, target: &Target) -> Result<Box<dyn Stream>, EgressError> {
         let address = self.resolve(&target.host, target.port).await?;
         let stream = TcpStream::connect(address).await.map_err(connection_error)?;
         if !target.secure {
-            return Connection::open(stream).await;
+            return Ok(Box::new(stream));
         }
         let name = ServerName::try_from(target.host.clone())
             .map_err(|_| EgressError::Url("its host is not a valid name"))?;
-        Connection::open(self.tls.connect(name, stream).await.map_err(connection_error)?).await
+        Ok(Box::new(self.tls.connect(name, stream).await.map_err(connection_error)?))
     }
 
     /// Resolves a host to its first address, if requests to it are allowed.

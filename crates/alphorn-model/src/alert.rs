@@ -50,6 +50,8 @@ pub enum Channel {
     Email,
     /// A text message.
     Sms,
+    /// A phone call.
+    Voice,
 }
 
 /// A part of an audience.
@@ -87,6 +89,9 @@ pub struct Step {
     /// Whether text messages are sent, too.
     #[serde(default)]
     pub sms: bool,
+    /// Whether people are called, too.
+    #[serde(default)]
+    pub voice: bool,
     /// The time until the next step. After the last one, the duty officer is notified.
     pub wait_seconds: u32,
 }
@@ -180,6 +185,8 @@ pub enum AnswerWay {
     Chat,
     /// With the link in an e-mail or text message.
     Link,
+    /// With a key during a phone call.
+    Voice,
     /// Somebody else entered it.
     Officer,
 }

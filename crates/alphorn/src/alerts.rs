@@ -3,10 +3,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use alphorn_alerts::voice::{Asterisk, AsteriskSettings, Speech, Voice};
 use alphorn_alerts::{Alerts, Envelope, LinkKey, Provider, ProviderError, Route, Settings, SmsGateway};
 use alphorn_egress::{Destinations, Egress};
 use alphorn_engine::Engine;
 use alphorn_mail::{MailError, Mailer};
+use alphorn_model::SystemEntropy;
 use anyhow::Context as _;
 use futures_util::future::BoxFuture;
 use futures_util::{FutureExt as _, TryFutureExt as _};
@@ -20,6 +22,9 @@ use crate::mail::mailer_of;
 
 /// The timeout of requests to SMS gateways.
 const SMS_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The timeout of requests to Asterisk.
+const ASTERISK_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The timeout of requests to webhooks.
 const WEBHOOK_TIMEOUT: Duration = Duration::from_secs(15);
@@ -39,6 +44,7 @@ pub(crate) fn service(config: &Config, key: &SigningKey, engine: &Engine) -> any
         email: email_route(config)?,
         sms: sms_route(config)?,
         sms_prefixes: config.alerts.sms_prefixes.clone(),
+        voice: voice(config)?,
         country_code: config.alerts.country_code,
         webhook_egress: webhook_egress(config)?,
     };
@@ -89,6 +95,42 @@ pub(crate) fn sms_route(config: &Config) -> anyhow::Result<Route> {
         providers,
         messages_per_day_max: alerts.max_sms_per_day,
         test_address: alerts.sms_test_number.clone(),
+    })
+}
+
+/// Returns the configured phone systems.
+pub(crate) fn voice(config: &Config) -> anyhow::Result<Voice> {
+    let (voice, audio_url) = (&config.alerts.voice, config.audio_url().unwrap_or_default().to_owned());
+    let authorities = voice.ca_file.as_ref().map(std::fs::read).transpose();
+    let authorities = authorities.context("cannot read alerts.voice.ca_file")?;
+    let speech = Arc::new(Speech::new(
+        voice.speech_command.clone(),
+        audio_url,
+        config.alerts.language,
+        &SystemEntropy,
+    ));
+    let mut systems = Vec::new();
+    for system in &voice.asterisk {
+        systems.push(Asterisk::new(AsteriskSettings {
+            name: system.name.clone(),
+            url: system.url.trim_end_matches('/').to_owned(),
+            credentials: format!("{}:{}", system.user, system.password.reveal()),
+            endpoint: system.endpoint.clone(),
+            caller_id: system.caller_id.clone(),
+            ring_seconds: voice.ring_seconds,
+            egress: Egress::new(Destinations::All, ASTERISK_TIMEOUT, authorities.as_deref())?,
+            speech: Arc::clone(&speech),
+            entropy: Arc::new(SystemEntropy),
+        }));
+    }
+    let providers = systems.iter().map(|system| Arc::new(system.clone()) as Arc<dyn Provider>).collect();
+    let route = Route { providers, messages_per_day_max: voice.max_calls_per_day, test_address: None };
+    Ok(Voice {
+        route,
+        systems,
+        speech,
+        prefixes: voice.prefixes.clone(),
+        calls_max: voice.max_concurrent_calls,
     })
 }
 

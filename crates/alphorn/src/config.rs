@@ -7,6 +7,7 @@ mod problem;
 mod reference;
 mod sections;
 mod sources;
+mod voice;
 mod watch;
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! `alert-drill`: alerts many people while servers are killed, or measures how long that takes.
 
-use alphorn_tests::alerts::{drill, watcher};
+use alphorn_tests::alerts::{asterisk, drill, watcher};
 use clap::{Parser, ValueEnum};
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
@@ -13,6 +13,8 @@ enum Drill {
     Measure,
     /// Kill a whole cluster, and measure when `alphorn watch` reports that.
     Watcher,
+    /// Call phones through a real Asterisk. Needs root, mmdebstrap and espeak-ng.
+    Asterisk,
 }
 
 /// Send an alert, and check what arrives at a mail server, at SMS gateways and at Matrix clients.
@@ -32,6 +34,7 @@ async fn main() {
         Drill::Server => Box::pin(drill::kill_server(people.into())).await,
         Drill::Cluster => Box::pin(drill::kill_machines(people.into())).await,
         Drill::Watcher => Box::pin(watcher::drill()).await,
+        Drill::Asterisk => Box::pin(asterisk::drill()).await,
         Drill::Measure => Box::pin(drill::measure(people.into())).await,
     }
     println!("passed");

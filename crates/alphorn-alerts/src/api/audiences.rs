@@ -103,6 +103,8 @@ struct Preview {
     with_email: usize,
     /// Those to whom text messages can be sent.
     with_sms: usize,
+    /// Those who can be called.
+    with_voice: usize,
     /// Those with none of these.
     unreachable: usize,
     /// The first 100 of them.
@@ -146,11 +148,13 @@ fn count(
         };
         let (device, email, sms) =
             (!reader.devices(&user)?.is_empty(), reaches(Channel::Email)?, reaches(Channel::Sms)?);
+        let voice = reaches(Channel::Voice)?;
         preview.recipients += 1;
         preview.with_device += usize::from(device);
         preview.with_email += usize::from(email);
         preview.with_sms += usize::from(sms);
-        if !(device || email || sms) {
+        preview.with_voice += usize::from(voice);
+        if !(device || email || sms || voice) {
             preview.unreachable += 1;
             if preview.unreachable <= UNREACHABLE_NAMES_MAX {
                 preview.unreachable_people.push(Person::find(reader, &user)?);

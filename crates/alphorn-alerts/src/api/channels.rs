@@ -37,7 +37,7 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     )
 }
 
-/// A mail server or SMS gateway. Times are milliseconds since the Unix epoch.
+/// A mail server, SMS gateway or phone system. Times are milliseconds since the Unix epoch.
 #[derive(Serialize, JsonSchema)]
 struct ProviderStatus {
     name: String,

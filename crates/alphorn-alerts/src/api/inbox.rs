@@ -137,6 +137,8 @@ struct Addresses {
     email: Option<String>,
     /// Where text messages are sent.
     sms: Option<String>,
+    /// Where you are called.
+    voice: Option<String>,
 }
 
 async fn contact(Request { session, .. }: Request) -> Result<Addresses> {
@@ -147,6 +149,7 @@ async fn contact(Request { session, .. }: Request) -> Result<Addresses> {
             contact: reader.alert_contact(&access.user)?,
             email: at(Channel::Email)?,
             sms: at(Channel::Sms)?,
+            voice: at(Channel::Voice)?,
         })
     });
     read.await
@@ -155,8 +158,10 @@ async fn contact(Request { session, .. }: Request) -> Result<Addresses> {
 async fn set_contact(Request { session, mut body, .. }: Request<(), Empty, Contact>) -> Result<Empty> {
     session.limit("alert setup")?;
     if let Some(number) = &mut body.mobile {
-        *number = allowed_number(&session.alerts.settings, number)
-            .ok_or_else(|| Refusal::invalid_param("this server cannot send text messages to this number"))?;
+        *number = [Channel::Sms, Channel::Voice]
+            .into_iter()
+            .find_map(|channel| allowed_number(&session.alerts.settings, channel, number))
+            .ok_or_else(|| Refusal::invalid_param("this server can neither call nor write to this number"))?;
     }
     let user = session.user();
     let decision = session.alerts.engine.decide(Aggregate::User(user.clone()), move |reader| {

@@ -38,7 +38,8 @@ type Attempt = (Job, DeliveryOutcome);
 
 pub(crate) async fn send_external(alerts: &Alerts, channel: Channel) -> Result<NextRound, Refusal> {
     let (settings, now) = (Arc::clone(&alerts.settings), alerts.engine.now_ms());
-    let (batch, providers) = alerts.read(move |reader| read_batch(reader, &settings, channel, now)).await?;
+    let (batch, providers) =
+        alerts.read(move |reader| read_batch(reader, &settings, channel, now, JOBS_MAX)).await?;
     let Batch { jobs, mut results, next_round } = batch;
     // The attempts are on the log first, so that a withdrawal reaches everybody who may have received the alert.
     results.extend(jobs.iter().map(|job| AlertProgressFact::AttemptStarted(job.key.clone())));
@@ -64,11 +65,12 @@ pub(crate) async fn send_external(alerts: &Alerts, channel: Channel) -> Result<N
 }
 
 /// Returns the next messages, and the providers in the order in which they are tried.
-fn read_batch(
+pub(super) fn read_batch(
     reader: &Reader<'_>,
     settings: &Settings,
     channel: Channel,
     now: TimestampMs,
+    jobs_max: usize,
 ) -> Result<(Batch, Vec<Arc<dyn Provider>>), ReadError> {
     let route = settings.route(channel);
     let mut states = provider_states(reader, settings, channel, now)?;
@@ -96,7 +98,7 @@ fn read_batch(
         used += 1;
         Ok(())
     };
-    let batch = Batch::read(reader, settings, channel, now, JOBS_MAX, admit)?;
+    let batch = Batch::read(reader, settings, channel, now, jobs_max, admit)?;
     let recently = now.saturating_sub(PASSED_OVER_MS);
     states.sort_by_key(|(_, health)| health.error.is_some() && health.checked_at > Some(recently));
     Ok((batch, states.into_iter().map(|(provider, _)| provider).collect()))

@@ -13,6 +13,9 @@ pub(crate) enum AlertCommand {
     Test {
         /// E-mail address or phone number.
         to: String,
+        /// Call the number through each phone system instead; the server has to be running.
+        #[arg(long)]
+        call: bool,
     },
 }
 

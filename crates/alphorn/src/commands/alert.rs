@@ -1,13 +1,13 @@
 //! `alphorn alert`.
 
-use alphorn_alerts::{parse_phone_number, test_message};
+use alphorn_alerts::{Provider as _, ProviderError, parse_phone_number, test_message};
 use alphorn_model::SystemEntropy;
 use anyhow::Context as _;
 use serde_json::{Value, json};
 
 use super::show::{is, items, table, text, timestamp};
 use super::{Output, execute};
-use crate::alerts::{email_route, sms_route};
+use crate::alerts::{email_route, sms_route, voice};
 use crate::cli::{AlertCommand, AlertRequest};
 use crate::config::Config;
 use crate::control_request::ControlRequest;
@@ -17,7 +17,8 @@ use crate::control_socket::client;
 pub(crate) fn alert(config: &Config, output: Output, command: &AlertCommand) -> anyhow::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let request = match command {
-        AlertCommand::Test { to } => return runtime.block_on(test(config, output, to)),
+        AlertCommand::Test { to, call: true } => return runtime.block_on(test_call(config, output, to)),
+        AlertCommand::Test { to, .. } => return runtime.block_on(test(config, output, to)),
         AlertCommand::Request(request) => request,
     };
     let control_request = ControlRequest::Alert { request: request.clone() };
@@ -52,9 +53,28 @@ async fn test(config: &Config, output: Output, to: &str) -> anyhow::Result<()> {
     let mut results = Vec::new();
     for provider in &route.providers {
         let error = provider.send(&test_message(&SystemEntropy, config.alerts.language, &to)).await.err();
-        let (accepted, error) = (error.is_none(), error.map(|error| error.to_string()));
-        results.push(json!({ "name": provider.name(), "accepted": accepted, "error": error }));
+        results.push(test_result(provider.name(), error));
     }
+    print_tests(output, &results)
+}
+
+async fn test_call(config: &Config, output: Output, to: &str) -> anyhow::Result<()> {
+    let to = parse_phone_number(to, config.alerts.country_code)
+        .context("expected a number such as +41795550102")?;
+    let mut results = Vec::new();
+    for system in voice(config)?.systems {
+        let message = test_message(&SystemEntropy, config.alerts.language, &to);
+        results.push(test_result(system.name(), system.announce(&message, None).await.err()));
+    }
+    anyhow::ensure!(!results.is_empty(), "no phone system is configured");
+    print_tests(output, &results)
+}
+
+fn test_result(name: &str, error: Option<ProviderError>) -> Value {
+    json!({ "name": name, "accepted": error.is_none(), "error": error.map(|error| error.to_string()) })
+}
+
+fn print_tests(output: Output, results: &[Value]) -> anyhow::Result<()> {
     output.print(&json!({ "providers": results }), |_| {
         let row = |result| ["name", "accepted", "error"].map(|field| text(result, field));
         table(["PROVIDER", "ACCEPTED", "ERROR"], results.iter().map(row).collect())

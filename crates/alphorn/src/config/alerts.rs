@@ -8,6 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::sections::{Email, Secret};
+use super::voice::Voice;
 
 /// Alerts.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
@@ -36,6 +37,8 @@ pub(crate) struct Alerts {
     pub(crate) sms_gateways: Vec<SmsGateway>,
     /// A second mail server, which sends alerts if that of `[email]` fails.
     pub(crate) fallback_email: Email,
+    /// Phone calls: see docs/voice.md.
+    pub(crate) voice: Voice,
 }
 
 impl Default for Alerts {
@@ -52,6 +55,7 @@ impl Default for Alerts {
             webhook_ca_file: None,
             sms_gateways: Vec::new(),
             fallback_email: Email::default(),
+            voice: Voice::default(),
         }
     }
 }

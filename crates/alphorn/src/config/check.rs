@@ -1,5 +1,7 @@
 //! Validation beyond types: invalid values, missing files, and keys that depend on each other.
 
+mod voice;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::Path;
@@ -76,6 +78,7 @@ pub(super) fn check(
         email(&mut check, config, section, server);
     }
     alerts(&mut check, config);
+    voice::check(&mut check, config);
     watch(&mut check, config);
     rest(&mut check, config, warnings);
 }
@@ -382,6 +385,10 @@ fn email(check: &mut Check<'_>, config: &Config, section: &str, email: &Email) {
     }
 }
 
+fn is_number_prefix(text: &str) -> bool {
+    text.strip_prefix('+').is_some_and(|rest| rest.bytes().all(|byte| byte.is_ascii_digit()))
+}
+
 fn alerts(check: &mut Check<'_>, config: &Config) {
     const GATEWAYS: &str = "alerts.sms_gateways";
     let alerts = &config.alerts;
@@ -398,9 +405,7 @@ fn alerts(check: &mut Check<'_>, config: &Config) {
             "set it: text messages contain a link for the answer",
         );
     }
-    let is_prefix = |text: &String| {
-        text.strip_prefix('+').is_some_and(|rest| rest.bytes().all(|byte| byte.is_ascii_digit()))
-    };
+    let is_prefix = |text: &String| is_number_prefix(text);
     if alerts.sms_prefixes.is_empty() || !alerts.sms_prefixes.iter().all(is_prefix) {
         check.fail(
             "alerts.sms_prefixes",

@@ -16,8 +16,13 @@ export function fillBlanks(plan: Plan, values: ReadonlyMap<string, string>): Pla
 
 /** The usual steps of a severity, with the channels that the server has. */
 export function defaultSteps(severity: Severity, audience: Target[], channels: readonly Schemas["Channel"][]): Step[] {
-    const chat: Step = { audience: [], deputies: false, email: false, sms: false, wait_seconds: 180 };
-    const all = { ...chat, email: channels.includes("email"), sms: channels.includes("sms") };
+    const chat: Step = { audience: [], deputies: false, email: false, sms: false, voice: false, wait_seconds: 180 };
+    const all = {
+        ...chat,
+        email: channels.includes("email"),
+        sms: channels.includes("sms"),
+        voice: severity === "critical" && channels.includes("voice"),
+    };
     if (severity === "information") return [{ ...chat, audience, wait_seconds: 3 * 3_600 }];
     if (severity === "urgent") return [{ ...chat, audience }, all, { ...all, deputies: true }];
     return [{ ...all, audience }, all, { ...all, deputies: true }].map((step) => ({ ...step, wait_seconds: 120 }));

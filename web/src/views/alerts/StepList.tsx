@@ -23,11 +23,12 @@ export function StepList({
         if (taken) return `✓ ${clockTime(taken, language)}`;
         return previous ? `+ ${durationText(previous.wait_seconds, language)}` : t("alerts.atOnce");
     };
-    const what = ({ email, sms, deputies, audience }: Step, at: number): string =>
+    const what = ({ email, sms, voice, deputies, audience }: Step, at: number): string =>
         [
             t("alerts.chat"),
             email && t("alerts.email"),
             sms && t("alerts.sms"),
+            voice && t("alerts.voice"),
             deputies && t("alerts.deputies"),
             at > 0 && audience.length > 0 && t("alerts.furtherRecipients"),
         ]

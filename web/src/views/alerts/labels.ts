@@ -16,7 +16,12 @@ export const ENDING_LABELS: Labels<"Ending"> = {
     expired: "alerts.expired",
 };
 
-export const CHANNEL_LABELS: Labels<"Channel"> = { chat: "alerts.chat", email: "alerts.email", sms: "alerts.sms" };
+export const CHANNEL_LABELS: Labels<"Channel"> = {
+    chat: "alerts.chat",
+    email: "alerts.email",
+    sms: "alerts.sms",
+    voice: "alerts.voice",
+};
 
 export const STAGE_LABELS: Labels<"Stage"> = {
     waiting: "alerts.stageWaiting",
@@ -31,6 +36,7 @@ export const WAY_LABELS: Labels<"AnswerWay"> = {
     chat: "alerts.wayChat",
     link: "alerts.wayLink",
     officer: "alerts.wayOfficer",
+    voice: "alerts.wayVoice",
 };
 
 export const OUTCOME_LABELS: Labels<"DeliveryOutcome"> = {

@@ -21,7 +21,7 @@ use crate::{Result, index::Write};
 const STAND_DOWNS_MAX: u8 = 2;
 
 const CHAT: &[Channel] = &[Channel::Chat];
-const ALL_CHANNELS: &[Channel] = &[Channel::Chat, Channel::Email, Channel::Sms];
+const ALL_CHANNELS: &[Channel] = &[Channel::Chat, Channel::Email, Channel::Sms, Channel::Voice];
 
 pub(in crate::index) fn apply_alert(write: &Write<'_>, fact: &AlertFact) -> Result<()> {
     let alert = match (fact, write.reader().alert(write.subject)?) {
@@ -63,6 +63,7 @@ const fn uses(step: &Step, channel: Channel) -> bool {
         Channel::Chat => true,
         Channel::Email => step.email,
         Channel::Sms => step.sms,
+        Channel::Voice => step.voice,
     }
 }
 
@@ -92,7 +93,9 @@ fn report_shortfall(write: &Write<'_>, mut alert: Alert) -> Result<Alert> {
         return Ok(alert);
     }
     for &channel in if alert.plan.severity == Severity::Information { CHAT } else { ALL_CHANNELS } {
-        deliveries::queue_one(write, &alert, Notice::Shortfall, channel, alert.duty_officer())?;
+        if channel != Channel::Voice || alert.plan.steps.iter().any(|step| step.voice) {
+            deliveries::queue_one(write, &alert, Notice::Shortfall, channel, alert.duty_officer())?;
+        }
     }
     alert.reported_at = Some(write.time);
     let details = json!({ "recipients": alert.recipients, "answered": alert.answered });

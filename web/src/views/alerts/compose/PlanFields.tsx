@@ -223,7 +223,9 @@ function StepFields({ plan, at, choices, onChange }: Props & { at: number }) {
     const available = useInbox()?.channels ?? [];
     const step = plan.steps[at]!;
     const set = (change: Partial<Step>) => onChange(withStep(plan, at, change));
-    const channels = (["email", "sms"] as const).filter((channel) => step[channel] || available.includes(channel));
+    const channels = (["email", "sms", "voice"] as const).filter(
+        (channel) => step[channel] || available.includes(channel),
+    );
     const label = t("alerts.step", { number: at + 1 });
     return (
         <div className="card al-box" role="group" aria-label={label}>

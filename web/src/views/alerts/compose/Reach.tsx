@@ -15,6 +15,7 @@ export function Reach({ preview }: { preview: Resource<Schemas["Preview"]> }) {
         ["alerts.withDevice", value.with_device],
         ["alerts.withEmail", value.with_email],
         ["alerts.withSms", value.with_sms],
+        ...(value.with_voice > 0 ? ([["alerts.withVoice", value.with_voice]] as const) : []),
     ] as const;
     return (
         <>

@@ -46,14 +46,14 @@ function ContactForm({ addresses }: { addresses: Schemas["Addresses"] }) {
                 action.run(save);
             }}
         >
-            {(["email", "sms"] as const)
+            {(["email", "sms", "voice"] as const)
                 .filter((channel) => channels.includes(channel))
                 .map((channel) => (
                     <p key={channel}>
                         <b>{t(CHANNEL_LABELS[channel])}</b> · {addresses[channel] ?? t("alerts.outcomeNoAddress")}
                     </p>
                 ))}
-            {(channels.includes("sms") || addresses.contact.mobile) && (
+            {(channels.includes("sms") || channels.includes("voice") || addresses.contact.mobile) && (
                 <Field
                     label={t("alerts.mobile")}
                     hint={t("alerts.mobileHint")}

@@ -1,0 +1,32 @@
+//! What phone systems and speech programs send.
+
+use alphorn_alerts::voice::{parse_event, to_phone_quality};
+
+use super::Target;
+
+pub(super) const TARGET: Target = Target {
+    name: "alert_phone",
+    about: "events of Asterisk, and WAV files",
+    run,
+    tokens: &[
+        "RIFF",
+        "WAVE",
+        "fmt ",
+        "data",
+        "Dial",
+        "StasisEnd",
+        "PlaybackFinished",
+        "channel:",
+        "\"cause\":",
+    ],
+};
+
+fn run(input: &[u8]) -> String {
+    let audio = to_phone_quality(input);
+    if let Some(audio) = &audio {
+        let again = to_phone_quality(audio).unwrap_or_default();
+        assert!(again.ends_with(&audio[44..]), "a file with 8 kHz was changed");
+    }
+    let event = parse_event(input).map(|(_, event)| std::mem::discriminant(&event));
+    format!("audio {}, event {event:?}", audio.is_some())
+}
