@@ -221,8 +221,15 @@ async fn drills_say_so_first_and_reach_people_who_left_the_room_or_ignore_the_se
     let group = officer.get(&format!("{ALERTS}/audiences")).await.expect_ok()["groups"][0]["id"].clone();
     let room = officer.create_room(json!({ "preset": "public_chat" })).await;
     ben.join(&room).await;
+    set_profile(&ben, "site", "Seeburg").await;
+    set_profile(&anna, "site", "Hochmatt").await;
+    assert_eq!(
+        officer.get(&format!("{ALERTS}/audiences")).await.expect_ok()["sites"],
+        json!(["Hochmatt", "Seeburg"])
+    );
     for (target, user, count) in [
         (json!({ "kind": "group", "id": group }), &anna, 1),
+        (json!({ "kind": "site", "id": "Seeburg" }), &ben, 1),
         (json!({ "kind": "room", "id": room }), &ben, 2),
         (json!({ "kind": "everybody" }), &officer, 3),
     ] {

@@ -166,6 +166,7 @@ describe("the import", () => {
             display_name: name,
             department: null,
             role: null,
+            site: null,
             phone: null,
             email: null,
             groups: [],

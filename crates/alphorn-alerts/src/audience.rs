@@ -7,7 +7,7 @@ use alphorn_model::{
     ErrorCode, Refusal, TimestampMs,
     alert::{Stage, Step, Target},
     fact::NewRecipient,
-    work_profile::{DEPARTMENT, ROLE},
+    work_profile::{DEPARTMENT, ROLE, SITE},
 };
 use alphorn_store::{Alert, Membership, Reader};
 
@@ -30,8 +30,8 @@ pub(crate) const STAGES: [Stage; 5] =
 /// Checks that a person can choose a target. Only members can choose a room, because the board shows who is in it.
 pub(crate) fn check_target(reader: &Reader<'_>, user: &str, target: &Target) -> Result<(), ReadError> {
     let refusal = match target {
-        Target::Department(name) | Target::Role(name) => {
-            return Ok(check_line("a department or role", name, 1..=255)?);
+        Target::Department(name) | Target::Role(name) | Target::Site(name) => {
+            return Ok(check_line("a department, role or site", name, 1..=255)?);
         }
         Target::Group(id) if reader.group(id)?.is_none() => Refusal::invalid_param("unknown group"),
         Target::OnCall(id) if reader.rota(id)?.is_none() => Refusal::invalid_param("unknown rota"),
@@ -60,6 +60,7 @@ pub(crate) fn resolve(
             Target::Group(id) => reader.group_members(id, "", CANDIDATES_MAX)?,
             Target::Department(name) => reader.people_by_work(DEPARTMENT, name, CANDIDATES_MAX)?,
             Target::Role(name) => reader.people_by_work(ROLE, name, CANDIDATES_MAX)?,
+            Target::Site(name) => reader.people_by_work(SITE, name, CANDIDATES_MAX)?,
             Target::Person(id) => vec![id.clone()],
             Target::OnCall(id) => on_call(reader, id, now)?,
             Target::Room(id) => {

@@ -66,6 +66,8 @@ pub enum Target {
     Department(String),
     /// The people whose profile names this role.
     Role(String),
+    /// The people whose profile names this site.
+    Site(String),
     /// The members of a room, by its id.
     Room(String),
     /// One person, by user id.

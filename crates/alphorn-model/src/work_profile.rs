@@ -6,6 +6,9 @@ pub const DEPARTMENT: &str = "io.alphorn.department";
 /// The role, such as a job title.
 pub const ROLE: &str = "io.alphorn.role";
 
+/// The place of work, such as a building or a branch.
+pub const SITE: &str = "io.alphorn.site";
+
 /// The phone number.
 pub const PHONE: &str = "io.alphorn.phone";
 

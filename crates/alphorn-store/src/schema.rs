@@ -466,11 +466,12 @@ CREATE INDEX IF NOT EXISTS alert_signals_active ON alert_signals (alert, source,
 CREATE INDEX IF NOT EXISTS rota_feeds_by_token ON rota_feeds (token_hash);
 CREATE INDEX IF NOT EXISTS webhook_deliveries_due ON webhook_deliveries (webhook, due, pos);
 CREATE INDEX IF NOT EXISTS webhook_deliveries_by_time ON webhook_deliveries (webhook, time);
-CREATE INDEX IF NOT EXISTS profiles_by_work ON profiles (key, value, user)
-    WHERE key IN ('io.alphorn.department', 'io.alphorn.role') AND length(value) < 300;
 CREATE INDEX IF NOT EXISTS approvals_by_position ON approvals (pos);
 CREATE INDEX IF NOT EXISTS approvals_open ON approvals (policy, open_until, owner);
 CREATE INDEX IF NOT EXISTS approval_turns_by_user ON approval_turns (user, expires_at);
+DROP INDEX IF EXISTS profiles_by_work;
+CREATE INDEX IF NOT EXISTS profiles_by_audience ON profiles (key, value, user)
+    WHERE key IN ('io.alphorn.department', 'io.alphorn.role', 'io.alphorn.site') AND length(value) < 300;
 CREATE INDEX IF NOT EXISTS audit_by_actor ON audit (actor, entry);
 CREATE INDEX IF NOT EXISTS audit_by_target ON audit (target, entry);
 CREATE INDEX IF NOT EXISTS audit_by_action ON audit (action, entry);

@@ -8,6 +8,7 @@ import { parseUserStatus, STATUS_FIELD, type UserStatus } from "./userStatus.ts"
 export interface WorkProfile {
     department: string;
     role: string;
+    site: string;
     phone: string;
     email: string;
     status: UserStatus | null;
@@ -16,6 +17,7 @@ export interface WorkProfile {
 export const WORK_FIELDS = {
     department: "io.alphorn.department",
     role: "io.alphorn.role",
+    site: "io.alphorn.site",
     phone: "io.alphorn.phone",
     email: "io.alphorn.email",
 } as const;
@@ -39,6 +41,7 @@ export function parseWorkProfile(fields: Readonly<Record<string, unknown>>, nowM
     return {
         department: text(WORK_FIELDS.department),
         role: text(WORK_FIELDS.role),
+        site: text(WORK_FIELDS.site),
         phone: /^[0-9 +\-/().*#,]+$/.test(phone) ? phone : "",
         email: /^[^\s@<>"?&]+@[^\s@<>"?&]+$/.test(email) ? email : "",
         status: parseUserStatus(fields[STATUS_FIELD], nowMs),

@@ -8,7 +8,7 @@ use alphorn_http::{App, Json, Result, usernames};
 use alphorn_model::{
     ErrorCode, OwnedUserId, Refusal,
     text::fold,
-    work_profile::{DEPARTMENT, EMAIL, PHONE, ROLE},
+    work_profile::{DEPARTMENT, EMAIL, PHONE, ROLE, SITE},
 };
 use alphorn_store::Reader;
 use schemars::JsonSchema;
@@ -60,7 +60,7 @@ pub(super) struct ImportedRow {
     user_id: Option<String>,
     /// The effect.
     effect: RowEffect,
-    /// What changes for an existing person: `display_name`, `department`, `role`, `phone`, `email`, `groups`.
+    /// What changes for an existing person: `display_name`, `department`, `role`, `site`, `phone`, `email`, `groups`.
     changes: Vec<&'static str>,
     /// Why the person cannot be imported.
     problem: Option<ImportProblem>,
@@ -120,6 +120,7 @@ fn field_name(key: &str) -> &'static str {
     match key {
         DEPARTMENT => "department",
         ROLE => "role",
+        SITE => "site",
         PHONE => "phone",
         EMAIL => "email",
         _ => "display_name",
@@ -201,6 +202,7 @@ fn plan(
         (DISPLAY_NAME, Some(&row.display_name)),
         (DEPARTMENT, row.department.as_ref()),
         (ROLE, row.role.as_ref()),
+        (SITE, row.site.as_ref()),
         (PHONE, row.phone.as_ref()),
         (EMAIL, row.email.as_ref()),
     ];

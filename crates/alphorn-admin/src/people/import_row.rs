@@ -43,6 +43,9 @@ pub(super) struct ImportRow {
     /// The role.
     #[serde(default)]
     pub(super) role: Option<String>,
+    /// The place of work.
+    #[serde(default)]
+    pub(super) site: Option<String>,
     /// The phone number.
     #[serde(default)]
     pub(super) phone: Option<String>,
@@ -93,7 +96,7 @@ impl ImportRow {
         }
         let given = |field: &Option<String>| field.as_deref().map(str::trim).unwrap_or_default().to_owned();
         let (phone, email) = (given(&self.phone), given(&self.email));
-        for field in [&given(&self.department), &given(&self.role), &phone, &email] {
+        for field in [&given(&self.department), &given(&self.role), &given(&self.site), &phone, &email] {
             if field.len() > FIELD_BYTES_MAX || !is_printable(field) {
                 return Err(ImportProblem::FieldTooLong);
             }

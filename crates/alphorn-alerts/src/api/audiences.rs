@@ -7,7 +7,7 @@ use alphorn_http::{Result, openapi::Empty};
 use alphorn_model::{
     TimestampMs,
     alert::{Channel, Target},
-    work_profile::{DEPARTMENT, ROLE},
+    work_profile::{DEPARTMENT, ROLE, SITE},
 };
 use alphorn_store::Reader;
 use http::Method;
@@ -30,7 +30,7 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     api.on(
         Method::GET,
         "/audiences",
-        ("audiences.listAudiences", "Lists rotas, groups, departments, roles and officers."),
+        ("audiences.listAudiences", "Lists rotas, groups, departments, roles, sites and officers."),
         choices,
     )
     .on(
@@ -55,6 +55,7 @@ struct Choices {
     groups: Vec<Group>,
     departments: Vec<String>,
     roles: Vec<String>,
+    sites: Vec<String>,
     /// The people who can be duty officers.
     officers: Vec<Person>,
 }
@@ -76,6 +77,7 @@ async fn choices(Request { session, .. }: Request) -> Result<Choices> {
             groups: groups.map(|group| Group { id: group.id, name: group.name }).collect(),
             departments: reader.work_values(DEPARTMENT, CHOICES_MAX)?,
             roles: reader.work_values(ROLE, CHOICES_MAX)?,
+            sites: reader.work_values(SITE, CHOICES_MAX)?,
             officers: officers.map(|holder| Person::find(reader, &holder.user)).collect::<Result<_, _>>()?,
         })
     });

@@ -7,7 +7,7 @@ use alphorn_engine::{PresenceState, ReadError};
 use alphorn_http::{App, JsonResponse, NonGuestClient, Query, Result};
 use alphorn_model::{
     RawJson,
-    work_profile::{DEPARTMENT, EMAIL, PHONE, ROLE},
+    work_profile::{DEPARTMENT, EMAIL, PHONE, ROLE, SITE},
 };
 use alphorn_store::{Account, Reader};
 use axum::extract::State;
@@ -22,8 +22,8 @@ const PAGE_MAX: usize = 500;
 const FIELD_BYTES_MAX: usize = 1_000;
 
 /// The profile fields in the list.
-const FIELDS: [&str; 7] =
-    ["displayname", "avatar_url", DEPARTMENT, ROLE, PHONE, EMAIL, "org.matrix.msc4426.status"];
+const FIELDS: [&str; 8] =
+    ["displayname", "avatar_url", DEPARTMENT, ROLE, SITE, PHONE, EMAIL, "org.matrix.msc4426.status"];
 
 #[derive(Deserialize)]
 pub(super) struct Params {

@@ -56,7 +56,7 @@ export function usePersonLine(userId: string): string {
 }
 
 function withoutWork(person: DirectoryUser): Colleague {
-    return { ...person, department: "", role: "", phone: "", email: "", status: null, presence: null };
+    return { ...person, department: "", role: "", site: "", phone: "", email: "", status: null, presence: null };
 }
 
 function useUserSearch(words: string): { found: readonly DirectoryUser[]; query: string } {

@@ -1,4 +1,4 @@
-/** The user's own profile: name, avatar, department, role, phone number and e-mail address. */
+/** The user's own profile: name, avatar, department, role, site, phone number and e-mail address. */
 import { Camera } from "lucide-react";
 import { useEffect, useId, useRef, useState, type ChangeEvent, type FormEvent } from "react";
 import { People } from "../../client/people/people.ts";
@@ -22,10 +22,11 @@ export interface ProfileFormProps {
 }
 
 type WorkField = keyof typeof WORK_FIELDS;
-const NO_WORK: Record<WorkField, string> = { department: "", role: "", phone: "", email: "" };
+const NO_WORK: Record<WorkField, string> = { department: "", role: "", site: "", phone: "", email: "" };
 const WORK_INPUTS: readonly { field: WorkField; label: TranslationKey; hint?: TranslationKey }[] = [
     { field: "department", label: "settings.department" },
     { field: "role", label: "settings.role", hint: "settings.roleHint" },
+    { field: "site", label: "settings.site" },
     { field: "phone", label: "settings.phone", hint: "settings.phoneHint" },
     { field: "email", label: "settings.email" },
 ];
@@ -38,7 +39,7 @@ function useWorkProfile() {
     useEffect(() => {
         let here = true;
         new People(client.sdk).fetchProfile(client.session.userId).then(
-            ({ department, role, phone, email }) => here && setStored({ department, role, phone, email }),
+            ({ department, role, site, phone, email }) => here && setStored({ department, role, site, phone, email }),
             () => undefined,
         );
         return () => {

@@ -8,9 +8,10 @@ use alphorn_model::{
 use super::{from_json, to_json};
 use crate::{Reader, Result, index::Write};
 
-/// The rows of the index `profiles_by_work`.
-const WORK_FIELDS: &str = "profiles INDEXED BY profiles_by_work \
-                           WHERE key IN ('io.alphorn.department', 'io.alphorn.role') AND length(value) < 300";
+/// The rows of the index `profiles_by_audience`.
+const WORK_FIELDS: &str = "profiles INDEXED BY profiles_by_audience \
+                           WHERE key IN ('io.alphorn.department', 'io.alphorn.role', 'io.alphorn.site') \
+                           AND length(value) < 300";
 
 /// The roles of a person.
 #[derive(Debug, Clone, Default)]
@@ -63,13 +64,13 @@ impl Reader<'_> {
         self.one("SELECT room FROM alert_rooms WHERE user = ?1", [user], |row| row.get(0))
     }
 
-    /// Returns at most `limit` people with a department or role. `key` is the field of the profile.
+    /// Returns at most `limit` people with a department, role or site. `key` is the field of the profile.
     pub fn people_by_work(&self, key: &str, value: &str, limit: usize) -> Result<Vec<String>> {
         let sql = format!("SELECT user FROM {WORK_FIELDS} AND key = ?1 AND value = ?2 LIMIT ?3");
         self.all(&sql, (key, to_json(&value)?, limit), |row| row.get(0))
     }
 
-    /// Returns at most `limit` departments or roles that profiles name. `key` is the field of the profile.
+    /// Returns at most `limit` departments, roles or sites that profiles name. `key` is the field of the profile.
     pub fn work_values(&self, key: &str, limit: usize) -> Result<Vec<String>> {
         let sql = format!("SELECT DISTINCT value FROM {WORK_FIELDS} AND key = ?1 ORDER BY value LIMIT ?2");
         let values = self.all(&sql, (key, limit), |row| Ok(from_json::<String>(row, 0).ok()))?;

@@ -7,6 +7,7 @@ export const COLUMN_FIELDS = [
     "username",
     "department",
     "role",
+    "site",
     "phone",
     "email",
     "rooms",
@@ -25,6 +26,7 @@ const HEADINGS: Record<ColumnField, string> = {
     department:
         "department,unit,ward,division,team,office,organisational unit,organizational unit,abteilung,bereich,station,organisationseinheit,departement,service,unite,division,reparto,dipartimento,settore,servizio,ufficio",
     role: "role,job title,title,position,job,function,rolle,funktion,beruf,stelle,stellenbezeichnung,berufsbezeichnung,fonction,poste,profession,ruolo,funzione,mansione,qualifica,professione",
+    site: "site,location,place of work,campus,branch,standort,arbeitsort,filiale,lieu de travail,succursale,sede,luogo di lavoro",
     phone: "phone,phone number,telephone,mobile,mobile phone,extension,tel,telefon,telefonnummer,telefon geschaftlich,mobil,mobiltelefon,handy,natel,durchwahl,telephone portable,portable,numero de telephone,telefono,numero di telefono,cellulare,interno",
     email: "email,e mail,mail,email address,e mail address,e mail adresse,emailadresse,mailadresse,courriel,adresse e mail,adresse electronique,posta elettronica,indirizzo e mail,indirizzo email",
     rooms: "room,rooms,group,groups,channel,channels,raum,raume,gruppe,gruppen,kanal,kanale,salon,salons,salle,salles,groupe,groupes,canal,canaux,stanza,stanze,gruppo,gruppi,canale,canali",

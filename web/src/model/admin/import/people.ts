@@ -13,6 +13,7 @@ export interface ImportedPerson {
     display_name: string;
     department: string | null;
     role: string | null;
+    site: string | null;
     phone: string | null;
     email: string | null;
     groups: string[];
@@ -41,6 +42,7 @@ export function readPeople(rows: readonly TableRow[], columns: Columns, departme
                 display_name: name,
                 department: cell("department") || null,
                 role: cell("role") || null,
+                site: cell("site") || null,
                 phone: readPhone(cell("phone")) || null,
                 email: email || null,
                 groups: [...new Set(groups.filter(Boolean))],

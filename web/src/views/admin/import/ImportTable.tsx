@@ -37,6 +37,7 @@ const CHANGES: Record<string, TranslationKey> = {
     display_name: "adminPeople.name",
     department: "adminImport.department",
     role: "adminImport.role",
+    site: "adminImport.site",
     phone: "adminPeople.phone",
     email: "adminPeople.mail",
     groups: "adminPeople.rooms",

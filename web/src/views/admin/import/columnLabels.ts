@@ -8,6 +8,7 @@ export const COLUMN_LABELS: Record<Exclude<ColumnField, "name">, TranslationKey>
     username: "adminPeople.userName",
     department: "adminImport.department",
     role: "adminImport.role",
+    site: "adminImport.site",
     phone: "adminPeople.phone",
     email: "adminPeople.mail",
     rooms: "adminPeople.rooms",

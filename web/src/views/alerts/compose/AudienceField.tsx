@@ -1,4 +1,4 @@
-/** An audience: rotas, groups, departments, roles, rooms and people. */
+/** An audience: rotas, groups, departments, roles, sites, rooms and people. */
 import { Plus, X } from "lucide-react";
 import { useState } from "react";
 import type { Schemas, Target } from "../../../client/alerts/api.ts";
@@ -19,6 +19,7 @@ const KIND_LABELS: Record<Target["kind"], TranslationKey> = {
     group: "alerts.group",
     department: "alerts.department",
     role: "alerts.role",
+    site: "alerts.site",
     room: "alerts.room",
     person: "alerts.person",
 };
@@ -50,6 +51,7 @@ function useOptions(choices: Props["choices"]): Option[] {
         ...(choices?.groups ?? []).map(({ id, name }): Option => ({ target: { kind: "group", id }, name })),
         ...(choices?.departments ?? []).map((id): Option => ({ target: { kind: "department", id }, name: id })),
         ...(choices?.roles ?? []).map((id): Option => ({ target: { kind: "role", id }, name: id })),
+        ...(choices?.sites ?? []).map((id): Option => ({ target: { kind: "site", id }, name: id })),
         ...rooms.map(({ id, name }): Option => ({ target: { kind: "room", id }, name })),
     ];
 }
@@ -60,7 +62,7 @@ export function AudienceField({ audience, choices, onChange }: Props) {
     const [adding, setAdding] = useState(false);
     const without = (target: Target) => audience.filter((other) => keyOf(other) !== keyOf(target));
     const nameOf = (target: Target): string =>
-        target.kind === "department" || target.kind === "role"
+        target.kind === "department" || target.kind === "role" || target.kind === "site"
             ? target.id
             : (options.find((option) => keyOf(option.target) === keyOf(target))?.name ?? t(KIND_LABELS[target.kind]));
     return (
