@@ -4,6 +4,7 @@
 mod abuse;
 mod calls;
 mod channels;
+mod text_replies;
 
 use alphorn_tests::alerts::{
     ALERTS, Providers, chat_messages, command, number, nurse, officer, plan, raise, set_profile, try_raise,

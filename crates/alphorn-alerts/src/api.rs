@@ -17,7 +17,7 @@ use axum::{Extension, Router, routing::get};
 use serde_json::{Value, json};
 
 use self::request::{ApiBuilder, BASE};
-use crate::{link, link_page, service::Alerts, voice};
+use crate::{link, link_page, service::Alerts, sms_callback, voice};
 
 fn api() -> ApiBuilder {
     let areas = [
@@ -46,6 +46,7 @@ pub fn routes(alerts: Alerts) -> Router<App> {
         .route(&format!("{BASE}/calendar/{{token}}/shifts.ics"), get(rotas::feed))
         .route(&format!("{}/{{token}}", link::PATH), get(link_page::show).post(link_page::submit))
         .route(&format!("{}/{{file}}", voice::AUDIO_PATH), get(voice::audio))
+        .route(sms_callback::PATH, get(sms_callback::receive).post(sms_callback::receive))
         .layer(Extension(alerts))
 }
 
@@ -63,6 +64,14 @@ pub fn document() -> Value {
     let mut audio = text_operation(("channels", "getSpeech"), summary, "file", "audio/wav");
     audio["security"] = json!([]);
     document["paths"][format!("{}/{{file}}", voice::AUDIO_PATH)]["get"] = audio;
+
+    let summary = "Reports a reply or a delivery receipt, in the fields that the configuration of the gateway names. It \
+                   needs its `callback_token`, as a bearer token or in the query parameter `access_token`.";
+    for (method, id) in [("post", "reportSms"), ("get", "reportSmsInQuery")] {
+        let mut callback = text_operation(("channels", id), summary, "", "text/plain");
+        callback["parameters"] = json!([]);
+        document["paths"][sms_callback::PATH][method] = callback;
+    }
 
     let mut feed =
         text_operation(("rotas", "getCalendar"), "Returns a calendar feed.", "token", "text/calendar");

@@ -13,7 +13,7 @@ use alphorn_model::{
     alert::{Channel, DeliveryOutcome, Ending, Notice},
     fact::{AlertProgressFact, DeliveryKey},
 };
-use alphorn_store::{Alert, Delivery, Reader};
+use alphorn_store::{Alert, Delivery, Reader, recipient_handle};
 use serde_json::json;
 
 use crate::{
@@ -53,7 +53,13 @@ struct Job {
 impl Job {
     /// The id of all attempts to send this message.
     fn id(&self) -> String {
-        short_hash(&json!(self.key).to_string(), 32)
+        let DeliveryKey { alert, user, channel, notice, .. } = &self.key;
+        // A delivery receipt contains only the id, which therefore names the recipient.
+        let start = match (channel, notice) {
+            (Channel::Sms, Notice::Alert) => format!("{alert}{}", recipient_handle(alert, user)),
+            _ => String::new(),
+        };
+        format!("{:.32}", start + &short_hash(&json!(self.key).to_string(), 32))
     }
 
     fn ended(&self, outcome: DeliveryOutcome) -> AlertProgressFact {

@@ -28,6 +28,7 @@ pub mod rotas;
 mod schedule;
 mod service;
 mod sms;
+mod sms_callback;
 pub mod sources;
 #[cfg(test)]
 mod tests;
@@ -54,6 +55,7 @@ pub use roles::set_roles;
 pub use schedule::{Shift, Zone, final_shifts};
 pub use service::{Alerts, Settings};
 pub use sms::{BodyFormat, SmsGateway};
+pub use sms_callback::{SmsCallback, SmsReport};
 pub use watcher::{WatchSettings, WatchState, Watcher};
 
 use follower::{Trigger, follow};

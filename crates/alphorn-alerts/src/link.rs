@@ -31,6 +31,16 @@ impl LinkKey {
         format!("{subject}{}", URL_SAFE_NO_PAD.encode(tag.get(..TAG_BYTES).unwrap_or_default()))
     }
 
+    /// Returns the six digits with which a person answers by text message. They encode the first byte of the handle, by
+    /// which the person is found, and a secret part, because the sender of a text message can be forged.
+    pub(crate) fn reply_code(&self, alert: &str, user: &str) -> u32 {
+        let handle = recipient_handle(alert, user);
+        let group = u32::from_str_radix(handle.get(..2).unwrap_or_default(), 16).unwrap_or(0);
+        let tag = self.0.clone().chain_update(format!("the reply code of {alert}{handle}")).finalize();
+        let secret = tag.into_bytes().first_chunk().map_or(0, |bytes| u32::from_be_bytes(*bytes)) % 3_500;
+        (391 + secret) * 256 + group
+    }
+
     /// Derives the secret of a webhook. The input is longer than the subject of any link, so no link reveals it.
     pub(crate) fn webhook_secret(&self, salt: &str) -> [u8; 32] {
         self.0

@@ -8,6 +8,7 @@ use crate::{
     link,
     people::Person,
     service::Settings,
+    sms_callback,
     texts::{PhoneTexts, Texts},
 };
 
@@ -69,6 +70,7 @@ pub(crate) fn compose(
                 person_line(texts.sender, Some(&alert.sender))?,
                 person_line(texts.deputy_of, recipient.deputy_of.as_deref())?,
                 how_to_answer(settings, alert, delivery),
+                sms_callback::reply_prompt(settings, alert, key),
             ];
             (severity_label(texts, alert.plan.severity), lines)
         }

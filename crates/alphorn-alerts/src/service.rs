@@ -12,7 +12,7 @@ use alphorn_model::{
 use alphorn_store::Reader;
 use tokio::sync::watch;
 
-use crate::{link::LinkKey, provider::Route, voice::Voice};
+use crate::{link::LinkKey, provider::Route, sms_callback::SmsCallback, voice::Voice};
 
 /// The configuration of alerts.
 pub struct Settings {
@@ -30,6 +30,8 @@ pub struct Settings {
     pub sms: Route,
     /// Text messages are sent only to numbers that start with one of these.
     pub sms_prefixes: Vec<String>,
+    /// How gateways report replies and delivery.
+    pub sms_callbacks: Vec<SmsCallback>,
     /// How people are called.
     pub voice: Voice,
     /// The country code for numbers in national format, such as `41`.

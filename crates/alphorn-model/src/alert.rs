@@ -187,6 +187,8 @@ pub enum AnswerWay {
     Chat,
     /// With the link in an e-mail or text message.
     Link,
+    /// With a reply to a text message.
+    Sms,
     /// With a key during a phone call.
     Voice,
     /// Somebody else entered it.

@@ -4,7 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use alphorn_alerts::voice::{Asterisk, AsteriskSettings, Speech, Voice};
-use alphorn_alerts::{Alerts, Envelope, LinkKey, Provider, ProviderError, Route, Settings, SmsGateway};
+use alphorn_alerts::{
+    Alerts, Envelope, LinkKey, Provider, ProviderError, Route, Settings, SmsCallback, SmsGateway,
+};
 use alphorn_egress::{Destinations, Egress};
 use alphorn_engine::Engine;
 use alphorn_mail::{MailError, Mailer};
@@ -44,6 +46,7 @@ pub(crate) fn service(config: &Config, key: &SigningKey, engine: &Engine) -> any
         email: email_route(config)?,
         sms: sms_route(config)?,
         sms_prefixes: config.alerts.sms_prefixes.clone(),
+        sms_callbacks: sms_callbacks(config),
         voice: voice(config)?,
         country_code: config.alerts.country_code,
         webhook_egress: webhook_egress(config)?,
@@ -96,6 +99,19 @@ pub(crate) fn sms_route(config: &Config) -> anyhow::Result<Route> {
         messages_per_day_max: alerts.max_sms_per_day,
         test_address: alerts.sms_test_number.clone(),
     })
+}
+
+fn sms_callbacks(config: &Config) -> Vec<SmsCallback> {
+    let callbacks = config.alerts.sms_gateways.iter().filter_map(|gateway| {
+        let receipt: Vec<_> =
+            gateway.receipt_fields.iter().chain([&gateway.delivered_status]).cloned().collect();
+        Some(SmsCallback {
+            token: gateway.callback_token.as_ref()?.reveal().to_owned(),
+            reply: gateway.reply_fields.clone().try_into().ok(),
+            receipt: receipt.try_into().ok(),
+        })
+    });
+    callbacks.collect()
 }
 
 /// Returns the configured phone systems.

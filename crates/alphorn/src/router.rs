@@ -147,6 +147,7 @@ fn rates(config: &Config, clock: Arc<dyn Clock>) -> RateLimits {
         // Critical alerts have a limit of their own, which drills and less serious alerts cannot use up.
         ("alert", Rate { per_second: 1.0 / 60.0, burst: 10.0 }),
         ("critical alert", Rate { per_second: 1.0 / 30.0, burst: 10.0 }),
+        ("alert reply", Rate { per_second: 0.02, burst: 20.0 }),
         ("alert answer", Rate { per_second: 0.5, burst: 50.0 }),
         ("alert setup", Rate { per_second: 1.0, burst: 60.0 }),
         ("alert overview", Rate { per_second: 2.0, burst: 100.0 }),

@@ -1,12 +1,13 @@
-//! What phone systems and speech programs send.
+//! What phone systems, SMS gateways and speech programs send.
 
+use alphorn_alerts::SmsCallback;
 use alphorn_alerts::voice::{parse_event, to_phone_quality};
 
 use super::Target;
 
 pub(super) const TARGET: Target = Target {
     name: "alert_phone",
-    about: "events of Asterisk, and WAV files",
+    about: "events of Asterisk, reports of SMS gateways, and WAV files",
     run,
     tokens: &[
         "RIFF",
@@ -28,5 +29,8 @@ fn run(input: &[u8]) -> String {
         assert!(again.ends_with(&audio[44..]), "a file with 8 kHz was changed");
     }
     let event = parse_event(input).map(|(_, event)| std::mem::discriminant(&event));
-    format!("audio {}, event {event:?}", audio.is_some())
+    let (reply, receipt) = (["from", "text"].map(String::from), ["/id", "/status", "1"].map(String::from));
+    let callback = SmsCallback { token: String::new(), reply: Some(reply), receipt: Some(receipt) };
+    let report = callback.parse("", input, Some(41)).as_ref().map(std::mem::discriminant);
+    format!("audio {}, event {event:?}, report {report:?}", audio.is_some())
 }

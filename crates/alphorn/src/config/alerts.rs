@@ -79,6 +79,18 @@ pub(crate) struct SmsGateway {
     /// A text that the response must contain, for gateways that report errors with status 200.
     #[serde(default)]
     pub(crate) success_text: String,
+    /// A random text of at least 20 characters, with which the gateway reports replies and delivery receipts.
+    #[serde(default)]
+    pub(crate) callback_token: Option<Secret>,
+    /// Where the gateway reports the sender and the text of a reply: two names of parameters, or JSON pointers.
+    #[serde(default)]
+    pub(crate) reply_fields: Vec<String>,
+    /// Where the gateway reports the `{id}` and the status of a message: two names of parameters, or JSON pointers.
+    #[serde(default)]
+    pub(crate) receipt_fields: Vec<String>,
+    /// The status which means that the phone has received the message, for example `delivered`.
+    #[serde(default)]
+    pub(crate) delivered_status: String,
 }
 
 /// Splits a header into name and value. `None` if it is invalid.

@@ -431,6 +431,23 @@ fn alerts(check: &mut Check<'_>, config: &Config) {
         if !(has("{text}") && (has("{to}") || has("{digits}"))) {
             check.fail(GATEWAYS, format!("`{name}` lacks a placeholder"), "use {text}, and {to} or {digits}");
         }
+        let counts = [gateway.reply_fields.len(), gateway.receipt_fields.len()];
+        if counts.iter().any(|count| !matches!(count, 0 | 2))
+            || gateway.receipt_fields.is_empty() != gateway.delivered_status.is_empty()
+        {
+            check.fail(
+                GATEWAYS,
+                format!("`{name}` has invalid fields"),
+                "name two each, and `delivered_status` for receipts",
+            );
+        }
+        if counts != [0, 0] && gateway.callback_token.as_ref().is_none_or(|token| token.reveal().len() < 20) {
+            check.fail(
+                GATEWAYS,
+                format!("`{name}` needs a `callback_token`"),
+                "use 20 or more random characters",
+            );
+        }
         if gateway.headers.iter().any(|header| parse_header(header).is_none()) {
             check.fail(GATEWAYS, format!("`{name}` has an invalid header"), "write it like `Name: value`");
         }

@@ -35,6 +35,7 @@ export const WAY_LABELS: Labels<"AnswerWay"> = {
     app: "alerts.wayApp",
     chat: "alerts.wayChat",
     link: "alerts.wayLink",
+    sms: "alerts.waySms",
     officer: "alerts.wayOfficer",
     voice: "alerts.wayVoice",
 };

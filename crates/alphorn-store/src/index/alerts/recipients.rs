@@ -78,6 +78,15 @@ impl Reader<'_> {
         self.one(sql, (alert, handle), |row| from_json(row, 0))
     }
 
+    /// Returns at most `limit` recipients of open alerts whose handle starts with a prefix, as `(alert, user)`, those of
+    /// the newest alert first.
+    pub fn open_recipients_by_handle(&self, prefix: &str, limit: usize) -> Result<Vec<(String, String)>> {
+        let sql = "SELECT r.alert, r.user FROM alerts a INDEXED BY alerts_by_pos \
+                   CROSS JOIN alert_recipients r INDEXED BY alert_recipients_by_handle \
+                   ON r.alert = a.id AND r.handle BETWEEN ?1 AND ?2 WHERE a.open = 1 ORDER BY a.pos DESC LIMIT ?3";
+        self.all(sql, (prefix, format!("{prefix}g"), limit), |row| Ok((row.get(0)?, row.get(1)?)))
+    }
+
     /// Returns at most `limit` recipients at a stage, after a user id in alphabetical order.
     pub fn recipients(&self, alert: &str, stage: Stage, after: &str, limit: usize) -> Result<Vec<Recipient>> {
         let sql = "SELECT recipient FROM alert_recipients INDEXED BY alert_recipients_by_stage \
