@@ -147,6 +147,7 @@ async function scene({ server, browser }) {
     await button(desk, "Save").click();
     await figure(desk, "answered", 3);
     assert.deepEqual(await desk.locator(".al-counts dd").allTextContents(), ["2", "1"]);
+    await desk.waitForSelector('tr:has-text("Ben Caduff")');
     await checkReports(desk);
 
     await compose(desk, "Lobby");

@@ -19,7 +19,9 @@ const REFRESH_MS = 2_000;
 
 export function Recipients({ board, canAnswer }: { board: Board; canAnswer: boolean }) {
     const t = useTranslation();
-    const [status, setStatus] = useState<Schemas["Status"]>("not_reached");
+    const [chosenStatus, setStatus] = useState<Schemas["Status"] | null>(null);
+    // Until somebody chooses, the list shows the people who need attention most.
+    const status = chosenStatus ?? STATUSES.findLast((one) => byStatus(board.totals)[one] > 0) ?? "not_reached";
     const [starts, setStarts] = useState<readonly string[]>([]);
     const [sought, setSought] = useState<Schemas["Person"] | null>(null);
     const [answering, setAnswering] = useState<Recipient | null>(null);
@@ -65,7 +67,16 @@ export function Recipients({ board, canAnswer }: { board: Board; canAnswer: bool
             )}
             <div className="row">
                 {starts.length > 0 && <Button onClick={() => setStarts(starts.slice(0, -1))}>{t("shell.back")}</Button>}
-                {next && <Button onClick={() => setStarts([...starts, next])}>{t("alerts.more")}</Button>}
+                {next && (
+                    <Button
+                        onClick={() => {
+                            setStatus(status);
+                            setStarts([...starts, next]);
+                        }}
+                    >
+                        {t("alerts.more")}
+                    </Button>
+                )}
             </div>
             {answering && (
                 <AnswerDialog alert={board.alert} person={answering.person} onClose={() => setAnswering(null)} />
