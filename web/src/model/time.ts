@@ -11,13 +11,16 @@ export function sameDay(a: number, b: number): boolean {
     return startOfDay(a) === startOfDay(b);
 }
 
+/** The locale for dates and numbers in a language of the client. */
+export const localeOf = (language: string): string => (language === "en" ? "en-GB" : `${language}-CH`);
+
 const formats = new Map<string, Intl.DateTimeFormat>();
 
 function format(language: string, name: string, options: Intl.DateTimeFormatOptions): Intl.DateTimeFormat {
     const key = `${language}/${name}`;
     let found = formats.get(key);
     if (!found) {
-        found = new Intl.DateTimeFormat(language === "en" ? "en-GB" : `${language}-CH`, options);
+        found = new Intl.DateTimeFormat(localeOf(language), options);
         formats.set(key, found);
     }
     return found;

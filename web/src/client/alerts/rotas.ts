@@ -1,4 +1,5 @@
 /** Times of rotas. They are shown in the zone of the rota, and only the server converts them to instants. */
+import { localeOf } from "../../model/time.ts";
 import type { Schemas } from "./api.ts";
 
 export type Layer = Schemas["Layer"];
@@ -23,7 +24,13 @@ export const addDays = (day: string, days: number): string => wallDay(Date.parse
 
 export function shiftFormat(language: string, timeZone?: string): Intl.DateTimeFormat {
     const time = { hour: "2-digit", minute: "2-digit", hourCycle: "h23" } as const;
-    return new Intl.DateTimeFormat(language, { timeZone, weekday: "short", day: "numeric", month: "short", ...time });
+    return new Intl.DateTimeFormat(localeOf(language), {
+        timeZone,
+        weekday: "short",
+        day: "numeric",
+        month: "short",
+        ...time,
+    });
 }
 
 /** The periods in which a person is on duty without a break, and which have not ended. */

@@ -7,6 +7,7 @@ import { Name } from "../../../design/Name.tsx";
 import { cleanName } from "../../../model/names.ts";
 import { useClient } from "../../ClientContext.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
+import { localeOf } from "../../../model/time.ts";
 
 /** The server cuts shifts that reach this far beyond the week. */
 const MARGIN_MS = 35 * DAY_MS;
@@ -27,7 +28,7 @@ export function Week({ schedule, onMove, onOverride }: Props) {
     const { days, shifts, rota, now } = schedule;
     const week = { start: days[0]!.start, end: days.at(-1)!.end };
     const format = shiftFormat(language, rota.zone);
-    const dates = new Intl.DateTimeFormat(language, { timeZone: rota.zone, dateStyle: "medium" });
+    const dates = new Intl.DateTimeFormat(localeOf(language), { timeZone: rota.zone, dateStyle: "medium" });
     const move = (count: number) => onMove(addDays(wallDay(week.start, rota.zone), count));
     return (
         <div className="card al-box">
@@ -86,7 +87,11 @@ function Chart({ schedule, week }: { schedule: Schedule; week: Period }) {
     const me = useClient().session.userId;
     const { days, rota, now } = schedule;
     const format = shiftFormat(language, rota.zone);
-    const dayFormat = new Intl.DateTimeFormat(language, { timeZone: rota.zone, weekday: "short", day: "numeric" });
+    const dayFormat = new Intl.DateTimeFormat(localeOf(language), {
+        timeZone: rota.zone,
+        weekday: "short",
+        day: "numeric",
+    });
     const share = (ms: number) => `${(100 * ms) / (week.end - week.start)}%`;
     const place = ({ start, end }: Period) => ({
         left: share(Math.max(0, start - week.start)),
