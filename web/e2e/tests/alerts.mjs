@@ -49,7 +49,7 @@ async function prepare(server) {
     const mirjam = await server.person("mirjam", { shown: "Mirjam Oberholzer" });
     const anna = await server.person("anna");
     const people = [
-        { username: "anna", display_name: "Anna Meier", department: "Intensive care" },
+        { username: "anna", display_name: "Anna Meier", department: "Intensive care", site: "Seeburg" },
         { username: "ben", display_name: "Ben Caduff", department: "Emergency", phone: "+41 79 555 01 02" },
         { username: "cleo", display_name: "Cleo Dubuis", department: "Emergency", phone: "4401" },
     ].map((person) => ({ ...person, role: "Nurse" }));
@@ -109,6 +109,24 @@ async function checkReports(desk) {
     await desk.emulateMedia({ media: "screen" });
 }
 
+async function answerUrgent(api, phone) {
+    const steps = [{ audience: [{ kind: "site", id: "Seeburg" }], wait_seconds: 600 }];
+    const words = {
+        title: "Lift 2 steht still",
+        text: "Bitte Betten über Lift 3 führen.",
+        answers: ["Verstanden", "Brauche Hilfe"],
+    };
+    const plan = { ...words, severity: "urgent", steps, lifetime_seconds: 3_600 };
+    const { id } = await api("POST", "/../../v1/alerts", { transaction_id: "urgent", plan });
+    const card = phone.getByRole("region", { name: plan.title });
+    await button(card, "Brauche Hilfe").click({ trial: true });
+    await look(phone, "alerts-urgent");
+    assert.equal(await phone.locator('.toast:has-text("Lift 2")').count(), 0);
+    await button(card, "Brauche Hilfe").click();
+    await card.waitFor({ state: "detached" });
+    assert.deepEqual((await api("GET", `/../../v1/alerts/${id}`)).answer_counts, [0, 1]);
+}
+
 async function scene({ server, browser }) {
     const texts = await smsGateway(server);
     const { mirjam, anna } = await prepare(server);
@@ -166,6 +184,7 @@ async function scene({ server, browser }) {
     await open(desk, "Wall display");
     await figure(desk, "answered", 3);
     await look(desk, "alerts-wall");
+    await answerUrgent(await server.admin(mirjam), phone);
 }
 
 export const tests = {

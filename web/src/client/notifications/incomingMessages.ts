@@ -11,6 +11,11 @@ import { hasPriorityMark, priorityOf } from "../timeline/priority.ts";
 const RECENT_MS = 10 * 60 * 1000;
 const SEEN_IDS_MAX = 500;
 
+function alertOf(event: MatrixEvent): IncomingMessage["alert"] {
+    const content = event.getContent<{ body?: string; "io.alphorn.alert"?: { notice?: string } }>();
+    return { headline: content.body?.split("\n")[0] ?? "", asks: content["io.alphorn.alert"]?.notice === "alert" };
+}
+
 export class IncomingMessages {
     readonly #listeners = new Set<(one: IncomingMessage) => void>();
     readonly #seenIds = new Set<string>();
@@ -60,6 +65,7 @@ export class IncomingMessages {
             sender: { id: sender, name: cleanName(room.getMember(sender)?.name, localpart(sender)) },
             direct: this.isDirect(room.roomId),
             preview,
+            alert: sender === `@_alerts:${this.client.getDomain()}` ? alertOf(event) : undefined,
             notify,
             highlight: actions?.tweaks?.highlight === true,
             critical: priorityOf(room, event) === "critical",

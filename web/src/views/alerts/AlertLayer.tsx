@@ -1,4 +1,7 @@
-/** Critical alerts fill the window, above everything else and regardless of quiet hours, until they are answered. */
+/**
+ * Critical alerts fill the window, above everything else and regardless of quiet hours, until they are answered.
+ * Urgent ones are a card above the page.
+ */
 import { VolumeX } from "lucide-react";
 import { useEffect, useRef, useState, type KeyboardEvent } from "react";
 import { createPortal } from "react-dom";
@@ -38,7 +41,15 @@ export default function AlertLayer() {
     useEffect(() => (drill === undefined ? undefined : startSiren(drill)), [drill]);
     useEffect(() => alertBadge.set(waiting.length), [waiting.length]);
     const [first] = critical;
-    if (!first) return null;
+    if (!first) {
+        const urgent = waiting.find(
+            (entry) => entry.alert.severity === "urgent" && !postponed.includes(roundOf(entry)),
+        );
+        // The pages of alerts lead to the inbox, and must stay free for those who send and manage.
+        if (!urgent || route.page === "alerts") return null;
+        const postpone = () => setPostponed([...postponed, roundOf(urgent)]);
+        return createPortal(<UrgentAlert key={urgent.alert.id} entry={urgent} onPostpone={postpone} />, document.body);
+    }
     return createPortal(
         <FullScreenAlert
             key={first.alert.id}
@@ -58,20 +69,61 @@ interface Props {
     onPostpone: () => void;
 }
 
+function useArmed(): boolean {
+    const [armed, setArmed] = useState(false);
+    useEffect(() => {
+        const timer = setTimeout(() => setArmed(true), ARMING_MS);
+        return () => clearTimeout(timer);
+    }, []);
+    return armed;
+}
+
+/** It does not take the focus, so that people can finish what they are typing. */
+function UrgentAlert({ entry, onPostpone }: Pick<Props, "entry" | "onPostpone">) {
+    const t = useTranslation();
+    const inbox = useInboxStore();
+    const action = useAlertAction();
+    const armed = useArmed();
+    const { alert } = entry;
+    useSeen(entry);
+    return (
+        <section className="card al-card al-popup" aria-label={alert.title}>
+            <div role="alert">
+                <AlertHead of={alert}>
+                    <SentBy alert={alert} deputyOf={entry.deputy_of} />
+                </AlertHead>
+            </div>
+            <div className="al-answers">
+                {alert.answers.map((answer, index) => (
+                    <Button
+                        key={answer}
+                        disabled={!armed || action.busy}
+                        onClick={() => action.run(() => inbox.answer(alert.id, index + 1))}
+                    >
+                        {answer}
+                    </Button>
+                ))}
+                {action.error && <ErrorText text={`${t("alerts.answerFailed")} ${action.error}`} />}
+                <Button variant="plain" onClick={onPostpone}>
+                    {t("alerts.later")}
+                </Button>
+            </div>
+        </section>
+    );
+}
+
 function FullScreenAlert({ entry, count, onSilence, onPostpone }: Props) {
     const t = useTranslation();
     const inbox = useInboxStore();
     const { session } = useClient();
     const action = useAlertAction();
     const dialog = useRef<HTMLDialogElement>(null);
-    const [armed, setArmed] = useState(false);
+    const armed = useArmed();
     const { alert } = entry;
     useSeen(entry);
     useEffect(() => {
         dialog.current?.showModal();
         dialog.current?.querySelector("h2")?.focus();
-        const timer = setTimeout(() => setArmed(true), ARMING_MS);
-        return () => clearTimeout(timer);
     }, []);
     // The alert must not lock out those who have to manage it, or those whose answer does not get through.
     const canPostpone = action.error || inbox.getSnapshot()?.roles.officer || alert.sender.user_id === session.userId;

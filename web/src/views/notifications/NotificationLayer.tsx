@@ -38,7 +38,13 @@ function useIncomingMessages(): void {
                 });
                 if (decision.tone) playSound(decision.tone);
                 if (decision.banner && permission.getSnapshot() === "granted") show(one, device.text);
-                if (decision.inApp) {
+                if (decision.inApp && one.alert) {
+                    const { headline, asks } = one.alert;
+                    const run = () => (asks ? router.go({ page: "alerts", section: "inbox" }) : open(one));
+                    // On all other pages, the alert itself appears with its answers.
+                    if (!asks || route.page === "alerts")
+                        toasts.show({ title: headline, action: { label: t("notifications.open"), run } });
+                } else if (decision.inApp) {
                     toasts.show({
                         title: t("notifications.priorityFrom", { name: one.sender.name, room: one.roomName }),
                         text: textOf(one),
