@@ -255,11 +255,18 @@ export const tests = {
 
         await a.click(CALL);
         await rings();
+        await second.click('nav.rail a:has-text("Calls")');
+        await second.waitForSelector(".call-list li.declined");
+        assert.equal(await second.locator(".call-list li.missed").count(), 0, "a ringing call is listed as missed");
+        assert.equal(await a.locator(".call header time").count(), 0, "ringing counts as time of the call");
         await a.click('.call-control:has-text("Leave")');
         await silent("given up");
+        const badge = b.locator('nav.rail a:has-text("Calls") .badge:text-is("1")');
+        await badge.waitFor();
         await b.click('nav.rail a:has-text("Calls")');
         await b.waitForSelector('.call-list li.missed:has-text("Anna Meier")');
         assert.equal(await b.locator(".call-list li.declined").count(), 1);
+        await badge.waitFor({ state: "detached" });
         await b.click(".call-list li.missed a");
         await b.waitForSelector('.sys:has-text("Anna Meier")');
     }),

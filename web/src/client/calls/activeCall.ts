@@ -40,7 +40,7 @@ export interface ActiveCallState {
     status: "joining" | "joined" | "reconnecting" | "ended";
     ended: EndReason | null;
     failure: FailureKind | null;
-    /** This device's time when the call began. */
+    /** This device's time when the call began. A direct call begins when it is answered. */
     since: number | null;
     participants: readonly CallParticipant[];
     microphone: boolean;
@@ -229,7 +229,7 @@ export class ActiveCall extends Store<ActiveCallState> {
         clearTimeout(this.#interruption);
         if (this.#isEnded()) return;
         this.#connected = true;
-        this.set({ ...this.getSnapshot(), status: "joined", since: this.getSnapshot().since ?? Date.now() });
+        this.set({ ...this.getSnapshot(), status: "joined" });
         this.#update();
     }
 
@@ -247,6 +247,8 @@ export class ActiveCall extends Store<ActiveCallState> {
         const room = this.#connected ? (this.#connection?.room ?? null) : null;
         this.set({
             ...this.getSnapshot(),
+            since:
+                this.getSnapshot().since ?? (this.#connected && (!this.direct || this.#others > 0) ? Date.now() : null),
             participants: this.#participants.update(room, media),
             microphone: media.microphone !== null && !media.muted,
             camera: media.camera !== null || media.preparingBlur,

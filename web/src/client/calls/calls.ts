@@ -135,7 +135,7 @@ export class Calls {
         return room ? [...ids].map((id) => personOf(room, id)) : [];
     }
 
-    /** The calls that this device knows, latest first. */
+    /** The calls that this device knows, latest first. One that still rings is not missed yet. */
     history(): RoomCall[] {
         const me = this.sdk.getSafeUserId();
         const calls = this.sdk.getRooms().flatMap((room) => {
@@ -146,7 +146,8 @@ export class Calls {
                 person: personOf(room, call.caller),
             }));
         });
-        return calls.sort((a, b) => b.at - a.at);
+        const ringing = new Set(this.incoming.getSnapshot().map((call) => call.invitationId));
+        return calls.filter((call) => !ringing.has(call.eventId)).sort((a, b) => b.at - a.at);
     }
 
     async #onEvent(event: MatrixEvent, room: Room): Promise<void> {

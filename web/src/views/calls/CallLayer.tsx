@@ -5,12 +5,14 @@ import { useCalls } from "./callsOf.ts";
 import { lobby } from "./callView.ts";
 import { IncomingCalls } from "./IncomingCalls.tsx";
 import { Lobby } from "./Lobby.tsx";
+import { useMissedCalls } from "./useMissedCalls.ts";
 import "./calls.css";
 
 export default function CallLayer() {
     const calls = useCalls();
     const active = useStore(calls.active);
     const waiting = useStore(lobby);
+    useMissedCalls();
     return (
         <>
             <IncomingCalls />

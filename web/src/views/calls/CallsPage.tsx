@@ -37,8 +37,9 @@ export default function CallsPage({ test }: { test?: boolean }) {
     const calls = useCalls();
     const running = useStore(calls.running);
     const rooms = useStore(client.rooms);
+    const incoming = useStore(calls.incoming);
     // The list of rooms changes with every event.
-    const past = useMemo(() => calls.history().slice(0, SHOWN_MAX), [calls, rooms]);
+    const past = useMemo(() => calls.history().slice(0, SHOWN_MAX), [calls, rooms, incoming]);
     const now = rooms.filter((room) => running.has(room.id));
     if (!useStore(callsAvailable))
         return <EmptyState title={t("shell.calls")}>{t("calls.lineUnavailable")}</EmptyState>;

@@ -9,6 +9,7 @@ import { useStore } from "../../design/useStore.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { alertBadge } from "../alerts/alertBadge.ts";
 import { approvalBadge } from "../approvals/approvalBadge.ts";
+import { missedBadge } from "../calls/missedBadge.ts";
 import { useClient } from "../ClientContext.ts";
 import { Link } from "../Link.tsx";
 import { useTranslation } from "../useTranslation.ts";
@@ -36,6 +37,7 @@ function useEntries(wide: boolean): Entry[] {
     const approvals = useStore(approvalBadge);
     const setsUp = wide && administrator;
     const calls = useStore(callsAvailable);
+    const missed = useStore(missedBadge);
     const all: Entry[] = [
         {
             to: { page: "chats" },
@@ -52,7 +54,7 @@ function useEntries(wide: boolean): Entry[] {
             icon: PAGE_ICONS.approvals,
             badge: approvals ?? 0,
         },
-        { to: { page: "calls" }, page: "calls", words: "shell.calls", icon: PAGE_ICONS.calls },
+        { to: { page: "calls" }, page: "calls", words: "shell.calls", icon: PAGE_ICONS.calls, badge: missed },
         { to: { page: "people" }, page: "people", words: "shell.people", icon: Users },
         ...(administrator
             ? [
