@@ -13,6 +13,7 @@ from nio.api import RelationshipType
 from nio.crypto import decrypt_attachment
 from nio.crypto.sas import SasState
 
+from alerts import answer_alert
 from test_user import TestUser, expect
 from report import Aborted, Report, ensure, wait_until
 
@@ -339,6 +340,9 @@ async def run_steps(report, url, stores):
     bob = await report.require("bob restarts and receives the missed message", restart(alice, bob, room))
     await report.check("alice removes another device with her password", remove_device(alice, url, alice.password))
     await report.check("bob leaves and both see it", leave(alice, bob, room))
+    # Only a server that `run` has started can be given an administrator.
+    if secret := os.environ.get("ALPHORN_SHARED_SECRET"):
+        await report.check("a new device of bob answers an alert", answer_alert(alice, bob, secret))
 
     async def both_sync():
         alice.check_syncing()
