@@ -7,6 +7,7 @@ use alphorn_domain::{MemberDetails, NewEvent, NewRoom};
 use alphorn_engine::{ReadError, RoomCommand, member_details};
 use alphorn_model::{
     Aggregate, Fact, OwnedEventId, OwnedRoomId, OwnedUserId, RawJson, Refusal,
+    alert::Channel,
     fact::{AccountFact, AlertSetupFact, Transaction},
 };
 use alphorn_store::{Membership, Reader};
@@ -129,6 +130,7 @@ pub(crate) async fn prepare(alerts: &Alerts) -> Result<NextRound, Refusal> {
     }
     let mut next = Some(String::new());
     while let Some(after) = next {
+        wait_for_deliveries(alerts).await?;
         let people;
         (people, next) = alerts.engine.read(move |reader| people_without_room(reader, &after)).await?;
         let results = join_all(people.iter().map(|user| open(alerts, user, None))).await;
@@ -138,6 +140,21 @@ pub(crate) async fn prepare(alerts: &Alerts) -> Result<NextRound, Refusal> {
         }
     }
     Ok(NextRound::Within(PREPARE_INTERVAL))
+}
+
+/// An alert creates missing rooms in the same order. Working at the same time would create many of them twice.
+async fn wait_for_deliveries(alerts: &Alerts) -> Result<(), Refusal> {
+    loop {
+        let now = alerts.engine.now_ms();
+        if alerts
+            .engine
+            .read(move |reader| Ok(reader.due_deliveries(Channel::Chat, now, 1)?.is_empty()))
+            .await?
+        {
+            return Ok(());
+        }
+        tokio::time::sleep(Duration::from_secs(1)).await;
+    }
 }
 
 /// Returns some people without a room, and the last account that was examined.
