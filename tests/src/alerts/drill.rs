@@ -131,15 +131,17 @@ pub async fn measure(people: usize) {
     let providers = Providers::start().await;
     let server = Server::builder().config(&providers.config).start().await;
     let (nurses, officer) = (nurses(&server, people).await, officer(&server).await);
-    // Rooms are prepared in alphabetical order, so that of the officer is the last one.
-    while officer.get("/_matrix/client/v3/joined_rooms").await.expect_ok()["joined_rooms"] == json!([]) {
+    // Rooms are prepared in alphabetical order. That of the officer proves nothing: a warning creates it earlier.
+    let (start, last) = (Instant::now(), nurses.iter().max_by_key(|nurse| &nurse.user_id).unwrap());
+    while last.get("/_matrix/client/v3/joined_rooms").await.expect_ok()["joined_rooms"] == json!([]) {
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
+    eprintln!("rooms prepared: {:?}", start.elapsed());
     let start = Instant::now();
     let alert = raise(&officer, plan("Fire")).await;
     until("the first SMS", async || !providers.sms.messages("").is_empty()).await;
     eprintln!("first SMS: {:?}", start.elapsed());
-    wait_for_chat(nurses.iter().max_by_key(|nurse| &nurse.user_id).unwrap(), "Fire").await;
+    wait_for_chat(last, "Fire").await;
     eprintln!("last of {} chat messages: {:?}", nurses.len(), start.elapsed());
     let (start, path) = (Instant::now(), format!("{alert}/answer"));
     let answers = stream::iter(&nurses).for_each_concurrent(CLIENTS_AT_ONCE, async |nurse| {
