@@ -45,7 +45,7 @@ pub fn routes(alerts: Alerts) -> Router<App> {
         .route(&format!("{BASE}/{{alert_id}}/report"), get(boards::report))
         .route(&format!("{BASE}/calendar/{{token}}/shifts.ics"), get(rotas::feed))
         .route(&format!("{}/{{token}}", link::PATH), get(link_page::show).post(link_page::submit))
-        .route(&format!("{}/{{file}}", voice::AUDIO_PATH), get(voice::audio))
+        .route(&format!("{}/{{file}}", voice::AUDIO_PATH), get(channels::audio))
         .route(sms_callback::PATH, get(sms_callback::receive).post(sms_callback::receive))
         .layer(Extension(alerts))
 }

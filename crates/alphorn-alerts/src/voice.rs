@@ -3,24 +3,20 @@
 
 mod asterisk;
 mod call;
+mod dialling;
 mod events;
 mod speech;
 mod wave;
 
 use std::sync::Arc;
 
-use alphorn_http::{Path, Result};
-use alphorn_model::Refusal;
-use axum::{Extension, response::IntoResponse};
-use http::header;
-
-use crate::{provider::Route, service::Alerts};
+use crate::provider::Route;
 
 pub use asterisk::{Asterisk, AsteriskSettings};
 pub(crate) use call::{Call, NO_AUDIO, Reaction};
 pub use events::{Event, parse_event};
-pub(crate) use speech::Recording;
 pub use speech::Speech;
+pub(crate) use speech::{Recording, TEST_FILE};
 pub use wave::to_phone_quality;
 
 /// The path under which Asterisk fetches speech.
@@ -38,16 +34,4 @@ pub struct Voice {
     pub prefixes: Vec<String>,
     /// Most calls at the same time.
     pub calls_max: usize,
-}
-
-pub(crate) async fn audio(
-    Extension(alerts): Extension<Alerts>,
-    Path(file): Path<String>,
-) -> Result<impl IntoResponse> {
-    let voice = &alerts.settings.voice;
-    let found = if voice.systems.is_empty() { None } else { voice.speech.file(&file).await };
-    let audio = found.ok_or_else(|| Refusal::not_found("unknown file"))?;
-    // Asterisk fetches the speech of an alert once for all calls. A test has to prove that it can fetch.
-    let caching = if file == speech::TEST_FILE { "no-cache" } else { "private, max-age=3600" };
-    Ok(([(header::CONTENT_TYPE, "audio/wav"), (header::CACHE_CONTROL, caching)], audio))
 }

@@ -3,11 +3,12 @@
 use std::sync::Arc;
 
 use alphorn_engine::ReadError;
-use alphorn_http::Result;
+use alphorn_http::{Path, Result};
 use alphorn_model::{ErrorCode, Refusal, TimestampMs, alert::Channel};
 use alphorn_store::Reader;
+use axum::{Extension, response::IntoResponse};
 use futures_util::future::join_all;
-use http::Method;
+use http::{Method, header};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -17,7 +18,8 @@ use crate::{
     commands::conflict,
     health::{self, CHANNELS, ordinary_budget, provider_states},
     people::address,
-    service::Settings,
+    service::{Alerts, Settings},
+    voice::TEST_FILE,
 };
 
 const WAITING_MAX: usize = 50_000;
@@ -127,4 +129,16 @@ async fn test(Request { session, path: channel, .. }: Request<Channel>) -> Resul
     join_all(tests).await.into_iter().collect::<Result<(), _>>()?;
     let settings = Arc::clone(&alerts.settings);
     session.read(move |reader, _| status(reader, &settings, channel, now)).await
+}
+
+pub(super) async fn audio(
+    Extension(alerts): Extension<Alerts>,
+    Path(file): Path<String>,
+) -> Result<impl IntoResponse> {
+    let voice = &alerts.settings.voice;
+    let found = if voice.systems.is_empty() { None } else { voice.speech.file(&file).await };
+    let audio = found.ok_or_else(|| Refusal::not_found("unknown file"))?;
+    // Asterisk fetches the speech of an alert once for all calls. A test has to prove that it can fetch.
+    let caching = if file == TEST_FILE { "no-cache" } else { "private, max-age=3600" };
+    Ok(([(header::CONTENT_TYPE, "audio/wav"), (header::CACHE_CONTROL, caching)], audio))
 }

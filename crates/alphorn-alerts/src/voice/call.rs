@@ -119,7 +119,7 @@ impl Call {
                     (deadline, otherwise) = (Instant::now() + pause, Reaction::Silence);
                 }
                 Some(Event::PlaybackEnded { id, .. }) if id == playback => {
-                    deadline = Instant::now() + HANGUP_DELAY
+                    deadline = Instant::now() + HANGUP_DELAY;
                 }
                 Some(Event::HungUp(_)) => return Ok(Reaction::HungUp),
                 Some(_) => {}

@@ -107,7 +107,7 @@ async fn distribute(mut socket: WebSocketStream<Box<dyn Stream>>, listeners: Lis
                 }
             }
             Err(_) if !is_silent && socket.send(Message::Ping("alphorn".into())).await.is_ok() => {
-                is_silent = true
+                is_silent = true;
             }
             _ => break,
         }

@@ -18,7 +18,7 @@ use super::{
 use crate::{link::short_hash, provider::ProviderError, texts::Texts};
 
 /// The file with the test message. Every node has it, so that the command line can make test calls.
-pub(super) const TEST_FILE: &str = "test.wav";
+pub(crate) const TEST_FILE: &str = "test.wav";
 
 /// With this many recordings, the oldest one that no call uses is removed.
 const RECORDINGS_MAX: usize = 16;
@@ -102,7 +102,7 @@ impl Speech {
         recording
     }
 
-    pub(super) async fn file(&self, name: &str) -> Option<Bytes> {
+    pub(crate) async fn file(&self, name: &str) -> Option<Bytes> {
         if name == TEST_FILE {
             let speak = || self.speak(self.language, Texts::of(self.language).test);
             return self.test.get_or_try_init(speak).await.ok().cloned();
