@@ -29,6 +29,7 @@ mod schedule;
 mod service;
 mod sms;
 mod sms_callback;
+mod sms_report;
 pub mod sources;
 #[cfg(test)]
 mod tests;
@@ -55,7 +56,7 @@ pub use roles::set_roles;
 pub use schedule::{Shift, Zone, final_shifts};
 pub use service::{Alerts, Settings};
 pub use sms::{BodyFormat, SmsGateway};
-pub use sms_callback::{SmsCallback, SmsReport};
+pub use sms_report::{SmsCallback, SmsReport};
 pub use watcher::{WatchSettings, WatchState, Watcher};
 
 use follower::{Trigger, follow};

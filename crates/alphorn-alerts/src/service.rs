@@ -12,7 +12,7 @@ use alphorn_model::{
 use alphorn_store::Reader;
 use tokio::sync::watch;
 
-use crate::{link::LinkKey, provider::Route, sms_callback::SmsCallback, voice::Voice};
+use crate::{link::LinkKey, provider::Route, sms_report::SmsCallback, voice::Voice};
 
 /// The configuration of alerts.
 pub struct Settings {

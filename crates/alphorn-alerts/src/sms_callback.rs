@@ -12,13 +12,13 @@ use axum::{
     Extension,
     extract::{FromRequest as _, Request, State},
 };
-use serde_json::Value;
 
 use crate::{
     answers,
     link::{ID_CHARS, token_hash},
     people::{address, parse_phone_number},
     service::{Alerts, Settings},
+    sms_report::SmsReport,
     texts::{PhoneTexts, Texts},
 };
 
@@ -28,64 +28,6 @@ const BODY_BYTES_MAX: usize = 16 << 10;
 
 /// Most recipients whose codes are compared with a reply. One of 256 recipients of open alerts is a candidate.
 const CANDIDATES_MAX: usize = 2_000;
-
-/// How a gateway reports. A field is a JSON pointer, or the name of a parameter of the query or of a form.
-pub struct SmsCallback {
-    /// Authenticates the gateway.
-    pub token: String,
-    /// The fields with the sender and the text of a reply.
-    pub reply: Option<[String; 2]>,
-    /// The fields with the id and the status of a message, and the status which means that the phone has it.
-    pub receipt: Option<[String; 3]>,
-}
-
-/// What a gateway reports.
-#[derive(Debug)]
-pub enum SmsReport {
-    /// Somebody sent the number of an answer.
-    Reply {
-        /// The sender, in international format.
-        from: String,
-        /// The reply code, followed by the digit of the answer.
-        number: u32,
-    },
-    /// The message with this id has reached the phone.
-    Receipt(String),
-}
-
-impl SmsCallback {
-    /// Returns what a request reports, if that matters.
-    #[must_use]
-    pub fn parse(&self, query: &str, body: &[u8], country_code: Option<u16>) -> Option<SmsReport> {
-        let json: Option<Value> = alphorn_model::json::parse(body).ok();
-        let field = |name: &str| {
-            if name.starts_with('/') {
-                let value = json.as_ref()?.pointer(name)?;
-                return Some(value.as_str().map_or_else(|| value.to_string(), str::to_owned));
-            }
-            // A text within JSON must not pass for a parameter.
-            let form = form_urlencoded::parse(if json.is_some() { &[] } else { body });
-            Some(
-                form_urlencoded::parse(query.as_bytes())
-                    .chain(form)
-                    .find(|(key, _)| key == name)?
-                    .1
-                    .into_owned(),
-            )
-        };
-        if let Some([id, status, delivered]) = &self.receipt
-            && field(status).as_ref() == Some(delivered)
-            && let Some(id) = field(id)
-        {
-            return Some(SmsReport::Receipt(id));
-        }
-        let [from, text] = self.reply.as_ref()?;
-        let (from, text) = (field(from)?, field(text)?.replace(char::is_whitespace, ""));
-        let from = parse_phone_number(&from, country_code)
-            .or_else(|| parse_phone_number(&format!("+{from}"), None))?;
-        Some(SmsReport::Reply { from, number: text.trim_end_matches(['.', '!']).parse().ok()? })
-    }
-}
 
 /// The lines of a text message that offer a reply. Any gateway may send it, so all of them have to report replies.
 pub(crate) fn reply_prompt(settings: &Settings, alert: &Alert, key: &DeliveryKey) -> String {
@@ -116,9 +58,12 @@ pub(crate) async fn receive(
     if body.len() > BODY_BYTES_MAX {
         return Err(Refusal::new(ErrorCode::TooLarge, "request too large").into());
     }
-    match callback.parse(&query, &body, settings.country_code) {
+    match callback.parse(&query, &body) {
         Some(SmsReport::Receipt(id)) => record_receipt(&alerts, id).await?,
         Some(SmsReport::Reply { from, number }) => {
+            // Many gateways omit the plus sign.
+            let parse = |text: &str| parse_phone_number(text, settings.country_code);
+            let Some(from) = parse(&from).or_else(|| parse(&format!("+{from}"))) else { return Ok("") };
             app.limits().check("alert reply", Subject::User(from.clone()))?;
             record_reply(&alerts, from, number).await?;
         }

@@ -31,6 +31,6 @@ fn run(input: &[u8]) -> String {
     let event = parse_event(input).map(|(_, event)| std::mem::discriminant(&event));
     let (reply, receipt) = (["from", "text"].map(String::from), ["/id", "/status", "1"].map(String::from));
     let callback = SmsCallback { token: String::new(), reply: Some(reply), receipt: Some(receipt) };
-    let report = callback.parse("", input, Some(41)).as_ref().map(std::mem::discriminant);
+    let report = callback.parse("", input).as_ref().map(std::mem::discriminant);
     format!("audio {}, event {event:?}, report {report:?}", audio.is_some())
 }
