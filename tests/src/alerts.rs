@@ -5,6 +5,7 @@
 pub mod ari;
 pub mod asterisk;
 pub mod drill;
+pub mod outage;
 pub mod watcher;
 
 use std::time::{Duration, Instant};

@@ -33,6 +33,8 @@ pub struct Summary {
     sender: Person,
     /// When it was sent.
     raised_at: TimestampMs,
+    /// Whether a node accepted it without the confirmation of a majority, in its emergency journal.
+    journaled: bool,
     /// When it ends by itself.
     expires_at: TimestampMs,
     /// Whether enough people have accepted, so that the others need not answer.
@@ -56,6 +58,7 @@ impl Summary {
             answers: alert.plan.answers.clone(),
             sender: Person::find(reader, &alert.sender)?,
             raised_at: alert.raised_at,
+            journaled: alert.journaled,
             expires_at: alert.expires_at(),
             filled: alert.filled,
             closure: alert.closure.clone(),

@@ -31,6 +31,13 @@ pub(crate) enum NextRound {
     OnTrigger,
 }
 
+/// Waits until a node that takes over the lease knows everything that the previous one did.
+pub(crate) async fn catch_up(alerts: &Alerts) {
+    while alerts.engine.read_barrier().await.is_err() {
+        tokio::time::sleep(RETRY_INTERVAL).await;
+    }
+}
+
 /// Repeats `round` until the future is dropped.
 pub(crate) async fn follow<F>(alerts: &Alerts, trigger: Trigger, round: impl Fn() -> F)
 where
@@ -44,14 +51,15 @@ where
         Trigger::SourceFacts => alerts.source_facts.clone(),
         Trigger::AlertFacts | Trigger::AnyRecord => alerts.alert_facts.clone(),
     };
-    // A node that takes over must know everything that the previous one did.
-    while alerts.engine.read_barrier().await.is_err() {
-        tokio::time::sleep(RETRY_INTERVAL).await;
-    }
+    // Followers that use the emergency journal run on every node, and work while it is chosen.
+    let mut journal = alerts.engine.journal().map(|journal| journal.changes());
     loop {
+        let turn = if journal.is_some() { Some(alerts.sender.begin_round().await) } else { None };
         changes.mark_unchanged();
         let applied = notifier.applied();
-        let timeout = match Box::pin(round()).await {
+        let next_round = Box::pin(round()).await;
+        drop(turn);
+        let timeout = match next_round {
             Ok(NextRound::Now) => continue,
             Ok(NextRound::Within(timeout)) => timeout,
             Ok(NextRound::OnTrigger) => Duration::MAX,
@@ -64,6 +72,7 @@ where
         tokio::time::sleep(PAUSE_MIN).await;
         tokio::select! {
             _ = changes.changed() => {}
+            Some(()) = async { journal.as_mut()?.changed().await.ok() } => {}
             () = notifier.wait_applied_after(applied), if matches!(trigger, Trigger::AnyRecord) => {}
             () = tokio::time::sleep(timeout.saturating_sub(PAUSE_MIN)) => {}
         }

@@ -64,19 +64,28 @@ use rotas::handover;
 use sources::raising;
 use webhooks::sending;
 
-/// Runs the followers until the future is dropped. Only one node of a cluster runs this. Each channel has a follower of
-/// its own, so that a provider that hangs delays no other channel.
-pub async fn run(alerts: Alerts) {
+/// Runs the followers that also work with the emergency journal, until the future is dropped. Every node runs this, and one
+/// of them is chosen to work. Each channel has a follower of its own, so that a provider that hangs delays no other channel.
+pub async fn run_sender(alerts: Alerts) {
     let alerts = &alerts;
-    let started = alerts.engine.now_ms();
     let send =
         |channel| follow(alerts, Trigger::AlertFacts, move || delivery::send_external(alerts, channel));
     tokio::join!(
         supervise("alert timers", || follow(alerts, Trigger::AlertFacts, || chaser::fire_timers(alerts))),
-        supervise("alert chat", || follow(alerts, Trigger::AlertFacts, || delivery::send_chat(alerts))),
         supervise("alert e-mail", || send(Channel::Email)),
         supervise("alert SMS", || send(Channel::Sms)),
         supervise("alert calls", || delivery::make_calls(alerts)),
+    );
+}
+
+/// Runs the followers that need the log, until the future is dropped. Only the node with the lease runs this.
+pub async fn run(alerts: Alerts) {
+    let alerts = &Alerts { engine: alerts.engine.without_journal(), ..alerts };
+    follower::catch_up(alerts).await;
+    let _lease = alerts.sender.hold_lease();
+    let started = alerts.engine.now_ms();
+    tokio::join!(
+        supervise("alert chat", || follow(alerts, Trigger::AlertFacts, || delivery::send_chat(alerts))),
         supervise("alert replies", || follow(alerts, Trigger::AnyRecord, || replies::process(alerts))),
         supervise("alert providers", || health::watch(alerts)),
         supervise("alert rooms", || follow(alerts, Trigger::RoleChanges, || rooms::prepare(alerts))),

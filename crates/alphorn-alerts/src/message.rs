@@ -7,6 +7,7 @@ use alphorn_store::{Alert, Delivery, Reader, Recipient};
 use crate::{
     link,
     people::Person,
+    schedule::format_utc,
     service::Settings,
     sms_callback,
     texts::{PhoneTexts, Texts},
@@ -63,7 +64,7 @@ pub(crate) fn compose(
         let person = Person::find_optional(reader, user)?;
         Ok(person.map(|person| texts.labelled(label, &person.name)).unwrap_or_default())
     };
-    let (label, lines) = match key.notice {
+    let (label, mut lines) = match key.notice {
         Notice::Alert => {
             let lines = vec![
                 alert.plan.text.clone(),
@@ -87,6 +88,10 @@ pub(crate) fn compose(
             (texts.confirmed, vec![answer, person_line(texts.entered_by, by)?])
         }
     };
+    // Rooms receive such an alert only after the outage.
+    if alert.journaled && key.channel == Channel::Chat {
+        lines.insert(0, texts.labelled(texts.journaled, &format_utc(alert.raised_at, "%Y-%m-%d %H:%M UTC")));
+    }
     let is_reminder = key.notice == Notice::Alert
         && recipient.attempts.get(&key.channel).is_some_and(|(outcome, _)| *outcome == DeliveryOutcome::Sent);
     let headline = match is_reminder || delivery.in_doubt {

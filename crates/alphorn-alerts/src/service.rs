@@ -3,7 +3,7 @@
 use std::{net::Ipv4Addr, sync::Arc};
 
 use alphorn_egress::Egress;
-use alphorn_engine::{Engine, ReadError, budget::Caller};
+use alphorn_engine::{AlertSender, Engine, ReadError, budget::Caller};
 use alphorn_model::{
     Aggregate, Fact, OwnedUserId, Refusal, RoomVersionId, UserId,
     alert::{Channel, Language, SERVICE_LOCALPART},
@@ -44,6 +44,8 @@ pub struct Settings {
 #[derive(Clone)]
 pub struct Alerts {
     pub(crate) engine: Engine,
+    /// Whether this node takes steps and uses providers.
+    pub(crate) sender: AlertSender,
     pub(crate) settings: Arc<Settings>,
     /// The user who sends alerts in rooms.
     pub(crate) user: OwnedUserId,
@@ -66,7 +68,7 @@ impl Alerts {
     ///
     /// # Errors
     /// If the server name is too long for the user id of the service.
-    pub fn new(engine: Engine, settings: Settings) -> Result<Self, Refusal> {
+    pub fn new(engine: Engine, settings: Settings, sender: AlertSender) -> Result<Self, Refusal> {
         let user = UserId::parse(format!("@{SERVICE_LOCALPART}:{}", engine.server_name()))
             .map_err(|_| Refusal::invalid_param("the server name is too long for alerts"))?;
         let on = |is_trigger: fn(&Fact) -> bool| {
@@ -102,6 +104,7 @@ impl Alerts {
                 matches!(fact, Fact::Webhook(WebhookFact::Saved { .. } | WebhookFact::Deleted(_)))
             }),
             engine,
+            sender,
             settings: Arc::new(settings),
             user,
         })

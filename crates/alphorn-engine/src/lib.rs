@@ -5,6 +5,7 @@
 mod account_follow_ups;
 mod accounts;
 mod admin;
+mod alert_sender;
 mod audit;
 mod background;
 pub mod budget;
@@ -21,6 +22,7 @@ mod history_backup;
 mod ignored;
 mod invitation_code;
 mod invitation_mails;
+mod journal;
 mod locks;
 mod member_details;
 mod notifier;
@@ -35,7 +37,7 @@ pub mod unread;
 pub mod view;
 mod writes;
 
-use std::sync::{Arc, atomic::AtomicU64};
+use std::sync::{Arc, OnceLock, atomic::AtomicU64};
 
 use alphorn_domain::{Context, Signer};
 use alphorn_log::Log;
@@ -46,6 +48,7 @@ use alphorn_store::Store;
 
 pub use accounts::{AccountHandle, NewAccount, NewSession};
 pub use admin::{Admin, ImportEffect, ImportedPerson, InvitationHandle, NewGroupRooms};
+pub use alert_sender::{AlertSender, SenderGuard};
 pub use delayed_events::{DELAY_MS_MAX, DELAYED_EVENTS_MAX, DelayedEventAction};
 pub use ephemeral::{EphemeralState, EphemeralUpdate, Presence, PresenceState};
 pub use epochs::Epochs;
@@ -54,6 +57,7 @@ pub use faults::{Faults, report_panics, skip_record, supervise};
 pub use history_backup::{DeviceSignOut, HistoryBackup, history_backup};
 pub use ignored::{IGNORED_MAX, ignored_users};
 pub use invitation_code::InvitationCode;
+pub use journal::{Journal, Seal};
 pub use member_details::member_details;
 pub use notifier::{Notifier, Subscription, Topic};
 pub use passwords::{PasswordCost, Passwords};
@@ -109,6 +113,7 @@ struct Inner {
     passwords: Passwords,
     rooms: rooms::RoomTasks,
     locks: KeyedLocks,
+    journal: OnceLock<Arc<Journal>>,
     sessions: sessions::SessionCache,
     ephemeral: EphemeralState,
     unread: unread::UnreadCounts,
@@ -124,7 +129,7 @@ struct Inner {
 /// Commands are grouped by what they change: see [`Engine::room`], [`Engine::account`], [`Engine::sessions`],
 /// [`Engine::recovery`] and [`Engine::admin`].
 #[derive(Clone)]
-pub struct Engine(Arc<Inner>);
+pub struct Engine(Arc<Inner>, Option<Arc<Journal>>);
 
 impl Engine {
     /// Creates an engine.
@@ -133,7 +138,7 @@ impl Engine {
         let Dependencies { store, log, signer, clock, entropy, notifier, node, password_cost, write_budget } =
             dependencies;
         let record_prefix = secret::alphanumeric(&*entropy, 16);
-        Self(Arc::new(Inner {
+        let inner = Inner {
             read_queue: FairQueue::default(),
             locked_read_queue: FairQueue::default(),
             image_queue: FairQueue::default(),
@@ -141,6 +146,7 @@ impl Engine {
             passwords: Passwords::new(password_cost, Arc::clone(&entropy)),
             rooms: rooms::RoomTasks::default(),
             locks: KeyedLocks::default(),
+            journal: OnceLock::new(),
             sessions: sessions::SessionCache::new(&notifier),
             ephemeral: EphemeralState::new(node_run(&record_prefix), Arc::clone(&notifier)),
             unread: unread::UnreadCounts::default(),
@@ -155,7 +161,8 @@ impl Engine {
             notifier,
             node,
             write_budget,
-        }))
+        };
+        Self(Arc::new(inner), None)
     }
 
     /// Commands to a room.

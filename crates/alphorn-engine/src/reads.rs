@@ -21,6 +21,8 @@ const BACKGROUND_READ_TIMEOUT: Duration = Duration::from_secs(60);
 /// When clients should repeat a request that timed out. The server may have been busy.
 const TIMEOUT_RETRY_MS: u64 = 10_000;
 
+type Query<T> = dyn FnOnce(&Reader<'_>) -> Result<T, ReadError> + Send;
+
 impl Engine {
     /// Reads from one consistent snapshot, on a thread that may block. Reads of different callers ([`Caller::reader`])
     /// share the server fairly.
@@ -33,6 +35,11 @@ impl Engine {
         read: impl FnOnce(&Reader<'_>) -> Result<T, ReadError> + Send + 'static,
     ) -> Result<T, Refusal> {
         let subject = Caller::reader();
+        // Boxed, so that the code of both paths is not compiled again for each query.
+        let read: Box<Query<T>> = Box::new(read);
+        if let Some(journal) = self.journal().filter(|journal| !journal.is_empty()) {
+            return Box::pin(self.read_overlay(journal, subject, read)).await;
+        }
         let timeout = if subject == Subject::Server { BACKGROUND_READ_TIMEOUT } else { READ_TIMEOUT };
         self.read_in_turn(&self.0.read_queue, subject, timeout, read).await
     }

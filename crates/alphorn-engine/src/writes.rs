@@ -7,7 +7,9 @@ use std::{
 };
 
 use alphorn_log::{LogError, Outcome};
-use alphorn_model::{Aggregate, ErrorCode, Fact, Record, RecordId, Refusal, Seq, record::RECORD_VERSION};
+use alphorn_model::{
+    Aggregate, ErrorCode, Fact, Record, RecordId, Refusal, Seq, journal::JournalEntry, record::RECORD_VERSION,
+};
 use alphorn_store::Reader;
 
 use crate::{Engine, ReadError, budget::Caller};
@@ -30,9 +32,14 @@ impl Engine {
         aggregate: Aggregate,
         decide: impl Fn(&Reader<'_>) -> Result<(Vec<Fact>, T), ReadError> + Send + Sync + 'static,
     ) -> Result<T, Refusal> {
+        let decide = Arc::new(decide);
+        if let (Some(journal), Aggregate::Alert(id)) = (self.journal(), &aggregate)
+            && let Some(value) = Box::pin(self.decide_alert(journal, id, decide.clone())).await?
+        {
+            return Ok(value);
+        }
         let key = aggregate.key();
         let _guard = self.0.locks.lock(&key).await;
-        let decide = Arc::new(decide);
         for _ in 0..CONFLICTS_MAX {
             let (decide, locked) = (Arc::clone(&decide), key.clone());
             let (budget, owner) = (self.0.write_budget.clone(), aggregate.clone());
@@ -58,11 +65,17 @@ impl Engine {
         Err(Refusal::writes_unavailable("too many concurrent writes"))
     }
 
-    /// Appends facts that need no precondition. Returns the sequence number of the record.
+    /// Appends facts that need no precondition. Returns the sequence number of the record, or 0 if it is in the
+    /// emergency journal.
     ///
     /// # Errors
     /// `IO.ALPHORN.WRITES_UNAVAILABLE`.
     pub async fn append_facts(&self, aggregate: Aggregate, facts: Vec<Fact>) -> Result<Seq, Refusal> {
+        if let (Some(journal), Aggregate::AlertProgress) = (self.journal(), &aggregate)
+            && facts.iter().all(JournalEntry::can_contain)
+        {
+            return Box::pin(self.append_progress(journal, facts)).await;
+        }
         match self.append_charged(aggregate, None, facts).await? {
             Outcome::Committed(seq) => Ok(seq),
             other => Err(refusal_for(&other)),

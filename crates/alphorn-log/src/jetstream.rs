@@ -247,6 +247,16 @@ pub struct ClusterHandle {
 }
 
 impl ClusterHandle {
+    /// Returns a handle with a connection of its own, whose channels get to know the other nodes separately. It connects in
+    /// the background.
+    ///
+    /// # Errors
+    /// If the settings are invalid.
+    pub async fn with_new_connection(&self, settings: &Settings) -> Result<Self, ClusterError> {
+        let client = connect::connect(settings, &health::Health::new()).await?;
+        Ok(Self { client, peers: channel::Peers::new(), ..self.clone() })
+    }
+
     /// Creates a channel for messages between nodes that are not stored on the log.
     #[must_use]
     pub fn channel(&self, subject: String) -> Channel {

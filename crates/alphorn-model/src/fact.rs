@@ -8,6 +8,7 @@ mod approval;
 mod delayed_event;
 mod directory;
 mod group;
+mod journal;
 mod keys;
 mod log;
 mod mail;
@@ -25,6 +26,7 @@ pub use approval::ApprovalFact;
 pub use delayed_event::{DelayedEvent, DelayedEventFact};
 pub use directory::DirectoryFact;
 pub use group::GroupFact;
+pub use journal::{EntryHeader, JournalFact};
 pub use keys::{KeysFact, ToDeviceMessage};
 pub use log::LogFact;
 pub use mail::MailFact;
@@ -70,6 +72,8 @@ pub enum Fact {
     AlertProgress(AlertProgressFact),
     /// About templates, roles, contact details and rooms for alerts (aggregates: server, user).
     AlertSetup(AlertSetupFact),
+    /// About entries of the emergency journal (aggregate: the journal).
+    Journal(JournalFact),
     /// About a rota. This and the next two kinds of facts are written only when their feature is used, because older
     /// versions of this program cannot read them.
     Rota(RotaFact),

@@ -8,6 +8,7 @@ pub mod error;
 pub mod fact;
 pub mod ids;
 pub mod integration;
+pub mod journal;
 pub mod json;
 pub mod ports;
 pub mod position;

@@ -34,6 +34,8 @@ pub enum Aggregate {
     Alert(String),
     /// Messages and answers of all alerts. These records have no precondition, and do not conflict with steps.
     AlertProgress,
+    /// The transfer of emergency journals to the log.
+    Journal,
     /// A rota with its overrides and swaps, by its id.
     Rota(String),
     /// A source of alerts with its signals, by its id.
@@ -54,6 +56,7 @@ impl Aggregate {
             Self::Approvals(_) => "approvals",
             Self::Alert(_) => "alert",
             Self::AlertProgress => "alert_progress",
+            Self::Journal => "journal",
             Self::Rota(_) => "rota",
             Self::Source(_) => "source",
         }
@@ -72,6 +75,7 @@ impl Aggregate {
             Self::Approvals(id) => format!("v{id}"),
             Self::Alert(id) => format!("l{id}"),
             Self::AlertProgress => "p".to_owned(),
+            Self::Journal => "j".to_owned(),
             Self::Rota(id) => format!("o{id}"),
             Self::Source(id) => format!("w{id}"),
         }

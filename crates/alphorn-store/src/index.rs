@@ -41,9 +41,20 @@ use alphorn_model::{
     Aggregate, Fact, Position, Record, Seq, TimestampMs,
     fact::{AdministrationFact, RoomFact},
 };
-use rusqlite::{Connection, Params};
+use rusqlite::{Connection, ErrorCode, Params};
 
 use crate::{Result, StoreError};
+
+/// Where a fact comes from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Origin {
+    /// It was decided against the log.
+    Log,
+    /// It was transferred from an emergency journal to the log.
+    Journal,
+    /// It is in the emergency journal, and applied to an overlay.
+    Overlay,
+}
 
 /// The context in which a fact is applied.
 pub(crate) struct Write<'a> {
@@ -55,12 +66,22 @@ pub(crate) struct Write<'a> {
     pub(crate) node: u32,
     /// The id of the record's aggregate, such as the room or user.
     pub(crate) subject: &'a str,
+    pub(crate) origin: Origin,
 }
 
 impl Write<'_> {
     /// Executes one prepared statement.
     pub(crate) fn run(&self, sql: &str, params: impl Params) -> Result<usize> {
-        Ok(self.connection.prepare_cached(sql)?.execute(params)?)
+        match self.connection.prepare_cached(sql)?.execute(params) {
+            // Tables that an overlay has not copied, such as the outbox of webhooks, change when the fact is on the log.
+            Err(error)
+                if self.origin == Origin::Overlay
+                    && error.sqlite_error_code() == Some(ErrorCode::ReadOnly) =>
+            {
+                Ok(0)
+            }
+            changed => Ok(changed?),
+        }
     }
 
     /// Returns a reader of the same transaction.
@@ -72,6 +93,10 @@ impl Write<'_> {
 /// Updates the derived tables with one record.
 pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Result<()> {
     let subject = match &record.aggregate {
+        Aggregate::Journal => return alerts::apply_journal(connection, seq, record),
+        Aggregate::Alert(_) | Aggregate::AlertProgress if !alerts::note_record(connection, &record.id.0)? => {
+            return Ok(());
+        }
         Aggregate::Room(id)
         | Aggregate::User(id)
         | Aggregate::Alias(id)
@@ -85,14 +110,8 @@ pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Resul
     // Removing expired contents is no activity in the room.
     let (mut room, mut bumped, mut told) = (None, None, false);
     for (index, fact) in record.facts.iter().enumerate() {
-        let write = Write {
-            connection,
-            seq,
-            pos: Position::new(seq, index),
-            time: record.time,
-            node: record.node,
-            subject,
-        };
+        let (pos, time, node) = (Position::new(seq, index), record.time, record.node);
+        let write = Write { connection, seq, pos, time, node, subject, origin: Origin::Log };
         match fact {
             Fact::Room(fact) => {
                 let nid = match room {
@@ -116,6 +135,7 @@ pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Resul
             Fact::Alert(fact) => alerts::apply_alert(&write, fact)?,
             Fact::AlertProgress(fact) => alerts::apply_progress(&write, fact)?,
             Fact::AlertSetup(fact) => alerts::apply_setup(&write, fact)?,
+            Fact::Journal(_) => {}
             Fact::Rota(fact) => alerts::apply_rota(&write, fact)?,
             Fact::Source(fact) => alerts::apply_source(&write, fact)?,
             Fact::Webhook(fact) => alerts::apply_webhook(&write, fact)?,

@@ -13,6 +13,7 @@ mod digest;
 pub mod index;
 mod initial_load;
 pub mod maintenance;
+mod overlay;
 mod pool;
 mod reader;
 mod rebuild;
@@ -50,6 +51,7 @@ pub use index::{
     to_device::{QueuedMessage, QueuedMessages},
     words::words,
 };
+pub use overlay::Overlay;
 pub use pool::Store;
 pub use reader::{FollowerBatch, Reader};
 pub use schema::FORMAT_VERSION;

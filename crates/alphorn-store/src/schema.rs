@@ -305,6 +305,8 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
         "channel INTEGER NOT NULL, provider TEXT NOT NULL, hour INTEGER NOT NULL, sent INTEGER NOT NULL, \
          failed INTEGER NOT NULL, PRIMARY KEY (channel, provider, hour)",
     ),
+    // The ids of records about alerts, so that those of the emergency journal are applied once.
+    ("alert_records", "id TEXT PRIMARY KEY"),
     ("alert_templates", "id TEXT PRIMARY KEY, content TEXT NOT NULL"),
     ("alert_roles", "user TEXT PRIMARY KEY, roles TEXT NOT NULL, proposal TEXT NOT NULL"),
     ("alert_contacts", "user TEXT PRIMARY KEY, contact TEXT NOT NULL"),
@@ -519,6 +521,15 @@ pub(crate) fn create_derived(connection: &Connection) -> Result<()> {
     connection.execute_batch(SEARCH)?;
     connection.execute_batch(INDEXES)?;
     Ok(())
+}
+
+/// Creates an empty temporary table with the name, columns and indexes of a derived one.
+pub(crate) fn create_temporary(connection: &Connection, table: &str) -> Result<()> {
+    let sql = "SELECT replace(replace(sql, 'CREATE TABLE ', 'CREATE TABLE temp.'), ' INDEX ', ' INDEX temp.') \
+               FROM main.sqlite_schema WHERE tbl_name = ?1 AND sql IS NOT NULL ORDER BY type DESC";
+    let statements: Vec<String> =
+        connection.prepare(sql)?.query_map([table], |row| row.get(0))?.collect::<rusqlite::Result<_>>()?;
+    Ok(connection.execute_batch(&statements.join(";"))?)
 }
 
 /// Drops all derived tables.

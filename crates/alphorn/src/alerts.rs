@@ -8,7 +8,7 @@ use alphorn_alerts::{
     Alerts, Envelope, LinkKey, Provider, ProviderError, Route, Settings, SmsCallback, SmsGateway,
 };
 use alphorn_egress::{Destinations, Egress};
-use alphorn_engine::Engine;
+use alphorn_engine::{AlertSender, Engine};
 use alphorn_mail::{MailError, Mailer};
 use alphorn_model::SystemEntropy;
 use anyhow::Context as _;
@@ -32,7 +32,12 @@ const ASTERISK_TIMEOUT: Duration = Duration::from_secs(10);
 const WEBHOOK_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Creates the alert service.
-pub(crate) fn service(config: &Config, key: &SigningKey, engine: &Engine) -> anyhow::Result<Alerts> {
+pub(crate) fn service(
+    config: &Config,
+    key: &SigningKey,
+    engine: &Engine,
+    sender: AlertSender,
+) -> anyhow::Result<Alerts> {
     // All nodes share the signing key, so each of them accepts the links of the others.
     let mut secret = Zeroizing::new([0; 64]);
     let derived =
@@ -51,7 +56,7 @@ pub(crate) fn service(config: &Config, key: &SigningKey, engine: &Engine) -> any
         country_code: config.alerts.country_code,
         webhook_egress: webhook_egress(config)?,
     };
-    Ok(Alerts::new(engine.clone(), settings)?)
+    Ok(Alerts::new(engine.with_journal(), settings, sender)?)
 }
 
 /// Planners choose these URLs, so private addresses need the consent of the operator.

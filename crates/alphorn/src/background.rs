@@ -124,6 +124,7 @@ fn start_mail(mailer: Option<Mailer>, engine: &Engine, leases: Option<&Leases>) 
 
 /// Starts the followers of alerts.
 pub(crate) fn start_alerts(alerts: Alerts, engine: &Engine, link: Option<&ClusterHandle>) {
+    tokio::spawn(alphorn_alerts::run_sender(alerts.clone()));
     let leases = link.cloned().map(Leases::new);
     start_on_one_node(ALERTS, engine, leases.as_ref(), move |_| alphorn_alerts::run(alerts.clone()));
 }

@@ -21,6 +21,7 @@ mod host_stats;
 mod http_server;
 mod identity;
 mod installed;
+mod journal;
 mod log_server;
 mod logging;
 mod mail;

@@ -6,15 +6,15 @@ mod http;
 mod log;
 mod process;
 
-use std::sync::OnceLock;
 use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, OnceLock};
 
 use alphorn_client_calls::Calls;
 use alphorn_cluster::NodeStatus;
-use alphorn_engine::Faults;
+use alphorn_engine::{Faults, Journal};
 use prometheus_client::encoding::prometheus_text;
 use prometheus_client::metrics::counter::{ConstCounter, Counter};
-use prometheus_client::metrics::gauge::Gauge;
+use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::registry::Registry;
 
 pub(crate) use http::with_metrics;
@@ -36,6 +36,7 @@ pub(crate) struct Metrics {
     log: log::LogMetrics,
     /// The media server for calls, if it runs.
     calls: OnceLock<Calls>,
+    journal: OnceLock<Arc<Journal>>,
 }
 
 /// Decrements a gauge when it is dropped.
@@ -71,6 +72,7 @@ impl Metrics {
             connections,
             connections_total,
             calls: OnceLock::new(),
+            journal: OnceLock::new(),
         }
     }
 
@@ -87,6 +89,11 @@ impl Metrics {
         }
     }
 
+    /// Adds the metric of the emergency journal.
+    pub(crate) fn set_journal(&self, journal: Arc<Journal>) {
+        self.journal.get_or_init(|| journal);
+    }
+
     /// Returns all metrics in the text format of Prometheus. `nodes` are those of the cluster.
     pub(crate) fn render(&self, nodes: &[NodeStatus]) -> String {
         // These values are not counted here, but read when somebody asks for them.
@@ -96,6 +103,14 @@ impl Metrics {
         cluster::register(&mut current, nodes);
         if let Some(calls) = self.calls.get() {
             calls::register(&mut current, &calls.statistics());
+        }
+        if let Some(journal) = self.journal.get() {
+            let entries = ConstGauge::new(i64::try_from(journal.len()).unwrap_or(i64::MAX));
+            current.register(
+                "alphorn_alert_journal_entries",
+                "Records about alerts that are not on the log yet",
+                entries,
+            );
         }
         let mut page = String::with_capacity(16 * 1024);
         for registry in [&self.registry, &current] {

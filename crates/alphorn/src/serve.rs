@@ -30,7 +30,7 @@ use crate::identity::{self, SigningKey};
 use crate::metrics::{Metrics, with_metrics};
 use crate::router;
 use crate::systemd::Systemd;
-use crate::{alerts, calls, cluster, control_socket, os};
+use crate::{alerts, calls, cluster, control_socket, journal, os};
 
 /// Threads for reads from the store, password hashes and files. More would only need memory, and wait for a connection
 /// to the store.
@@ -107,7 +107,8 @@ async fn serve(config: &Config, environment: &Environment) -> anyhow::Result<(Wr
     let cluster = backend.cluster.as_ref();
     background::start(config, folder, &backend.engine, cluster, members.as_ref(), &media)?;
     let engine = backend.engine.clone();
-    let alerts = alerts::service(config, key, &engine)?;
+    let sender = journal::start(config, folder, key, &backend, &metrics).await?;
+    let alerts = alerts::service(config, key, &engine, sender)?;
     background::start_alerts(alerts.clone(), &engine, cluster);
     let calls = calls::start(config, key, clock);
     metrics.set_calls(calls.clone());

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 const CLIENTS_AT_ONCE: usize = 32;
 
-async fn nurses(server: &Server, count: usize) -> Vec<User> {
+pub(super) async fn nurses(server: &Server, count: usize) -> Vec<User> {
     stream::iter(0..count).map(|index| nurse(server, index)).buffered(CLIENTS_AT_ONCE).collect().await
 }
 

@@ -1,6 +1,6 @@
 //! `alert-drill`: alerts many people while servers are killed, or measures how long that takes.
 
-use alphorn_tests::alerts::{asterisk, drill, watcher};
+use alphorn_tests::alerts::{asterisk, drill, outage, watcher};
 use clap::{Parser, ValueEnum};
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
@@ -9,6 +9,12 @@ enum Drill {
     Server,
     /// Kill each machine of a cluster.
     Cluster,
+    /// Cut the line to a standby site, and raise alerts on both sides.
+    Site,
+    /// Kill two of three machines, and then the node with the emergency journal.
+    Majority,
+    /// Kill the log's leader ten times, and measure when the first text message arrives.
+    Election,
     /// Measure delivery and answers, without faults.
     Measure,
     /// Kill a whole cluster, and measure when `alphorn watch` reports that.
@@ -33,6 +39,9 @@ async fn main() {
     match drill {
         Drill::Server => Box::pin(drill::kill_server(people.into())).await,
         Drill::Cluster => Box::pin(drill::kill_machines(people.into())).await,
+        Drill::Site => Box::pin(outage::cut_site(people.into())).await,
+        Drill::Majority => Box::pin(outage::lose_majority(people.into())).await,
+        Drill::Election => Box::pin(outage::election(people.into(), 10)).await,
         Drill::Watcher => Box::pin(watcher::drill()).await,
         Drill::Asterisk => Box::pin(asterisk::drill()).await,
         Drill::Measure => Box::pin(drill::measure(people.into())).await,

@@ -68,7 +68,7 @@ impl Priority {
 
     const fn of(fact: &Fact) -> Self {
         match fact {
-            Fact::Administration(_) => Self::Essential,
+            Fact::Administration(_) | Fact::Journal(_) => Self::Essential,
             // Alerts have rate limits of their own, and must not fail because of other writes from the same network.
             Fact::Alert(_) | Fact::AlertProgress(_) | Fact::Source(_) => Self::Essential,
             Fact::Account(fact) => match fact {

@@ -3,6 +3,7 @@
 
 mod apply;
 mod deliveries;
+mod merge;
 mod providers;
 mod recipients;
 mod replies;
@@ -19,6 +20,8 @@ use crate::{Result, StoreError};
 
 pub(super) use apply::{apply_alert, apply_progress};
 pub use deliveries::Delivery;
+pub(crate) use merge::merge;
+pub(super) use merge::{apply_journal, note_record};
 pub use providers::ProviderHealth;
 pub use recipients::{Recipient, RecipientCount, recipient_handle};
 pub use replies::Reply;

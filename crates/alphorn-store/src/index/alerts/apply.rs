@@ -14,14 +14,17 @@ use super::{
     state::{self, Alert},
     webhooks::publish,
 };
-use crate::{Result, index::Write};
+use crate::{
+    Result,
+    index::{Origin, Write},
+};
 
 /// How often the remaining recipients of one alert are released. Somebody who keeps changing their answer causes no
 /// more messages than that, and the others then remain alerted.
 const STAND_DOWNS_MAX: u8 = 2;
 
 const CHAT: &[Channel] = &[Channel::Chat];
-const ALL_CHANNELS: &[Channel] = &[Channel::Chat, Channel::Email, Channel::Sms, Channel::Voice];
+pub(super) const ALL_CHANNELS: &[Channel] = &[Channel::Chat, Channel::Email, Channel::Sms, Channel::Voice];
 
 pub(in crate::index) fn apply_alert(write: &Write<'_>, fact: &AlertFact) -> Result<()> {
     let alert = match (fact, write.reader().alert(write.subject)?) {
@@ -46,6 +49,7 @@ fn raise(write: &Write<'_>, sender: &str, plan: &Plan, drill: bool) -> Alert {
         plan: plan.clone(),
         drill,
         raised_at: write.time,
+        journaled: write.origin != Origin::Log,
         steps_at: Vec::new(),
         reported_at: None,
         recipients: 0,
@@ -58,7 +62,7 @@ fn raise(write: &Write<'_>, sender: &str, plan: &Plan, drill: bool) -> Alert {
     }
 }
 
-const fn uses(step: &Step, channel: Channel) -> bool {
+pub(super) const fn uses(step: &Step, channel: Channel) -> bool {
     match channel {
         Channel::Chat => true,
         Channel::Email => step.email,
@@ -168,14 +172,17 @@ fn record_answer(write: &Write<'_>, id: &str, user: &str, answer: &Answer, posit
     let (Some(mut alert), Some(before)) = (reader.alert(id)?, reader.recipient(id, user)?) else {
         return Ok(());
     };
-    if alert.closed_position.is_some_and(|closed| closed < position)
-        || before.answer_position >= Some(position)
+    // The position of an answer from the emergency journal does not say when it was given.
+    if write.origin == Origin::Log
+        && (alert.closed_position.is_some_and(|closed| closed < position)
+            || before.answer_position >= Some(position))
     {
         return Ok(());
     }
     recipients::update(write, id, user, |recipient| {
         recipient.stage = Stage::Answered;
         recipient.answer_position = Some(position);
+        recipient.last_answer_at = Some(answer.at);
         // A repeated answer keeps its first time.
         if recipient.choice() != answer.choice {
             recipient.answer = Some(answer.clone());

@@ -8,7 +8,10 @@ use alphorn_model::{
 };
 
 use super::{from_json, state::Alert, to_json};
-use crate::{Reader, Result, index::Write};
+use crate::{
+    Reader, Result,
+    index::{Origin, Write},
+};
 
 /// The priority of messages that can wait for all others. The highest is 0.
 const LOWEST_PRIORITY: u8 = 8;
@@ -93,6 +96,12 @@ fn priority(alert: &Alert, notice: Notice) -> u8 {
     }
 }
 
+/// The cause of new messages, which is part of their ids. A fact from the emergency journal has another position on each
+/// node, so its time and node identify it instead.
+fn cause(write: &Write<'_>) -> Position {
+    if write.origin == Origin::Log { write.pos } else { Position::new(write.time, write.node as usize) }
+}
+
 /// Queues a message for recipients. If the same kind of message already waits, that one is due now and lives longer.
 pub(super) fn queue(
     write: &Write<'_>,
@@ -115,7 +124,7 @@ pub(super) fn queue(
              SELECT ?1, user, ?2, ?3, ?4, ?5, ?6 FROM alert_recipients r WHERE alert = ?1 AND {condition} \
              ON CONFLICT DO UPDATE SET queued_at = ?6, due = 0"
         ),
-        (&alert.id, channel as u8, to_json(&notice)?, write.pos.0, priority(alert, notice), write.time),
+        (&alert.id, channel as u8, to_json(&notice)?, cause(write).0, priority(alert, notice), write.time),
     )?;
     Ok(())
 }
@@ -131,7 +140,15 @@ pub(super) fn queue_one(
     write.run(
         "INSERT OR REPLACE INTO alert_deliveries (alert, user, channel, notice, cause, priority, queued_at) \
          VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)",
-        (&alert.id, user, channel as u8, to_json(&notice)?, write.pos.0, priority(alert, notice), write.time),
+        (
+            &alert.id,
+            user,
+            channel as u8,
+            to_json(&notice)?,
+            cause(write).0,
+            priority(alert, notice),
+            write.time,
+        ),
     )?;
     Ok(())
 }
@@ -152,12 +169,15 @@ pub(super) fn cancel_one(write: &Write<'_>, alert: &str, notice: Notice, user: &
 pub(super) fn start_attempt(write: &Write<'_>, key: &DeliveryKey) -> Result<()> {
     let sql = format!("UPDATE alert_deliveries SET in_doubt = 1 WHERE {BY_KEY}");
     if write.run(&sql, key_parameters(key)?)? == 1 {
-        write.run(
-            "UPDATE alert_recipients SET tried = tried | (1 << ?3) WHERE alert = ?1 AND user = ?2",
-            (&key.alert, &key.user, key.channel as u8),
-        )?;
+        mark_tried(write, key)?;
     }
     Ok(())
+}
+
+/// Notes that a person may have received a message on its channel.
+pub(super) fn mark_tried(write: &Write<'_>, key: &DeliveryKey) -> Result<()> {
+    let sql = "UPDATE alert_recipients SET tried = tried | (1 << ?3) WHERE alert = ?1 AND user = ?2";
+    write.run(sql, (&key.alert, &key.user, key.channel as u8)).map(drop)
 }
 
 /// Removes a message, or postpones it by 2 to 64 seconds.

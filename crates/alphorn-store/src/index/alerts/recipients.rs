@@ -30,6 +30,8 @@ pub struct Recipient {
     pub answer: Option<Answer>,
     /// The position at which that answer was given.
     pub answer_position: Option<Position>,
+    /// When the person last gave that answer.
+    pub last_answer_at: Option<TimestampMs>,
     /// The last remark.
     pub remark: Option<String>,
     /// The last attempt to send the alert on each channel, with its time.

@@ -25,6 +25,8 @@ pub struct Alert {
     pub drill: bool,
     /// When it was raised.
     pub raised_at: TimestampMs,
+    /// Whether it was raised in an emergency journal.
+    pub journaled: bool,
     /// When each step so far was taken.
     pub steps_at: Vec<TimestampMs>,
     /// When the duty officer was notified of missing answers.

@@ -14,8 +14,15 @@ fn transaction(id: &str) -> Transaction {
 }
 
 fn send_as(connection: &Connection, time: TimestampMs, id: &str, what: &str, event: &str) {
-    let write =
-        Write { connection, seq: 1, node: 1, pos: Position::new(1, 0), time, subject: "!room:here.test" };
+    let write = Write {
+        connection,
+        seq: 1,
+        node: 1,
+        origin: crate::index::Origin::Log,
+        pos: Position::new(1, 0),
+        time,
+        subject: "!room:here.test",
+    };
     store(&write, 7, &transaction(id), &EventId::parse(event).unwrap(), what).unwrap();
 }
 

@@ -150,7 +150,7 @@ fn describe(record: &LostRecord) -> Value {
         Aggregate::Server => ("server", ""),
         Aggregate::Node(_) => ("node", ""),
         Aggregate::Alert(id) => ("alert", id.as_str()),
-        Aggregate::AlertProgress => ("alert_progress", ""),
+        Aggregate::AlertProgress | Aggregate::Journal => ("alert_progress", ""),
         Aggregate::Rota(id) => ("rota", id.as_str()),
         Aggregate::Source(id) => ("source", id.as_str()),
     };

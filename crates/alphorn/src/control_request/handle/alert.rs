@@ -15,6 +15,7 @@ const OPEN_ALERTS_MAX: usize = 1_000;
 const CLOSED_ALERTS_MAX: usize = 20;
 
 pub(super) async fn handle(engine: &Engine, request: AlertRequest) -> Result<Value, Refusal> {
+    let engine = &engine.with_journal();
     let (actor, now) = (Actor::command_line(), engine.now_ms());
     match request {
         AlertRequest::Send { template, from, fill, drill, transaction_id } => {
