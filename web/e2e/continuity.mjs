@@ -2,6 +2,7 @@
 import { fileURLToPath } from "node:url";
 import { mkdirSync } from "node:fs";
 import { loadavg } from "node:os";
+import { alertWithoutMajority } from "./alertOutage.mjs";
 import { Cluster, nextVersion } from "./cluster.mjs";
 import { Browser, signIn, until } from "./harness.mjs";
 
@@ -142,6 +143,7 @@ async function sendDuringFailure(cluster, browser, fail, recover, resumedMs = RE
 }
 
 const tests = {
+    "an alert is sent, shown and answered without a majority": alertWithoutMajority,
     "the node of the page is killed during sending": ({ cluster, browser }) =>
         sendDuringFailure(
             cluster,

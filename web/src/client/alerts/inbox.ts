@@ -7,6 +7,7 @@ import { Store, throttle } from "../../model/store.ts";
 import { AlertsApi, type InboxEntry, type Schemas } from "./api.ts";
 
 const REFRESH_PAUSE_MS = 300;
+const POLL_INTERVAL_MS = 2_000;
 const RETRY_MS = 3_000;
 /** Roles change without a message. */
 const REFRESH_INTERVAL_MS = 5 * 60_000;
@@ -19,6 +20,7 @@ export class Inbox extends Store<Schemas["Inbox"] | null> {
     readonly #receipts = new Set<string>();
     #timer: ReturnType<typeof setTimeout> | undefined;
     #active = false;
+    #polling = false;
     #requested = 0;
     #shown = 0;
 
@@ -45,12 +47,19 @@ export class Inbox extends Store<Schemas["Inbox"] | null> {
         if (event.getSender() === `@_alerts:${this.sdk.getDomain()}`) this.#refreshSoon();
     };
 
+    /** For times in which the alert service cannot send messages. */
+    setPolling(polling: boolean): void {
+        if (polling !== this.#polling) this.#refreshSoon();
+        this.#polling = polling;
+    }
+
     async refresh(): Promise<void> {
         const request = ++this.#requested;
         const inbox = await this.api.inbox().catch(() => null);
         if (request === this.#requested) {
             clearTimeout(this.#timer);
-            if (this.#active) this.#timer = setTimeout(this.#refreshSoon, inbox ? REFRESH_INTERVAL_MS : RETRY_MS);
+            const intervalMs = this.#polling ? POLL_INTERVAL_MS : REFRESH_INTERVAL_MS;
+            if (this.#active) this.#timer = setTimeout(this.#refreshSoon, inbox ? intervalMs : RETRY_MS);
         }
         if (!inbox || request < this.#shown) return;
         this.#shown = request;

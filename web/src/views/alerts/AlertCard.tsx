@@ -59,10 +59,12 @@ export function AlertHead({ of, children }: { of: Kind & Pick<Summary, "title" |
 }
 
 export function SentBy({ alert, deputyOf }: { alert: Summary; deputyOf?: Schemas["Person"] | null }) {
+    const t = useTranslation();
     const language = useLanguage();
     return (
         <p className="sm">
             <Name of={alert.sender.name} /> · {exactTime(alert.raised_at, language)}
+            {alert.journaled && ` · ${t("alerts.journaled")}`}
             {deputyOf && (
                 <>
                     {" "}

@@ -17,6 +17,7 @@ import { AlertHead, SentBy } from "./AlertCard.tsx";
 import { alertBadge } from "./alertBadge.ts";
 import { startSiren } from "./siren.ts";
 import { useInboxStore, useInbox, useAlertAction, useSeen } from "./useAlerts.ts";
+import { usePollingInOutage } from "./useOutage.ts";
 import "./alertCard.css";
 
 /** A click or key that was meant for the page below must not answer. */
@@ -27,6 +28,7 @@ const roundOf = ({ alert, round }: InboxEntry): string => `${alert.id} ${round}`
 
 export default function AlertLayer() {
     const inbox = useInbox();
+    usePollingInOutage();
     const route = useStore(router);
     // Alerts to everybody also go to the account of a wall display, where nobody would answer them.
     const isWallDisplay = inbox?.roles.auditor && route.page === "alerts" && route.section === "wall";

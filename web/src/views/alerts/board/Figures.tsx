@@ -5,6 +5,7 @@ import { Name } from "../../../design/Name.tsx";
 import type { TranslationKey } from "../../../i18n/i18n.ts";
 import { Trans } from "../../Trans.tsx";
 import { useTranslation, useLanguage } from "../../useTranslation.ts";
+import { useIsOutage } from "../useOutage.ts";
 import { AlertState } from "../AlertCard.tsx";
 import { stopwatch } from "../labels.ts";
 
@@ -62,6 +63,7 @@ function Bar({ totals }: { totals: Schemas["Totals"] }) {
 export function Figures({ board, at }: { board: Board; at: number }) {
     const t = useTranslation();
     const language = useLanguage();
+    const isOutage = useIsOutage();
     const now = board.now + useAge(at);
     const { alert, totals, needed } = board;
     const details = {
@@ -73,6 +75,7 @@ export function Figures({ board, at }: { board: Board; at: number }) {
     return (
         <>
             <AlertState alert={alert} />
+            {isOutage && <p className="al-note offline">{t("alerts.outageBoard")}</p>}
             {board.reported_at && lacksAnswers && !alert.closure && (
                 <p className="al-note urgent">
                     <Trans of="alerts.shortfall" name={<Name of={board.duty_officer.name} />} />

@@ -12,6 +12,7 @@ import { HoldButton } from "./HoldButton.tsx";
 import { Reach } from "./Reach.tsx";
 import { FormDialog } from "../controls.tsx";
 import { useResource, useAlertAction } from "../useAlerts.ts";
+import { useIsOutage } from "../useOutage.ts";
 
 type Request = Omit<Schemas["NewAlert"], "transaction_id">;
 
@@ -31,6 +32,7 @@ function useSender(): (api: AlertsApi, request: Request) => Promise<string> {
 export function SendPanel({ plan, request, validate }: { plan: Plan; request: Request; validate: () => boolean }) {
     const t = useTranslation();
     const action = useAlertAction();
+    const isOutage = useIsOutage();
     const raise = useSender();
     const [drill, setDrill] = useState(false);
     const [confirming, setConfirming] = useState(false);
@@ -59,6 +61,7 @@ export function SendPanel({ plan, request, validate }: { plan: Plan; request: Re
                 </ol>
             </div>
             <Reach preview={preview} />
+            {isOutage && <p className="al-note offline">{t("alerts.outageSend")}</p>}
             <Switch label={t("alerts.drill")} hint={t("alerts.drillHint")} checked={drill} onChange={setDrill} />
             {action.error && <ErrorText text={`${t("alerts.sendFailed")} ${action.error}`} />}
             {critical ? (
