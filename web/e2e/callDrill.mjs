@@ -9,7 +9,7 @@ import { spawnSync } from "node:child_process";
 import { loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Cluster } from "./cluster.mjs";
-import { openElementCall } from "./elementCall.mjs";
+import { prepareElementCall } from "./elementCall.mjs";
 import { Browser, signIn, until } from "./harness.mjs";
 import { LoadBalancer } from "./loadBalancer.mjs";
 import { connectionStatistics, longestSilences, recordPitches, seenColours, withMedia } from "./media.mjs";
@@ -50,7 +50,8 @@ async function createRoom(cluster, people) {
 }
 
 async function startElementCall(person, room) {
-    person.page = await openElementCall(person.page, { api: balancer.url }, person, room);
+    const join = await prepareElementCall(person.page, { api: balancer.url }, person, room);
+    person.page = await join();
     Object.defineProperty(person, "node", { get: () => balancer.callNode });
     await until("Element Call has joined", () => person.node);
 }
