@@ -8,6 +8,7 @@ mod approval_proof;
 mod call;
 mod canary;
 mod canonical_json;
+mod cap;
 mod identifiers;
 mod json;
 mod link_preview;
@@ -47,6 +48,7 @@ pub const ALL: &[Target] = &[
     approval_proof::TARGET,
     search_term::TARGET,
     alert_phone::TARGET,
+    cap::TARGET,
     alert_source::TARGET,
     alert_text::TARGET,
     room::TARGET,

@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 const ROTA: &str = "/_alphorn/v1/alerts/rotas/icu";
 
 /// Starts a server with a rota and a template for it. The first nurse is on duty, and the last one is the fallback.
-async fn hospital<const N: usize>(config: &str) -> (Server, Providers, User, [User; N]) {
+pub(crate) async fn hospital<const N: usize>(config: &str) -> (Server, Providers, User, [User; N]) {
     let providers = Providers::start().await;
     let server = Server::builder().config(&providers.config).config(config).start().await;
     let nurses = join_all((0..N).map(|index| nurse(&server, index))).await;
@@ -40,7 +40,7 @@ fn on_call_plan(title: &str) -> Value {
 }
 
 /// Runs a command with arguments that are separated by spaces, and returns its output.
-async fn run(server: &Server, arguments: &str) -> String {
+pub(crate) async fn run(server: &Server, arguments: &str) -> String {
     let output = server.run_async(&arguments.split(' ').collect::<Vec<_>>()).await;
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8_lossy(&output.stdout).into_owned()
@@ -53,7 +53,7 @@ async fn add_source(server: &Server, id: &str, options: &str) -> String {
 }
 
 /// Waits until `count` numbers have received a text, and returns all that have, sorted.
-async fn recipients(providers: &Providers, text: &str, count: usize) -> Vec<String> {
+pub(crate) async fn recipients(providers: &Providers, text: &str, count: usize) -> Vec<String> {
     let numbers = || {
         providers.sms.messages(text).into_iter().map(|sms| sms.to).collect::<std::collections::BTreeSet<_>>()
     };

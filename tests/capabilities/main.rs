@@ -25,6 +25,7 @@ mod exchange_keys;
 mod expire_and_purge_messages;
 mod find_rooms;
 mod find_users;
+mod handle_incidents;
 mod ignore_users;
 mod import_people;
 mod invite_by_mail;

@@ -3,12 +3,15 @@
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Refusal,
-    alert::{Plan, Roles, Severity},
+    alert::{Plan, Roles, Severity, is_service},
+    incident::IncidentChange,
     integration::{Source, SourceFormat},
 };
-use alphorn_store::{Alert, Reader};
+use alphorn_store::{Alert, Incident, Reader};
+use schemars::JsonSchema;
+use serde::Serialize;
 
-use crate::people::is_active_account;
+use crate::people::{is_active_account, is_member};
 
 /// Most people with roles who are read at once.
 pub(crate) const ROLE_HOLDERS_MAX: usize = 5_000;
@@ -20,6 +23,28 @@ pub(crate) struct Access {
     /// Whether the account is neither locked nor suspended.
     pub(crate) is_unrestricted: bool,
     is_admin: bool,
+}
+
+/// What a person can do in an incident. Each right includes the earlier ones.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum IncidentRight {
+    /// Reading it and its report.
+    Read,
+    /// Updates, notes and the checklist.
+    Contribute,
+    /// Giving roles and tasks to others, and closing it.
+    Lead,
+}
+
+impl IncidentRight {
+    pub(crate) fn needed_for(change: &IncidentChange, author: &str) -> Self {
+        match change {
+            IncidentChange::AssignTask { user, .. } if user != author => Self::Lead,
+            IncidentChange::AssignRole { .. } | IncidentChange::Close { .. } => Self::Lead,
+            _ => Self::Contribute,
+        }
+    }
 }
 
 /// Refuses a request unless it is permitted.
@@ -124,6 +149,43 @@ impl Access {
             && (source.format != SourceFormat::Watcher || self.can_export())
     }
 
+    /// `severity` is that of the source's template.
+    pub(crate) fn can_edit_cap_source(&self, template: &str, severity: Severity) -> bool {
+        self.roles.planner && self.can_send(severity, Some(template))
+    }
+
+    pub(crate) const fn can_decide_warnings(&self) -> bool {
+        self.roles.officer
+    }
+
+    pub(crate) fn incident_right(
+        &self,
+        reader: &Reader<'_>,
+        incident: &Incident,
+    ) -> Result<Option<IncidentRight>, ReadError> {
+        let user = self.user.as_str();
+        let leads = self.roles.officer || incident.opening.by == user || incident.holder(0) == Some(user);
+        let takes_part = incident.team().contains(user)
+            || incident.room.as_ref().map_or(Ok(false), |room| is_member(reader, room.as_str(), user))?;
+        Ok(match (self.is_unrestricted, leads, takes_part) {
+            (true, true, _) => Some(IncidentRight::Lead),
+            (true, _, true) => Some(IncidentRight::Contribute),
+            _ => self.roles.auditor.then_some(IncidentRight::Read),
+        })
+    }
+
+    /// Returns an incident that the person can see, and what they can do in it.
+    pub(crate) fn visible_incident(
+        &self,
+        reader: &Reader<'_>,
+        id: &str,
+    ) -> Result<(Incident, IncidentRight), ReadError> {
+        let unknown = || Refusal::not_found("incident not found");
+        let incident = reader.incident(id)?.ok_or_else(unknown)?;
+        let right = self.incident_right(reader, &incident)?.ok_or_else(unknown)?;
+        Ok((incident, right))
+    }
+
     pub(crate) const fn can_see_all_alerts(&self) -> bool {
         self.roles.officer || self.roles.auditor
     }
@@ -146,7 +208,8 @@ impl Access {
 
     /// Whether the person can end, withdraw and escalate an alert, and answer for others.
     pub(crate) fn can_manage(&self, alert: &Alert) -> bool {
-        let responsible = if alert.is_from_source() { alert.duty_officer() } else { alert.sender.as_str() };
+        let is_automatic = alert.is_from_source() || is_service(&alert.sender, &self.user);
+        let responsible = if is_automatic { alert.duty_officer() } else { alert.sender.as_str() };
         self.roles.officer || (self.roles.sender.is_some() && responsible == self.user)
     }
 

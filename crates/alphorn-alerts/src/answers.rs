@@ -1,9 +1,19 @@
 //! Answers: recognising them in what people write, and recording those that arrive with a request.
 
 use alphorn_engine::Engine;
-use alphorn_model::{Aggregate, Fact, Position, Refusal, alert::Answer, fact::AlertProgressFact, text::fold};
+use alphorn_model::{
+    Aggregate, Fact, Position, Refusal,
+    alert::{Answer, AnswerWay},
+    fact::AlertProgressFact,
+    text::fold,
+};
 
-use crate::{access::unknown_alert, commands::conflict, plan::check_range};
+use crate::{
+    access::unknown_alert,
+    commands::{audit, conflict},
+    plan::{NOTE_CHARS_MAX, check_line, check_range},
+    principal::Principal,
+};
 
 /// Returns the keycap emoji of a digit.
 pub(crate) fn keycap(number: usize) -> String {
@@ -58,4 +68,28 @@ pub(crate) async fn record(
     // Answers have no precondition, so the alert may have ended first.
     let is_late = find().await?.closed_position.is_some_and(|closed| closed < Position::new(seq, 0));
     if is_late { Err(ended()) } else { Ok(()) }
+}
+
+/// Enters the answer of a recipient for them. `how` says how it is known.
+///
+/// # Errors
+/// If the person cannot manage the alert, the alert is over, or nothing can be written now.
+pub async fn answer_for(
+    principal: &Principal,
+    id: String,
+    user: String,
+    choice: u8,
+    how: String,
+) -> Result<(), Refusal> {
+    let target = user.clone();
+    let read = principal.read(move |reader, context| {
+        Ok((context.access.managed_alert(reader, &id)?.id, context.action("alerts.answer_for", &target)))
+    });
+    let (id, action) = read.await?;
+    check_line("`how`", &how, 1..=NOTE_CHARS_MAX)?;
+    let action = action.with_reason(Some(how.clone())).with("alert", id.as_str()).with("choice", choice);
+    let remark = AlertProgressFact::Remarked { alert: id.clone(), user: user.clone(), text: how };
+    let answer =
+        Answer { choice, way: AnswerWay::Officer, at: principal.engine.now_ms(), by: principal.user.clone() };
+    record(&principal.engine, &id, &user, answer, vec![Fact::AlertProgress(remark), audit(action)]).await
 }

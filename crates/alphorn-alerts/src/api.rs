@@ -2,8 +2,10 @@
 
 mod audiences;
 mod boards;
+mod cap;
 mod channels;
 mod inbox;
+mod incidents;
 mod integrations;
 mod lifecycle;
 mod request;
@@ -30,6 +32,8 @@ fn api() -> ApiBuilder {
         channels::add,
         rotas::add,
         rotas::add_exceptions,
+        incidents::add,
+        cap::add,
         integrations::add,
         source_calls::add,
     ];
@@ -56,6 +60,8 @@ pub fn document() -> Value {
     let description = "Sending, answering and following alerts. Permissions follow from alert roles, not from administrator \
                        rights. Lists are paginated: pass `next` of a response as `from` in the next request.";
     let mut document = api().document.finish("Alphorn alerts API", description);
+    incidents::describe(&mut document);
+    cap::describe(&mut document);
     let summary = "Returns the report of an alert, with one line for each recipient.";
     document["paths"][format!("{BASE}/{{alert_id}}/report")]["get"] =
         text_operation(("boards", "getReport"), summary, "alert_id", "text/csv");

@@ -13,7 +13,7 @@ use alphorn_store::{Alert, Membership, Reader};
 
 use crate::{
     duty::on_call,
-    people::{is_active, is_active_account, profile_text},
+    people::{is_active, is_active_account, is_member, profile_text},
     plan::check_line,
 };
 
@@ -40,11 +40,6 @@ pub(crate) fn check_target(reader: &Reader<'_>, user: &str, target: &Target) -> 
         _ => return Ok(()),
     };
     Err(refusal.into())
-}
-
-fn is_member(reader: &Reader<'_>, room: &str, user: &str) -> Result<bool, ReadError> {
-    let Some(room) = reader.room(room)? else { return Ok(false) };
-    Ok(reader.member(room.nid, user)?.is_some_and(|member| member.membership == Membership::Join))
 }
 
 /// Returns the people of an audience, and stops when there are more than [`RECIPIENTS_MAX`].

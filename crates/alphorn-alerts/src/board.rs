@@ -116,6 +116,8 @@ pub struct Board {
     answer_counts: Vec<u32>,
     /// How many people have to give the first answer.
     needed: Option<u32>,
+    /// Whether it is a check-in. `steps_at` then also contains its further rounds.
+    check_in: bool,
     /// At most 100 departments, those with the smallest share of answers first.
     departments: Vec<Department>,
     /// The progress over time.
@@ -160,6 +162,7 @@ pub fn board(reader: &Reader<'_>, alert: Alert, now: TimestampMs) -> Result<Boar
         totals: Totals::of(&counts),
         answer_counts: (1..=alert.plan.answers.len()).map(with_choice).collect(),
         needed: alert.plan.needed,
+        check_in: alert.plan.check_in,
         departments,
         curve: curve.collect(),
         next_step_at: alert.next_step_at(),

@@ -64,7 +64,7 @@ pub(crate) fn next_step(
     alert: &Alert,
     now: TimestampMs,
 ) -> Result<AlertFact, ReadError> {
-    Ok(match alert.plan.steps.get(alert.steps_at.len()) {
+    Ok(match alert.plan.steps.get(alert.next_step_index()) {
         Some(step) => AlertFact::StepTaken { added: further_recipients(reader, alert, step, now)? },
         None => AlertFact::ShortfallReported {},
     })

@@ -129,7 +129,14 @@ fn trial(plan: Plan, sender: &str) -> Plan {
         voice: plan.steps.iter().any(|step| step.voice),
         wait_seconds: TRIAL_SECONDS / 2,
     };
-    Plan { steps: vec![step], needed: None, duty_officer: None, lifetime_seconds: TRIAL_SECONDS, ..plan }
+    Plan {
+        steps: vec![step],
+        needed: None,
+        duty_officer: None,
+        lifetime_seconds: TRIAL_SECONDS,
+        check_in: false,
+        ..plan
+    }
 }
 
 /// Returns true for real critical alerts, for which a part of every budget is reserved.
@@ -208,7 +215,9 @@ pub(crate) async fn escalate(
     let (action, now) = (AuditAction::new(actor, "alerts.escalate").on_target(&id), engine.now_ms());
     let decision = engine.decide(Aggregate::Alert(id.clone()), move |reader| {
         let alert = Access::of(reader, &user)?.managed_alert(reader, &id)?;
-        if alert.steps_at.len() + usize::from(alert.reported_at.is_some()) > steps_taken {
+        if alert.steps_at.len() + usize::from(alert.reported_at.is_some() && !alert.plan.check_in)
+            > steps_taken
+        {
             return Ok((Vec::new(), ()));
         }
         if !alert.is_open(now) || alert.next_step_at().is_none() {

@@ -19,6 +19,8 @@ pub(crate) enum Trigger {
     RoleChanges,
     RotaChanges,
     RotaMessages,
+    IncidentFacts,
+    CapFacts,
     SourceFacts,
     AnyRecord,
 }
@@ -48,6 +50,8 @@ where
         Trigger::RoleChanges => alerts.role_changes.clone(),
         Trigger::RotaChanges => alerts.rota_changes.clone(),
         Trigger::RotaMessages => alerts.rota_messages.clone(),
+        Trigger::IncidentFacts => alerts.incident_facts.clone(),
+        Trigger::CapFacts => alerts.cap_facts.clone(),
         Trigger::SourceFacts => alerts.source_facts.clone(),
         Trigger::AlertFacts | Trigger::AnyRecord => alerts.alert_facts.clone(),
     };

@@ -5,14 +5,18 @@ mod access;
 mod answers;
 mod api;
 mod audience;
+mod automatic;
 mod board;
 mod call_list;
+pub mod cap;
 mod chaser;
+mod check_ins;
 mod commands;
 mod delivery;
 mod duty;
 mod follower;
 mod health;
+pub mod incidents;
 mod link;
 mod link_page;
 mod message;
@@ -41,7 +45,7 @@ pub mod webhooks;
 use alphorn_engine::supervise;
 use alphorn_model::alert::Channel;
 
-pub use answers::parse_choice;
+pub use answers::{answer_for, parse_choice};
 pub use api::{document, routes};
 pub use board::{Board, Summary, board};
 pub use commands::{NewAlert, close, raise};
@@ -73,6 +77,7 @@ pub async fn run_sender(alerts: Alerts) {
     tokio::join!(
         supervise("alert timers", || follow(alerts, Trigger::AlertFacts, || chaser::fire_timers(alerts))),
         supervise("alert e-mail", || send(Channel::Email)),
+        supervise("check-ins", || follow(alerts, Trigger::AlertFacts, || check_ins::alert_officers(alerts))),
         supervise("alert SMS", || send(Channel::Sms)),
         supervise("alert calls", || delivery::make_calls(alerts)),
     );
@@ -93,6 +98,11 @@ pub async fn run(alerts: Alerts) {
             alerts, started
         ))),
         supervise("alert webhooks", || follow(alerts, Trigger::AlertFacts, || sending::send_all(alerts))),
+        supervise("incidents", || follow(alerts, Trigger::IncidentFacts, || incidents::progress::process(
+            alerts
+        ))),
+        supervise("CAP warnings", || follow(alerts, Trigger::CapFacts, || cap::progress::process(alerts))),
+        supervise("CAP feeds", || follow(alerts, Trigger::CapFacts, || cap::feeds::poll_all(alerts))),
         supervise("rota handovers", || follow(alerts, Trigger::RotaChanges, || handover::announce(alerts))),
         supervise("rota messages", || follow(alerts, Trigger::RotaMessages, || handover::send_messages(
             alerts

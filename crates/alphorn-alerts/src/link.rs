@@ -52,6 +52,11 @@ impl LinkKey {
             .into()
     }
 
+    /// Derives the key that signs reports. This input is longer than the subject of any link, too.
+    pub(crate) fn report_seed(&self) -> [u8; 32] {
+        self.0.clone().chain_update("the seed of the key that signs reports").finalize().into_bytes().into()
+    }
+
     /// Returns the id of the alert and the handle of the recipient, if the token is genuine.
     #[must_use]
     pub fn verify<'a>(&self, token: &'a str) -> Option<(&'a str, &'a str)> {

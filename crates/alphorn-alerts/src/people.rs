@@ -2,11 +2,12 @@
 
 use alphorn_engine::ReadError;
 use alphorn_model::{
-    alert::Channel,
+    alert::{Channel, is_service},
+    cap::CAP_PREFIX,
     integration::SOURCE_PREFIX,
     work_profile::{EMAIL, PHONE},
 };
-use alphorn_store::{Account, Reader};
+use alphorn_store::{Account, Membership, Reader};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -27,6 +28,12 @@ pub(crate) struct Person {
 impl Person {
     pub(crate) fn find(reader: &Reader<'_>, user: &str) -> Result<Self, ReadError> {
         let name = match user.strip_prefix(SOURCE_PREFIX) {
+            Some(_)
+                if let Some(id) = user.strip_prefix(CAP_PREFIX).and_then(|rest| rest.split(':').next()) =>
+            {
+                reader.cap_source(id)?.map(|stored| stored.source.name)
+            }
+            None if is_service(user, user) => Some("Alphorn".to_owned()),
             Some(id) => reader.alert_source(id)?.map(|stored| stored.source.name),
             None => profile_text(reader, user, "displayname")?,
         };
@@ -47,6 +54,11 @@ pub(crate) const fn is_active_account(account: &Account) -> bool {
 /// Like [`is_active_account`], by user id.
 pub(crate) fn is_active(reader: &Reader<'_>, user: &str) -> Result<bool, ReadError> {
     Ok(reader.account(user)?.is_some_and(|account| is_active_account(&account)))
+}
+
+pub(crate) fn is_member(reader: &Reader<'_>, room: &str, user: &str) -> Result<bool, ReadError> {
+    let Some(room) = reader.room(room)? else { return Ok(false) };
+    Ok(reader.member(room.nid, user)?.is_some_and(|member| member.membership == Membership::Join))
 }
 
 /// Returns a text of a profile as one short line.

@@ -79,6 +79,7 @@ pub(crate) fn check(plan: &Plan) -> Result<(), Refusal> {
             ));
         }
     }
+    check_check_in(plan)?;
     check_range("`needed`", plan.needed.unwrap_or(1), 1..=20_000)?;
     check_range("the number of steps", plan.steps.len(), 1..=10)?;
     check_range("the number of audiences", targets(plan).count(), 1..=TARGETS_MAX)?;
@@ -91,6 +92,17 @@ pub(crate) fn check(plan: &Plan) -> Result<(), Refusal> {
     // The duty officer must be notified before the alert expires.
     let steps_seconds: u32 = plan.steps.iter().map(|step| step.wait_seconds).sum();
     check_range("`lifetime_seconds`", plan.lifetime_seconds, steps_seconds + 1..=WEEK_SECONDS)
+}
+
+fn check_check_in(plan: &Plan) -> Result<(), Refusal> {
+    if plan.check_in
+        && (plan.answers.len() != 3 || plan.needed.is_some() || plan.steps.iter().any(|step| step.deputies))
+    {
+        return Err(Refusal::invalid_param(
+            "a check-in has three answers, and neither deputies nor `needed`",
+        ));
+    }
+    Ok(())
 }
 
 /// Replaces each `{name}` for which `value` returns a text. The inserted texts are not searched for blanks.

@@ -7,7 +7,7 @@ use alphorn_engine::{AlertSender, Engine, ReadError, budget::Caller};
 use alphorn_model::{
     Aggregate, Fact, OwnedUserId, Refusal, RoomVersionId, UserId,
     alert::{Channel, Language, SERVICE_LOCALPART},
-    fact::{AlertProgressFact, AlertSetupFact, RotaFact, SourceFact, WebhookFact},
+    fact::{AlertProgressFact, AlertSetupFact, CapFact, RotaFact, SourceFact, WebhookFact},
 };
 use alphorn_store::Reader;
 use tokio::sync::watch;
@@ -36,7 +36,7 @@ pub struct Settings {
     pub voice: Voice,
     /// The country code for numbers in national format, such as `41`.
     pub country_code: Option<u16>,
-    /// The client for outgoing webhooks.
+    /// The client for outgoing webhooks and CAP feeds.
     pub webhook_egress: Egress,
 }
 
@@ -57,6 +57,12 @@ pub struct Alerts {
     pub(crate) rota_changes: watch::Receiver<()>,
     /// Changes when a message about a rota is queued.
     pub(crate) rota_messages: watch::Receiver<()>,
+    /// Changes with each record about an incident.
+    pub(crate) incident_facts: watch::Receiver<()>,
+    /// Changes with CAP sources and their warnings.
+    pub(crate) cap_facts: watch::Receiver<()>,
+    /// Changes when a CAP source is saved or deleted.
+    pub(crate) cap_source_changes: watch::Receiver<()>,
     /// Changes with sources and their signals.
     pub(crate) source_facts: watch::Receiver<()>,
     /// Changes when a webhook is saved or deleted.
@@ -97,6 +103,11 @@ impl Alerts {
                 )
             }),
             rota_messages: on(|fact| matches!(fact, Fact::Rota(RotaFact::MessageQueued { .. }))),
+            incident_facts: on(|fact| matches!(fact, Fact::Incident(_))),
+            cap_facts: on(|fact| matches!(fact, Fact::Cap(_))),
+            cap_source_changes: on(|fact| {
+                matches!(fact, Fact::Cap(CapFact::Saved(..) | CapFact::Deleted {}))
+            }),
             source_facts: on(
                 |fact| matches!(fact, Fact::Source(fact) if !matches!(fact, SourceFact::Called {})),
             ),

@@ -28,7 +28,7 @@ fn call_precision_ms(source: &Source) -> TimestampMs {
 }
 
 /// Cuts a text to a number of characters.
-fn shorten(text: &str, chars_max: usize) -> String {
+pub(crate) fn shorten(text: &str, chars_max: usize) -> String {
     let text = text.trim();
     match text.chars().nth(chars_max) {
         None => text.to_owned(),

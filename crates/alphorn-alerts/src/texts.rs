@@ -1,10 +1,12 @@
 //! The words that the server adds to alerts, in the languages of the web client.
 
+mod incidents;
 mod on_call;
 mod phone;
 
 use alphorn_model::alert::Language;
 
+pub(crate) use incidents::IncidentTexts;
 pub(crate) use on_call::OnCallTexts;
 pub(crate) use phone::PhoneTexts;
 

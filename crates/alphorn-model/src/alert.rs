@@ -6,6 +6,9 @@ use serde::{Deserialize, Serialize};
 /// The localpart of the user who sends alerts. It has no account, so that nobody can sign in as this user.
 pub const SERVICE_LOCALPART: &str = "_alerts";
 
+/// The number of the answer "need help" of a check-in.
+pub const NEED_HELP: u8 = 2;
+
 /// Returns true if `user` is the alert service of the server to which `local_user` belongs.
 #[must_use]
 pub fn is_service(user: &str, local_user: &str) -> bool {
@@ -123,6 +126,10 @@ pub struct Plan {
     pub duty_officer: Option<String>,
     /// The time after which the alert ends by itself.
     pub lifetime_seconds: u32,
+    /// Whether it is a check-in. Its answers mean "safe", "need help" and "not there". The second one alerts the officers,
+    /// and the last step is repeated until everybody has answered.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub check_in: bool,
 }
 
 /// What a person can do with alerts. Administrator rights include none of this.

@@ -8,6 +8,7 @@ mod approval;
 mod delayed_event;
 mod directory;
 mod group;
+mod incident;
 mod journal;
 mod keys;
 mod log;
@@ -26,6 +27,7 @@ pub use approval::ApprovalFact;
 pub use delayed_event::{DelayedEvent, DelayedEventFact};
 pub use directory::DirectoryFact;
 pub use group::GroupFact;
+pub use incident::{CapFact, IncidentFact};
 pub use journal::{EntryHeader, JournalFact};
 pub use keys::{KeysFact, ToDeviceMessage};
 pub use log::LogFact;
@@ -74,6 +76,11 @@ pub enum Fact {
     AlertSetup(AlertSetupFact),
     /// About entries of the emergency journal (aggregate: the journal).
     Journal(JournalFact),
+    /// About an incident. This and the next kind of facts are written only when their feature is used, because older
+    /// versions of this program cannot read them.
+    Incident(IncidentFact),
+    /// About warnings of an authority.
+    Cap(CapFact),
     /// About a rota. This and the next two kinds of facts are written only when their feature is used, because older
     /// versions of this program cannot read them.
     Rota(RotaFact),

@@ -4,9 +4,11 @@
 
 pub mod alert;
 pub mod approval;
+pub mod cap;
 pub mod error;
 pub mod fact;
 pub mod ids;
+pub mod incident;
 pub mod integration;
 pub mod journal;
 pub mod json;

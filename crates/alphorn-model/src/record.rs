@@ -36,6 +36,10 @@ pub enum Aggregate {
     AlertProgress,
     /// The transfer of emergency journals to the log.
     Journal,
+    /// An incident, by its id.
+    Incident(String),
+    /// A CAP source with its warnings, by its id.
+    CapSource(String),
     /// A rota with its overrides and swaps, by its id.
     Rota(String),
     /// A source of alerts with its signals, by its id.
@@ -57,6 +61,8 @@ impl Aggregate {
             Self::Alert(_) => "alert",
             Self::AlertProgress => "alert_progress",
             Self::Journal => "journal",
+            Self::Incident(_) => "incident",
+            Self::CapSource(_) => "cap_source",
             Self::Rota(_) => "rota",
             Self::Source(_) => "source",
         }
@@ -76,6 +82,8 @@ impl Aggregate {
             Self::Alert(id) => format!("l{id}"),
             Self::AlertProgress => "p".to_owned(),
             Self::Journal => "j".to_owned(),
+            Self::Incident(id) => format!("i{id}"),
+            Self::CapSource(id) => format!("c{id}"),
             Self::Rota(id) => format!("o{id}"),
             Self::Source(id) => format!("w{id}"),
         }

@@ -102,6 +102,8 @@ pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Resul
         | Aggregate::Alias(id)
         | Aggregate::Approvals(id)
         | Aggregate::Media(id)
+        | Aggregate::Incident(id)
+        | Aggregate::CapSource(id)
         | Aggregate::Alert(id)
         | Aggregate::Rota(id)
         | Aggregate::Source(id) => id.as_str(),
@@ -136,6 +138,8 @@ pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Resul
             Fact::AlertProgress(fact) => alerts::apply_progress(&write, fact)?,
             Fact::AlertSetup(fact) => alerts::apply_setup(&write, fact)?,
             Fact::Journal(_) => {}
+            Fact::Incident(fact) => alerts::apply_incident(&write, fact)?,
+            Fact::Cap(fact) => alerts::apply_cap(&write, fact)?,
             Fact::Rota(fact) => alerts::apply_rota(&write, fact)?,
             Fact::Source(fact) => alerts::apply_source(&write, fact)?,
             Fact::Webhook(fact) => alerts::apply_webhook(&write, fact)?,

@@ -24,8 +24,9 @@ pub use index::{
     account_data::AccountDataRow,
     accounts::{Account, AccountKind},
     alerts::{
-        Alert, Delivery, ProviderHealth, Recipient, RecipientCount, Reply, RoleHolder, RotaMessage,
-        StoredRota, StoredSignal, StoredSource, StoredWebhook, WebhookDelivery, recipient_handle,
+        Alert, Delivery, Incident, IncidentRole, IncidentTask, ProviderHealth, Recipient, RecipientCount,
+        Reply, RoleHolder, RotaMessage, StoredCapSource, StoredRota, StoredSignal, StoredSource,
+        StoredWebhook, WebhookDelivery, recipient_handle,
     },
     audit::{AuditCheck, AuditEntry, AuditFilter},
     backups::{Backup, BackupSession},

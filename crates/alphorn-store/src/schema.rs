@@ -328,6 +328,29 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
     ),
     ("rota_feeds", "user TEXT PRIMARY KEY, token_hash TEXT NOT NULL"),
     (
+        "help_requests",
+        "alert TEXT NOT NULL, user TEXT NOT NULL, waiting INTEGER NOT NULL, times INTEGER NOT NULL, \
+         PRIMARY KEY (alert, user)",
+    ),
+    ("incident_templates", "id TEXT PRIMARY KEY, content TEXT NOT NULL"),
+    (
+        "incidents",
+        "id TEXT PRIMARY KEY, pos INTEGER NOT NULL, finished INTEGER NOT NULL, content TEXT NOT NULL",
+    ),
+    (
+        "incident_entries",
+        "incident TEXT NOT NULL, number INTEGER NOT NULL, author TEXT NOT NULL, txn TEXT NOT NULL, \
+         content TEXT NOT NULL, PRIMARY KEY (incident, number)",
+    ),
+    ("cap_sources", "id TEXT PRIMARY KEY, source TEXT NOT NULL, permission TEXT NOT NULL, error TEXT"),
+    (
+        "cap_warnings",
+        "id TEXT PRIMARY KEY, source TEXT NOT NULL, pos INTEGER NOT NULL, time INTEGER NOT NULL, \
+         expires INTEGER NOT NULL, severity INTEGER NOT NULL, state INTEGER NOT NULL, automatic INTEGER NOT NULL, \
+         processed INTEGER NOT NULL, content TEXT NOT NULL",
+    ),
+    ("cap_references", "id TEXT PRIMARY KEY, time INTEGER NOT NULL"),
+    (
         "alert_sources",
         "id TEXT PRIMARY KEY, source TEXT NOT NULL, permission TEXT NOT NULL, expected_since INTEGER NOT NULL, \
          called_at INTEGER",
@@ -454,6 +477,14 @@ CREATE INDEX IF NOT EXISTS accounts_erased ON accounts (user) WHERE erased = 1;
 CREATE INDEX IF NOT EXISTS accounts_kept_out ON accounts (user) WHERE locked = 1 OR suspended = 1;
 CREATE INDEX IF NOT EXISTS accounts_deactivated ON accounts (user) WHERE deactivated = 1;
 CREATE INDEX IF NOT EXISTS accounts_guests ON accounts (user) WHERE guest = 1;
+CREATE INDEX IF NOT EXISTS help_requests_waiting ON help_requests (alert, user) WHERE waiting = 1;
+CREATE INDEX IF NOT EXISTS incidents_by_pos ON incidents (finished, pos);
+CREATE INDEX IF NOT EXISTS incident_entries_by_author ON incident_entries (incident, author, txn);
+CREATE INDEX IF NOT EXISTS cap_warnings_by_pos ON cap_warnings (pos);
+CREATE INDEX IF NOT EXISTS cap_warnings_by_time ON cap_warnings (source, time, automatic);
+CREATE INDEX IF NOT EXISTS cap_warnings_by_state ON cap_warnings (source, state, expires, severity, pos);
+CREATE INDEX IF NOT EXISTS cap_warnings_unprocessed ON cap_warnings (source, state, pos) WHERE processed = 0;
+CREATE INDEX IF NOT EXISTS cap_references_by_time ON cap_references (time);
 CREATE INDEX IF NOT EXISTS alerts_due ON alerts (due) WHERE open = 1;
 CREATE INDEX IF NOT EXISTS alerts_by_pos ON alerts (open, pos);
 CREATE INDEX IF NOT EXISTS alerts_by_sender ON alerts (sender, open, pos);

@@ -38,16 +38,11 @@ pub(crate) fn service(
     engine: &Engine,
     sender: AlertSender,
 ) -> anyhow::Result<Alerts> {
-    // All nodes share the signing key, so each of them accepts the links of the others.
-    let mut secret = Zeroizing::new([0; 64]);
-    let derived =
-        Hkdf::<Sha256>::new(None, key.seed.as_ref()).expand(b"alphorn alert links", secret.as_mut());
-    derived.ok().context("cannot derive the key for answer links")?;
     let settings = Settings {
         base_url: config.public_base_url.as_deref().unwrap_or_default().trim_end_matches('/').to_owned(),
         language: config.alerts.language,
         room_version: config.rooms.default_version.as_str().try_into()?,
-        link_key: LinkKey::new(&secret),
+        link_key: link_key(key)?,
         email: email_route(config)?,
         sms: sms_route(config)?,
         sms_prefixes: config.alerts.sms_prefixes.clone(),
@@ -57,6 +52,16 @@ pub(crate) fn service(
         webhook_egress: webhook_egress(config)?,
     };
     Ok(Alerts::new(engine.with_journal(), settings, sender)?)
+}
+
+/// Derives the key for answer links, from which the other keys of alerts are derived.
+pub(crate) fn link_key(key: &SigningKey) -> anyhow::Result<LinkKey> {
+    // All nodes share the signing key, so each of them accepts the links of the others.
+    let mut secret = Zeroizing::new([0; 64]);
+    let derived =
+        Hkdf::<Sha256>::new(None, key.seed.as_ref()).expand(b"alphorn alert links", secret.as_mut());
+    derived.ok().context("cannot derive the key for answer links")?;
+    Ok(LinkKey::new(&secret))
 }
 
 /// Planners choose these URLs, so private addresses need the consent of the operator.

@@ -2,6 +2,7 @@
 
 mod alert;
 mod approvals;
+mod incident;
 mod on_call;
 
 use std::net::IpAddr;
@@ -14,6 +15,7 @@ use crate::log_server::token::Token;
 
 pub(crate) use alert::{AlertCommand, AlertRequest, Closing};
 pub(crate) use approvals::{ApprovalsCommand, VerifyOptions};
+pub(crate) use incident::{CapRequest, IncidentCommand, IncidentRequest};
 pub(crate) use on_call::{ChangeOptions, RotaRequest, SourceRequest, WebhookRequest};
 
 /// A Matrix homeserver in a single program.
@@ -70,6 +72,12 @@ pub(crate) enum Command {
     /// Show who is on duty, and manage rotas.
     #[command(subcommand)]
     Oncall(RotaRequest),
+    /// Open, follow and close incidents, and verify their reports.
+    #[command(subcommand)]
+    Incident(IncidentCommand),
+    /// Receive warnings of authorities, and pass alerts on, in the Common Alerting Protocol.
+    #[command(subcommand)]
+    Cap(CapRequest),
     /// Manage the systems that raise alerts.
     #[command(subcommand)]
     Source(SourceRequest),

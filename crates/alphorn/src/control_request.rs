@@ -6,7 +6,7 @@ mod handle;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::cli::{AlertRequest, RotaRequest, SourceRequest, WebhookRequest};
+use crate::cli::{AlertRequest, CapRequest, IncidentRequest, RotaRequest, SourceRequest, WebhookRequest};
 use crate::setup::answers::Answers;
 pub(crate) use handle::{check_account, handle};
 
@@ -83,6 +83,16 @@ pub(crate) enum ControlRequest {
     Rota {
         /// What is requested.
         request: RotaRequest,
+    },
+    /// Shows or changes incidents.
+    Incident {
+        /// What is requested.
+        request: IncidentRequest,
+    },
+    /// Shows or changes CAP sources and warnings.
+    Cap {
+        /// What is requested.
+        request: CapRequest,
     },
     /// Shows or changes sources.
     Source {

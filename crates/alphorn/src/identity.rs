@@ -113,6 +113,13 @@ pub(crate) fn has_key(folder: &DataDir) -> Result<bool, IdentityError> {
     Ok(read_text(&folder.path(KEY_FILE))?.is_some())
 }
 
+/// Reads the signing key, also while a server uses the folder.
+pub(crate) fn existing_signing_key(folder: &Path) -> Result<Option<SigningKey>, IdentityError> {
+    let path = folder.join(KEY_FILE);
+    let key = read_text(&path)?.map(|text| parse_signing_key(&Zeroizing::new(text)));
+    key.transpose().map_err(|what| IdentityError::Damaged { path, what })
+}
+
 /// Returns the content of the signing key's file.
 pub(crate) fn key_text(folder: &DataDir) -> Result<Option<Zeroizing<String>>, IdentityError> {
     Ok(read_text(&folder.path(KEY_FILE))?.map(Zeroizing::new))

@@ -70,6 +70,9 @@ fn main() -> ExitCode {
 fn run(cli: &Cli) -> anyhow::Result<()> {
     match &cli.command {
         Command::Completions { shell } => completions(*shell),
+        Command::Incident(cli::IncidentCommand::Verify { file, key }) => {
+            commands::verify_report(Output { json: cli.common.json }, file, key)
+        }
         Command::Man { dir } => man_pages(dir),
         Command::Config(ConfigCommand::Reference) => print(&config::reference_page()),
         Command::Config(ConfigCommand::Check) => check_config(cli),
@@ -111,6 +114,8 @@ fn administer(cli: &Cli) -> anyhow::Result<()> {
         Command::Group(command) => commands::group(&config, output, command),
         Command::Alert(command) => commands::alert(&config, output, command),
         Command::Oncall(request) => commands::oncall(&config, output, request),
+        Command::Incident(command) => commands::incident(&config, output, command),
+        Command::Cap(request) => commands::cap(&config, output, request),
         Command::Source(request) => commands::source(&config, output, request),
         Command::Webhook(request) => commands::webhook(&config, output, request),
         Command::Watch => commands::watch(&config),

@@ -148,6 +148,8 @@ fn rates(config: &Config, clock: Arc<dyn Clock>) -> RateLimits {
         ("alert", Rate { per_second: 1.0 / 60.0, burst: 10.0 }),
         ("critical alert", Rate { per_second: 1.0 / 30.0, burst: 10.0 }),
         ("alert reply", Rate { per_second: 0.02, burst: 20.0 }),
+        ("incident", Rate { per_second: 1.0 / 120.0, burst: 5.0 }),
+        ("incident report", Rate { per_second: 0.1, burst: 10.0 }),
         ("alert answer", Rate { per_second: 0.5, burst: 50.0 }),
         ("alert setup", Rate { per_second: 1.0, burst: 60.0 }),
         ("alert overview", Rate { per_second: 2.0, burst: 100.0 }),

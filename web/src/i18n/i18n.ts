@@ -50,6 +50,12 @@ const LAZY_LOADERS = {
         fr: () => import("./languages/onCall/fr.ts"),
         it: () => import("./languages/onCall/it.ts"),
     },
+    incidents: {
+        en: () => import("./languages/incidents/en.ts"),
+        de: () => import("./languages/incidents/de.ts"),
+        fr: () => import("./languages/incidents/fr.ts"),
+        it: () => import("./languages/incidents/it.ts"),
+    },
     keys: {
         en: () => import("./languages/keys/en.ts"),
         fr: () => import("./languages/keys/fr.ts"),

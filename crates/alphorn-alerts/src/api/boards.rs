@@ -3,9 +3,8 @@
 use alphorn_engine::ReadError;
 use alphorn_http::{Result, openapi::Empty};
 use alphorn_model::{
-    Fact, Position, TimestampMs,
-    alert::{Answer, AnswerWay, Channel, DeliveryOutcome, Stage},
-    fact::{AlertProgressFact, AuditAction},
+    Position, TimestampMs,
+    alert::{Answer, Channel, DeliveryOutcome, Stage},
     work_profile::PHONE,
 };
 use alphorn_store::{Reader, Recipient};
@@ -21,9 +20,7 @@ use crate::{
     answers,
     audience::STAGES,
     board::{Board, Summary, board},
-    commands::audit,
     people::{Person, profile_text},
-    plan::{NOTE_CHARS_MAX, check_line},
     report::report_csv,
 };
 
@@ -114,6 +111,9 @@ impl Status {
 struct RecipientQuery {
     /// Which recipients are listed; by default, all.
     status: Option<Status>,
+    /// Lists only those who need help according to a check-in.
+    #[serde(default)]
+    need_help: bool,
     /// Lists only the recipient with this user id.
     user_id: Option<String>,
     /// `next` of the previous page.
@@ -182,6 +182,8 @@ async fn recipients(
         let mut found = Vec::new();
         if let Some(user) = &query.user_id {
             found.extend(reader.recipient(&alert.id, user)?);
+        } else if query.need_help {
+            found = reader.recipients_needing_help(&alert.id, &query.from, limit + 1)?;
         } else {
             for stage in STAGES
                 .into_iter()
@@ -222,20 +224,6 @@ struct RelayedAnswer {
 
 async fn answer_for(request: Request<(String, String), Empty, RelayedAnswer>) -> Result<Empty> {
     let Request { session, path: (id, user), body, .. } = request;
-    let id = session.managed_alert(id).await?;
-    check_line("`how`", &body.how, 1..=NOTE_CHARS_MAX)?;
-    session.limit("alert answer")?;
-    let engine = &session.alerts.engine;
-    let action = AuditAction::new(session.actor(), "alerts.answer_for").on_target(&user);
-    let action =
-        action.with_reason(Some(body.how.clone())).with("alert", id.as_str()).with("choice", body.choice);
-    let remark = AlertProgressFact::Remarked { alert: id.clone(), user: user.clone(), text: body.how };
-    let answer = Answer {
-        choice: body.choice,
-        way: AnswerWay::Officer,
-        at: engine.now_ms(),
-        by: Some(session.user()),
-    };
-    answers::record(engine, &id, &user, answer, vec![Fact::AlertProgress(remark), audit(action)]).await?;
+    answers::answer_for(&session.principal("alert answer")?, id, user, body.choice, body.how).await?;
     Ok(Empty {})
 }

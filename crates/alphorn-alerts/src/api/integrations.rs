@@ -52,10 +52,10 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
 }
 
 #[derive(Deserialize, JsonSchema)]
-struct Renewal {
+pub(super) struct Renewal {
     /// Whether the token or secret is replaced. The previous one is invalid immediately.
     #[serde(default)]
-    renew: bool,
+    pub(super) renew: bool,
 }
 
 async fn list_sources(Request { session, .. }: Request) -> Result<SourceList> {

@@ -90,6 +90,12 @@ async fn change(session: Session, id: String, plan: Option<Plan>) -> Result<Empt
                 plan.iter().chain(&stored).all(|plan| access.can_edit_source(&using.source, plan.severity)),
             )?;
         }
+        for using in reader.cap_sources()?.iter().filter(|using| using.source.template == id) {
+            if plan.is_none() {
+                return Err(conflict(&format!("the CAP source `{}` uses this template", using.id)).into());
+            }
+            require(plan.iter().chain(&stored).all(|plan| access.can_edit_cap_source(&id, plan.severity)))?;
+        }
         if stored.is_none() && reader.alert_templates(TEMPLATES_MAX)?.len() == TEMPLATES_MAX {
             return Err(conflict("there are too many templates: delete some of them").into());
         }

@@ -96,6 +96,11 @@ pub async fn delete(principal: &Principal, id: String) -> Result<(), Refusal> {
                 return Err(conflict(&format!("the template `{template}` uses this rota")).into());
             }
         }
+        for (name, template) in reader.incident_templates()? {
+            if template.roles.iter().any(|role| role.rota.as_ref() == Some(&id)) {
+                return Err(conflict(&format!("the incident template `{name}` uses this rota")).into());
+            }
+        }
         let mut facts =
             vec![Fact::Rota(RotaFact::Deleted {}), audit(context.action("alerts.delete_rota", &id))];
         let people = affected_by(reader, &id, [Some(&rota), None], context.now)?;

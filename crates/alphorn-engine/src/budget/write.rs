@@ -70,7 +70,9 @@ impl Priority {
         match fact {
             Fact::Administration(_) | Fact::Journal(_) => Self::Essential,
             // Alerts have rate limits of their own, and must not fail because of other writes from the same network.
-            Fact::Alert(_) | Fact::AlertProgress(_) | Fact::Source(_) => Self::Essential,
+            Fact::Alert(_) | Fact::AlertProgress(_) | Fact::Source(_) | Fact::Cap(_) | Fact::Incident(_) => {
+                Self::Essential
+            }
             Fact::Account(fact) => match fact {
                 AccountFact::PasswordChanged { .. }
                 | AccountFact::Deactivated { .. }

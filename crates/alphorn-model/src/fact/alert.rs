@@ -96,6 +96,13 @@ pub enum AlertProgressFact {
         /// The text.
         text: String,
     },
+    /// The officers were alerted that these people need help.
+    HelpAlerted {
+        /// The id of the check-in.
+        alert: String,
+        /// The recipients.
+        users: Vec<String>,
+    },
     /// Events and receipts in alert rooms were processed.
     RepliesProcessed {
         /// The position of the last one.

@@ -2,7 +2,10 @@
 //! crash loses neither.
 
 mod apply;
+mod cap;
+mod check_ins;
 mod deliveries;
+mod incidents;
 mod merge;
 mod providers;
 mod recipients;
@@ -19,7 +22,11 @@ use serde::{Serialize, de::DeserializeOwned};
 use crate::{Result, StoreError};
 
 pub(super) use apply::{apply_alert, apply_progress};
+pub use cap::StoredCapSource;
+pub(super) use cap::apply_cap;
 pub use deliveries::Delivery;
+pub(super) use incidents::apply_incident;
+pub use incidents::{Incident, IncidentRole, IncidentTask};
 pub(crate) use merge::merge;
 pub(super) use merge::{apply_journal, note_record};
 pub use providers::ProviderHealth;

@@ -52,6 +52,18 @@ pub(crate) enum AlertRequest {
         /// Id of the alert.
         id: String,
     },
+    /// Enter the answer of a recipient for them.
+    Answer {
+        #[command(flatten)]
+        change: super::ChangeOptions,
+        /// Username of the recipient.
+        person: String,
+        /// Number of the answer.
+        choice: u8,
+        /// How the answer is known.
+        #[arg(long, value_name = "TEXT")]
+        how: String,
+    },
     /// End an alert.
     End(Closing),
     /// Withdraw an alert, on all channels on which it was sent.

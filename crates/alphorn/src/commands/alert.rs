@@ -22,20 +22,26 @@ pub(crate) fn alert(config: &Config, output: Output, command: &AlertCommand) -> 
         AlertCommand::Request(request) => request,
     };
     let control_request = ControlRequest::Alert { request: request.clone() };
-    let result =
-        if matches!(request, AlertRequest::Send { .. } | AlertRequest::End(_) | AlertRequest::Withdraw(_)) {
-            // Without a server, the command would succeed and nobody would be notified.
-            let stream = runtime.block_on(client::connect(&config.data_dir))?;
-            let stream = stream.context("nothing was sent, because the server is not running")?;
-            runtime.block_on(client::send(stream, &control_request))?
-        } else {
-            execute(config, control_request)?
-        };
+    let result = if matches!(
+        request,
+        AlertRequest::Send { .. }
+            | AlertRequest::Answer { .. }
+            | AlertRequest::End(_)
+            | AlertRequest::Withdraw(_)
+    ) {
+        // Without a server, the command would succeed and nobody would be notified.
+        let stream = runtime.block_on(client::connect(&config.data_dir))?;
+        let stream = stream.context("nothing was sent, because the server is not running")?;
+        runtime.block_on(client::send(stream, &control_request))?
+    } else {
+        execute(config, control_request)?
+    };
     output.print(&result, |result| match request {
         AlertRequest::Send { .. } => format!("Raised the alert {}.\n", text(result, "id")),
         AlertRequest::List => list(result),
         AlertRequest::Board { .. } => board(result),
         AlertRequest::Report { .. } => result["csv"].as_str().unwrap_or_default().to_owned(),
+        AlertRequest::Answer { .. } => "Entered the answer.\n".to_owned(),
         AlertRequest::End(_) => "The alert has ended.\n".to_owned(),
         AlertRequest::Withdraw(_) => "The alert is withdrawn.\n".to_owned(),
         AlertRequest::Roles { .. } => format!("Set the alert roles of {}.\n", text(result, "user_id")),

@@ -1,6 +1,7 @@
 //! Executes control requests with the engine.
 
 mod alert;
+mod incident;
 mod on_call;
 
 use alphorn_engine::{Admin, DeviceSignOut, Engine, NewAccount, NewGroupRooms};
@@ -43,6 +44,8 @@ pub(crate) async fn handle(engine: &Engine, passwords: &Passwords, request: Cont
         }
         ControlRequest::Alert { request } => alert::handle(engine, request).await,
         ControlRequest::Rota { request } => on_call::rota(engine, request).await,
+        ControlRequest::Incident { request } => incident::incident(engine, request).await,
+        ControlRequest::Cap { request } => incident::cap(engine, request).await,
         ControlRequest::Source { request } => on_call::source(engine, request).await,
         ControlRequest::Webhook { request } => on_call::webhook(engine, request).await,
         ControlRequest::TokenAdd { token, uses, expires_in_ms } => {

@@ -21,6 +21,7 @@ export class Rejection extends Error {}
 
 export const isFromSource = (alert: Summary): boolean => alert.sender.user_id.startsWith("source:");
 
+const pageQuery = (from: number | null): string => (from ? `from=${from}` : "");
 const daysQuery = (from: string, days = 7): string => `?days=${days}${from && `&from=${from}`}`;
 
 export class AlertsApi {
@@ -85,6 +86,36 @@ export class AlertsApi {
         this.#call<"WebhookSecret">("PUT", apiPath`/webhooks/${id}?renew=${String(renew)}`, webhook);
     testWebhook = (id: string) => this.#call("POST", apiPath`/webhooks/${id}/test`);
     deleteWebhook = (id: string) => this.#call("DELETE", apiPath`/webhooks/${id}`);
+
+    incidents = (closed: boolean, from: number | null) =>
+        this.#call<"IncidentList">("GET", `/incidents?closed=${closed}&${pageQuery(from)}`);
+    incident = (id: string, from: number | null) =>
+        this.#call<"IncidentDetails">("GET", `${apiPath`/incidents/${id}`}?${pageQuery(from)}`);
+    openIncident = (id: string, incident: Schemas["NewIncident"]) =>
+        this.#call("PUT", apiPath`/incidents/${id}`, incident);
+    changeIncident = (id: string, transaction: string, change: Schemas["IncidentChange"]) =>
+        this.#call("PUT", apiPath`/incidents/${id}/entries/${transaction}`, change);
+    incidentTemplates = () => this.#call<"IncidentTemplateList">("GET", "/incident_templates");
+    saveIncidentTemplate = (id: string, template: Schemas["IncidentTemplate"]) =>
+        this.#call("PUT", apiPath`/incident_templates/${id}`, template);
+    deleteIncidentTemplate = (id: string) => this.#call("DELETE", apiPath`/incident_templates/${id}`);
+    reportKey = () => this.#call<"PublicReportKey">("GET", "/report_key");
+
+    capSources = () => this.#call<"CapSourceList">("GET", "/cap/sources");
+    saveCapSource = (id: string, source: Schemas["CapSource"], renew: boolean) =>
+        this.#call<"CapToken">("PUT", apiPath`/cap/sources/${id}?renew=${String(renew)}`, source);
+    deleteCapSource = (id: string) => this.#call("DELETE", apiPath`/cap/sources/${id}`);
+    warnings = (from: number | null) => this.#call<"WarningList">("GET", `/cap/warnings?${pageQuery(from)}`);
+    decideWarning = (id: string, release: boolean) =>
+        this.#call("PUT", apiPath`/cap/warnings/${id}/decision`, { release });
+    capFile = async (id: string, cancel: boolean) =>
+        (await this.#send("GET", apiPath`/${id}/cap?cancel=${String(cancel)}`)).text();
+
+    /** The signature covers the byte order mark, which `Response.text` would remove. */
+    async incidentReport(id: string, format: string): Promise<string> {
+        const response = await this.#send("GET", apiPath`/incidents/${id}/report?format=${format}`);
+        return new TextDecoder("utf-8", { ignoreBOM: true }).decode(await response.arrayBuffer());
+    }
 
     async allRecipients(id: string, from = ""): Promise<Recipient[]> {
         const { recipients, next } = await this.recipients(id, { from });

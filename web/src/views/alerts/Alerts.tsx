@@ -24,6 +24,9 @@ const OnCallPage = lazy(() => language.loadNamespace("onCall").then(() => import
 const IntegrationsPage = lazy(() =>
     language.loadNamespace("onCall").then(() => import("./integrations/IntegrationsPage.tsx")),
 );
+const incidentTexts = () => Promise.all([language.loadNamespace("incidents"), language.loadNamespace("onCall")]);
+const IncidentsPage = lazy(() => incidentTexts().then(() => import("./incidents/IncidentsPage.tsx")));
+const WarningsPage = lazy(() => incidentTexts().then(() => import("./warnings/WarningsPage.tsx")));
 
 export default function Alerts({ section, item }: { section?: string; item?: string }) {
     const t = useTranslation();
@@ -64,6 +67,10 @@ function Section({ section, item }: { section?: string; item?: string }) {
             return <TemplatesPage id={item} />;
         case "oncall":
             return <OnCallPage id={item} />;
+        case "incidents":
+            return <IncidentsPage id={item} />;
+        case "warnings":
+            return <WarningsPage />;
         case "integrations":
             return <IntegrationsPage />;
         case "roles":

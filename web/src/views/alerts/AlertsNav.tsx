@@ -3,6 +3,8 @@ import {
     Archive,
     BellRing,
     CalendarClock,
+    ClipboardList,
+    CloudLightning,
     FileText,
     Megaphone,
     Monitor,
@@ -48,6 +50,8 @@ export function AlertsNav({ inbox, section, item }: { inbox: Schemas["Inbox"]; s
             {hasBoards && <OpenAlerts current={item} />}
             <div className="nav">
                 {link("inbox", "alerts.inbox", BellRing, waiting)}
+                {link("incidents", "alerts.incidents", ClipboardList)}
+                {inbox.can_see_setup && link("warnings", "alerts.warnings", CloudLightning)}
                 {link("oncall", "alerts.onCall", CalendarClock)}
                 {link("contact", "alerts.contact", Smartphone)}
                 {hasBoards && link("history", "alerts.history", Archive)}

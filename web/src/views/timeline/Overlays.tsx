@@ -8,6 +8,7 @@ import { useStore } from "../../design/useStore.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { recentEmoji, recordEmoji } from "../emoji/emoji.ts";
 import { overlay, anchorAt, type Action, type Anchor, type Overlay } from "./overlays.ts";
+import { language } from "../../i18n/i18n.ts";
 import { lazy } from "../lazy.tsx";
 import "./overlays.css";
 
@@ -19,6 +20,11 @@ const PollDialog = lazy(() => import("../composer/PollDialog.tsx"));
 const LocationDialog = lazy(() => import("../composer/LocationDialog.tsx"));
 const ScheduleDialog = lazy(() => import("../composer/ScheduleDialog.tsx"));
 const ForwardDialog = lazy(() => import("./ForwardDialog.tsx"));
+const CopyDialog = lazy(() =>
+    Promise.all([language.loadNamespace("alerts"), language.loadNamespace("incidents")]).then(
+        () => import("../alerts/incidents/CopyDialog.tsx"),
+    ),
+);
 
 const close = (): void => overlay.set(null);
 
@@ -65,6 +71,8 @@ function overlayView(now: Overlay): ReactNode {
             return <ReadBy roomId={now.roomId} eventId={now.eventId} onClose={close} />;
         case "forward":
             return <ForwardDialog roomId={now.roomId} item={now.item} onClose={close} />;
+        case "incident":
+            return <CopyDialog {...now} onClose={close} />;
         case "viewer":
             return (
                 <Viewer

@@ -2,6 +2,7 @@
 import {
     AlarmClock,
     Bookmark,
+    ClipboardList,
     Copy,
     Eye,
     Flag,
@@ -17,6 +18,7 @@ import {
     User,
 } from "lucide-react";
 import type { ReactNode } from "react";
+import { incidentOf } from "../../client/alerts/incidentRoom.ts";
 import type { AlphornClient } from "../../client/client.ts";
 import { savedMessagesOf } from "../../client/messages/savedMessages.ts";
 import type { Timeline } from "../../client/timeline/timeline.ts";
@@ -61,6 +63,7 @@ export function actionsFor(client: AlphornClient, timeline: Timeline, item: Mess
     const locked = item.content.type === "locked";
     const about = composerRelation(roomId, threadId);
     const saved = savedMessagesOf(client);
+    const incident = incidentOf(client, roomId);
     const all: (Action | false)[] = [
         rights.react && {
             id: "react",
@@ -107,6 +110,13 @@ export function actionsFor(client: AlphornClient, timeline: Timeline, item: Mess
                 label: "timeline.forward",
                 icon: icon(Forward),
                 run: () => overlay.set({ kind: "forward", roomId, item }),
+            },
+        incident !== null &&
+            plainText(item) !== "" && {
+                id: "incident",
+                label: "timeline.addToIncident",
+                icon: icon(ClipboardList),
+                run: () => overlay.set({ kind: "incident", incident, eventId: id, text: plainText(item) }),
             },
         {
             id: "save",

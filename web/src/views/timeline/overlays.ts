@@ -39,6 +39,7 @@ export type Overlay =
       }
     | { kind: "read"; roomId: string; eventId: string }
     | { kind: "forward"; roomId: string; item: MessageItem }
+    | { kind: "incident"; incident: string; eventId: string; text: string }
     | { kind: "viewer"; roomId: string; threadId: string | null; eventId: string; file: FileInfo }
     | { kind: "location"; roomId: string; threadId: string | null }
     | { kind: "poll"; roomId: string; threadId: string | null }

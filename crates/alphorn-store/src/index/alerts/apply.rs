@@ -2,13 +2,16 @@
 
 use alphorn_model::{
     Position,
-    alert::{Answer, Channel, Closure, DeliveryOutcome, Ending, Notice, Plan, Severity, Stage, Step},
+    alert::{
+        Answer, Channel, Closure, DeliveryOutcome, Ending, NEED_HELP, Notice, Plan, Severity, Stage, Step,
+    },
     fact::{AlertFact, AlertProgressFact, DeliveryKey, NewRecipient},
     integration::WebhookEvent,
 };
 use serde_json::json;
 
 use super::{
+    check_ins,
     deliveries::{self, Selection},
     providers, recipients, replies, sources,
     state::{self, Alert},
@@ -76,7 +79,7 @@ fn take_step(write: &Write<'_>, mut alert: Alert, added: &[NewRecipient]) -> Res
     if !alert.steps_at.is_empty() && alert.is_satisfied() {
         return Ok(alert);
     }
-    let Some([step, later @ ..]) = alert.plan.steps.get(alert.steps_at.len()..) else { return Ok(alert) };
+    let Some([step, later @ ..]) = alert.plan.steps.get(alert.next_step_index()..) else { return Ok(alert) };
     for recipient in added {
         alert.recipients += u32::from(recipients::add(write, &alert.id, recipient)?);
     }
@@ -139,6 +142,7 @@ pub(in crate::index) fn apply_progress(write: &Write<'_>, fact: &AlertProgressFa
         AlertProgressFact::Remarked { alert, user, text } => {
             recipients::update(write, alert, user, |recipient| recipient.remark = Some(text.clone()))
         }
+        AlertProgressFact::HelpAlerted { alert, users } => check_ins::mark_alerted(write, alert, users),
         AlertProgressFact::RepliesProcessed { up_to } => replies::remove(write, *up_to),
         AlertProgressFact::ProviderUsed { channel, provider, sent, failed, error } => {
             providers::record_use(write, (*channel, provider), (*sent, *failed), error.as_deref())
@@ -190,6 +194,9 @@ fn record_answer(write: &Write<'_>, id: &str, user: &str, answer: &Answer, posit
     })?;
     if before.choice() != answer.choice {
         publish(write, WebhookEvent::Answered, &alert, &json!({ "user_id": user, "answer": answer }))?;
+        if alert.plan.check_in && answer.choice == NEED_HELP {
+            check_ins::request_help(write, id, user)?;
+        }
     }
     alert.answered += u32::from(before.answer.is_none());
     alert.accepted =

@@ -10,6 +10,9 @@ use serde::{Deserialize, Serialize};
 use super::{from_json, to_json};
 use crate::{Reader, Result, index::Write};
 
+/// The pause between the further rounds of a check-in doubles up to this time.
+const ROUND_SECONDS_MAX: u64 = 3_600;
+
 /// An alert.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Alert {
@@ -78,12 +81,31 @@ impl Alert {
         self.plan.duty_officer.as_deref().unwrap_or(&self.sender)
     }
 
+    /// The index of the next step in the plan. A check-in repeats its last step after the duty officer was notified.
+    #[must_use]
+    pub fn next_step_index(&self) -> usize {
+        if self.is_repeating() { self.plan.steps.len().saturating_sub(1) } else { self.steps_at.len() }
+    }
+
+    const fn is_repeating(&self) -> bool {
+        self.plan.check_in && self.reported_at.is_some()
+    }
+
+    fn next_round_at(&self) -> Option<TimestampMs> {
+        let first = u64::from(self.plan.steps.last()?.wait_seconds);
+        let doubled = first << self.steps_at.len().saturating_sub(self.plan.steps.len()).min(12);
+        Some(self.steps_at.last()?.saturating_add(doubled.min(ROUND_SECONDS_MAX).max(first) * 1_000))
+    }
+
     /// When the next step is taken, or the duty officer is notified. The time counts from the previous step, so that
     /// steps do not pile up during an outage.
     #[must_use]
     pub fn next_step_at(&self) -> Option<TimestampMs> {
-        if self.closure.is_some() || self.reported_at.is_some() || self.is_satisfied() {
+        if self.closure.is_some() || self.is_satisfied() {
             return None;
+        }
+        if self.reported_at.is_some() {
+            return self.next_round_at().filter(|_| self.plan.check_in);
         }
         let (at, step) = self.steps_at.iter().zip(&self.plan.steps).next_back()?;
         // If everybody has answered and too few have accepted, there is nothing to wait for.

@@ -151,6 +151,8 @@ fn describe(record: &LostRecord) -> Value {
         Aggregate::Node(_) => ("node", ""),
         Aggregate::Alert(id) => ("alert", id.as_str()),
         Aggregate::AlertProgress | Aggregate::Journal => ("alert_progress", ""),
+        Aggregate::Incident(id) => ("incident", id.as_str()),
+        Aggregate::CapSource(id) => ("CAP source", id.as_str()),
         Aggregate::Rota(id) => ("rota", id.as_str()),
         Aggregate::Source(id) => ("source", id.as_str()),
     };

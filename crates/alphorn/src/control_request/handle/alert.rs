@@ -8,7 +8,7 @@ use alphorn_model::{Position, Refusal, secret};
 use alphorn_store::{Alert, Reader};
 use serde_json::{Value, json};
 
-use super::user_id;
+use super::{on_call, user_id};
 use crate::cli::{AlertRequest, Closing};
 
 const OPEN_ALERTS_MAX: usize = 1_000;
@@ -35,6 +35,10 @@ pub(super) async fn handle(engine: &Engine, request: AlertRequest) -> Result<Val
         }
         AlertRequest::Report { id } => {
             engine.read(move |reader| Ok(json!({ "csv": report_csv(reader, &find(reader, &id)?)? }))).await
+        }
+        AlertRequest::Answer { change, person, choice, how } => {
+            let (officer, user) = (on_call::author(engine, &change)?, on_call::user(engine, &person)?);
+            alphorn_alerts::answer_for(&officer, change.id, user, choice, how).await.map(|()| json!({}))
         }
         AlertRequest::End(closing) => close(engine, closing, Ending::Ended).await,
         AlertRequest::Withdraw(closing) => close(engine, closing, Ending::Withdrawn).await,

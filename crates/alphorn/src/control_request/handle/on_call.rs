@@ -11,15 +11,15 @@ use serde_json::{Value, json};
 use super::user_id;
 use crate::cli::{ChangeOptions, RotaRequest, SourceRequest, WebhookRequest};
 
-fn user(engine: &Engine, name: &str) -> Result<String, Refusal> {
+pub(super) fn user(engine: &Engine, name: &str) -> Result<String, Refusal> {
     Ok(user_id(engine.server_name(), name)?.to_string())
 }
 
-fn observer(engine: &Engine) -> Principal {
+pub(super) fn observer(engine: &Engine) -> Principal {
     Principal { engine: engine.clone(), actor: Actor::command_line(), user: None }
 }
 
-fn author(engine: &Engine, change: &ChangeOptions) -> Result<Principal, Refusal> {
+pub(super) fn author(engine: &Engine, change: &ChangeOptions) -> Result<Principal, Refusal> {
     Ok(Principal { user: Some(user(engine, &change.from)?), ..observer(engine) })
 }
 

@@ -12,6 +12,7 @@ import { SignalsButton } from "../integrations/SignalsButton.tsx";
 import { AlertPage } from "../AlertPage.tsx";
 import { TakenSteps } from "../StepList.tsx";
 import { Freshness, Figures, Departments, Curve } from "./Figures.tsx";
+import { NeedHelp } from "./NeedHelp.tsx";
 import { Recipients } from "./Recipients.tsx";
 import { ReportButtons } from "./Report.tsx";
 import { FormDialog } from "../controls.tsx";
@@ -31,7 +32,8 @@ export function BoardPage({ id }: { id: string }) {
             </AlertPage>
         );
     const { alert } = board;
-    const responsible = isFromSource(alert) ? board.duty_officer : alert.sender;
+    const responsible =
+        isFromSource(alert) || alert.sender.user_id.startsWith("@_alerts:") ? board.duty_officer : alert.sender;
     const canManage = !!roles && (roles.officer || (roles.sender !== null && responsible.user_id === session.userId));
     return (
         <AlertPage
@@ -48,6 +50,7 @@ export function BoardPage({ id }: { id: string }) {
                 <Freshness at={at} />
             </div>
             <Figures board={board} at={at} />
+            {board.check_in && <NeedHelp alert={alert} />}
             <div className="al-columns">
                 <div className="card al-box">
                     <h2>{t("alerts.curve")}</h2>

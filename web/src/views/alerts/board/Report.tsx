@@ -32,11 +32,19 @@ export function ReportButtons({ id }: { id: string }) {
         return () => removeEventListener("afterprint", done);
     }, [report]);
     // Decoding has removed the byte order mark, which spreadsheets need.
+    const downloadCap = async (api: AlertsApi): Promise<void> => {
+        const { closure } = (await api.board(id)).alert;
+        const cancel = !!closure && closure.ending !== "expired";
+        saveFile(`alert-${id}${cancel ? "-cancel" : ""}.xml`, await api.capFile(id, cancel), "application/cap+xml");
+    };
     const download = async (api: AlertsApi) => saveFile(`alert-${id}.csv`, `\ufeff${await api.report(id)}`, "text/csv");
     const load = async (api: AlertsApi) =>
         setReport({ recipients: await api.allRecipients(id), board: await api.board(id), at: performance.now() });
     return (
         <>
+            <Button disabled={action.busy} onClick={() => action.run(downloadCap)}>
+                {t("alerts.capFile")}
+            </Button>
             <Button disabled={action.busy} onClick={() => action.run(download)}>
                 {t("alerts.exportCsv")}
             </Button>

@@ -9,6 +9,7 @@ import { LANGUAGES, type TranslationKey } from "../../../i18n/i18n.ts";
 import { useTranslation, useLanguage } from "../../useTranslation.ts";
 import { toneOf } from "../AlertCard.tsx";
 import { AudienceField } from "./AudienceField.tsx";
+import { CheckInChoice } from "./CheckInChoice.tsx";
 import { Select, Checkbox, DurationSelect } from "../controls.tsx";
 import { SEVERITY_LABELS, CHANNEL_LABELS } from "../labels.ts";
 import { useInbox } from "../useAlerts.ts";
@@ -107,7 +108,8 @@ export function PlanFields({ highest, ...props }: Props & { highest: Severity })
                 />
             </Question>
             <Question label={t("alerts.answers")}>
-                <AnswerFields {...props} />
+                <CheckInChoice plan={plan} onChange={onChange} />
+                {!plan.check_in && <AnswerFields {...props} />}
             </Question>
             <Question label={t("alerts.ifNoAnswer")}>
                 <EscalationFields {...props} />
@@ -119,7 +121,10 @@ export function PlanFields({ highest, ...props }: Props & { highest: Severity })
 function SeverityChoice({ plan, highest, onChange }: Props & { highest: Severity }) {
     const t = useTranslation();
     const channels = useInbox()?.channels ?? [];
-    const usual = (severity: Severity) => defaultSteps(severity, plan.steps[0]!.audience, channels);
+    const usual = (severity: Severity) =>
+        defaultSteps(severity, plan.steps[0]!.audience, channels).map((step) =>
+            plan.check_in ? { ...step, deputies: false } : step,
+        );
     // Steps that somebody has adjusted remain as they are.
     const adjusted = JSON.stringify(plan.steps) !== JSON.stringify(usual(plan.severity));
     return (
@@ -246,7 +251,7 @@ function StepFields({ plan, at, choices, onChange }: Props & { at: number }) {
                         onChange={(on) => set({ [channel]: on })}
                     />
                 ))}
-                {at > 0 && (
+                {at > 0 && !plan.check_in && (
                     <Checkbox
                         label={t("alerts.deputies")}
                         checked={step.deputies}

@@ -8,7 +8,7 @@ import { SignalsDialog } from "./SignalsDialog.tsx";
 export function SignalsButton({ alert }: { alert: Summary }) {
     const t = useTranslation();
     const [open, setOpen] = useState(false);
-    if (!isFromSource(alert)) return null;
+    if (!isFromSource(alert) || alert.sender.user_id.startsWith("source:cap:")) return null;
     return (
         <div>
             <Button size="small" onClick={() => setOpen(true)}>

@@ -1,0 +1,113 @@
+//! Alerts and chat messages that the server sends by itself, for check-ins, incidents and warnings.
+
+use alphorn_engine::ReadError;
+use alphorn_model::{
+    Aggregate, Fact, Refusal, TimestampMs,
+    alert::{Closure, Ending, Language, Plan, Severity, Step, Target},
+    fact::{Actor, AlertFact, AuditAction, RotaFact},
+};
+use alphorn_store::Reader;
+
+use crate::{
+    access::officers,
+    audience::{RECIPIENTS_MAX, new_recipient, resolve},
+    commands::audit,
+    plan::{TARGETS_MAX, TEXT_CHARS_MAX, TITLE_CHARS_MAX},
+    service::Alerts,
+    sources::shorten,
+    texts::IncidentTexts,
+};
+
+/// The next record that a follower has to append.
+pub(crate) type NextRecord = Option<(Aggregate, Vec<Fact>)>;
+
+/// Appends the record that `next` returns, which is decided again once its aggregate is locked. Returns false if there is
+/// none.
+pub(crate) async fn advance(
+    alerts: &Alerts,
+    next: impl Fn(&Reader<'_>) -> Result<NextRecord, ReadError> + Clone + Send + Sync + 'static,
+) -> Result<bool, Refusal> {
+    let Some((aggregate, _)) = alerts.read(next.clone()).await? else { return Ok(false) };
+    let decision = alerts.engine.decide(aggregate.clone(), move |reader| {
+        let record = next(reader)?.filter(|(found, _)| *found == aggregate);
+        Ok((record.map(|(_, facts)| facts).unwrap_or_default(), true))
+    });
+    decision.await
+}
+
+/// An alert in three steps that one person has to accept.
+pub(crate) fn call_for_one(
+    severity: Severity,
+    language: Language,
+    title: &str,
+    text: &str,
+    audience: Vec<Target>,
+) -> Plan {
+    let texts = IncidentTexts::of(language);
+    let step = |audience, external| Step {
+        audience,
+        deputies: false,
+        email: external,
+        sms: external,
+        voice: severity == Severity::Critical,
+        wait_seconds: 120,
+    };
+    let later = step(Vec::new(), severity != Severity::Information);
+    Plan {
+        severity,
+        title: shorten(title, TITLE_CHARS_MAX),
+        text: shorten(text, TEXT_CHARS_MAX),
+        language,
+        answers: vec![texts.accept.to_owned(), texts.decline.to_owned()],
+        needed: Some(1),
+        steps: vec![step(audience, severity == Severity::Critical), later.clone(), later],
+        duty_officer: None,
+        lifetime_seconds: 4 * 3_600,
+        check_in: false,
+    }
+}
+
+/// The officers, as an audience.
+pub(crate) fn officer_targets(reader: &Reader<'_>) -> Result<Vec<Target>, ReadError> {
+    Ok(officers(reader)?.into_iter().take(TARGETS_MAX).map(Target::Person).collect())
+}
+
+/// The facts that raise an alert. Nobody could react to a refusal, so the duty officer replaces an empty audience.
+pub(crate) fn raising(
+    reader: &Reader<'_>,
+    id: &str,
+    sender: String,
+    plan: Plan,
+    drill: bool,
+    now: TimestampMs,
+) -> Result<Vec<Fact>, ReadError> {
+    let mut people = resolve(reader, plan.steps.first().map_or(&[], |step| &step.audience), now)?;
+    if people.is_empty() {
+        people.extend(plan.duty_officer.clone());
+    }
+    let added = people.into_iter().take(RECIPIENTS_MAX).map(|user| new_recipient(reader, user, None));
+    let added = added.collect::<Result<Vec<_>, _>>()?;
+    let action = AuditAction::new(Actor::script(), "alerts.raise").on_target(id);
+    let action = action.with("sender", sender.as_str()).with("recipients", added.len()).with("drill", drill);
+    Ok(vec![
+        Fact::Alert(AlertFact::Raised { sender, plan: Box::new(plan), drill }),
+        Fact::Alert(AlertFact::StepTaken { added }),
+        audit(action),
+    ])
+}
+
+/// The record that ends or withdraws an alert.
+pub(crate) fn closing(id: &str, ending: Ending, note: &str, now: TimestampMs) -> (Aggregate, Vec<Fact>) {
+    let name = if ending == Ending::Withdrawn { "alerts.withdraw" } else { "alerts.end" };
+    let closed = AlertFact::Closed(Closure { ending, at: now, by: None, note: note.to_owned() });
+    (
+        Aggregate::Alert(id.to_owned()),
+        vec![Fact::Alert(closed), audit(AuditAction::new(Actor::script(), name).on_target(id))],
+    )
+}
+
+/// The facts that send a text to the alert rooms of some people, through the queue that rotas use.
+pub(crate) fn messages(people: impl IntoIterator<Item = String>, text: &str) -> Vec<Fact> {
+    let message = |user| Fact::Rota(RotaFact::MessageQueued { user, text: text.to_owned() });
+    people.into_iter().take(TARGETS_MAX).map(message).collect()
+}

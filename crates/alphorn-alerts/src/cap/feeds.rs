@@ -1,0 +1,165 @@
+//! The followers that poll feeds. Each feed has its own, so that one that hangs delays no other.
+
+use std::{collections::HashMap, time::Duration};
+
+use alphorn_egress::{Download, EgressError, resolve_reference};
+use alphorn_model::{Aggregate, Fact, Refusal, fact::CapFact};
+use alphorn_store::StoredCapSource;
+use futures_util::{StreamExt as _, future::join_all, stream};
+use tokio::task::block_in_place;
+
+use super::{
+    FEED_BYTES_MAX, FeedEntry, MESSAGE_BYTES_MAX, Message, intake::mark_replaced, parse_feed, parse_message,
+    receive,
+};
+use crate::{
+    access::officers, automatic::messages, follower::NextRound, link::token_hash, service::Alerts,
+    texts::IncidentTexts,
+};
+
+const CONTENT_TYPES: &[&str] = &[
+    "application/cap+xml",
+    "application/atom+xml",
+    "application/rss+xml",
+    "application/xml",
+    "text/xml",
+    "application/common-alerting-protocol+xml",
+    "application/octet-stream",
+    "text/plain",
+];
+
+/// Most linked messages that one poll downloads, and how many of them at the same time.
+const DOWNLOADS_MAX: usize = 40;
+const PARALLEL_DOWNLOADS: usize = 4;
+
+/// Officers are notified after this many polls in a row have failed.
+const FAILURES_MAX: u32 = 3;
+
+/// What happened to the links of a feed, by their hashes. After a restart, they are read again and found to be duplicates.
+type Links = HashMap<String, LinkState>;
+
+#[derive(Clone, Copy)]
+enum LinkState {
+    /// The number of failed attempts.
+    Open(u32),
+    Done,
+}
+
+/// Polls all feeds until a source is saved or deleted.
+pub(crate) async fn poll_all(alerts: &Alerts) -> Result<NextRound, Refusal> {
+    let mut changes = alerts.cap_source_changes.clone();
+    changes.mark_unchanged();
+    let sources = alerts.read(|reader| Ok(reader.cap_sources()?)).await?;
+    let feeds: Vec<_> = sources
+        .iter()
+        .filter_map(|stored| Some(watch(alerts, stored, stored.source.feed_url.as_ref()?)))
+        .collect();
+    let has_feeds = !feeds.is_empty();
+    tokio::select! {
+        _ = changes.changed() => {}
+        _ = join_all(feeds), if has_feeds => {}
+    }
+    Ok(NextRound::Now)
+}
+
+async fn watch(alerts: &Alerts, stored: &StoredCapSource, url: &str) {
+    let (mut links, mut failures) = (Links::new(), 0);
+    loop {
+        let error = Box::pin(poll(alerts, stored, url, &mut links))
+            .await
+            .err()
+            .map(|refusal| format!("{:.200}", refusal.message));
+        failures = if error.is_some() { FAILURES_MAX.min(failures + 1) } else { 0 };
+        if matches!(failures, 0 | FAILURES_MAX)
+            && let Err(error) = record_health(alerts, stored.id.clone(), error).await
+        {
+            tracing::warn!(source = stored.id, %error, "could not record the state of a CAP feed");
+        }
+        tokio::time::sleep(Duration::from_secs(stored.source.poll_seconds.into())).await;
+    }
+}
+
+async fn record_health(alerts: &Alerts, id: String, error: Option<String>) -> Result<(), Refusal> {
+    let texts = IncidentTexts::of(alerts.settings.language);
+    let decision = alerts.engine.decide(Aggregate::CapSource(id.clone()), move |reader| {
+        let mut facts = Vec::new();
+        if let Some(stored) =
+            reader.cap_source(&id)?.filter(|stored| stored.error.is_some() != error.is_some())
+        {
+            facts.push(Fact::Cap(CapFact::FeedChecked(error.clone())));
+            if let Some(error) = &error {
+                facts.extend(messages(
+                    officers(reader)?,
+                    &format!("{} · {}\n{error}", stored.source.name, texts.feed_fails),
+                ));
+            }
+        }
+        Ok((facts, ()))
+    });
+    decision.await
+}
+
+async fn download(alerts: &Alerts, url: &str, bytes_max: usize) -> Result<Download, Refusal> {
+    Err(Refusal::invalid_param(
+        match alerts.settings.webhook_egress.get(url, CONTENT_TYPES, bytes_max).await {
+            Ok(download) if !download.truncated => return Ok(download),
+            Ok(_) => format!("a file is larger than {} MiB", bytes_max >> 20),
+            Err(EgressError::Forbidden(_)) => {
+                "the host has a private address, and is not in `alerts.webhook_internal_hosts`".to_owned()
+            }
+            Err(error) => error.to_string(),
+        },
+    ))
+}
+
+async fn linked_message(alerts: &Alerts, url: Option<String>) -> Result<Message, Refusal> {
+    let url = url.ok_or_else(|| Refusal::invalid_param("the feed has an invalid link"))?;
+    let file = download(alerts, &url, MESSAGE_BYTES_MAX).await?;
+    block_in_place(|| parse_message(&file.body))
+}
+
+/// An entry that fails does not stop the others. It is reported, and tried again after all new ones.
+async fn poll(
+    alerts: &Alerts,
+    stored: &StoredCapSource,
+    url: &str,
+    links: &mut Links,
+) -> Result<(), Refusal> {
+    let feed = download(alerts, url, FEED_BYTES_MAX).await?;
+    let entries = block_in_place(|| parse_feed(&feed.body))?;
+    let (known, mut found, mut wanted) = (std::mem::take(links), Vec::new(), Vec::new());
+    for entry in entries {
+        match entry {
+            FeedEntry::Embedded(message) => found.push((None, message)),
+            FeedEntry::Link { url: link, version } => {
+                let (key, link) =
+                    (token_hash(&format!("{link} {version}")), resolve_reference(&feed.url, &link));
+                let state = known.get(&key).copied().unwrap_or(LinkState::Open(0));
+                // Some feeds without warnings have one entry that links to the feed itself.
+                let is_own = link.as_ref().is_some_and(|link| link == url || *link == feed.url);
+                if let (None, LinkState::Open(attempts), false) =
+                    (links.insert(key.clone(), state), state, is_own)
+                {
+                    wanted.push((attempts, key, link));
+                }
+            }
+        }
+    }
+    wanted.sort_by_key(|(attempts, ..)| *attempts);
+    let mut downloads = Vec::new();
+    for (attempts, key, link) in wanted.into_iter().take(DOWNLOADS_MAX) {
+        links.insert(key.clone(), LinkState::Open(attempts.saturating_add(1)));
+        downloads.push(async move { (Some(key), linked_message(alerts, link).await) });
+    }
+    found.extend(stream::iter(downloads).buffer_unordered(PARALLEL_DOWNLOADS).collect::<Vec<_>>().await);
+    // An update may name only its direct predecessor, so that has to be stored first.
+    found.sort_by_key(|(_, message)| message.as_ref().ok().map(|message| message.own.sent_at));
+    mark_replaced(stored, found.iter_mut().filter_map(|(_, message)| message.as_mut().ok()).collect());
+    let mut result = Ok(());
+    for (key, message) in found {
+        let received = async { receive(&alerts.engine, stored.id.clone(), message?).await }.await;
+        links.extend(key.filter(|_| received.is_ok()).map(|key| (key, LinkState::Done)));
+        result = result.and(received.map(drop));
+    }
+    result
+}

@@ -1,0 +1,5 @@
+/** Texts of incidents and official warnings. */
+export const words = import.meta.glob<Record<string, unknown>>("../../incidents.it.json", {
+    eager: true,
+    import: "default",
+});

@@ -1,0 +1,228 @@
+/** An incident: when the next update is due, its roles, checklist and timeline, and finally its report. */
+import { useState } from "react";
+import type { AlertsApi, Schemas } from "../../../client/alerts/api.ts";
+import { Button } from "../../../design/Button.tsx";
+import { Name } from "../../../design/Name.tsx";
+import type { TranslationKey } from "../../../i18n/i18n.ts";
+import { exactTime } from "../../../model/time.ts";
+import { useClient } from "../../ClientContext.ts";
+import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
+import { Link } from "../../Link.tsx";
+import { saveFile } from "../../admin/import/saveFile.ts";
+import { useLanguage, useTranslation } from "../../useTranslation.ts";
+import { AlertPage } from "../AlertPage.tsx";
+import { SecretField } from "../SecretField.tsx";
+import { PersonButton } from "../controls.tsx";
+import { useAlertAction, useResource } from "../useAlerts.ts";
+import { EntryButton } from "./EntryButton.tsx";
+import { useChange } from "./useChange.ts";
+
+type Details = Schemas["IncidentDetails"];
+
+const REFRESH_MS = 2_000;
+const FORMATS = { html: "text/html", csv: "text/csv", json: "application/json" };
+const KIND_LABELS: Record<Schemas["EntryKind"], TranslationKey> = {
+    update: "incidents.update",
+    note: "incidents.note",
+    message: "incidents.message",
+    task_added: "incidents.taskAdded",
+    task_done: "incidents.taskDone",
+    task_open: "incidents.taskOpen",
+    task_assigned: "incidents.taskAssigned",
+    role_assigned: "incidents.roleAssigned",
+    role_vacant: "incidents.roleVacant",
+    closed: "incidents.closed",
+};
+
+export function IncidentPage({ id }: { id: string }) {
+    const t = useTranslation();
+    const language = useLanguage();
+    const [from, setFrom] = useState<number | null>(null);
+    const { value, error } = useResource(`${id} ${from}`, (api) => api.incident(id, from), REFRESH_MS);
+    if (!value)
+        return (
+            <AlertPage title={t("alerts.incidents")}>
+                <ErrorLine error={error} />
+            </AlertPage>
+        );
+    const { incident } = value;
+    const details: Details = incident.closed_at ? { ...value, right: "read" } : value;
+    const due = incident.update_due_at;
+    const overdue = !!due && due < Date.now();
+    return (
+        <AlertPage
+            title={incident.drill ? `${t("alerts.drillMark")} · ${incident.title}` : incident.title}
+            subtitle={
+                <p className="sm muted">
+                    <Name of={incident.opened_by.name} /> · {exactTime(incident.opened_at, language)}
+                </p>
+            }
+            actions={
+                <>
+                    {incident.room_id && (
+                        <Link to={{ page: "chats", room: incident.room_id }} className="btn">
+                            {t("incidents.room")}
+                        </Link>
+                    )}
+                    {details.right === "lead" && <EntryButton incident={incident} kind="close" />}
+                </>
+            }
+        >
+            <ErrorLine error={error} />
+            {due ? (
+                <div className={`al-note al-form ${overdue ? "critical" : "info"}`}>
+                    <b role="status">
+                        {t(overdue ? "incidents.overdue" : "incidents.due", { time: exactTime(due, language) })}
+                    </b>
+                    {details.right !== "read" && (
+                        <div className="row">
+                            <EntryButton incident={incident} kind="update" />
+                        </div>
+                    )}
+                </div>
+            ) : (
+                <Report id={id} />
+            )}
+            <div className="al-columns">
+                <Checklist {...details} />
+                <Roles {...details} />
+            </div>
+            <div className="card al-box">
+                <div className="row wrap">
+                    <h2 className="grow">{t("incidents.timeline")}</h2>
+                    {details.right !== "read" && <EntryButton incident={incident} kind="note" />}
+                </div>
+                {from && <Button onClick={() => setFrom(null)}>{t("incidents.latest")}</Button>}
+                {value.timeline.toReversed().map((entry) => (
+                    <Entry key={entry.number} {...entry} />
+                ))}
+                {value.next && <Button onClick={() => setFrom(value.next ?? null)}>{t("incidents.earlier")}</Button>}
+            </div>
+        </AlertPage>
+    );
+}
+
+function Entry({ at, kind, text, person, by }: Schemas["TimelineEntry"]) {
+    const t = useTranslation();
+    const language = useLanguage();
+    return (
+        <div>
+            <p className="sm muted">
+                <b>{t(KIND_LABELS[kind])}</b> · {exactTime(at, language)}
+                {by && " · "}
+                {by && <Name of={by.name} />}
+            </p>
+            <p className="al-text" dir="auto">
+                {text}
+                {person && " · "}
+                {person && <Name of={person.name} />}
+            </p>
+        </div>
+    );
+}
+
+function Roles({ incident, roles, right }: Details) {
+    const t = useTranslation();
+    const action = useAlertAction();
+    const change = useChange(incident.id);
+    return (
+        <div className="card al-box">
+            <h2>{t("alerts.roles")}</h2>
+            {[...roles.entries()].map(([role, { name, holder, call }]) => (
+                <div key={role} className="row" role="group" aria-label={name}>
+                    <div className="grow">
+                        <b>{name}</b>
+                        <p>
+                            {holder ? (
+                                <Name of={holder.name} />
+                            ) : (
+                                t(call ? "incidents.calling" : "incidents.roleVacant")
+                            )}
+                        </p>
+                    </div>
+                    {right === "lead" && (
+                        <PersonButton
+                            label={t("incidents.assign")}
+                            withMe
+                            onChoose={({ user_id }) => action.run(change({ kind: "assign_role", role, user: user_id }))}
+                        />
+                    )}
+                </div>
+            ))}
+            {action.error && <ErrorText text={action.error} />}
+        </div>
+    );
+}
+
+function Checklist({ incident, checklist, roles, right }: Details) {
+    const t = useTranslation();
+    const me = useClient().session.userId;
+    const action = useAlertAction();
+    const change = useChange(incident.id);
+    const assign = (task: number, user: string) => action.run(change({ kind: "assign_task", task, user }));
+    return (
+        <div className="card al-box">
+            <h2>{t("incidents.checklist")}</h2>
+            {[...checklist.entries()].map(([task, { text, owner, role, done_at }]) => (
+                <div key={task} className="row" role="group" aria-label={text}>
+                    <label className="al-check grow">
+                        <input
+                            type="checkbox"
+                            checked={!!done_at}
+                            disabled={right === "read"}
+                            onChange={() => action.run(change({ kind: "check_task", task, done: !done_at }))}
+                        />
+                        <span>
+                            {text}
+                            <br />
+                            <span className="sm muted">{owner ? <Name of={owner.name} /> : roles[role]?.name}</span>
+                        </span>
+                    </label>
+                    {!done_at && right === "lead" && (
+                        <PersonButton
+                            label={t("incidents.assign")}
+                            withMe
+                            onChoose={(person) => assign(task, person.user_id)}
+                        />
+                    )}
+                    {!done_at && right === "contribute" && owner?.user_id !== me && (
+                        <Button onClick={() => assign(task, me)}>{t("incidents.take")}</Button>
+                    )}
+                </div>
+            ))}
+            {action.error && <ErrorText text={action.error} />}
+            {right !== "read" && (
+                <div className="row">
+                    <EntryButton incident={incident} kind="add_task" />
+                </div>
+            )}
+        </div>
+    );
+}
+
+function Report({ id }: { id: string }) {
+    const t = useTranslation();
+    const action = useAlertAction();
+    const key = useResource("key", (api) => api.reportKey()).value?.key;
+    const download = (format: string, type: string) => async (api: AlertsApi) =>
+        saveFile(`incident-${id}.${format}`, await api.incidentReport(id, format), type);
+    return (
+        <div className="card al-box">
+            <h2>{t("incidents.report")}</h2>
+            <div className="row wrap">
+                {Object.entries(FORMATS).map(([format, type]) => (
+                    <Button key={format} onClick={() => action.run(download(format, type))}>
+                        {t("incidents.download", { format: format.toUpperCase() })}
+                    </Button>
+                ))}
+            </div>
+            {action.error && <ErrorText text={action.error} />}
+            {key && (
+                <SecretField
+                    label={t("incidents.verify")}
+                    value={`alphorn incident verify incident-${id}.html --key ${key}`}
+                />
+            )}
+        </div>
+    );
+}
