@@ -122,7 +122,7 @@ async function warningAsCheckIn(desk, phone) {
         body: Buffer.from(xml.replaceAll("NAME", "tonight"), "latin1"),
     });
     await desk.getByRole("group", { name: "Storm tonight" }).waitFor();
-    await press(desk.getByRole("region", { name: "Warnings wait for a decision" }), "I take over");
+    await desk.getByRole("link", { name: "Warnings wait for a decision" }).waitFor();
     await look(desk, "warnings");
     await press(desk, "Send as alert");
     await submit(desk, "Send as alert");
