@@ -40,6 +40,51 @@ async fn a_check_in_goes_on_until_all_are_accounted_for_and_alerts_officers_for_
     assert!(run(&server, &format!("alert report {id}")).await.contains("Radio"));
 }
 
+fn check_in(title: &str) -> Value {
+    let mut plan = plan(title);
+    (plan["check_in"], plan["answers"]) = (json!(true), json!(["Safe", "Need help", "Not there"]));
+    plan
+}
+
+#[tokio::test]
+async fn a_check_in_gives_its_sender_neither_critical_alerts_nor_unlimited_rounds() {
+    let (server, _providers, officer, [sender]) = hospital("").await;
+    run(&server, "alert roles nurse0 --sender urgent").await;
+    let mut urgent = check_in("Fire");
+    urgent["severity"] = "urgent".into();
+    try_raise(&sender, json!({ "plan": urgent })).await.expect_status(403);
+    officer.put(&format!("{ALERTS}/templates/fire"), urgent).await.expect_ok();
+    let raised = try_raise(&sender, json!({ "template": "fire" })).await.expect_ok();
+    let path = format!("{ALERTS}/{}/escalate", raised["id"].as_str().unwrap());
+    // The first request notifies the duty officer.
+    for status in [200; 11].into_iter().chain([409]) {
+        sender.post(&path, json!({ "steps_taken": 100 })).await.expect_status(status);
+    }
+}
+
+#[tokio::test]
+async fn requests_for_help_in_one_check_in_do_not_hold_back_those_in_another() {
+    let (_server, _providers, officer, [anna, ben, cleo]) = hospital("").await;
+    let (fire, flood) = (raise(&officer, check_in("Fire")).await, raise(&officer, check_in("Flood")).await);
+    let storm = raise(&officer, check_in("Storm")).await;
+    let open = async || officer.get(ALERTS).await.expect_ok()["alerts"].as_array().unwrap().clone();
+    let requests = [(&anna, &fire), (&ben, &fire), (&cleo, &fire), (&anna, &flood), (&ben, &flood)];
+    for (index, (user, alert)) in requests.into_iter().enumerate() {
+        user.put(&format!("{alert}/answer"), json!({ "choice": 2 })).await.expect_ok();
+        until("an alert to the officers", async || open().await.len() == 4 + index).await;
+    }
+    for alert in [&flood, &storm] {
+        cleo.put(&format!("{alert}/answer"), json!({ "choice": 2 })).await.expect_ok();
+    }
+    // With four open alerts, the pause ends.
+    let last = open().await.remove(0);
+    officer.post(&format!("{ALERTS}/{}/end", last["id"].as_str().unwrap()), json!({})).await.expect_ok();
+    until("both alerts", async || open().await.len() == 9).await;
+    let alerts = open().await;
+    let [second, first] = [0, 1].map(|index| alerts[index]["raised_at"].as_u64().unwrap());
+    assert!(second.abs_diff(first) < 25_000, "the second check-in waited for another pause");
+}
+
 async fn change(user: &User, change: Value) -> Response {
     user.put(&format!("{INCIDENT}/entries/{}", new_transaction_id()), change).await
 }

@@ -29,7 +29,15 @@ const WINDOW_MS: TimestampMs = 5 * 60_000;
 const PAUSE_MS: TimestampMs = 30_000;
 
 pub(crate) async fn alert_officers(alerts: &Alerts) -> Result<NextRound, Refusal> {
-    let check_ins = alerts.read(|reader| Ok(reader.check_ins_needing_help()?)).await?;
+    let (service, now) = (alerts.user.to_string(), alerts.engine.now_ms());
+    // A pause ends for all check-ins at once. Otherwise, the alert of the first one would always start the next pause.
+    let read = alerts.read(move |reader| {
+        let check_ins = reader.check_ins_needing_help()?;
+        let pauses =
+            if check_ins.is_empty() { Pauses::default() } else { Pauses::at(reader, &service, now)? };
+        Ok((check_ins, pauses))
+    });
+    let (check_ins, pauses) = read.await?;
     let mut result = Ok(if check_ins.is_empty() {
         NextRound::OnTrigger
     } else {
@@ -37,28 +45,42 @@ pub(crate) async fn alert_officers(alerts: &Alerts) -> Result<NextRound, Refusal
     });
     for id in check_ins {
         let (service, now) = (alerts.user.to_string(), alerts.engine.now_ms());
-        result = advance(alerts, move |reader| next_alert(reader, &id, &service, now)).await.and(result);
+        result =
+            advance(alerts, move |reader| next_alert(reader, &id, &service, pauses, now)).await.and(result);
     }
     result
 }
 
-/// Drills do not delay real alerts.
-fn is_paused(reader: &Reader<'_>, service: &str, drill: bool, now: TimestampMs) -> Result<bool, ReadError> {
-    let recent = reader.alerts_from(service, true, Position::END, 4 * IMMEDIATE_ALERTS_MAX)?;
-    let within =
-        |ms| recent.iter().filter(|alert| alert.drill == drill && now.abs_diff(alert.raised_at) < ms).count();
-    Ok(within(WINDOW_MS) >= IMMEDIATE_ALERTS_MAX && within(PAUSE_MS) > 0)
+/// Which requests for help have to wait. Drills do not delay real alerts.
+#[derive(Clone, Copy, Default)]
+struct Pauses {
+    real: bool,
+    drills: bool,
+}
+
+impl Pauses {
+    fn at(reader: &Reader<'_>, service: &str, now: TimestampMs) -> Result<Self, ReadError> {
+        let recent = reader.alerts_from(service, true, Position::END, 4 * IMMEDIATE_ALERTS_MAX)?;
+        let within = |drill, ms| {
+            recent.iter().filter(|alert| alert.drill == drill && now.abs_diff(alert.raised_at) < ms).count()
+        };
+        let is_paused =
+            |drill| within(drill, WINDOW_MS) >= IMMEDIATE_ALERTS_MAX && within(drill, PAUSE_MS) > 0;
+        Ok(Self { real: is_paused(false), drills: is_paused(true) })
+    }
 }
 
 fn next_alert(
     reader: &Reader<'_>,
     id: &str,
     service: &str,
+    pauses: Pauses,
     now: TimestampMs,
 ) -> Result<NextRecord, ReadError> {
     let requests = reader.help_requests(id, PEOPLE_MAX)?;
     let Some(check_in) = reader.alert(id)? else { return Ok(None) };
-    if requests.is_empty() || is_paused(reader, service, check_in.drill, now)? {
+    let is_paused = if check_in.drill { pauses.drills } else { pauses.real };
+    if requests.is_empty() || is_paused {
         return Ok(None);
     }
     let (mut lines, mut key) = (Vec::new(), format!("help {id}"));

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{
-    Aggregate, ErrorCode, Fact, Position, Refusal,
+    Aggregate, ErrorCode, Fact, Position, Refusal, TimestampMs,
     alert::{Closure, Ending, Plan, Severity, Step, Target},
     fact::{Actor, AdministrationFact, AlertFact, AuditAction},
 };
@@ -26,6 +26,10 @@ pub(crate) const OPEN_ALERTS_MAX: usize = 25;
 
 /// The lifetime of an alert that the sender sends only to themselves.
 const TRIAL_SECONDS: u32 = 600;
+
+/// After this many further rounds of a check-in, people can start the next one only after [`ROUND_PAUSE_MS`].
+const IMMEDIATE_ROUNDS_MAX: usize = 10;
+const ROUND_PAUSE_MS: TimestampMs = 10 * 60_000;
 
 /// A new alert.
 #[derive(Debug, Clone, Default, Deserialize, Serialize, JsonSchema)]
@@ -109,6 +113,12 @@ impl NewAlert {
             (None, Some(template)) => plan::fill(template.clone(), &self.values)?,
             (None, None) => return Err(Refusal::missing_param("expected `template` or `plan`").into()),
         };
+        // Its sender can answer "need help" for anybody, and so alert the officers with a title of their choice.
+        if plan.check_in && self.plan.is_some() && !self.only_me && !access.can_send(Severity::Critical, None)
+        {
+            let message = "only people who can send critical alerts can write a check-in: use a template";
+            return Err(Refusal::forbidden(message).into());
+        }
         check_plan(reader, &access.user, &plan, template.as_ref())?;
         // An outdated template must not prevent an alert. The sender replaces an officer who has left.
         if let Some(officer) = &plan.duty_officer
@@ -222,6 +232,13 @@ pub(crate) async fn escalate(
         }
         if !alert.is_open(now) || alert.next_step_at().is_none() {
             return Err(conflict("the alert has no next step").into());
+        }
+        if alert.steps_at.len() >= alert.plan.steps.len() + IMMEDIATE_ROUNDS_MAX
+            && alert.steps_at.last().is_some_and(|last| now.abs_diff(*last) < ROUND_PAUSE_MS)
+        {
+            return Err(
+                conflict("the check-in has had many rounds: wait ten minutes for the next one").into()
+            );
         }
         Ok((vec![Fact::Alert(next_step(reader, &alert, now)?), audit(action.clone())], ()))
     });
