@@ -100,6 +100,7 @@ async fn invalid_and_irrelevant_messages_change_nothing() {
         ("&amp;", "&e;", "well-formed"),
         ("</c:alert>", "", "well-formed"),
         ("<SignedInfo/>", &"<a>".repeat(10_000), "nested"),
+        ("</c:alert>", &format!("{}</c:alert>", "<info/>".repeat(1_000)), "number of `info`"),
         ("-00:00<", "<", "offset"),
         (NOW.as_str(), "2999-01-01T00:00", "future"),
         ("47.10,8.1", "47.3,8.1", "polygon"),
@@ -151,11 +152,14 @@ async fn feeds_are_polled_and_one_server_reads_that_of_another() {
         &format!("--feed http://{}/ --poll 2 --automatic minor", listener.local_addr().unwrap()),
     )
     .await;
-    tokio::spawn(serve_feed(listener));
+    let feed = tokio::spawn(serve_feed(listener));
     wait_for_chat(&officer, "Warnings cannot be read").await;
     wait_for_chat(&anna, "Storm /new").await;
     assert_eq!(chat_messages(&anna, "Storm").await.len(), 1);
     assert!(!run(&server, "cap feed").await.contains("Storm"));
+    // The broken entry must not hide an outage.
+    feed.abort();
+    until("the outage", async || chat_messages(&officer, "Warnings cannot be read").await.len() == 2).await;
 
     ben.get(&format!("{ALERTS}/cap/feed")).await.expect_status(403);
     let alert = raise(&sender, plan("Gas <leak> & smoke")).await;

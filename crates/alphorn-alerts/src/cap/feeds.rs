@@ -6,7 +6,7 @@ use alphorn_egress::{Download, EgressError, resolve_reference};
 use alphorn_model::{Aggregate, Fact, Refusal, fact::CapFact};
 use alphorn_store::StoredCapSource;
 use futures_util::{StreamExt as _, future::join_all, stream};
-use tokio::task::block_in_place;
+use tokio::task::spawn_blocking;
 
 use super::{
     FEED_BYTES_MAX, FeedEntry, MESSAGE_BYTES_MAX, Message, intake::mark_replaced, parse_feed, parse_message,
@@ -34,6 +34,9 @@ const PARALLEL_DOWNLOADS: usize = 4;
 
 /// Officers are notified after this many polls in a row have failed.
 const FAILURES_MAX: u32 = 3;
+
+/// The start of errors that concern one entry, and not the whole feed.
+const ENTRY_FAILS: &str = "an entry of the feed fails: ";
 
 /// What happened to the links of a feed, by their hashes. After a restart, they are read again and found to be duplicates.
 type Links = HashMap<String, LinkState>;
@@ -63,14 +66,16 @@ pub(crate) async fn poll_all(alerts: &Alerts) -> Result<NextRound, Refusal> {
 }
 
 async fn watch(alerts: &Alerts, stored: &StoredCapSource, url: &str) {
-    let (mut links, mut failures) = (Links::new(), 0);
+    let (mut links, mut failures, mut outages) = (Links::new(), 0, 0);
     loop {
         let error = Box::pin(poll(alerts, stored, url, &mut links))
             .await
             .err()
             .map(|refusal| format!("{:.200}", refusal.message));
         failures = if error.is_some() { FAILURES_MAX.min(failures + 1) } else { 0 };
-        if matches!(failures, 0 | FAILURES_MAX)
+        let is_down = is_outage(error.as_deref()) == Some(true);
+        outages = if is_down { FAILURES_MAX.min(outages + 1) } else { 0 };
+        if matches!(if is_down { outages } else { failures }, 0 | FAILURES_MAX)
             && let Err(error) = record_health(alerts, stored.id.clone(), error).await
         {
             tracing::warn!(source = stored.id, %error, "could not record the state of a CAP feed");
@@ -79,12 +84,19 @@ async fn watch(alerts: &Alerts, stored: &StoredCapSource, url: &str) {
     }
 }
 
+/// `None` without an error.
+fn is_outage(error: Option<&str>) -> Option<bool> {
+    error.map(|error| !error.starts_with(ENTRY_FAILS))
+}
+
+/// An invalid entry can stay in a feed for weeks, so an outage during that time is reported, too.
 async fn record_health(alerts: &Alerts, id: String, error: Option<String>) -> Result<(), Refusal> {
     let texts = IncidentTexts::of(alerts.settings.language);
     let decision = alerts.engine.decide(Aggregate::CapSource(id.clone()), move |reader| {
         let mut facts = Vec::new();
-        if let Some(stored) =
-            reader.cap_source(&id)?.filter(|stored| stored.error.is_some() != error.is_some())
+        if let Some(stored) = reader
+            .cap_source(&id)?
+            .filter(|stored| is_outage(stored.error.as_deref()) != is_outage(error.as_deref()))
         {
             facts.push(Fact::Cap(CapFact::FeedChecked(error.clone())));
             if let Some(error) = &error {
@@ -112,10 +124,19 @@ async fn download(alerts: &Alerts, url: &str, bytes_max: usize) -> Result<Downlo
     ))
 }
 
+/// All followers share one task, so work on large files must not block it: chat messages of alerts would wait.
+async fn in_background<T: Send + 'static>(
+    alerts: &Alerts,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, Refusal> {
+    let _turn = alerts.engine.wait_for_body_turn().await?;
+    spawn_blocking(work).await.map_err(|_| Refusal::internal())
+}
+
 async fn linked_message(alerts: &Alerts, url: Option<String>) -> Result<Message, Refusal> {
     let url = url.ok_or_else(|| Refusal::invalid_param("the feed has an invalid link"))?;
     let file = download(alerts, &url, MESSAGE_BYTES_MAX).await?;
-    block_in_place(|| parse_message(&file.body))
+    in_background(alerts, move || parse_message(&file.body)).await?
 }
 
 /// An entry that fails does not stop the others. It is reported, and tried again after all new ones.
@@ -125,18 +146,17 @@ async fn poll(
     url: &str,
     links: &mut Links,
 ) -> Result<(), Refusal> {
-    let feed = download(alerts, url, FEED_BYTES_MAX).await?;
-    let entries = block_in_place(|| parse_feed(&feed.body))?;
+    let Download { url: base, body, .. } = download(alerts, url, FEED_BYTES_MAX).await?;
+    let entries = in_background(alerts, move || parse_feed(&body)).await??;
     let (known, mut found, mut wanted) = (std::mem::take(links), Vec::new(), Vec::new());
     for entry in entries {
         match entry {
             FeedEntry::Embedded(message) => found.push((None, message)),
             FeedEntry::Link { url: link, version } => {
-                let (key, link) =
-                    (token_hash(&format!("{link} {version}")), resolve_reference(&feed.url, &link));
+                let (key, link) = (token_hash(&format!("{link} {version}")), resolve_reference(&base, &link));
                 let state = known.get(&key).copied().unwrap_or(LinkState::Open(0));
                 // Some feeds without warnings have one entry that links to the feed itself.
-                let is_own = link.as_ref().is_some_and(|link| link == url || *link == feed.url);
+                let is_own = link.as_ref().is_some_and(|link| link == url || *link == base);
                 if let (None, LinkState::Open(attempts), false) =
                     (links.insert(key.clone(), state), state, is_own)
                 {
@@ -154,12 +174,16 @@ async fn poll(
     found.extend(stream::iter(downloads).buffer_unordered(PARALLEL_DOWNLOADS).collect::<Vec<_>>().await);
     // An update may name only its direct predecessor, so that has to be stored first.
     found.sort_by_key(|(_, message)| message.as_ref().ok().map(|message| message.own.sent_at));
-    mark_replaced(stored, found.iter_mut().filter_map(|(_, message)| message.as_mut().ok()).collect());
+    let source = stored.clone();
+    let marked = in_background(alerts, move || {
+        mark_replaced(&source, found.iter_mut().filter_map(|(_, message)| message.as_mut().ok()).collect());
+        found
+    });
     let mut result = Ok(());
-    for (key, message) in found {
+    for (key, message) in marked.await? {
         let received = async { receive(&alerts.engine, stored.id.clone(), message?).await }.await;
         links.extend(key.filter(|_| received.is_ok()).map(|key| (key, LinkState::Done)));
         result = result.and(received.map(drop));
     }
-    result
+    result.map_err(|refusal| Refusal::invalid_param(format!("{ENTRY_FAILS}{}", refusal.message)))
 }

@@ -53,7 +53,8 @@ fn warning_id(source: &str, drill: bool, sender: &str, reference: &Reference) ->
 fn is_in_area(source: &CapSource, info: &Info) -> bool {
     let description = fold(&info.area);
     source.areas.is_empty()
-        || source.areas.iter().any(|area| info.geocodes.contains(area) || description.contains(&fold(area)))
+        || source.areas.iter().any(|area| description.contains(&fold(area)))
+        || info.geocodes.split_whitespace().any(|code| source.areas.iter().any(|area| area == code))
 }
 
 /// The ids of the messages that one updates or cancels. Some authorities abbreviate their own name in references.
@@ -70,7 +71,8 @@ pub(super) fn mark_replaced(stored: &StoredCapSource, messages: Vec<&mut Message
     let mut named = BTreeSet::new();
     for message in &messages {
         if message.kind == Kind::Cancel || message.infos.iter().any(|info| is_in_area(&stored.source, info)) {
-            named.extend(named_ids(&stored.id, message).into_iter().filter(|id| *id != own_id(message)));
+            let own = own_id(message);
+            named.extend(named_ids(&stored.id, message).into_iter().filter(|id| *id != own));
         }
     }
     for message in messages {

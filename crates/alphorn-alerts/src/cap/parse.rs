@@ -12,6 +12,7 @@ use crate::{
 };
 
 const REFERENCES_MAX: usize = 200;
+const INFOS_MAX: usize = 1_000;
 const FEED_ENTRIES_MAX: usize = 2_000;
 
 /// What identifies a message.
@@ -55,7 +56,8 @@ pub struct Info {
     pub(super) severity: CapSeverity,
     pub(super) expires_at: Option<TimestampMs>,
     pub(super) area: String,
-    pub(super) geocodes: Vec<String>,
+    /// Separated by white space. A list would need many times the size of the message.
+    pub(super) geocodes: String,
 }
 
 /// An entry of a feed.
@@ -134,8 +136,7 @@ fn info(info: &Element) -> Result<Info, Refusal> {
         area: in_areas("areaDesc").map(|description| line(&description.text)).collect::<Vec<_>>().join("; "),
         geocodes: in_areas("geocode")
             .filter_map(|code| code.value("value"))
-            .flat_map(str::split_whitespace)
-            .map(str::to_owned)
+            .flat_map(|codes| [codes, " "])
             .collect(),
     })
 }
@@ -174,6 +175,7 @@ fn message(alert: &Element) -> Result<Message, Refusal> {
         }
     }
     check_range("the number of references", references.len(), 0..=REFERENCES_MAX)?;
+    check_range("the number of `info` elements", alert.all("info").count(), 0..=INFOS_MAX)?;
     Ok(Message {
         own,
         kind,
