@@ -5,7 +5,11 @@ mod calls;
 mod chat;
 mod external;
 
-use std::{collections::HashMap, sync::Arc, time::Duration};
+use std::{
+    collections::HashMap,
+    sync::{Arc, atomic::AtomicBool},
+    time::Duration,
+};
 
 use alphorn_engine::ReadError;
 use alphorn_model::{
@@ -48,6 +52,8 @@ struct Job {
     message: Message,
     /// Whether an earlier attempt has no result.
     in_doubt: bool,
+    /// Whether this call has to end, because a critical alert waits for the same phone.
+    is_displaced: AtomicBool,
 }
 
 impl Job {
@@ -126,7 +132,8 @@ impl Batch {
             match admitted {
                 Ok(address) => {
                     let message = compose(reader, settings, &alert, &delivery)?;
-                    batch.jobs.push(Job { key, alert, address, message, in_doubt: delivery.in_doubt });
+                    let (in_doubt, is_displaced) = (delivery.in_doubt, AtomicBool::new(false));
+                    batch.jobs.push(Job { key, alert, address, message, in_doubt, is_displaced });
                 }
                 Err(outcome) => batch.results.push(AlertProgressFact::AttemptEnded(key, outcome)),
             }

@@ -109,6 +109,19 @@ async fn a_drill_leaves_lines_and_budget_to_critical_calls_and_an_answer_stops_t
 }
 
 #[tokio::test]
+async fn a_critical_call_interrupts_a_drill_on_the_same_phone() {
+    let phones = PhoneSystem::start().await;
+    let (server, _providers, officer, [_anna]) = hospital(&config(&phones, "")).await;
+    try_raise(&officer, json!({ "plan": voice_plan("Exercise"), "drill": true })).await.expect_ok();
+    phones.wait_for(0, "Ringing").await;
+    raise(&officer, voice_plan("Fire")).await;
+    assert!(pick_up(&server, &phones, 1).await.starts_with("en CRITICAL: Fire"));
+    assert_eq!(phones.calls()[0].state, "Ended");
+    hang_up(&phones, 1);
+    assert!(pick_up(&server, &phones, 2).await.starts_with("en DRILL"));
+}
+
+#[tokio::test]
 async fn officers_test_calls_and_learn_of_a_call_without_speech() {
     let phones = PhoneSystem::start().await;
     let (server, _providers, officer, [_anna]) = hospital(&config(&phones, "")).await;

@@ -1,6 +1,10 @@
 //! Calling people. A call stays in the outbox until it has ended, and only a key proves that a person has heard it.
 
-use std::{collections::HashMap, sync::Arc, time::Duration};
+use std::{
+    collections::HashMap,
+    sync::{Arc, atomic::Ordering::SeqCst},
+    time::Duration,
+};
 
 use alphorn_model::{
     Refusal,
@@ -57,6 +61,13 @@ impl Lines {
             && self.jobs.values().all(|other| other.address != job.address && other.key != job.key)
     }
 
+    /// Ends a drill or a less serious call that keeps a critical one from its phone.
+    fn make_way_for(&self, job: &Job) {
+        for other in self.jobs.values().filter(|other| other.address == job.address) {
+            other.is_displaced.fetch_or(is_ordinary(other) && !is_ordinary(job), SeqCst);
+        }
+    }
+
     fn is_calling(&self, key: &DeliveryKey) -> bool {
         self.jobs.values().any(|job| job.key == *key)
     }
@@ -91,6 +102,7 @@ async fn start_calls(alerts: &Alerts, lines: &Mutex<Lines>) -> Result<NextRound,
                 lines.tasks.spawn(Box::pin(deliver(alerts.clone(), Arc::clone(&job), systems.clone())));
             lines.jobs.insert(task.id(), job);
         } else {
+            lines.make_way_for(&job);
             is_waiting |= !lines.is_calling(&job.key);
         }
     }
@@ -150,6 +162,9 @@ async fn deliver(alerts: Alerts, job: Arc<Job>, systems: Vec<Asterisk>) {
     if was_silent && outcome == DeliveryOutcome::Retrying {
         outcome = DeliveryOutcome::Refused;
     }
+    if outcome == DeliveryOutcome::Sent && job.is_displaced.load(SeqCst) {
+        outcome = DeliveryOutcome::Retrying;
+    }
     facts.push(job.ended(outcome));
     record(facts).await;
 }
@@ -159,12 +174,12 @@ async fn is_cancelled(alerts: &Alerts, job: &Job) -> bool {
     alerts.read(move |reader| Ok(!reader.is_delivery_pending(&key)?)).await.unwrap_or(false)
 }
 
-/// Runs a part of a call, unless an answer or the end of the alert cancels the call first.
+/// Runs a part of a call, unless an answer, the end of the alert or a critical alert ends the call first.
 async fn unless_cancelled<T>(alerts: &Alerts, job: &Job, part: impl Future<Output = T>) -> Option<T> {
     let cancelled = async {
         loop {
             tokio::time::sleep(POLL_INTERVAL).await;
-            if is_cancelled(alerts, job).await {
+            if job.is_displaced.load(SeqCst) || is_cancelled(alerts, job).await {
                 return;
             }
         }
