@@ -160,4 +160,58 @@ export const topics: readonly Topic[] = [
             },
         ],
     },
+    {
+        id: "alerts",
+        title: "Alarme",
+        intro: "Ein Alarm verlangt eine Antwort. Wer ihn gesendet hat, sieht, wer noch nicht geantwortet hat.",
+        sections: [
+            {
+                heading: "Auf einen Alarm antworten",
+                lines: [
+                    "Ein kritischer Alarm füllt den Bildschirm und ertönt auch bei «Nicht stören». Wählen Sie eine Antwort, auch wenn Sie nicht kommen können: Sonst werden Sie erinnert, und Ihre Stellvertretung wird womöglich alarmiert. «Ton aus» ist keine Antwort.",
+                    "Bis zum Ende des Alarms können Sie Ihre Antwort unter «Alarme», «Meine Alarme» ändern. Übungen beginnen mit dem Wort ÜBUNG.",
+                ],
+            },
+            {
+                heading: "Erreichbar sein",
+                lines: [
+                    "Alphorn ertönt nur, solange es geöffnet und Ihr Gerät nicht stummgeschaltet ist. Testen Sie unter «Alarme», «Meine Erreichbarkeit» den Ton und wählen Sie eine Stellvertretung. Wenn Ihre Organisation SMS sendet, tragen Sie dort auch Ihre Mobilnummer ein.",
+                    "Alarme und Antworten sind nicht Ende-zu-Ende-verschlüsselt.",
+                ],
+            },
+            {
+                heading: "Einen Alarm senden",
+                lines: [
+                    "Wenn Sie Alarme senden dürfen, wählen Sie «Neuer Alarm» und eine Vorlage. Halten Sie bei einem kritischen Alarm die Schaltfläche zwei Sekunden gedrückt.",
+                    "Beenden Sie den Alarm, wenn die Lage vorbei ist. Widerrufen Sie ihn, wenn er ein Irrtum war: Alle erfahren dann, dass er nicht mehr gilt.",
+                ],
+            },
+        ],
+    },
+    {
+        id: "approvals",
+        title: "Freigaben",
+        intro: "Ein Antrag, etwa für einen Einkauf, wird freigegeben, indem andere seinen Text auf ihren eigenen Geräten signieren.",
+        sections: [
+            {
+                heading: "Bevor Sie beginnen",
+                lines: [
+                    "Öffnen Sie «Freigaben», «Schlüssel» und zeigen Sie die Seite den Schlüsselverantwortlichen persönlich. Diese legen fest, wer beantragen und wer freigeben darf.",
+                ],
+            },
+            {
+                heading: "Beantragen und entscheiden",
+                lines: [
+                    "Wählen Sie «Freigabe beantragen», eine Regel und einen verschlüsselten Chat mit den Personen, die freigeben. Den Text können Sie danach nicht mehr ändern.",
+                    "Anträge an Sie stehen unter «Zu entscheiden». Lesen Sie den ganzen Text, bevor Sie signieren. Lehnt eine Person ab, ist der Antrag beendet.",
+                ],
+            },
+            {
+                heading: "Den Nachweis aufbewahren",
+                lines: [
+                    "Wählen Sie nach der Freigabe «Nachweis exportieren» und archivieren Sie die Datei. Damit kann die Revision ohne den Server prüfen, wer welchen Text freigegeben hat.",
+                ],
+            },
+        ],
+    },
 ];

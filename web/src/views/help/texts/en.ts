@@ -160,4 +160,58 @@ export const topics: readonly Topic[] = [
             },
         ],
     },
+    {
+        id: "alerts",
+        title: "Alerts",
+        intro: "An alert asks you for an answer, and the sender sees who has not answered yet.",
+        sections: [
+            {
+                heading: "Answer an alert",
+                lines: [
+                    "A critical alert fills the screen and sounds, also with “Do not disturb”. Select an answer, even if you can’t come: otherwise you are reminded, and your deputy may be alerted. “Silence” is not an answer.",
+                    "You can change your answer under “Alerts”, “My alerts” until the alert is over. Practice alerts start with the word DRILL.",
+                ],
+            },
+            {
+                heading: "Make sure you’re reached",
+                lines: [
+                    "Alphorn only sounds while it is open and your device is not muted. Under “Alerts”, “How I am reached”, test the sound and choose a deputy. If your organisation sends text messages, enter your mobile number there too.",
+                    "Alerts and answers are not end-to-end encrypted.",
+                ],
+            },
+            {
+                heading: "Send an alert",
+                lines: [
+                    "If you’re allowed to send alerts, select “New alert” and a template. For a critical alert, hold the button for two seconds.",
+                    "End the alert when it’s over. Withdraw it if it was a mistake: everyone is then asked to disregard it.",
+                ],
+            },
+        ],
+    },
+    {
+        id: "approvals",
+        title: "Approvals",
+        intro: "Colleagues approve a request, such as a purchase, by signing its text on their own devices.",
+        sections: [
+            {
+                heading: "Before you start",
+                lines: [
+                    "Open “Approvals”, “Keys”, and show the page to a key officer in person. Key officers decide who can ask and who approves.",
+                ],
+            },
+            {
+                heading: "Ask and decide",
+                lines: [
+                    "Select “Ask for approval”, a policy, and an encrypted chat that the approvers are in. You can’t change the text afterwards.",
+                    "Requests for you are under “Waiting for you”. Read the whole text before you sign. If one person declines, the request is over.",
+                ],
+            },
+            {
+                heading: "Keep the proof",
+                lines: [
+                    "When a request is approved, select “Export proof” and archive the file. With it, auditors can check who approved which text, without the server.",
+                ],
+            },
+        ],
+    },
 ];

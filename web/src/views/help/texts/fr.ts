@@ -160,4 +160,58 @@ export const topics: readonly Topic[] = [
             },
         ],
     },
+    {
+        id: "alerts",
+        title: "Alertes",
+        intro: "Une alerte vous demande une réponse. La personne qui l’envoie voit qui n’a pas encore répondu.",
+        sections: [
+            {
+                heading: "Répondre à une alerte",
+                lines: [
+                    "Une alerte critique remplit l’écran et sonne, même en mode « Ne pas déranger ». Choisissez une réponse, même si vous ne pouvez pas venir : sinon, vous recevez des rappels et la personne qui vous supplée peut être alertée. « Couper le son » n’est pas une réponse.",
+                    "Jusqu’à la fin de l’alerte, vous pouvez modifier votre réponse sous « Alertes », « Mes alertes ». Les exercices commencent par le mot EXERCICE.",
+                ],
+            },
+            {
+                heading: "Rester joignable",
+                lines: [
+                    "Alphorn ne sonne que s’il est ouvert et que votre appareil n’est pas en mode silencieux. Sous « Alertes », « Comment me joindre », testez le son et choisissez qui vous supplée. Si votre organisation envoie des SMS, indiquez-y aussi votre numéro de mobile.",
+                    "Les alertes et les réponses ne sont pas chiffrées de bout en bout.",
+                ],
+            },
+            {
+                heading: "Envoyer une alerte",
+                lines: [
+                    "Si vous avez le droit d’envoyer des alertes, choisissez « Nouvelle alerte », puis un modèle. Pour une alerte critique, maintenez le bouton enfoncé pendant deux secondes.",
+                    "Terminez l’alerte quand la situation est réglée. Annulez-la s’il s’agissait d’une erreur : tout le monde est alors prié de ne pas en tenir compte.",
+                ],
+            },
+        ],
+    },
+    {
+        id: "approvals",
+        title: "Validations",
+        intro: "Vos collègues valident une demande, par exemple un achat, en signant son texte sur leurs propres appareils.",
+        sections: [
+            {
+                heading: "Avant de commencer",
+                lines: [
+                    "Ouvrez « Validations », « Clés » et montrez la page en personne à un responsable des clés. Les responsables décident qui peut demander et qui valide.",
+                ],
+            },
+            {
+                heading: "Demander et décider",
+                lines: [
+                    "Choisissez « Demander une validation », une règle et une discussion chiffrée où se trouvent les personnes qui valident. Vous ne pourrez plus modifier le texte.",
+                    "Les demandes qui vous attendent sont sous « À traiter ». Lisez tout le texte avant de signer. Un seul refus met fin à la demande.",
+                ],
+            },
+            {
+                heading: "Conserver la preuve",
+                lines: [
+                    "Une fois la demande validée, choisissez « Exporter la preuve » et archivez le fichier. Il permet aux auditeurs de vérifier, sans le serveur, qui a validé quel texte.",
+                ],
+            },
+        ],
+    },
 ];

@@ -157,4 +157,58 @@ export const topics: readonly Topic[] = [
             },
         ],
     },
+    {
+        id: "alerts",
+        title: "Allarmi",
+        intro: "Un allarme ti chiede una risposta. Chi lo invia vede chi non ha ancora risposto.",
+        sections: [
+            {
+                heading: "Rispondere a un allarme",
+                lines: [
+                    "Un allarme critico riempie lo schermo e suona, anche con «Non disturbare» attivo. Scegli una risposta, anche se non puoi venire: altrimenti ricevi dei solleciti e può essere allertato il tuo sostituto. «Silenzia» non è una risposta.",
+                    "Finché l’allarme è in corso, puoi cambiare la risposta in «Allarmi», «I miei allarmi». Le esercitazioni iniziano con la parola ESERCITAZIONE.",
+                ],
+            },
+            {
+                heading: "Restare raggiungibili",
+                lines: [
+                    "Alphorn suona solo se è aperto e il dispositivo non è silenziato. In «Allarmi», «I miei recapiti» prova il suono e scegli un sostituto. Se la tua organizzazione invia SMS, inserisci lì anche il tuo numero di cellulare.",
+                    "Gli allarmi e le risposte non sono cifrati end-to-end.",
+                ],
+            },
+            {
+                heading: "Inviare un allarme",
+                lines: [
+                    "Se puoi inviare allarmi, seleziona «Nuovo allarme» e un modello. Per un allarme critico, tieni premuto il pulsante per due secondi.",
+                    "Termina l’allarme quando la situazione è risolta. Revocalo se è stato un errore: a tutti viene chiesto di ignorarlo.",
+                ],
+            },
+        ],
+    },
+    {
+        id: "approvals",
+        title: "Firme",
+        intro: "I colleghi approvano una richiesta, per esempio un acquisto, firmandone il testo sui propri dispositivi.",
+        sections: [
+            {
+                heading: "Prima di iniziare",
+                lines: [
+                    "Apri «Firme», «Chiavi» e mostra la pagina di persona a un responsabile delle chiavi. I responsabili decidono chi può chiedere e chi approva.",
+                ],
+            },
+            {
+                heading: "Chiedere e decidere",
+                lines: [
+                    "Seleziona «Chiedi approvazione», una regola e una chat cifrata con le persone che approvano. Dopo non potrai più modificare il testo.",
+                    "Le richieste per te sono in «Da decidere». Leggi tutto il testo prima di firmare. Basta un rifiuto per chiudere la richiesta.",
+                ],
+            },
+            {
+                heading: "Conservare la prova",
+                lines: [
+                    "Quando la richiesta è approvata, seleziona «Esporta la prova» e archivia il file. Permette ai revisori di verificare, senza il server, chi ha approvato quale testo.",
+                ],
+            },
+        ],
+    },
 ];
