@@ -84,7 +84,12 @@ function PageLink({ entry, current }: { entry: Entry; current: boolean }) {
                     <span className="badge" aria-hidden="true">
                         {entry.badge > 99 ? "99+" : entry.badge}
                     </span>
-                    <span className="sr">, {t("shell.unread", { count: entry.badge })}</span>
+                    <span className="sr">
+                        ,{" "}
+                        {entry.page === "chats"
+                            ? t("shell.unread", { count: entry.badge })
+                            : t("shell.pending", { number: entry.badge })}
+                    </span>
                 </>
             ) : null}
         </Link>
