@@ -118,3 +118,6 @@ export function hue(id: string): number {
     }
     return 15 + 30 * (hash % 12);
 }
+
+/** The account that sends alerts. Its messages state their severity themselves, and it takes no calls. */
+export const isAlertService = (userId: string | null | undefined): boolean => !!userId?.startsWith("@_alerts:");

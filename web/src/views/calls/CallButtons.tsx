@@ -1,6 +1,7 @@
 /** The buttons in the header of a room that start its call, or join it. */
 import { Phone, Video } from "lucide-react";
 import { callsAvailable } from "../../client/calls/availability.ts";
+import { isAlertService } from "../../model/names.ts";
 import type { RoomSummary } from "../../model/roomSummary.ts";
 import { Button, IconButton } from "../../design/Button.tsx";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
@@ -28,7 +29,7 @@ export default function CallButtons({ room }: { room: RoomSummary }) {
             </Button>
         );
     }
-    if (!available) return null;
+    if (!available || isAlertService(room.person)) return null;
     if (count > 0) {
         const label = t("calls.joinCount", { count });
         return (

@@ -1,6 +1,7 @@
 /** A message with avatar, time and delivery status. */
 import { memo, useRef, useState, type KeyboardEvent, type PointerEvent } from "react";
 import type { Timeline } from "../../client/timeline/timeline.ts";
+import { isAlertService } from "../../model/names.ts";
 import { clockTime, exactTime } from "../../model/time.ts";
 import type { MessageItem } from "../../model/timeline.ts";
 import { Name } from "../../design/Name.tsx";
@@ -164,7 +165,7 @@ export const Message = memo(function Message({ item, first, last, timeline, hit 
                     </header>
                 )}
                 {item.replyTo && <Quote eventId={item.replyTo} timeline={timeline} />}
-                {item.priority === "urgent" && <UrgencyMark urgency="urgent" />}
+                {item.priority === "urgent" && !isAlertService(item.sender.id) && <UrgencyMark urgency="urgent" />}
                 {item.priority === "critical" ? (
                     <CriticalCard item={item} timeline={timeline}>
                         <MessageBody item={item} timeline={timeline} />
