@@ -179,12 +179,25 @@ async function scene({ server, browser }) {
     await button(desk.getByRole("dialog"), "Withdraw").click();
     await phone.getByRole("alertdialog").waitFor({ state: "detached" });
     await phone.getByText("DRILL - WITHDRAWN").first().waitFor();
+    const withdrawal = phone.getByRole("region", { name: "Widerrufen" });
+    await withdrawal.getByText("Code team: Lobby").waitFor();
+    await look(phone, "alerts-withdrawn");
+    await button(withdrawal, "Verstanden").click();
+    await withdrawal.waitFor({ state: "detached" });
+    assert.equal(await desk.getByText("+ 2 minutes").count(), 0);
     await until("the withdrawal by SMS", () => texts.some((text) => text.startsWith("DRILL - WITHDRAWN")));
 
     await open(desk, "Wall display");
     await figure(desk, "answered", 3);
     await look(desk, "alerts-wall");
     await answerUrgent(await server.admin(mirjam), phone);
+
+    // The chat of the alert service does not call critical alerts urgent, and nobody would pick up a call there.
+    await phone.getByRole("link", { name: /Lift 2/ }).click();
+    await phone.locator('.msg:has-text("CRITICAL")').first().waitFor();
+    await look(phone, "alerts-chat");
+    assert.equal(await phone.locator(".msg").getByText("Dringend", { exact: true }).count(), 0);
+    assert.equal(await phone.getByRole("button", { name: "Anrufen" }).count(), 0);
 }
 
 export const tests = {

@@ -125,6 +125,8 @@ async function warningAsCheckIn(desk, phone) {
     await desk.getByRole("link", { name: "Warnings wait for a decision" }).waitFor();
     await look(desk, "warnings");
     await press(desk, "Send as alert");
+    await desk.getByRole("dialog").getByText("Critical", { exact: true }).waitFor();
+    await look(desk, "warning-release");
     await submit(desk, "Send as alert");
     await answer(phone, "Need help");
     await desk.getByRole("alertdialog").getByText("Anna Meier").waitFor();

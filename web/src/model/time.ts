@@ -67,6 +67,11 @@ export function exactTime(atMs: number, language: string): string {
     return format(language, "exact", { dateStyle: "full", timeStyle: "medium" }).format(atMs);
 }
 
+/** For example "12 Nov 2026, 14:02:10", for records. */
+export function dateAndTime(atMs: number, language: string): string {
+    return format(language, "record", { dateStyle: "medium", timeStyle: "medium" }).format(atMs);
+}
+
 /** The value of a `datetime-local` field, in the time zone of this device. */
 export function toLocalInput(atMs: number): string {
     const date = new Date(atMs);

@@ -3,7 +3,7 @@ import { GraduationCap, Info, OctagonAlert, TriangleAlert } from "lucide-react";
 import type { ReactNode } from "react";
 import type { Schemas, Summary } from "../../client/alerts/api.ts";
 import { Name } from "../../design/Name.tsx";
-import { exactTime } from "../../model/time.ts";
+import { dateAndTime } from "../../model/time.ts";
 import { Trans } from "../Trans.tsx";
 import { useTranslation, useLanguage } from "../useTranslation.ts";
 import { SEVERITY_LABELS, ENDING_LABELS } from "./labels.ts";
@@ -63,7 +63,7 @@ export function SentBy({ alert, deputyOf }: { alert: Summary; deputyOf?: Schemas
     const language = useLanguage();
     return (
         <p className="sm">
-            <Name of={alert.sender.name} /> · {exactTime(alert.raised_at, language)}
+            <Name of={alert.sender.name} /> · {dateAndTime(alert.raised_at, language)}
             {alert.journaled && ` · ${t("alerts.journaled")}`}
             {deputyOf && (
                 <>
@@ -82,7 +82,7 @@ export function AlertState({ alert: { closure, filled } }: { alert: Summary }) {
     if (!closure) return filled && <p className="al-note ok">{t("alerts.filled")}</p>;
     return (
         <p className="al-note offline">
-            <b>{t(ENDING_LABELS[closure.ending])}</b> · {exactTime(closure.at, language)}
+            <b>{t(ENDING_LABELS[closure.ending])}</b> · {dateAndTime(closure.at, language)}
             {closure.note && (
                 <>
                     {" "}

@@ -1,6 +1,6 @@
 /**
  * Critical alerts fill the window, above everything else and regardless of quiet hours, until they are answered.
- * Urgent ones are a card above the page.
+ * Urgent ones are a card above the page, and so are withdrawals.
  */
 import { VolumeX } from "lucide-react";
 import { useEffect, useRef, useState, type KeyboardEvent } from "react";
@@ -18,6 +18,7 @@ import { alertBadge } from "./alertBadge.ts";
 import { startSiren } from "./siren.ts";
 import { useInboxStore, useInbox, useAlertAction, useSeen } from "./useAlerts.ts";
 import { usePollingInOutage } from "./useOutage.ts";
+import { Withdrawal, useWithdrawal } from "./Withdrawal.tsx";
 import "./alertCard.css";
 
 /** A click or key that was meant for the page below must not answer. */
@@ -35,6 +36,7 @@ export default function AlertLayer() {
     const waiting = inbox && !isWallDisplay ? inbox.entries.filter(needsAnswer) : [];
     const [postponed, setPostponed] = useState<readonly string[]>([]);
     const [silenced, setSilenced] = useState<readonly string[]>([]);
+    const withdrawal = useWithdrawal();
     const critical = waiting
         .filter((entry) => entry.alert.severity === "critical" && !postponed.includes(roundOf(entry)))
         .sort((one, other) => Number(one.alert.drill) - Number(other.alert.drill));
@@ -48,7 +50,9 @@ export default function AlertLayer() {
             (entry) => entry.alert.severity === "urgent" && !postponed.includes(roundOf(entry)),
         );
         // The pages of alerts lead to the inbox, and must stay free for those who send and manage.
-        if (!urgent || route.page === "alerts") return null;
+        if (route.page === "alerts") return null;
+        if (!urgent)
+            return withdrawal && createPortal(<Withdrawal key={withdrawal.alert.id} {...withdrawal} />, document.body);
         const postpone = () => setPostponed([...postponed, roundOf(urgent)]);
         return createPortal(<UrgentAlert key={urgent.alert.id} entry={urgent} onPostpone={postpone} />, document.body);
     }

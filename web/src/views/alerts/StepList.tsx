@@ -11,10 +11,13 @@ export function StepList({
     steps,
     officer,
     takenAt = [],
+    isOver = false,
 }: {
     steps: Step[];
     officer: ReactNode;
     takenAt?: (number | null)[];
+    /** Leaves out the steps that will not be taken any more. */
+    isOver?: boolean;
 }) {
     const t = useTranslation();
     const language = useLanguage();
@@ -34,23 +37,37 @@ export function StepList({
         ]
             .filter(Boolean)
             .join(" · ");
+    const isShown = (at: number): boolean => !isOver || !!takenAt[at];
     return (
         <dl className="kv">
-            {[...steps.entries()].map(([at, step]) => (
-                <Fragment key={at}>
-                    <dt>{when(at)}</dt>
-                    <dd>{what(step, at)}</dd>
-                </Fragment>
-            ))}
-            <dt>{when(steps.length)}</dt>
-            <dd>
-                <Trans of="alerts.notifyOfficer" name={officer} />
-            </dd>
+            {[...steps.entries()]
+                .filter(([at]) => isShown(at))
+                .map(([at, step]) => (
+                    <Fragment key={at}>
+                        <dt>{when(at)}</dt>
+                        <dd>{what(step, at)}</dd>
+                    </Fragment>
+                ))}
+            {isShown(steps.length) && (
+                <>
+                    <dt>{when(steps.length)}</dt>
+                    <dd>
+                        <Trans of="alerts.notifyOfficer" name={officer} />
+                    </dd>
+                </>
+            )}
         </dl>
     );
 }
 
 export function TakenSteps({ board }: { board: Board }) {
     const takenAt = [...board.steps.map((_, at) => board.steps_at[at] ?? null), board.reported_at];
-    return <StepList steps={board.steps} officer={<Name of={board.duty_officer.name} />} takenAt={takenAt} />;
+    return (
+        <StepList
+            steps={board.steps}
+            officer={<Name of={board.duty_officer.name} />}
+            takenAt={takenAt}
+            isOver={!!board.alert.closure}
+        />
+    );
 }

@@ -3,6 +3,7 @@ import { useEffect, useState } from "react";
 import type { Schemas, Board } from "../../../client/alerts/api.ts";
 import { Name } from "../../../design/Name.tsx";
 import type { TranslationKey } from "../../../i18n/i18n.ts";
+import { clockTime } from "../../../model/time.ts";
 import { Trans } from "../../Trans.tsx";
 import { useTranslation, useLanguage } from "../../useTranslation.ts";
 import { useIsOutage } from "../useOutage.ts";
@@ -152,21 +153,29 @@ export function Departments({ departments }: { departments: Board["departments"]
 /** Reached and answered over time, with a line for each step. */
 export function Curve({ board: { alert, curve, totals, steps_at, now } }: { board: Board }) {
     const t = useTranslation();
-    const seconds = Math.max(1, ((alert.closure?.at ?? now) - alert.raised_at) / 1_000);
+    const language = useLanguage();
+    const end = alert.closure?.at ?? now;
+    const seconds = Math.max(1, (end - alert.raised_at) / 1_000);
     const line = (of: "reached" | "answered"): string =>
         `M0 0${curve.map((point) => `H${(100 * point.seconds) / seconds}V${(-100 * point[of]) / totals.recipients}`).join("")}H100`;
     const steps = steps_at.map((at) => `M${(at - alert.raised_at) / 10 / seconds} 0V-100`).join("");
     return (
-        <svg
-            className="al-curve"
-            viewBox="0 -101 100 102"
-            preserveAspectRatio="none"
-            role="img"
-            aria-label={t("alerts.curve")}
-        >
-            <path className="al-reached" d={`${line("reached")}V0`} />
-            <path className="al-answered" d={`${line("answered")}V0`} />
-            <path d={`M0 0H100M0 -100H100${steps}`} />
-        </svg>
+        <div>
+            <svg
+                className="al-curve"
+                viewBox="0 -101 100 102"
+                preserveAspectRatio="none"
+                role="img"
+                aria-label={t("alerts.curve")}
+            >
+                <path className="al-reached" d={`${line("reached")}V0`} />
+                <path className="al-answered" d={`${line("answered")}V0`} />
+                <path d={`M0 0H100M0 -100H100${steps}`} />
+            </svg>
+            <p className="row sm muted">
+                <span>{clockTime(alert.raised_at, language)}</span>
+                <span className="end">{clockTime(end, language)}</span>
+            </p>
+        </div>
     );
 }

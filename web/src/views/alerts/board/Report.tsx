@@ -3,7 +3,7 @@ import { useEffect, useState } from "react";
 import { createPortal } from "react-dom";
 import type { Board, Recipient, AlertsApi } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
-import { exactTime } from "../../../model/time.ts";
+import { dateAndTime } from "../../../model/time.ts";
 import { ErrorText } from "../../ErrorLine.tsx";
 import { saveFile } from "../../admin/import/saveFile.ts";
 import { useTranslation, useLanguage } from "../../useTranslation.ts";
@@ -64,7 +64,7 @@ function PrintedReport({ board, recipients, at }: Report) {
     return (
         <div className="al-report" data-theme="light">
             <p>
-                {t("alerts.reportAsOf", { time: exactTime(board.now, language) })} ·{" "}
+                {t("alerts.reportAsOf", { time: dateAndTime(board.now, language) })} ·{" "}
                 {t(SEVERITY_LABELS[board.alert.severity])} · {board.alert.id}
             </p>
             <h1>

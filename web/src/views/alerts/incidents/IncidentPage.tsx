@@ -4,7 +4,7 @@ import type { AlertsApi, Schemas } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
 import { Name } from "../../../design/Name.tsx";
 import type { TranslationKey } from "../../../i18n/i18n.ts";
-import { exactTime } from "../../../model/time.ts";
+import { dateAndTime } from "../../../model/time.ts";
 import { useClient } from "../../ClientContext.ts";
 import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { Link } from "../../Link.tsx";
@@ -54,7 +54,7 @@ export function IncidentPage({ id }: { id: string }) {
             title={incident.drill ? `${t("alerts.drillMark")} · ${incident.title}` : incident.title}
             subtitle={
                 <p className="sm muted">
-                    <Name of={incident.opened_by.name} /> · {exactTime(incident.opened_at, language)}
+                    <Name of={incident.opened_by.name} /> · {dateAndTime(incident.opened_at, language)}
                 </p>
             }
             actions={
@@ -72,7 +72,7 @@ export function IncidentPage({ id }: { id: string }) {
             {due ? (
                 <div className={`al-note al-form ${overdue ? "critical" : "info"}`}>
                     <b role="status">
-                        {t(overdue ? "incidents.overdue" : "incidents.due", { time: exactTime(due, language) })}
+                        {t(overdue ? "incidents.overdue" : "incidents.due", { time: dateAndTime(due, language) })}
                     </b>
                     {details.right !== "read" && (
                         <div className="row">
@@ -108,7 +108,7 @@ function Entry({ at, kind, text, person, by }: Schemas["TimelineEntry"]) {
     return (
         <div>
             <p className="sm muted">
-                <b>{t(KIND_LABELS[kind])}</b> · {exactTime(at, language)}
+                <b>{t(KIND_LABELS[kind])}</b> · {dateAndTime(at, language)}
                 {by && " · "}
                 {by && <Name of={by.name} />}
             </p>

@@ -3,7 +3,7 @@ import { useState } from "react";
 import type { AlertsApi, Schemas } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
 import { Field } from "../../../design/Field.tsx";
-import { exactTime } from "../../../model/time.ts";
+import { dateAndTime } from "../../../model/time.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { Link } from "../../Link.tsx";
 import { router } from "../../router.ts";
@@ -45,7 +45,7 @@ function IncidentList({ closed }: { closed: boolean }) {
                     <span className="grow">
                         <b dir="auto">{drill ? `${t("alerts.drillMark")} · ${title}` : title}</b>
                         <br />
-                        <span className="sm muted">{exactTime(opened_at, language)}</span>
+                        <span className="sm muted">{dateAndTime(opened_at, language)}</span>
                     </span>
                 </Link>
             ))}

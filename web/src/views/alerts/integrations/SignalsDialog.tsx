@@ -1,7 +1,7 @@
 /** What a source has reported. */
 import type { AlertsApi, Schemas } from "../../../client/alerts/api.ts";
 import { Dialog } from "../../../design/Dialog.tsx";
-import { exactTime } from "../../../model/time.ts";
+import { dateAndTime } from "../../../model/time.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { useResource } from "../useAlerts.ts";
@@ -27,7 +27,7 @@ export function SignalsDialog({ title, load, onClose }: Props) {
                     <b>{signal.title}</b>
                     <p className="sm al-lines">{signal.text}</p>
                     <p className="sm">
-                        {exactTime(at, language)} · {t(active ? "alerts.open" : "alerts.ended")}
+                        {dateAndTime(at, language)} · {t(active ? "alerts.open" : "alerts.ended")}
                     </p>
                 </div>
             ))}

@@ -2,7 +2,7 @@
 import { useState } from "react";
 import type { Schemas } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
-import { exactTime } from "../../../model/time.ts";
+import { dateAndTime } from "../../../model/time.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { SecretField } from "../SecretField.tsx";
@@ -79,7 +79,7 @@ function SourceCard({
                 <p className="sm">
                     <span className="mono">{id}</span> · {t(FORMAT_LABELS[source.format])} ·{" "}
                     {called_at
-                        ? t("onCall.lastCall", { time: exactTime(called_at, language) })
+                        ? t("onCall.lastCall", { time: dateAndTime(called_at, language) })
                         : t("onCall.neverCalled")}
                 </p>
             </div>

@@ -4,7 +4,7 @@ import type { AlertsApi, Schemas } from "../../../client/alerts/api.ts";
 import { unusedId } from "../../../client/alerts/plans.ts";
 import { Button } from "../../../design/Button.tsx";
 import { Field } from "../../../design/Field.tsx";
-import { exactTime } from "../../../model/time.ts";
+import { dateAndTime } from "../../../model/time.ts";
 import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { SecretField } from "../SecretField.tsx";
@@ -84,7 +84,7 @@ function WebhookCard({ status, onEdit }: { status: Status; onEdit?: () => void }
                 )}
                 {attempted_at && (
                     <p className="sm">
-                        {exactTime(attempted_at, language)} · {t("onCall.webhookFigures", { waiting, expired })}
+                        {dateAndTime(attempted_at, language)} · {t("onCall.webhookFigures", { waiting, expired })}
                     </p>
                 )}
             </div>

@@ -1,7 +1,7 @@
 /** Whether alerts can reach people: the health and budgets of providers, and who cannot be reached. */
 import type { Schemas } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
-import { exactTime } from "../../../model/time.ts";
+import { dateAndTime } from "../../../model/time.ts";
 import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { useTranslation, useLanguage } from "../../useTranslation.ts";
 import { AlertPage } from "../AlertPage.tsx";
@@ -63,7 +63,7 @@ function ChannelCard({ status: { channel, providers, ...figures } }: { status: S
                     )}
                     {checked_at && (
                         <p className="sm">
-                            {exactTime(checked_at, language)} · {t("alerts.providerFigures", { sent, failed })}
+                            {dateAndTime(checked_at, language)} · {t("alerts.providerFigures", { sent, failed })}
                         </p>
                     )}
                 </div>

@@ -93,7 +93,11 @@ function TemplateEditor({ id, initial }: { id?: string; initial: Plan }) {
             <div className="al-form al-send">
                 <AlertHead of={{ ...plan, title: plan.title || "…", drill: false }} />
                 <p className="hint">{t("alerts.blanksHint", { example: `{${t("alerts.place")}}` })}</p>
-                <Reach preview={preview} />
+                {audience.audience.length === 0 ? (
+                    <p className="al-note info">{t("alerts.needsRecipients")}</p>
+                ) : (
+                    <Reach preview={preview} />
+                )}
                 {action.error && <ErrorText text={action.error} />}
                 <Button
                     type="submit"

@@ -48,6 +48,14 @@ export function CapSources() {
                     aria-label={source.name}
                 >
                     <b>{source.name}</b>
+                    <dl className="kv">
+                        <dt>{t("onCall.template")}</dt>
+                        <dd>{source.template}</dd>
+                        <dt>{t("incidents.automatic")}</dt>
+                        <dd>
+                            {t(source.automatic_from ? CAP_SEVERITY_LABELS[source.automatic_from] : "incidents.never")}
+                        </dd>
+                    </dl>
                     {reason && <p>{t("incidents.feedFails", { reason })}</p>}
                     {can_edit && (
                         <div className="row wrap">
@@ -108,7 +116,7 @@ function SourceDialog({ id, initial, onAddress, onClose }: Props) {
                 options={templates?.map((one) => [one.id, one.plan.title] as const) ?? []}
                 onChange={(chosen) => set({ template: chosen })}
             />
-            {templates?.length === 0 && <p className="hint">{t("alerts.noTemplates")}</p>}
+            <p className="hint">{t(templates?.length === 0 ? "alerts.noTemplates" : "incidents.sourceTemplateHint")}</p>
             <ReceptionFields source={source} set={set} />
             {id && <Checkbox label={t("onCall.renewToken")} checked={renew} onChange={setRenew} />}
         </FormDialog>

@@ -1,11 +1,13 @@
 /** Warnings of authorities: those that wait for an officer, their sources, and earlier ones. */
 import { useState } from "react";
 import type { Schemas } from "../../../client/alerts/api.ts";
+import { blanksOf, fillBlanks } from "../../../client/alerts/plans.ts";
 import { Button } from "../../../design/Button.tsx";
-import { exactTime } from "../../../model/time.ts";
+import { dateAndTime } from "../../../model/time.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { Link } from "../../Link.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
+import { AlertHead } from "../AlertCard.tsx";
 import { AlertPage } from "../AlertPage.tsx";
 import { AudienceField } from "../compose/AudienceField.tsx";
 import { ConfirmButton } from "../controls.tsx";
@@ -77,7 +79,7 @@ function WarningCard({ warning }: { warning: Schemas["Warning"] }) {
                 </b>
                 <p className="sm al-text">{facts.filter(Boolean).join(" · ")}</p>
                 <p className="sm">
-                    {exactTime(warning.sent_at, language)} – {exactTime(warning.expires_at, language)}
+                    {dateAndTime(warning.sent_at, language)} – {dateAndTime(warning.expires_at, language)}
                 </p>
             </div>
             {waits && (
@@ -92,8 +94,7 @@ function WarningCard({ warning }: { warning: Schemas["Warning"] }) {
                         label={t(warning.drill ? "incidents.startDrill" : "incidents.release")}
                         submit={(api) => api.decideWarning(warning.id, true)}
                     >
-                        <b>{title}</b>
-                        <Audience source={warning.source} />
+                        <Preview warning={warning} />
                     </ConfirmButton>
                     <ConfirmButton
                         label={t("incidents.dismiss")}
@@ -107,20 +108,22 @@ function WarningCard({ warning }: { warning: Schemas["Warning"] }) {
     );
 }
 
-/** Whom the alerts of a source reach first. */
-function Audience({ source }: { source: string }) {
+/** The alert that a warning becomes. The template of its source decides how serious it is, and whom it reaches. */
+function Preview({ warning }: { warning: Schemas["Warning"] }) {
     const t = useTranslation();
     const choices = useResource("choices", (api) => api.choices()).value;
-    const { value: audience } = useResource(source, async (api) => {
-        const template = (await api.capSources()).sources.find(({ id }) => id === source)?.source.template;
-        return (await api.templates()).templates.find(({ id }) => id === template)?.plan.steps[0]?.audience;
+    const { value: plan } = useResource(warning.source, async (api) => {
+        const template = (await api.capSources()).sources.find(({ id }) => id === warning.source)?.source.template;
+        return (await api.templates()).templates.find(({ id }) => id === template)?.plan;
     });
+    if (!plan) return <b>{warning.title}</b>;
+    const filled = fillBlanks(plan, new Map(blanksOf(plan).map((name) => [name, warning.title])));
+    const text = [warning.area, warning.text, filled.text].filter(Boolean).join("\n");
     return (
-        audience && (
-            <>
-                <span className="lab">{t("alerts.toWhom")}</span>
-                <AudienceField audience={audience} choices={choices} />
-            </>
-        )
+        <>
+            <AlertHead of={{ severity: plan.severity, drill: warning.drill, title: warning.title, text }} />
+            <span className="lab">{t("alerts.toWhom")}</span>
+            <AudienceField audience={plan.steps[0]!.audience} choices={choices} />
+        </>
     );
 }
