@@ -112,7 +112,7 @@ async function createPolicy({ rita, anna, ben }, tokenHash) {
     await open(page, "Policies");
     await open(page, "New policy");
     await field(page, "Name").fill("Payments");
-    await field(page, "Identifier").fill("payments");
+    assert.equal(await field(page, "Identifier").inputValue(), "payments");
     await field(page, "Name of the group").fill("Accounting");
     for (const person of [rita, ben]) await choose(page, "Add approver", person);
     await field(page, "Approvals needed").selectOption("1");

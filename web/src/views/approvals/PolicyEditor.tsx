@@ -1,5 +1,6 @@
 /** The form for the next version of a policy. */
 import { useState } from "react";
+import { unusedId } from "../../client/alerts/plans.ts";
 import { OFFICERS, approversOf, decode, encode, type Policy, type Schemas } from "../../client/approvals/statements.ts";
 import { Button } from "../../design/Button.tsx";
 import { Field } from "../../design/Field.tsx";
@@ -105,6 +106,9 @@ export function PolicyEditor({ setup, id }: { setup: Schemas["Setup"]; id?: stri
 
 function Basics({ policy, change }: PartProps) {
     const t = useTranslation();
+    // The id of a new policy follows its name, until somebody edits it.
+    const followsName = policy.version === 0 && policy.id === unusedId(policy.name, [], "");
+    const rename = (name: string): void => change({ name, id: followsName ? unusedId(name, [], "") : policy.id });
     return (
         <>
             <Field
@@ -112,7 +116,7 @@ function Basics({ policy, change }: PartProps) {
                 required
                 maxLength={60}
                 value={policy.name}
-                onChange={(event) => change({ name: event.target.value })}
+                onChange={(event) => rename(event.target.value)}
             />
             <Field
                 label={t("approvals.id")}

@@ -5,7 +5,7 @@ import { Button } from "../../design/Button.tsx";
 import { EmptyState } from "../../design/Empty.tsx";
 import { Field } from "../../design/Field.tsx";
 import { Name } from "../../design/Name.tsx";
-import { exactTime } from "../../model/time.ts";
+import { dateAndTime } from "../../model/time.ts";
 import { Checkbox, ConfirmButton } from "../alerts/controls.tsx";
 import { useClient } from "../ClientContext.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
@@ -43,6 +43,9 @@ export function RequestPage({ id }: { id: string }) {
                         <SignedText content={view.content} />
                     </div>
                     <Actions view={view} />
+                    {view.details.state === "approved" && typeof view.content !== "string" && (
+                        <p className="hint">{t("approvals.exportHint")}</p>
+                    )}
                     <Facts view={view} />
                 </div>
                 <Signatures view={view} />
@@ -62,14 +65,14 @@ function Facts({ view: { request, policy } }: { view: RequestView }) {
             </dd>
             <dt>{t("approvals.request")}</dt>
             <dd>
-                {request.id} · {exactTime(request.created_at, language)}
+                {request.id} · {dateAndTime(request.created_at, language)}
             </dd>
             <dt>{t("approvals.policy")}</dt>
             <dd>
                 <Name of={policy.name} /> · {t("approvals.version", { version: policy.version })}
             </dd>
             <dt>{t("approvals.deadline")}</dt>
-            <dd>{exactTime(request.expires_at, language)}</dd>
+            <dd>{dateAndTime(request.expires_at, language)}</dd>
             <dt>{t("approvals.fingerprint")}</dt>
             <dd>
                 <Fingerprint of={request.text_sha256} />
@@ -89,7 +92,7 @@ function Signatures({ view: { policy, request, decisions, turn } }: { view: Requ
                 {decision && (
                     <p className="sm">
                         <StateTag state={decision.approves ? "approved" : "declined"} myTurn={false} />{" "}
-                        {exactTime(decision.signed_at, language)}
+                        {dateAndTime(decision.signed_at, language)}
                     </p>
                 )}
                 {decision?.reason && <p className="ap-text">{decision.reason}</p>}
