@@ -69,6 +69,13 @@ async fn only_two_other_approvers_with_verified_devices_approve() {
     tablet.approve(&request).await.expect_ok();
     tablet.approve(&request).await.expect_ok();
     assert_refused(&anna.approve(&request).await, 400, "twice");
+    // With these signatures, Ben could complete the proof alone, whatever becomes of the request.
+    for (person, is_withheld) in [(ben, true), (rita, true), (&bank.auditor, false)] {
+        let proof = &person.user.get(&path(&request)).await.expect_ok()["proof"];
+        for jws in [&proof["request"], &proof["decisions"][0]] {
+            assert_eq!(jws["signatures"][0]["signature"] == "", is_withheld);
+        }
+    }
     tablet.user.post("/_matrix/client/v3/logout", json!({})).await.expect_ok();
     ben.approve(&request).await.expect_ok();
     cleo.decide(&request, &cleo.refusal(&request)).await.expect_status(409);
@@ -99,6 +106,8 @@ async fn changing_who_approves_needs_two_officers() {
         olga.propose("pay", &next).await.expect_ok();
     }
     admin.propose("pay", &next).await.expect_status(403);
+    let setup = otto.user.get(&format!("{API}/documents")).await.expect_ok();
+    assert_eq!(setup["documents"][1]["proposal"]["signatures"][0]["signature"], "");
     Person { master: new_key(), ..otto.clone() }.propose("pay", &next).await.expect_status(400);
     otto.propose("pay", &with(&next, "/name", "Other")).await.expect_status(409);
     assert_eq!(payload(&order(&bank, "1").await.expect_ok()["proof"]["policy"]), bank.policy);
@@ -115,7 +124,10 @@ async fn changing_who_approves_needs_two_officers() {
     assert_refused(&ben.approve(&request).await, 400, "approve first");
     anna.approve(&request).await.expect_ok();
     assert_eq!(ben.count("inbox").await, 1);
-    ben.decide(&request, &ben.approval(&request, &[&anna.approval(&request, &[])])).await.expect_ok();
+    let approval = ben.approval(&request, &[&anna.approval(&request, &[])]);
+    let details = ben.user.get(&path(&request)).await.expect_ok();
+    assert_eq!(details["after_sha256"], payload(&approval)["after_sha256"]);
+    ben.decide(&request, &approval).await.expect_ok();
     bank.assert_valid(&server, &result(&bank, "2").await["proof"]);
 
     bank.enact("officers", &list).await;
@@ -167,7 +179,9 @@ async fn a_payment_system_asks_once_and_waits_for_the_result() {
     for (state, request) in
         [("expired", ordered(&bank, "expired").await), ("declined", declined), ("withdrawn", withdrawn)]
     {
-        assert_eq!(result(&bank, state).await["state"], state);
+        let details = result(&bank, state).await;
+        assert_eq!(details["state"], state);
+        assert!(!details["proof"]["decisions"].to_string().contains("header"));
         assert_refused(&ben.approve(&request).await, 409, "no longer open");
     }
     assert_eq!(ben.count("inbox").await, 0);

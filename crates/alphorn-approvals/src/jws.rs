@@ -107,6 +107,14 @@ pub(crate) fn only_signature(jws: &Jws) -> Result<&Signature, Flaw> {
     }
 }
 
+/// Leaves only who has signed what. Whoever gets the signatures of an unfinished request or proposal can add the missing
+/// one elsewhere and with any time, also after the request was declined or the proposal was discarded.
+pub(crate) fn withhold_signatures(jws: &mut Jws) {
+    for signature in &mut jws.signatures {
+        (signature.signature, signature.header) = (String::new(), None);
+    }
+}
+
 /// Checks a signature, and returns who made it. Devices sign requests and decisions, and identity keys sign the rest.
 pub(crate) fn check_signature<'a>(
     payload: &str,
@@ -114,6 +122,10 @@ pub(crate) fn check_signature<'a>(
     purpose: Purpose,
     identity_key: impl FnOnce(&str) -> Result<&'a str, Flaw>,
 ) -> Result<String, Flaw> {
+    ensure(
+        !signature.signature.is_empty(),
+        "a signature is empty, as in all requests that are not approved",
+    )?;
     ensure(signature.protected.len() <= HEADER_BYTES_MAX, "the header of a signature is too long")?;
     let Header { alg, typ, kid } = decode(&signature.protected)?;
     ensure(alg == "Ed25519" && typ == purpose.as_str(), "a signature was made for another purpose")?;

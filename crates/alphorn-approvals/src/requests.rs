@@ -13,10 +13,10 @@ use serde::Serialize;
 use crate::{
     access::{is_active, require},
     context::{Context, Facts, conflict},
-    jws::{Flaw, decode, encode, ensure, only_signature},
+    jws::{Flaw, decode, encode, ensure, only_signature, sha256, withhold_signatures},
     keys::with_chain,
     notices::Notice,
-    policy::{OFFICERS, TrustedPolicy},
+    policy::{OFFICERS, Policy, TrustedPolicy},
     proof::{FORMAT, Proof},
     tally::{Decision, Request, Tally, text_hash},
 };
@@ -189,7 +189,7 @@ pub(crate) fn withdraw(context: &Context<'_>, id: &str) -> Facts {
     }
 }
 
-/// A request with all signatures so far. Do not act on its state: verify the proof.
+/// A request with its decisions so far. Do not act on its state: verify the proof.
 #[derive(Serialize, JsonSchema)]
 pub(crate) struct Details {
     id: String,
@@ -197,7 +197,24 @@ pub(crate) struct Details {
     /// In milliseconds since the Unix epoch.
     pub(crate) expires_at: TimestampMs,
     message: Option<Message>,
+    /// The value of `after_sha256` for the next decision.
+    after_sha256: String,
+    /// Unless the request is approved, the signatures of the request and the decisions are empty, except for auditors.
     proof: Proof,
+}
+
+/// Returns the hash of the signatures of the groups that have approved before the current one.
+fn next_after_sha256(policy: &Jws, decisions: &[Jws]) -> Result<String, Flaw> {
+    let Policy { groups, in_sequence, .. } = decode(&policy.payload)?;
+    let mut earlier = 0;
+    for group in groups {
+        if !in_sequence || earlier + group.needed > decisions.len() {
+            break;
+        }
+        earlier += group.needed;
+    }
+    let signatures = decisions.iter().take(earlier).flat_map(|decision| &decision.signatures);
+    Ok(sha256(&signatures.map(|one| one.signature.as_str()).collect::<String>()))
 }
 
 pub(crate) fn details(context: &Context<'_>, id: &str) -> Result<Details, ReadError> {
@@ -206,6 +223,12 @@ pub(crate) fn details(context: &Context<'_>, id: &str) -> Result<Details, ReadEr
     let policy =
         context.reader.approval_version(&policy_of(&id), policy_version)?.ok_or_else(Refusal::internal)?;
     let decisions = context.reader.approval_decisions(&id)?;
-    let proof = Proof { format: FORMAT.to_owned(), content, policy, request, decisions };
-    Ok(Details { id, state: stored.state, expires_at, message, proof })
+    let after_sha256 = next_after_sha256(&policy, &decisions)?;
+    let mut proof = Proof { format: FORMAT.to_owned(), content, policy, request, decisions };
+    let only_audits = context.access.is_auditor
+        && !context.reader.approval_concerns(stored.position, &context.access.caller)?;
+    if stored.state != State::Approved && !only_audits {
+        proof.decisions.iter_mut().chain([&mut proof.request]).for_each(withhold_signatures);
+    }
+    Ok(Details { id, state: stored.state, expires_at, message, after_sha256, proof })
 }

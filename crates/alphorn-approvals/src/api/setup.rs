@@ -12,7 +12,7 @@ use crate::{
     access::require,
     context::Context,
     documents,
-    jws::decode,
+    jws::{decode, withhold_signatures},
     keys,
     policy::{OFFICERS, check_confirmation},
 };
@@ -55,6 +55,7 @@ struct SignedDocument {
     version: u32,
     current: Option<Jws>,
     suspended: bool,
+    /// Its `signature` is empty.
     proposal: Option<Jws>,
 }
 
@@ -75,7 +76,9 @@ async fn setup(Person(principal, ()): Person<()>, _: Empty, _: Empty) -> Result<
             let is_visible = |jws: &Jws| {
                 id == OFFICERS || decode(&jws.payload).is_ok_and(|policy| access.can_see_policy(&policy))
             };
-            let (current, proposal) = (stored.current.filter(is_visible), stored.proposal.filter(is_visible));
+            let (current, mut proposal) =
+                (stored.current.filter(is_visible), stored.proposal.filter(is_visible));
+            proposal.iter_mut().for_each(withhold_signatures);
             if current.is_some() || proposal.is_some() {
                 documents.push(SignedDocument {
                     id,

@@ -182,17 +182,14 @@ export class Approvals {
 
     /** Signs the request that `view` shows, whatever the server has sent since. */
     async decide(
-        { details: { proof }, request, policy, content }: RequestView,
+        { details: { proof, after_sha256 }, request, content }: RequestView,
         approves: boolean,
         reason: string,
     ): Promise<void> {
         if (typeof content === "string") throw new Failure("forbidden");
-        const groupOf = (user: string): number => policy.groups.findIndex(({ members }) => members.includes(user));
-        const own = groupOf(this.sdk.getSafeUserId());
-        const earlier = proof.decisions.filter((jws) => policy.in_sequence && groupOf(signersOf(jws)[0]!) < own);
         const decision: Decision = {
             request_sha256: await sha256(proof.request.payload),
-            after_sha256: await sha256(earlier.map((jws) => jws.signatures[0]!.signature).join("")),
+            after_sha256,
             approves,
             reason: approves || request.system ? reason : await encryptReason(reason, content.salt),
             signed_at: Math.max(request.created_at, Math.round(serverNow())),
