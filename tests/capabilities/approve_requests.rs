@@ -163,13 +163,14 @@ async fn a_payment_system_asks_once_and_waits_for_the_result() {
     });
     bank.assert_valid(&server, &details["proof"]);
     let (proof, text) = (bank.file("proof", details["proof"].to_string()), bank.file("text", TEXT));
-    for (option, right, wrong) in [
-        ("--id", "pay.ledger.1", "pay.ledger.2"),
-        ("--requester", rita.id(), anna.id()),
-        ("--text", text.to_str().unwrap(), proof.to_str().unwrap()),
-    ] {
-        assert_eq!(bank.command(&server, &proof, &[option, right]), None);
-        assert!(bank.command(&server, &proof, &[option, wrong]).is_some());
+    let right = [["--id", "pay.ledger.1"], ["--requester", rita.id()], ["--text", text.to_str().unwrap()]];
+    assert_eq!(bank.command(&server, &proof, &right.concat()), None);
+    for (index, wrong) in ["pay.ledger.2", anna.id(), proof.to_str().unwrap()].into_iter().enumerate() {
+        let mut options = right.to_vec();
+        options[index][1] = wrong;
+        assert!(bank.command(&server, &proof, &options.concat()).is_some());
+        options.remove(index);
+        assert!(bank.command(&server, &proof, &options.concat()).unwrap().contains("do not sign"));
     }
 
     let (declined, withdrawn) = (ordered(&bank, "declined").await, ordered(&bank, "withdrawn").await);

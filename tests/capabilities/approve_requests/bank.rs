@@ -278,7 +278,9 @@ impl Bank {
 
     pub(super) fn assert_valid(&self, server: &Server, proof: &Value) {
         let file = self.file("valid", proof.to_string());
-        assert_eq!(self.command(server, &file, &[]), None);
+        let options: &[&str] =
+            if payload(&proof["request"])["system"].is_null() { &[] } else { &["--approvers-only"] };
+        assert_eq!(self.command(server, &file, options), None);
         let lines = self.python(&[file]);
         assert!(lines[0].starts_with("approved"), "{lines:?}");
     }

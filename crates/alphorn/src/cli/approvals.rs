@@ -38,4 +38,9 @@ pub(crate) struct VerifyOptions {
     /// Require this requester.
     #[arg(long, value_name = "USER_ID")]
     pub(crate) requester: Option<String>,
+    /// Accept the request of a system without --id, --text and --requester, for example in an audit.
+    ///
+    /// The proof then shows who approved the text, but not who asked: an approver can have made up the request.
+    #[arg(long)]
+    pub(crate) approvers_only: bool,
 }

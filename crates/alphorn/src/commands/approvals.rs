@@ -31,7 +31,13 @@ pub(crate) fn verify_approval(output: Output, options: &VerifyOptions) -> anyhow
     if let Some(path) = &options.text {
         ensure!(read(path)? == text.as_bytes(), "not approved: the proof is for another text");
     }
-    let system = system.as_ref().map(|system| format!("system {system}"));
+    let is_compared = options.id.is_some() && options.text.is_some() && options.requester == *requester;
+    ensure!(
+        system.is_none() || is_compared || options.approvers_only,
+        "not approved: systems do not sign their requests, so pass --id, --text and, if the system named one, --requester"
+    );
+    let remark = if is_compared { "" } else { " (not proven)" };
+    let system = system.as_ref().map(|system| format!("system {system}{remark}"));
     let askers: Vec<_> = system.iter().chain(requester).map(|name| name.escape_debug().to_string()).collect();
     output.print(&serde_json::to_value(&approval)?, |_| {
         format!(
