@@ -4,7 +4,7 @@ mod bank;
 mod forgeries;
 
 use alphorn_tests::Server;
-use alphorn_tests::alerts::{until, wait_for_chat};
+use alphorn_tests::alerts::{chat_messages, until, wait_for_chat};
 use alphorn_tests::http::Response;
 use alphorn_tests::nodes::Nodes;
 use futures_util::future::join_all;
@@ -173,8 +173,15 @@ async fn a_payment_system_asks_once_and_waits_for_the_result() {
         assert!(bank.command(&server, &proof, &options.concat()).unwrap().contains("do not sign"));
     }
 
+    for index in 0..7 {
+        let url = format!("{LEDGER}/abandoned{index}");
+        bank.ledger.put(&url, json!({ "text": TEXT })).await.expect_ok();
+        bank.ledger.delete(&url).await.expect_ok();
+    }
     let (declined, withdrawn) = (ordered(&bank, "declined").await, ordered(&bank, "withdrawn").await);
     anna.decide(&declined, &anna.refusal(&declined)).await.expect_ok();
+    wait_for_chat(&rita.user, "was declined").await;
+    assert_eq!(chat_messages(&rita.user, "waiting for your approval").await.len(), 5);
     bank.ledger.delete(&format!("{LEDGER}/withdrawn")).await.expect_ok();
     bank.enact("pay", &with(&with(&bank.policy, "/version", 2), "/lifetime_seconds", 1)).await;
     for (state, request) in

@@ -30,6 +30,12 @@ const OPEN_PER_SYSTEM_MAX: usize = 200;
 /// A person with this many waiting requests is not notified of further ones.
 const NOTICES_MAX: usize = 5;
 
+/// Nobody is notified of further requests of somebody who has abandoned this many within an hour.
+const ABANDONED_MAX: usize = 5;
+const ABANDONED_PERIOD_MS: u64 = 3_600_000;
+/// How many of the latest requests are searched for abandoned ones.
+const RECENT_MAX: usize = 30;
+
 /// The id of a request starts with that of its policy.
 pub(crate) fn policy_of(id: &str) -> String {
     id.split('.').next().unwrap_or_default().to_owned()
@@ -140,7 +146,26 @@ fn submit(
         content,
     });
     let people = rules.approvers().chain(requester).cloned().collect();
-    advance(context, ApprovalFact::Requested { submission, people }, tally, &[])
+    let turn = tally.turn();
+    let skipped = match turn.first() {
+        Some(approver) if abandoned_requests(context, approver)? >= ABANDONED_MAX => turn,
+        _ => Vec::new(),
+    };
+    advance(context, ApprovalFact::Requested { submission, people }, tally, &skipped)
+}
+
+/// Counts the caller's recent requests to an approver that were withdrawn or have expired. The limits for open requests
+/// do not apply to them, but each has added messages to the queue that rotas and incidents use, too.
+fn abandoned_requests(context: &Context<'_>, approver: &str) -> Result<usize, ReadError> {
+    let mut count = 0;
+    for id in context.reader.approvals_before(Some(approver), i64::MAX.unsigned_abs(), RECENT_MAX)? {
+        let Some(stored) = context.reader.approval(&id, context.now)? else { continue };
+        if context.access.owns(&stored) && matches!(stored.state, State::Withdrawn | State::Expired) {
+            let Request { created_at, .. } = decode(&stored.submission.request.payload)?;
+            count += usize::from(context.now.saturating_sub(created_at) < ABANDONED_PERIOD_MS);
+        }
+    }
+    Ok(count)
 }
 
 pub(crate) fn decide(context: &Context<'_>, id: &str, decision: &Jws) -> Facts {
