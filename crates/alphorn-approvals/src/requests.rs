@@ -56,7 +56,7 @@ fn current_policy(context: &Context<'_>, request_id: &str) -> Result<TrustedPoli
 const fn check_clock(context: &Context<'_>, time: TimestampMs) -> Result<(), Flaw> {
     ensure(
         context.now.abs_diff(time) <= CLOCK_TOLERANCE_MS,
-        "the signed time is more than 5 minutes from now",
+        "the signed time is more than 5 minutes from now: check the clock of this device",
     )
 }
 

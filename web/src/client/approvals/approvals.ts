@@ -17,6 +17,7 @@ import {
     randomHex,
     sha256,
     signersOf,
+    signingTime,
     turnOf,
     urlSafe,
     visibleText,
@@ -122,7 +123,7 @@ export class Approvals {
             [APPROVAL_FIELD]: { id, ...content },
         };
         const eventId = await eventSender(this.sdk)({ roomId, txnId, type: "m.room.message", content: message });
-        const now = Math.round(serverNow());
+        const now = signingTime(serverNow(), Date.now());
         const request: ApprovalRequest = {
             id,
             policy_sha256: await sha256(policy),
@@ -187,12 +188,14 @@ export class Approvals {
         reason: string,
     ): Promise<void> {
         if (typeof content === "string") throw new Failure("forbidden");
+        // A wrong clock must not keep anybody from declining.
+        const now = approves ? signingTime(serverNow(), Date.now()) : Math.round(serverNow());
         const decision: Decision = {
             request_sha256: await sha256(proof.request.payload),
             after_sha256,
             approves,
             reason: approves || request.system ? reason : await encryptReason(reason, content.salt),
-            signed_at: Math.max(request.created_at, Math.round(serverNow())),
+            signed_at: Math.max(request.created_at, now),
         };
         await this.#call(
             "PUT",

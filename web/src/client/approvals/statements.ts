@@ -82,6 +82,12 @@ export async function checkedContent(untrusted: unknown, textSha256: string): Pr
     return (await sha256(salt + text)) === textSha256 ? { salt, text } : null;
 }
 
+const CLOCK_TOLERANCE_MS = 5 * 60_000;
+
+/** The server's time, but close to that of the device: otherwise a server could get expired requests approved. */
+export const signingTime = (serverMs: number, deviceMs: number): number =>
+    Math.round(Math.min(Math.max(serverMs, deviceMs - CLOCK_TOLERANCE_MS), deviceMs + CLOCK_TOLERANCE_MS));
+
 const NONCE_BYTES = 12;
 
 async function reasonKey(salt: string): Promise<CryptoKey> {
