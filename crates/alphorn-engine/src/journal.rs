@@ -5,6 +5,8 @@
 
 mod file;
 mod routing;
+#[cfg(test)]
+mod tests;
 mod transfer;
 
 use std::{
@@ -18,7 +20,9 @@ use std::{
     time::Instant,
 };
 
-use alphorn_model::{ErrorCode, Fact, Refusal, TimestampMs, journal::JournalEntry};
+use alphorn_model::{
+    ErrorCode, Fact, Refusal, TimestampMs, alert::Severity, fact::AlertFact, journal::JournalEntry,
+};
 use alphorn_store::{Overlay, Reader, Store, StoreError};
 use parking_lot::Mutex;
 use tokio::sync::watch;
@@ -29,6 +33,9 @@ use crate::{Notifier, ReadError, budget::Subject, fair_queue::FairQueue, reads::
 
 /// Most bytes of all entries. An alert needs about 300 bytes for each message and each answer.
 const BYTES_MAX: usize = 128 << 20;
+
+/// From this size on, only critical alerts can be raised. It is low, because the messages and answers of an alert follow later.
+const ORDINARY_BYTES_MAX: usize = BYTES_MAX / 4;
 
 /// The limits of one entry, which has to fit into a record of the log.
 const ENTRY_BYTES_MAX: usize = 4 << 20;
@@ -226,6 +233,18 @@ impl Journal {
             }
             Ok(ids)
         })
+    }
+
+    /// Adds an entry of this node. Those of other nodes can use the reserve, because they are acknowledged already.
+    fn add_own(&self, entry: JournalEntry) -> Result<(), ReadError> {
+        let is_ordinary_alert = entry.facts.iter().any(|fact| {
+            matches!(fact, Fact::Alert(AlertFact::Raised { plan, drill, .. }) if *drill || plan.severity != Severity::Critical)
+        });
+        if is_ordinary_alert && self.entries.lock().bytes >= ORDINARY_BYTES_MAX {
+            let message = "the rest of the emergency journal is reserved for critical alerts";
+            return Err(Refusal::writes_unavailable(message).into());
+        }
+        self.add(vec![entry])
     }
 
     fn add(&self, mut new: Vec<JournalEntry>) -> Result<(), ReadError> {

@@ -138,5 +138,5 @@ async fn add_record(journal: &Arc<Journal>, record: Record, steps_taken: usize) 
     let Record { id, aggregate, node, time, facts, .. } = record;
     let alert = if let Aggregate::Alert(alert) = aggregate { Some(alert) } else { None };
     let entry = JournalEntry { header: EntryHeader { id: id.0, node, time, alert, steps_taken }, facts };
-    journal.run(Caller::reader(), |journal| journal.add(vec![entry])).await
+    journal.run(Caller::reader(), |journal| journal.add_own(entry)).await
 }
