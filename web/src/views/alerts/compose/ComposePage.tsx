@@ -73,6 +73,8 @@ function ComposeForm({ template, highest }: { template?: Template; highest: Seve
     const blanks = template ? blanksOf(source) : [];
     const plan = fillBlanks(source, values);
     const content = edited ? { plan } : { values: Object.fromEntries(values) };
+    // A check-in can raise critical alerts, so other senders can send its template only unchanged.
+    const canAdjust = source.check_in ? highest === "critical" : highest !== null;
     return (
         <div className="al-compose">
             <form ref={form} onSubmit={(event) => event.preventDefault()}>
@@ -105,7 +107,7 @@ function ComposeForm({ template, highest }: { template?: Template; highest: Seve
                                     plan.duty_officer ? <PersonName id={plan.duty_officer} /> : t("alerts.theSender")
                                 }
                             />
-                            {highest && (
+                            {canAdjust && (
                                 <Button variant="plain" className="flush" onClick={() => setEdited(source)}>
                                     {t("alerts.adjust")}
                                 </Button>

@@ -108,7 +108,7 @@ export function PlanFields({ highest, ...props }: Props & { highest: Severity })
                 />
             </Question>
             <Question label={t("alerts.answers")}>
-                <CheckInChoice plan={plan} onChange={onChange} />
+                {highest === "critical" && <CheckInChoice plan={plan} onChange={onChange} />}
                 {!plan.check_in && <AnswerFields {...props} />}
             </Question>
             <Question label={t("alerts.ifNoAnswer")}>
