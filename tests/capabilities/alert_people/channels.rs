@@ -5,27 +5,54 @@ use std::time::Duration;
 use alphorn_tests::alerts::{
     ALERTS, command, number, plan, raise, set_profile, try_raise, until, wait_for_chat,
 };
-use alphorn_tests::sms::Behaviour;
+use alphorn_tests::sms::{Behaviour, SmsGateway};
+use alphorn_tests::smtp::ReceivedMail;
 use serde_json::json;
 
 use super::{answer, hospital, numbers, text_of};
 
 #[tokio::test]
-async fn the_second_gateway_takes_over_and_officers_are_warned() {
-    let (server, providers, officer, [_anna]) = hospital("").await;
+async fn the_second_gateway_takes_over_for_those_who_have_not_answered_and_officers_are_warned() {
+    let (server, providers, officer, [_anna, ben]) = hospital("").await;
+    // How many messages about the fire each provider has for a nurse.
+    let received = |index: usize| {
+        let texts = |gateway: &SmsGateway| {
+            gateway.messages("Fire").iter().filter(|sms| sms.to == number(index)).count()
+        };
+        let is_hers = |mail: &&ReceivedMail| {
+            mail.recipient.contains(&format!("nurse{index}@")) && mail.text.contains("Fire")
+        };
+        [
+            texts(&providers.sms),
+            texts(&providers.second_sms),
+            providers.smtp.mails().iter().filter(is_hers).count(),
+        ]
+    };
     providers.sms.set(Behaviour::Hang);
-    raise(&officer, plan("Fire")).await;
-    until("the second gateway", async || providers.second_sms.messages("Fire").len() == 1).await;
+    let mut fire = plan("Fire");
+    fire["steps"] = json!([fire["steps"][0], fire["steps"][0]]);
+    let alert = raise(&officer, fire).await;
+    until("the first step", async || [0, 1].map(received).iter().all(|[first, _, mails]| first + mails == 2))
+        .await;
+    answer(&ben, &alert, 1).await.expect_ok();
+    // A message that is on its way has two seconds. The server waits longer than that for the first gateway.
+    tokio::time::sleep(Duration::from_secs(2)).await;
+    let after_answer = received(1);
+    until("the second gateway", async || received(0) == [1, 1, 1]).await;
     wait_for_chat(&officer, "cannot be sent through this provider: first (SMS)").await;
+    officer.post(&format!("{alert}/escalate"), json!({ "steps_taken": 1 })).await.expect_ok();
+    until("the second step", async || received(0) == [1, 2, 2]).await;
     raise(&officer, plan("Flood")).await;
-    until("the next alert", async || providers.second_sms.messages("Flood").len() == 1).await;
+    until("the next alert", async || providers.second_sms.messages("Flood").len() == 2).await;
     assert!(providers.sms.messages("Flood").is_empty(), "the failing gateway was not passed over");
 
     providers.sms.set(Behaviour::Accept);
     let status = officer.post(&format!("{ALERTS}/channels/sms/test"), json!({})).await.expect_ok();
-    assert_eq!((&status["providers"][0]["error"], &status["sent"]), (&json!(null), &json!(4)));
+    let sent = providers.sms.messages("TEST").len() + providers.second_sms.messages("").len();
+    assert_eq!((&status["providers"][0]["error"], &status["sent"]), (&json!(null), &json!(sent)));
     command(&server, "test +41790000007").await;
     assert_eq!(numbers(&providers, "TEST"), [7, 9_999_999].map(number));
+    assert_eq!(received(1), after_answer, "somebody was chased after answering");
 }
 
 #[tokio::test]
