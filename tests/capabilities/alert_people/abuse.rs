@@ -1,6 +1,8 @@
 //! Missing roles, forged answers, link scanners and floods.
 
-use alphorn_tests::alerts::{ALERTS, command, plan, raise, try_raise, wait_for_chat};
+use std::{cell::Cell, time::Instant};
+
+use alphorn_tests::alerts::{ALERTS, command, plan, raise, try_raise, until, wait_for_chat};
 use alphorn_tests::segment;
 use alphorn_tests::user::room_path;
 use serde_json::json;
@@ -110,14 +112,23 @@ async fn forged_automatic_and_late_answers_do_not_count() {
 
 #[tokio::test]
 async fn a_flood_of_alerts_is_limited_and_does_not_block_a_critical_one() {
-    let (_server, _providers, officer, [anna]) = hospital("[limits]\nrate_limits = true").await;
-    let mut accepted = 0;
-    for _ in 0..100 {
-        let response = try_raise(&officer, json!({ "plan": plan("Noise"), "drill": true })).await;
-        accepted += usize::from(response.status != 429);
-    }
-    assert!((10..15).contains(&accepted), "{accepted}");
-    officer.post(ALERTS, json!({ "transaction_id": "a", "plan": plan("Fire") })).await.expect_ok();
+    let (_server, providers, officer, [anna]) = hospital("[limits]\nrate_limits = true").await;
+    let (start, attempts, accepted) = (Instant::now(), Cell::new(0), Cell::new(0));
+    // The flood does not end before the critical alert has arrived.
+    let flood = until("the critical alert", async || {
+        for _ in 0..100 {
+            let response = try_raise(&officer, json!({ "plan": plan("Noise"), "drill": true })).await;
+            attempts.set(attempts.get() + 1);
+            accepted.set(accepted.get() + u64::from(response.status != 429));
+        }
+        attempts.get() >= 1_000 && !providers.sms.messages("CRITICAL: Fire").is_empty()
+    });
+    tokio::join!(flood, async {
+        until("the flood", async || attempts.get() >= 100).await;
+        officer.post(ALERTS, json!({ "transaction_id": "a", "plan": plan("Fire") })).await.expect_ok();
+    });
+    // After the burst, one alert a minute is permitted.
+    assert!((10..=10 + start.elapsed().as_secs() / 60).contains(&accepted.get()), "{accepted:?}");
     officer.post(ALERTS, json!({ "transaction_id": "a", "plan": plan("Flood") })).await.expect_status(409);
     wait_for_chat(&anna, "CRITICAL: Fire").await;
 }
