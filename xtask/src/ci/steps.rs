@@ -46,6 +46,7 @@ const PACKAGE_TESTS: &[&str] = &[
     "--test=commands",
     "--test=finding",
     "--test=garbage_collection",
+    "--test=journal_merge",
     "--test=process",
     "--test=rules",
     "--test=setup",

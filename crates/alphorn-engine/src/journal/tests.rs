@@ -1,3 +1,5 @@
+//! The share of the journal that is reserved for critical alerts.
+
 use alphorn_model::fact::EntryHeader;
 use serde_json::{Value, json};
 
