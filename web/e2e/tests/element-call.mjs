@@ -1,8 +1,8 @@
 // Calls with Element Call, which is part of Element Web and Element X. `npm run e2e:calls` runs these tests.
 import assert from "node:assert/strict";
 import { prepareElementCall, withElementCall } from "../elementCall.mjs";
-import { signIn, until } from "../harness.mjs";
-import { heardPitches, hears, seenColours, withMedia } from "../media.mjs";
+import { Browser, signIn, until } from "../harness.mjs";
+import { connectionStatistics, heardPitches, hears, seenColours, withMedia } from "../media.mjs";
 
 const MEDIA = [
     { colour: "red", hz: 440 },
@@ -76,10 +76,72 @@ async function toggleDevices(frame) {
         await frame.dispatchEvent(`[data-testid="${button}"]:not([aria-disabled="true"], :disabled)`, "click");
 }
 
+/**
+ * Pages that share two cores stall for seconds. Then memberships expire, and everybody changes keys, which causes more
+ * stalls. So these pages do not log, rarely draw, and renew their memberships less often.
+ */
+async function adaptToSharedMachine(page) {
+    const delayed_leave = { delay_ms: 180_000, restart_ms: 60_000, restart_timeout_ms: 60_000 };
+    const config = { matrix_rtc_session: { wait_for_key_rotation_ms: 5_000, delayed_leave } };
+    await page.route("**/element-call/config.json", (route) => route.fulfill({ json: config }));
+    await page.addInitScript(() => {
+        for (const level of ["trace", "debug", "log", "info", "warn"]) console[level] = () => undefined;
+        globalThis.requestAnimationFrame = (draw) => setTimeout(() => draw(performance.now()), 500);
+        globalThis.cancelAnimationFrame = (timer) => clearTimeout(timer);
+        const style = new CSSStyleSheet();
+        style.replaceSync(
+            "iframe { opacity: 0 } *, ::before { animation: none !important; transition: none !important }",
+        );
+        document.adoptedStyleSheets.push(style);
+    });
+}
+
+/** Shows whether sound is missing because packets do not arrive, are not decrypted, or are not played. */
+async function describeSound(frame) {
+    const streams = (await connectionStatistics(frame)).filter(
+        ({ type, kind }) => type === "inbound-rtp" && kind === "audio",
+    );
+    const fields = ["packetsReceived", "totalSamplesReceived", "concealedSamples", "totalAudioEnergy"];
+    return JSON.stringify(streams, fields);
+}
+
 async function waitForSpeaker(frame, hz, colour) {
     const isHeard = async () => (await heardPitches(frame)).some((heard) => Math.abs(heard - hz) < 12);
-    await until(`${hz} Hz arrive`, isHeard, 90_000);
+    await until(`${hz} Hz arrive`, isHeard, 60_000).catch(async (error) => {
+        throw new Error(`${error.message}: ${await describeSound(frame)}`);
+    });
     await until(`${colour} arrives`, async () => (await pictures(frame)).includes(`${colour} white`), 90_000);
+}
+
+/** Joins a call with one user in each browser, and returns their frames. */
+async function joinMuted(server, browsers) {
+    const { people, room } = await team(server, browsers.length);
+    const [joins, frames] = [[], []];
+    for (const [index, browser] of browsers.entries()) {
+        const media = withMedia({ ...MEDIA[index], frameMs: 500 });
+        const page = await browser.visit(server, { ...media, width: 900, height: 700, reducedMotion: "reduce" });
+        await adaptToSharedMachine(page);
+        joins.push(await prepareElementCall(page, server, people[index], room));
+    }
+    for (const join of joins) {
+        const frame = await join();
+        await toggleDevices(frame);
+        const isConnected = () => globalThis.peerConnections.at(-1)?.connectionState === "connected";
+        await until(`user ${frames.length} is connected`, () => frame.evaluate(isConnected), 90_000);
+        frames.push(frame);
+    }
+    return frames;
+}
+
+/** Eight browsers that send at the same time overload two cores, so each user speaks alone to all others. */
+async function takeTurns(frames) {
+    for (const [index, speaker] of frames.entries()) {
+        const { hz, colour } = MEDIA[index];
+        await toggleDevices(speaker);
+        const listeners = frames.filter((frame) => frame !== speaker);
+        await Promise.all(listeners.map((frame) => waitForSpeaker(frame, hz, colour)));
+        await toggleDevices(speaker);
+    }
 }
 
 /** Everybody sees everybody, and hears everybody else. */
@@ -184,25 +246,17 @@ export const tests = withElementCall({
         await checkMixedMedia(page, frame, people[1]);
     }),
 
-    "eight users of Element Call see and hear each other": withCalls(async ({ server, browser }) => {
-        const { people, room } = await team(server, MEDIA.length);
-        const frames = [];
-        const joins = [];
-        for (const [index, person] of people.entries()) {
-            const media = withMedia({ ...MEDIA[index], frameMs: 500 });
-            const page = await browser.visit(server, { ...media, width: 900, height: 700, reducedMotion: "reduce" });
-            joins.push(await prepareElementCall(page, server, person, room));
-        }
-        // Eight browsers that send at the same time overload two cores, so the users take turns.
-        for (const join of joins) {
-            frames.push(await join());
-            await toggleDevices(frames.at(-1));
-        }
-        for (const [index, { hz, colour }] of MEDIA.entries()) {
-            await toggleDevices(frames[index]);
-            const others = frames.filter((_, at) => at !== index);
-            await Promise.all(others.map((frame) => waitForSpeaker(frame, hz, colour)));
-            await toggleDevices(frames[index]);
+    "eight users of Element Call see and hear each other": withCalls(async ({ server }) => {
+        // Each user has a browser, because one Chromium opens only a limited number of audio streams.
+        const browsers = await Promise.all(MEDIA.map(() => Browser.start({ shell: true })));
+        try {
+            await takeTurns(await joinMuted(server, browsers));
+            assert.deepEqual(
+                browsers.flatMap(({ faults }) => faults),
+                [],
+            );
+        } finally {
+            await Promise.all(browsers.map((browser) => browser.stop()));
         }
     }),
 });
