@@ -1,7 +1,7 @@
 //! Definition of `alphorn alert`.
 
 use alphorn_model::alert::Severity;
-use clap::{Args, Subcommand};
+use clap::{ArgGroup, Args, Subcommand};
 use serde::{Deserialize, Serialize};
 
 /// `alphorn alert`
@@ -68,7 +68,8 @@ pub(crate) enum AlertRequest {
     End(Closing),
     /// Withdraw an alert, on all channels on which it was sent.
     Withdraw(Closing),
-    /// Set all alert roles of a person; without options, they are revoked.
+    /// Replace all alert roles of a person.
+    #[command(group(ArgGroup::new("roles").required(true).multiple(true).args(["sender", "officer", "planner", "auditor", "none"])))]
     Roles {
         /// Username or user id.
         name: String,
@@ -87,6 +88,10 @@ pub(crate) enum AlertRequest {
         /// Allow reading everything.
         #[arg(long)]
         auditor: bool,
+        /// Revoke all roles.
+        #[arg(long, conflicts_with_all = ["sender", "officer", "planner", "auditor"])]
+        #[serde(skip)]
+        none: bool,
     },
 }
 
