@@ -48,7 +48,10 @@ impl StoredRoom {
     }
 
     fn append(&mut self, records: Vec<Record>) {
-        let outcomes = self.writer.append_batch(records).expect("the store accepts the records");
+        let outcomes = self
+            .writer
+            .append_batch(records.into_iter().map(Arc::new).collect())
+            .expect("the store accepts the records");
         assert!(
             outcomes.iter().all(|outcome| matches!(outcome, AppendOutcome::Committed(_))),
             "a record was not committed"

@@ -120,10 +120,11 @@ impl Engine {
 
     /// Appends a record, and repeats that until the outcome is known.
     pub(crate) async fn append(&self, record: Record) -> Outcome {
+        let record = Arc::new(record);
         let start = tokio::time::Instant::now();
         let mut attempt = 0_u32;
         while attempt == 0 || start.elapsed() < UNKNOWN_OUTCOME_TIMEOUT {
-            match self.0.log.append(record.clone()).await {
+            match self.0.log.append(Arc::clone(&record)).await {
                 Outcome::Unknown => {
                     let pause_ms = 5_u64 << attempt.min(6);
                     attempt += 1;

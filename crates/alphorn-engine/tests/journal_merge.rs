@@ -179,7 +179,7 @@ proptest! {
             journals.retain(|journal| !journal.is_empty());
             transferred.push(part.get_mut(&mut journals).remove(0));
             let records = vec![record(transferred.last().unwrap(), false), record(again.get(&transferred), is_original)];
-            let outcomes = writer.append_batch(records).unwrap();
+            let outcomes = writer.append_batch(records.into_iter().map(Arc::new).collect()).unwrap();
             prop_assert!(outcomes.iter().all(|outcome| matches!(outcome, AppendOutcome::Committed(_))));
         }
         prop_assert_eq!(&store.read(observe).unwrap(), &model);

@@ -1,6 +1,11 @@
 //! The log of a single server: one thread commits all waiting records in one durable transaction of the store's
 //! database. The store's `log` table is the log.
 
+use std::{
+    sync::Arc,
+    time::{Duration, Instant},
+};
+
 use alphorn_model::{AppendOutcome, Record, RecordSink, SinkError};
 use futures_util::{FutureExt as _, future::BoxFuture};
 use tokio::sync::{mpsc, oneshot};
@@ -13,8 +18,12 @@ const QUEUE_MAX: usize = 4_096;
 /// Maximum number of records in one transaction. It limits how long the first record waits for the last.
 const BATCH_MAX: usize = 512;
 
+/// The shortest time between the starts of two commits while several writers are active. Each commit writes the same pages
+/// again, and empties the page caches of all readers. A single writer never waits.
+const BUSY_COMMIT_INTERVAL: Duration = Duration::from_micros(1_500);
+
 struct Append {
-    record: Record,
+    record: Arc<Record>,
     responder: oneshot::Sender<Outcome>,
 }
 
@@ -43,7 +52,7 @@ impl EmbeddedLog {
 }
 
 impl Log for EmbeddedLog {
-    fn append(&self, record: Record) -> BoxFuture<'static, Outcome> {
+    fn append(&self, record: Arc<Record>) -> BoxFuture<'static, Outcome> {
         let (responder, outcome) = oneshot::channel();
         let queue = self.queue.clone();
         async move {
@@ -68,7 +77,9 @@ impl Log for EmbeddedLog {
 }
 
 fn run(mut sink: impl RecordSink, mut tasks: mpsc::Receiver<Task>) {
+    let mut next_commit = Instant::now();
     while let Some(first) = tasks.blocking_recv() {
+        std::thread::sleep(next_commit.saturating_duration_since(Instant::now()));
         let mut next = Some(first);
         let mut batch = Vec::with_capacity(16);
         let mut checks = Vec::new();
@@ -82,6 +93,9 @@ fn run(mut sink: impl RecordSink, mut tasks: mpsc::Receiver<Task>) {
             }
         }
         if !batch.is_empty() {
+            if batch.len() > 1 {
+                next_commit = Instant::now() + BUSY_COMMIT_INTERVAL;
+            }
             commit(&mut sink, batch);
         }
         if !checks.is_empty() {

@@ -348,7 +348,7 @@ impl Drop for JetStreamLog {
 }
 
 impl Log for JetStreamLog {
-    fn append(&self, record: Record) -> BoxFuture<'static, Outcome> {
+    fn append(&self, record: Arc<Record>) -> BoxFuture<'static, Outcome> {
         append::append(Arc::clone(&self.shared), record).boxed()
     }
 

@@ -6,6 +6,8 @@ mod embedded;
 pub mod jetstream;
 mod simulated;
 
+use std::sync::Arc;
+
 use alphorn_model::{Record, Seq};
 use futures_util::future::BoxFuture;
 
@@ -70,7 +72,7 @@ impl std::fmt::Display for LogError {
 /// can be read.
 pub trait Log: Send + Sync + 'static {
     /// Appends a record. Records that wait at the same time may be committed together.
-    fn append(&self, record: Record) -> BoxFuture<'static, Outcome>;
+    fn append(&self, record: Arc<Record>) -> BoxFuture<'static, Outcome>;
 
     /// Read barrier: waits until the local store has applied everything that was on the log when this was called.
     ///

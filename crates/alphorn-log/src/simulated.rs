@@ -159,10 +159,10 @@ fn to_log_entry(seq: Seq, record: &Record) -> LogEntry {
 }
 
 impl Log for SimulatedLog {
-    fn append(&self, record: Record) -> BoxFuture<'static, Outcome> {
+    fn append(&self, record: Arc<Record>) -> BoxFuture<'static, Outcome> {
         let inner = Arc::clone(&self.0);
         async move {
-            let (outcome, delay) = inner.lock().append(record);
+            let (outcome, delay) = inner.lock().append(Arc::unwrap_or_clone(record));
             if !delay.is_zero() {
                 tokio::time::sleep(delay).await;
             }

@@ -98,7 +98,7 @@ pub trait RecordSink: Send + 'static {
     ///
     /// # Errors
     /// On an error, nothing of the batch is stored.
-    fn append_batch(&mut self, records: Vec<Record>) -> Result<Vec<AppendOutcome>, SinkError>;
+    fn append_batch(&mut self, records: Vec<Arc<Record>>) -> Result<Vec<AppendOutcome>, SinkError>;
 
     /// Used when the log is stored elsewhere: applies records that already have sequence numbers, without gaps. Records
     /// at or below [`RecordSink::applied`] are skipped and have no outcome.

@@ -363,13 +363,15 @@ impl RecordSink for Writer {
         self.applied
     }
 
-    fn append_batch(&mut self, records: Vec<Record>) -> std::result::Result<Vec<AppendOutcome>, SinkError> {
+    fn append_batch(
+        &mut self,
+        records: Vec<Arc<Record>>,
+    ) -> std::result::Result<Vec<AppendOutcome>, SinkError> {
         // A store that is the log itself needs no initial load.
         self.finish_initial_load().map_err(|error| self.failed(&error))?;
         if let Some(why) = &self.broken {
             return Err(SinkError::Broken(why.clone()));
         }
-        let records: Vec<_> = records.into_iter().map(Arc::new).collect();
         let mut rejected = BTreeSet::new();
         let at = Cell::new(0);
         // Each round rejects one more record.

@@ -5,7 +5,7 @@ use std::{panic::AssertUnwindSafe, time::Duration};
 use alphorn_log::{LogError, Outcome};
 use alphorn_model::{Aggregate, OwnedRoomId, Refusal, Seq};
 use futures_util::FutureExt as _;
-use tokio::sync::mpsc;
+use tokio::{sync::mpsc, time::Instant};
 
 use super::{
     Request,
@@ -23,9 +23,33 @@ const ROOM_IDLE_TIMEOUT: Duration = Duration::from_secs(600);
 /// Memberships that stay in memory between batches.
 const MEMBERS_CACHED: usize = 2_000;
 
+/// How long a command waits for those of other senders in a busy room.
+const GATHER_TIMEOUT: Duration = Duration::from_millis(5);
+
+/// A room is no longer busy after this time without a command.
+const BUSY_TIMEOUT: Duration = Duration::from_millis(50);
+
+/// Adds the waiting commands to a batch, and waits a moment until there are `expected` ones. Every record costs a commit and
+/// a sync response for each member, so a busy room needs much less time with few large records.
+async fn gather(batch: &mut Vec<Request>, commands: &mut mpsc::Receiver<Request>, expected: usize) {
+    let deadline = Instant::now() + GATHER_TIMEOUT;
+    while batch.len() < BATCH_MAX {
+        let next = match commands.try_recv() {
+            Err(_) if batch.len() < expected => {
+                tokio::time::timeout_at(deadline, commands.recv()).await.ok().flatten()
+            }
+            next => next.ok(),
+        };
+        let Some(next) = next else { return };
+        batch.push(next);
+    }
+}
+
 /// Processes the commands of a room until it is idle.
 pub(super) async fn run(engine: Engine, room_id: OwnedRoomId, mut commands: mpsc::Receiver<Request>) {
     let mut room: Option<LoadedRoom> = None;
+    // The number of commands that were in progress at the same time, and when that was.
+    let (mut concurrent, mut concurrent_at) = (0, Instant::now());
     loop {
         let first = match tokio::time::timeout(ROOM_IDLE_TIMEOUT, commands.recv()).await {
             Ok(request) => request,
@@ -37,15 +61,19 @@ pub(super) async fn run(engine: Engine, room_id: OwnedRoomId, mut commands: mpsc
         };
         let Some(first) = first else { return };
         let mut batch = vec![first];
-        while batch.len() < BATCH_MAX {
-            let Ok(next) = commands.try_recv() else { break };
-            batch.push(next);
-        }
+        gather(
+            &mut batch,
+            &mut commands,
+            if concurrent_at.elapsed() < BUSY_TIMEOUT { concurrent } else { 0 },
+        )
+        .await;
+        let batch_size = batch.len();
         let processing = process_batch(&engine, &room_id, &mut room, batch);
         // The senders learn that the outcome is unknown, and retry. The room is loaded again from the store.
         if AssertUnwindSafe(processing).catch_unwind().await.is_err() {
             room = None;
         }
+        (concurrent, concurrent_at) = (batch_size + commands.len(), Instant::now());
     }
 }
 
@@ -66,7 +94,7 @@ async fn process_batch(
                 Err(refusal) => return refuse_all(batch, &refusal),
             },
         };
-        let decided = DecidedBatch::decide(engine, room, batch, size_max);
+        let mut decided = DecidedBatch::decide(engine, room, batch, size_max);
         let mut reload = decided.panicked;
         if decided.facts.is_empty() {
             batch = match is_still_valid(engine, room_id, room.head, &decided).await {
@@ -79,7 +107,7 @@ async fn process_batch(
             };
         } else {
             let aggregate = Aggregate::Room(room_id.to_string());
-            let record = engine.new_record(aggregate, Some(room.head), decided.facts.clone());
+            let record = engine.new_record(aggregate, Some(room.head), std::mem::take(&mut decided.facts));
             match engine.append(record).await {
                 Outcome::Committed(seq) => {
                     room.head = seq;

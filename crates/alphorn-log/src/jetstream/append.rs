@@ -26,13 +26,13 @@ const REPEATED_APPEND_TIMEOUT: Duration = Duration::from_secs(2);
 const APPLY_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Appends a record, unless the broker is known to be unresponsive.
-pub(super) async fn append(shared: Arc<SharedState>, record: Record) -> Outcome {
-    append_with(&shared, record, HealthCheck::Required).await
+pub(super) async fn append(shared: Arc<SharedState>, record: Arc<Record>) -> Outcome {
+    append_with(&shared, &record, HealthCheck::Required).await
 }
 
 /// Appends a record even if the broker was unresponsive, to check whether it responds again.
 pub(super) async fn probe(shared: &SharedState, record: Record) -> Outcome {
-    append_with(shared, record, HealthCheck::Skipped).await
+    append_with(shared, &record, HealthCheck::Skipped).await
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -41,8 +41,8 @@ enum HealthCheck {
     Skipped,
 }
 
-async fn append_with(shared: &SharedState, record: Record, health_check: HealthCheck) -> Outcome {
-    let body = match serde_json::to_vec(&record) {
+async fn append_with(shared: &SharedState, record: &Record, health_check: HealthCheck) -> Outcome {
+    let body = match serde_json::to_vec(record) {
         Ok(body) if body.len() <= shared.record_bytes_max() => Bytes::from(body),
         Ok(_) => return Outcome::NotCommitted(LogError::TooLarge),
         Err(error) => return Outcome::NotCommitted(LogError::Broken(error.to_string())),
@@ -64,7 +64,7 @@ async fn append_with(shared: &SharedState, record: Record, health_check: HealthC
         expected: record.prev,
         may_be_stored: pending.is_retry,
         deadline: Instant::now() + if pending.is_retry { REPEATED_APPEND_TIMEOUT } else { APPEND_TIMEOUT },
-        record: &record,
+        record,
         pending,
         auth_header: shared.claim().header_value(&shared.settings.keys, &body),
         body,

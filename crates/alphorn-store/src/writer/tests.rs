@@ -152,12 +152,12 @@ fn one_invalid_record_does_not_affect_the_others() {
     };
     let good = r#"{"type":"x","sender":"@a:b","content":{}}"#;
     let batch = vec![record("a", good), record("b", "1"), record("c", good)];
-    let proposals = writer.append_batch(batch).unwrap();
+    let proposals = writer.append_batch(batch.into_iter().map(Arc::new).collect()).unwrap();
     assert_eq!(
         proposals,
         [AppendOutcome::Committed(1), AppendOutcome::Rejected, AppendOutcome::Committed(2)]
     );
     assert_eq!((writer.applied(), applied(&store)), (2, 2));
     writer.check().unwrap();
-    assert_eq!(writer.append_batch(vec![record("d", good)]).unwrap(), [AppendOutcome::Committed(3)]);
+    assert_eq!(writer.append_batch(vec![record("d", good).into()]).unwrap(), [AppendOutcome::Committed(3)]);
 }

@@ -35,7 +35,7 @@ pub(super) fn start(path: &Path, node: u32) -> anyhow::Result<u32> {
         time: SystemClock.now_ms(),
         facts: vec![Fact::Log(fact)],
     };
-    let outcomes = writer.append_batch(vec![record]).context("cannot write to the database")?;
+    let outcomes = writer.append_batch(vec![record.into()]).context("cannot write to the database")?;
     anyhow::ensure!(
         matches!(outcomes.as_slice(), [AppendOutcome::Committed(_)]),
         "the database rejected the new epoch"

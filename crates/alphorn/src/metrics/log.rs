@@ -108,7 +108,7 @@ impl<L> TimedLog<L> {
 }
 
 impl<L: Log> Log for TimedLog<L> {
-    fn append(&self, record: Record) -> BoxFuture<'static, Outcome> {
+    fn append(&self, record: Arc<Record>) -> BoxFuture<'static, Outcome> {
         let (append, metrics) = (self.inner.append(record), Arc::clone(&self.metrics));
         Box::pin(async move {
             let start = Instant::now();

@@ -137,11 +137,15 @@ fn log_of(path: &Path) -> Vec<(u64, String, Option<Vec<u8>>)> {
         .unwrap()
 }
 
+fn append(writer: &mut Writer, records: Vec<Record>) {
+    writer.append_batch(records.into_iter().map(Arc::new).collect()).unwrap();
+}
+
 #[test]
 fn expired_messages_are_hidden_before_they_are_removed() {
     let folder = tempfile::tempdir().unwrap();
     let (store, mut writer) = open(&folder, "store.db");
-    writer.append_batch(history(false).into_iter().take(5).collect()).unwrap();
+    append(&mut writer, history(false).into_iter().take(5).collect());
     let shown = |now| {
         store
             .read_at::<_, StoreError>(now, std::time::Duration::MAX, |reader| {
@@ -175,7 +179,7 @@ fn expired_contents_are_removed_from_log_and_tables() {
         let words = crate::SearchTerm::parse(word);
         store.read(|reader| reader.search(&[1], &words, &SearchKey::ALL, Position::END, 10)).unwrap().len()
     };
-    writer.append_batch(records[..5].to_vec()).unwrap();
+    append(&mut writer, records[..5].to_vec());
     assert_eq!(found("transplant"), 1);
     // This read fills the cache.
     store.read(|reader| reader.event("$root")).unwrap().unwrap();
@@ -188,7 +192,7 @@ fn expired_contents_are_removed_from_log_and_tables() {
         .unwrap();
     assert_eq!((up_to, stays), (Position::new(3, 3), true), "a later message has the file, too");
     assert_eq!(files, [("here.test/scan".to_owned(), Position::new(3, 2))]);
-    writer.append_batch(records[5..].to_vec()).unwrap();
+    append(&mut writer, records[5..].to_vec());
     assert_eq!((found("transplant"), found("beds"), found("ward")), (0, 1, 1));
     store
         .read::<_, StoreError>(|reader| {
@@ -257,7 +261,7 @@ fn a_purged_room_has_no_contents_left() {
     let folder = tempfile::tempdir().unwrap();
     let (store, mut writer) = open(&folder, "store.db");
     let records = history(true);
-    writer.append_batch(records[..6].to_vec()).unwrap();
+    append(&mut writer, records[..6].to_vec());
     store
         .read::<_, StoreError>(|reader| {
             assert_eq!(reader.rooms_to_purge(10)?.len(), 1);
@@ -266,7 +270,7 @@ fn a_purged_room_has_no_contents_left() {
             Ok(())
         })
         .unwrap();
-    writer.append_batch(records[6..].to_vec()).unwrap();
+    append(&mut writer, records[6..].to_vec());
     store
         .read::<_, StoreError>(|reader| {
             let row = reader.room(ROOM)?.unwrap();
@@ -294,7 +298,7 @@ fn the_lifetime_of_messages_follows_the_current_state() {
     let folder = tempfile::tempdir().unwrap();
     let (store, mut writer) = open(&folder, "store.db");
     let room = || Aggregate::Room(ROOM.to_owned());
-    writer.append_batch(history(false)[..1].to_vec()).unwrap();
+    append(&mut writer, history(false)[..1].to_vec());
     let mut number = 10;
     let mut lifetime = |kind: &str, content: Value, redacts: Option<&str>| {
         number += 1;
@@ -302,7 +306,7 @@ fn the_lifetime_of_messages_follows_the_current_state() {
         if let Some(target) = redacts {
             facts.push(event(&format!("x{number}"), "m.room.redaction", None, &json!({"redacts": target})));
         }
-        writer.append_batch(vec![record(number, number, room(), facts)]).unwrap();
+        append(&mut writer, vec![record(number, number, room(), facts)]);
         store.read(|reader| reader.room(ROOM)).unwrap().unwrap().lifetime
     };
     let stable = "m.room.retention";
@@ -366,7 +370,7 @@ fn edits_and_files_are_deleted_with_a_message_in_every_store() {
         ),
         record(6, 6, room(), vec![related("late", "m.replace", "said")]),
     ];
-    writer.append_batch(records.to_vec()).unwrap();
+    append(&mut writer, records.to_vec());
     let state = || {
         store
             .read::<_, StoreError>(|reader| {
@@ -384,8 +388,8 @@ fn edits_and_files_are_deleted_with_a_message_in_every_store() {
     assert_eq!(found.unwrap(), []);
     // The first half expires. Then the last message with the file is deleted.
     let expired = Fact::Room(RoomFact::Expired { up_to: Position::end_of(3), state: false });
-    writer.append_batch(vec![record(7, 7, room(), vec![expired])]).unwrap();
-    writer.append_batch(vec![record(8, 8, room(), vec![redacts("r3", "two")])]).unwrap();
+    append(&mut writer, vec![record(7, 7, room(), vec![expired])]);
+    append(&mut writer, vec![record(8, 8, room(), vec![redacts("r3", "two")])]);
     assert_eq!(state(), ([false; 3], 8, true));
     drop((store, writer));
     assert_valid(&folder, "store.db");
