@@ -146,3 +146,22 @@ async fn invalid_searches_are_refused_and_special_characters_are_harmless() {
         assert!(response["results"].is_array(), "{term}");
     }
 }
+
+#[tokio::test]
+async fn messages_are_found_and_deleted_before_and_after_they_are_indexed() {
+    let mut server = Server::start().await;
+    let alice = server.register("alice").await;
+    let room = alice.create_room(json!({})).await;
+    let mut events = Vec::new();
+    for number in 0..300 {
+        let word = if number % 140 < 2 { "cheese" } else { "bread" };
+        events.push(alice.send_text(&room, &format!("{word} {number}")).await);
+    }
+    alice.redact(&room, &events[1]).await;
+    alice.redact(&room, &events[281]).await;
+    let found = search(&alice, json!({ "search_term": "cheese", "order_by": "recent" })).await;
+    assert_eq!(bodies(&found), ["cheese 280", "cheese 141", "cheese 140", "cheese 0"]);
+    server.stop().await;
+    let check = server.run(&["store", "check"]);
+    assert!(check.status.success(), "{check:?}");
+}

@@ -129,7 +129,7 @@ async fn process_record(
     Vec::new()
 }
 
-type Records = Arc<[(Seq, Record)]>;
+type Records = Arc<[(Seq, Arc<Record>)]>;
 
 /// Returns the notifications for a range of records, and the end of the processed part, which is shorter if the
 /// notifications need too much memory.

@@ -26,13 +26,14 @@ pub(crate) fn derive(connection: &Connection, seq: Seq, record: &Record) -> Resu
             "INSERT INTO aggregates VALUES (?1, ?2) ON CONFLICT (key) DO UPDATE SET seq = excluded.seq",
         )?
         .execute((record.aggregate.key(), seq))?;
-    index::apply(connection, seq, record)
+    index::apply(connection, seq, record)?;
+    index::search::index_pending(connection, seq)
 }
 
 /// Marks a record as rejected.
 pub(crate) fn mark_rejected(connection: &Connection, seq: Seq) -> Result<()> {
     connection.prepare_cached("INSERT INTO voids VALUES (?1)")?.execute([seq])?;
-    Ok(())
+    index::search::index_pending(connection, seq)
 }
 
 /// Applies a record of the log table again. Rejected records are rejected again.

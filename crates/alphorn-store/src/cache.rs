@@ -1,4 +1,5 @@
-//! A cache of decoded records, because many clients read the latest events of busy rooms.
+//! What the writer and all readers share in memory. Decoded records are cached, because many clients read the latest
+//! events of busy rooms.
 
 use std::{num::NonZeroUsize, sync::Arc};
 
@@ -6,11 +7,31 @@ use alphorn_model::{Aggregate, Record, Seq};
 use lru::LruCache;
 use parking_lot::Mutex;
 
+use crate::{markers::Markers, query_cache::QueryCache};
+
 /// Most records in the cache. Together with [`BYTES_MAX`] this limits its memory.
 const RECORDS_MAX: NonZeroUsize = NonZeroUsize::MIN.saturating_add(4095);
 
 /// Most bytes of record bodies in the cache.
 const BYTES_MAX: usize = 6 << 20;
+
+/// The caches of a store, and the markers that show which cached results are valid.
+pub(crate) struct Caches {
+    pub(crate) records: RecordCache,
+    pub(crate) queries: QueryCache,
+    pub(crate) markers: Arc<Markers>,
+}
+
+impl Caches {
+    /// Creates empty caches for a store whose last record is `applied`.
+    pub(crate) fn new(applied: Seq) -> Self {
+        Self {
+            records: RecordCache::new(),
+            queries: QueryCache::new(),
+            markers: Arc::new(Markers::new(applied)),
+        }
+    }
+}
 
 struct Inner {
     records: LruCache<Seq, (Arc<Record>, usize)>,
@@ -21,7 +42,7 @@ struct Inner {
 pub(crate) struct RecordCache(Mutex<Inner>);
 
 impl RecordCache {
-    pub(crate) fn new() -> Self {
+    fn new() -> Self {
         Self(Mutex::new(Inner { records: LruCache::new(RECORDS_MAX), bytes: 0 }))
     }
 

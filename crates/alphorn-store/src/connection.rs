@@ -27,7 +27,7 @@ pub(crate) enum Durability {
 pub(crate) fn open_writer(path: &Path, durability: Durability) -> Result<Connection> {
     let connection = Connection::open(path)?;
     connection.execute_batch(
-        "PRAGMA page_size = 8192; PRAGMA temp_store = MEMORY; \
+        "PRAGMA page_size = 4096; PRAGMA temp_store = MEMORY; \
          PRAGMA journal_size_limit = 67108864; PRAGMA secure_delete = ON;",
     )?;
     connection.execute_batch(match durability {
@@ -62,6 +62,12 @@ pub(crate) fn open_reader(path: &Path) -> Result<Connection> {
 /// Opens the database for maintenance, without a running server.
 pub(crate) fn open_for_maintenance(path: &Path) -> Result<Connection> {
     open_writer(path, Durability::Acknowledged)
+}
+
+/// Executes a statement without parameters, which is parsed only once.
+pub(crate) fn execute_cached(connection: &Connection, sql: &str) -> Result<()> {
+    connection.prepare_cached(sql)?.execute([])?;
+    Ok(())
 }
 
 /// Checks the version of the database, and rebuilds its tables if their definitions have changed.

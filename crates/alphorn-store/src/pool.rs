@@ -6,16 +6,17 @@ use std::{
     time::Duration,
 };
 
-use alphorn_model::TimestampMs;
+use alphorn_model::{Seq, TimestampMs};
 use parking_lot::{Condvar, Mutex};
 use rusqlite::Connection;
 
 use crate::{
     Observer, Reader, Result, StoreError, Writer,
-    cache::RecordCache,
-    connection::{Durability, open_reader, open_writer},
+    cache::Caches,
+    connection::{Durability, execute_cached, open_reader, open_writer},
     deadline::Deadline,
     initial_load::{self, InitialLoad},
+    markers::Kind,
 };
 
 /// Most connections for reading. The engine limits how many requests read at the same time. The remaining connections
@@ -47,7 +48,7 @@ impl Drop for ConnectionGuard<'_> {
             pooled.deadline.set(None);
             let connection = &pooled.connection;
             !std::thread::panicking()
-                && (connection.is_autocommit() || connection.execute_batch("ROLLBACK").is_ok())
+                && (connection.is_autocommit() || execute_cached(connection, "ROLLBACK").is_ok())
         });
         let mut pool = self.shared.pool.lock();
         match reusable {
@@ -61,7 +62,7 @@ impl Drop for ConnectionGuard<'_> {
 
 pub(crate) struct Shared {
     path: PathBuf,
-    records: Arc<RecordCache>,
+    caches: Arc<Caches>,
     pool: Mutex<Pool>,
     returned: Condvar,
 }
@@ -89,11 +90,11 @@ impl Store {
             (false, Some(_)) => Durability::Nothing,
         };
         let connection = open_writer(path, durability)?;
-        let records = Arc::new(RecordCache::new());
-        let writer = Writer::new(connection, Arc::clone(&records), observer, initial_load)?;
+        let caches = Arc::new(Caches::new(Reader::new(&connection, None).applied()?));
+        let writer = Writer::new(connection, Arc::clone(&caches), observer, initial_load)?;
         let shared = Arc::new(Shared {
             path: path.to_owned(),
-            records,
+            caches,
             pool: Mutex::new(Pool { idle: Vec::new(), open: 0 }),
             returned: Condvar::new(),
         });
@@ -104,6 +105,12 @@ impl Store {
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.0.path
+    }
+
+    /// Returns true if no record after `seq` has changed a pusher. It can also return false without a change.
+    #[must_use]
+    pub fn are_pushers_unchanged(&self, seq: Seq) -> bool {
+        self.0.caches.markers.is_unchanged(Kind::Pushers.of_server(), seq)
     }
 
     /// Reads from one consistent snapshot, without a time limit, and including expired messages. Blocks the thread.
@@ -141,8 +148,8 @@ impl Store {
             return Err(StoreError::Inconsistent("the connection was not opened".to_owned()).into());
         };
         deadline.set(time_max);
-        connection.execute_batch("BEGIN").map_err(StoreError::from)?;
-        let reader = Reader::new(connection, Some(&self.0.records)).until(deadline);
+        execute_cached(connection, "BEGIN")?;
+        let reader = Reader::new(connection, Some(&self.0.caches)).until(deadline);
         read(&match now {
             Some(now) => reader.at(now),
             None => reader,

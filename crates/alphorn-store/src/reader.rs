@@ -11,32 +11,34 @@ use alphorn_model::{Record, Seq, TimestampMs};
 use bytes::Bytes;
 use rusqlite::{CachedStatement, Connection, OptionalExtension as _, Params, Row};
 
-use crate::{Result, StoreError, cache::RecordCache, deadline::Deadline, index::retention::Lifetimes};
+use crate::{Result, StoreError, cache::Caches, deadline::Deadline, markers::Marker, query_cache::QueryKey};
 
 /// One consistent snapshot of the store.
 pub struct Reader<'a> {
     connection: &'a Connection,
-    shared: Option<&'a RecordCache>,
+    /// `None` for the writer and for maintenance, whose tables can change while they read.
+    shared: Option<&'a Caches>,
+    /// The last record of the snapshot, if `shared` is set.
+    applied: OnceCell<Seq>,
     /// The last record that was read. Adjacent events in a timeline often share one.
     last: RefCell<Option<(Seq, Arc<Record>)>>,
     /// The deadline of this read.
     deadline: Option<&'a Deadline>,
     /// The time of this read. Messages that have expired are skipped.
     pub(crate) now: Option<TimestampMs>,
-    pub(crate) lifetimes: OnceCell<Lifetimes>,
     /// The time up to which messages have expired, by room.
     pub(crate) cutoffs: RefCell<HashMap<i64, i64>>,
 }
 
 impl<'a> Reader<'a> {
-    pub(crate) fn new(connection: &'a Connection, shared: Option<&'a RecordCache>) -> Self {
+    pub(crate) fn new(connection: &'a Connection, shared: Option<&'a Caches>) -> Self {
         Self {
             connection,
             shared,
+            applied: OnceCell::new(),
             last: RefCell::new(None),
             deadline: None,
             now: None,
-            lifetimes: OnceCell::new(),
             cutoffs: RefCell::default(),
         }
     }
@@ -84,10 +86,58 @@ impl<'a> Reader<'a> {
         Ok(self.statement(sql)?.query_map(params, map)?.collect::<rusqlite::Result<_>>()?)
     }
 
+    /// Returns true if no record of this snapshot after `seq` has changed the data of a marker. It can also return false
+    /// without a change.
+    pub(crate) fn is_unchanged(&self, marker: Marker, seq: Seq) -> Result<bool> {
+        let Some(caches) = self.shared else { return Ok(false) };
+        // The snapshot begins with its first query, which must precede the look at the marker.
+        Ok(self.applied()? <= seq || caches.markers.is_unchanged(marker, seq))
+    }
+
+    /// Returns the rows of `query`, from the cache if their data has not changed. `markers` must cover all rows that the
+    /// query examines.
+    pub(crate) fn cached<T: Send + Sync + 'static>(
+        &self,
+        key: QueryKey,
+        markers: &[Marker],
+        query: impl FnOnce() -> Result<Vec<T>>,
+    ) -> Result<Arc<Vec<T>>> {
+        let Some(caches) = self.shared else { return query().map(Arc::new) };
+        self.check_time()?;
+        let applied = self.applied()?;
+        // The result can also be from a later snapshot than this one.
+        let is_valid = |read_at: Seq| {
+            read_at == applied
+                || markers.iter().all(|marker| caches.markers.is_unchanged(*marker, read_at.min(applied)))
+        };
+        if let Some(rows) = caches.queries.get(&key, is_valid) {
+            return Ok(rows);
+        }
+        let mut rows = query()?;
+        rows.shrink_to_fit();
+        let rows = Arc::new(rows);
+        caches.queries.put(key, applied, &rows);
+        Ok(rows)
+    }
+
+    /// Like [`Reader::cached`], for a query with at most one row.
+    pub(crate) fn cached_one<T: Clone + Send + Sync + 'static>(
+        &self,
+        key: QueryKey,
+        marker: Marker,
+        query: impl FnOnce() -> Result<Option<T>>,
+    ) -> Result<Option<T>> {
+        Ok(self.cached(key, &[marker], || query().map(Vec::from_iter))?.first().cloned())
+    }
+
     /// Returns the last record in this snapshot.
     pub fn applied(&self) -> Result<Seq> {
-        self.one("SELECT max(seq) FROM log", [], |row| row.get::<_, Option<Seq>>(0))
-            .map(|seq| seq.flatten().unwrap_or(0))
+        if let Some(applied) = self.applied.get() {
+            return Ok(*applied);
+        }
+        let last = self.one("SELECT max(seq) FROM log", [], |row| row.get::<_, Option<Seq>>(0))?;
+        let applied = last.flatten().unwrap_or(0);
+        Ok(if self.shared.is_some() { *self.applied.get_or_init(|| applied) } else { applied })
     }
 
     /// Returns the sequence number of an aggregate's last record, or 0 if it has none.
@@ -102,7 +152,7 @@ impl<'a> Reader<'a> {
         {
             return Ok(Some(Arc::clone(record)));
         }
-        let found = match self.shared.and_then(|cache| cache.get(seq)) {
+        let found = match self.shared.and_then(|cache| cache.records.get(seq)) {
             Some(record) => Some(record),
             None => self.load_record(seq)?,
         };
@@ -117,7 +167,7 @@ impl<'a> Reader<'a> {
         let Some(body) = body else { return Ok(None) };
         let record = Arc::new(decode(seq, &body)?);
         if let Some(cache) = self.shared {
-            cache.put(seq, Arc::clone(&record), body.len());
+            cache.records.put(seq, Arc::clone(&record), body.len());
         }
         Ok(Some(record))
     }
@@ -140,20 +190,21 @@ impl<'a> Reader<'a> {
     /// Returns at most `limit` accepted records after `after`, for followers of the log. Records that conflicted with
     /// others are left out. Damaged records do not stop a follower.
     pub fn accepted_records_after(&self, after: Seq, limit: usize) -> Result<FollowerBatch> {
-        let rows = self.all(
-            "SELECT seq, body FROM log WHERE seq > ?1 AND NOT EXISTS (SELECT 1 FROM voids v WHERE v.seq = log.seq) \
+        let accepted: Vec<Seq> = self.all(
+            "SELECT seq FROM log WHERE seq > ?1 AND NOT EXISTS (SELECT 1 FROM voids v WHERE v.seq = log.seq) \
              ORDER BY seq LIMIT ?2",
             (after, limit),
-            |row| Ok((row.get::<_, Seq>(0)?, row.get::<_, Vec<u8>>(1)?)),
+            |row| row.get(0),
         )?;
         // The remaining records may all be rejected ones.
         let up_to =
-            if rows.len() < limit { self.applied()? } else { rows.last().map_or(after, |(seq, _)| *seq) };
+            if accepted.len() < limit { self.applied()? } else { accepted.last().copied().unwrap_or(after) };
         let mut batch = FollowerBatch { up_to: up_to.max(after), ..FollowerBatch::default() };
-        for (seq, body) in rows {
-            match decode(seq, &body) {
-                Ok(record) => batch.records.push((seq, record)),
-                Err(_) => batch.unreadable.push(seq),
+        for seq in accepted {
+            match self.record(seq) {
+                Ok(record) => batch.records.extend(record.map(|record| (seq, record))),
+                Err(StoreError::Record { .. }) => batch.unreadable.push(seq),
+                Err(error) => return Err(error),
             }
         }
         Ok(batch)
@@ -169,7 +220,7 @@ impl<'a> Reader<'a> {
 #[derive(Debug, Default)]
 pub struct FollowerBatch {
     /// The records.
-    pub records: Vec<(Seq, Record)>,
+    pub records: Vec<(Seq, Arc<Record>)>,
     /// Damaged records.
     pub unreadable: Vec<Seq>,
     /// The last record that was examined.
@@ -184,3 +235,6 @@ pub(crate) fn decode(seq: Seq, body: &[u8]) -> Result<Record> {
     }
     Ok(record)
 }
+
+#[cfg(test)]
+mod tests;

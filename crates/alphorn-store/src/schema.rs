@@ -68,11 +68,14 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
         "threads",
         "room INTEGER NOT NULL, root TEXT NOT NULL, latest INTEGER NOT NULL, PRIMARY KEY (room, root)",
     ),
+    ("transactions", "key BLOB PRIMARY KEY, pos INTEGER NOT NULL, time INTEGER NOT NULL"),
+    // The last deletion of each device, which ends its transactions.
     (
-        "transactions",
-        "user TEXT NOT NULL, device TEXT NOT NULL, room INTEGER NOT NULL, id TEXT NOT NULL, what TEXT NOT NULL, \
-         event_id TEXT NOT NULL, time INTEGER NOT NULL, PRIMARY KEY (user, device, room, id, what)",
+        "deleted_devices",
+        "user TEXT NOT NULL, device TEXT NOT NULL, pos INTEGER NOT NULL, PRIMARY KEY (user, device)",
     ),
+    // The latest messages, which are not in the full-text index yet.
+    ("search_pending", "pos INTEGER PRIMARY KEY, room INTEGER NOT NULL, tokens TEXT NOT NULL"),
     // --- accounts
     (
         "accounts",
@@ -423,12 +426,15 @@ const WITH_ROW_ID: &[&str] = &[
     "approval_versions",
     "approvals",
     "audit",
+    "backup_sessions",
     "backups",
     "dehydrated_devices",
     "delayed_events",
+    "device_keys",
     "filters",
     "profiles",
     "reports",
+    "search_pending",
     "to_device",
 ];
 
@@ -591,9 +597,9 @@ pub(crate) enum WriteMode {
 pub(crate) fn set_write_mode(connection: &Connection, mode: WriteMode) -> Result<()> {
     connection.execute_batch(match mode {
         WriteMode::Steady => {
-            "PRAGMA wal_autocheckpoint = 4000; PRAGMA cache_size = -8000; PRAGMA shrink_memory;"
+            "PRAGMA wal_autocheckpoint = 8000; PRAGMA cache_size = -8000; PRAGMA shrink_memory;"
         }
-        WriteMode::Bulk => "PRAGMA wal_autocheckpoint = 48000; PRAGMA cache_size = -192000;",
+        WriteMode::Bulk => "PRAGMA wal_autocheckpoint = 96000; PRAGMA cache_size = -192000;",
     })?;
     Ok(())
 }

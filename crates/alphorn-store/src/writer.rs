@@ -16,7 +16,8 @@ use rusqlite::{Connection, ErrorCode};
 use crate::{
     Reader, Result, StoreError,
     apply::{derive, head, mark_rejected, precondition_holds},
-    cache::RecordCache,
+    cache::Caches,
+    connection::execute_cached,
     digest::{DIGEST, chain, encode_hex, stored_digest},
     initial_load::InitialLoad,
     rebuild::rebuild,
@@ -44,7 +45,7 @@ impl Observer for () {
 /// The only writer of the store, which runs in one thread.
 pub struct Writer {
     connection: Connection,
-    cache: Arc<RecordCache>,
+    caches: Arc<Caches>,
     observer: Arc<dyn Observer>,
     applied: Seq,
     /// The digest of the log up to `applied`, if this store copies a cluster's log.
@@ -83,14 +84,15 @@ const OPEN_BYTES_MAX: usize = 32 << 20;
 impl Writer {
     pub(crate) fn new(
         connection: Connection,
-        cache: Arc<RecordCache>,
+        caches: Arc<Caches>,
         observer: Arc<dyn Observer>,
         initial_load: Option<InitialLoad>,
     ) -> Result<Self> {
         let applied = Reader::new(&connection, None).applied()?;
+        caches.markers.watch(&connection)?;
         Ok(Self {
             connection,
-            cache,
+            caches,
             observer,
             applied,
             digest: None,
@@ -111,7 +113,7 @@ impl Writer {
         at: &Cell<usize>,
     ) -> Result<AppendedBatch> {
         let mut batch = AppendedBatch { applied: self.applied, ..AppendedBatch::default() };
-        self.connection.execute_batch("BEGIN IMMEDIATE")?;
+        execute_cached(&self.connection, "BEGIN IMMEDIATE")?;
         for (index, record) in records.iter().enumerate() {
             at.set(index);
             if rejected.contains(&index) {
@@ -125,12 +127,13 @@ impl Writer {
             let seq = batch.applied + 1;
             let body = encode(seq, record)?;
             store_body(&self.connection, seq, &body)?;
+            self.caches.markers.begin_record(seq);
             derive(&self.connection, seq, record)?;
             batch.applied = seq;
             batch.outcomes.push(AppendOutcome::Committed(seq));
             batch.records.push((seq, Arc::clone(record), body.len()));
         }
-        self.connection.execute_batch("COMMIT")?;
+        execute_cached(&self.connection, "COMMIT")?;
         Ok(batch)
     }
 
@@ -206,6 +209,7 @@ impl Writer {
         };
         let mut outcomes = Vec::with_capacity(records.len());
         for entry in records {
+            self.caches.markers.begin_record(entry.seq);
             outcomes.extend(open.add(&self.connection, entry)?);
         }
         if more && self.is_initial_load() {
@@ -222,7 +226,7 @@ impl Writer {
         self.connection
             .prepare_cached("INSERT OR REPLACE INTO meta VALUES (?1, ?2)")?
             .execute((DIGEST, encode_hex(&open.digest)))?;
-        self.connection.execute_batch("COMMIT")?;
+        execute_cached(&self.connection, "COMMIT")?;
         self.applied = open.last;
         self.digest = Some(open.digest);
         self.publish(open.records);
@@ -230,7 +234,7 @@ impl Writer {
     }
 
     fn begin(&self) -> Result<OpenTransaction> {
-        self.connection.execute_batch("BEGIN IMMEDIATE")?;
+        execute_cached(&self.connection, "BEGIN IMMEDIATE")?;
         let digest = self.digest.map_or_else(|| stored_digest(&self.connection), Ok)?;
         Ok(OpenTransaction { last: self.applied, digest, records: Vec::new(), bytes: 0 })
     }
@@ -255,11 +259,11 @@ impl Writer {
             .into_iter()
             .map(|(seq, record, bytes)| {
                 if recent {
-                    self.cache.put(seq, Arc::clone(&record), bytes);
+                    self.caches.records.put(seq, Arc::clone(&record), bytes);
                 }
                 for fact in &record.facts {
                     if let Fact::Room(RoomFact::Expired { up_to, .. }) = fact {
-                        self.cache.remove_up_to(&record.aggregate, up_to.seq());
+                        self.caches.records.remove_up_to(&record.aggregate, up_to.seq());
                     }
                 }
                 (seq, record)
@@ -286,7 +290,10 @@ impl Writer {
     /// # Errors
     /// If the database fails or a record cannot be read.
     pub fn rebuild(&mut self, progress: impl FnMut(Seq, Seq)) -> Result<()> {
-        rebuild(&self.connection, progress)
+        let rebuilt = rebuild(&self.connection, progress);
+        // The triggers were dropped with their tables.
+        self.caches.markers.watch(&self.connection)?;
+        rebuilt
     }
 }
 

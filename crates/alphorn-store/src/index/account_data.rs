@@ -3,7 +3,7 @@
 use alphorn_model::{RawJson, Seq};
 
 use super::{Write, raw};
-use crate::{Reader, Result};
+use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// An entry of account data.
 #[derive(Debug, Clone)]
@@ -21,6 +21,10 @@ pub struct AccountDataRow {
 impl Reader<'_> {
     /// Returns an entry of account data. `room` is empty for global account data.
     pub fn account_datum(&self, user: &str, room: &str, kind: &str) -> Result<Option<RawJson>> {
+        // Most users have no ignored users and no push rules of their own, and this check is cached.
+        if room.is_empty() && self.account_datum_seq(user, room, kind)? == 0 {
+            return Ok(None);
+        }
         self.one(
             "SELECT content FROM account_data WHERE user = ?1 AND room = ?2 AND kind = ?3",
             (user, room, kind),
@@ -33,11 +37,29 @@ impl Reader<'_> {
     /// Returns the record that set an entry of account data, or 0 if it is not set.
     pub fn account_datum_seq(&self, user: &str, room: &str, kind: &str) -> Result<Seq> {
         let sql = "SELECT seq FROM account_data WHERE user = ?1 AND room = ?2 AND kind = ?3";
-        Ok(self.one(sql, (user, room, kind), |row| row.get(0))?.unwrap_or(0))
+        let query = || self.one(sql, (user, room, kind), |row| row.get(0));
+        let seq = if room.is_empty() {
+            self.cached_one(
+                QueryKey::new("account datum", 0, user, kind),
+                Kind::AccountData.of_user(user),
+                query,
+            )?
+        } else {
+            query()?
+        };
+        Ok(seq.unwrap_or(0))
+    }
+
+    /// Returns true if no account data of a user was set after a record. It can also return false without a change.
+    pub fn is_account_data_unchanged(&self, user: &str, after: Seq) -> Result<bool> {
+        self.is_unchanged(Kind::AccountData.of_user(user), after)
     }
 
     /// Returns the account data of a user that was set in `(after, up_to]`.
     pub fn account_data_changes(&self, user: &str, after: Seq, up_to: Seq) -> Result<Vec<AccountDataRow>> {
+        if self.is_account_data_unchanged(user, after)? {
+            return Ok(Vec::new());
+        }
         let rows = self.all(
             "SELECT room, kind, content, seq FROM account_data WHERE user = ?1 AND seq > ?2 AND seq <= ?3 ORDER BY seq",
             (user, after, up_to),

@@ -9,7 +9,7 @@ use super::{
     Write, account_data, delayed_events, devices, filters, follow_ups, groups, invitations, keys, members,
     pushers, raw, receipts, recovery, user_directory,
 };
-use crate::{Reader, Result};
+use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// Selects accounts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -170,8 +170,12 @@ impl Reader<'_> {
 
     /// Returns true if any user requested erasure.
     pub fn has_erased(&self) -> Result<bool> {
-        self.one("SELECT 1 FROM accounts INDEXED BY accounts_erased WHERE erased = 1 LIMIT 1", [], |_| Ok(()))
-            .map(|found| found.is_some())
+        let query = || {
+            self.one("SELECT 1 FROM accounts INDEXED BY accounts_erased WHERE erased = 1 LIMIT 1", [], |_| {
+                Ok(())
+            })
+        };
+        Ok(self.cached_one(QueryKey::new("erased", 0, "", ""), Kind::Accounts.of_server(), query)?.is_some())
     }
 
     /// Returns a profile field.

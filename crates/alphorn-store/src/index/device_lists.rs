@@ -4,7 +4,7 @@
 use alphorn_model::{Position, Seq};
 
 use super::{Write, members::Membership};
-use crate::{Reader, Result, StoreError};
+use crate::{Reader, Result, StoreError, markers::Kind};
 
 /// The changes between two positions for one user.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -49,6 +49,9 @@ impl Reader<'_> {
     /// are the viewer, or were signed by the viewer. Only the last change of each user is stored, so `up_to` must not be
     /// before the end of the snapshot.
     pub fn device_list_changes(&self, viewer: &str, after: Seq, up_to: Seq) -> Result<Vec<String>> {
+        if self.is_unchanged(Kind::DeviceLists.of_server(), after)? {
+            return Ok(Vec::new());
+        }
         self.all(
             "SELECT c.user FROM device_list_changes c WHERE c.seq > ?2 AND c.seq <= ?3 AND EXISTS ( \
              SELECT 1 FROM members a JOIN members b ON b.room = a.room AND b.user = ?1 AND b.membership = 0 \
@@ -79,6 +82,9 @@ impl Reader<'_> {
     pub fn device_lists(&self, viewer: &str, after: Seq, up_to: Seq) -> Result<DeviceLists> {
         let bounds = (viewer, Position::end_of(after).0, Position::end_of(up_to).0);
         let mut changed = self.device_list_changes(viewer, after, up_to)?;
+        if self.are_room_members_unchanged(viewer, after)? {
+            return Ok(DeviceLists { changed, left: Vec::new() });
+        }
         changed.extend(self.all(NEW_SHARED_USERS, bounds, |row| row.get::<_, String>(0))?);
         changed.sort_unstable();
         changed.dedup();

@@ -4,7 +4,7 @@ use alphorn_model::fact::AccountFact;
 
 use rusqlite::Row;
 
-use super::{Write, device_lists::mark_changed};
+use super::{Write, device_lists::mark_changed, transactions};
 use crate::{Reader, Result};
 
 /// A device.
@@ -211,7 +211,7 @@ fn delete(write: &Write<'_>, device: &str) -> Result<()> {
     }
     write
         .run("DELETE FROM to_device_transactions WHERE user = ?1 AND device = ?2", (write.subject, device))?;
-    write.run("DELETE FROM transactions WHERE user = ?1 AND device = ?2", (write.subject, device))?;
+    transactions::forget_device(write, device)?;
     write.run(
         "DELETE FROM key_signatures WHERE target_user = ?1 AND target_key = ?2",
         (write.subject, device),

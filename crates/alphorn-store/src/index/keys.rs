@@ -8,7 +8,7 @@ use super::{
     device_lists::{mark_changed, mark_own_changed},
     raw, to_device,
 };
-use crate::{Reader, Result};
+use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// A key that can be claimed.
 #[derive(Debug, Clone)]
@@ -58,11 +58,11 @@ impl Reader<'_> {
 
     /// Returns the number of a device's one-time keys by algorithm.
     pub fn one_time_key_counts(&self, user: &str, device: &str) -> Result<Vec<(String, u64)>> {
-        self.all(
-            "SELECT algorithm, count(*) FROM one_time_keys WHERE user = ?1 AND device = ?2 GROUP BY algorithm",
-            (user, device),
-            |row| Ok((row.get(0)?, row.get(1)?)),
-        )
+        let sql = "SELECT algorithm, count(*) FROM one_time_keys WHERE user = ?1 AND device = ?2 GROUP BY algorithm";
+        let query = || self.all(sql, (user, device), |row| Ok((row.get(0)?, row.get(1)?)));
+        Ok(self
+            .cached(QueryKey::new("one-time keys", 0, user, device), &[Kind::Keys.of_user(user)], query)?
+            .to_vec())
     }
 
     /// Returns the number of a device's one-time keys of an algorithm, counted up to `limit`.
@@ -109,11 +109,11 @@ impl Reader<'_> {
 
     /// Returns the algorithms for which a device has an unused fallback key.
     pub fn unused_fallback_algorithms(&self, user: &str, device: &str) -> Result<Vec<String>> {
-        self.all(
-            "SELECT algorithm FROM fallback_keys WHERE user = ?1 AND device = ?2 AND used = 0 ORDER BY algorithm",
-            (user, device),
-            |row| row.get(0),
-        )
+        let sql = "SELECT algorithm FROM fallback_keys WHERE user = ?1 AND device = ?2 AND used = 0 ORDER BY algorithm";
+        let query = || self.all(sql, (user, device), |row| row.get(0));
+        Ok(self
+            .cached(QueryKey::new("fallback keys", 0, user, device), &[Kind::Keys.of_user(user)], query)?
+            .to_vec())
     }
 
     /// Returns a cross-signing key. `usage` is `master`, `self_signing` or `user_signing`.

@@ -1,11 +1,11 @@
 //! Room memberships, by room and by user, and member counts.
 
-use std::borrow::Borrow;
+use std::{borrow::Borrow, sync::Arc};
 
-use alphorn_model::Position;
+use alphorn_model::{Position, Seq};
 
 use super::{Write, timeline::Head};
-use crate::{Reader, Result};
+use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// The membership of a user in a room. Specification: Client-Server API, `m.room.member`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -110,16 +110,42 @@ fn row(row: &rusqlite::Row<'_>) -> rusqlite::Result<Member> {
 impl Reader<'_> {
     /// A user's membership in a room.
     pub fn member(&self, room: i64, user: &str) -> Result<Option<Member>> {
-        self.one(&format!("SELECT {COLUMNS} FROM members WHERE room = ?1 AND user = ?2"), (room, user), row)
+        self.cached_one(QueryKey::new("member", room, user, ""), Kind::Memberships.of_user(user), || {
+            self.one(
+                &format!("SELECT {COLUMNS} FROM members WHERE room = ?1 AND user = ?2"),
+                (room, user),
+                row,
+            )
+        })
     }
 
     /// Returns all memberships of a user, including those in forgotten rooms.
     pub fn rooms_of(&self, user: &str) -> Result<Vec<Member>> {
-        self.all(
-            &format!("SELECT {COLUMNS} FROM members INDEXED BY members_by_user WHERE user = ?1"),
-            [user],
-            row,
-        )
+        Ok(self.memberships(user)?.to_vec())
+    }
+
+    fn memberships(&self, user: &str) -> Result<Arc<Vec<Member>>> {
+        self.cached(QueryKey::new("memberships", 0, user, ""), &[Kind::Memberships.of_user(user)], || {
+            self.all(
+                &format!("SELECT {COLUMNS} FROM members INDEXED BY members_by_user WHERE user = ?1"),
+                [user],
+                row,
+            )
+        })
+    }
+
+    /// Returns true if neither the user nor any member of the user's rooms changed their membership after a record. It can
+    /// also return false without a change.
+    pub fn are_room_members_unchanged(&self, user: &str, after: Seq) -> Result<bool> {
+        if !self.is_unchanged(Kind::Memberships.of_user(user), after)? {
+            return Ok(false);
+        }
+        for member in self.memberships(user)?.iter().filter(|member| member.membership == Membership::Join) {
+            if !self.is_unchanged(Kind::State.of_room(member.room), after)? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
     }
 
     /// Returns all rooms of a user with the data for room lists, in no particular order.
@@ -139,7 +165,7 @@ impl Reader<'_> {
                     put_out: row.get(6)?,
                     head: Position(row.get(7)?),
                     bumped: Position(row.get(8)?),
-sticky_until: row.get(9)?,
+                    sticky_until: row.get(9)?,
                 })
             },
         )
@@ -194,12 +220,17 @@ sticky_until: row.get(9)?,
 
     /// Returns the ids of the rooms in which a user has a membership.
     pub fn room_ids_with_membership(&self, user: &str, membership: Membership) -> Result<Vec<String>> {
-        self.all(
-            "SELECT r.room_id FROM members m INDEXED BY members_by_user JOIN rooms r ON r.nid = m.room \
-             WHERE m.user = ?1 AND m.membership = ?2",
-            (user, membership.number()),
-            |row| row.get(0),
-        )
+        // The id of a room never changes.
+        let key = QueryKey::new("room ids", 0, user, membership.as_str());
+        let ids = self.cached(key, &[Kind::Memberships.of_user(user)], || {
+            self.all(
+                "SELECT r.room_id FROM members m INDEXED BY members_by_user JOIN rooms r ON r.nid = m.room \
+                 WHERE m.user = ?1 AND m.membership = ?2",
+                (user, membership.number()),
+                |row| row.get::<_, String>(0),
+            )
+        })?;
+        Ok(ids.to_vec())
     }
 
     /// Returns the number of rooms that a user has joined, counted up to `limit`.
@@ -216,6 +247,9 @@ sticky_until: row.get(9)?,
         after: Position,
         up_to: Position,
     ) -> Result<Vec<(String, bool)>> {
+        if self.is_state_unchanged(room, after)? {
+            return Ok(Vec::new());
+        }
         self.all(
             "SELECT m.user, m.membership = 0 FROM state_history s INDEXED BY state_by_pos \
              JOIN members m ON m.room = s.room AND m.user = s.state_key \

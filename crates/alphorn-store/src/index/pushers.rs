@@ -3,7 +3,7 @@
 use alphorn_model::RawJson;
 
 use super::{Write, raw};
-use crate::{Reader, Result};
+use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// A pusher of a member of a room.
 #[derive(Debug, Clone)]
@@ -21,6 +21,24 @@ pub struct RoomPusher {
 }
 
 impl Reader<'_> {
+    /// Returns true if any user has a pusher.
+    pub fn has_pushers(&self) -> Result<bool> {
+        let query = || self.one("SELECT 1 FROM pushers LIMIT 1", [], |_| Ok(()));
+        Ok(self
+            .cached_one(QueryKey::new("any pusher", 0, "", ""), Kind::Pushers.of_server(), query)?
+            .is_some())
+    }
+
+    /// Returns true if a member of a room has a pusher.
+    pub fn room_has_pushers(&self, room: i64) -> Result<bool> {
+        let sql = "SELECT 1 FROM pushers p JOIN members m ON m.user = p.user WHERE m.room = ?1 AND m.membership = 0 LIMIT 1";
+        let markers = [Kind::Pushers.of_server(), Kind::State.of_room(room)];
+        let found = self.cached(QueryKey::new("room pusher", room, "", ""), &markers, || {
+            self.all(sql, [room], |_| Ok(()))
+        })?;
+        Ok(!found.is_empty())
+    }
+
     /// Returns the pushers of the members of a room and of one invited user, sorted by user. Those of locked and
     /// deactivated accounts are left out.
     pub fn pushers_of_room(&self, room: i64, invited: Option<&str>) -> Result<Vec<RoomPusher>> {

@@ -3,7 +3,7 @@
 use alphorn_model::{EventId, Position, RoomId, Seq};
 
 use super::{Write, alerts};
-use crate::{Reader, Result};
+use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// A read receipt.
 #[derive(Debug, Clone)]
@@ -41,7 +41,21 @@ fn row(row: &rusqlite::Row<'_>) -> rusqlite::Result<StoredReceipt> {
 impl Reader<'_> {
     /// Returns a user's receipts in a room.
     pub fn receipts_of(&self, room: i64, user: &str) -> Result<Vec<StoredReceipt>> {
-        self.all(&format!("SELECT {COLUMNS} FROM receipts WHERE room = ?1 AND user = ?2"), (room, user), row)
+        let query = || {
+            self.all(
+                &format!("SELECT {COLUMNS} FROM receipts WHERE room = ?1 AND user = ?2"),
+                (room, user),
+                row,
+            )
+        };
+        Ok(self
+            .cached(QueryKey::new("receipts", room, user, ""), &[Kind::Receipts.of_room(room)], query)?
+            .to_vec())
+    }
+
+    /// Returns true if no receipt of a room moved after a record. It can also return false without a change.
+    pub fn are_receipts_unchanged(&self, room: i64, after: Seq) -> Result<bool> {
+        self.is_unchanged(Kind::Receipts.of_room(room), after)
     }
 
     /// Returns at most `limit` receipts of a room that moved in `(after, up_to]`, newest first.
@@ -52,6 +66,9 @@ impl Reader<'_> {
         up_to: Seq,
         limit: usize,
     ) -> Result<Vec<StoredReceipt>> {
+        if self.are_receipts_unchanged(room, after)? {
+            return Ok(Vec::new());
+        }
         self.all(
             &format!(
                 "SELECT {COLUMNS} FROM receipts INDEXED BY receipts_by_seq WHERE room = ?1 AND seq > ?2 AND seq <= ?3 \

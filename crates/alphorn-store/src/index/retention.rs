@@ -13,7 +13,7 @@ mod lifetimes;
 
 pub use self::lifetimes::Lifetimes;
 use super::{Write, media, relations, search, sticky_events};
-use crate::{Reader, Result, StoreError};
+use crate::{Reader, Result, StoreError, markers::Kind, query_cache::QueryKey};
 
 /// The types of the state event with a room's retention. The stable name has priority.
 const EVENT_TYPES: [&str; 2] = ["m.room.retention", "org.matrix.msc1763.retention"];
@@ -49,6 +49,13 @@ fn aging(row: &rusqlite::Row<'_>) -> rusqlite::Result<RoomLifetime> {
 impl Reader<'_> {
     /// Returns the server's settings.
     pub fn lifetimes(&self) -> Result<Lifetimes> {
+        let query = || self.read_lifetimes().map(Some);
+        Ok(self
+            .cached_one(QueryKey::new("lifetimes", 0, "", ""), Kind::Settings.of_server(), query)?
+            .unwrap_or_default())
+    }
+
+    fn read_lifetimes(&self) -> Result<Lifetimes> {
         let rows = self.all(
             "SELECT name, value FROM settings WHERE name IN (?1, ?2, ?3)",
             (DEFAULT, MIN, MAX),
@@ -72,15 +79,8 @@ impl Reader<'_> {
         if let Some(known) = self.cutoffs.borrow().get(&room) {
             return Ok(*known);
         }
-        let lifetimes = match self.lifetimes.get() {
-            Some(known) => *known,
-            None => {
-                let found = self.lifetimes()?;
-                *self.lifetimes.get_or_init(|| found)
-            }
-        };
-        let own = self.one("SELECT lifetime FROM rooms WHERE nid = ?1", [room], |row| row.get(0))?;
-        let cutoff = lifetimes.effective(own.flatten()).map_or(NEVER, |lifetime| before(now, lifetime));
+        let own = self.room_by_nid(room)?.and_then(|room| room.lifetime);
+        let cutoff = self.lifetimes()?.effective(own).map_or(NEVER, |lifetime| before(now, lifetime));
         self.cutoffs.borrow_mut().insert(room, cutoff);
         Ok(cutoff)
     }

@@ -9,7 +9,7 @@ use super::{
     Write, alerts, media, members, redactions, relations, retention, search, state, sticky_events, timeline,
     transactions, user_directory, words,
 };
-use crate::{Reader, Result, StoreError};
+use crate::{Reader, Result, StoreError, markers::Kind, query_cache::QueryKey};
 
 /// A room's row.
 #[derive(Debug, Clone)]
@@ -94,7 +94,9 @@ impl Reader<'_> {
 
     /// Returns a room by its numeric id.
     pub fn room_by_nid(&self, nid: i64) -> Result<Option<RoomRow>> {
-        self.one(&format!("SELECT {COLUMNS} FROM rooms WHERE nid = ?1"), [nid], row)
+        self.cached_one(QueryKey::new("room", nid, "", ""), Kind::Room.of_room(nid), || {
+            self.one(&format!("SELECT {COLUMNS} FROM rooms WHERE nid = ?1"), [nid], row)
+        })
     }
 
     /// Returns at most `limit` rooms of the public directory after `(joined, nid)`, largest first.
@@ -265,7 +267,7 @@ fn apply_event(write: &Write<'_>, nid: i64, fact: &EventFact) -> Result<bool> {
     }
     if let Some(transaction) = &fact.transaction {
         let what = head.redacted_event().unwrap_or_else(|| head.kind.to_string());
-        transactions::store(write, nid, transaction, &fact.event_id, &what)?;
+        transactions::store(write, nid, transaction, &what)?;
     }
     if fact.placement != Placement::Timeline {
         return Ok(false);

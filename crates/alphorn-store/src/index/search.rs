@@ -1,12 +1,17 @@
 //! Full-text search in messages, room names and topics that are not encrypted. Specification: Client-Server API,
 //! "Server Side Search".
+//!
+//! The index writes a new segment in every commit that changes it. Short messages therefore wait in the table
+//! `search_pending`, and are indexed together. A search examines both.
 
 use std::fmt::Write as _;
 
 use alphorn_model::{
-    Position,
+    Position, Seq,
     text::{fold, is_in_word},
 };
+
+use rusqlite::Connection;
 
 use super::{
     Write,
@@ -23,6 +28,13 @@ const RUNS_MAX: usize = 12;
 
 /// Most characters of one run in a script without spaces.
 const CHARS_MAX: usize = 32;
+
+/// Pending messages are indexed with every record that has a multiple of this number, so that all nodes do the same.
+const RECORDS_PER_SEGMENT: Seq = 256;
+
+/// Most pending messages of one record, and most bytes of their tokens. They limit what a search has to examine.
+const PENDING_PER_RECORD_MAX: usize = 8;
+const PENDING_BYTES_MAX: usize = 1_024;
 
 /// The part of an event that is searched.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -104,6 +116,15 @@ impl SearchTerm {
             }
         }
         (found, all)
+    }
+
+    /// Returns true if the index would find a text with these [`tokens`].
+    fn matches_tokens(&self, room: i64, tokens: &str) -> bool {
+        let text = format!(" {tokens}");
+        self.phrases.iter().all(|phrase| {
+            let wanted: String = phrase.tokens.iter().map(|token| format!(" {room}_{token}")).collect();
+            text.contains(&if phrase.open { wanted } else { wanted + " " })
+        })
     }
 
     /// Returns the FTS5 query for one room. Tokens consist only of letters and digits.
@@ -189,13 +210,26 @@ impl Reader<'_> {
             return Ok(Vec::new());
         }
         let columns: Vec<_> = keys.iter().map(|key| key.column()).collect();
-        let rooms: Vec<_> = rooms.iter().map(|room| term.query(*room)).collect();
-        let query = format!("{{{}}} : ({})", columns.join(" "), rooms.join(" OR "));
-        self.all(
+        let queries: Vec<_> = rooms.iter().map(|room| term.query(*room)).collect();
+        let query = format!("{{{}}} : ({})", columns.join(" "), queries.join(" OR "));
+        let mut found = self.all(
             "SELECT rowid FROM search WHERE search MATCH ?1 AND rowid < ?2 ORDER BY rowid DESC LIMIT ?3",
             (query, before.0, limit),
             |row| Ok(Position(row.get(0)?)),
-        )
+        )?;
+        if keys.contains(&SearchKey::Body) {
+            let pending =
+                self.all("SELECT pos, room, tokens FROM search_pending WHERE pos < ?1", [before.0], |row| {
+                    let room = row.get(1)?;
+                    let matches =
+                        rooms.contains(&room) && term.matches_tokens(room, row.get_ref(2)?.as_str()?);
+                    Ok(matches.then_some(Position(row.get(0)?)))
+                })?;
+            found.extend(pending.into_iter().flatten());
+            found.sort_unstable_by(|one, other| other.cmp(one));
+            found.truncate(limit);
+        }
+        Ok(found)
     }
 }
 
@@ -225,6 +259,13 @@ pub(super) fn apply(write: &Write<'_>, nid: i64, head: &Head<'_>) -> Result<()> 
     if body.is_none() && name.is_none() && topic.is_none() {
         return Ok(());
     }
+    if let Some(body) = &body
+        && body.len() <= PENDING_BYTES_MAX
+        && write.pos.index() < PENDING_PER_RECORD_MAX
+    {
+        write.run("INSERT INTO search_pending VALUES (?1, ?2, ?3)", (write.pos.0, nid, body))?;
+        return Ok(());
+    }
     write.run(
         "INSERT INTO search (rowid, body, name, topic) VALUES (?1, ?2, ?3, ?4)",
         (write.pos.0, body, name, topic),
@@ -232,9 +273,22 @@ pub(super) fn apply(write: &Write<'_>, nid: i64, head: &Head<'_>) -> Result<()> 
     Ok(())
 }
 
+/// Moves the pending messages to the index, if that is due after the record `seq`.
+pub(crate) fn index_pending(connection: &Connection, seq: Seq) -> Result<()> {
+    if seq.is_multiple_of(RECORDS_PER_SEGMENT) {
+        connection.execute_batch(
+            "INSERT INTO search (rowid, body) SELECT pos, tokens FROM search_pending ORDER BY pos; \
+             DELETE FROM search_pending",
+        )?;
+    }
+    Ok(())
+}
+
 /// Removes the words of a redacted event from the index.
 pub(super) fn forget(write: &Write<'_>, position: Position) -> Result<()> {
-    write.run("DELETE FROM search WHERE rowid = ?1", [position.0])?;
+    if write.run("DELETE FROM search_pending WHERE pos = ?1", [position.0])? == 0 {
+        write.run("DELETE FROM search WHERE rowid = ?1", [position.0])?;
+    }
     Ok(())
 }
 

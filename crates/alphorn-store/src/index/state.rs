@@ -3,7 +3,7 @@
 use alphorn_model::Position;
 
 use super::Write;
-use crate::{Reader, Result, StoredEvent};
+use crate::{Reader, Result, StoredEvent, markers::Kind, query_cache::QueryKey};
 
 impl Reader<'_> {
     /// Returns the current state event with a type and key.
@@ -16,11 +16,16 @@ impl Reader<'_> {
 
     /// Returns the position of the current state event with a type and key.
     pub fn state_position(&self, room: i64, kind: &str, key: &str) -> Result<Option<Position>> {
-        self.one(
-            "SELECT event FROM current_state WHERE room = ?1 AND kind = ?2 AND state_key = ?3",
-            (room, kind, key),
-            |row| Ok(Position(row.get(0)?)),
-        )
+        let sql = "SELECT event FROM current_state WHERE room = ?1 AND kind = ?2 AND state_key = ?3";
+        let query = || self.one(sql, (room, kind, key), |row| Ok(Position(row.get(0)?)));
+        self.cached_one(QueryKey::new("state", room, kind, key), Kind::State.of_room(room), query)
+    }
+
+    /// Returns true if the state of a room has not changed after a position. It can also return false without a change.
+    pub(super) fn is_state_unchanged(&self, room: i64, after: Position) -> Result<bool> {
+        // Markers only know whole records.
+        let last_whole = Position(after.0.saturating_add(1).max(0)).seq().saturating_sub(1);
+        self.is_unchanged(Kind::State.of_room(room), last_whole)
     }
 
     /// Returns the current state as `(type, state key, position)`, with or without memberships.
@@ -51,6 +56,9 @@ impl Reader<'_> {
         key: &str,
         at: Position,
     ) -> Result<Option<Position>> {
+        if self.is_state_unchanged(room, at)? {
+            return self.state_position(room, kind, key);
+        }
         self.one(
             "SELECT event FROM state_history WHERE room = ?1 AND kind = ?2 AND state_key = ?3 AND pos <= ?4 \
              ORDER BY pos DESC LIMIT 1",
@@ -111,6 +119,9 @@ impl Reader<'_> {
         after: Position,
         up_to: Position,
     ) -> Result<Vec<(String, String, Position)>> {
+        if self.is_state_unchanged(room, after)? {
+            return Ok(Vec::new());
+        }
         self.all(
             "SELECT kind, state_key, event, max(pos) FROM state_history INDEXED BY state_by_pos \
              WHERE room = ?1 AND pos > ?2 AND pos <= ?3 GROUP BY kind, state_key",

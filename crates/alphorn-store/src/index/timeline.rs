@@ -10,7 +10,7 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 
 use super::Write;
-use crate::{Reader, Result, StoreError};
+use crate::{Reader, Result, StoreError, markers::Kind, query_cache::QueryKey};
 
 /// The fields of an event that derived tables need, borrowed from its JSON.
 #[derive(Debug, Deserialize)]
@@ -117,11 +117,22 @@ pub(super) const REDACTED: i64 = 1;
 /// Value of `redacted`: the event edits a redacted message, and is no longer sent to clients.
 pub(super) const WITHDRAWN: i64 = 2;
 
+/// The number of a room's latest events that are read at once for all clients that follow the room.
+const TAIL_ROWS: usize = 16;
+
+#[derive(Clone)]
 struct Row {
     event_id: String,
     room: i64,
     pos: Position,
     redacted: bool,
+}
+
+/// One of the latest rows of a timeline.
+struct TailRow {
+    row: Row,
+    is_state: bool,
+    time: i64,
 }
 
 /// A part of a timeline. Each event is read when the iterator reaches it, because events can be large.
@@ -242,6 +253,9 @@ impl Reader<'_> {
         up_to: Position,
         limit: usize,
     ) -> Result<TimelinePage<'_>> {
+        if let Some(rows) = self.rows_from_tail(room, after, up_to, limit)? {
+            return Ok(TimelinePage { reader: self, rows: rows.into_iter() });
+        }
         let rows = self.all(
             "SELECT event_id, room, pos, redacted FROM timeline WHERE room = ?1 AND pos > ?2 AND pos <= ?3 \
              AND redacted < 2 AND (state = 1 OR time > ?5) ORDER BY pos DESC LIMIT ?4",
@@ -249,6 +263,35 @@ impl Reader<'_> {
             map_row,
         )?;
         Ok(TimelinePage { reader: self, rows: rows.into_iter() })
+    }
+
+    /// Like [`Reader::timeline_backwards`], from the cached end of the timeline. `None` if that may not contain all rows.
+    fn rows_from_tail(
+        &self,
+        room: i64,
+        after: Position,
+        up_to: Position,
+        limit: usize,
+    ) -> Result<Option<Vec<Row>>> {
+        // Only a client that has a position and asks for the latest events follows the room.
+        if after == Position::START || up_to < Position::end_of(self.applied()?) {
+            return Ok(None);
+        }
+        let tail = self.cached(QueryKey::new("tail", room, "", ""), &[Kind::Room.of_room(room)], || {
+            self.all(
+                "SELECT event_id, room, pos, redacted, state, time FROM timeline WHERE room = ?1 AND redacted < 2 \
+                 ORDER BY pos DESC LIMIT ?2",
+                (room, TAIL_ROWS),
+                |row| Ok(TailRow { row: map_row(row)?, is_state: row.get(4)?, time: row.get(5)? }),
+            )
+        })?;
+        if tail.len() == TAIL_ROWS && tail.last().is_some_and(|oldest| oldest.row.pos > after) {
+            return Ok(None);
+        }
+        let cutoff = self.cutoff(room)?;
+        let rows =
+            tail.iter().filter(|entry| entry.row.pos > after && (entry.is_state || entry.time > cutoff));
+        Ok(Some(rows.take(limit).map(|entry| entry.row.clone()).collect()))
     }
 
     /// Returns true if a room has events in `(after, up_to]`.
@@ -272,6 +315,11 @@ impl Reader<'_> {
     /// Returns the position of the redaction of an event.
     pub fn redaction_of(&self, event_id: &str) -> Result<Option<Position>> {
         self.one("SELECT pos FROM redactions WHERE target = ?1", [event_id], |row| Ok(Position(row.get(0)?)))
+    }
+
+    /// Returns the id of the event at a position, even if it is not in the timeline.
+    pub(super) fn event_id_at(&self, position: Position) -> Result<Option<String>> {
+        Ok(self.event_fact(position)?.map(|(fact, _)| fact.event_id.to_string()))
     }
 
     fn event_fact(&self, position: Position) -> Result<Option<(EventFact, TimestampMs)>> {

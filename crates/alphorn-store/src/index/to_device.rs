@@ -5,7 +5,7 @@ use alphorn_model::{Position, RawJson, Seq, fact::ToDeviceMessage};
 use rusqlite::Params;
 
 use super::{Write, raw};
-use crate::{Reader, Result};
+use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// Most messages that wait for one device, and their size. The limits are approximate. If they are exceeded, the oldest
 /// messages of the sender with the most messages are deleted. A device that was offline for so long restores keys from
@@ -55,6 +55,9 @@ impl Reader<'_> {
         up_to: Seq,
         limit: usize,
     ) -> Result<QueuedMessages> {
+        if self.is_unchanged(Kind::Inbox.of_user(user), after)? {
+            return Ok(QueuedMessages { messages: Vec::new(), up_to });
+        }
         let up_to = self.to_device_end(user, device, after, up_to, limit)?;
         let rows = self.all(
             "SELECT pos, sender, kind, content FROM to_device WHERE user = ?1 AND device = ?2 AND pos > ?3 AND pos <= ?4 \
@@ -95,12 +98,12 @@ impl Reader<'_> {
 
     /// Returns true if messages from records up to `up_to` wait for a device.
     pub fn has_to_device_messages(&self, user: &str, device: &str, up_to: Seq) -> Result<bool> {
-        self.one(
-            "SELECT 1 FROM to_device WHERE user = ?1 AND device = ?2 AND pos <= ?3 LIMIT 1",
-            (user, device, Position::end_of(up_to).0),
-            |_| Ok(()),
-        )
-        .map(|found| found.is_some())
+        let oldest =
+            self.cached_one(QueryKey::new("inbox", 0, user, device), Kind::Inbox.of_user(user), || {
+                let sql = "SELECT pos FROM to_device WHERE user = ?1 AND device = ?2 ORDER BY pos LIMIT 1";
+                self.one(sql, (user, device), |row| row.get(0).map(Position))
+            })?;
+        Ok(oldest.is_some_and(|oldest| oldest.seq() <= up_to))
     }
 
     /// Returns true if the messages of a client's transaction were already sent.

@@ -1,7 +1,8 @@
 //! The events that clients' transactions created, stored for as long as clients retry. Specification: Client-Server
 //! API, "Transaction identifiers".
 
-use alphorn_model::{EventId, TimestampMs, fact::Transaction};
+use alphorn_model::{Position, TimestampMs, fact::Transaction};
+use sha2::{Digest as _, Sha256};
 
 use super::Write;
 use crate::{Reader, Result};
@@ -12,45 +13,70 @@ const LIFETIME_MS: TimestampMs = 48 * 60 * 60_000;
 /// Most old transactions that are deleted with a new one. It is more than one, so that their number decreases.
 const DELETED_MAX: usize = 4;
 
+/// The lengths of the two parts of a key.
+const PREFIX_BYTES: usize = 12;
+const HASH_BYTES: usize = 12;
+
 const FIND_OLD: &str = "SELECT 1 FROM transactions WHERE time < ?1 LIMIT 1";
 
-const DELETE_OLD: &str = "DELETE FROM transactions WHERE (user, device, room, id, what) IN \
-     (SELECT user, device, room, id, what FROM transactions WHERE time < ?1 \
-     ORDER BY time, user, device, room, id, what LIMIT ?2)";
+const DELETE_OLD: &str = "DELETE FROM transactions WHERE key IN (SELECT key FROM transactions WHERE time < ?1 ORDER BY time, key LIMIT ?2)";
+
+/// Returns the key of a transaction: the start of its id, and a hash of everything that identifies it. Many clients start
+/// their ids with the time, so the transactions of one commit often share a page of the table.
+fn key(transaction: &Transaction, room: i64, what: &str) -> Vec<u8> {
+    let mut hash = Sha256::new_with_prefix(room.to_be_bytes());
+    for part in [transaction.user.as_str(), &transaction.device, &transaction.id, what] {
+        hash.update((part.len() as u64).to_be_bytes());
+        hash.update(part);
+    }
+    transaction.id.bytes().take(PREFIX_BYTES).chain(hash.finalize().into_iter().take(HASH_BYTES)).collect()
+}
 
 impl Reader<'_> {
     /// Returns the event that a client's transaction created in a room. `what` distinguishes requests with the same id
     /// and different paths: it is the event type, or the id of the redacted event.
     pub fn transaction(&self, transaction: &Transaction, room: i64, what: &str) -> Result<Option<String>> {
-        let (user, device) = (transaction.user.as_str(), &transaction.device);
+        let Some(position) = self.transaction_position(transaction, room, what)? else { return Ok(None) };
+        self.event_id_at(position)
+    }
+
+    fn transaction_position(
+        &self,
+        transaction: &Transaction,
+        room: i64,
+        what: &str,
+    ) -> Result<Option<Position>> {
+        // A new device can have the id of a deleted one, and does not continue its transactions.
         self.one(
-            "SELECT event_id FROM transactions WHERE user = ?1 AND device = ?2 AND room = ?3 AND id = ?4 \
-             AND what = ?5",
-            (user, device, room, &transaction.id, what),
-            |row| row.get(0),
+            "SELECT t.pos FROM transactions t WHERE t.key = ?1 AND NOT EXISTS ( \
+             SELECT 1 FROM deleted_devices d WHERE d.user = ?2 AND d.device = ?3 AND d.pos > t.pos)",
+            (key(transaction, room, what), transaction.user.as_str(), &transaction.device),
+            |row| row.get(0).map(Position),
         )
     }
 }
 
-/// Stores a transaction and deletes old ones. Their age is computed from the time of records, so that every node and
-/// every rebuild deletes the same ones.
-pub(super) fn store(
-    write: &Write<'_>,
-    room: i64,
-    transaction: &Transaction,
-    event_id: &EventId,
-    what: &str,
-) -> Result<()> {
-    let (user, device) = (transaction.user.as_str(), &transaction.device);
+/// Stores the transaction of the event that is being applied, and deletes old ones. Their age is computed from the time of
+/// records, so that every node and every rebuild deletes the same ones.
+pub(super) fn store(write: &Write<'_>, room: i64, transaction: &Transaction, what: &str) -> Result<()> {
     write.run(
-        "INSERT OR REPLACE INTO transactions VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)",
-        (user, device, room, &transaction.id, what, event_id.as_str(), write.time),
+        "INSERT OR REPLACE INTO transactions VALUES (?1, ?2, ?3)",
+        (key(transaction, room, what), write.pos.0, write.time),
     )?;
     let before = write.time.saturating_sub(LIFETIME_MS);
     // Usually there are no old ones, and this check is much faster than the deletion.
     if write.reader().one(FIND_OLD, [before], |_| Ok(()))?.is_some() {
         write.run(DELETE_OLD, (before, DELETED_MAX))?;
     }
+    Ok(())
+}
+
+/// Ends all transactions of a device of the aggregate's user.
+pub(super) fn forget_device(write: &Write<'_>, device: &str) -> Result<()> {
+    write.run(
+        "INSERT OR REPLACE INTO deleted_devices VALUES (?1, ?2, ?3)",
+        (write.subject, device, write.pos.0),
+    )?;
     Ok(())
 }
 

@@ -40,7 +40,7 @@ fn a_read_ends_at_its_deadline() {
     assert!(matches!(statement, Err(StoreError::Timeout)), "{statement:?}");
     let questions: Result<()> = store.read_at(1, TIME_LIMIT, |reader| {
         loop {
-            reader.applied()?;
+            reader.meta("format")?;
         }
     });
     assert!(matches!(questions, Err(StoreError::Timeout)), "{questions:?}");

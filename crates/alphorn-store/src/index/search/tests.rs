@@ -6,22 +6,46 @@ use super::*;
 
 const ROOM: i64 = 5;
 
-/// Creates an index with these texts at positions 1, 2, ...
+/// Creates pending messages with these texts at positions 1, 2, ...
 fn index(texts: &[(i64, &str)]) -> Connection {
     let connection = Connection::open_in_memory().unwrap();
     crate::schema::create_derived(&connection).unwrap();
     for ((room, text), at) in texts.iter().zip(1..) {
         connection
-            .execute("INSERT INTO search (rowid, body) VALUES (?1, ?2)", (at, tokens(*room, text)))
+            .execute("INSERT INTO search_pending VALUES (?1, ?2, ?3)", (at, room, tokens(*room, text)))
             .unwrap();
     }
     connection
 }
 
-fn found(index: &Connection, rooms: &[i64], typed: &str) -> Vec<i64> {
+fn search(index: &Connection, rooms: &[i64], typed: &str, before: Position, limit: usize) -> Vec<i64> {
     let reader = Reader::new(index, None);
-    let found = reader.search(rooms, &SearchTerm::parse(typed), &SearchKey::ALL, Position::END, 100).unwrap();
+    let found = reader.search(rooms, &SearchTerm::parse(typed), &SearchKey::ALL, before, limit).unwrap();
     found.into_iter().map(|position| position.0).collect()
+}
+
+/// Searches before and after the pending messages are indexed, which must make no difference.
+fn found(index: &Connection, rooms: &[i64], typed: &str) -> Vec<i64> {
+    let pending = search(index, rooms, typed, Position::END, 100);
+    let _rolled_back = index.unchecked_transaction().unwrap();
+    index_pending(index, RECORDS_PER_SEGMENT).unwrap();
+    assert_eq!(search(index, rooms, typed, Position::END, 100), pending, "{typed}");
+    pending
+}
+
+#[test]
+fn pages_contain_indexed_and_pending_messages_in_order() {
+    let index = index(&[(ROOM, "blood"), (ROOM, "blood"), (ROOM, "blood")]);
+    index_pending(&index, RECORDS_PER_SEGMENT).unwrap();
+    // Long messages are indexed at once, and so can be newer than pending ones.
+    index
+        .execute_batch(
+            "INSERT INTO search_pending VALUES (4, 5, '5_blood '), (6, 5, '5_blood '); \
+             INSERT INTO search (rowid, body) VALUES (5, '5_blood ')",
+        )
+        .unwrap();
+    assert_eq!(search(&index, &[ROOM], "blood", Position::END, 2), [6, 5]);
+    assert_eq!(search(&index, &[ROOM], "blood", Position(5), 3), [4, 3, 2]);
 }
 
 #[test]

@@ -13,25 +13,23 @@ fn transaction(id: &str) -> Transaction {
     Transaction { user, device: "PHONE".to_owned(), id: id.to_owned() }
 }
 
-fn send_as(connection: &Connection, time: TimestampMs, id: &str, what: &str, event: &str) {
-    let write = Write {
-        connection,
-        seq: 1,
-        node: 1,
-        origin: crate::index::Origin::Log,
-        pos: Position::new(1, 0),
-        time,
-        subject: "!room:here.test",
-    };
-    store(&write, 7, &transaction(id), &EventId::parse(event).unwrap(), what).unwrap();
+fn write(connection: &Connection, seq: u64, time: TimestampMs) -> Write<'_> {
+    let (origin, pos) = (crate::index::Origin::Log, Position::new(seq, 0));
+    Write { connection, seq, node: 1, origin, pos, time, subject: "@alice:here.test" }
 }
 
+/// Sends a message in the record with the number `time`.
 fn send(connection: &Connection, time: TimestampMs, id: &str) {
-    send_as(connection, time, id, "m.room.message", &format!("${id}"));
+    store(&write(connection, time, time), 7, &transaction(id), "m.room.message").unwrap();
 }
 
-fn known(connection: &Connection, id: &str) -> Option<String> {
-    Reader::new(connection, None).transaction(&transaction(id), 7, "m.room.message").unwrap()
+fn find(connection: &Connection, transaction: &Transaction, room: i64, what: &str) -> Option<u64> {
+    Reader::new(connection, None).transaction_position(transaction, room, what).unwrap().map(Position::seq)
+}
+
+/// Returns when a message was sent.
+fn known(connection: &Connection, id: &str) -> Option<TimestampMs> {
+    find(connection, &transaction(id), 7, "m.room.message")
 }
 
 fn count(connection: &Connection) -> usize {
@@ -44,20 +42,41 @@ fn a_transaction_is_known_for_two_days() {
     schema::create_derived(&connection).unwrap();
     send(&connection, 100 * HOUR_MS, "a");
     send(&connection, 148 * HOUR_MS, "b");
-    assert_eq!(known(&connection, "a").as_deref(), Some("$a"));
+    assert_eq!(known(&connection, "a"), Some(100 * HOUR_MS));
     send(&connection, 148 * HOUR_MS + 1, "c");
     assert_eq!(known(&connection, "a"), None);
-    assert_eq!(known(&connection, "b").as_deref(), Some("$b"));
+    assert_eq!(known(&connection, "b"), Some(148 * HOUR_MS));
 }
 
 #[test]
-fn requests_with_different_paths_can_share_an_id() {
+fn different_requests_can_share_an_id() {
     let connection = Connection::open_in_memory().unwrap();
     schema::create_derived(&connection).unwrap();
-    send_as(&connection, HOUR_MS, "1", "m.room.message", "$said");
-    assert_eq!(Reader::new(&connection, None).transaction(&transaction("1"), 7, "$said").unwrap(), None);
-    send_as(&connection, HOUR_MS, "1", "$said", "$redaction");
-    assert_eq!(known(&connection, "1").as_deref(), Some("$said"));
+    let id = "an id that is longer than the start of the key 1";
+    send(&connection, HOUR_MS, id);
+    assert_eq!(known(&connection, &id.replace('1', "2")), None);
+    assert_eq!(find(&connection, &transaction(id), 7, "$said"), None);
+    assert_eq!(find(&connection, &transaction(id), 8, "m.room.message"), None);
+    let on_laptop = Transaction { device: "LAPTOP".to_owned(), ..transaction(id) };
+    let of_bob = Transaction { user: UserId::parse("@bob:here.test").unwrap(), ..transaction(id) };
+    for other in [on_laptop, of_bob] {
+        assert_eq!(find(&connection, &other, 7, "m.room.message"), None);
+    }
+    store(&write(&connection, 2 * HOUR_MS, HOUR_MS), 7, &transaction(id), "$said").unwrap();
+    assert_eq!(known(&connection, id), Some(HOUR_MS));
+}
+
+#[test]
+fn a_new_device_does_not_continue_the_transactions_of_a_deleted_one() {
+    let connection = Connection::open_in_memory().unwrap();
+    schema::create_derived(&connection).unwrap();
+    send(&connection, 1, "a");
+    forget_device(&write(&connection, 2, 2), "LAPTOP").unwrap();
+    assert_eq!(known(&connection, "a"), Some(1));
+    forget_device(&write(&connection, 3, 3), "PHONE").unwrap();
+    assert_eq!(known(&connection, "a"), None);
+    send(&connection, 4, "a");
+    assert_eq!(known(&connection, "a"), Some(4));
 }
 
 #[test]
@@ -75,7 +94,7 @@ fn old_transactions_are_deleted_a_few_at_a_time() {
     assert_eq!(count(&connection), 40);
     // A clock that was set back does no harm.
     send(&connection, 0, "early");
-    assert_eq!(known(&connection, "early").as_deref(), Some("$early"));
+    assert_eq!(known(&connection, "early"), Some(0));
     assert_eq!(count(&connection), 41);
 }
 

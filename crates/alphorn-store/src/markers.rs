@@ -1,0 +1,157 @@
+//! Change markers: the last record that changed a kind of data of one user or room. Readers use them to skip queries whose
+//! result cannot have changed.
+//!
+//! Triggers of the writing connection set the markers, so no statement can forget one, and a marker is set before readers
+//! see the change. Keys share a fixed number of markers. A marker can therefore be too high, but never too low.
+
+use std::{
+    hash::{DefaultHasher, Hash as _, Hasher as _},
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering::SeqCst},
+    },
+};
+
+use alphorn_model::Seq;
+use rusqlite::{Connection, functions::FunctionFlags, types::ValueRef};
+
+/// The number of markers of each kind.
+const MARKERS_PER_KIND: usize = 4_096;
+
+/// A kind of data.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Kind {
+    /// Account data, by user.
+    AccountData,
+    /// To-device messages, by recipient.
+    Inbox,
+    /// One-time keys and fallback keys, by user.
+    Keys,
+    /// Memberships, by user.
+    Memberships,
+    /// The row and the timeline of a room.
+    Room,
+    /// State and memberships, by room.
+    State,
+    /// Receipts, by room.
+    Receipts,
+    /// All accounts.
+    Accounts,
+    /// The device lists and key signatures of all users.
+    DeviceLists,
+    /// All pushers.
+    Pushers,
+    /// The settings of the server.
+    Settings,
+}
+
+const KINDS: usize = Kind::Settings as usize + 1;
+
+/// The watched tables, with the column that contains the key. It must be part of the primary key: the row that
+/// `INSERT OR REPLACE` deletes runs no trigger.
+const WATCHED: &[(Kind, &str, Option<&str>)] = &[
+    (Kind::AccountData, "account_data", Some("user")),
+    (Kind::Inbox, "to_device", Some("user")),
+    (Kind::Keys, "one_time_keys", Some("user")),
+    (Kind::Keys, "fallback_keys", Some("user")),
+    (Kind::Memberships, "members", Some("user")),
+    (Kind::Room, "rooms", Some("nid")),
+    (Kind::Room, "timeline", Some("room")),
+    (Kind::State, "members", Some("room")),
+    (Kind::State, "current_state", Some("room")),
+    (Kind::State, "state_history", Some("room")),
+    (Kind::Receipts, "receipts", Some("room")),
+    (Kind::Accounts, "accounts", None),
+    (Kind::DeviceLists, "device_list_changes", None),
+    (Kind::DeviceLists, "key_signatures", None),
+    (Kind::Pushers, "pushers", None),
+    (Kind::Settings, "settings", None),
+];
+
+/// Identifies a marker.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Marker(usize);
+
+impl Marker {
+    fn new(kind: usize, key: ValueRef<'_>) -> Self {
+        let number = match key {
+            ValueRef::Integer(number) => number.cast_unsigned(),
+            ValueRef::Text(text) => {
+                let mut hasher = DefaultHasher::new();
+                text.hash(&mut hasher);
+                hasher.finish()
+            }
+            _ => 0,
+        };
+        Self(kind * MARKERS_PER_KIND + usize::from(number as u16) % MARKERS_PER_KIND)
+    }
+}
+
+impl Kind {
+    /// The marker for the data of a user.
+    pub(crate) fn of_user(self, user: &str) -> Marker {
+        Marker::new(self as usize, ValueRef::Text(user.as_bytes()))
+    }
+
+    /// The marker for the data of a room.
+    pub(crate) fn of_room(self, nid: i64) -> Marker {
+        Marker::new(self as usize, ValueRef::Integer(nid))
+    }
+
+    /// The marker of a kind that has no key.
+    pub(crate) fn of_server(self) -> Marker {
+        Marker::new(self as usize, ValueRef::Null)
+    }
+}
+
+/// All markers of a store.
+pub(crate) struct Markers {
+    changed_at: Box<[AtomicU64]>,
+    /// The record that the writer is applying.
+    applying: AtomicU64,
+}
+
+impl Markers {
+    /// Creates the markers of a store whose last record is `applied`. Any data may have changed in that record.
+    pub(crate) fn new(applied: Seq) -> Self {
+        let changed_at = (0..KINDS * MARKERS_PER_KIND).map(|_| AtomicU64::new(applied)).collect();
+        Self { changed_at, applying: AtomicU64::new(applied) }
+    }
+
+    /// Creates the triggers. They belong to the connection, and end when their table is dropped.
+    pub(crate) fn watch(self: &Arc<Self>, connection: &Connection) -> rusqlite::Result<()> {
+        let markers = Arc::clone(self);
+        connection.create_scalar_function("mark_changed", 2, FunctionFlags::SQLITE_UTF8, move |call| {
+            if let Some(marker) = markers.changed_at.get(Marker::new(call.get(0)?, call.get_raw(1)).0) {
+                marker.fetch_max(markers.applying.load(SeqCst), SeqCst);
+            }
+            Ok(true)
+        })?;
+        for (kind, table, column) in WATCHED {
+            let kind = *kind as usize;
+            let mark = |row: &str| match column {
+                Some(column) => format!("SELECT mark_changed({kind}, {row}.{column});"),
+                None => format!("SELECT mark_changed({kind}, NULL);"),
+            };
+            for (change, body) in
+                [("INSERT", mark("new")), ("UPDATE", mark("old") + &mark("new")), ("DELETE", mark("old"))]
+            {
+                connection.execute_batch(&format!(
+                    "CREATE TEMP TRIGGER IF NOT EXISTS {table}_{kind}_{change} AFTER {change} ON main.{table} \
+                     BEGIN {body} END"
+                ))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Sets the record to which the following changes belong.
+    pub(crate) fn begin_record(&self, seq: Seq) {
+        self.applying.store(seq, SeqCst);
+    }
+
+    /// Returns true if no record after `seq` has changed the data, including records that are not committed yet.
+    pub(crate) fn is_unchanged(&self, marker: Marker, seq: Seq) -> bool {
+        self.changed_at.get(marker.0).is_some_and(|changed_at| changed_at.load(SeqCst) <= seq)
+    }
+}
