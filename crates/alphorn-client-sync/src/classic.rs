@@ -2,6 +2,7 @@
 //! Specification: Client-Server API, "Syncing"; `state_after`: v1.16, MSC4222.
 
 mod context;
+mod filters;
 mod joined;
 mod json_object;
 mod lazy_members;
@@ -25,25 +26,24 @@ use crate::{
     to_device,
 };
 use context::ClassicContext;
-use lazy_members::SentMembers;
-use request::{Params, SyncRequest};
+use request::{Caches, Params, SyncRequest};
 
 pub(crate) fn routes() -> Router<App> {
     Router::new()
         .route("/_matrix/client/v3/sync", get(sync))
         .route("/_matrix/client/r0/sync", get(sync))
-        .layer(Extension(Arc::<SentMembers>::default()))
+        .layer(Extension(Arc::<Caches>::default()))
 }
 
 async fn sync(
     State(app): State<App>,
     client: Client,
-    Extension(sent_members): Extension<Arc<SentMembers>>,
+    Extension(caches): Extension<Arc<Caches>>,
     Query(params): Query<Params>,
 ) -> Result {
     let deadline = long_poll::deadline(params.timeout);
     let presence = crate::presence::parse(params.set_presence.as_deref())?;
-    let request = Arc::new(SyncRequest::parse(&app, &client, params, sent_members).await?);
+    let request = Arc::new(SyncRequest::parse(&app, &client, params, caches).await?);
     crate::presence::record_sync(&app, &client, presence).await;
     let engine = app.engine();
     if let Some(since) = request.since.map(|since| engine.epochs().translate(since))

@@ -30,7 +30,7 @@ impl<'a> SyncContext<'a> {
     ) -> ReadResult<Self> {
         let ephemeral = engine.ephemeral().position();
         let applied = reader.applied()?;
-        let view = View::new(reader, user.as_str(), device, engine.now_ms());
+        let view = engine.sync_view(reader, user.as_str(), device);
         Ok(Self { engine, reader, view, user, device, applied, ephemeral })
     }
 

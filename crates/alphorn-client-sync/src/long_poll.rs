@@ -27,19 +27,15 @@ pub(crate) trait Poll: Send + Sync + 'static {
     /// Returns the topics whose changes can affect the response.
     fn topics(&self, reader: &Reader<'_>) -> ReadResult<Vec<Topic>>;
 
-    /// Builds the response from one snapshot of the store.
+    /// Builds the response from one snapshot of the store. An attempt that fails must have no effect.
     fn respond(&self, engine: &Engine, reader: &Reader<'_>) -> ReadResult<PollResponse<Self::Response>>;
 }
 
-/// A response, and how current it is.
+/// A response.
 pub(crate) struct PollResponse<T> {
     pub(crate) response: T,
     /// Whether it contains nothing new for the client.
     pub(crate) is_empty: bool,
-    /// The last record that it takes into account.
-    pub(crate) seq: Seq,
-    /// The ephemeral position that it takes into account.
-    pub(crate) ephemeral: u64,
 }
 
 /// Returns the time until which a request can wait.
@@ -56,42 +52,38 @@ pub(crate) async fn long_poll<P: Poll>(
     deadline: Option<Instant>,
 ) -> Result<P::Response> {
     let engine = app.engine();
-    let mut last = respond(engine, poll).await?;
-    let Some(deadline) = deadline.filter(|deadline| Instant::now() < *deadline) else {
-        return Ok(last.response);
+    let Some(deadline) = deadline else {
+        let (poll, engine_clone) = (Arc::clone(poll), engine.clone());
+        let read = engine.read(move |reader| poll.respond(&engine_clone, reader));
+        return Ok(Box::pin(read).await?.response);
     };
-    while last.is_empty {
-        let subscription = subscribe(engine, poll).await?;
-        if (engine.notifier().applied(), engine.ephemeral().position()) != (last.seq, last.ephemeral) {
-            // A change before the subscription would be missed.
-            engine.sessions().revalidate(requester).await?;
-            last = respond(engine, poll).await?;
-            if !last.is_empty {
-                break;
-            }
-        }
+    loop {
+        let before_read = engine.notifier().notification_count();
+        let (response, topics) = respond(engine, poll, Instant::now() < deadline).await?;
+        let Some(topics) = topics else { return Ok(response) };
+        let subscription = engine.notifier().subscribe_since(topics, before_read);
         if !wait(app, &subscription, deadline).await {
-            break;
+            return Ok(response);
         }
         // If the account was locked or the device signed out, the client receives that error and no data.
-        engine.sessions().revalidate(requester).await?;
-        last = respond(engine, poll).await?;
+        Box::pin(engine.sessions().revalidate(requester)).await?;
     }
-    Ok(last.response)
 }
 
+/// Builds an incremental response. Returns it with the topics to wait for, if it is empty and the request can wait.
 async fn respond<P: Poll>(
     engine: &Engine,
     poll: &Arc<P>,
-) -> std::result::Result<PollResponse<P::Response>, Refusal> {
+    can_wait: bool,
+) -> std::result::Result<(P::Response, Option<Vec<Topic>>), Refusal> {
     let (poll, engine_clone) = (Arc::clone(poll), engine.clone());
-    engine.read(move |reader| poll.respond(&engine_clone, reader)).await
-}
-
-async fn subscribe<P: Poll>(engine: &Engine, poll: &Arc<P>) -> std::result::Result<Subscription, Refusal> {
-    let poll = Arc::clone(poll);
-    let topics = engine.read(move |reader| poll.topics(reader)).await?;
-    Ok(engine.notifier().subscribe(topics))
+    engine
+        .read_short(move |reader| {
+            let PollResponse { response, is_empty } = poll.respond(&engine_clone, reader)?;
+            let topics = (is_empty && can_wait).then(|| poll.topics(reader)).transpose()?;
+            Ok((response, topics))
+        })
+        .await
 }
 
 /// Waits for a change. Returns false at the deadline, and when the server stops.
@@ -118,9 +110,11 @@ pub(crate) fn topics_of_user(reader: &Reader<'_>, user: &str) -> ReadResult<Vec<
 /// # Errors
 /// If this node remains behind the log. Clients should then use another one.
 pub(crate) async fn catch_up(engine: &Engine, seq: Seq) -> std::result::Result<(), Refusal> {
-    if seq <= engine.notifier().applied() {
-        return Ok(());
-    }
+    // Boxed, so that waiting requests do not keep its memory.
+    if seq <= engine.notifier().applied() { Ok(()) } else { Box::pin(wait_for_record(engine, seq)).await }
+}
+
+async fn wait_for_record(engine: &Engine, seq: Seq) -> std::result::Result<(), Refusal> {
     if timeout(AHEAD_TIMEOUT, engine.notifier().wait_applied_after(seq - 1)).await.is_ok() {
         return Ok(());
     }

@@ -17,6 +17,6 @@ pub(crate) async fn record_sync(app: &App, client: &Client, state: PresenceState
     if app.config().presence
         && engine.ephemeral().record_sync(client.user.as_str(), &client.device, state, engine.now_ms())
     {
-        engine.notify_rooms_of(client.user.to_string()).await;
+        Box::pin(engine.notify_rooms_of(client.user.to_string())).await;
     }
 }

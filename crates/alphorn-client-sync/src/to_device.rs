@@ -47,13 +47,13 @@ pub(crate) async fn acknowledge(
     };
     let (user, device, up_to) = (requester.user.to_string(), requester.device.clone(), since.inbox_seq());
     let is_pending =
-        engine.read(move |reader| Ok(reader.has_to_device_messages(&user, &device, up_to)?)).await?;
+        engine.read_short(move |reader| Ok(reader.has_to_device_messages(&user, &device, up_to)?)).await?;
     if is_pending {
         let fact = KeysFact::ToDeviceReceived { device: requester.device.clone(), up_to };
         // Syncs must work while writes are unavailable. The client's next token acknowledges the messages again.
-        if let Err(error) =
-            engine.append_facts(Aggregate::User(requester.user.to_string()), vec![Fact::Keys(fact)]).await
-        {
+        let append = engine.append_facts(Aggregate::User(requester.user.to_string()), vec![Fact::Keys(fact)]);
+        // Boxed, so that waiting requests do not keep its memory.
+        if let Err(error) = Box::pin(append).await {
             tracing::debug!(%error, "could not delete delivered to-device messages");
         }
     }

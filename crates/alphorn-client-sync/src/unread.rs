@@ -8,6 +8,9 @@ impl SyncContext<'_> {
     /// Returns true if the user's own receipts in a room changed after a record. Reading on another device changes the
     /// unread counts, even if the receipt itself is not part of the response.
     pub(crate) fn own_receipt_changed(&self, room: i64, after: Seq) -> ReadResult<bool> {
+        if self.reader.are_receipts_unchanged(room, after)? {
+            return Ok(false);
+        }
         Ok(self.reader.receipts_of(room, self.user.as_str())?.iter().any(|receipt| receipt.seq > after))
     }
 

@@ -117,16 +117,18 @@ impl FairQueue {
         })
     }
 
+    /// Returns a turn if the subject does not have to wait for it.
+    pub(crate) fn try_turn(&self, subject: Subject) -> Option<Turn> {
+        let is_started = self.0.lock().try_start(&subject);
+        is_started.then(|| Turn::start(self, subject))
+    }
+
     fn enter(&self, subject: Subject) -> Result<Place, Refusal> {
         let mut state = self.0.lock();
-        let used = state.initial_used;
-        let is_free = state.running < TURNS_MAX;
-        let lane = state.lanes.entry(subject.clone()).or_insert_with(|| Lane { used, ..Lane::default() });
-        if is_free && lane.running < TURNS_PER_SUBJECT_MAX && lane.waiting.is_empty() {
-            lane.running += 1;
-            state.running += 1;
+        if state.try_start(&subject) {
             return Ok(Place::Running(Turn::start(self, subject)));
         }
+        let lane = state.lane(&subject);
         let waiting_max = match subject {
             Subject::User(_) => WAITING_PER_ACCOUNT_MAX,
             _ => WAITING_PER_GROUP_MAX,
@@ -156,6 +158,22 @@ impl FairQueue {
 }
 
 impl State {
+    fn lane(&mut self, subject: &Subject) -> &mut Lane {
+        let used = self.initial_used;
+        self.lanes.entry(subject.clone()).or_insert_with(|| Lane { used, ..Lane::default() })
+    }
+
+    /// Counts a turn as running, unless the subject has to wait.
+    fn try_start(&mut self, subject: &Subject) -> bool {
+        let must_wait = |lane: &Lane| lane.running >= TURNS_PER_SUBJECT_MAX || !lane.waiting.is_empty();
+        if self.running >= TURNS_MAX || self.lanes.get(subject).is_some_and(must_wait) {
+            return false;
+        }
+        self.lane(subject).running += 1;
+        self.running += 1;
+        true
+    }
+
     /// Counts the next turn as running, and returns its subject and the request that waits for it.
     fn next(&mut self) -> Option<(Subject, oneshot::Sender<Turn>)> {
         while self.running < TURNS_MAX {

@@ -44,7 +44,7 @@ use alphorn_log::Log;
 use alphorn_model::{
     Clock, Entropy, OwnedRoomId, OwnedServerName, OwnedUserId, TimestampMs, fact::Actor, secret,
 };
-use alphorn_store::Store;
+use alphorn_store::{Reader, Store};
 
 pub use accounts::{AccountHandle, NewAccount, NewSession};
 pub use admin::{Admin, ImportEffect, ImportedPerson, InvitationHandle, NewGroupRooms};
@@ -59,7 +59,7 @@ pub use ignored::{IGNORED_MAX, ignored_users};
 pub use invitation_code::InvitationCode;
 pub use journal::{Journal, Seal};
 pub use member_details::member_details;
-pub use notifier::{Notifier, Subscription, Topic};
+pub use notifier::{NotificationCount, Notifier, Subscription, Topic};
 pub use passwords::{PasswordCost, Passwords};
 pub use reads::ReadError;
 pub use recovery::{
@@ -70,7 +70,7 @@ pub use rooms::{CommandResult, RoomCommand, RoomHandle, guests_can_join, is_allo
 pub use sessions::{Requester, Session, Sessions, token_hash};
 pub use sign_out::sign_out_facts;
 
-use budget::WriteBudget;
+use budget::{TokenBuckets, WriteBudget};
 use fair_queue::FairQueue;
 use locks::KeyedLocks;
 
@@ -106,6 +106,8 @@ struct Inner {
     node: u32,
     write_budget: WriteBudget,
     read_queue: FairQueue,
+    /// Microseconds for which each subject can read without a blocking thread.
+    inline_read_time: TokenBuckets,
     /// Reads during a decision, by the aggregate that it locks.
     locked_read_queue: FairQueue,
     image_queue: FairQueue,
@@ -117,6 +119,7 @@ struct Inner {
     sessions: sessions::SessionCache,
     ephemeral: EphemeralState,
     unread: unread::UnreadCounts,
+    shared_events: view::SharedEvents,
     record_count: AtomicU64,
     /// The timestamp of the latest room that this node created.
     last_room_ms: AtomicU64,
@@ -140,6 +143,7 @@ impl Engine {
         let record_prefix = secret::alphanumeric(&*entropy, 16);
         let inner = Inner {
             read_queue: FairQueue::default(),
+            inline_read_time: TokenBuckets::new(reads::INLINE_TIME_US),
             locked_read_queue: FairQueue::default(),
             image_queue: FairQueue::default(),
             body_queue: FairQueue::default(),
@@ -150,6 +154,7 @@ impl Engine {
             sessions: sessions::SessionCache::new(&notifier),
             ephemeral: EphemeralState::new(node_run(&record_prefix), Arc::clone(&notifier)),
             unread: unread::UnreadCounts::default(),
+            shared_events: view::SharedEvents::default(),
             record_count: AtomicU64::new(0),
             last_room_ms: AtomicU64::new(0),
             record_prefix,
@@ -259,6 +264,12 @@ impl Engine {
     #[must_use]
     pub fn unread(&self) -> &unread::UnreadCounts {
         &self.0.unread
+    }
+
+    /// The view of a user's device for a sync. It shares work with other clients that receive the same events.
+    #[must_use]
+    pub fn sync_view<'a>(&'a self, reader: &'a Reader<'a>, user: &'a str, device: &'a str) -> view::View<'a> {
+        view::View::new(reader, user, device, self.now_ms()).sharing(&self.0.shared_events)
     }
 
     /// Limits of what callers write.

@@ -2,6 +2,7 @@
 
 use std::{
     collections::HashMap,
+    hash::BuildHasher as _,
     panic::{AssertUnwindSafe, catch_unwind},
     sync::{
         Arc,
@@ -52,8 +53,28 @@ impl Topic {
     }
 }
 
-/// Subscribers of each topic by subscription id.
-type Subscribers = HashMap<Topic, HashMap<u64, Arc<Notify>>>;
+/// The number of groups of topics for which the last notification is known.
+const TOPIC_GROUPS: u64 = 4_096;
+
+/// The number of notifications so far, which identifies a moment.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct NotificationCount(u64);
+
+#[derive(Default)]
+struct Subscribers {
+    /// Subscribers of each topic by subscription id.
+    by_topic: HashMap<Topic, HashMap<u64, Arc<Notify>>>,
+    count: NotificationCount,
+    /// The last notification of any topic in a group.
+    last_of_group: HashMap<u64, NotificationCount>,
+}
+
+impl Subscribers {
+    fn group(&self, topic: &Topic) -> u64 {
+        self.by_topic.hasher().hash_one(topic) % TOPIC_GROUPS
+    }
+}
+
 type RecordHook = Box<dyn Fn(&Record) + Send + Sync>;
 
 /// The subscriptions, and the last record that the store has applied.
@@ -84,7 +105,7 @@ impl Subscription {
 
 impl Drop for Subscription {
     fn drop(&mut self) {
-        let mut all = self.notifier.subscribers.lock();
+        let all = &mut self.notifier.subscribers.lock().by_topic;
         for topic in &self.topics {
             if let Some(subscribers) = all.get_mut(topic) {
                 subscribers.remove(&self.id);
@@ -114,16 +135,32 @@ impl Notifier {
         &self.epochs
     }
 
+    /// The present moment, for [`Notifier::subscribe_since`].
+    #[must_use]
+    pub fn notification_count(&self) -> NotificationCount {
+        self.subscribers.lock().count
+    }
+
     /// Subscribes to topics. To miss no change, subscribe BEFORE you read the store.
     #[must_use]
     pub fn subscribe(self: &Arc<Self>, topics: Vec<Topic>) -> Subscription {
+        self.subscribe_since(topics, NotificationCount(u64::MAX))
+    }
+
+    /// Subscribes to topics as of an earlier moment, such as the start of a read. Other topics can cause one needless
+    /// notification.
+    #[must_use]
+    pub fn subscribe_since(self: &Arc<Self>, topics: Vec<Topic>, since: NotificationCount) -> Subscription {
         let id = self.next_id.fetch_add(1, Ordering::Relaxed);
         let notify = Arc::new(Notify::new());
         let mut all = self.subscribers.lock();
         let topics = topics.into_iter().map(|topic| {
+            if all.last_of_group.get(&all.group(&topic)).is_some_and(|last| *last > since) {
+                notify.notify_one();
+            }
             // Subscribers of the same topic share its text, which saves memory: many subscribe to many rooms.
-            let topic = all.get_key_value(&topic).map_or(topic, |(shared, _)| shared.clone());
-            all.entry(topic.clone()).or_default().insert(id, Arc::clone(&notify));
+            let topic = all.by_topic.get_key_value(&topic).map_or(topic, |(shared, _)| shared.clone());
+            all.by_topic.entry(topic.clone()).or_default().insert(id, Arc::clone(&notify));
             topic
         });
         let topics = topics.collect();
@@ -133,7 +170,11 @@ impl Notifier {
 
     /// Notifies all subscribers of a topic.
     pub fn notify(&self, topic: &Topic) {
-        if let Some(subscribers) = self.subscribers.lock().get(topic) {
+        let mut all = self.subscribers.lock();
+        all.count.0 += 1;
+        let (group, count) = (all.group(topic), all.count);
+        all.last_of_group.insert(group, count);
+        if let Some(subscribers) = all.by_topic.get(topic) {
             subscribers.values().for_each(|notify| notify.notify_one());
         }
     }
@@ -157,7 +198,7 @@ impl Notifier {
     /// The number of subscribers of all topics.
     #[must_use]
     pub fn subscriber_count(&self) -> usize {
-        self.subscribers.lock().values().map(HashMap::len).sum()
+        self.subscribers.lock().by_topic.values().map(HashMap::len).sum()
     }
 
     fn notify_topics(&self, record: &Record) {

@@ -1,13 +1,13 @@
 //! Queries: each reads a consistent snapshot of the store, in a fair order and with a time limit.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use alphorn_model::{ErrorCode, Refusal};
 use alphorn_store::{Reader, StoreError};
 
 use crate::{
     Engine,
-    budget::{Caller, Subject},
+    budget::{Caller, Rate, Subject},
     fair_queue::{FairQueue, Turn},
     faults,
 };
@@ -20,6 +20,12 @@ const BACKGROUND_READ_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// When clients should repeat a request that timed out. The server may have been busy.
 const TIMEOUT_RETRY_MS: u64 = 10_000;
+
+/// Longest duration of a read on a thread of the runtime. It is then repeated on a thread that may block.
+const INLINE_TIMEOUT: Duration = Duration::from_millis(2);
+
+/// The time that one subject can spend in such reads, in microseconds. Other requests wait for them.
+pub(crate) const INLINE_TIME_US: Rate = Rate { per_second: 100_000.0, burst: 10_000.0 };
 
 type Query<T> = dyn FnOnce(&Reader<'_>) -> Result<T, ReadError> + Send;
 
@@ -42,6 +48,43 @@ impl Engine {
         }
         let timeout = if subject == Subject::Server { BACKGROUND_READ_TIMEOUT } else { READ_TIMEOUT };
         self.read_in_turn(&self.0.read_queue, subject, timeout, read).await
+    }
+
+    /// Like [`Engine::read`], for a read that usually takes less time than passing it to another thread. It is tried on
+    /// this thread first, so `read` can be interrupted and called again, and must have no effect unless it succeeds.
+    ///
+    /// # Errors
+    /// Those of [`Engine::read`].
+    pub async fn read_short<T: Send + 'static>(
+        &self,
+        read: impl Fn(&Reader<'_>) -> Result<T, ReadError> + Send + 'static,
+    ) -> Result<T, Refusal> {
+        if let Some(result) = self.read_inline(&read) {
+            return result;
+        }
+        Box::pin(self.read(read)).await
+    }
+
+    /// Reads on this thread. `None` if the caller has to wait for a turn, has used up its time, or needs longer.
+    fn read_inline<T>(
+        &self,
+        read: &dyn Fn(&Reader<'_>) -> Result<T, ReadError>,
+    ) -> Option<Result<T, Refusal>> {
+        if self.journal().is_some() {
+            return None;
+        }
+        let (subject, now) = (Caller::reader(), self.now_ms());
+        self.0.inline_read_time.take(&subject, 0.0, 0.0, now).ok()?;
+        let turn = self.0.read_queue.try_turn(subject.clone())?;
+        let start = Instant::now();
+        let result = self.0.store.read_at(now, INLINE_TIMEOUT, read);
+        let used_us = start.elapsed().as_secs_f64() * 1e6;
+        drop(turn);
+        let _always_taken = self.0.inline_read_time.take(&subject, used_us, f64::MIN, now);
+        match result {
+            Err(ReadError::Store(StoreError::Timeout)) => None,
+            result => Some(result.map_err(ReadError::into_refusal)),
+        }
     }
 
     /// Checks that the store can be read. The check does not wait for the reads of clients.

@@ -114,11 +114,14 @@ struct ReadPositions {
     threads: BTreeMap<String, Position>,
 }
 
+#[derive(Clone)]
 struct UnreadCache {
     read_to: ReadPositions,
     preferences: PreferencesVersion,
     /// The user's membership event, because push rules match the display name in it.
     member: Option<Position>,
+    /// That display name, after it was needed.
+    display_name: Option<Arc<str>>,
     up_to: Position,
     /// The position up to which the room's events have expired. They no longer count.
     expired: Position,
@@ -190,7 +193,8 @@ impl UnreadCounts {
         let preferences = self.preferences(reader, user)?;
         let member = reader.state_position(room.nid, "m.room.member", user.as_str())?;
         let key = (user.to_string(), room.nid);
-        let known = self.counts.lock().pop(&key).filter(|known| {
+        // The entry stays in the cache, because this read can be interrupted.
+        let known = self.counts.lock().get(&key).cloned().filter(|known| {
             known.read_to == read_to
                 && known.preferences == preferences.version
                 && known.member == member
@@ -203,6 +207,7 @@ impl UnreadCounts {
             read_to: read_to.clone(),
             preferences: preferences.version,
             member,
+            display_name: None,
             sent: ReadPositions::default(),
             unread: RoomUnread::default(),
         };
@@ -294,8 +299,12 @@ impl UnreadCounts {
         if events.len() == 0 {
             return Ok(true);
         }
+        let name = match &cache.display_name {
+            Some(name) => name,
+            None => cache.display_name.insert(display_name(reader, room.nid, user)?.into()),
+        };
         let mut context = PushContext::clone(&*self.context(reader, user, room)?);
-        context.for_user(user, &display_name(reader, room.nid, user)?);
+        context.for_user(user, name);
         let mut fresh = RoomUnread::default();
         let sent_before = cache.sent.clone();
         // The newest events come first, because the user has read everything before their own messages.

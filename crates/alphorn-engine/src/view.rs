@@ -3,6 +3,7 @@
 mod aggregations;
 mod erasure;
 mod federation;
+mod shared_events;
 mod stripped;
 mod visibility;
 mod visible_event;
@@ -11,6 +12,7 @@ use std::{
     cell::{OnceCell, RefCell},
     collections::{HashMap, HashSet},
     rc::Rc,
+    sync::Arc,
 };
 
 use alphorn_domain::read;
@@ -22,6 +24,8 @@ use serde_json::value::RawValue;
 
 use crate::ReadError;
 
+pub(crate) use shared_events::SharedEvents;
+pub use shared_events::{EventSummary, SharedEvent};
 pub use visibility::RoomVisibility;
 pub use visible_event::{VisibleEvent, VisiblePosition};
 
@@ -43,8 +47,6 @@ pub struct EventHead<'a> {
     /// The content.
     #[serde(borrow)]
     pub content: &'a RawValue,
-    #[serde(rename = "msc4354_sticky", default)]
-    sticky: Option<serde::de::IgnoredAny>,
 }
 
 impl<'a> EventHead<'a> {
@@ -59,7 +61,7 @@ impl<'a> EventHead<'a> {
 
 /// The error for a stored event that is invalid.
 fn invalid_event(event: &StoredEvent, error: &serde_json::Error) -> ReadError {
-    StoreError::Inconsistent(format!("event {}: {error}", event.event_id)).into()
+    shared_events::invalid_event(event, error).into()
 }
 
 struct RoomInfo {
@@ -79,6 +81,7 @@ pub struct View<'a> {
     ignored: OnceCell<HashSet<String>>,
     preferences: OnceCell<Seq>,
     erased: erasure::Erased,
+    shared_events: Option<&'a SharedEvents>,
 }
 
 /// The fields of `unsigned`.
@@ -109,7 +112,23 @@ impl<'a> View<'a> {
             ignored: OnceCell::new(),
             preferences: OnceCell::new(),
             erased: erasure::Erased::default(),
+            shared_events: None,
         }
+    }
+
+    pub(crate) fn sharing(self, shared_events: &'a SharedEvents) -> Self {
+        Self { shared_events: Some(shared_events), ..self }
+    }
+
+    /// Returns the parts of a timeline event that are the same for all users.
+    ///
+    /// # Errors
+    /// If the stored event is invalid.
+    pub fn shared_event(&self, event: &VisibleEvent) -> Result<Arc<SharedEvent>, ReadError> {
+        Ok(match self.shared_events {
+            Some(cache) => cache.get(event)?,
+            None => Arc::new(SharedEvent::new(event)?),
+        })
     }
 
     /// The user.
@@ -164,8 +183,15 @@ impl<'a> View<'a> {
     /// # Errors
     /// If the store fails.
     pub fn sync_event(&self, event: &VisibleEvent, detail: UnsignedFields) -> Result<RawJson, ReadError> {
-        let mut text = String::new();
-        self.write(&mut text, event, false, detail)?;
+        let text = if detail == UnsignedFields::Bundled && !self.is_pruned(event)? {
+            let shared = self.shared_event(event)?;
+            let unsigned = self.unsigned(event, &shared.summary, detail)?;
+            [&shared.json_start, ",\"unsigned\":", &unsigned, "}"].concat()
+        } else {
+            let mut text = String::new();
+            self.write(&mut text, event, false, detail)?;
+            text
+        };
         RawJson::from_text(text).map_err(|error| invalid_event(event, &error))
     }
 
@@ -181,7 +207,7 @@ impl<'a> View<'a> {
         detail: UnsignedFields,
     ) -> Result<(), ReadError> {
         let room_info = self.room_info(event.room)?;
-        let unsigned = self.unsigned(event, detail)?;
+        let unsigned = self.unsigned(event, &EventSummary::parse(event)?, detail)?;
         let room = with_room.then_some(&*room_info.id);
         let pruned = self.pruned(event)?;
         let pdu = pruned.as_deref().unwrap_or(&event.pdu);
@@ -189,13 +215,15 @@ impl<'a> View<'a> {
             .map_err(|error| invalid_event(event, &error))
     }
 
+    fn is_pruned(&self, event: &VisibleEvent) -> Result<bool, ReadError> {
+        Ok(event.is_without_content() || event.redacted_by.is_some() || self.is_erased(event)?)
+    }
+
     /// Returns the remaining fields of an event if it was redacted or its sender was erased; otherwise `None`.
     fn pruned(&self, event: &VisibleEvent) -> Result<Option<RawJson>, ReadError> {
         let room_info = self.room_info(event.room)?;
         match &room_info.rules {
-            Some(rules)
-                if event.is_without_content() || event.redacted_by.is_some() || self.is_erased(event)? =>
-            {
+            Some(rules) if self.is_pruned(event)? => {
                 let pruned = read::prune(&event.pdu, rules).map_err(|error| invalid_event(event, &error))?;
                 Ok(Some(pruned))
             }
@@ -262,8 +290,12 @@ impl<'a> View<'a> {
         Ok(head.state_key.is_none() && ignored.contains(&*head.sender))
     }
 
-    fn unsigned(&self, event: &VisibleEvent, detail: UnsignedFields) -> Result<String, ReadError> {
-        let head = EventHead::parse(event)?;
+    fn unsigned(
+        &self,
+        event: &VisibleEvent,
+        head: &EventSummary<'_>,
+        detail: UnsignedFields,
+    ) -> Result<String, ReadError> {
         let mut out = format!("{{\"age\":{}", self.now_ms.saturating_sub(head.origin_server_ts));
         if let Some(sent) = &event.transaction
             && sent.user == self.user

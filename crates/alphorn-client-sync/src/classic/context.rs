@@ -1,6 +1,9 @@
 //! The context of a classic sync.
 
-use std::{cell::Cell, ops::Deref};
+use std::{
+    cell::{Cell, RefCell},
+    ops::Deref,
+};
 
 use alphorn_engine::Engine;
 use alphorn_model::{Position, Seq, SyncToken};
@@ -20,6 +23,8 @@ pub(super) struct ClassicContext<'a> {
     pub(super) saw_lost_records: bool,
     /// The size of the events in all timelines so far, in bytes.
     pub(super) timeline_bytes: Cell<usize>,
+    /// The lazily loaded member events in the response so far.
+    pub(super) sent_members: RefCell<Vec<Position>>,
 }
 
 impl<'a> Deref for ClassicContext<'a> {
@@ -41,7 +46,14 @@ impl<'a> ClassicContext<'a> {
             .since
             .map(|since| clamp(engine.epochs().translate(since), engine.epochs().current(), sync.applied));
         let saw_lost_records = request.since.is_some_and(|since| engine.epochs().saw_lost_records(since));
-        Ok(Self { sync, request, since, saw_lost_records, timeline_bytes: Cell::default() })
+        Ok(Self {
+            sync,
+            request,
+            since,
+            saw_lost_records,
+            timeline_bytes: Cell::default(),
+            sent_members: RefCell::default(),
+        })
     }
 
     /// Returns the last position that the client has received.

@@ -1,5 +1,7 @@
 //! Joined rooms in classic sync.
 
+use std::collections::BTreeMap;
+
 use alphorn_engine::{
     unread::Unread,
     view::{EventHead, UnsignedFields, VisibleEvent},
@@ -7,20 +9,26 @@ use alphorn_engine::{
 use alphorn_model::{Position, RawJson, sticky};
 use alphorn_store::{Member, RoomRow};
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value, json};
+use serde_json::json;
 
 use super::{
     context::ClassicContext,
-    json_object::{JsonObject, event_list, put_events},
+    json_object::{JsonObject, JsonPart, event_list, put_events, to_part},
     timeline::Timeline,
 };
-use crate::context::{ReadResult, to_raw};
+use crate::context::ReadResult;
 
 #[derive(Serialize)]
 struct TimelineJson {
     events: Vec<RawJson>,
     limited: bool,
     prev_batch: String,
+}
+
+#[derive(Serialize)]
+struct CountsJson {
+    highlight_count: u64,
+    notification_count: u64,
 }
 
 #[derive(Default, Deserialize)]
@@ -40,7 +48,7 @@ impl ClassicContext<'_> {
         room: &RoomRow,
         member: &Member,
         sticky_events: Vec<VisibleEvent>,
-    ) -> ReadResult<Option<RawJson>> {
+    ) -> ReadResult<Option<JsonPart>> {
         // A room that the user joined after the token is returned completely.
         let is_new = member.since > self.after();
         let full_state = is_new || self.full_state();
@@ -61,19 +69,21 @@ impl ClassicContext<'_> {
             return Ok(None);
         }
         self.put_unread_counts(&mut body, room, member)?;
-        let no_events = json!({ "events": [] });
-        for (name, empty) in [
-            ("timeline", &json!({ "events": [], "limited": false, "prev_batch": self.end().to_token() })),
-            (self.request.state_field(), &no_events),
-            ("ephemeral", &no_events),
-            ("account_data", &no_events),
-            ("summary", &json!({})),
-        ] {
+        if !body.contains_key("timeline") {
+            self.put_timeline(
+                &mut body,
+                &Timeline { events: Vec::new(), limited: false, start: self.end() },
+            )?;
+        }
+        for name in [self.request.state_field(), "ephemeral", "account_data"] {
             if !body.contains_key(name) {
-                body.insert(name.to_owned(), to_raw(empty)?);
+                body.insert(name.into(), event_list(&[(); 0])?);
             }
         }
-        Ok(Some(to_raw(&body)?))
+        if !body.contains_key("summary") {
+            body.insert("summary".into(), to_part(&json!({}))?);
+        }
+        Ok(Some(to_part(&body)?))
     }
 
     /// Adds the timeline, the state, and the sticky events that are not in the timeline.
@@ -119,13 +129,13 @@ impl ClassicContext<'_> {
     pub(super) fn put_timeline(&self, body: &mut JsonObject, timeline: &Timeline) -> ReadResult<()> {
         let events = self.serialize_events(&timeline.events, UnsignedFields::Bundled)?;
         let json = TimelineJson { events, limited: timeline.limited, prev_batch: timeline.start.to_token() };
-        body.insert("timeline".to_owned(), to_raw(&json)?);
+        body.insert("timeline".into(), to_part(&json)?);
         Ok(())
     }
 
     pub(super) fn put_state(&self, body: &mut JsonObject, state: &[VisibleEvent]) -> ReadResult<()> {
         let state = self.serialize_events(state, UnsignedFields::Replaced)?;
-        body.insert(self.request.state_field().to_owned(), event_list(&state)?);
+        body.insert(self.request.state_field().into(), event_list(&state)?);
         Ok(())
     }
 
@@ -153,8 +163,11 @@ impl ClassicContext<'_> {
     ) -> ReadResult<Vec<String>> {
         let mut changed = full_state || timeline.limited;
         for event in &timeline.events {
-            let event_type = EventHead::parse(event)?.event_type;
-            changed |= matches!(&*event_type, "m.room.member" | "m.room.name" | "m.room.canonical_alias");
+            let shared = self.view.shared_event(event)?;
+            changed |= matches!(
+                &*shared.summary.event_type,
+                "m.room.member" | "m.room.name" | "m.room.canonical_alias"
+            );
         }
         let mut heroes = Vec::new();
         if !changed {
@@ -168,7 +181,7 @@ impl ClassicContext<'_> {
             heroes = self.heroes(room.nid)?;
             summary["m.heroes"] = json!(heroes);
         }
-        body.insert("summary".to_owned(), to_raw(&summary)?);
+        body.insert("summary".into(), to_part(&summary)?);
         Ok(heroes)
     }
 
@@ -176,12 +189,15 @@ impl ClassicContext<'_> {
         let unread = self.engine.unread().count(self.reader, self.user, room, member.since, self.end())?;
         let by_thread = self.request.filter.room.timeline.unread_thread_notifications;
         let count = if by_thread { unread.main } else { unread.total() };
-        let counts_json = |count: Unread| json!({ "notification_count": count.notifications, "highlight_count": count.highlights });
-        body.insert("unread_notifications".to_owned(), to_raw(&counts_json(count))?);
+        let counts_json = |count: Unread| CountsJson {
+            highlight_count: count.highlights,
+            notification_count: count.notifications,
+        };
+        body.insert("unread_notifications".into(), to_part(&counts_json(count))?);
         if by_thread && !unread.threads.is_empty() {
-            let threads: Map<_, _> =
+            let threads: BTreeMap<_, _> =
                 unread.threads.into_iter().map(|(root, count)| (root, counts_json(count))).collect();
-            body.insert("unread_thread_notifications".to_owned(), to_raw(&Value::Object(threads))?);
+            body.insert("unread_thread_notifications".into(), to_part(&threads)?);
         }
         Ok(())
     }

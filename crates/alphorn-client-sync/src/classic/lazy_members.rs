@@ -38,14 +38,16 @@ impl SentMembers {
         sent.is_some_and(|sent| sent.response_seq <= since)
     }
 
-    /// Records that the response up to `response_seq` contains a member event.
-    pub(super) fn record(&self, device: &(String, String), event: Position, response_seq: Seq) {
+    /// Records that the response up to `response_seq` contains these member events.
+    pub(super) fn record(&self, device: (String, String), events: &[Position], response_seq: Seq) {
         let mut devices = self.0.lock();
-        let members = devices.get_or_insert_mut(device.clone(), VecDeque::new);
-        members.retain(|sent| sent.event != event);
-        if members.len() >= MEMBERS_MAX {
-            members.pop_front();
+        let members = devices.get_or_insert_mut(device, VecDeque::new);
+        for event in events.iter().copied().skip(events.len().saturating_sub(MEMBERS_MAX)) {
+            members.retain(|sent| sent.event != event);
+            if members.len() >= MEMBERS_MAX {
+                members.pop_front();
+            }
+            members.push_back(SentMember { event, response_seq });
         }
-        members.push_back(SentMember { event, response_seq });
     }
 }

@@ -1,32 +1,32 @@
 //! Rooms that the user is invited to, has knocked on, or has left, in classic sync.
 
 use alphorn_engine::view::UnsignedFields;
-use alphorn_model::{Position, RawJson};
+use alphorn_model::Position;
 use alphorn_store::{Member, Membership, RoomRow};
 use serde_json::json;
 
 use super::{
     context::ClassicContext,
-    json_object::{JsonObject, event_list},
+    json_object::{JsonObject, JsonPart, event_list, to_part},
 };
-use crate::context::{ReadResult, to_raw};
+use crate::context::ReadResult;
 
 impl ClassicContext<'_> {
-    pub(super) fn invited(&self, room: &RoomRow, member: &Member) -> ReadResult<Option<RawJson>> {
+    pub(super) fn invited(&self, room: &RoomRow, member: &Member) -> ReadResult<Option<JsonPart>> {
         if self.is_ignored_invite(room.nid, member.membership, member.position)? {
             return Ok(None);
         }
         let events = self.view.stripped_state(room.nid, member.position)?;
-        Ok(Some(to_raw(&json!({ "invite_state": { "events": events } }))?))
+        Ok(Some(to_part(&json!({ "invite_state": { "events": events } }))?))
     }
 
-    pub(super) fn knocked(&self, room: &RoomRow, member: &Member) -> ReadResult<RawJson> {
+    pub(super) fn knocked(&self, room: &RoomRow, member: &Member) -> ReadResult<JsonPart> {
         let events = self.view.stripped_state(room.nid, member.position)?;
-        to_raw(&json!({ "knock_state": { "events": events } }))
+        to_part(&json!({ "knock_state": { "events": events } }))
     }
 
     /// Returns a room that the user left after the token, with its timeline up to that event.
-    pub(super) fn left(&self, room: &RoomRow, member: &Member) -> ReadResult<Option<RawJson>> {
+    pub(super) fn left(&self, room: &RoomRow, member: &Member) -> ReadResult<Option<JsonPart>> {
         // Each device is notified once that the user left, even if another one has forgotten the room since.
         let is_new = self.since.is_some() && member.position > self.after();
         let is_requested = self.request.filter.room.include_leave || self.saw_lost_records;
@@ -43,11 +43,11 @@ impl ClassicContext<'_> {
             let events = self.serialize_events(own.as_slice(), UnsignedFields::Replaced)?;
             let timeline =
                 json!({ "events": events, "limited": false, "prev_batch": Position(end.0 - 1).to_token() });
-            body.insert("timeline".to_owned(), to_raw(&timeline)?);
+            body.insert("timeline".into(), to_part(&timeline)?);
             // With `state_after`, clients ignore the state events in the timeline.
             let state = if self.request.state_after.is_some() { events.as_slice() } else { &[] };
-            body.insert(self.request.state_field().to_owned(), event_list(state)?);
-            return Ok(Some(to_raw(&body)?));
+            body.insert(self.request.state_field().into(), event_list(state)?);
+            return Ok(Some(to_part(&body)?));
         };
         let full_state = self.since.is_none() || self.full_state() || !was_joined;
         let after = if full_state { Position::START } else { self.after() };
@@ -62,6 +62,6 @@ impl ClassicContext<'_> {
         state.extend(ban.filter(|_| self.request.state_after.is_some()));
         self.put_timeline(&mut body, &timeline)?;
         self.put_state(&mut body, &state)?;
-        Ok(Some(to_raw(&body)?))
+        Ok(Some(to_part(&body)?))
     }
 }

@@ -43,7 +43,8 @@ impl ClassicContext<'_> {
     /// Returns users with whom the user shares a room since the client's token.
     fn new_room_members(&self) -> ReadResult<Vec<String>> {
         let mut users = Vec::new();
-        if self.since.is_none() {
+        let Some(since) = self.since else { return Ok(users) };
+        if self.reader.are_room_members_unchanged(self.user.as_str(), since.seq)? {
             return Ok(users);
         }
         for own in self.reader.rooms_with_membership(self.user.as_str(), Membership::Join)? {

@@ -4,10 +4,17 @@ use std::sync::Arc;
 
 use alphorn_engine::{Engine, Requester};
 use alphorn_http::{App, Result, filter::Filter};
-use alphorn_model::{OwnedUserId, Refusal, SyncToken};
+use alphorn_model::{OwnedUserId, RawJson, Refusal, SyncToken};
 use serde::Deserialize;
 
-use super::lazy_members::SentMembers;
+use super::{filters::Filters, lazy_members::SentMembers};
+
+/// What the requests of all clients share.
+#[derive(Default)]
+pub(super) struct Caches {
+    filters: Filters,
+    pub(super) sent_members: SentMembers,
+}
 
 #[derive(Deserialize)]
 pub(super) struct Params {
@@ -29,14 +36,14 @@ pub(super) struct SyncRequest {
     pub(super) user: OwnedUserId,
     pub(super) device: String,
     pub(super) since: Option<SyncToken>,
-    pub(super) filter: Filter,
+    pub(super) filter: Arc<Filter>,
     pub(super) full_state: bool,
     /// The name of the field for the state at the end of the timeline. `None`: the client requests the state at its
     /// start, in the field `state`.
     pub(super) state_after: Option<&'static str>,
     /// Whether presence is enabled.
     pub(super) presence: bool,
-    pub(super) sent_members: Arc<SentMembers>,
+    pub(super) caches: Arc<Caches>,
 }
 
 impl SyncRequest {
@@ -44,7 +51,7 @@ impl SyncRequest {
         app: &App,
         requester: &Requester,
         params: Params,
-        sent_members: Arc<SentMembers>,
+        caches: Arc<Caches>,
     ) -> Result<Self> {
         let since = match &params.since {
             Some(token) => {
@@ -53,9 +60,11 @@ impl SyncRequest {
             None => None,
         };
         let filter = match params.filter {
-            None => Filter::default(),
-            Some(json) if json.starts_with('{') => Filter::parse(&json)?,
-            Some(id) => stored_filter(app.engine(), requester.user.to_string(), id).await?,
+            None => caches.filters.parse("{}")?,
+            Some(json) if json.starts_with('{') => caches.filters.parse(&json)?,
+            Some(id) => caches
+                .filters
+                .parse(stored_filter(app.engine(), requester.user.to_string(), id).await?.get())?,
         };
         let state_after = match (params.use_state_after, params.unstable_use_state_after) {
             (true, _) => Some("state_after"),
@@ -70,7 +79,7 @@ impl SyncRequest {
             full_state: params.full_state,
             state_after,
             presence: app.config().presence,
-            sent_members,
+            caches,
         })
     }
 
@@ -85,8 +94,7 @@ impl SyncRequest {
     }
 }
 
-async fn stored_filter(engine: &Engine, user: String, id: String) -> Result<Filter> {
-    let stored = engine.read(move |reader| Ok(reader.filter(&user, &id)?)).await?;
-    let stored = stored.ok_or_else(|| Refusal::invalid_param("filter not found"))?;
-    Ok(Filter::parse(stored.get())?)
+async fn stored_filter(engine: &Engine, user: String, id: String) -> Result<RawJson> {
+    let stored = engine.read_short(move |reader| Ok(reader.filter(&user, &id)?)).await?;
+    Ok(stored.ok_or_else(|| Refusal::invalid_param("filter not found"))?)
 }

@@ -9,11 +9,11 @@ use serde_json::{Value, json};
 
 use super::{
     context::ClassicContext,
-    json_object::{JsonObject, put_events},
+    json_object::{JsonObject, put_events, to_part},
 };
 use crate::{
     account_data,
-    context::{ReadResult, to_raw},
+    context::ReadResult,
     long_poll::PollResponse,
     sticky::{self, StickyPage, StickyRoom},
     to_device,
@@ -34,12 +34,12 @@ impl ClassicContext<'_> {
             put_events(&mut body, "presence", &self.presence_events()?)?;
         }
         if let Some(device_lists) = self.device_lists()? {
-            body.insert("device_lists".to_owned(), to_raw(&device_lists)?);
+            body.insert("device_lists".into(), to_part(&device_lists)?);
         }
         let is_empty = body.is_empty() && rooms.is_empty() && sticky.next.is_none();
         self.put_key_counts(&mut body)?;
         if !rooms.is_empty() {
-            body.insert("rooms".to_owned(), to_raw(&rooms)?);
+            body.insert("rooms".into(), to_part(&rooms)?);
         }
         let token = SyncToken {
             epoch: self.engine.epochs().current(),
@@ -49,9 +49,14 @@ impl ClassicContext<'_> {
             inbox: Some(messages.up_to).filter(|inbox| *inbox < self.applied),
             sticky: sticky.next,
         };
-        body.insert("next_batch".to_owned(), to_raw(&token.to_string())?);
-        let response = to_raw(&body)?.get().to_owned();
-        Ok(PollResponse { response, is_empty, seq: self.applied, ephemeral: self.ephemeral })
+        body.insert("next_batch".into(), to_part(&token.to_string())?);
+        let response = Box::<str>::from(to_part(&body)?).into_string();
+        let sent_members = self.sent_members.borrow();
+        if !sent_members.is_empty() {
+            let device = (self.user.to_string(), self.device.to_owned());
+            self.request.caches.sent_members.record(device, &sent_members, self.applied);
+        }
+        Ok(PollResponse { response, is_empty })
     }
 
     /// Returns the rooms that may have changed and that the filter includes.
@@ -102,7 +107,7 @@ impl ClassicContext<'_> {
                 Membership::Leave | Membership::Ban => ("leave", self.left(&row, &member)?),
             };
             if let Some(content) = content {
-                sections.entry(section).or_default().insert(row.room_id, content);
+                sections.entry(section).or_default().insert(row.room_id.into(), content);
             }
         }
         Ok(sections)
@@ -111,6 +116,9 @@ impl ClassicContext<'_> {
     /// Returns the account data that the client does not have yet: of a room or, with an empty id, global.
     pub(super) fn account_data(&self, room_id: &str, filter: &EventFilter) -> ReadResult<Vec<Value>> {
         let (user, after) = (self.user.as_str(), self.data_since());
+        if after > 0 && self.reader.is_account_data_unchanged(user, after)? {
+            return Ok(Vec::new());
+        }
         let entries = if after > 0 && room_id.is_empty() {
             self.reader.account_data_changes(user, after, self.applied)?
         } else {
@@ -162,11 +170,11 @@ impl ClassicContext<'_> {
     /// Adds the remaining keys of the device, which are part of every response.
     fn put_key_counts(&self, body: &mut JsonObject) -> ReadResult<()> {
         let counts = self.key_counts()?;
-        body.insert("device_one_time_keys_count".to_owned(), to_raw(&counts.one_time)?);
+        body.insert("device_one_time_keys_count".into(), to_part(&counts.one_time)?);
         for name in
             ["device_unused_fallback_key_types", "org.matrix.msc2732.device_unused_fallback_key_types"]
         {
-            body.insert(name.to_owned(), to_raw(&counts.unused_fallback)?);
+            body.insert(name.into(), to_part(&counts.unused_fallback)?);
         }
         Ok(())
     }

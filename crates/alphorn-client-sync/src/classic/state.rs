@@ -100,7 +100,7 @@ impl ClassicContext<'_> {
     ) -> ReadResult<BTreeSet<VisiblePosition>> {
         let mut users = BTreeSet::new();
         for event in &timeline.events {
-            users.insert(EventHead::parse(event)?.sender.into_owned());
+            users.insert(self.view.shared_event(event)?.summary.sender.to_string());
         }
         if full_state {
             users.insert(self.user.to_string());
@@ -119,7 +119,7 @@ impl ClassicContext<'_> {
         let device = (self.user.to_string(), self.device.to_owned());
         let redundant = full_state || self.request.filter.room.state.include_redundant_members;
         let since = self.since.map_or(0, |token| token.seq);
-        let sent = &self.request.sent_members;
+        let sent = &self.request.caches.sent_members;
         let mut positions = BTreeSet::new();
         for user in users {
             let Some(event) = self.view.state_position_at(room, "m.room.member", &user, at)? else {
@@ -127,7 +127,7 @@ impl ClassicContext<'_> {
             };
             if redundant || !sent.was_received(&device, event.position(), since) {
                 positions.insert(event);
-                sent.record(&device, event.position(), self.applied);
+                self.sent_members.borrow_mut().push(event.position());
             }
         }
         Ok(positions)

@@ -67,7 +67,7 @@ impl SlidingContext<'_> {
         let json = serde_json::to_string(&ResponseJson { lists, rooms, extensions: extensions.json })
             .map_err(|error| StoreError::Inconsistent(error.to_string()))?;
         let response = SlidingResponse { json, delta };
-        Ok(PollResponse { response, is_empty, seq: self.applied, ephemeral: self.ephemeral })
+        Ok(PollResponse { response, is_empty })
     }
 
     fn room(&self, listed: &ListedRoomConfig) -> ReadResult<RoomResult> {

@@ -29,9 +29,9 @@ struct Account {
 
 impl Caller {
     /// Runs a request from this address. Tasks that it starts with `tokio::spawn` have no caller.
-    pub async fn scope<T>(address: IpAddr, request: impl Future<Output = T>) -> T {
+    pub fn scope<F: Future>(address: IpAddr, request: F) -> impl Future<Output = F::Output> {
         let caller = Self { network: network(address), account: OnceLock::new() };
-        CALLER.scope(Arc::new(caller), request).await
+        CALLER.scope(Arc::new(caller), request)
     }
 
     /// The caller of the running request; `None` for the server's own tasks.

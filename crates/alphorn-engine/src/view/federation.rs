@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use alphorn_model::RawJson;
 use serde_json::value::RawValue;
 
-use super::{UnsignedFields, View, VisibleEvent, invalid_event};
+use super::{EventSummary, UnsignedFields, View, VisibleEvent, invalid_event};
 use crate::ReadError;
 
 impl View<'_> {
@@ -21,7 +21,7 @@ impl View<'_> {
     ) -> Result<RawJson, ReadError> {
         let pruned = self.pruned(event)?;
         let pdu = pruned.as_deref().unwrap_or(&event.pdu);
-        let unsigned = self.unsigned(event, detail)?;
+        let unsigned = self.unsigned(event, &EventSummary::parse(event)?, detail)?;
         let serialize = || -> serde_json::Result<RawJson> {
             let (id, unsigned) = (RawJson::of(&event.event_id)?, RawJson::from_text(unsigned)?);
             let mut fields: BTreeMap<String, &RawValue> = serde_json::from_str(pdu.get())?;
