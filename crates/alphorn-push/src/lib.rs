@@ -12,11 +12,12 @@ use std::{ops::Range, path::PathBuf, sync::Arc, time::Duration};
 use alphorn_egress::Egress;
 use alphorn_engine::{Engine, ReadError, skip_record};
 use alphorn_model::{
-    Fact, Record, Refusal, Seq,
+    Aggregate, Fact, Record, Refusal, Seq, TimestampMs,
     fact::{Placement, RoomFact},
 };
 use alphorn_store::Reader;
 use futures_util::{FutureExt as _, future::BoxFuture};
+use tokio::time::Instant;
 
 use badge::Badges;
 use delivery::Deliveries;
@@ -44,6 +45,9 @@ pub trait Cursor: Send + Sync + 'static {
 /// Why a cursor could not be loaded or saved.
 pub type CursorError = Box<dyn std::error::Error + Send + Sync>;
 
+/// The shortest time between two saves of the cursor. After a restart, the notifications of this time can be repeated.
+const SAVE_INTERVAL: Duration = Duration::from_secs(1);
+
 /// How long to wait before a failed operation is repeated.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 
@@ -66,34 +70,92 @@ pub async fn follow(engine: Engine, egress: Arc<Egress>, cursor: Arc<dyn Cursor>
         }
     };
     let badges = Arc::new(Badges::new(position));
+    // The record at which the server had no pusher, if it had none at the last look.
+    let mut without_pushers_at = None;
+    let (mut saved, mut next_save) = (None, Instant::now());
     loop {
-        engine.notifier().wait_applied_after(position).await;
+        if saved != Some(position) && Instant::now() >= next_save {
+            if let Err(error) = cursor.save(position).await {
+                tracing::warn!(%error, "could not save the push cursor: some pushes may be repeated after a restart");
+            }
+            (saved, next_save) = (Some(position), Instant::now() + SAVE_INTERVAL);
+        }
+        tokio::select! {
+            () = engine.notifier().wait_applied_after(position) => {}
+            () = tokio::time::sleep_until(next_save), if saved != Some(position) => continue,
+        }
+        let applied = engine.notifier().applied();
+        if without_pushers_at.is_some_and(|seq| engine.store().are_pushers_unchanged(seq)) {
+            position = applied;
+            continue;
+        }
         match process_batch(&engine, &deliveries, &badges, position).await {
-            Ok(end) => position = end,
+            Ok(Progress { up_to, has_pushers }) => {
+                (position, without_pushers_at) = (up_to, (!has_pushers).then_some(up_to));
+            }
             Err(error) => {
                 tracing::warn!(%error, "push could not read the log, retrying");
                 tokio::time::sleep(RETRY_INTERVAL).await;
-                continue;
             }
-        }
-        if let Err(error) = cursor.save(position).await {
-            tracing::warn!(%error, "could not save the push cursor: some pushes may be repeated after a restart");
         }
     }
 }
 
-/// Processes the next records, and returns the position of the last one.
+/// The result of a batch.
+struct Progress {
+    /// The last record that was processed.
+    up_to: Seq,
+    /// Whether any user had a pusher at that record, or may have had one.
+    has_pushers: bool,
+}
+
+/// Returns false if a record cannot cause a notification, or change an unread count that a pusher receives.
+fn may_concern_pushers(reader: &Reader<'_>, record: &Record) -> Result<bool, ReadError> {
+    // Users who are invited or have left are notified, although they are not members.
+    let is_membership = |fact: &Fact| matches!(fact, Fact::Room(RoomFact::Event(event)) if event.pdu.get().contains("\"m.room.member\""));
+    Ok(match &record.aggregate {
+        Aggregate::Room(_) if record.facts.iter().any(is_membership) => true,
+        Aggregate::Room(id) => match reader.room(id)? {
+            Some(room) => reader.room_has_pushers(room.nid)?,
+            None => false,
+        },
+        Aggregate::User(_) => true,
+        _ => false,
+    })
+}
+
+/// Reads the next records, and returns those that can concern somebody with a pusher.
+fn read_batch(
+    reader: &Reader<'_>,
+    position: Seq,
+    oldest: TimestampMs,
+) -> Result<(Records, Progress), ReadError> {
+    if !reader.has_pushers()? {
+        return Ok((
+            Records::default(),
+            Progress { up_to: reader.applied()?.max(position), has_pushers: false },
+        ));
+    }
+    let followed = reader.accepted_records_after(position, BATCH_RECORDS_MAX)?;
+    let mut records = Vec::new();
+    for (seq, record) in followed.records {
+        if record.time >= oldest && may_concern_pushers(reader, &record)? {
+            records.push((seq, record));
+        }
+    }
+    followed.unreadable.iter().for_each(|seq| skip_record(FOLLOWER, *seq));
+    Ok((records.into(), Progress { up_to: followed.up_to, has_pushers: true }))
+}
+
+/// Processes the next records.
 async fn process_batch(
     engine: &Engine,
     deliveries: &Deliveries,
     badges: &Arc<Badges>,
     position: Seq,
-) -> Result<Seq, Refusal> {
+) -> Result<Progress, Refusal> {
     let oldest = engine.now_ms().saturating_sub(EVENT_AGE_MS_MAX);
-    let followed =
-        engine.read(move |reader| Ok(reader.accepted_records_after(position, BATCH_RECORDS_MAX)?)).await?;
-    followed.unreadable.iter().for_each(|seq| skip_record(FOLLOWER, *seq));
-    let records: Records = followed.records.into_iter().filter(|(_, record)| record.time >= oldest).collect();
+    let (records, progress) = engine.read_short(move |reader| read_batch(reader, position, oldest)).await?;
     let mut next_index = 0;
     while next_index < records.len() {
         let (found, end) =
@@ -104,7 +166,7 @@ async fn process_batch(
         found.into_iter().for_each(|notification| deliveries.send(notification));
         next_index = end;
     }
-    Ok(followed.up_to)
+    Ok(progress)
 }
 
 /// Returns the notifications of a single record, after processing a batch that starts with it has failed. If this
