@@ -58,3 +58,4 @@ mod take_part_in_calls;
 mod upgrade_rooms;
 mod upgrade_server;
 mod verify_devices;
+mod wait_for_changes;

@@ -12,7 +12,7 @@ use crate::response::{WithoutContact, json_response};
 /// Adds the contact to a response if it lacks one.
 pub(crate) async fn add(app: &App, mut response: Response) -> Response {
     let Some(WithoutContact(mut body)) = response.extensions_mut().remove() else { return response };
-    body.insert("admin_contact".to_owned(), contact(app).await.into());
+    body.insert("admin_contact".to_owned(), Box::pin(contact(app)).await.into());
     json_response(response.status(), &Value::Object(body))
 }
 

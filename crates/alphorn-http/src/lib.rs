@@ -13,6 +13,7 @@ mod last_seen;
 mod limit;
 mod login_attempt;
 mod login_response;
+pub mod middleware;
 pub mod openapi;
 mod path;
 mod peer_addr;

@@ -1,30 +1,36 @@
 //! Middleware for all routes: CORS, 404 and 405, client address.
 
-use std::panic::AssertUnwindSafe;
+use std::{panic::AssertUnwindSafe, sync::Arc};
 
 use alphorn_engine::budget::Caller;
 use alphorn_model::{ErrorCode, Refusal};
 use axum::{
     Router,
-    extract::{Request, State},
-    middleware::{self, Next},
+    extract::Request,
     response::{IntoResponse as _, Response},
 };
-use futures_util::FutureExt as _;
+use futures_util::{FutureExt as _, future::Either};
 use http::{HeaderName, HeaderValue, Method, StatusCode, header};
 
 use crate::{
     ApiError, App, PeerAddr, admin_contact,
+    middleware::{self, Next},
     response_memory::{self, ResponseMemory},
 };
 
 /// Adds the middleware to the routes.
 pub fn with_middleware(routes: Router<App>, app: App) -> Router {
-    routes
-        .fallback(unrecognised_endpoint)
-        .method_not_allowed_fallback(method_not_allowed)
-        .layer(middleware::from_fn_with_state((app.clone(), response_memory::new()), add_cors_headers))
-        .with_state(app)
+    let routes = routes.fallback(unrecognised_endpoint).method_not_allowed_fallback(method_not_allowed);
+    let state = Arc::new((app.clone(), response_memory::new()));
+    let routes = middleware::wrap(routes, move |request, next| {
+        let response = if request.method() == Method::OPTIONS {
+            Either::Left(std::future::ready(StatusCode::NO_CONTENT.into_response()))
+        } else {
+            Either::Right(handle(Arc::clone(&state), request, next))
+        };
+        response.map(add_cors_headers)
+    });
+    routes.with_state(app)
 }
 
 async fn unrecognised_endpoint() -> Response {
@@ -37,33 +43,25 @@ async fn method_not_allowed() -> Response {
 }
 
 /// Runs a handler. A panic fails only this request.
-async fn handle(
-    (app, memory): &(App, ResponseMemory),
-    client_address: PeerAddr,
+fn handle(
+    state: Arc<(App, ResponseMemory)>,
     request: Request,
-    next: Next,
-) -> Response {
-    let response = Caller::scope(client_address.ip(), async {
-        let response = admin_contact::add(app, next.run(request).await).await;
-        response_memory::count(memory, response).await
+    next: Next<'_>,
+) -> impl Future<Output = Response> + Send + use<> {
+    let client_address = PeerAddr::of(request.extensions());
+    let response = next.run(request).then(move |response| {
+        Box::pin(async move {
+            let (app, memory) = &*state;
+            response_memory::count(memory, admin_contact::add(app, response).await).await
+        })
     });
     let panicked = |_| ApiError(Refusal::internal()).into_response();
-    AssertUnwindSafe(response).catch_unwind().await.unwrap_or_else(panicked)
+    let response = AssertUnwindSafe(Caller::scope(client_address.ip(), response)).catch_unwind();
+    response.map(move |response| response.unwrap_or_else(panicked))
 }
 
 /// Adds CORS headers, because web clients run on any origin. Specification: Client-Server API, "Web Browser Clients".
-async fn add_cors_headers(
-    State(state): State<(App, ResponseMemory)>,
-    client_address: PeerAddr,
-    request: Request,
-    next: Next,
-) -> Response {
-    let preflight = request.method() == Method::OPTIONS;
-    let mut response = if preflight {
-        StatusCode::NO_CONTENT.into_response()
-    } else {
-        handle(&state, client_address, request, next).await
-    };
+fn add_cors_headers(mut response: Response) -> Response {
     const CORS_HEADERS: [(HeaderName, HeaderValue); 4] = [
         (header::ACCESS_CONTROL_ALLOW_ORIGIN, HeaderValue::from_static("*")),
         (

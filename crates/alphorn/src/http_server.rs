@@ -4,6 +4,7 @@ mod body;
 mod connection;
 mod connection_slot;
 mod headers;
+mod parking;
 mod stream;
 mod turn;
 

@@ -140,6 +140,11 @@ impl Activity {
         }
     }
 
+    /// Returns true if the whole request was read from the connection.
+    pub(super) fn is_request_complete(&self) -> bool {
+        self.is_received.load(Relaxed) && self.unread_body.lock().is_none()
+    }
+
     /// The part of the request body that the handler did not read.
     pub(super) fn take_unread_body(&self) -> Option<Incoming> {
         self.unread_body.lock().take()

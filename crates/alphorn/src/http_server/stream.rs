@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
+use bytes::Bytes;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Sleep, sleep};
 
@@ -15,6 +16,8 @@ use super::connection_slot::ConnectionSlot;
 /// Adds timeouts to a stream. The HTTP server handles the timeout between requests.
 pub(super) struct IdleTimeoutStream<S> {
     inner: S,
+    /// Bytes that are read before those of `inner`.
+    unread: Bytes,
     first_byte_timeout: Option<Pin<Box<Sleep>>>,
     write_timeout: Duration,
     writing: Option<Pin<Box<Sleep>>>,
@@ -32,11 +35,23 @@ impl<S> IdleTimeoutStream<S> {
     ) -> Self {
         Self {
             inner,
+            unread: Bytes::new(),
             first_byte_timeout: Some(Box::pin(sleep(first_byte_timeout))),
             write_timeout,
             writing: None,
             slot,
         }
+    }
+
+    /// Lets the next reads return these bytes first.
+    pub(super) fn put_back(&mut self, mut bytes: Vec<u8>) {
+        bytes.extend_from_slice(&self.unread);
+        self.unread = bytes.into();
+    }
+
+    /// Returns true if the last write has to wait for the client.
+    pub(super) const fn is_write_blocked(&self) -> bool {
+        self.writing.is_some()
     }
 
     fn check_write_timeout<T>(
@@ -61,6 +76,10 @@ impl<S: AsyncRead + Unpin> AsyncRead for IdleTimeoutStream<S> {
         buffer: &mut ReadBuf<'_>,
     ) -> Poll<io::Result<()>> {
         let this = self.get_mut();
+        if !this.unread.is_empty() {
+            buffer.put_slice(&this.unread.split_to(this.unread.len().min(buffer.remaining())));
+            return Poll::Ready(Ok(()));
+        }
         let before = buffer.filled().len();
         let outcome = Pin::new(&mut this.inner).poll_read(context, buffer);
         if let Some(slot) = &this.slot

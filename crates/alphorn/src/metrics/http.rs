@@ -3,10 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use alphorn_http::middleware;
 use axum::Router;
-use axum::extract::{MatchedPath, Request, State};
-use axum::middleware::{self, Next};
-use axum::response::Response;
+use axum::extract::MatchedPath;
+use futures_util::FutureExt as _;
+use http::{Method, StatusCode};
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -79,26 +80,28 @@ impl RequestMetrics {
 
 /// Adds metrics and log lines to all requests of a router.
 pub(crate) fn with_metrics(router: Router, metrics: Arc<Metrics>) -> Router {
-    router.layer(middleware::from_fn_with_state(metrics, record))
+    middleware::wrap(router, move |request, next| {
+        let (metrics, method) = (Arc::clone(&metrics), request.method().clone());
+        let route = request.extensions().get::<MatchedPath>().cloned();
+        let group = endpoint_group(route.as_ref().map(MatchedPath::as_str));
+        let (in_flight, start) = (metrics.requests.track(group), Instant::now());
+        next.run(request).map(move |response| {
+            let (duration, status) = (start.elapsed(), response.status());
+            metrics.requests.record(group, status.as_u16(), duration);
+            drop(in_flight);
+            log_request(&method, route.as_ref().map_or("no route", MatchedPath::as_str), status, duration);
+            response
+        })
+    })
 }
 
-async fn record(State(metrics): State<Arc<Metrics>>, request: Request, next: Next) -> Response {
-    let route = request.extensions().get::<MatchedPath>().cloned();
-    let method = request.method().clone();
-    let group = endpoint_group(route.as_ref().map(MatchedPath::as_str));
-    let _in_flight = metrics.requests.track(group);
-    let start = Instant::now();
-    let response = next.run(request).await;
-    let (duration, status) = (start.elapsed(), response.status());
-    metrics.requests.record(group, status.as_u16(), duration);
-    let route = route.as_ref().map_or("no route", MatchedPath::as_str);
+fn log_request(method: &Method, route: &str, status: StatusCode, duration: Duration) {
     let took_us = u64::try_from(duration.as_micros()).unwrap_or(u64::MAX);
     if status.is_server_error() {
         tracing::warn!(%method, route, status = status.as_u16(), took_us, "request failed");
     } else {
         tracing::debug!(%method, route, status = status.as_u16(), took_us, "request");
     }
-    response
 }
 
 /// The group of a route, in the notation of the router (`/_matrix/client/v3/rooms/{room_id}/send/...`).

@@ -1,0 +1,123 @@
+//! Long polls of `/sync`: connections that wait for a long time, and several users who wait for the same event.
+
+use std::time::Duration;
+
+use alphorn_tests::{Server, User, segment};
+use serde_json::{Value, json};
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::net::TcpStream;
+use tokio::time::{sleep, timeout};
+
+/// Longer than the time after which the server frees the buffers of a waiting connection.
+const LONG_WAIT: Duration = Duration::from_millis(1_500);
+
+const PATIENCE: Duration = Duration::from_secs(20);
+
+const VERSIONS: &str = "GET /_matrix/client/versions HTTP/1.1\r\nhost: a\r\n\r\n";
+
+type Connection = BufReader<TcpStream>;
+
+async fn next_batch(user: &User) -> String {
+    user.sync_with(None, "set_presence=offline").await["next_batch"].as_str().unwrap().to_owned()
+}
+
+/// Starts a long poll. `rest` follows the path: the version of HTTP, and further headers.
+async fn start_poll(server: &Server, user: &User, rest: &str, pipelined: &str) -> Connection {
+    let (since, token) = (segment(&next_batch(user).await), &user.access_token);
+    let request = format!(
+        "GET /_matrix/client/v3/sync?timeout=60000&set_presence=offline&since={since} {rest}\r\nhost: a\r\n\
+         authorization: Bearer {token}\r\n\r\n{pipelined}"
+    );
+    let mut stream = TcpStream::connect(server.address()).await.unwrap();
+    stream.write_all(request.as_bytes()).await.unwrap();
+    BufReader::new(stream)
+}
+
+/// Reads a response with status 200, and returns its head and its body.
+async fn read_response(connection: &mut Connection) -> (String, Value) {
+    let mut head = String::new();
+    while !head.ends_with("\r\n\r\n") {
+        assert!(timeout(PATIENCE, connection.read_line(&mut head)).await.unwrap().unwrap() > 0, "{head}");
+    }
+    assert!(head.contains(" 200 OK") && head.contains("access-control-allow-origin"), "{head}");
+    let length = head.lines().find_map(|line| line.strip_prefix("content-length: ")).unwrap();
+    let mut body = vec![0; length.parse().unwrap()];
+    connection.read_exact(&mut body).await.unwrap();
+    (head, serde_json::from_slice(&body).unwrap())
+}
+
+async fn is_closed(connection: &mut Connection) -> bool {
+    timeout(PATIENCE, connection.read_u8()).await.is_ok_and(|byte| byte.is_err())
+}
+
+#[tokio::test]
+async fn connections_continue_as_usual_after_a_long_wait() {
+    let server = Server::start().await;
+    let alice = server.register("alice").await;
+    let room = alice.create_room(json!({})).await;
+    let mut reused = start_poll(&server, &alice, "HTTP/1.1", "").await;
+    let mut pipelined_early = start_poll(&server, &alice, "HTTP/1.1", VERSIONS).await;
+    let mut pipelined_late = start_poll(&server, &alice, "HTTP/1.1", "").await;
+    let mut closing = start_poll(&server, &alice, "HTTP/1.1\r\nconnection: close", "").await;
+    let mut old = start_poll(&server, &alice, "HTTP/1.0", "").await;
+    let mut abandoned = start_poll(&server, &alice, "HTTP/1.1", "").await;
+    sleep(LONG_WAIT).await;
+    pipelined_late.write_all(VERSIONS.as_bytes()).await.unwrap();
+    abandoned.shutdown().await.unwrap();
+    assert!(is_closed(&mut abandoned).await, "the server notices that the client has gone");
+
+    let event = alice.send_text(&room, "at last").await;
+    for connection in [&mut reused, &mut pipelined_early, &mut pipelined_late, &mut closing, &mut old] {
+        let (_, sync) = read_response(connection).await;
+        assert_eq!(sync["rooms"]["join"][&room]["timeline"]["events"][0]["event_id"], event.as_str());
+    }
+    reused.write_all(VERSIONS.as_bytes()).await.unwrap();
+    for connection in [&mut reused, &mut pipelined_early, &mut pipelined_late] {
+        assert!(read_response(connection).await.1["versions"].is_array());
+    }
+    assert!(is_closed(&mut closing).await && is_closed(&mut old).await);
+}
+
+#[tokio::test]
+async fn a_client_that_has_waited_for_long_gets_a_response_when_the_server_stops() {
+    let mut server = Server::start().await;
+    let alice = server.register("alice").await;
+    let mut connection = start_poll(&server, &alice, "HTTP/1.1", "").await;
+    sleep(LONG_WAIT).await;
+    server.stop().await;
+    let (head, sync) = read_response(&mut connection).await;
+    assert!(head.contains("connection: close") && sync["next_batch"].is_string(), "{head}");
+}
+
+#[tokio::test]
+async fn users_who_receive_the_same_event_get_their_own_details() {
+    let server = Server::start().await;
+    let (alice, bob, carol) =
+        (server.register("alice").await, server.register("bob").await, server.register("carol").await);
+    let room = alice.create_room(json!({"preset": "public_chat"})).await;
+    bob.join(&room).await;
+    carol.join(&room).await;
+    let ignored = format!("/_matrix/client/v3/user/{}/account_data/m.ignored_user_list", carol.user_id);
+    carol.put(&ignored, json!({"ignored_users": {&alice.user_id: {}}})).await.expect_ok();
+    let since = next_batch(&bob).await;
+    let event = alice.send_text(&room, "regretted").await;
+
+    let joined = async |user: &User| user.sync(Some(&since)).await["rooms"]["join"][&room].clone();
+    let (own, others) = (joined(&alice).await, joined(&bob).await);
+    assert!(own["timeline"]["events"][0]["unsigned"]["transaction_id"].is_string());
+    assert_eq!(own["unread_notifications"]["notification_count"], 0);
+    assert_eq!(others["timeline"]["events"][0]["content"]["body"], "regretted");
+    assert!(others["timeline"]["events"][0]["unsigned"]["transaction_id"].is_null());
+    assert_eq!(others["unread_notifications"]["notification_count"], 1);
+    assert!(!joined(&carol).await.to_string().contains("regretted"));
+
+    let dave = server.register("dave").await;
+    dave.join(&room).await;
+    let late = dave.sync(None).await;
+    let events = late["rooms"]["join"][&room]["timeline"]["events"].as_array().unwrap();
+    let before_join = events.iter().find(|found| found["event_id"] == event.as_str()).unwrap();
+    assert_eq!(before_join["unsigned"]["membership"], "leave");
+
+    alice.redact(&room, &event).await;
+    assert!(!joined(&bob).await.to_string().contains("regretted"));
+}
