@@ -11,6 +11,7 @@ use clap::Args;
 use tokio::task::{JoinSet, LocalSet};
 
 use crate::latency::{Latencies, as_float};
+use crate::process::Memory;
 use crate::report::{Goal, Report};
 use crate::target::Target;
 use crate::{TargetArgs, population};
@@ -67,13 +68,17 @@ pub(crate) async fn run(target: &TargetArgs, arguments: &IdleArgs) -> Result<Rep
     report.add_setting("members of each room", arguments.room_size);
     report.add_measurement("resident memory at start", at_start.resident_mb, "MB");
     report.add_measurement("resident memory with all users and rooms", with_population.resident_mb, "MB");
-    report.add_measurement_with_goal(
-        "resident memory with all clients idle",
-        measured.idle.resident_mb,
-        "MB",
-        Goal::AtMost(400.0),
-    );
+    report.add_measurement("resident memory with all clients idle", measured.idle.resident_mb, "MB");
     report.add_measurement("of which anonymous", measured.idle.anonymous_mb, "MB");
+    let kb_per_client =
+        |before: Memory| (measured.idle.resident_mb - before.resident_mb) * 1e3 / as_float(users.len());
+    report.add_measurement("memory of an idle client", kb_per_client(with_population), "kB");
+    report.add_measurement_with_goal(
+        "the same with its account and room",
+        kb_per_client(at_start),
+        "kB",
+        Goal::AtMost(12.0),
+    );
     report.add_measurement("server CPU while idle", measured.idle_cores * 100.0, "% of 1");
     report.add_measurement("delivery to one client p50", measured.deliveries.percentile_ms(50.0), "ms");
     report.add_measurement("delivery to one client p99", measured.deliveries.percentile_ms(99.0), "ms");
@@ -83,7 +88,7 @@ pub(crate) async fn run(target: &TargetArgs, arguments: &IdleArgs) -> Result<Rep
 }
 
 struct Measurements {
-    idle: crate::process::Memory,
+    idle: Memory,
     idle_cores: f64,
     deliveries: Latencies,
     other_wakes: usize,

@@ -16,6 +16,7 @@ mod process;
 mod report;
 mod rest;
 mod send;
+mod stages;
 mod start;
 mod streams;
 mod target;

@@ -15,6 +15,7 @@ use serde_json::json;
 
 use crate::latency::{Latencies, as_float};
 use crate::report::{Goal, Report};
+use crate::stages::Sampler;
 use crate::target::Target;
 use crate::{TargetArgs, population};
 
@@ -45,6 +46,9 @@ pub(crate) struct SendArgs {
     /// Users in each room that follow it with long polls of `/sync`.
     #[arg(long, default_value_t = 0)]
     readers: usize,
+    /// Sample the server with `perf`, and report its processor time by stage.
+    #[arg(long)]
+    stages: bool,
 }
 
 /// Shared by all senders and readers.
@@ -91,7 +95,11 @@ pub(crate) async fn run(target: &TargetArgs, arguments: &SendArgs) -> Result<Rep
         async move { read_loop(&user, &run).await }
     }));
     let measuring = measure_server(&target, &run);
-    let (sent, read, server) = tokio::join!(sending, reading, measuring);
+    let sampling = async {
+        tokio::time::sleep_until(measure_from.into()).await;
+        arguments.stages.then(|| target.sample(until - measure_from)).transpose()
+    };
+    let (sent, read, server, sampler) = tokio::join!(sending, reading, measuring, sampling);
     let mut latencies = Latencies::default();
     for one in sent {
         latencies.append(one?);
@@ -100,7 +108,11 @@ pub(crate) async fn run(target: &TargetArgs, arguments: &SendArgs) -> Result<Rep
     for one in read? {
         delivered.append(one);
     }
-    report(&target, arguments, &latencies, &delivered, server?)
+    let mut report = report(&target, arguments, &latencies, &delivered, server?)?;
+    for (stage, percent) in sampler?.map(Sampler::finish).transpose()?.unwrap_or_default() {
+        report.add_measurement(stage, percent, "%");
+    }
+    Ok(report)
 }
 
 /// Returns the server's processor time and the elapsed time between the end of the warm-up and the end of the

@@ -7,6 +7,7 @@ use crate::TargetArgs;
 use crate::disk;
 use crate::process::{self, Memory};
 use crate::report::Report;
+use crate::stages::Sampler;
 
 /// The measured server.
 #[derive(Debug)]
@@ -66,6 +67,11 @@ impl Target {
     pub(crate) fn update_pid(&mut self) -> Result<()> {
         self.pid = self.server()?.pid().context("the server has exited")?;
         Ok(())
+    }
+
+    /// Starts to sample the server's processor time.
+    pub(crate) fn sample(&self, duration: std::time::Duration) -> Result<Sampler> {
+        Sampler::start(self.pid, duration)
     }
 
     /// Returns the processor time used so far.

@@ -9,6 +9,7 @@ mod fuzz;
 mod nats;
 mod package;
 mod processes;
+mod profile;
 mod setup;
 mod tidy;
 
@@ -26,6 +27,7 @@ usage: cargo xtask TASK
   cluster [OPTIONS] run three nodes and three NATS servers on loopback (see `cargo xtask cluster --help`)
   drill NAME        inject faults into a cluster under load, and check the clients' history (`cargo xtask drill list`)
   hostile-load      attack a server while users exchange messages (see `cargo xtask hostile-load --help`)
+  profile           show where the processor time of a message goes (see `cargo xtask profile --help`)
   fuzz TARGET       fuzz a parser with libFuzzer (see `cargo xtask fuzz --help`)
   nats              find or download the NATS server for tests, and print its path
   package           create and test a Debian package, a container image and an archive (see `cargo xtask package --help`)
@@ -59,6 +61,7 @@ fn run(args: &[String]) -> Result<bool> {
         "cluster" => cluster::cluster(&checkout, rest),
         "drill" => cluster::drill(&checkout, rest),
         "hostile-load" => cluster::hostile_load(&checkout, rest),
+        "profile" => profile::run(&checkout, rest),
         "fuzz" => fuzz::run(&checkout, rest),
         "nats" => nats::run(rest),
         "ci" => ci::run(&checkout, rest),
