@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// Messages that are sent at the same time. They share flushes of the log.
-const JOBS_MAX: usize = 100;
+const JOBS_MAX: usize = 200;
 
 /// Larger alerts get no prepared reactions, which would multiply their events.
 const REACTION_RECIPIENTS_MAX: u32 = 1_000;
