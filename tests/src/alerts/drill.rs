@@ -8,6 +8,7 @@ use crate::nodes::{Nodes, STREAM};
 use crate::{Server, User};
 use futures_util::{StreamExt as _, stream};
 use serde_json::{Value, json};
+use tokio::task::JoinSet;
 
 const CLIENTS_AT_ONCE: usize = 32;
 
@@ -126,7 +127,18 @@ pub async fn kill_machines(people: usize) {
         .await;
 }
 
-/// Prints how long delivery and answers take.
+/// Waits in long polls, and returns when a response with this text has arrived.
+async fn sync_until_text(user: User, mut since: String, text: &str) -> Instant {
+    loop {
+        let response = user.sync_with(Some(&since), "timeout=120000&set_presence=offline").await;
+        if response["rooms"].to_string().contains(text) {
+            return Instant::now();
+        }
+        response["next_batch"].as_str().unwrap().clone_into(&mut since);
+    }
+}
+
+/// Prints how long delivery and answers take. Every recipient has a connection, so the limit of open files must allow that.
 pub async fn measure(people: usize) {
     let providers = Providers::start().await;
     let server = Server::builder().config(&providers.config).start().await;
@@ -137,12 +149,24 @@ pub async fn measure(people: usize) {
         tokio::time::sleep(Duration::from_secs(1)).await;
     }
     eprintln!("rooms prepared: {:?}", start.elapsed());
+    let mut clients = JoinSet::new();
+    for nurse in &nurses {
+        let since =
+            nurse.sync_with(None, "set_presence=offline").await["next_batch"].as_str().unwrap().to_owned();
+        let client = nurse.client().separate().with_response_timeout(Duration::from_secs(150));
+        clients.spawn(sync_until_text(nurse.with_client(client), since, "Fire"));
+    }
+    tokio::time::sleep(Duration::from_secs(2)).await;
     let start = Instant::now();
     let alert = raise(&officer, plan("Fire")).await;
     until("the first SMS", async || !providers.sms.messages("").is_empty()).await;
     eprintln!("first SMS: {:?}", start.elapsed());
-    wait_for_chat(last, "Fire").await;
-    eprintln!("last of {} chat messages: {:?}", nurses.len(), start.elapsed());
+    let mut arrivals = clients.join_all().await;
+    arrivals.sort_unstable();
+    for percent in [50, 90, 99, 100] {
+        let arrival = arrivals[(people * percent).div_ceil(100) - 1];
+        eprintln!("{percent}% of {people} connected clients have the alert: {:?}", arrival - start);
+    }
     let (start, path) = (Instant::now(), format!("{alert}/answer"));
     let answers = stream::iter(&nurses).for_each_concurrent(CLIENTS_AT_ONCE, async |nurse| {
         nurse.put(&path, json!({ "choice": 1 })).await.expect_ok();
