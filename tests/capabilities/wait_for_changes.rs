@@ -79,6 +79,24 @@ async fn connections_continue_as_usual_after_a_long_wait() {
 }
 
 #[tokio::test]
+async fn the_late_rest_of_a_refused_body_is_not_taken_for_a_request() {
+    let server = Server::start().await;
+    let mut stream = TcpStream::connect(server.address()).await.unwrap();
+    let length = VERSIONS.len() + 1;
+    let start =
+        format!("POST /_matrix/client/v3/sync HTTP/1.1\r\nhost: a\r\ncontent-length: {length}\r\n\r\nx");
+    stream.write_all(start.as_bytes()).await.unwrap();
+    sleep(LONG_WAIT).await;
+    let rest = format!("{VERSIONS}GET /health HTTP/1.1\r\nhost: a\r\nconnection: close\r\n\r\n");
+    stream.write_all(rest.as_bytes()).await.unwrap();
+    // On a busy machine, the server may have stopped waiting and reset the connection.
+    let mut received = Vec::new();
+    let _closed = timeout(PATIENCE, stream.read_to_end(&mut received)).await.unwrap();
+    let received = String::from_utf8_lossy(&received);
+    assert!(!received.contains("versions"), "{received}");
+}
+
+#[tokio::test]
 async fn a_client_that_has_waited_for_long_gets_a_response_when_the_server_stops() {
     let mut server = Server::start().await;
     let alice = server.register("alice").await;

@@ -113,6 +113,8 @@ impl Drop for ConnectionSlot {
 pub(super) struct Activity {
     slot: Arc<ConnectionSlot>,
     is_received: AtomicBool,
+    /// Whether the handler has read the body to its end.
+    is_complete: AtomicBool,
     /// The part of the request body that the handler did not read.
     unread_body: Mutex<Option<Incoming>>,
 }
@@ -120,11 +122,17 @@ pub(super) struct Activity {
 impl Activity {
     /// Starts a request whose headers are complete.
     pub(super) const fn new(slot: Arc<ConnectionSlot>) -> Self {
-        Self { slot, is_received: AtomicBool::new(false), unread_body: Mutex::new(None) }
+        Self {
+            slot,
+            is_received: AtomicBool::new(false),
+            is_complete: AtomicBool::new(false),
+            unread_body: Mutex::new(None),
+        }
     }
 
     /// The request body is complete, or the handler does not read the rest, which is `unread_body`.
     pub(super) fn request_received(&self, unread_body: Option<Incoming>) {
+        self.is_complete.store(unread_body.is_none(), Relaxed);
         *self.unread_body.lock() = unread_body;
         if !self.is_received.swap(true, Relaxed) {
             self.slot.change_requests(|requests| requests.saturating_add(1));
@@ -140,9 +148,9 @@ impl Activity {
         }
     }
 
-    /// Returns true if the whole request was read from the connection.
+    /// Returns true if the whole request was read from the connection. It stays false while a refused body is discarded.
     pub(super) fn is_request_complete(&self) -> bool {
-        self.is_received.load(Relaxed) && self.unread_body.lock().is_none()
+        self.is_complete.load(Relaxed)
     }
 
     /// The part of the request body that the handler did not read.

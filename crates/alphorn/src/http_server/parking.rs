@@ -86,6 +86,7 @@ impl Parking {
             if let Ok(response) = tokio::time::timeout(PARK_AFTER, &mut handler).await {
                 return response;
             }
+            // A new instance of hyper would take the rest of a body for another request.
             if !activity.is_request_complete() {
                 return handler.await;
             }
