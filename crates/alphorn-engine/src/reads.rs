@@ -27,6 +27,9 @@ const INLINE_TIMEOUT: Duration = Duration::from_millis(2);
 /// The time that one subject can spend in such reads, in microseconds. Other requests wait for them.
 pub(crate) const INLINE_TIME_US: Rate = Rate { per_second: 100_000.0, burst: 10_000.0 };
 
+/// What is taken from that time while a read runs, so that a subject occupies only one thread of the runtime.
+const INLINE_DEPOSIT_US: f64 = 1e6;
+
 type Query<T> = dyn FnOnce(&Reader<'_>) -> Result<T, ReadError> + Send;
 
 impl Engine {
@@ -74,13 +77,13 @@ impl Engine {
             return None;
         }
         let (subject, now) = (Caller::reader(), self.now_ms());
-        self.0.inline_read_time.take(&subject, 0.0, 0.0, now).ok()?;
         let turn = self.0.read_queue.try_turn(subject.clone())?;
+        self.0.inline_read_time.take(&subject, INLINE_DEPOSIT_US, 0.0, now).ok()?;
         let start = Instant::now();
         let result = self.0.store.read_at(now, INLINE_TIMEOUT, read);
         let used_us = start.elapsed().as_secs_f64() * 1e6;
         drop(turn);
-        let _always_taken = self.0.inline_read_time.take(&subject, used_us, f64::MIN, now);
+        self.0.inline_read_time.put_back(&subject, INLINE_DEPOSIT_US - used_us, now);
         match result {
             Err(ReadError::Store(StoreError::Timeout)) => None,
             result => Some(result.map_err(ReadError::into_refusal)),

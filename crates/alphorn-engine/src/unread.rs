@@ -4,7 +4,7 @@
 mod notifications;
 mod push_preferences;
 
-use std::{collections::BTreeMap, num::NonZeroUsize, sync::Arc};
+use std::{collections::BTreeMap, num::NonZeroUsize, sync::Arc, time::Duration};
 
 use alphorn_domain::{
     Pdu, RoomState,
@@ -30,6 +30,9 @@ const SCANNED_MAX: usize = 3_000;
 
 /// Most events of one redaction that are subtracted from a count. If there are more, the room is counted again.
 const REDACTED_MAX: usize = 200;
+
+/// The time that is reserved for matching a user's own patterns, so that short reads leave it to a thread that may block.
+const PATTERNS_DURATION: Duration = Duration::from_millis(50);
 
 /// Cache sizes.
 const COUNTS_CACHED: NonZeroUsize = NonZeroUsize::MIN.saturating_add(49_999);
@@ -298,6 +301,9 @@ impl UnreadCounts {
         let events = reader.timeline_backwards(room.nid, cache.up_to, up_to, SCANNED_MAX)?;
         if events.len() == 0 {
             return Ok(true);
+        }
+        if preferences.has_patterns {
+            reader.require_time(PATTERNS_DURATION)?;
         }
         let name = match &cache.display_name {
             Some(name) => name,

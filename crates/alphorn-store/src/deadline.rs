@@ -44,6 +44,11 @@ impl Deadline {
         self.at_us.store(at.map_or(NEVER, |time| self.now_us().saturating_add(time)), Relaxed);
     }
 
+    /// Returns true if the deadline is within this time.
+    pub(crate) fn is_within(&self, time: Duration) -> bool {
+        u128::from(self.at_us.load(Relaxed).saturating_sub(self.now_us())) < time.as_micros()
+    }
+
     /// Returns true if the deadline has passed.
     pub(crate) fn is_over(&self) -> bool {
         let at = self.at_us.load(Relaxed);

@@ -5,6 +5,7 @@ use std::{
     cell::{OnceCell, RefCell},
     collections::HashMap,
     sync::Arc,
+    time::Duration,
 };
 
 use alphorn_model::{Record, Seq, TimestampMs};
@@ -59,6 +60,18 @@ impl<'a> Reader<'a> {
     /// [`StoreError::Timeout`].
     pub fn check_time(&self) -> Result<()> {
         if self.deadline.is_some_and(Deadline::is_over) { Err(StoreError::Timeout) } else { Ok(()) }
+    }
+
+    /// Ends the read unless this much time remains. For work that cannot be interrupted.
+    ///
+    /// # Errors
+    /// [`StoreError::Timeout`].
+    pub fn require_time(&self, time: Duration) -> Result<()> {
+        if self.deadline.is_some_and(|deadline| deadline.is_within(time)) {
+            Err(StoreError::Timeout)
+        } else {
+            Ok(())
+        }
     }
 
     pub(crate) fn statement(&self, sql: &str) -> Result<CachedStatement<'_>> {

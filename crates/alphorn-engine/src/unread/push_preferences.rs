@@ -5,7 +5,7 @@ use std::{collections::HashSet, sync::Arc};
 use alphorn_domain::read::{PushContext, PushOutcome, push_outcome, read_ruleset};
 use alphorn_model::{OwnedUserId, Seq};
 use alphorn_store::Reader;
-use ruma_common::push::Ruleset;
+use ruma_common::push::{PushCondition, Ruleset};
 
 use super::{PushCandidate, UnreadCounts};
 use crate::{ReadError, ignored};
@@ -21,16 +21,31 @@ pub(super) struct PushPreferences {
     pub(super) version: PreferencesVersion,
     user: OwnedUserId,
     rules: Arc<Ruleset>,
+    /// Whether the user has rules that search texts, which can take long.
+    pub(super) has_patterns: bool,
     ignored: HashSet<String>,
+}
+
+fn has_patterns(rules: &Ruleset) -> bool {
+    let is_pattern = |condition: &PushCondition| match condition {
+        // Clients mute a room with this condition.
+        PushCondition::EventMatch(data) => data.key != "room_id" || data.pattern.contains(['*', '?']),
+        _ => true,
+    };
+    let mut conditional = rules.override_.iter().chain(&rules.underride);
+    rules.content.iter().any(|rule| !rule.default)
+        || conditional.any(|rule| !rule.default && rule.conditions.iter().any(is_pattern))
 }
 
 impl PushPreferences {
     fn read(reader: &Reader<'_>, user: &OwnedUserId, version: PreferencesVersion) -> Result<Self, ReadError> {
         let stored = reader.account_datum(user.as_str(), "", "m.push_rules")?;
+        let rules = read_ruleset(user, stored.as_deref());
         Ok(Self {
             version,
             user: user.clone(),
-            rules: Arc::new(read_ruleset(user, stored.as_deref())),
+            has_patterns: has_patterns(&rules),
+            rules: Arc::new(rules),
             ignored: ignored::ignored_users(reader, user.as_str())?,
         })
     }

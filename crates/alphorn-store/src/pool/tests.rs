@@ -44,6 +44,9 @@ fn a_read_ends_at_its_deadline() {
         }
     });
     assert!(matches!(questions, Err(StoreError::Timeout)), "{questions:?}");
+    let require = |time| store.read_at(1, Duration::from_secs(60), |reader| reader.require_time(time));
+    assert!(require(TIME_LIMIT).is_ok());
+    assert!(matches!(require(Duration::from_secs(61)), Err(StoreError::Timeout)));
     // The next read on the same connection has its own deadline.
     assert_eq!(store.read(|reader| reader.applied()).unwrap(), 0);
 }

@@ -137,7 +137,7 @@ proptest! {
             append(&mut writer, &json!({"room": room}), &[json!({"room": {"opened": {"version": "11"}}})]);
         }
         for (change, age) in changes {
-            let (now, limit) = (writer.applied(), std::time::Duration::from_secs(60));
+            let (now, limit) = (writer.applied(), Duration::from_secs(60));
             let after = now.saturating_sub(age);
             store.read_at(now, limit, |old| {
                 old.applied()?;
