@@ -11,6 +11,9 @@ macro_rules! codes {
             /// The value of `errcode` in the response.
             #[must_use]
             pub const fn as_str(self) -> &'static str { match self { $(Self::$name => $text,)* } }
+            /// Returns the code with this value of `errcode`.
+            #[must_use]
+            pub fn parse(text: &str) -> Option<Self> { match text { $($text => Some(Self::$name),)* _ => None } }
             /// The usual HTTP status.
             #[must_use]
             pub const fn status(self) -> u16 { match self { $(Self::$name => $status,)* } }
@@ -63,6 +66,10 @@ codes! {
     ThreepidDenied = "M_THREEPID_DENIED", 403;
     /// Third-party identifiers of this type cannot be added.
     ThreepidMediumNotSupported = "M_THREEPID_MEDIUM_NOT_SUPPORTED", 400;
+    /// The token that activates a Web Push pusher has expired (MSC4174).
+    ExpiredActivationToken = "M_EXPIRED_ACTIVATION_TOKEN", 400;
+    /// The token does not activate any Web Push pusher of the user (MSC4174).
+    UnknownActivationToken = "M_UNKNOWN_ACTIVATION_TOKEN", 400;
     /// The room version is not supported.
     UnsupportedRoomVersion = "M_UNSUPPORTED_ROOM_VERSION", 400;
     /// The room to join has an unsupported version.
@@ -115,6 +122,8 @@ codes! {
     ConnectionFailed = "M_CONNECTION_FAILED", 502;
     /// Another service took too long.
     ConnectionTimeout = "M_CONNECTION_TIMEOUT", 504;
+    /// An application service acts as a device that does not exist.
+    UnknownDevice = "M_UNKNOWN_DEVICE", 400;
     /// An application service URL is not set.
     UrlNotSet = "M_URL_NOT_SET", 400;
     /// An application service responded with an error.
@@ -123,6 +132,8 @@ codes! {
     WritesUnavailable = "IO.ALPHORN.WRITES_UNAVAILABLE", 503;
     /// The request would make a user's encrypted history unreadable, and does not confirm that this is intended.
     HistoryLoss = "IO.ALPHORN.HISTORY_LOSS", 409;
+    /// The request needs a kind of fact that is written only after the upgrade of the server was finalised.
+    UpgradeNotFinalised = "IO.ALPHORN.UPGRADE_NOT_FINALISED", 409;
     /// Something else has this name.
     NameInUse = "IO.ALPHORN.NAME_IN_USE", 409;
     /// This cluster node has not caught up with the others, or is out of service.

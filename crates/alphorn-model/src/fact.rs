@@ -1,13 +1,19 @@
 //! Facts: immutable, self-contained statements of what happened. All tables are derived from them. Fields may be added
-//! with a default; meanings never change, and variants are never removed.
+//! with a default; meanings never change, and variants are never removed. Each variant and field has a
+//! [feature level](crate::feature_level).
 
 mod account;
 mod administration;
 mod alert;
 mod approval;
+mod appservice;
 mod delayed_event;
 mod directory;
+mod graph;
 mod group;
+mod hook;
+mod identity;
+mod import;
 mod incident;
 mod journal;
 mod keys;
@@ -15,8 +21,12 @@ mod log;
 mod mail;
 mod media;
 mod on_call;
+mod provisioning;
 mod recovery;
+mod remote_keys;
 mod room;
+mod server_keys;
+mod sign_in;
 
 use serde::{Deserialize, Serialize};
 
@@ -24,9 +34,14 @@ pub use account::{AccountFact, FollowUp};
 pub use administration::{Actor, AdministrationFact, AuditAction};
 pub use alert::{AlertFact, AlertProgressFact, AlertSetupFact, DeliveryKey, NewRecipient};
 pub use approval::ApprovalFact;
+pub use appservice::AppserviceFact;
 pub use delayed_event::{DelayedEvent, DelayedEventFact};
-pub use directory::DirectoryFact;
+pub use directory::{DirectoryFact, PeopleChanges};
+pub use graph::{GraphDetails, StateBefore, StateChange};
 pub use group::GroupFact;
+pub use hook::HookFact;
+pub use identity::IdentityFact;
+pub use import::ImportFact;
 pub use incident::{CapFact, IncidentFact};
 pub use journal::{EntryHeader, JournalFact};
 pub use keys::{KeysFact, ToDeviceMessage};
@@ -34,8 +49,12 @@ pub use log::LogFact;
 pub use mail::MailFact;
 pub use media::MediaFact;
 pub use on_call::{RotaFact, SourceFact, WebhookFact};
+pub use provisioning::ProvisioningFact;
 pub use recovery::{CONSENTS_NEEDED, REQUEST_LIFETIME_MS, RecoveryFact, RecoveryRequest, SealedKeys};
+pub use remote_keys::RemoteKeysFact;
 pub use room::{EventFact, Placement, RoomFact, Transaction};
+pub use server_keys::{OwnKey, ServerKey, ServerKeysFact};
+pub use sign_in::{Authentication, Factor, FactorKind, GrantedSession, ProviderSession, SignInFact};
 
 /// A fact, grouped by what it is about.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -47,6 +66,9 @@ pub enum Fact {
     Account(AccountFact),
     /// About encryption keys and to-device messages (aggregate: the user).
     Keys(KeysFact),
+    /// About encryption across servers (aggregate: the user). These facts are written only when federation is enabled,
+    /// because older versions of this program cannot read them.
+    RemoteKeys(RemoteKeysFact),
     /// About room aliases, registration tokens and reports (aggregates: alias, server).
     Directory(DirectoryFact),
     /// About an uploaded file (aggregate: the media id).
@@ -64,9 +86,18 @@ pub enum Fact {
     /// About groups of people (aggregate: the server). These facts are written only when groups are used, because older
     /// versions of this program cannot read them.
     Group(GroupFact),
+    /// About a directory that provides people and groups (aggregates: user, server). These facts are written only when
+    /// LDAP or SCIM is used, because older versions of this program cannot read them.
+    Provisioning(ProvisioningFact),
     /// About approvals (aggregate: the policy, or the list of key officers). These facts are written only when approvals
     /// are used, because older versions of this program cannot read them.
     Approval(ApprovalFact),
+    /// About application services (aggregate: the server). These facts are written only when services are registered,
+    /// because older versions of this program cannot read them.
+    Appservice(AppserviceFact),
+    /// About the signing keys of other servers. These facts are written only with federation, because older versions of
+    /// this program cannot read them.
+    ServerKeys(ServerKeysFact),
     /// About an alert (aggregate: the alert). This and the next two kinds of facts are written only when alerts are used,
     /// because older versions of this program cannot read them.
     Alert(AlertFact),
@@ -88,7 +119,19 @@ pub enum Fact {
     Source(SourceFact),
     /// About a system that is notified of alerts.
     Webhook(WebhookFact),
+    /// About webhooks of rooms and slash commands (aggregate: the hooks of a room). These facts are written only when hooks
+    /// are used, because older versions of this program cannot read them.
+    Hook(HookFact),
+    /// About second factors, codes and OAuth sessions (aggregate: the user). These facts are written only when their
+    /// feature is used, because older versions of this program cannot read them.
+    SignIn(SignInFact),
     /// About invitations by e-mail (aggregate: the user). These facts are written only when e-mail is configured, because
     /// older versions of this program cannot read them.
     Mail(MailFact),
+    /// About imports from other systems. These facts are written only by imports, because older versions of this program
+    /// cannot read them.
+    Import(ImportFact),
+    /// About external identities (aggregate: the user). This and the following kinds of facts are written only when their
+    /// feature is used, because older versions of this program cannot read them.
+    Identity(IdentityFact),
 }

@@ -1,6 +1,6 @@
 //! Validation of untrusted JSON, and a type for JSON that has passed it.
 //!
-//! `serde_json` accepts text as a [`RawValue`] that it cannot parse as a [`serde_json::Value`] later: nested deeper
+//! `serde_json` accepts text as a [`RawValue`] that it cannot parse as a [`Value`] later: nested deeper
 //! than 127 levels, numbers beyond the range of `f64`, unpaired surrogates, and objects with its own private key, whose
 //! value it parses as JSON again. [`parse`] refuses such text in requests. [`RawJson`] cannot contain it: records of
 //! old versions that have it are repaired when they are read.
@@ -10,7 +10,7 @@ mod scan;
 use std::{borrow::Cow, fmt, ops::Deref};
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de::DeserializeOwned};
-use serde_json::value::{RawValue, to_raw_value};
+use serde_json::value::{RawValue, Value, to_raw_value};
 
 use crate::{ErrorCode, Refusal};
 use scan::Flaws;
@@ -76,6 +76,21 @@ pub fn parse<T: DeserializeOwned>(text: &[u8]) -> Result<T, Refusal> {
     serde_json::from_slice(text).map_err(|error| refusal(&error))
 }
 
+/// Returns the text, number or boolean at a JSON pointer, or `None` if there is none or the text is blank.
+#[must_use]
+pub fn text_at(value: &Value, pointer: &str) -> Option<String> {
+    match value.pointer(pointer).filter(|_| !pointer.is_empty())? {
+        Value::String(text) if !text.trim().is_empty() => Some(text.clone()),
+        scalar @ (Value::Number(_) | Value::Bool(_)) => Some(scalar.to_string()),
+        _ => None,
+    }
+}
+
+/// Returns the items of a field, if it is an array.
+pub fn items<'a>(value: &'a Value, field: &'static str) -> impl Iterator<Item = &'a Value> {
+    value[field].as_array().into_iter().flatten()
+}
+
 fn refusal(error: &serde_json::Error) -> Refusal {
     let message = error.to_string();
     let code = match error.classify() {
@@ -108,7 +123,7 @@ pub fn repair(text: &str, depth_max: usize) -> Cow<'_, str> {
     Cow::Owned(repaired)
 }
 
-/// JSON that is stored as the text that was received. It can always be parsed as a [`serde_json::Value`] and serialised
+/// JSON that is stored as the text that was received. It can always be parsed as a [`Value`] and serialised
 /// again, even a few levels deeper in another value, because flaws are repaired when a `RawJson` is created.
 #[derive(Debug, Clone)]
 pub struct RawJson(Box<RawValue>);

@@ -13,12 +13,15 @@ const INDEX_BITS: u32 = 12;
 pub const FACTS_PER_RECORD_MAX: usize = 1 << INDEX_BITS;
 
 /// The position of a fact: the sequence number of its record, and its index in that record. Positions have the order of
-/// the log. They are stored as one integer, so that SQLite can use them as keys.
+/// the log. They are stored as one integer, so that SQLite can use them as keys. Backfilled events have negative
+/// positions, which the store assigns.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, Default)]
 #[serde(transparent)]
 pub struct Position(pub i64);
 
 impl Position {
+    /// The position before all backfilled events.
+    pub const EARLIEST: Self = Self(i64::MIN / 2);
     /// The position before the first fact.
     pub const START: Self = Self(0);
     /// The position after all facts.
@@ -39,14 +42,14 @@ impl Position {
 
     /// The sequence number of the record.
     #[must_use]
-    #[expect(clippy::cast_sign_loss, reason = "a position is never negative")]
+    #[expect(clippy::cast_sign_loss, reason = "a position in the log is never negative")]
     pub const fn seq(self) -> Seq {
         (self.0 >> INDEX_BITS) as Seq
     }
 
     /// The index of the fact in its record.
     #[must_use]
-    #[expect(clippy::cast_sign_loss, reason = "a position is never negative")]
+    #[expect(clippy::cast_sign_loss, reason = "a position in the log is never negative")]
     pub const fn index(self) -> usize {
         (self.0 & (FACTS_PER_RECORD_MAX as i64 - 1)) as usize
     }
@@ -64,8 +67,12 @@ impl Position {
     #[must_use]
     pub fn from_token(text: &str) -> Option<Self> {
         let text = text.split_once('/').map_or(text, |(_, token)| token);
+        // Clients recognise the events that they already have, and continue with the tokens of this server.
+        if SyncToken::is_from_synapse(text) {
+            return Some(Self::END);
+        }
         if let Some(number) = text.strip_prefix('p') {
-            return number.parse::<i64>().ok().filter(|n| *n >= 0).map(Self);
+            return number.parse::<i64>().ok().map(Self).filter(|position| *position >= Self::EARLIEST);
         }
         SyncToken::parse(text).map(|token| Self::end_of(token.seq))
     }
@@ -147,6 +154,14 @@ impl SyncToken {
         self.sticky.map_or(end, |cursor| cursor.min(end))
     }
 
+    /// Returns true for a sync token or pagination token of Synapse, which clients still have after an import.
+    #[must_use]
+    pub fn is_from_synapse(text: &str) -> bool {
+        let is_position = |byte: u8| byte.is_ascii_digit() || b"_-~.m".contains(&byte);
+        let positions = text.strip_prefix(['s', 't', 'm']).filter(|rest| rest.bytes().all(is_position));
+        positions.is_some_and(|positions| positions.split('_').count() >= 9)
+    }
+
     /// Parses a token. Returns `None` if it is invalid.
     #[must_use]
     pub fn parse(text: &str) -> Option<Self> {
@@ -220,7 +235,8 @@ mod tests {
             assert_eq!(SyncToken::parse(bad), None, "{bad}");
         }
         assert_eq!(Position::from_token("p12"), Some(Position(12)));
-        assert_eq!(Position::from_token("p-1"), None);
+        assert_eq!(Position::from_token("p-1"), Some(Position(-1)));
+        assert_eq!(Position::from_token(&Position(i64::MIN).to_token()), None);
         assert_eq!(Position::from_token("7-ab/v1.1.42.9.3"), Some(Position::end_of(42)));
     }
 }

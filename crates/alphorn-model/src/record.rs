@@ -30,6 +30,10 @@ pub enum Aggregate {
     Node(u32),
     /// An approval policy with its requests, or the list of key officers with the confirmed keys, by its id.
     Approvals(String),
+    /// The hooks of a room, by its id, or the slash commands if that is empty.
+    Hooks(String),
+    /// The signing keys of all other servers. These records have no precondition.
+    ServerKeys,
     /// An alert, by its id.
     Alert(String),
     /// Messages and answers of all alerts. These records have no precondition, and do not conflict with steps.
@@ -58,6 +62,8 @@ impl Aggregate {
             Self::Server => "server",
             Self::Node(_) => "node",
             Self::Approvals(_) => "approvals",
+            Self::Hooks(_) => "hooks",
+            Self::ServerKeys => "server_keys",
             Self::Alert(_) => "alert",
             Self::AlertProgress => "alert_progress",
             Self::Journal => "journal",
@@ -79,6 +85,8 @@ impl Aggregate {
             Self::Server => "s".to_owned(),
             Self::Node(number) => format!("n{number}"),
             Self::Approvals(id) => format!("v{id}"),
+            Self::Hooks(id) => format!("h{id}"),
+            Self::ServerKeys => "k".to_owned(),
             Self::Alert(id) => format!("l{id}"),
             Self::AlertProgress => "p".to_owned(),
             Self::Journal => "j".to_owned(),

@@ -46,6 +46,17 @@ pub fn fold(text: &str) -> String {
     NFC.normalize(&folded).into_owned()
 }
 
+/// Cuts a text to a number of characters.
+#[must_use]
+pub fn shorten(text: &str, chars_max: usize) -> String {
+    let text = text.trim();
+    match text.chars().nth(chars_max) {
+        None => text.to_owned(),
+        Some(_) if chars_max == 0 => String::new(),
+        Some(_) => text.chars().take(chars_max - 1).chain(['…']).collect(),
+    }
+}
+
 /// Whether a character is part of a word: letters, digits, and combining marks.
 #[must_use]
 pub fn is_in_word(character: char) -> bool {

@@ -9,6 +9,9 @@ pub const ROLE: &str = "io.alphorn.role";
 /// The place of work, such as a building or a branch.
 pub const SITE: &str = "io.alphorn.site";
 
+/// The fields that other sites copy for their directories.
+pub const COPIED_FIELDS: [&str; 5] = ["displayname", "avatar_url", DEPARTMENT, ROLE, SITE];
+
 /// The phone number.
 pub const PHONE: &str = "io.alphorn.phone";
 

@@ -207,7 +207,7 @@ pub enum AccountFact {
     },
     /// The invitation was used or revoked.
     InvitationEnded {},
-    /// An administrator added or removed a third-party identifier.
+    /// A third-party identifier was added or removed.
     ThreepidChanged {
         /// `email` or `msisdn`.
         medium: String,
@@ -215,5 +215,25 @@ pub enum AccountFact {
         address: String,
         /// When it was validated; `None` if it was removed.
         validated_at: Option<TimestampMs>,
+    },
+    /// An identity server has published a third-party identifier of the account, or no longer does.
+    BindingChanged {
+        /// `email` or `msisdn`.
+        medium: String,
+        /// The address.
+        address: String,
+        /// The host of the identity server, perhaps with a port.
+        id_server: String,
+        /// Whether it is bound now.
+        bound: bool,
+    },
+    /// A device began or ceased to follow a room without joining it. Specification: MSC2753.
+    PeekChanged {
+        /// The device id.
+        device: String,
+        /// The room.
+        room: OwnedRoomId,
+        /// Whether it follows the room now.
+        peeking: bool,
     },
 }

@@ -33,6 +33,12 @@ impl Actor {
         Self { via: "command_line".to_owned(), user: None, device: None }
     }
 
+    /// The server by itself, because a time has come.
+    #[must_use]
+    pub fn server() -> Self {
+        Self { via: "server".to_owned(), user: None, device: None }
+    }
+
     /// A client that knows the secret for registration with a shared secret, or a source of alerts.
     #[must_use]
     pub fn script() -> Self {

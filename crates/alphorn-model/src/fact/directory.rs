@@ -1,10 +1,25 @@
-//! Facts of the server as a whole: room aliases, registration tokens, reports.
+//! Facts of the server as a whole: room aliases, registration tokens, reports, the people of other sites.
+
+use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{OwnedEventId, OwnedRoomAliasId, OwnedRoomId, OwnedUserId, TimestampMs};
+use crate::{OwnedEventId, OwnedRoomAliasId, OwnedRoomId, OwnedServerName, OwnedUserId, TimestampMs};
 
-/// A change of aliases, registration tokens or reports.
+/// A page of changes in the people of a site. Sites exchange it in this form.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct PeopleChanges {
+    /// The profile fields of each person; `None` if the person is no longer listed.
+    pub people: BTreeMap<OwnedUserId, Option<BTreeMap<String, String>>>,
+    /// The token for the next page.
+    pub next_batch: String,
+    /// Whether the list starts again. People whom it does not mention until it is complete are no longer listed.
+    pub restarted: bool,
+    /// Whether there are no further changes.
+    pub complete: bool,
+}
+
+/// A change of aliases, registration tokens, reports or the people of other sites.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum DirectoryFact {
@@ -40,6 +55,13 @@ pub enum DirectoryFact {
     RegistrationTokenUsed {
         /// The token.
         token: String,
+    },
+    /// Changes in the people of another site were copied (aggregate: the server).
+    PeopleCopied {
+        /// The site.
+        server: OwnedServerName,
+        /// The changes.
+        changes: PeopleChanges,
     },
     /// A user reported an event, a room or a user.
     Reported {

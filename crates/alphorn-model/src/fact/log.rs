@@ -2,6 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::Position;
+
 /// A change of the log.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -20,4 +22,19 @@ pub enum LogFact {
     },
     /// From this record on, a cluster's nodes ignore records that none of them authenticated.
     AuthenticationBegan {},
+    /// Shared rooms no longer wait for other sites to say what was lost before an epoch.
+    WritingResumed {
+        /// The number of the epoch.
+        epoch: u32,
+    },
+    /// The oldest entries of the index of what other servers receive were deleted.
+    OutgoingTrimmed {
+        /// The position of the last one.
+        up_to: Position,
+    },
+    /// An upgrade was finalised. Later records can contain facts of this level, which older programs cannot read.
+    FeatureLevelRaised {
+        /// The new level.
+        level: u32,
+    },
 }

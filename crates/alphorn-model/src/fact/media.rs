@@ -2,9 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{OwnedUserId, TimestampMs};
+use crate::{OwnedRoomId, OwnedServerName, OwnedUserId, TimestampMs};
 
-/// A change of an uploaded file (aggregate: its media id).
+/// A change of an uploaded file (aggregate: its media id; for a file of another server, `server/id`).
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum MediaFact {
@@ -30,11 +30,31 @@ pub enum MediaFact {
         /// The key of the content in the media storage.
         object: String,
     },
+    /// The uploader named the room for which the file is meant. Written only while federation is enabled.
+    RoomNamed {
+        /// The room.
+        room: OwnedRoomId,
+    },
+    /// A file of another server was copied to this one.
+    Cached {
+        /// The server.
+        server: OwnedServerName,
+        /// The content type that the server sent.
+        content_type: String,
+        /// The file name that the server sent.
+        file_name: Option<String>,
+        /// Size in bytes.
+        size_bytes: u64,
+        /// The SHA-256 hash of the content, in hexadecimal digits.
+        sha256: String,
+        /// The key of the content in the media storage.
+        object: String,
+    },
     /// An administrator quarantined the file, or released it.
     QuarantineChanged {
         /// Whether the file is quarantined now.
         quarantined: bool,
     },
-    /// An administrator deleted the file.
+    /// The file was deleted.
     Removed {},
 }

@@ -2,7 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{OwnedEventId, OwnedUserId, Position, RawJson};
+use super::{GraphDetails, StateChange};
+use crate::{OwnedEventId, OwnedUserId, Position, RawJson, TimestampMs};
 
 /// The role of an event in the room's history. Specification: Server-Server API, "Checks performed on receipt of a
 /// PDU".
@@ -18,6 +19,21 @@ pub enum Placement {
     Rejected,
     /// The event is allowed by its own history, but not by the current state. Clients do not receive it.
     SoftFailed,
+    /// The event is from before this server first joined, and is placed before all other events of the timeline. Or it
+    /// is placed in a hole. It changes no current state.
+    Backfilled,
+    /// The event was sent while this server was not in the room. It is appended to the timeline, and changes no current
+    /// state.
+    Missed,
+    /// The membership of a local user in a room that this server is not in. It becomes part of the current state, but
+    /// authorises nothing, because the rules could not be checked.
+    Unverified,
+    /// Events that precede it are missing. It is placed when they have arrived.
+    Held,
+    /// A held message is appended to the timeline. It stays held, and is no forward extremity.
+    Early,
+    /// The past of an early message has arrived. It becomes a forward extremity, and keeps its place in the timeline.
+    Connected,
 }
 
 /// The client's transaction id, by which a retry finds the event of the first attempt. Specification: Client-Server
@@ -48,7 +64,42 @@ pub struct EventFact {
     pub transaction: Option<Transaction>,
     /// Changes of the current state by state resolution, other than this event: `(type, state_key, event id or None)`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub resolved: Vec<(String, String, Option<OwnedEventId>)>,
+    pub resolved: Vec<StateChange>,
+    /// When the event was sent in another system, if it was imported. Its retention period starts then, and followers
+    /// do not treat it as news.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub original_time: Option<TimestampMs>,
+    /// Its place in the room's graph, if another server took part in creating or delivering it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub graph: Option<Box<GraphDetails>>,
+}
+
+impl EventFact {
+    /// Creates the fact of an event of this server that follows the latest events of its room.
+    #[must_use]
+    pub const fn new(event_id: OwnedEventId, pdu: RawJson) -> Self {
+        Self {
+            event_id,
+            pdu,
+            placement: Placement::Timeline,
+            transaction: None,
+            resolved: Vec::new(),
+            original_time: None,
+            graph: None,
+        }
+    }
+
+    /// Returns true if another server distributes the event.
+    #[must_use]
+    pub fn is_received(&self) -> bool {
+        self.graph.as_ref().is_some_and(|graph| graph.is_received)
+    }
+
+    /// Returns true if this server sends the event to the other servers in its room.
+    #[must_use]
+    pub fn is_outgoing(&self) -> bool {
+        self.placement == Placement::Timeline && self.original_time.is_none() && !self.is_received()
+    }
 }
 
 fn is_timeline(placement: &Placement) -> bool {
@@ -59,13 +110,58 @@ fn is_timeline(placement: &Placement) -> bool {
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum RoomFact {
-    /// The room was created or joined by this server. This is always the first fact of the aggregate.
+    /// The room was created or joined by this server. This is always the first fact of the aggregate. It is repeated
+    /// if an invite from another server named a wrong version.
     Opened {
         /// Its room version.
         version: String,
     },
     /// An event was added.
     Event(EventFact),
+    /// State resolution changed the current state, apart from any single event.
+    StateResolved {
+        /// The changes.
+        changes: Vec<StateChange>,
+    },
+    /// A part of the state for a join through another server was stored. It has no effect until [`RoomFact::Entered`].
+    StateStaged {
+        /// The join event.
+        join: OwnedEventId,
+        /// The state events, which are stored already.
+        events: Vec<OwnedEventId>,
+    },
+    /// This server joined the room through another one. The staged state replaces the current state, and the join event
+    /// follows as the only forward extremity.
+    Entered {
+        /// The join event.
+        join: OwnedEventId,
+        /// Its depth.
+        depth: u64,
+        /// Its previous events, from which the history is backfilled.
+        missing: Vec<OwnedEventId>,
+    },
+    /// The backfilled events of this record are complete.
+    HistoryExtended {
+        /// The events that precede the known history.
+        missing: Vec<OwnedEventId>,
+        /// The `m.room.history_visibility` event before the oldest backfilled event, if there is one.
+        visibility: Option<OwnedEventId>,
+    },
+    /// The timeline lacks events here. This is the only fact of its record, whose other positions are reserved for them.
+    HoleOpened {
+        /// The newest of the events. Empty if the hole only provides positions for the next one.
+        missing: Vec<OwnedEventId>,
+        /// Whether the events continue in the room's previous hole when this one is full.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        continues: bool,
+    },
+    /// Events were backfilled into a hole.
+    HoleNarrowed {
+        /// The position of the fact that opened it.
+        hole: Position,
+        /// The newest events that it still lacks. If there are none, it is closed.
+        missing: Vec<OwnedEventId>,
+    },
     /// A server administrator closed or reopened the room. Nobody can join a closed room.
     ClosureChanged {
         /// Whether the room is closed now.

@@ -1,0 +1,63 @@
+//! The release of this program: its version, and the highest [feature level](crate::feature_level) that it reads and
+//! writes.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// The highest feature level of this release. Raise it with the first change of facts after a release.
+pub const FEATURE_LEVEL: u32 = 2;
+
+/// The highest feature level whose kinds of facts never change again: that of the latest release.
+pub const PUBLISHED_LEVEL: u32 = 1;
+
+static SIMULATES_NEXT: AtomicBool = AtomicBool::new(false);
+
+/// Lets a debug build act as the next release, for tests of upgrades: it has a higher version and feature level, other
+/// tables and another setting, and registration tokens count as a new kind of fact. Other builds ignore this.
+pub fn simulate_next() {
+    SIMULATES_NEXT.store(true, Ordering::Relaxed);
+}
+
+/// Returns true if this program acts as the next release.
+#[must_use]
+pub fn simulates_next() -> bool {
+    cfg!(debug_assertions) && SIMULATES_NEXT.load(Ordering::Relaxed)
+}
+
+/// The version of this program.
+#[must_use]
+pub fn version() -> &'static str {
+    if simulates_next() { "999.0.0" } else { env!("CARGO_PKG_VERSION") }
+}
+
+/// The highest feature level of this program.
+#[must_use]
+pub fn highest_level() -> u32 {
+    FEATURE_LEVEL + u32::from(simulates_next())
+}
+
+/// Returns true if a version has a higher number than another one.
+#[must_use]
+pub fn is_newer(version: &str, other: &str) -> bool {
+    let numbers = |version: &str| -> Vec<u64> {
+        version.split(['.', '-', '+']).take(3).map(|number| number.parse().unwrap_or(0)).collect()
+    };
+    numbers(version) > numbers(other)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn versions_are_compared_by_their_numbers() {
+        assert!(is_newer("1.10.0", "1.9.3"));
+        assert!(!is_newer("1.9.3", "1.10.0"));
+        assert!(!is_newer("1.2.0", "1.2.0"));
+    }
+
+    #[test]
+    fn the_package_knows_its_feature_level() {
+        let script = include_str!("../../../packaging/debian/preinst");
+        assert!(script.contains(&format!("\nhighest_level={FEATURE_LEVEL}\n")));
+    }
+}
