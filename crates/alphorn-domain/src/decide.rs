@@ -12,7 +12,10 @@ use alphorn_model::{Entropy, ErrorCode, Fact, OwnedEventId, OwnedUserId, RawJson
 use ruma_events::TimelineEventType;
 
 pub use self::creation::{NewRoom, Preset, choose_room_id, decide_creation};
-pub use self::membership::{MemberDetails, MembershipChange, decide_membership, needs_authorising_user};
+pub use self::membership::{
+    MemberDetails, MembershipChange, complete_template, decide_membership, decide_template,
+    needs_authorising_user,
+};
 pub use self::redaction::{Redaction, decide_redaction};
 
 use self::assemble::Draft;
@@ -161,15 +164,7 @@ fn build_event(state: &RoomState, event: NewEvent, ctx: &Context<'_>) -> StepRes
     if event.sender.server_name() != &**ctx.signer.server_name() {
         return Err(Refusal::forbidden("the sender is a user of another server").into());
     }
-    content::check_names(&event.event_type, event.state_key.as_deref())?;
-    let object = content::parse(&event.content)?;
-    content::check(&event.event_type, event.state_key.is_some(), &object)?;
-    content::check_creators(state, &event.event_type, &object)?;
-    let event_type = TimelineEventType::from(event.event_type.as_str());
-    authorise::require_members(state, &event, &event_type)?;
-    let auth = authorise::select(state, &event, &event_type)?;
-    let draft = Draft::new(state, event, event_type, object, auth, ctx);
-    authorise::check(state, &draft)?;
+    let draft = draft_event(state, event, ctx)?;
     // Repeating a sticky event prolongs it.
     if draft.sticky_ms.is_none()
         && let Some(existing) = content::find_identical_state(state, &draft)
@@ -181,4 +176,18 @@ fn build_event(state: &RoomState, event: NewEvent, ctx: &Context<'_>) -> StepRes
     let event_id = fact.event_id.clone();
     let fact = alphorn_model::fact::EventFact { transaction, ..fact };
     Ok(Decision::Accept(vec![Fact::Room(RoomFact::Event(fact))], event_id))
+}
+
+/// Checks an event, and places it after the newest events of the room.
+fn draft_event(state: &RoomState, event: NewEvent, ctx: &Context<'_>) -> StepResult<Draft> {
+    content::check_names(&event.event_type, event.state_key.as_deref())?;
+    let object = content::parse(&event.content)?;
+    content::check(&event.event_type, event.state_key.is_some(), &object)?;
+    content::check_creators(state, &event.event_type, &object)?;
+    let event_type = TimelineEventType::from(event.event_type.as_str());
+    authorise::require_members(state, &event, &event_type)?;
+    let auth = authorise::select(state, &event, &event_type)?;
+    let draft = Draft::new(state, event, event_type, object, auth, ctx);
+    authorise::check(state, &draft)?;
+    Ok(draft)
 }

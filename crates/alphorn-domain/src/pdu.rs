@@ -13,6 +13,9 @@ use serde::Deserialize;
 use serde::de::{Deserializer, IgnoredAny, SeqAccess, Visitor};
 use serde_json::value::RawValue;
 
+/// Maximum size of an event in bytes, including signatures. Specification: Client-Server API, "Size limits".
+pub(crate) const EVENT_BYTES_MAX: usize = 65_536;
+
 /// Stored JSON is not a valid event.
 #[derive(Debug, thiserror::Error)]
 #[error("malformed event {event_id}: {source}")]

@@ -7,5 +7,8 @@ pub mod visibility;
 
 pub use client_event::{client_event, stripped_event, stripped_state, write_client_event};
 pub use prune::{prune, prune_content};
-pub use push::{PushContext, PushEvent, PushOutcome, default_ruleset, push_outcome, read_ruleset};
+pub use push::{
+    PushContext, PushEvent, PushOutcome, add_legacy_mention_rules, default_ruleset, push_outcome,
+    read_ruleset,
+};
 pub use visibility::{HistoryVisibility, VisibilityInput, is_visible};

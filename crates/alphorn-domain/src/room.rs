@@ -244,6 +244,17 @@ impl RoomState {
         self.extremities.iter().collect()
     }
 
+    /// Whether the next event can refer to all forward extremities, so that the state before it is the current one.
+    #[must_use]
+    pub fn can_merge_extremities(&self) -> bool {
+        self.extremities.next_prev_events().count() == self.extremities.iter().count()
+    }
+
+    /// Chooses the extremities that the next event follows if there are too many: those with the lowest rank.
+    pub fn rank_extremities(&mut self, rank: impl Fn(&EventId) -> usize) {
+        self.extremities.rank(rank);
+    }
+
     pub(crate) const fn extremity_set(&self) -> &Extremities {
         &self.extremities
     }
@@ -255,8 +266,15 @@ impl RoomState {
             RoomFact::Event(event) => self.apply_event(event),
             RoomFact::DirectoryVisibility { public } => self.published = *public,
             RoomFact::ClosureChanged { closed, .. } => self.closed = *closed,
-            // Decisions do not depend on messages.
-            RoomFact::Expired { .. } | RoomFact::PurgeBegan {} | RoomFact::PurgeEnded {} => {}
+            RoomFact::StateResolved { .. } | RoomFact::Entered { .. } => self.reload = true,
+            // Decisions do not depend on messages or history.
+            RoomFact::Expired { .. }
+            | RoomFact::PurgeBegan {}
+            | RoomFact::PurgeEnded {}
+            | RoomFact::StateStaged { .. }
+            | RoomFact::HoleOpened { .. }
+            | RoomFact::HoleNarrowed { .. }
+            | RoomFact::HistoryExtended { .. } => {}
         }
     }
 

@@ -1,22 +1,25 @@
 //! Signs events and other objects with the server's key. Specification: appendices, "Signing JSON"; Server-Server API,
 //! "Signing Events".
 
-use alphorn_model::OwnedServerName;
+mod key;
+
+use alphorn_model::{Entropy, OwnedServerName};
 use ruma_common::CanonicalJsonObject;
 use ruma_common::room_version_rules::RedactionRules;
 use ruma_common::serde::Base64;
-use ruma_signatures::{Ed25519KeyPair, Ed25519KeyPairParseError, JsonError};
+use ruma_signatures::{Ed25519KeyPairParseError, JsonError};
+use zeroize::Zeroizing;
 
-/// The PKCS#8 format of an Ed25519 private key is this prefix and the 32 bytes of the seed (RFC 8410, section 7).
-const PKCS8_PREFIX: [u8; 16] =
-    [0x30, 0x2e, 0x02, 0x01, 0x00, 0x30, 0x05, 0x06, 0x03, 0x2b, 0x65, 0x70, 0x04, 0x22, 0x04, 0x20];
+use crate::ServerSecrets;
+use key::SigningKey;
 
 /// Signs JSON as this server.
 #[derive(Debug)]
 pub struct Signer {
     server_name: OwnedServerName,
     key_id: String,
-    key: Ed25519KeyPair,
+    key: SigningKey,
+    secrets: ServerSecrets,
 }
 
 impl Signer {
@@ -29,18 +32,42 @@ impl Signer {
         key_version: &str,
         seed: &[u8; 32],
     ) -> Result<Self, Ed25519KeyPairParseError> {
-        let mut document = [0_u8; 48];
-        let (prefix, private) = document.split_at_mut(PKCS8_PREFIX.len());
-        prefix.copy_from_slice(&PKCS8_PREFIX);
-        private.copy_from_slice(seed);
-        let key = Ed25519KeyPair::from_der(&document, key_version.to_owned())?;
-        Ok(Self { server_name, key_id: format!("ed25519:{key_version}"), key })
+        let key = SigningKey::from_seed(key_version, seed)?;
+        Ok(Self {
+            server_name,
+            key_id: format!("ed25519:{key_version}"),
+            key,
+            secrets: ServerSecrets::from_seed(seed),
+        })
+    }
+
+    /// Creates the seed of a key that replaces this one, and returns it sealed.
+    #[must_use]
+    pub fn new_sealed_seed(&self, key_version: &str, entropy: &dyn Entropy) -> String {
+        let mut seed = Zeroizing::new([0; 32]);
+        entropy.fill(&mut *seed);
+        self.secrets.seal(&seed_purpose(key_version), &*seed, entropy)
+    }
+
+    /// Returns the signer for a seed of [`Signer::new_sealed_seed`], which has the same secrets as this one. `None` if
+    /// another server has sealed it.
+    #[must_use]
+    pub fn successor(&self, key_version: &str, sealed_seed: &str) -> Option<Self> {
+        let seed = Zeroizing::new(self.secrets.open(&seed_purpose(key_version), sealed_seed)?);
+        let signer = Self::from_seed(self.server_name.clone(), key_version, seed.as_slice().try_into().ok()?);
+        Some(Self { secrets: self.secrets.clone(), ..signer.ok()? })
     }
 
     /// The name of this server.
     #[must_use]
     pub fn server_name(&self) -> &OwnedServerName {
         &self.server_name
+    }
+
+    /// The keys that are derived from the server's first signing key.
+    #[must_use]
+    pub fn secrets(&self) -> &ServerSecrets {
+        &self.secrets
     }
 
     /// The key id, `ed25519:version`.
@@ -55,12 +82,27 @@ impl Signer {
         Base64::<ruma_common::serde::base64::Standard, _>::new(self.key.public_key()).encode()
     }
 
+    /// Signs canonical JSON, and returns the signature in unpadded base64.
+    #[must_use]
+    pub fn sign_canonical(&self, canonical: &[u8]) -> String {
+        ruma_signatures::KeyPair::sign(&self.key, canonical).base64()
+    }
+
     /// Signs an object. The signature is added to its `signatures`.
     ///
     /// # Errors
     /// When the object has an invalid `signatures` field.
     pub fn sign_json(&self, object: &mut CanonicalJsonObject) -> Result<(), JsonError> {
         ruma_signatures::sign_json(self.server_name.as_str(), &self.key, object)
+    }
+
+    /// Adds this server's signature to an event of another server.
+    pub(crate) fn sign_event(
+        &self,
+        event: &mut CanonicalJsonObject,
+        rules: &RedactionRules,
+    ) -> Result<(), JsonError> {
+        ruma_signatures::sign_event(self.server_name.as_str(), &self.key, event, rules)
     }
 
     /// Adds the content hash and the signature to an event.
@@ -74,4 +116,8 @@ impl Signer {
     ) -> Result<(), JsonError> {
         ruma_signatures::hash_and_sign_event(self.server_name.as_str(), &self.key, event, rules)
     }
+}
+
+fn seed_purpose(key_version: &str) -> String {
+    format!("signing key {key_version}")
 }

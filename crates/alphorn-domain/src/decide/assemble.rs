@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use alphorn_model::fact::{EventFact, Placement, Transaction};
+use alphorn_model::fact::{EventFact, Transaction};
 use alphorn_model::{
     Entropy, ErrorCode, EventId, OwnedEventId, OwnedRoomId, OwnedUserId, RawJson, Refusal, sticky,
 };
@@ -14,10 +14,7 @@ use ruma_events::TimelineEventType;
 use ruma_signatures::JsonError;
 
 use super::{Context, NewEvent};
-use crate::{Pdu, RoomState};
-
-/// Maximum size of an event in bytes, including signatures. Specification: Client-Server API, "Size limits".
-const EVENT_BYTES_MAX: usize = 65_536;
+use crate::{Pdu, RoomState, pdu::EVENT_BYTES_MAX};
 
 /// What the server may add to the content: names, references to other events, hashes and signatures.
 const ADDED_BYTES_MAX: usize = 4_096;
@@ -107,9 +104,17 @@ pub(super) fn sign_event(
     draft: Draft,
     ctx: &Context<'_>,
 ) -> Result<EventFact, Refusal> {
+    sign_object(rules, serialize_event(rules, draft)?, ctx)
+}
+
+/// Like [`sign_event`], for an event in the format of its room version.
+pub(super) fn sign_object(
+    rules: &RoomVersionRules,
+    mut event: CanonicalJsonObject,
+    ctx: &Context<'_>,
+) -> Result<EventFact, Refusal> {
     let random_id = (rules.event_id_format == EventIdFormatVersion::V1)
         .then(|| format!("${}:{}", random_letters(ctx.entropy, 18), ctx.signer.server_name()));
-    let mut event = serialize_event(rules, draft)?;
     if let Some(event_id) = &random_id {
         event.insert("event_id".to_owned(), Json::String(event_id.clone()));
     }
@@ -122,17 +127,15 @@ pub(super) fn sign_event(
         Some(event_id) => event_id,
         None => format!("${}", ruma_signatures::reference_hash(&event, rules).map_err(signing_refusal)?),
     };
-    Ok(EventFact {
-        event_id: EventId::parse(event_id).map_err(|_| Refusal::internal())?,
-        pdu: RawJson::from_text(text).map_err(|_| Refusal::internal())?,
-        placement: Placement::Timeline,
-        transaction: None,
-        resolved: Vec::new(),
-    })
+    let event_id = EventId::parse(event_id).map_err(|_| Refusal::internal())?;
+    Ok(EventFact::new(event_id, RawJson::from_text(text).map_err(|_| Refusal::internal())?))
 }
 
 /// Serialises the event in the format of its room version.
-fn serialize_event(rules: &RoomVersionRules, draft: Draft) -> Result<CanonicalJsonObject, Refusal> {
+pub(super) fn serialize_event(
+    rules: &RoomVersionRules,
+    draft: Draft,
+) -> Result<CanonicalJsonObject, Refusal> {
     let with_hashes = rules.events_reference_format == EventsReferenceFormatVersion::V1;
     let auth = draft
         .auth
@@ -173,7 +176,7 @@ fn reference(with_hashes: bool, event_id: &EventId, hash: Option<&str>) -> Json 
     Json::Array(vec![id, Json::Object(hashes.into_iter().collect())])
 }
 
-fn integer(number: u64) -> Result<Json, Refusal> {
+pub(super) fn integer(number: u64) -> Result<Json, Refusal> {
     let number = i64::try_from(number).ok().and_then(Int::new);
     number.map(Json::Integer).ok_or_else(|| Refusal::invalid_param("the timestamp is out of range"))
 }

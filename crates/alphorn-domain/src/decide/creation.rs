@@ -58,6 +58,8 @@ pub struct NewRoom {
     pub room_id: Option<OwnedRoomId>,
     /// The final power levels, if the creator needs higher ones during creation (room upgrades).
     pub final_power_levels: Option<RawJson>,
+    /// Whether the caller invites the users of other servers afterwards, because their servers sign the invites.
+    pub skips_remote_invites: bool,
 }
 
 impl NewRoom {
@@ -81,6 +83,7 @@ impl NewRoom {
             is_direct: false,
             room_id: None,
             final_power_levels: None,
+            skips_remote_invites: false,
         }
     }
 
@@ -134,6 +137,9 @@ pub fn decide_creation(room: NewRoom, ctx: &Context<'_>) -> Result<(OwnedRoomId,
         )?;
     }
     for (target, details) in room.invite {
+        if room.skips_remote_invites && target.server_name() != room.creator.server_name() {
+            continue;
+        }
         let details = MemberDetails { is_direct: room.is_direct, ..details };
         builder.change_membership(MembershipChange::Invite {
             sender: room.creator.clone(),

@@ -2,8 +2,10 @@
 //! version 7, knocking.
 
 mod restricted;
+mod template;
 
 pub use self::restricted::needs_authorising_user;
+pub use self::template::{complete_template, decide_template};
 
 use alphorn_model::fact::Transaction;
 use alphorn_model::{ErrorCode, OwnedUserId, RawJson, Refusal, UserId};
@@ -25,6 +27,8 @@ pub struct MemberDetails {
     pub is_direct: bool,
     /// Additional fields of the content, such as `third_party_invite`.
     pub extra: Map<String, Value>,
+    /// Whether this server has checked the `third_party_invite` in `extra`. That of a client is refused.
+    pub is_third_party_invite_checked: bool,
     /// The client's transaction id.
     pub transaction: Option<Transaction>,
     /// The event's timestamp, if it is not the current time (application services).
@@ -247,7 +251,11 @@ fn change_other_member(
 ) -> StepResult<Decision> {
     authorise::require(state, [sender.clone(), target.clone()].into_iter())?;
     // A third-party invite is valid by its signature, even if the inviter has left.
-    let is_third_party_invite = details.extra.contains_key("third_party_invite");
+    let is_third_party_invite = membership == "invite" && details.extra.contains_key("third_party_invite");
+    // Members choose the keys of such invites, so they could sign one after their own removal.
+    if is_third_party_invite && !details.is_third_party_invite_checked {
+        return Err(Refusal::forbidden("only the server can set `third_party_invite`").into());
+    }
     if !is_third_party_invite && state.member(&sender).membership() != Some("join") {
         return Err(authorise::not_joined(&sender).into());
     }

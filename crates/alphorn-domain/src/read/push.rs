@@ -15,8 +15,8 @@ use ruma_common::push::{
 use ruma_common::room_version_rules::{AuthorizationRules, RoomPowerLevelsRules};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use serde_json::Value;
 use serde_json::value::RawValue;
+use serde_json::{Value, json};
 
 use crate::RoomState;
 use event::{BODY, Property};
@@ -28,6 +28,25 @@ pub use event::PushEvent;
 #[must_use]
 pub fn default_ruleset(user: &UserId) -> Ruleset {
     Ruleset::server_default(user)
+}
+
+/// Adds the default rules that search messages without `m.mentions` for names, unless they exist. The specification had
+/// them until version 1.16.
+pub fn add_legacy_mention_rules(rules: &mut Ruleset, user: &UserId) {
+    let highlight = json!({ "set_tweak": "highlight" });
+    let loud = json!(["notify", { "set_tweak": "sound", "value": "default" }, highlight]);
+    let rule = |id: &str, field: &str, value: Value, actions: &Value| json!({ "rule_id": id, "default": true, "enabled": true, field: value, "actions": actions });
+    let [display_name, user_name, room] = LEGACY_MENTION_RULES;
+    let to_room = json!([
+        { "kind": "event_match", "key": BODY, "pattern": "@room" },
+        { "kind": "sender_notification_permission", "key": "room" },
+    ]);
+    let overrides = [
+        rule(display_name, "conditions", json!([{ "kind": "contains_display_name" }]), &loud),
+        rule(room, "conditions", to_room, &json!(["notify", highlight])),
+    ];
+    rules.override_.extend(overrides.into_iter().filter_map(parse_rule));
+    rules.content.extend(parse_rule(rule(user_name, "pattern", user.localpart().into(), &loud)));
 }
 
 /// Parses a user's rules from the account data `m.push_rules`. Rules that cannot be parsed never match, and do not
@@ -80,6 +99,20 @@ impl PushContext {
         Self(match power_levels(state) {
             Some(levels) => context.with_power_levels(levels),
             None => context,
+        })
+    }
+
+    /// Creates the context of another server's room, of which only an invite or a knock is known.
+    #[must_use]
+    pub fn without_state(room_id: OwnedRoomId, user: &UserId) -> Self {
+        Self(PushConditionRoomCtx::new(room_id, UInt::MIN, user.to_owned(), String::new()))
+    }
+
+    /// Returns true if a user has the power level to notify the whole room.
+    #[must_use]
+    pub fn may_notify_room(&self, sender: &str) -> bool {
+        UserId::parse(sender).ok().zip(self.0.power_levels.as_ref()).is_some_and(|(sender, levels)| {
+            levels.has_sender_notification_permission(&sender, &"room".into())
         })
     }
 

@@ -62,15 +62,22 @@ impl Extremities {
     /// The previous events of the next event, with their reference hashes if they are known. Later events refer to the
     /// ones that are left out.
     pub(crate) fn next_prev_events(&self) -> impl Iterator<Item = (&OwnedEventId, Option<&str>)> {
-        self.entries
-            .iter()
-            .take(PREV_EVENTS_MAX)
-            .map(|entry| (&entry.event_id, entry.reference_hash.as_deref()))
+        self.next_entries().map(|entry| (&entry.event_id, entry.reference_hash.as_deref()))
+    }
+
+    fn next_entries(&self) -> impl Iterator<Item = &Extremity> {
+        self.entries.iter().take(PREV_EVENTS_MAX)
+    }
+
+    /// Orders the extremities for the next event, lowest rank first.
+    pub(crate) fn rank(&mut self, rank: impl Fn(&EventId) -> usize) {
+        self.entries.sort_by_key(|entry| rank(&entry.event_id));
     }
 
     /// The depth of the next event.
     pub(crate) fn next_depth(&self) -> u64 {
-        self.entries.first().map_or(1, |entry| entry.depth.saturating_add(1).min(DEPTH_MAX))
+        let deepest = self.next_entries().map(|entry| entry.depth).max();
+        deepest.map_or(1, |depth| depth.saturating_add(1).min(DEPTH_MAX))
     }
 }
 
