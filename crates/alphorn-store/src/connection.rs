@@ -2,13 +2,15 @@
 
 use std::path::Path;
 
+use alphorn_model::release;
 use rusqlite::{Connection, OpenFlags, OptionalExtension as _};
 
 use crate::{
-    Result, StoreError,
+    Reader, Result, StoreError,
     rebuild::migrate,
     schema::{
-        FORMAT_VERSION, PRIMARY, WriteMode, create_derived, fingerprint, fix_query_plans, set_write_mode,
+        PRIMARY, WriteMode, create_derived, fingerprint, fix_query_plans, layout::format_version,
+        set_write_mode,
     },
 };
 
@@ -70,20 +72,21 @@ pub(crate) fn execute_cached(connection: &Connection, sql: &str) -> Result<()> {
     Ok(())
 }
 
-/// Checks the version of the database, and rebuilds its tables if their definitions have changed.
+/// Checks that this program can read the log, and rebuilds the tables if they have another layout.
 fn check_version(connection: &Connection) -> Result<()> {
     let found: Option<String> = connection
         .query_row("SELECT value FROM meta WHERE key = 'format'", [], |row| row.get(0))
         .optional()?;
     let Some(found) = found else {
-        connection.execute("INSERT INTO meta VALUES ('format', ?1)", [FORMAT_VERSION.to_string()])?;
+        connection.execute("INSERT INTO meta VALUES ('format', ?1)", [format_version().to_string()])?;
         connection.execute("INSERT INTO meta VALUES ('tables', ?1)", [fingerprint()])?;
         return Ok(());
     };
     let found: u32 =
         found.parse().map_err(|_| StoreError::Inconsistent(format!("format version {found:?}")))?;
-    if found > FORMAT_VERSION {
-        return Err(StoreError::Newer { found, known: FORMAT_VERSION });
+    let level = Reader::new(connection, None).feature_level()?;
+    if level > release::highest_level() {
+        return Err(StoreError::Newer { level });
     }
     let interrupted: Option<String> = connection
         .query_row("SELECT value FROM meta WHERE key = 'rebuilding'", [], |row| row.get(0))
@@ -91,7 +94,7 @@ fn check_version(connection: &Connection) -> Result<()> {
     let tables: Option<String> = connection
         .query_row("SELECT value FROM meta WHERE key = 'tables'", [], |row| row.get(0))
         .optional()?;
-    if found < FORMAT_VERSION || interrupted.is_some() || tables != Some(fingerprint()) {
+    if found != format_version() || interrupted.is_some() || tables != Some(fingerprint()) {
         migrate(connection)?;
     }
     Ok(())

@@ -16,7 +16,7 @@ pub fn chain(before: &Digest, seq: Seq, body: &[u8]) -> Digest {
     chain_hash(before, seq, &Sha256::digest(body))
 }
 
-fn chain_hash(before: &Digest, seq: Seq, hash: &[u8]) -> Digest {
+pub(crate) fn chain_hash(before: &Digest, seq: Seq, hash: &[u8]) -> Digest {
     Sha256::new().chain_update(before).chain_update(seq.to_be_bytes()).chain_update(hash).finalize().into()
 }
 

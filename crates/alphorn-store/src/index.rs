@@ -5,31 +5,51 @@ pub mod account_data;
 pub mod accounts;
 pub mod alerts;
 pub mod approvals;
+pub mod appservices;
 pub mod audit;
 pub mod backups;
+mod bindings;
 pub mod delayed_events;
 pub mod device_lists;
 pub mod devices;
 pub mod directory;
+pub mod entered_rooms;
 pub mod epochs;
+mod events;
 mod filters;
 pub mod follow_ups;
+pub mod graph;
 pub mod groups;
+pub mod holes;
+pub mod hooks;
+pub mod identities;
 pub mod invitation_mails;
 pub mod invitations;
 pub mod keys;
 pub mod media;
 pub mod members;
+mod membership;
+pub mod migration;
+pub mod outgoing;
+mod peeks;
+pub mod provisioning;
 pub mod pushers;
 pub mod receipts;
 pub mod recovery;
 mod redactions;
 pub mod relations;
+pub mod remote_devices;
+pub mod remote_people;
 pub mod retention;
+pub mod room_servers;
 pub mod rooms;
 pub mod search;
+mod self_destructs;
+mod server_keys;
 pub mod settings;
+pub mod sign_in;
 pub mod state;
+pub mod state_lines;
 pub mod sticky_events;
 pub mod timeline;
 pub mod to_device;
@@ -90,6 +110,28 @@ impl Write<'_> {
     }
 }
 
+/// Returns the id of an aggregate, or an empty text if its facts need none.
+fn subject_of(aggregate: &Aggregate) -> &str {
+    match aggregate {
+        Aggregate::Room(id)
+        | Aggregate::User(id)
+        | Aggregate::Alias(id)
+        | Aggregate::Approvals(id)
+        | Aggregate::Hooks(id)
+        | Aggregate::Media(id)
+        | Aggregate::Incident(id)
+        | Aggregate::CapSource(id)
+        | Aggregate::Alert(id)
+        | Aggregate::Rota(id)
+        | Aggregate::Source(id) => id.as_str(),
+        Aggregate::Server
+        | Aggregate::ServerKeys
+        | Aggregate::Journal
+        | Aggregate::Node(_)
+        | Aggregate::AlertProgress => "",
+    }
+}
+
 /// Updates the derived tables with one record.
 pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Result<()> {
     let subject = match &record.aggregate {
@@ -97,23 +139,14 @@ pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Resul
         Aggregate::Alert(_) | Aggregate::AlertProgress if !alerts::note_record(connection, &record.id.0)? => {
             return Ok(());
         }
-        Aggregate::Room(id)
-        | Aggregate::User(id)
-        | Aggregate::Alias(id)
-        | Aggregate::Approvals(id)
-        | Aggregate::Media(id)
-        | Aggregate::Incident(id)
-        | Aggregate::CapSource(id)
-        | Aggregate::Alert(id)
-        | Aggregate::Rota(id)
-        | Aggregate::Source(id) => id.as_str(),
-        Aggregate::Server | Aggregate::Node(_) | Aggregate::AlertProgress => "",
+        aggregate => subject_of(aggregate),
     };
     // Removing expired contents is no activity in the room.
     let (mut room, mut bumped, mut told) = (None, None, false);
     for (index, fact) in record.facts.iter().enumerate() {
         let (pos, time, node) = (Position::new(seq, index), record.time, record.node);
         let write = Write { connection, seq, pos, time, node, subject, origin: Origin::Log };
+        outgoing::add_key_change(&write, fact)?;
         match fact {
             Fact::Room(fact) => {
                 let nid = match room {
@@ -124,25 +157,36 @@ pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Resul
                 if rooms::apply(&write, nid, fact)? {
                     bumped = Some(write.pos.0);
                 }
+                if let RoomFact::Event(event) = fact {
+                    outgoing::add_event(&write, nid, event)?;
+                }
             }
             Fact::Account(fact) => accounts::apply(&write, fact)?,
+            Fact::SignIn(fact) => sign_in::apply(&write, fact)?,
             Fact::Keys(fact) => keys::apply(&write, fact)?,
+            Fact::RemoteKeys(fact) => remote_devices::apply(&write, fact)?,
             Fact::Directory(fact) => directory::apply(&write, fact)?,
             Fact::Media(fact) => media::apply(&write, fact)?,
             Fact::Log(fact) => epochs::apply(&write, fact)?,
             Fact::Recovery(fact) => recovery::apply(&write, fact)?,
             Fact::DelayedEvent(fact) => delayed_events::apply(&write, fact)?,
             Fact::Approval(fact) => approvals::apply(&write, fact)?,
+            Fact::Appservice(fact) => appservices::apply(&write, fact)?,
+            Fact::ServerKeys(fact) => server_keys::apply(&write, fact)?,
             Fact::Group(fact) => groups::apply(&write, fact)?,
+            Fact::Provisioning(fact) => provisioning::apply(&write, fact)?,
             Fact::Alert(fact) => alerts::apply_alert(&write, fact)?,
             Fact::AlertProgress(fact) => alerts::apply_progress(&write, fact)?,
             Fact::AlertSetup(fact) => alerts::apply_setup(&write, fact)?,
             Fact::Journal(_) => {}
+            Fact::Import(fact) => migration::apply(&write, &record.aggregate, fact)?,
             Fact::Incident(fact) => alerts::apply_incident(&write, fact)?,
             Fact::Cap(fact) => alerts::apply_cap(&write, fact)?,
             Fact::Rota(fact) => alerts::apply_rota(&write, fact)?,
             Fact::Source(fact) => alerts::apply_source(&write, fact)?,
+            Fact::Hook(fact) => hooks::apply(&write, fact)?,
             Fact::Webhook(fact) => alerts::apply_webhook(&write, fact)?,
+            Fact::Identity(fact) => identities::apply(&write, fact)?,
             Fact::Mail(fact) => invitation_mails::apply(&write, fact)?,
             Fact::Administration(AdministrationFact::Acted(act)) => audit::append(&write, act)?,
             Fact::Administration(AdministrationFact::SettingsChanged { changes }) => {

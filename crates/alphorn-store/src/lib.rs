@@ -30,25 +30,38 @@ pub use index::{
         Reply, RoleHolder, RotaMessage, StoredCapSource, StoredRota, StoredSignal, StoredSource,
         StoredWebhook, WebhookDelivery, recipient_handle,
     },
+    appservices::{StoredAppservice, instance_id},
     audit::{AuditCheck, AuditEntry, AuditFilter},
     backups::{Backup, BackupSession},
     delayed_events::{DelayedEventStatus, ScheduledEvent},
     device_lists::DeviceLists,
     devices::{Device, OpenIdToken, TokenOwner},
     directory::{RegistrationToken, ReportRow},
+    entered_rooms::EnteredRoom,
     epochs::Epoch,
+    graph::GraphEvent,
     groups::{Group, GroupRoomChange},
+    holes::Hole,
+    hooks::{HookGroup, StoredHook},
     invitation_mails::InvitationMail,
     invitations::Invitation,
     keys::{ClaimableKey, KeySignature},
     media::{MediaRow, MediaTotal},
     members::{ListedRoom, Member, Membership},
+    outgoing::{Lane, Outgoing, OutgoingItem},
+    provisioning::{DirectoryState, LinkedGroup, LinkedPerson, ScimToken},
+    pushers::{PushRoute, StoredPusher},
     receipts::StoredReceipt,
     recovery::{Consent, EndReason, StoredRequest, StoredSealedKeys},
     relations::{AnnotationQuery, Relation, RelationQuery, ThreadSummary},
+    remote_devices::RemoteDeviceList,
+    remote_people::{RemoteName, SitePerson},
     retention::{Lifetimes, RoomLifetime},
+    room_servers::server_of,
     rooms::{Purge, RoomMark, RoomRow},
     search::{SearchKey, SearchTerm},
+    sign_in::StoredGrant,
+    state_lines::StateRef,
     sticky_events::{StickyRow, StickyUsage},
     timeline::{StoredEvent, TimelinePage},
     to_device::{QueuedMessage, QueuedMessages},
@@ -57,7 +70,7 @@ pub use index::{
 pub use overlay::Overlay;
 pub use pool::Store;
 pub use reader::{FollowerBatch, Reader};
-pub use schema::FORMAT_VERSION;
+pub use schema::layout::format_version;
 pub use writer::{Observer, Writer};
 
 /// An error of the store.
@@ -80,15 +93,11 @@ pub enum StoreError {
         /// The reason.
         why: String,
     },
-    /// A newer version of the program wrote the database.
-    #[error(
-        "the store has format {found}, but this version supports formats up to {known}: use a newer version of Alphorn"
-    )]
+    /// The log has a feature level that this program does not support.
+    #[error("{}", alphorn_model::feature_level::too_high(*level))]
     Newer {
-        /// The format of the database.
-        found: u32,
-        /// The latest supported format.
-        known: u32,
+        /// The level of the log.
+        level: u32,
     },
     /// A file could not be read or written.
     #[error("file: {0}")]

@@ -1,5 +1,6 @@
 //! Maintenance of the database: rebuild, check, backup and migration.
 
+mod replay;
 mod snapshots;
 
 use std::path::Path;
@@ -8,6 +9,7 @@ use alphorn_model::{Record, Seq};
 use bytes::Bytes;
 use rusqlite::Connection;
 
+pub use self::replay::{RawRecord, append_at, digest_at};
 pub use self::snapshots::{
     DatabaseProbe, discard, find_snapshot_problem, install_snapshot, probe_database, remove_unfinished,
     snapshot_digest,
@@ -31,7 +33,7 @@ pub fn rebuild_at(path: &Path, progress: impl FnMut(Seq, Seq)) -> Result<()> {
     rebuild(&open_for_maintenance(path)?, progress)
 }
 
-/// Rebuilds the tables of the database at `path` if an older version created them. No server may be using it.
+/// Rebuilds the tables of the database at `path` if another version created them. No server may be using it.
 ///
 /// # Errors
 /// If the database fails or a record cannot be read.
@@ -47,12 +49,28 @@ pub fn last_record_at(path: &Path) -> Result<Seq> {
     Reader::new(&open_reader(path)?, None).applied()
 }
 
+/// Returns the feature level of the log in the database at `path`, without changing it.
+///
+/// # Errors
+/// If the database fails.
+pub fn feature_level_at(path: &Path) -> Result<u32> {
+    Reader::new(&open_reader(path)?, None).feature_level()
+}
+
 /// Returns the epochs of the log in the database at `path`. No server may be using it.
 ///
 /// # Errors
 /// If the database fails.
 pub fn epochs_at(path: &Path) -> Result<Vec<Epoch>> {
     Reader::new(&open_for_maintenance(path)?, None).epochs()
+}
+
+/// Returns the signing keys that have replaced the first one in the database at `path`, which a server may be using.
+///
+/// # Errors
+/// If the database fails.
+pub fn own_keys_at(path: &Path) -> Result<Vec<alphorn_model::fact::OwnKey>> {
+    Reader::new(&open_reader(path)?, None).own_keys()
 }
 
 /// Returns at most `limit` records after `after` in the database at `path`, with their bytes.

@@ -60,6 +60,8 @@ const WATCHED: &[(Kind, &str, Option<&str>)] = &[
     (Kind::State, "members", Some("room")),
     (Kind::State, "current_state", Some("room")),
     (Kind::State, "state_history", Some("room")),
+    (Kind::State, "entered_rooms", Some("room")),
+    (Kind::State, "holes", Some("room")),
     (Kind::Receipts, "receipts", Some("room")),
     (Kind::Accounts, "accounts", None),
     (Kind::DeviceLists, "device_list_changes", None),

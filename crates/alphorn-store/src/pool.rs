@@ -77,7 +77,7 @@ impl Store {
     /// lose the latest writes, which are then read from the cluster's log again.
     ///
     /// # Errors
-    /// If the database cannot be opened, has a newer format, or its initial load was not finished.
+    /// If the database cannot be opened, has a higher feature level, or its initial load was not finished.
     pub fn open(path: &Path, durable: bool, observer: Arc<dyn Observer>) -> Result<(Self, Writer)> {
         if initial_load::is_unfinished(path) {
             let why = "the initial load from the cluster's log was not finished";

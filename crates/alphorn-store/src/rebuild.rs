@@ -6,7 +6,7 @@ use rusqlite::Connection;
 use crate::{
     Reader, Result,
     apply::replay,
-    schema::{self, FORMAT_VERSION, WriteMode},
+    schema::{self, WriteMode, layout},
 };
 
 /// Most records in memory during a rebuild.
@@ -22,7 +22,7 @@ pub(crate) fn rebuild(connection: &Connection, mut progress: impl FnMut(Seq, Seq
     schema::set_write_mode(connection, WriteMode::Bulk)?;
     // Marks the tables as incomplete, so that an interrupted rebuild starts over at the next start.
     connection.execute("INSERT OR REPLACE INTO meta VALUES ('rebuilding', '1')", [])?;
-    schema::drop_derived(connection)?;
+    layout::drop_derived(connection)?;
     schema::create_derived(connection)?;
     let mut done = 0;
     while done < all {
@@ -37,9 +37,13 @@ pub(crate) fn rebuild(connection: &Connection, mut progress: impl FnMut(Seq, Seq
         connection.execute_batch("COMMIT")?;
     }
     schema::set_write_mode(connection, WriteMode::Steady)?;
-    connection.execute("DELETE FROM meta WHERE key = 'rebuilding'", [])?;
-    connection.execute("INSERT OR REPLACE INTO meta VALUES ('format', ?1)", [FORMAT_VERSION.to_string()])?;
+    connection.execute(
+        "INSERT OR REPLACE INTO meta VALUES ('format', ?1)",
+        [layout::format_version().to_string()],
+    )?;
     connection.execute("INSERT OR REPLACE INTO meta VALUES ('tables', ?1)", [schema::fingerprint()])?;
+    // This is last. Otherwise another release could take these tables for its own after an interruption.
+    connection.execute("DELETE FROM meta WHERE key = 'rebuilding'", [])?;
     Ok(())
 }
 
@@ -59,8 +63,8 @@ fn replay_some(connection: &Connection, mut done: Seq, mut progress: impl FnMut(
     Ok(done)
 }
 
-/// Migrates an older database: the log remains, and the tables are rebuilt.
+/// Migrates the database of another release: the log remains, and the tables are rebuilt.
 pub(crate) fn migrate(connection: &Connection) -> Result<()> {
-    tracing::info!(to = FORMAT_VERSION, "store schema changed: rebuilding tables from the log");
+    tracing::info!(to = layout::format_version(), "store schema changed: rebuilding tables from the log");
     rebuild(connection, |_, _| {})
 }

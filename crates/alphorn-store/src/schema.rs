@@ -1,12 +1,12 @@
 //! The tables of the database and their version.
 
+mod indexes;
+pub(crate) mod layout;
+
 use rusqlite::{Connection, config::DbConfig};
 
 use crate::Result;
-
-/// The version of the tables. If it increases, derived tables are rebuilt from the log at the next start. Records have
-/// their own version.
-pub const FORMAT_VERSION: u32 = 6;
+use indexes::INDEXES;
 
 /// Tables that are not derived: the log itself, the original hashes of records whose contents expired, and data about
 /// this database.
@@ -21,6 +21,10 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
     ("aggregates", "key TEXT PRIMARY KEY, seq INTEGER NOT NULL"),
     // Records of a cluster's log that conflicted with others and have no effect.
     ("voids", "seq INTEGER PRIMARY KEY"),
+    (
+        "import_marks",
+        "aggregate TEXT NOT NULL, key TEXT NOT NULL, value TEXT NOT NULL, PRIMARY KEY (aggregate, key)",
+    ),
     // --- rooms
     (
         "events",
@@ -55,6 +59,57 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
          since INTEGER NOT NULL, forgotten INTEGER NOT NULL DEFAULT 0, put_out INTEGER NOT NULL DEFAULT 0, \
          PRIMARY KEY (room, user)",
     ),
+    // Events that are not in a timeline at the position of their fact. `past` is the position of a backfilled one.
+    (
+        "unlisted_events",
+        "room INTEGER NOT NULL, pos INTEGER NOT NULL, state INTEGER NOT NULL, past INTEGER, PRIMARY KEY (room, pos)",
+    ),
+    (
+        "held_events",
+        "room INTEGER NOT NULL, event_id TEXT NOT NULL, server TEXT NOT NULL, time INTEGER NOT NULL, \
+         PRIMARY KEY (room, event_id)",
+    ),
+    // Which accepted state events name an event as auth event.
+    ("auth_edges", "auth TEXT NOT NULL, event_id TEXT NOT NULL, PRIMARY KEY (auth, event_id)"),
+    // The state before events that did not follow the current state. Line -1: it is unknown; -2: not yet known.
+    ("event_states", "pos INTEGER PRIMARY KEY, line INTEGER NOT NULL, step INTEGER NOT NULL"),
+    (
+        "state_lines",
+        "line INTEGER PRIMARY KEY, parent INTEGER NOT NULL, parent_step INTEGER NOT NULL, tip INTEGER NOT NULL",
+    ),
+    (
+        "line_changes",
+        "line INTEGER NOT NULL, kind TEXT NOT NULL, state_key TEXT NOT NULL, step INTEGER NOT NULL, \
+         event INTEGER NOT NULL, PRIMARY KEY (line, kind, state_key, step)",
+    ),
+    (
+        "staged_state",
+        "room INTEGER NOT NULL, join_id TEXT NOT NULL, kind TEXT NOT NULL, state_key TEXT NOT NULL, \
+         event INTEGER NOT NULL, membership TEXT, PRIMARY KEY (room, join_id, kind, state_key)",
+    ),
+    // Rooms that this server joined through another one. `pos` is from the first join, `depth` from the last.
+    (
+        "entered_rooms",
+        "room INTEGER PRIMARY KEY, pos INTEGER NOT NULL, depth INTEGER NOT NULL, missing TEXT NOT NULL",
+    ),
+    // Where a timeline lacks events. The positions in `(pos, edge]` are free; `next` is the hole that continues it.
+    (
+        "holes",
+        "room INTEGER NOT NULL, pos INTEGER NOT NULL, edge INTEGER NOT NULL, next INTEGER, missing TEXT NOT NULL, \
+         PRIMARY KEY (room, pos)",
+    ),
+    // Redactions that arrived before their target. With `server`, they apply only to the events of that server.
+    (
+        "pending_redactions",
+        "room INTEGER NOT NULL, target TEXT NOT NULL, pos INTEGER NOT NULL, event_id TEXT NOT NULL, server TEXT, \
+         PRIMARY KEY (room, target, pos)",
+    ),
+    // The periods in which a server had joined or invited members.
+    (
+        "room_servers",
+        "room INTEGER NOT NULL, until INTEGER NOT NULL, membership INTEGER NOT NULL, server TEXT NOT NULL, \
+         since INTEGER NOT NULL, members INTEGER NOT NULL, PRIMARY KEY (room, until, membership, server)",
+    ),
     (
         "extremities",
         "room INTEGER NOT NULL, event_id TEXT NOT NULL, depth INTEGER NOT NULL, PRIMARY KEY (room, event_id)",
@@ -82,7 +137,8 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
         "user TEXT PRIMARY KEY, password_hash TEXT, admin INTEGER NOT NULL, guest INTEGER NOT NULL, \
          deactivated INTEGER NOT NULL DEFAULT 0, locked INTEGER NOT NULL DEFAULT 0, \
          suspended INTEGER NOT NULL DEFAULT 0, erased INTEGER NOT NULL DEFAULT 0, appservice TEXT, \
-         created_at INTEGER NOT NULL",
+         created_at INTEGER NOT NULL, \
+         directory_password INTEGER NOT NULL DEFAULT 0",
     ),
     // What identifies a person in imported lists. It remains after a deactivation without erasure.
     (
@@ -105,6 +161,18 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
         "hash TEXT PRIMARY KEY, user TEXT NOT NULL, device TEXT NOT NULL, access_hash TEXT NOT NULL",
     ),
     (
+        "granted_sessions",
+        "user TEXT NOT NULL, device TEXT NOT NULL, session TEXT NOT NULL, generation INTEGER NOT NULL, \
+         refreshed_at INTEGER NOT NULL, is_repeated INTEGER NOT NULL, earlier_repeats INTEGER NOT NULL, \
+         PRIMARY KEY (user, device)",
+    ),
+    ("factors", "user TEXT NOT NULL, id TEXT NOT NULL, factor TEXT NOT NULL, PRIMARY KEY (user, id)"),
+    (
+        "used_codes",
+        "user TEXT NOT NULL, hash TEXT NOT NULL, forget_at INTEGER NOT NULL, PRIMARY KEY (user, hash)",
+    ),
+    ("request_decisions", "key TEXT PRIMARY KEY, decision TEXT NOT NULL, expires_at INTEGER NOT NULL"),
+    (
         "account_data",
         "user TEXT NOT NULL, room TEXT NOT NULL, kind TEXT NOT NULL, seq INTEGER NOT NULL, content TEXT NOT NULL, \
          PRIMARY KEY (user, room, kind)",
@@ -124,7 +192,7 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
     (
         "pushers",
         "user TEXT NOT NULL, app_id TEXT NOT NULL, pushkey TEXT NOT NULL, pusher TEXT NOT NULL, \
-         device TEXT NOT NULL, pos INTEGER NOT NULL, PRIMARY KEY (user, app_id, pushkey)",
+         device TEXT NOT NULL, pos INTEGER NOT NULL, channel TEXT, PRIMARY KEY (user, app_id, pushkey)",
     ),
     ("openid_tokens", "hash TEXT PRIMARY KEY, user TEXT NOT NULL, expires_at INTEGER NOT NULL, device TEXT"),
     (
@@ -132,8 +200,32 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
         "medium TEXT NOT NULL, address TEXT NOT NULL, user TEXT NOT NULL, validated_at INTEGER NOT NULL, \
          added_at INTEGER NOT NULL, PRIMARY KEY (medium, address)",
     ),
+    // `orphaned`: the account was deactivated, and the identity server does not know yet.
+    (
+        "bindings",
+        "user TEXT, id_server TEXT, medium TEXT, address TEXT, orphaned INTEGER NOT NULL, \
+         PRIMARY KEY (user, id_server, medium, address)",
+    ),
+    (
+        "peeks",
+        "user TEXT, device TEXT, room_id TEXT, pos INTEGER NOT NULL, PRIMARY KEY (user, device, room_id)",
+    ),
+    ("self_destructs", "pos INTEGER PRIMARY KEY, due INTEGER NOT NULL"),
+    (
+        "identities",
+        "issuer TEXT NOT NULL, subject TEXT NOT NULL, user TEXT NOT NULL, PRIMARY KEY (issuer, subject)",
+    ),
     ("follow_ups", "user TEXT NOT NULL, what TEXT NOT NULL, pos INTEGER NOT NULL, PRIMARY KEY (user, what)"),
     ("people_words", "word TEXT NOT NULL, user TEXT NOT NULL, PRIMARY KEY (word, user)"),
+    // The last change of each account that the directories of other sites need.
+    ("people_changes", "user TEXT PRIMARY KEY, pos INTEGER NOT NULL"),
+    ("site_directories", "server TEXT PRIMARY KEY, token TEXT NOT NULL, restarted INTEGER NOT NULL"),
+    (
+        "site_people",
+        "user TEXT PRIMARY KEY, server TEXT NOT NULL, pos INTEGER NOT NULL, profile TEXT NOT NULL",
+    ),
+    // The words of remote users' names in each room. Room 0 is the directory of their site.
+    ("remote_words", "room INTEGER, user TEXT, word TEXT, PRIMARY KEY (room, user, word)"),
     // --- keys
     (
         "device_keys",
@@ -202,16 +294,46 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
         "user TEXT NOT NULL, device TEXT NOT NULL, id TEXT NOT NULL, pos INTEGER NOT NULL, \
          PRIMARY KEY (user, device, id)",
     ),
+    // What other servers may have to receive.
+    (
+        "outgoing",
+        "pos INTEGER NOT NULL, lane INTEGER NOT NULL, time INTEGER NOT NULL, item TEXT NOT NULL, room INTEGER, \
+         server TEXT, origin TEXT, slot TEXT, PRIMARY KEY (pos, lane)",
+    ),
+    ("device_streams", "user TEXT PRIMARY KEY, id INTEGER NOT NULL"),
+    (
+        "remote_device_lists",
+        "user TEXT PRIMARY KEY, server TEXT NOT NULL, stream_id INTEGER NOT NULL, fetched_after INTEGER NOT NULL, \
+         stale INTEGER NOT NULL, seq INTEGER NOT NULL, time INTEGER NOT NULL",
+    ),
+    (
+        "received_messages",
+        "server TEXT NOT NULL, id TEXT NOT NULL, time INTEGER NOT NULL, PRIMARY KEY (server, id)",
+    ),
     // --- directory and media
     (
         "epochs",
         "epoch INTEGER PRIMARY KEY, seq INTEGER NOT NULL, site TEXT NOT NULL, records_lost INTEGER NOT NULL",
     ),
+    ("resumed_epochs", "epoch INTEGER PRIMARY KEY"),
+    ("own_keys", "number INTEGER PRIMARY KEY, key TEXT NOT NULL"),
     // The first record since which records must be authenticated.
     ("log_authentication", "seq INTEGER PRIMARY KEY"),
     // Hashes of revoked tokens. Other unknown tokens may be in lost records.
     ("ended_tokens", "hash TEXT PRIMARY KEY"),
     ("aliases", "alias TEXT PRIMARY KEY, room TEXT NOT NULL, creator TEXT NOT NULL"),
+    // Removed application services remain, without `sealed`.
+    (
+        "appservices",
+        "id TEXT PRIMARY KEY, sealed TEXT, file_node INTEGER, paused INTEGER NOT NULL, since INTEGER NOT NULL",
+    ),
+    ("appservice_rooms", "instance TEXT NOT NULL, room INTEGER NOT NULL, PRIMARY KEY (instance, room)"),
+    (
+        "server_keys",
+        "server TEXT NOT NULL, id TEXT NOT NULL, key TEXT NOT NULL, valid_until INTEGER NOT NULL, \
+         is_old INTEGER NOT NULL, document TEXT NOT NULL, is_from_notary INTEGER NOT NULL, \
+         PRIMARY KEY (server, is_from_notary, id)",
+    ),
     (
         "registration_tokens",
         "token TEXT PRIMARY KEY, uses_allowed INTEGER, used INTEGER NOT NULL, expires_at INTEGER",
@@ -223,6 +345,7 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
     ),
     // The files to which events refer, as `server/id`.
     ("media_uses", "pos INTEGER NOT NULL, media TEXT NOT NULL, PRIMARY KEY (pos, media)"),
+    ("media_rooms", "id TEXT PRIMARY KEY, room TEXT NOT NULL"),
     // The number and size of each user's files.
     ("media_totals", "user TEXT PRIMARY KEY, files INTEGER NOT NULL, bytes INTEGER NOT NULL"),
     // --- administration
@@ -369,6 +492,17 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
          PRIMARY KEY (channel, hour, sender)",
     ),
     (
+        "hooks",
+        "id TEXT PRIMARY KEY, room TEXT NOT NULL, kind TEXT NOT NULL, name TEXT NOT NULL, owner TEXT NOT NULL, \
+         hook TEXT NOT NULL, saved INTEGER NOT NULL, created_at INTEGER NOT NULL, used_at INTEGER, error TEXT, \
+         example TEXT, cursor INTEGER NOT NULL",
+    ),
+    (
+        "hook_groups",
+        "hook TEXT NOT NULL, key TEXT NOT NULL, pos INTEGER NOT NULL, event TEXT, digest TEXT NOT NULL, \
+         PRIMARY KEY (hook, key)",
+    ),
+    (
         "webhooks",
         "id TEXT PRIMARY KEY, webhook TEXT NOT NULL, salt TEXT NOT NULL, attempted_at INTEGER, error TEXT, \
          expired INTEGER NOT NULL",
@@ -380,6 +514,28 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
          PRIMARY KEY (webhook, pos)",
     ),
     // --- groups of people
+    // Entries of LDAP or SCIM. Names are in lower case. `password` is a sealed hash.
+    (
+        "directory_people",
+        "user TEXT PRIMARY KEY, source TEXT NOT NULL, subject TEXT NOT NULL, name TEXT NOT NULL, external_id TEXT, \
+         active INTEGER NOT NULL, gone INTEGER NOT NULL, holds_lock INTEGER NOT NULL, admin INTEGER NOT NULL DEFAULT 0, \
+         created_at INTEGER NOT NULL, changed_at INTEGER NOT NULL, left_at INTEGER, password TEXT, password_at INTEGER, \
+         entry TEXT NOT NULL, UNIQUE (source, subject)",
+    ),
+    (
+        "directory_groups",
+        "id TEXT PRIMARY KEY, source TEXT NOT NULL, external_id TEXT, admin INTEGER NOT NULL, entry TEXT NOT NULL",
+    ),
+    (
+        "directory_assignments",
+        "source TEXT, kind TEXT, name TEXT, assignment TEXT NOT NULL, PRIMARY KEY (source, kind, name)",
+    ),
+    (
+        "directory_states",
+        "source TEXT PRIMARY KEY, report TEXT DEFAULT '', reported_at INTEGER DEFAULT 0, \
+         requested_at INTEGER DEFAULT 0, fingerprint TEXT DEFAULT '', confirmed_at INTEGER DEFAULT 0",
+    ),
+    ("scim_tokens", "hash TEXT PRIMARY KEY, id TEXT NOT NULL, name TEXT NOT NULL, created_at INTEGER"),
     // `key` is the name without differences of case and accents.
     (
         "people_groups",
@@ -435,6 +591,7 @@ const WITH_ROW_ID: &[&str] = &[
     "profiles",
     "reports",
     "search_pending",
+    "server_keys",
     "to_device",
 ];
 
@@ -456,98 +613,6 @@ CREATE VIRTUAL TABLE IF NOT EXISTS search USING fts5(
 );
 ";
 
-const INDEXES: &str = "
-CREATE INDEX IF NOT EXISTS state_by_pos ON state_history (room, pos);
-CREATE INDEX IF NOT EXISTS members_by_user ON members (user, membership, room, pos);
-CREATE INDEX IF NOT EXISTS members_by_kind ON members (room, membership, pos);
-CREATE INDEX IF NOT EXISTS rooms_public ON rooms (joined DESC, nid) WHERE public = 1;
-CREATE INDEX IF NOT EXISTS threads_latest ON threads (room, latest);
-CREATE INDEX IF NOT EXISTS transactions_by_time ON transactions (time);
-CREATE INDEX IF NOT EXISTS tokens_by_device ON tokens (user, device);
-CREATE INDEX IF NOT EXISTS refresh_by_device ON refresh_tokens (user, device);
-CREATE INDEX IF NOT EXISTS account_data_by_seq ON account_data (user, seq);
-CREATE INDEX IF NOT EXISTS receipts_by_seq ON receipts (room, seq);
-CREATE INDEX IF NOT EXISTS one_time_keys_by_pos ON one_time_keys (user, device, algorithm, pos);
-CREATE INDEX IF NOT EXISTS device_list_by_seq ON device_list_changes (seq);
-CREATE INDEX IF NOT EXISTS key_signatures_by_signer ON key_signatures (signer, seq);
-CREATE INDEX IF NOT EXISTS to_device_transactions_by_pos ON to_device_transactions (user, device, pos);
-CREATE INDEX IF NOT EXISTS aliases_by_room ON aliases (room);
-CREATE INDEX IF NOT EXISTS media_by_user ON media (user, created_at);
-CREATE INDEX IF NOT EXISTS openid_tokens_by_user ON openid_tokens (user, expires_at);
-CREATE INDEX IF NOT EXISTS people_words_by_user ON people_words (user);
-CREATE INDEX IF NOT EXISTS pushers_by_key ON pushers (app_id, pushkey);
-CREATE INDEX IF NOT EXISTS media_reserved ON media (user, expires_at) WHERE object IS NULL;
-CREATE INDEX IF NOT EXISTS media_by_object ON media (object) WHERE object IS NOT NULL;
-CREATE INDEX IF NOT EXISTS threepids_by_user ON threepids (user);
-CREATE INDEX IF NOT EXISTS accounts_erased ON accounts (user) WHERE erased = 1;
-CREATE INDEX IF NOT EXISTS accounts_kept_out ON accounts (user) WHERE locked = 1 OR suspended = 1;
-CREATE INDEX IF NOT EXISTS accounts_deactivated ON accounts (user) WHERE deactivated = 1;
-CREATE INDEX IF NOT EXISTS accounts_guests ON accounts (user) WHERE guest = 1;
-CREATE INDEX IF NOT EXISTS help_requests_waiting ON help_requests (alert, user) WHERE waiting = 1;
-CREATE INDEX IF NOT EXISTS incidents_by_pos ON incidents (finished, pos);
-CREATE INDEX IF NOT EXISTS incident_entries_by_author ON incident_entries (incident, author, txn);
-CREATE INDEX IF NOT EXISTS cap_warnings_by_pos ON cap_warnings (pos);
-CREATE INDEX IF NOT EXISTS cap_warnings_by_time ON cap_warnings (source, time, automatic);
-CREATE INDEX IF NOT EXISTS cap_warnings_by_state ON cap_warnings (source, state, expires, severity, pos);
-CREATE INDEX IF NOT EXISTS cap_warnings_unprocessed ON cap_warnings (source, state, pos) WHERE processed = 0;
-CREATE INDEX IF NOT EXISTS cap_references_by_time ON cap_references (time);
-CREATE INDEX IF NOT EXISTS alerts_due ON alerts (due) WHERE open = 1;
-CREATE INDEX IF NOT EXISTS alerts_by_pos ON alerts (open, pos);
-CREATE INDEX IF NOT EXISTS alerts_by_sender ON alerts (sender, open, pos);
-CREATE INDEX IF NOT EXISTS alert_recipients_by_user ON alert_recipients (user, pos);
-CREATE INDEX IF NOT EXISTS alert_recipients_by_handle ON alert_recipients (alert, handle);
-CREATE INDEX IF NOT EXISTS alert_recipients_by_stage ON alert_recipients (alert, stage, user);
-CREATE INDEX IF NOT EXISTS alert_deliveries_due ON alert_deliveries (channel, priority, due, cause);
-CREATE INDEX IF NOT EXISTS alert_signals_by_source ON alert_signals (source, pos);
-CREATE INDEX IF NOT EXISTS alert_signals_by_alert ON alert_signals (alert, pos);
-CREATE INDEX IF NOT EXISTS alert_signals_by_key ON alert_signals (source, key, active, pos);
-CREATE INDEX IF NOT EXISTS alert_signals_active ON alert_signals (alert, source, pos) WHERE active = 1;
-CREATE INDEX IF NOT EXISTS rota_feeds_by_token ON rota_feeds (token_hash);
-CREATE INDEX IF NOT EXISTS webhook_deliveries_due ON webhook_deliveries (webhook, due, pos);
-CREATE INDEX IF NOT EXISTS webhook_deliveries_by_time ON webhook_deliveries (webhook, time);
-CREATE INDEX IF NOT EXISTS approvals_by_position ON approvals (pos);
-CREATE INDEX IF NOT EXISTS approvals_open ON approvals (policy, open_until, owner);
-CREATE INDEX IF NOT EXISTS approval_turns_by_user ON approval_turns (user, expires_at);
-DROP INDEX IF EXISTS profiles_by_work;
-CREATE INDEX IF NOT EXISTS profiles_by_audience ON profiles (key, value, user)
-    WHERE key IN ('io.alphorn.department', 'io.alphorn.role', 'io.alphorn.site') AND length(value) < 300;
-CREATE INDEX IF NOT EXISTS audit_by_actor ON audit (actor, entry);
-CREATE INDEX IF NOT EXISTS audit_by_target ON audit (target, entry);
-CREATE INDEX IF NOT EXISTS audit_by_action ON audit (action, entry);
-CREATE INDEX IF NOT EXISTS audit_by_area ON audit (area, entry);
-CREATE INDEX IF NOT EXISTS audit_by_time ON audit (time, entry);
-CREATE INDEX IF NOT EXISTS invitation_mails_waiting ON invitation_mails (pos) WHERE failure IS NULL;
-CREATE INDEX IF NOT EXISTS invitation_mails_failed ON invitation_mails (pos) WHERE failure IS NOT NULL;
-CREATE INDEX IF NOT EXISTS invitations_by_code ON invitations (code_hash);
-CREATE INDEX IF NOT EXISTS reports_by_id ON reports (id);
-CREATE INDEX IF NOT EXISTS reports_open ON reports (pos) WHERE resolved_at IS NULL;
-CREATE INDEX IF NOT EXISTS room_words_by_room ON room_words (room);
-CREATE INDEX IF NOT EXISTS rooms_shut ON rooms (nid) WHERE closed > 0;
-CREATE INDEX IF NOT EXISTS rooms_to_empty ON rooms (nid) WHERE closed = 2 AND (joined > 0 OR invited > 0);
-CREATE INDEX IF NOT EXISTS rooms_aging ON rooms (nid) WHERE lifetime IS NOT NULL;
-CREATE INDEX IF NOT EXISTS rooms_by_oldest ON rooms (oldest) WHERE oldest IS NOT NULL AND lifetime IS NULL;
-CREATE INDEX IF NOT EXISTS rooms_to_purge ON rooms (nid) WHERE purge = 1;
-CREATE INDEX IF NOT EXISTS media_uses_by_media ON media_uses (media, pos);
-CREATE INDEX IF NOT EXISTS rooms_public_by_nid ON rooms (nid) WHERE public = 1;
-CREATE INDEX IF NOT EXISTS media_by_size ON media_totals (bytes, user);
-CREATE INDEX IF NOT EXISTS media_quarantined ON media (id) WHERE quarantined = 1;
-CREATE INDEX IF NOT EXISTS media_deleted ON media (id) WHERE deleted = 1;
-CREATE INDEX IF NOT EXISTS relations_in_threads ON relations (room, pos) WHERE rel_type = 'm.thread';
-CREATE INDEX IF NOT EXISTS redactions_by_pos ON redactions (pos);
-CREATE INDEX IF NOT EXISTS sticky_events_by_sender ON sticky_events (sender, expires_at, bytes);
-CREATE INDEX IF NOT EXISTS sticky_events_by_expiry ON sticky_events (expires_at, pos);
-CREATE INDEX IF NOT EXISTS delayed_events_by_user ON delayed_events (user, ended_at);
-CREATE INDEX IF NOT EXISTS delayed_events_due ON delayed_events (due, id) WHERE ended_at IS NULL;
-CREATE INDEX IF NOT EXISTS recovery_requests_open ON recovery_requests (created_at) WHERE open = 1;
-CREATE INDEX IF NOT EXISTS accounts_without_password ON accounts (user)
-  WHERE password_hash IS NULL AND guest = 0 AND deactivated = 0 AND appservice IS NULL;
-CREATE INDEX IF NOT EXISTS people_groups_by_key ON people_groups (key, id);
-CREATE INDEX IF NOT EXISTS group_members_by_user ON group_members (user, group_id);
-CREATE INDEX IF NOT EXISTS group_rooms_by_room ON group_rooms (room, group_id);
-CREATE INDEX IF NOT EXISTS group_room_changes_by_pos ON group_room_changes (pos, room, user);
-CREATE INDEX IF NOT EXISTS accounts_admin ON accounts (user) WHERE admin = 1;
-";
-
 /// Creates missing derived tables.
 pub(crate) fn create_derived(connection: &Connection) -> Result<()> {
     connection.execute_batch(ROOMS)?;
@@ -557,7 +622,7 @@ pub(crate) fn create_derived(connection: &Connection) -> Result<()> {
     }
     connection.execute_batch(SEARCH)?;
     connection.execute_batch(INDEXES)?;
-    Ok(())
+    layout::create_simulated(connection)
 }
 
 /// Creates an empty temporary table with the name, columns and indexes of a derived one.
@@ -567,15 +632,6 @@ pub(crate) fn create_temporary(connection: &Connection, table: &str) -> Result<(
     let statements: Vec<String> =
         connection.prepare(sql)?.query_map([table], |row| row.get(0))?.collect::<rusqlite::Result<_>>()?;
     Ok(connection.execute_batch(&statements.join(";"))?)
-}
-
-/// Drops all derived tables.
-pub(crate) fn drop_derived(connection: &Connection) -> Result<()> {
-    for (name, _) in DERIVED {
-        connection.execute_batch(&format!("DROP TABLE IF EXISTS {name};"))?;
-    }
-    connection.execute_batch("DROP TABLE IF EXISTS rooms; DROP TABLE IF EXISTS search;")?;
-    Ok(())
 }
 
 /// Prevents SQLite from planning a prepared statement again whenever another number is bound to its LIMIT.

@@ -40,6 +40,7 @@ impl AccountKind {
             Self::Guest => account.guest,
             Self::WithoutPassword => {
                 account.password_hash.is_none()
+                    && !account.has_directory_password
                     && !account.guest
                     && !account.deactivated
                     && account.appservice.is_none()
@@ -57,7 +58,7 @@ impl AccountKind {
             Self::Guest => "accounts INDEXED BY accounts_guests WHERE guest = 1",
             Self::WithoutPassword => {
                 "accounts INDEXED BY accounts_without_password WHERE password_hash IS NULL AND guest = 0 \
-                 AND deactivated = 0 AND appservice IS NULL"
+                 AND deactivated = 0 AND appservice IS NULL AND directory_password = 0"
             }
         }
     }
@@ -70,6 +71,8 @@ pub struct Account {
     pub user: String,
     /// The Argon2id hash of the password in PHC format; `None` without a password.
     pub password_hash: Option<String>,
+    /// Whether an LDAP directory checks the password.
+    pub has_directory_password: bool,
     /// Whether the user administers the server.
     pub admin: bool,
     /// Whether it is a guest account.
@@ -88,8 +91,7 @@ pub struct Account {
     pub created_at: u64,
 }
 
-const COLUMNS: &str =
-    "user, password_hash, admin, guest, deactivated, locked, suspended, erased, appservice, created_at";
+const COLUMNS: &str = "user, password_hash, admin, guest, deactivated, locked, suspended, erased, appservice, created_at, directory_password";
 
 fn row(row: &rusqlite::Row<'_>) -> rusqlite::Result<Account> {
     Ok(Account {
@@ -103,6 +105,7 @@ fn row(row: &rusqlite::Row<'_>) -> rusqlite::Result<Account> {
         erased: row.get(7)?,
         appservice: row.get(8)?,
         created_at: row.get(9)?,
+        has_directory_password: row.get(10)?,
     })
 }
 
@@ -168,6 +171,16 @@ impl Reader<'_> {
         )
     }
 
+    /// Returns at most `limit` administrators who can sign in.
+    pub fn administrators(&self, limit: usize) -> Result<Vec<String>> {
+        self.all(
+            "SELECT user FROM accounts INDEXED BY accounts_admin WHERE admin = 1 AND deactivated = 0 AND locked = 0 \
+             ORDER BY user LIMIT ?1",
+            [limit],
+            |row| row.get(0),
+        )
+    }
+
     /// Returns true if any user requested erasure.
     pub fn has_erased(&self) -> Result<bool> {
         let query = || {
@@ -219,6 +232,7 @@ impl Reader<'_> {
 }
 
 pub(super) fn apply(write: &Write<'_>, fact: &AccountFact) -> Result<()> {
+    super::remote_people::note_change(write, fact)?;
     match fact {
         AccountFact::Registered { password_hash, admin, guest, appservice } => {
             write.run(
@@ -246,6 +260,7 @@ pub(super) fn apply(write: &Write<'_>, fact: &AccountFact) -> Result<()> {
         }
         AccountFact::Deactivated { erase } => deactivate(write, *erase)?,
         AccountFact::Reactivated { password_hash } => {
+            super::bindings::set_orphaned(write, false)?;
             write.run(
                 "UPDATE accounts SET deactivated = 0, erased = 0, password_hash = ?2 WHERE user = ?1",
                 (write.subject, password_hash),
@@ -295,6 +310,12 @@ fn apply_account_part(write: &Write<'_>, fact: &AccountFact) -> Result<()> {
         AccountFact::PusherRemoved { app_id, pushkey } => pushers::remove(write, app_id, pushkey),
         AccountFact::OpenIdIssued { token_hash, expires_at, device } => {
             devices::issue_openid(write, token_hash, *expires_at, device.as_deref())
+        }
+        AccountFact::BindingChanged { medium, address, id_server, bound } => {
+            super::bindings::set(write, id_server, medium, address, *bound)
+        }
+        AccountFact::PeekChanged { device, room, peeking } => {
+            super::peeks::set(write, device, room.as_str(), *peeking)
         }
         other => devices::apply(write, other),
     }
@@ -355,6 +376,7 @@ fn deactivate(write: &Write<'_>, erase: bool) -> Result<()> {
         "threepids",
         "cross_signing",
         "delayed_events",
+        "factors",
         "filters",
         "openid_tokens",
         "account_data",
@@ -369,8 +391,10 @@ fn deactivate(write: &Write<'_>, erase: bool) -> Result<()> {
     invitations::end(write)?;
     write.run("DELETE FROM imported_fields WHERE user = ?1 AND ?2", (write.subject, erase))?;
     keys::delete_user(write)?;
+    super::bindings::set_orphaned(write, true)?;
     recovery::delete_user(write)?;
     groups::remove_user(write)?;
+    super::provisioning::remove_user(write)?;
     user_directory::refresh(write)?;
     follow_ups::add(write, FollowUp::LeaveRooms)
 }

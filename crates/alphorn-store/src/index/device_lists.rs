@@ -27,6 +27,14 @@ WHERE mine.user = ?1 AND mine.membership = 0 AND m.room = mine.room AND m.member
     SELECT 1 FROM members a INDEXED BY members_by_user JOIN members b ON b.room = a.room AND b.user = ?1
     WHERE a.user = m.user AND a.membership = 0 AND b.membership = 0 AND a.since <= ?2 AND b.since <= ?2)";
 
+/// Users of other servers who were invited to a room of the viewer in the interval. Their servers send no changes yet, so
+/// what a client knows of their keys may be old.
+const NEW_REMOTE_INVITEES: &str = "
+SELECT m.user FROM members mine INDEXED BY members_by_user
+CROSS JOIN members m INDEXED BY members_by_kind
+WHERE mine.user = ?1 AND mine.membership = 0 AND m.room = mine.room AND m.membership = 1
+  AND m.pos > ?2 AND m.since > ?2 AND m.since <= ?3 AND substr(m.user, instr(m.user, ':')) <> substr(?1, instr(?1, ':'))";
+
 /// Users who left a room of the viewer in the interval.
 const USERS_LEFT: &str = "
 SELECT m.user FROM members mine INDEXED BY members_by_user
@@ -86,6 +94,7 @@ impl Reader<'_> {
             return Ok(DeviceLists { changed, left: Vec::new() });
         }
         changed.extend(self.all(NEW_SHARED_USERS, bounds, |row| row.get::<_, String>(0))?);
+        changed.extend(self.all(NEW_REMOTE_INVITEES, bounds, |row| row.get::<_, String>(0))?);
         changed.sort_unstable();
         changed.dedup();
         let mut left = Vec::new();

@@ -162,6 +162,10 @@ pub(super) fn apply(write: &Write<'_>, fact: &AccountFact) -> Result<()> {
             // Otherwise, the session was refreshed.
             if replaces_refresh.is_none() {
                 write.run(
+                    "DELETE FROM granted_sessions WHERE user = ?1 AND device = ?2",
+                    (write.subject, device),
+                )?;
+                write.run(
                     "UPDATE devices SET signed_in_at = ?3 WHERE user = ?1 AND device = ?2",
                     (write.subject, device, write.time),
                 )?;
@@ -198,6 +202,8 @@ fn delete(write: &Write<'_>, device: &str) -> Result<()> {
         "devices",
         "tokens",
         "refresh_tokens",
+        "granted_sessions",
+        "peeks",
         "openid_tokens",
         "pushers",
         "device_keys",

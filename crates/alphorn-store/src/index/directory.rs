@@ -145,6 +145,9 @@ pub(super) fn apply(write: &Write<'_>, fact: &DirectoryFact) -> Result<()> {
         DirectoryFact::RegistrationTokenUsed { token } => {
             write.run("UPDATE registration_tokens SET used = used + 1 WHERE token = ?1", [token])
         }
+        DirectoryFact::PeopleCopied { server, changes } => {
+            return super::remote_people::copy(write, server.as_str(), changes);
+        }
         DirectoryFact::ReportResolved { id, by, note } => write.run(
             "UPDATE reports SET resolved_at = ?2, resolved_by = ?3, note = ?4 WHERE id = ?1",
             (id, write.time, by.as_str(), note),

@@ -1,9 +1,13 @@
-//! Facts about the log itself: the first record of each epoch, and since when records are authenticated.
+//! Facts about the log itself: the first record of each epoch, since when records are authenticated, and the feature
+//! level.
 
-use alphorn_model::{Seq, fact::LogFact};
+use alphorn_model::{Seq, fact::LogFact, feature_level};
 
 use super::Write;
-use crate::{Reader, Result};
+use crate::{Reader, Result, StoreError};
+
+/// The key of the feature level in the `meta` table, where every release finds it without knowing the other tables.
+const FEATURE_LEVEL: &str = "feature_level";
 
 /// An epoch of the log. The first epoch is not stored.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -22,6 +26,19 @@ impl Reader<'_> {
         self.all("SELECT epoch, seq, records_lost FROM epochs ORDER BY epoch", (), |row| {
             Ok(Epoch { number: row.get(0)?, first: row.get(1)?, records_lost: row.get(2)? })
         })
+    }
+
+    /// Returns the latest epoch before which records were lost, unless writing in shared rooms has resumed since.
+    pub fn epoch_to_resume(&self) -> Result<Option<u32>> {
+        let sql = "SELECT max(epoch) FROM epochs WHERE records_lost \
+                   AND epoch > (SELECT coalesce(max(epoch), 0) FROM resumed_epochs)";
+        Ok(self.one(sql, (), |row| row.get(0))?.flatten())
+    }
+
+    /// Returns the feature level of the log.
+    pub fn feature_level(&self) -> Result<u32> {
+        let Some(level) = self.meta(FEATURE_LEVEL)? else { return Ok(feature_level::FIRST) };
+        level.parse().map_err(|_| StoreError::Inconsistent(format!("feature level {level:?}")))
     }
 
     /// Returns true if new records of the log must be authenticated.
@@ -49,8 +66,18 @@ pub(super) fn apply(write: &Write<'_>, fact: &LogFact) -> Result<()> {
                 write.run("DELETE FROM one_time_keys", ())?;
             }
         }
+        LogFact::WritingResumed { epoch } => {
+            write.run("INSERT OR IGNORE INTO resumed_epochs VALUES (?1)", [epoch])?;
+        }
+        LogFact::OutgoingTrimmed { up_to } => {
+            write.run("DELETE FROM outgoing WHERE pos <= ?1", [up_to.0])?;
+        }
         LogFact::AuthenticationBegan {} => {
             write.run("INSERT OR IGNORE INTO log_authentication VALUES (?1)", [write.seq])?;
+        }
+        LogFact::FeatureLevelRaised { level } => {
+            let level = write.reader().feature_level()?.max(*level);
+            write.run("INSERT OR REPLACE INTO meta VALUES (?1, ?2)", (FEATURE_LEVEL, level.to_string()))?;
         }
     }
     Ok(())

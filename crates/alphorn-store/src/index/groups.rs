@@ -166,6 +166,7 @@ pub(super) fn apply(write: &Write<'_>, fact: &GroupFact) -> Result<()> {
                 remove_room(write, group, &room)?;
             }
             write.run("DELETE FROM group_members WHERE group_id = ?1", [group])?;
+            super::provisioning::unlink_group(write, group)?;
             write.run("DELETE FROM people_groups WHERE id = ?1", [group])?;
         }
         GroupFact::MembersChanged { group, added, removed } => {

@@ -11,9 +11,9 @@ use crate::{Reader, Result};
 /// An uploaded file, or an id that was reserved for one.
 #[derive(Debug, Clone)]
 pub struct MediaRow {
-    /// The id.
+    /// The id; for the copy of another server's file, `server/id`.
     pub id: String,
-    /// The uploader.
+    /// The uploader; for the copy of another server's file, that server.
     pub user: String,
     /// When it was reserved or uploaded, in milliseconds since the Unix epoch.
     pub created_at: u64,
@@ -34,6 +34,17 @@ pub struct MediaRow {
     /// Whether all messages with it were deleted. It can no longer be downloaded, and its content will be removed.
     pub deleted: bool,
 }
+
+impl MediaRow {
+    /// Returns true if this is the copy of another server's file.
+    #[must_use]
+    pub fn is_remote(&self) -> bool {
+        self.id.contains('/')
+    }
+}
+
+/// The name under which the totals of all other servers' files are stored.
+const REMOTE: &str = "/";
 
 const COLUMNS: &str = "id, user, created_at, expires_at, content_type, file_name, size_bytes, sha256, object, quarantined, deleted";
 
@@ -68,6 +79,11 @@ impl Reader<'_> {
     pub fn media_pending(&self, user: &str, now_ms: u64) -> Result<u64> {
         let sql = "SELECT count(*) FROM (SELECT 1 FROM media INDEXED BY media_reserved WHERE user = ?1 AND object IS NULL AND expires_at > ?2 LIMIT 1000)";
         Ok(self.one(sql, (user, now_ms), |row| row.get(0))?.unwrap_or(0))
+    }
+
+    /// Returns the room that the uploader of a file named.
+    pub fn media_room(&self, id: &str) -> Result<Option<String>> {
+        self.one("SELECT room FROM media_rooms WHERE id = ?1", [id], |row| row.get(0))
     }
 
     /// Returns the SHA-256 hash of the upload with this key in the media storage.
@@ -110,12 +126,37 @@ impl Reader<'_> {
         Ok(total.unwrap_or_else(|| MediaTotal { user: String::new(), files: 0, bytes: 0 }))
     }
 
+    /// Returns the size of all copies of other servers' files in bytes.
+    pub fn remote_media_bytes(&self) -> Result<u64> {
+        Ok(self.media_total(REMOTE)?.map_or(0, |total| total.bytes))
+    }
+
+    /// Returns at most `limit` servers with the number and size of their copied files, largest first.
+    pub fn remote_media_totals(&self, limit: usize) -> Result<Vec<MediaTotal>> {
+        self.all(
+            "SELECT user, files, bytes FROM media_totals INDEXED BY media_of_servers \
+             WHERE substr(user, 1, 1) != '@' AND user NOT IN ('', '/') ORDER BY bytes DESC, user DESC LIMIT ?1",
+            [limit],
+            total_row,
+        )
+    }
+
+    /// Returns the id of the oldest copy of a server's files that is not quarantined.
+    pub fn oldest_remote_media(&self, server: &str) -> Result<Option<String>> {
+        self.one(
+            "SELECT id FROM media INDEXED BY media_by_user WHERE user = ?1 AND quarantined = 0 \
+             ORDER BY created_at, id LIMIT 1",
+            [server],
+            |row| row.get(0),
+        )
+    }
+
     /// Returns at most `limit` users with the number and size of their files, largest first, after `(bytes, user)`.
     pub fn media_totals_after(&self, after: Option<(u64, &str)>, limit: usize) -> Result<Vec<MediaTotal>> {
         let (bytes, user) = after.unwrap_or((i64::MAX as u64, "\u{10FFFF}"));
         self.all(
             "SELECT user, files, bytes FROM media_totals INDEXED BY media_by_size \
-             WHERE (bytes, user) < (?1, ?2) AND user != '' ORDER BY bytes DESC, user DESC LIMIT ?3",
+             WHERE (bytes, user) < (?1, ?2) AND user NOT IN ('', '/') ORDER BY bytes DESC, user DESC LIMIT ?3",
             (bytes, user, limit),
             total_row,
         )
@@ -156,9 +197,9 @@ impl Reader<'_> {
     }
 }
 
-/// Adds to the totals of a user, and to those of all users, which are stored under the empty name.
+/// Adds to the totals of a user or server, and to those of all files, which are stored under the empty name.
 fn count(write: &Write<'_>, user: &str, files: i64, bytes: i64) -> Result<()> {
-    for user in [user, ""] {
+    for user in [user, ""].into_iter().chain((!user.starts_with('@')).then_some(REMOTE)) {
         write.run(
             "INSERT INTO media_totals VALUES (?1, max(?2, 0), max(?3, 0)) ON CONFLICT (user) DO UPDATE SET \
              files = max(files + ?2, 0), bytes = max(bytes + ?3, 0)",
@@ -202,11 +243,32 @@ pub(super) fn apply(write: &Write<'_>, fact: &MediaFact) -> Result<()> {
             (write.subject, user.as_str(), write.time, content_type, file_name, size_bytes, sha256, object),
         )
         }
+        MediaFact::RoomNamed { room } => {
+            write.run("INSERT OR REPLACE INTO media_rooms VALUES (?1, ?2)", (write.subject, room.as_str()))
+        }
+        MediaFact::Cached { server, content_type, file_name, size_bytes, sha256, object } => {
+            uncount(write)?;
+            count(write, server.as_str(), 1, i64::try_from(*size_bytes).unwrap_or(i64::MAX))?;
+            write.run(
+                "INSERT OR REPLACE INTO media VALUES (?1, ?2, ?3, NULL, ?4, ?5, ?6, ?7, ?8, 0, 0, 0)",
+                (
+                    write.subject,
+                    server.as_str(),
+                    write.time,
+                    content_type,
+                    file_name,
+                    size_bytes,
+                    sha256,
+                    object,
+                ),
+            )
+        }
         MediaFact::QuarantineChanged { quarantined } => {
             write.run("UPDATE media SET quarantined = ?2 WHERE id = ?1", (write.subject, quarantined))
         }
         MediaFact::Removed {} => {
             uncount(write)?;
+            write.run("DELETE FROM media_rooms WHERE id = ?1", [write.subject])?;
             write.run("DELETE FROM media WHERE id = ?1", [write.subject])
         }
     }?;
@@ -295,6 +357,12 @@ pub(super) fn remove_uses(write: &Write<'_>, position: Position) -> Result<()> {
 /// Removes the references of a deleted message, and counts the deletion for its attachments.
 pub(super) fn delete_uses(write: &Write<'_>, event_id: &str, position: Position) -> Result<()> {
     count_deleted_message(write, event_id, 1)?;
+    // The copy of another server's file is deleted with the last event that refers to it.
+    write.run(
+        "UPDATE media SET deleted = 1 WHERE id IN (SELECT media FROM media_uses WHERE pos = ?1) AND quarantined = 0 \
+         AND NOT EXISTS (SELECT 1 FROM media_uses u WHERE u.media = media.id AND u.pos != ?1)",
+        [position.0],
+    )?;
     remove_uses(write, position)
 }
 

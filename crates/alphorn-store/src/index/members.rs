@@ -4,53 +4,9 @@ use std::{borrow::Borrow, sync::Arc};
 
 use alphorn_model::{Position, Seq};
 
-use super::{Write, timeline::Head};
+pub use super::membership::Membership;
+use super::{Write, outgoing, room_servers, timeline::Head};
 use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
-
-/// The membership of a user in a room. Specification: Client-Server API, `m.room.member`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Membership {
-    /// Joined.
-    Join,
-    /// Invited.
-    Invite,
-    /// Requested to join.
-    Knock,
-    /// Left, or was removed.
-    Leave,
-    /// Banned.
-    Ban,
-}
-
-impl Membership {
-    const ALL: [Self; 5] = [Self::Join, Self::Invite, Self::Knock, Self::Leave, Self::Ban];
-
-    /// The name in events.
-    #[must_use]
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Join => "join",
-            Self::Invite => "invite",
-            Self::Knock => "knock",
-            Self::Leave => "leave",
-            Self::Ban => "ban",
-        }
-    }
-
-    /// Parses the name in events.
-    #[must_use]
-    pub fn parse(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|membership| membership.as_str() == name)
-    }
-
-    const fn number(self) -> i64 {
-        self as i64
-    }
-
-    fn from_number(number: i64) -> Self {
-        Self::ALL.into_iter().find(|membership| membership.number() == number).unwrap_or(Self::Leave)
-    }
-}
 
 /// A user's membership in a room.
 #[derive(Debug, Clone)]
@@ -304,32 +260,45 @@ impl Reader<'_> {
 
 /// Applies a membership event that is now the current one.
 pub(super) fn apply(write: &Write<'_>, nid: i64, user: &str, head: &Head<'_>) -> Result<()> {
+    super::remote_people::index_member(write, nid, user, head.raw_content())?;
     let word = head.content().membership;
     let membership = word.as_deref().and_then(Membership::parse).unwrap_or(Membership::Leave);
-    change(write, nid, user, membership, head.sender != user)
+    change(write, nid, user, membership, head.sender != user, write.pos)
 }
 
-/// Applies the membership event that state resolution selected.
-pub(super) fn resolve(write: &Write<'_>, nid: i64, user: &str, event: Option<Position>) -> Result<()> {
-    let membership = match event {
-        Some(_) => write.reader().membership_at(nid, user, write.pos)?.unwrap_or(Membership::Leave),
-        None => Membership::Leave,
-    };
-    change(write, nid, user, membership, true)
+/// Applies a membership event at `event` that state resolution or a join through another server selected.
+pub(super) fn replace(
+    write: &Write<'_>,
+    nid: i64,
+    user: &str,
+    membership: Option<Membership>,
+    event: Option<Position>,
+) -> Result<()> {
+    // A local user's sync must notice the change. Others keep distinct positions, by which lists of members are paged.
+    let is_local = write.reader().account(user)?.is_some();
+    let position = event.filter(|_| !is_local).unwrap_or(write.pos);
+    change(write, nid, user, membership.unwrap_or(Membership::Leave), true, position)
 }
 
 /// Changes a user's membership. `by_others` is true if somebody else changed it.
-fn change(write: &Write<'_>, nid: i64, user: &str, membership: Membership, by_others: bool) -> Result<()> {
+fn change(
+    write: &Write<'_>,
+    nid: i64,
+    user: &str,
+    membership: Membership,
+    by_others: bool,
+    position: Position,
+) -> Result<()> {
     let before = write.reader().member(nid, user)?.map(|member| member.membership);
     let gone = matches!(membership, Membership::Leave | Membership::Ban);
     let put_out = gone && by_others && before == Some(Membership::Join);
     write.run(
-        "INSERT INTO members (room, user, membership, pos, since, put_out) VALUES (?1, ?2, ?3, ?4, ?4, ?5) \
+        "INSERT INTO members (room, user, membership, pos, since, put_out) VALUES (?1, ?2, ?3, ?6, ?4, ?5) \
          ON CONFLICT (room, user) DO UPDATE SET forgotten = 0, pos = excluded.pos, \
          put_out = excluded.put_out OR (put_out AND excluded.membership IN (3, 4)), \
          since = CASE membership WHEN excluded.membership THEN since ELSE excluded.since END, \
          membership = excluded.membership",
-        (nid, user, membership.number(), write.pos.0, put_out),
+        (nid, user, membership.number(), write.pos.0, put_out, position.0),
     )?;
     let step = |kind: Membership| i64::from(membership == kind) - i64::from(before == Some(kind));
     let (joined, invited) = (step(Membership::Join), step(Membership::Invite));
@@ -338,6 +307,11 @@ fn change(write: &Write<'_>, nid: i64, user: &str, membership: Membership, by_ot
             "UPDATE rooms SET joined = joined + ?2, invited = invited + ?3 WHERE nid = ?1",
             (nid, joined, invited),
         )?;
+        room_servers::count(write, nid, user, Membership::Join, joined)?;
+        room_servers::count(write, nid, user, Membership::Invite, invited)?;
+    }
+    if joined > 0 {
+        outgoing::add_join(write, nid, user)?;
     }
     Ok(())
 }

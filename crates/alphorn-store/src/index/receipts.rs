@@ -2,7 +2,7 @@
 
 use alphorn_model::{EventId, Position, RoomId, Seq};
 
-use super::{Write, alerts};
+use super::{Write, alerts, outgoing};
 use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// A read receipt.
@@ -93,11 +93,14 @@ pub(super) fn set(
     if write.reader().room(room.as_str())?.is_none_or(|row| row.nid != nid) {
         return Ok(());
     }
-    write.run(
+    let moved = write.run(
         "INSERT INTO receipts VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8) ON CONFLICT (room, user, kind, thread) \
          DO UPDATE SET event_id = excluded.event_id, pos = excluded.pos, ts = excluded.ts, seq = excluded.seq \
          WHERE excluded.pos >= pos",
         (nid, write.subject, kind, thread.unwrap_or(""), event.as_str(), pos.0, ts, write.seq),
     )?;
+    if moved > 0 && kind == "m.read" {
+        outgoing::add_receipt(write, nid, thread.unwrap_or(""))?;
+    }
     alerts::note_reply(write, nid, write.subject, Some(pos))
 }

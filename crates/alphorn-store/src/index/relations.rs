@@ -208,7 +208,8 @@ pub(super) fn apply(write: &Write<'_>, nid: i64, event_id: &str, head: &Head<'_>
         (&parent, &rel_type, write.pos.0, nid, &*head.kind, &*head.sender, key),
     )?;
     if rel_type == "m.thread" {
-        write.run("INSERT OR REPLACE INTO threads VALUES (?1, ?2, ?3)", (nid, &parent, write.pos.0))?;
+        let sql = "INSERT INTO threads VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET latest = max(latest, excluded.latest)";
+        write.run(sql, (nid, &parent, write.pos.0))?;
     }
     Ok(false)
 }
@@ -253,6 +254,7 @@ fn withdraw(write: &Write<'_>, nid: i64, event_id: &str, pos: Position, redactio
     mark(write, nid, event_id, pos, WITHDRAWN)?;
     media::delete_uses(write, event_id, pos)?;
     sticky_events::forget(write, nid, pos)?;
+    super::self_destructs::forget(write, pos)?;
     search::forget(write, pos)
 }
 

@@ -12,7 +12,10 @@ use sha2::{Digest as _, Sha256};
 mod lifetimes;
 
 pub use self::lifetimes::Lifetimes;
-use super::{Write, media, relations, search, sticky_events};
+use super::{
+    Write, media, relations, search, sticky_events,
+    timeline::{WITHDRAWN, mark},
+};
 use crate::{Reader, Result, StoreError, markers::Kind, query_cache::QueryKey};
 
 /// The types of the state event with a room's retention. The stable name has priority.
@@ -221,6 +224,7 @@ pub(super) fn expire(write: &Write<'_>, nid: i64, up_to: Position, state: bool) 
         records.entry(pos.seq()).or_default().push(pos.index());
         search::forget(write, pos)?;
         sticky_events::forget(write, nid, pos)?;
+        super::self_destructs::forget(write, pos)?;
         media::remove_uses(write, pos)?;
         if redacted {
             media::expire_deleted(write, &event_id)?;
@@ -240,6 +244,7 @@ pub(super) fn expire(write: &Write<'_>, nid: i64, up_to: Position, state: bool) 
     for (seq, facts) in records {
         remove_contents(write.connection, seq, &facts)?;
     }
+    expire_unlisted(write, nid, up_to, state)?;
     if state {
         write.run("DELETE FROM room_words WHERE room = ?1", [nid])?;
         write.run("UPDATE rooms SET lifetime = NULL WHERE nid = ?1", [nid])?;
@@ -252,6 +257,31 @@ pub(super) fn expire(write: &Write<'_>, nid: i64, up_to: Position, state: bool) 
     Ok(())
 }
 
+/// Removes the contents of events that arrived with the expired ones, but are backfilled or not in the timeline.
+fn expire_unlisted(write: &Write<'_>, nid: i64, up_to: Position, state: bool) -> Result<()> {
+    let reader = write.reader();
+    let rows = reader.all(
+        "SELECT pos, past, state FROM unlisted_events WHERE room = ?1 AND pos <= ?2 AND (state = 0 OR ?3) \
+         AND pos > (SELECT expired FROM rooms WHERE nid = ?1) ORDER BY pos",
+        (nid, up_to.0, state),
+        |row| {
+            Ok((Position(row.get(0)?), row.get::<_, Option<i64>>(1)?.map(Position), row.get::<_, bool>(2)?))
+        },
+    )?;
+    let mut records: BTreeMap<Seq, Vec<usize>> = BTreeMap::new();
+    for (pos, past, is_state) in rows {
+        records.entry(pos.seq()).or_default().push(pos.index());
+        let (Some(past), Some(event_id)) = (past, reader.event_id_at(pos)?) else { continue };
+        search::forget(write, past)?;
+        media::remove_uses(write, past)?;
+        if !is_state {
+            relations::forget(write, nid, &event_id, past)?;
+            mark(write, nid, &event_id, past, WITHDRAWN)?;
+        }
+    }
+    records.into_iter().try_for_each(|(seq, facts)| remove_contents(write.connection, seq, &facts))
+}
+
 /// Starts purging a room, from its first event.
 pub(super) fn begin_purge(write: &Write<'_>, nid: i64) -> Result<()> {
     write.run("UPDATE rooms SET purge = 1, expired = 0 WHERE nid = ?1", [nid])?;
@@ -260,6 +290,7 @@ pub(super) fn begin_purge(write: &Write<'_>, nid: i64) -> Result<()> {
 
 /// Ends purging a room, and removes its receipts.
 pub(super) fn end_purge(write: &Write<'_>, nid: i64) -> Result<()> {
+    expire_unlisted(write, nid, write.pos, true)?;
     write.run("UPDATE rooms SET purge = 2, lifetime = NULL, oldest = NULL WHERE nid = ?1", [nid])?;
     write.run("DELETE FROM receipts WHERE room = ?1", [nid])?;
     Ok(())

@@ -1,14 +1,8 @@
 //! Rooms. This module applies all facts of rooms, and passes some of them on.
 
-use alphorn_model::{
-    Position,
-    fact::{EventFact, Placement, RoomFact},
-};
+use alphorn_model::{Position, fact::RoomFact};
 
-use super::{
-    Write, alerts, media, members, redactions, relations, retention, search, state, sticky_events, timeline,
-    transactions, user_directory, words,
-};
+use super::{Write, entered_rooms, events, holes, retention, state};
 use crate::{Reader, Result, StoreError, markers::Kind, query_cache::QueryKey};
 
 /// A room's row.
@@ -205,7 +199,8 @@ impl Reader<'_> {
 pub(super) fn nid_for_write(write: &Write<'_>, fact: &RoomFact) -> Result<i64> {
     if let RoomFact::Opened { version } = fact {
         write.run(
-            "INSERT INTO rooms (room_id, version, head, created_at) VALUES (?1, ?2, ?3, ?4) ON CONFLICT DO NOTHING",
+            "INSERT INTO rooms (room_id, version, head, created_at) VALUES (?1, ?2, ?3, ?4) \
+             ON CONFLICT DO UPDATE SET version = excluded.version",
             (write.subject, version, write.pos.0, write.time),
         )?;
     }
@@ -213,19 +208,6 @@ pub(super) fn nid_for_write(write: &Write<'_>, fact: &RoomFact) -> Result<i64> {
         write.reader().one("SELECT nid FROM rooms WHERE room_id = ?1", [write.subject], |row| row.get(0))?;
     nid.ok_or_else(|| StoreError::Inconsistent(format!("fact of unknown room {}", write.subject)))
 }
-
-/// Types of events that move a room up in room lists.
-const BUMP_EVENT_TYPES: [&str; 9] = [
-    "m.room.create",
-    "m.room.message",
-    "m.room.encrypted",
-    "m.sticker",
-    "m.call.invite",
-    "m.poll.start",
-    "org.matrix.msc3381.poll.start",
-    "m.beacon_info",
-    "org.matrix.msc3672.beacon_info",
-];
 
 /// Applies a fact of a room. Returns true if it moves the room up in room lists.
 pub(super) fn apply(write: &Write<'_>, nid: i64, fact: &RoomFact) -> Result<bool> {
@@ -252,102 +234,22 @@ pub(super) fn apply(write: &Write<'_>, nid: i64, fact: &RoomFact) -> Result<bool
             retention::end_purge(write, nid)?;
             Ok(false)
         }
-        RoomFact::Event(event) => apply_event(write, nid, event),
-    }
-}
-
-fn apply_event(write: &Write<'_>, nid: i64, fact: &EventFact) -> Result<bool> {
-    let head = timeline::Head::parse(fact).map_err(|why| StoreError::Record { seq: write.seq, why })?;
-    let known = write.run(
-        "INSERT INTO events (event_id, room, pos, placement) VALUES (?1, ?2, ?3, ?4) ON CONFLICT DO NOTHING",
-        (fact.event_id.as_str(), nid, write.pos.0, placement_number(fact.placement)),
-    )? == 0;
-    if known {
-        return Ok(false);
-    }
-    if let Some(transaction) = &fact.transaction {
-        let what = head.redacted_event().unwrap_or_else(|| head.kind.to_string());
-        transactions::store(write, nid, transaction, &what)?;
-    }
-    if fact.placement != Placement::Timeline {
-        return Ok(false);
-    }
-    move_extremities(write, nid, fact, &head)?;
-    timeline::append(write, nid, fact, &head)?;
-    sticky_events::apply(write, nid, fact, &head)?;
-    redactions::apply(write, nid, &head)?;
-    if let Some(state_key) = &head.state_key {
-        state::set(write, nid, &head.kind, state_key, Some(write.pos))?;
-        if head.kind == "m.room.member" {
-            members::apply(write, nid, state_key, &head)?;
+        RoomFact::Event(event) => {
+            events::apply(&Write { time: event.original_time.unwrap_or(write.time), ..*write }, nid, event)
         }
-    } else {
-        retention::message_added(write, nid)?;
-        alerts::note_reply(write, nid, &head.sender, None)?;
-    }
-    for (kind, state_key, event) in &fact.resolved {
-        state::resolve(write, nid, kind, state_key, event.as_deref())?;
-    }
-    let controls_access = |kind: &str| kind == "m.room.join_rules" || kind == "m.room.history_visibility";
-    if (head.state_key.is_some() && controls_access(&head.kind))
-        || fact.resolved.iter().any(|(kind, ..)| controls_access(kind))
-    {
-        user_directory::refresh_open(write, nid)?;
-    }
-    let sets_name = |kind: &str| kind == "m.room.name" || kind == "m.room.canonical_alias";
-    if (head.state_key.is_some() && sets_name(&head.kind))
-        || fact.resolved.iter().any(|(kind, ..)| sets_name(kind))
-    {
-        refresh_words(write, nid)?;
-    }
-    let sets_lifetime = retention::is_retention_event;
-    if (head.state_key.is_some() && sets_lifetime(&head.kind))
-        || fact.resolved.iter().any(|(kind, ..)| sets_lifetime(kind))
-    {
-        retention::refresh(write, nid)?;
-    }
-    if relations::apply(write, nid, fact.event_id.as_str(), &head)? {
-        return Ok(false);
-    }
-    search::apply(write, nid, &head)?;
-    media::add_uses(write, &head)?;
-    Ok(BUMP_EVENT_TYPES.contains(&&*head.kind))
-}
-
-/// Updates the words by which a room can be found, after its name or main alias changed.
-fn refresh_words(write: &Write<'_>, nid: i64) -> Result<()> {
-    write.run("DELETE FROM room_words WHERE room = ?1", [nid])?;
-    for (kind, field) in [("m.room.name", "name"), ("m.room.canonical_alias", "alias")] {
-        let Some(event) = write.reader().state_event(nid, kind, "")? else { continue };
-        let event: serde_json::Value = serde_json::from_str(event.pdu.get()).unwrap_or_default();
-        let text = event.pointer(&format!("/content/{field}")).and_then(|value| value.as_str());
-        let text = text.unwrap_or_default();
-        // Only the local part of an alias is used.
-        let text = if field == "alias" { text.split(':').next().unwrap_or_default() } else { text };
-        for word in words::name_words(text) {
-            write.run("INSERT OR IGNORE INTO room_words VALUES (?1, ?2)", (word, nid))?;
+        RoomFact::StateResolved { changes } => state::resolve(write, nid, changes).map(|()| false),
+        RoomFact::StateStaged { join, events } => {
+            entered_rooms::stage(write, nid, join, events).map(|()| false)
+        }
+        RoomFact::Entered { join, depth, missing } => {
+            entered_rooms::enter(write, nid, join, *depth, missing).map(|()| true)
+        }
+        RoomFact::HoleOpened { missing, continues } => {
+            holes::open(write, nid, missing, *continues).map(|()| false)
+        }
+        RoomFact::HoleNarrowed { hole, missing } => holes::narrow(write, nid, *hole, missing).map(|()| false),
+        RoomFact::HistoryExtended { missing, visibility } => {
+            entered_rooms::extend_history(write, nid, missing, visibility.as_deref()).map(|()| false)
         }
     }
-    Ok(())
-}
-
-const fn placement_number(placement: Placement) -> i64 {
-    match placement {
-        Placement::Timeline => 0,
-        Placement::Outlier => 1,
-        Placement::Rejected => 2,
-        Placement::SoftFailed => 3,
-    }
-}
-
-/// Replaces the previous events by the new one as forward extremity.
-fn move_extremities(write: &Write<'_>, nid: i64, fact: &EventFact, head: &timeline::Head<'_>) -> Result<()> {
-    for previous in head.previous() {
-        write.run("DELETE FROM extremities WHERE room = ?1 AND event_id = ?2", (nid, previous))?;
-    }
-    write.run(
-        "INSERT OR REPLACE INTO extremities VALUES (?1, ?2, ?3)",
-        (nid, fact.event_id.as_str(), head.depth),
-    )?;
-    Ok(())
 }

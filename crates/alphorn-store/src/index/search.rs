@@ -261,6 +261,7 @@ pub(super) fn apply(write: &Write<'_>, nid: i64, head: &Head<'_>) -> Result<()> 
     }
     if let Some(body) = &body
         && body.len() <= PENDING_BYTES_MAX
+        && write.pos > Position::START
         && write.pos.index() < PENDING_PER_RECORD_MAX
     {
         write.run("INSERT INTO search_pending VALUES (?1, ?2, ?3)", (write.pos.0, nid, body))?;

@@ -1,8 +1,8 @@
 //! Room state, current and at any earlier position. Each change is one row, so earlier states need no copies.
 
-use alphorn_model::Position;
+use alphorn_model::{Position, fact::StateChange};
 
-use super::Write;
+use super::{Write, members, retention, user_directory, words};
 use crate::{Reader, Result, StoredEvent, markers::Kind, query_cache::QueryKey};
 
 impl Reader<'_> {
@@ -61,7 +61,7 @@ impl Reader<'_> {
         }
         self.one(
             "SELECT event FROM state_history WHERE room = ?1 AND kind = ?2 AND state_key = ?3 AND pos <= ?4 \
-             ORDER BY pos DESC LIMIT 1",
+             AND (pos > 0 OR ?4 < 0) ORDER BY pos DESC LIMIT 1",
             (room, kind, key, at.0),
             |row| row.get::<_, i64>(0),
         )
@@ -91,6 +91,7 @@ impl Reader<'_> {
     ) -> Result<Vec<(String, String, Position)>> {
         let mut entries = self.all(
             "SELECT kind, state_key, event, max(pos) FROM state_history WHERE room = ?1 AND pos <= ?2 \
+             AND +pos > 0 \
              AND (?3 OR kind <> 'm.room.member') GROUP BY kind, state_key",
             (room, at.0, members),
             map_entry,
@@ -103,7 +104,7 @@ impl Reader<'_> {
     pub fn state_of_at(&self, room: i64, kind: &str, at: Position) -> Result<Vec<(String, Position)>> {
         let mut entries = self.all(
             "SELECT state_key, event, max(pos) FROM state_history WHERE room = ?1 AND kind = ?2 AND pos <= ?3 \
-             GROUP BY state_key",
+             AND +pos > 0 GROUP BY state_key",
             (room, kind, at.0),
             |row| Ok((row.get(0)?, Position(row.get(1)?))),
         )?;
@@ -167,11 +168,8 @@ pub(super) fn set(
     key: &str,
     event: Option<Position>,
 ) -> Result<()> {
+    add_history(write, room, kind, key, event)?;
     let number = event.map_or(0, |position| position.0);
-    write.run(
-        "INSERT OR REPLACE INTO state_history VALUES (?1, ?2, ?3, ?4, ?5)",
-        (room, kind, key, write.pos.0, number),
-    )?;
     if event.is_some() {
         write
             .run("INSERT OR REPLACE INTO current_state VALUES (?1, ?2, ?3, ?4)", (room, kind, key, number))?;
@@ -184,25 +182,75 @@ pub(super) fn set(
     Ok(())
 }
 
-/// Sets an entry to the event that state resolution selected.
-pub(super) fn resolve(
+/// Records which event an entry has from this position on.
+pub(super) fn add_history(
     write: &Write<'_>,
     room: i64,
     kind: &str,
     key: &str,
-    event: Option<&alphorn_model::EventId>,
+    event: Option<Position>,
 ) -> Result<()> {
-    let position = match event {
-        Some(id) => {
-            write.reader().one("SELECT pos FROM events WHERE event_id = ?1", [id.as_str()], |row| {
-                row.get(0).map(Position)
-            })?
+    let row = (room, kind, key, write.pos.0, event.map_or(0, |position| position.0));
+    write.run("INSERT OR REPLACE INTO state_history VALUES (?1, ?2, ?3, ?4, ?5)", row)?;
+    Ok(())
+}
+
+/// Sets entries to the events that state resolution selected.
+pub(super) fn resolve(write: &Write<'_>, room: i64, changes: &[StateChange]) -> Result<()> {
+    let reader = write.reader();
+    let mut entries = Vec::new();
+    for (kind, key, event) in changes {
+        entries.push((
+            event.as_ref().map(|id| reader.fact_position(id.as_str())).transpose()?.flatten(),
+            kind,
+            key,
+        ));
+    }
+    // In this order, each record is decoded once.
+    entries.sort_unstable();
+    super::remote_people::index_members(
+        write,
+        room,
+        entries.iter().map(|(event, kind, key)| (*kind, *key, *event)),
+    )?;
+    for (event, kind, key) in entries {
+        if event == reader.state_position(room, kind, key)? {
+            continue;
         }
-        None => None,
-    };
-    set(write, room, kind, key, position)?;
-    if kind == "m.room.member" {
-        super::members::resolve(write, room, key, position)?;
+        set(write, room, kind, key, event)?;
+        if kind == "m.room.member" {
+            let membership = reader.membership_at(room, key, write.pos)?;
+            members::replace(write, room, key, membership, event)?;
+        } else {
+            refresh(write, room, kind)?;
+        }
+    }
+    Ok(())
+}
+
+/// Updates what is derived from the current state events of a type, except for memberships.
+pub(super) fn refresh(write: &Write<'_>, room: i64, kind: &str) -> Result<()> {
+    match kind {
+        "m.room.join_rules" | "m.room.history_visibility" => user_directory::refresh_open(write, room),
+        "m.room.name" | "m.room.canonical_alias" => refresh_words(write, room),
+        _ if retention::is_retention_event(kind) => retention::refresh(write, room),
+        _ => Ok(()),
+    }
+}
+
+/// Updates the words by which a room can be found, after its name or main alias changed.
+fn refresh_words(write: &Write<'_>, nid: i64) -> Result<()> {
+    write.run("DELETE FROM room_words WHERE room = ?1", [nid])?;
+    for (kind, field) in [("m.room.name", "name"), ("m.room.canonical_alias", "alias")] {
+        let Some(event) = write.reader().state_event(nid, kind, "")? else { continue };
+        let event: serde_json::Value = serde_json::from_str(event.pdu.get()).unwrap_or_default();
+        let text = event.pointer(&format!("/content/{field}")).and_then(|value| value.as_str());
+        let text = text.unwrap_or_default();
+        // Only the local part of an alias is used.
+        let text = if field == "alias" { text.split(':').next().unwrap_or_default() } else { text };
+        for word in words::name_words(text) {
+            write.run("INSERT OR IGNORE INTO room_words VALUES (?1, ?2)", (word, nid))?;
+        }
     }
     Ok(())
 }

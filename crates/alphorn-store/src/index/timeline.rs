@@ -4,7 +4,7 @@ use std::borrow::Cow;
 
 use alphorn_model::{
     Fact, OwnedEventId, Position, RawJson, Seq, TimestampMs,
-    fact::{EventFact, RoomFact, Transaction},
+    fact::{EventFact, Placement, RoomFact, Transaction},
 };
 use serde::Deserialize;
 use serde_json::value::RawValue;
@@ -27,6 +27,8 @@ pub(crate) struct Head<'a> {
     content: &'a RawValue,
     #[serde(default, borrow)]
     prev_events: Vec<&'a RawValue>,
+    #[serde(default, borrow)]
+    auth_events: Option<&'a RawValue>,
     #[serde(default)]
     pub(crate) depth: u64,
     #[serde(default, deserialize_with = "lenient")]
@@ -80,19 +82,32 @@ impl<'a> Head<'a> {
         self.redacts.as_deref().map(str::to_owned).or_else(|| self.content().redacts)
     }
 
-    /// Returns the ids of the previous events. In room versions 1 and 2 they are pairs of id and hash.
-    pub(crate) fn previous(&self) -> Vec<String> {
-        self.prev_events
-            .iter()
-            .filter_map(|raw| {
-                serde_json::from_str::<String>(raw.get())
-                    .or_else(|_| {
-                        serde_json::from_str::<(String, serde_json::Value)>(raw.get()).map(|pair| pair.0)
-                    })
-                    .ok()
-            })
-            .collect()
+    /// Returns true if a redaction names two different events. Clients might redact the one that was not checked.
+    pub(crate) fn has_two_targets(&self) -> bool {
+        matches!((&self.redacts, self.content().redacts), (Some(outer), Some(inner)) if *outer != inner)
     }
+
+    /// Returns the ids of the previous events.
+    pub(crate) fn previous(&self) -> Vec<String> {
+        event_ids(&self.prev_events)
+    }
+
+    /// Returns the ids of the auth events.
+    pub(crate) fn auth_events(&self) -> Vec<String> {
+        let references = self.auth_events.and_then(|raw| serde_json::from_str::<Vec<_>>(raw.get()).ok());
+        event_ids(&references.unwrap_or_default())
+    }
+}
+
+/// Returns the ids of references to events. In room versions 1 and 2 these are pairs of id and hash.
+fn event_ids(references: &[&RawValue]) -> Vec<String> {
+    let id = |raw: &&RawValue| {
+        serde_json::from_str(raw.get()).ok().or_else(|| {
+            let pair: Vec<&RawValue> = serde_json::from_str(raw.get()).ok()?;
+            serde_json::from_str(pair.first()?.get()).ok()
+        })
+    };
+    references.iter().filter_map(id).collect()
 }
 
 /// A stored event.
@@ -110,18 +125,24 @@ pub struct StoredEvent {
     pub transaction: Option<Transaction>,
     /// The position of the redaction, if it was redacted.
     pub redacted_by: Option<Position>,
+    /// When it arrived from another server as a new event.
+    pub received_at: Option<TimestampMs>,
+    /// Whether the state before it can differ from the current state at its position.
+    pub is_on_fork: bool,
 }
 
 /// Value of `redacted` in the tables `events` and `timeline`: the event was redacted.
 pub(super) const REDACTED: i64 = 1;
 /// Value of `redacted`: the event edits a redacted message, and is no longer sent to clients.
 pub(super) const WITHDRAWN: i64 = 2;
+/// Value of `redacted`: the event is a redaction without effect, which clients must not receive.
+pub(super) const WITHHELD: i64 = 3;
 
 /// The number of a room's latest events that are read at once for all clients that follow the room.
 const TAIL_ROWS: usize = 16;
 
 #[derive(Clone)]
-struct Row {
+pub(super) struct Row {
     event_id: String,
     room: i64,
     pos: Position,
@@ -181,10 +202,10 @@ impl Reader<'_> {
     }
 
     /// Returns an event that can be redacted. This includes edits of redacted messages, because clients may still have
-    /// them.
+    /// them, and state that is not in the timeline.
     pub fn redactable_event(&self, event_id: &str) -> Result<Option<StoredEvent>> {
         self.event_of_timeline(
-            "SELECT event_id, room, pos, redacted FROM events WHERE event_id = ?1 AND placement = 0",
+            "SELECT event_id, room, pos, redacted FROM events WHERE event_id = ?1 AND placement IN (0, 1, 3)",
             event_id,
         )
     }
@@ -200,7 +221,7 @@ impl Reader<'_> {
     /// fields that they need.
     pub fn event_of_graph(&self, event_id: &str) -> Result<Option<StoredEvent>> {
         let row = self.one(
-            "SELECT event_id, room, pos, redacted FROM events WHERE event_id = ?1 AND placement IN (0, 4)",
+            "SELECT event_id, room, pos, redacted FROM events WHERE event_id = ?1 AND placement IN (0, 1, 3, 4)",
             [event_id],
             map_row,
         )?;
@@ -213,19 +234,36 @@ impl Reader<'_> {
         self.event_of_graph(fact.event_id.as_str())
     }
 
+    /// Returns true if an event has expired, even if its content has not been removed yet.
+    pub fn has_expired(&self, event: &StoredEvent) -> Result<bool> {
+        let Some((_, time)) = self.event_fact(event.position)? else { return Ok(true) };
+        self.is_expired(event.room, event.position, time)
+    }
+
     /// Returns true if a message has expired. State events do not expire.
     fn is_expired(&self, room: i64, pos: Position, time: TimestampMs) -> Result<bool> {
         if i64::try_from(time).unwrap_or(i64::MAX) > self.cutoff(room)? {
             return Ok(false);
         }
         let sql = "SELECT state FROM timeline WHERE room = ?1 AND pos = ?2";
-        Ok(!self.one(sql, (room, pos.0), |row| row.get::<_, bool>(0))?.unwrap_or(false))
+        let unlisted = "SELECT state FROM unlisted_events WHERE room = ?1 AND pos = ?2";
+        let is_state = |sql| self.one(sql, (room, pos.0), |row| row.get::<_, bool>(0));
+        Ok(!(is_state(sql)? == Some(true) || is_state(unlisted)? == Some(true)))
     }
 
-    /// Returns the event at a position.
+    /// Returns the event at a position of a timeline or a state. The state can contain events that are not in the
+    /// timeline.
     pub fn event_at(&self, position: Position) -> Result<Option<StoredEvent>> {
-        let Some((fact, _)) = self.event_fact(position)? else { return Ok(None) };
-        self.event(fact.event_id.as_str())
+        let Some((fact, time)) = self.event_fact(position)? else { return Ok(None) };
+        let sql = "SELECT event_id, room, ?2, redacted FROM events WHERE event_id = ?1 AND placement IN (0, 1, 3, 5) \
+                   AND redacted < 2";
+        let Some(row) = self.one(sql, (fact.event_id.as_str(), position.0), map_row)? else {
+            return Ok(None);
+        };
+        if self.is_expired(row.room, position, time)? {
+            return Ok(None);
+        }
+        self.stored_event(&row, fact, time).map(Some)
     }
 
     /// Returns at most `limit` events of a room in `(after, up_to]`, oldest first.
@@ -318,34 +356,49 @@ impl Reader<'_> {
     }
 
     /// Returns the id of the event at a position, even if it is not in the timeline.
-    pub(super) fn event_id_at(&self, position: Position) -> Result<Option<String>> {
+    pub fn event_id_at(&self, position: Position) -> Result<Option<String>> {
         Ok(self.event_fact(position)?.map(|(fact, _)| fact.event_id.to_string()))
     }
 
-    fn event_fact(&self, position: Position) -> Result<Option<(EventFact, TimestampMs)>> {
-        let Some(record) = self.record(position.seq())? else { return Ok(None) };
+    pub(super) fn event_fact(&self, position: Position) -> Result<Option<(EventFact, TimestampMs)>> {
+        let record = if position < Position::START { None } else { self.record(position.seq())? };
+        let is_hole = |fact: &Fact| matches!(fact, Fact::Room(RoomFact::HoleOpened { .. }));
+        if position < Position::START
+            || record.as_ref().and_then(|record| record.facts.first()).is_some_and(is_hole)
+        {
+            return self.log_position(position)?.map_or(Ok(None), |position| self.event_fact(position));
+        }
+        let Some(record) = record else { return Ok(None) };
         Ok(match record.facts.get(position.index()) {
-            Some(Fact::Room(RoomFact::Event(fact))) => Some((fact.clone(), record.time)),
+            Some(Fact::Room(RoomFact::Event(fact))) => {
+                Some((fact.clone(), fact.original_time.unwrap_or(record.time)))
+            }
             _ => None,
         })
     }
 
     /// Returns the event of a row, and when this server received it.
-    fn body(&self, row: Row) -> Result<(StoredEvent, TimestampMs)> {
+    pub(super) fn body(&self, row: Row) -> Result<(StoredEvent, TimestampMs)> {
         let found = self.event_fact(row.pos)?.filter(|(fact, _)| fact.event_id == row.event_id);
         let (fact, time) = found.ok_or_else(|| {
             StoreError::Inconsistent(format!("event {} is not at {:?}", row.event_id, row.pos))
         })?;
-        let redacted_by = if row.redacted { self.redaction_of(&row.event_id)? } else { None };
-        let event = StoredEvent {
+        Ok((self.stored_event(&row, fact, time)?, time))
+    }
+
+    fn stored_event(&self, row: &Row, fact: EventFact, time: TimestampMs) -> Result<StoredEvent> {
+        let is_early = fact.placement == Placement::Early;
+        Ok(StoredEvent {
             position: row.pos,
             room: row.room,
+            redacted_by: if row.redacted { self.redaction_of(&row.event_id)? } else { None },
+            received_at: (is_early || (fact.graph.is_some() && fact.placement == Placement::Timeline))
+                .then_some(time),
+            is_on_fork: is_early || fact.graph.as_ref().is_some_and(|graph| graph.before.is_some()),
             event_id: fact.event_id,
             pdu: fact.pdu,
             transaction: fact.transaction,
-            redacted_by,
-        };
-        Ok((event, time))
+        })
     }
 
     /// Returns the last position of a room at or before the end of record `seq`.
@@ -358,7 +411,7 @@ impl Reader<'_> {
     }
 }
 
-fn map_row(row: &rusqlite::Row<'_>) -> rusqlite::Result<Row> {
+pub(super) fn map_row(row: &rusqlite::Row<'_>) -> rusqlite::Result<Row> {
     Ok(Row { event_id: row.get(0)?, room: row.get(1)?, pos: Position(row.get(2)?), redacted: row.get(3)? })
 }
 
@@ -368,6 +421,10 @@ pub(super) fn append(write: &Write<'_>, nid: i64, fact: &EventFact, head: &Head<
         "INSERT INTO timeline (room, pos, event_id, state, time) VALUES (?1, ?2, ?3, ?4, ?5)",
         (nid, write.pos.0, fact.event_id.as_str(), head.state_key.is_some(), write.time),
     )?;
+    // It may have been redacted while it was an outlier.
+    if fact.graph.is_some() && write.reader().redaction_of(fact.event_id.as_str())?.is_some() {
+        mark(write, nid, fact.event_id.as_str(), write.pos, REDACTED)?;
+    }
     Ok(())
 }
 

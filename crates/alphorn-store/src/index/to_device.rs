@@ -1,10 +1,12 @@
 //! To-device messages that wait for delivery. Specification: Client-Server API, "Send-to-Device messaging".
 
+use std::collections::BTreeMap;
+
 use alphorn_model::{Position, RawJson, Seq, fact::ToDeviceMessage};
 
 use rusqlite::Params;
 
-use super::{Write, raw};
+use super::{Write, raw, room_servers::server_of};
 use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// Most messages that wait for one device, and their size. The limits are approximate. If they are exceeded, the oldest
@@ -15,6 +17,8 @@ const INBOX_BYTES_MAX: u64 = 32 << 20;
 /// The same limits for one sender.
 const SENDER_MAX: u64 = 10_000;
 const SENDER_BYTES_MAX: u64 = 8 << 20;
+/// If no user of a server has this fraction of its messages, the server as a whole loses some.
+const SENDER_FRACTION: u64 = 16;
 /// Most bytes of messages in one read. The messages of one record are never split.
 const READ_BYTES_MAX: u64 = 1 << 20;
 /// Most transactions that are stored for one device. Clients retry only their latest ones.
@@ -104,6 +108,16 @@ impl Reader<'_> {
                 self.one(sql, (user, device), |row| row.get(0).map(Position))
             })?;
         Ok(oldest.is_some_and(|oldest| oldest.seq() <= up_to))
+    }
+
+    /// Returns the servers whose users have messages waiting for a device, with the number and size of these.
+    pub fn inbox_by_server(&self, user: &str, device: &str) -> Result<Vec<(String, u64, u64)>> {
+        self.all(
+            "SELECT substr(sender, instr(sender, ':') + 1), sum(messages), sum(bytes) FROM to_device_totals \
+             WHERE user = ?1 AND device = ?2 GROUP BY 1",
+            (user, device),
+            |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)),
+        )
     }
 
     /// Returns true if the messages of a client's transaction were already sent.
@@ -196,27 +210,62 @@ fn enforce_limits(write: &Write<'_>, inbox: Inbox<'_>) -> Result<()> {
         let bytes = totals.iter().map(|(_, _, bytes)| *bytes);
         let too_many = messages.clone().sum::<u64>() > INBOX_MAX || messages.max() > Some(SENDER_MAX);
         let too_large = bytes.clone().sum::<u64>() > INBOX_BYTES_MAX || bytes.max() > Some(SENDER_BYTES_MAX);
-        let most = match (too_large, too_many) {
-            (true, _) => totals.iter().max_by_key(|(_, _, bytes)| *bytes),
-            (false, true) => totals.iter().max_by_key(|(_, messages, _)| *messages),
-            (false, false) => None,
+        if !too_large && !too_many {
+            return Ok(());
+        }
+        let Some((sender, messages)) = largest_sender(&totals, server_of(inbox.0), too_large) else {
+            return Ok(());
         };
-        let Some((sender, messages, _)) = most else { return Ok(()) };
-        drop_oldest(write, inbox, sender, *messages)?;
+        drop_oldest(write, inbox, sender, messages)?;
     }
     Ok(())
 }
 
-/// Deletes the older half of a sender's messages in an inbox.
+/// Returns the user or server that loses messages, and their number. Another server can invent senders, so its users
+/// count as one.
+fn largest_sender<'a>(
+    totals: &'a [(String, u64, u64)],
+    own_server: &str,
+    by_bytes: bool,
+) -> Option<(&'a str, u64)> {
+    let size = |total: &&(String, u64, u64)| if by_bytes { total.2 } else { total.1 };
+    let largest = totals.iter().max_by_key(size)?;
+    if size(&largest) > if by_bytes { SENDER_BYTES_MAX } else { SENDER_MAX } {
+        return Some((&largest.0, largest.1));
+    }
+    let mut groups = BTreeMap::<&str, Vec<_>>::new();
+    for total in totals {
+        let server = server_of(&total.0);
+        groups.entry(if server == own_server { &total.0 } else { server }).or_default().push(total);
+    }
+    let sum = |senders: &[&(String, u64, u64)]| senders.iter().map(size).sum::<u64>();
+    let (name, senders) = groups.into_iter().max_by_key(|(_, senders)| sum(senders))?;
+    let largest = senders.iter().copied().max_by_key(size)?;
+    Some(if size(&largest) * SENDER_FRACTION >= sum(&senders) {
+        (&largest.0, largest.1)
+    } else {
+        (name, senders.iter().map(|total| total.1).sum())
+    })
+}
+
+/// Deletes the older half of the messages of a user, or of all users of a server, in an inbox.
 fn drop_oldest(write: &Write<'_>, inbox: Inbox<'_>, sender: &str, messages: u64) -> Result<()> {
+    const IS_SENDER: &str = "?3 IN (sender, substr(sender, instr(sender, ':') + 1))";
     let last: Option<(i64, i64)> = write.reader().one(
-        "SELECT pos, sub FROM to_device WHERE user = ?1 AND device = ?2 AND sender = ?3 ORDER BY pos, sub \
-         LIMIT 1 OFFSET ?4",
+        &format!(
+            "SELECT pos, sub FROM to_device WHERE user = ?1 AND device = ?2 AND {IS_SENDER} ORDER BY pos, sub \
+             LIMIT 1 OFFSET ?4"
+        ),
         (inbox.0, inbox.1, sender, messages / 2),
         |row| Ok((row.get(0)?, row.get(1)?)),
     )?;
     let Some((pos, sub)) = last else { return Ok(()) };
-    remove(write, inbox, "sender = ?3 AND (pos, sub) <= (?4, ?5)", (inbox.0, inbox.1, sender, pos, sub))
+    remove(
+        write,
+        inbox,
+        &format!("{IS_SENDER} AND (pos, sub) <= (?4, ?5)"),
+        (inbox.0, inbox.1, sender, pos, sub),
+    )
 }
 
 /// Deletes the messages of an inbox that match a condition, and subtracts them from the totals.

@@ -79,8 +79,10 @@ fn apply(writer: &mut Writer, change: Change) {
 fn observe(reader: &Reader<'_>, after: Seq) -> Result<Vec<String>> {
     let applied = reader.applied()?;
     let (from, end) = (Position::end_of(after), Position::end_of(applied));
-    let mut results =
-        vec![format!("{:?}", (reader.has_erased()?, reader.has_pushers()?, reader.lifetimes()?))];
+    let mut results = vec![format!(
+        "{:?}",
+        (reader.has_erased()?, reader.has_pushers(crate::PushRoute::External)?, reader.lifetimes()?)
+    )];
     let mut add = |result: &dyn std::fmt::Debug| results.push(format!("{result:?}"));
     for user in USERS {
         add(&(reader.account_datum(user, "", "m.x")?, reader.account_data_changes(user, after, applied)?));
@@ -99,7 +101,7 @@ fn observe(reader: &Reader<'_>, after: Seq) -> Result<Vec<String>> {
         }
     }
     for room in [1, 2] {
-        add(&(reader.room_by_nid(room)?, reader.room_has_pushers(room)?));
+        add(&(reader.room_by_nid(room)?, reader.room_has_pushers(crate::PushRoute::External, room)?));
         add(&reader.receipt_changes(room, after, applied, 9)?);
         add(&(reader.state_changes(room, from, end)?, reader.membership_changes(room, from, end)?));
         // Reading forwards does not use the end of the timeline from the cache.

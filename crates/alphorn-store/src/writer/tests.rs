@@ -147,6 +147,8 @@ fn one_invalid_record_does_not_affect_the_others() {
                 placement: alphorn_model::fact::Placement::Timeline,
                 transaction: None,
                 resolved: Vec::new(),
+                original_time: None,
+                graph: None,
             })),
         ],
     };

@@ -35,6 +35,8 @@ fn event(name: &str, kind: &str, key: Option<&str>, content: &Value) -> Fact {
         placement: Placement::Timeline,
         transaction: None,
         resolved: Vec::new(),
+        original_time: None,
+        graph: None,
     }))
 }
 

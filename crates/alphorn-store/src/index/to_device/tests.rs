@@ -80,6 +80,18 @@ fn only_the_sender_who_fills_an_inbox_loses_messages() {
 }
 
 #[test]
+fn invented_senders_do_not_displace_the_messages_of_others() {
+    let connection = with_devices(&["A"]);
+    send(&from(&connection, 1, "@friend:here.test"), None, &[large("A", 60 << 10)]).unwrap();
+    for n in 2..=11 * RECORDS_PER_TRIM {
+        send(&from(&connection, n, &format!("@{n}:evil.test")), None, &[large("A", 50 << 10)]).unwrap();
+    }
+    let servers = Reader::new(&connection, None).inbox_by_server("@bob:here.test", "A").unwrap();
+    assert!(servers.iter().any(|(server, ..)| server == "here.test"), "{servers:?}");
+    assert!(servers.iter().map(|(.., bytes)| bytes).sum::<u64>() <= INBOX_BYTES_MAX, "{servers:?}");
+}
+
+#[test]
 fn a_read_ends_between_records_and_within_its_limits() {
     let connection = with_devices(&["A"]);
     for n in 1..=5 {

@@ -1,0 +1,151 @@
+//! Applies an event to the tables that its placement concerns.
+
+use alphorn_model::{
+    Position,
+    fact::{EventFact, Placement},
+};
+
+use super::{
+    Write, alerts, graph, media, members, redactions, relations, retention, search, state, state_lines,
+    sticky_events,
+    timeline::{self, Head},
+    transactions,
+};
+use crate::{Result, StoreError};
+
+/// Types of events that move a room up in room lists.
+const BUMP_EVENT_TYPES: [&str; 9] = [
+    "m.room.create",
+    "m.room.message",
+    "m.room.encrypted",
+    "m.sticker",
+    "m.call.invite",
+    "m.poll.start",
+    "org.matrix.msc3381.poll.start",
+    "m.beacon_info",
+    "org.matrix.msc3672.beacon_info",
+];
+
+/// Applies an event. Returns true if it moves the room up in room lists.
+pub(super) fn apply(write: &Write<'_>, nid: i64, fact: &EventFact) -> Result<bool> {
+    let head = Head::parse(fact).map_err(|why| StoreError::Record { seq: write.seq, why })?;
+    let Some(position) = graph::insert(write, nid, fact, &head)? else {
+        return connect(write, nid, fact, &head).map(|()| false);
+    };
+    if let Some(transaction) = &fact.transaction {
+        let what = head.redacted_event().unwrap_or_else(|| head.kind.to_string());
+        transactions::store(write, nid, transaction, &what)?;
+    }
+    state_lines::apply(write, fact, position)?;
+    let bumps = match fact.placement {
+        Placement::Timeline | Placement::Early => append(write, nid, fact, &head)?,
+        Placement::Backfilled | Placement::Missed => {
+            let time = head.origin_server_ts.unwrap_or(0).min(write.time);
+            insert_history(&Write { pos: position, time, ..*write }, nid, fact, &head)?;
+            false
+        }
+        Placement::Unverified => return set_state(write, nid, fact, &head).map(|()| false),
+        Placement::Outlier | Placement::SoftFailed => false,
+        Placement::Rejected | Placement::Held | Placement::Connected => return Ok(false),
+    };
+    if fact.graph.is_some() {
+        redactions::apply_pending(write, nid, fact.event_id.as_str(), position, &head)?;
+    }
+    Ok(bumps)
+}
+
+/// Gives an early message its state. It stays in the timeline whatever its verdict is, because clients have it.
+fn connect(write: &Write<'_>, nid: i64, fact: &EventFact, head: &Head<'_>) -> Result<()> {
+    if fact.graph.as_ref().is_none_or(|graph| graph.before.is_none()) {
+        return Ok(());
+    }
+    let Some(position) = graph::release_early(write, nid, fact.event_id.as_str())? else { return Ok(()) };
+    state_lines::apply(write, fact, position)?;
+    if fact.placement == Placement::Connected {
+        move_extremities(write, nid, fact, head)?;
+        state::resolve(write, nid, &fact.resolved)?;
+    }
+    Ok(())
+}
+
+/// Appends an event to the timeline, as forward extremity unless it is early.
+fn append(write: &Write<'_>, nid: i64, fact: &EventFact, head: &Head<'_>) -> Result<bool> {
+    if fact.placement != Placement::Early {
+        move_extremities(write, nid, fact, head)?;
+    }
+    timeline::append(write, nid, fact, head)?;
+    sticky_events::apply(write, nid, fact, head)?;
+    redactions::apply(write, nid, fact, head)?;
+    if head.state_key.is_some() {
+        set_state(write, nid, fact, head)?;
+    } else {
+        retention::message_added(write, nid)?;
+        super::self_destructs::apply(write, fact)?;
+        alerts::note_reply(write, nid, &head.sender, None)?;
+    }
+    state::resolve(write, nid, &fact.resolved)?;
+    Ok(index_content(write, nid, fact, head)? && BUMP_EVENT_TYPES.contains(&&*head.kind))
+}
+
+/// Inserts an event into the timeline that is older than the current state.
+fn insert_history(write: &Write<'_>, nid: i64, fact: &EventFact, head: &Head<'_>) -> Result<()> {
+    timeline::append(write, nid, fact, head)?;
+    redactions::apply(write, nid, fact, head)?;
+    match &head.state_key {
+        Some(key) if write.pos < Position::START => {
+            state::add_history(write, nid, &head.kind, key, Some(write.pos))?;
+        }
+        Some(_) => {}
+        None => retention::message_added(write, nid)?,
+    }
+    index_content(write, nid, fact, head).map(drop)
+}
+
+/// Makes a state event the current one, unless state resolution selected another.
+fn set_state(write: &Write<'_>, nid: i64, fact: &EventFact, head: &Head<'_>) -> Result<()> {
+    let Some(key) = head.state_key.as_deref() else { return Ok(()) };
+    if fact.resolved.iter().any(|(kind, other, _)| *kind == head.kind && other == key) {
+        return Ok(());
+    }
+    state::set(write, nid, &head.kind, key, Some(write.pos))?;
+    if head.kind == "m.room.member" {
+        return members::apply(write, nid, key, head);
+    }
+    state::refresh(write, nid, &head.kind)
+}
+
+/// Indexes the relation, words and files of an event. Returns false if it edits a deleted message.
+fn index_content(write: &Write<'_>, nid: i64, fact: &EventFact, head: &Head<'_>) -> Result<bool> {
+    if relations::apply(write, nid, fact.event_id.as_str(), head)? {
+        return Ok(false);
+    }
+    search::apply(write, nid, head)?;
+    media::add_uses(write, head)?;
+    Ok(true)
+}
+
+/// Replaces the previous events by the new one as forward extremity.
+fn move_extremities(write: &Write<'_>, nid: i64, fact: &EventFact, head: &Head<'_>) -> Result<()> {
+    // An imported history can have gaps, each of which would leave an extremity.
+    if fact.original_time.is_some() {
+        write.run("DELETE FROM extremities WHERE room = ?1", [nid])?;
+    }
+    let mut previous = head.previous();
+    previous.extend(fact.graph.iter().flat_map(|graph| &graph.superseded).map(ToString::to_string));
+    // Usually the event follows the only extremity, and one statement is enough.
+    if let [previous] = &previous[..] {
+        let sql =
+            "UPDATE OR REPLACE extremities SET event_id = ?3, depth = ?4 WHERE room = ?1 AND event_id = ?2";
+        if write.run(sql, (nid, previous, fact.event_id.as_str(), head.depth))? > 0 {
+            return Ok(());
+        }
+    }
+    for previous in previous {
+        write.run("DELETE FROM extremities WHERE room = ?1 AND event_id = ?2", (nid, previous))?;
+    }
+    write.run(
+        "INSERT OR REPLACE INTO extremities VALUES (?1, ?2, ?3)",
+        (nid, fact.event_id.as_str(), head.depth),
+    )?;
+    Ok(())
+}
