@@ -8,7 +8,7 @@ mod simulated;
 
 use std::sync::Arc;
 
-use alphorn_model::{Record, Seq};
+use alphorn_model::{Record, Seq, feature_level::Feature};
 use futures_util::future::BoxFuture;
 
 pub use embedded::EmbeddedLog;
@@ -48,6 +48,8 @@ pub enum LogError {
     Standby,
     /// The store cannot apply this record. Other records can be written.
     Rejected,
+    /// The record contains a feature of a higher level than the log has.
+    Unavailable(Feature),
     /// The server is stopping.
     Stopping,
 }
@@ -63,6 +65,7 @@ impl std::fmt::Display for LogError {
             Self::Behind => f.write_str("this node is catching up with the cluster's log"),
             Self::Standby => f.write_str("this standby site is read-only until it is promoted"),
             Self::Rejected => f.write_str("the store cannot apply the record"),
+            Self::Unavailable(feature) => write!(f, "{feature}"),
             Self::Stopping => f.write_str("the server is stopping"),
         }
     }

@@ -4,7 +4,7 @@ use std::{collections::HashMap, time::Duration};
 
 use alphorn_model::{
     Aggregate, Digest, Fact, Record, RecordId, Seq, SystemEntropy, TimestampMs, fact::LogFact,
-    record::RECORD_VERSION, secret,
+    record::RECORD_VERSION, release, secret,
 };
 use async_nats::{Client, HeaderMap, header, jetstream, jetstream::stream::Info};
 use bytes::Bytes;
@@ -14,11 +14,14 @@ use super::{
     authentication::{self, Claim},
     connect,
     health::Health,
+    retry::retry,
     stream,
 };
 
 /// How long to wait for a response of the broker.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a request is repeated while the broker elects a leader.
+const ELECTION_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Metadata key: the encrypted signing key.
 const SIGNING_KEY: &str = "alphorn-signing-key";
@@ -115,10 +118,7 @@ impl Cluster {
             (SIGNING_KEY.to_owned(), sealed_key.to_owned()),
             (stream::IMPORTING.to_owned(), "1".to_owned()),
         ]);
-        let config = stream::config(&self.names, replicas, metadata);
-        let context = jetstream::new(self.client.clone());
-        context.create_stream(config).await.map_err(|error| ClusterError::Refused(error.to_string()))?;
-        Ok(())
+        self.create_stream(stream::config(&self.names, replicas, metadata)).await.map(drop)
     }
 
     /// Lets nodes use the log after all initial records were imported. `epochs` contains the first records of their
@@ -138,8 +138,8 @@ impl Cluster {
         config.metadata.remove(stream::IMPORTING);
         stream::write_epochs(&mut config.metadata, epochs);
         let context = jetstream::new(self.client.clone());
-        context.update_stream(config).await.map_err(|error| ClusterError::Refused(error.to_string()))?;
-        Ok(())
+        let update = retry(ELECTION_TIMEOUT, || context.update_stream(&config)).await;
+        update.map(drop).map_err(|error| ClusterError::Refused(error.to_string()))
     }
 
     /// Appends a record that requires all later records to be authenticated. `digest` is that of the log so far, if it
@@ -155,6 +155,11 @@ impl Cluster {
         let info = stream::find(&self.client, &self.names).await?;
         let info = info.ok_or_else(|| ClusterError::NoLog(self.settings.cluster.clone()))?;
         let last = info.state.last_sequence;
+        let mut facts = vec![Fact::Log(LogFact::AuthenticationBegan {})];
+        if last == 0 {
+            // No older program has to read a new log.
+            facts.push(Fact::Log(LogFact::FeatureLevelRaised { level: release::highest_level() }));
+        }
         let record = Record {
             v: RECORD_VERSION,
             id: RecordId(format!("authentic{}", secret::alphanumeric(&SystemEntropy, 16))),
@@ -162,7 +167,7 @@ impl Cluster {
             prev: None,
             node: self.settings.node,
             time: now_ms,
-            facts: vec![Fact::Log(LogFact::AuthenticationBegan {})],
+            facts,
         };
         self.append(&record, last, digest).await
     }

@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use alphorn_model::{LogEntry, Record, Seq, record::RECORD_VERSION};
+use alphorn_model::{LogEntry, Record, Seq, feature_level, record::RECORD_VERSION, release};
 use async_nats::{HeaderMap, Message, StatusCode, header};
 use futures_util::StreamExt as _;
 
@@ -138,6 +138,11 @@ pub(super) fn parse_record(keys: &Keys, message: &Message) -> Result<ReceivedRec
         message.headers.as_ref().and_then(|headers| Claim::from_message(keys, headers, &message.payload));
     let reason = match serde_json::from_slice::<Record>(&message.payload) {
         Ok(record) if record.v <= RECORD_VERSION => {
+            let too_high =
+                feature_level::raised_by(&record).filter(|level| *level > release::highest_level());
+            if let (Some(level), Some(_)) = (too_high, &claim) {
+                return Err(FetchError::Unusable(feature_level::too_high(level)));
+            }
             let record = LogEntry { seq, record: Arc::new(record), body: message.payload.clone() };
             return Ok(ReceivedRecord { record, claim });
         }

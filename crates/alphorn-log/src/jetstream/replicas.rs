@@ -1,30 +1,63 @@
 //! The number and state of the replicas of all streams: the log, uploaded files, and values that the nodes share.
 
+use std::time::Duration;
+
+use async_nats::Client;
 use async_nats::jetstream::{self, stream::Config, stream::Info};
 use futures_util::TryStreamExt as _;
 
-use super::{Cluster, ClusterError};
+use super::{Cluster, ClusterError, ClusterHandle};
+
+/// The leader hears from a running replica every second, but reports a silent one as current for much longer.
+const SILENT_AFTER: Duration = Duration::from_secs(3);
+
+async fn streams(client: &Client) -> Result<Vec<Info>, ClusterError> {
+    let context = jetstream::new(client.clone());
+    let names: Result<Vec<String>, _> = context.stream_names().try_collect().await;
+    let names = names.map_err(|error| ClusterError::Refused(error.to_string()))?;
+    let streams: Result<Vec<Info>, _> = context.streams().try_collect().await;
+    let streams = streams.map_err(|error| ClusterError::Refused(error.to_string()))?;
+    // The broker leaves out streams that do not respond.
+    match names.iter().find(|name| streams.iter().all(|info| info.config.name != **name)) {
+        Some(silent) => Err(ClusterError::Refused(format!("the stream {silent} does not respond"))),
+        None => Ok(streams),
+    }
+}
+
+impl ClusterHandle {
+    /// Returns the servers with a replica of any stream that is incomplete or does not respond.
+    ///
+    /// # Errors
+    /// When the broker does not respond, or a stream has no leader or too few replicas.
+    pub async fn replicas_behind(&self) -> Result<Vec<String>, ClusterError> {
+        let mut behind = Vec::new();
+        for info in streams(self.client()).await? {
+            let Some(cluster) = info.cluster else { continue };
+            if cluster.leader.is_none_or(|leader| leader.is_empty()) {
+                return Err(ClusterError::Refused(format!("the stream {} has no leader", info.config.name)));
+            }
+            // A replica that was removed, and has no successor yet, is not listed.
+            if cluster.replicas.len() + 1 < info.config.num_replicas {
+                return Err(ClusterError::Refused(format!(
+                    "the stream {} lacks a replica",
+                    info.config.name
+                )));
+            }
+            let peers = cluster.replicas.into_iter();
+            let peers = peers.filter(|peer| !peer.current || peer.offline || peer.active > SILENT_AFTER);
+            behind.extend(peers.map(|peer| peer.name));
+        }
+        Ok(behind)
+    }
+}
 
 impl Cluster {
-    async fn streams(&self) -> Result<Vec<Info>, ClusterError> {
-        let context = jetstream::new(self.client().clone());
-        let names: Result<Vec<String>, _> = context.stream_names().try_collect().await;
-        let names = names.map_err(|error| ClusterError::Refused(error.to_string()))?;
-        let streams: Result<Vec<Info>, _> = context.streams().try_collect().await;
-        let streams = streams.map_err(|error| ClusterError::Refused(error.to_string()))?;
-        // The broker leaves out streams that do not respond.
-        match names.iter().find(|name| streams.iter().all(|info| info.config.name != **name)) {
-            Some(silent) => Err(ClusterError::Refused(format!("the stream {silent} does not respond"))),
-            None => Ok(streams),
-        }
-    }
-
     /// Returns those of the named servers that lack data. Up to two servers may have streams without replicas.
     ///
     /// # Errors
     /// When the broker does not respond.
     pub async fn servers_behind(&self, servers: &[String]) -> Result<Vec<String>, ClusterError> {
-        let streams = self.streams().await?;
+        let streams = streams(self.client()).await?;
         let replicated = |info: &&Info| info.config.num_replicas > 1 || servers.len() > 2;
         let has_all =
             |server: &String| streams.iter().filter(replicated).all(|info| is_current(info, server));
@@ -38,7 +71,7 @@ impl Cluster {
     pub async fn replicate(&self, replicas: usize) -> Result<Vec<String>, ClusterError> {
         let context = jetstream::new(self.client().clone());
         let (mut changed, mut refused) = (Vec::new(), None);
-        for info in self.streams().await? {
+        for info in streams(self.client()).await? {
             if info.config.num_replicas == replicas {
                 continue;
             }

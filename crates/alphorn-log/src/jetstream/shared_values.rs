@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use async_nats::jetstream::kv::UpdateErrorKind;
+use async_nats::{Client, jetstream::kv::UpdateErrorKind};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 
 use super::{
-    Cluster, ClusterError,
+    Cluster, ClusterError, ClusterHandle, Names,
     keys::Keys,
     leases::{CURSORS_BUCKET, bucket},
 };
@@ -29,37 +29,56 @@ fn decode(keys: &Keys, key: &str, text: &[u8]) -> Option<String> {
     keys.values().verifies(&parts, &tag).then(|| value.to_owned())
 }
 
+/// Access to the shared values.
+pub struct SharedValues<'a> {
+    client: &'a Client,
+    names: &'a Names,
+    keys: &'a Keys,
+}
+
 impl Cluster {
+    /// The values that all machines share.
+    #[must_use]
+    pub const fn shared_values(&self) -> SharedValues<'_> {
+        SharedValues { client: self.client(), names: self.names(), keys: &self.settings().keys }
+    }
+}
+
+impl ClusterHandle {
+    /// The values that all machines share.
+    #[must_use]
+    pub const fn shared_values(&self) -> SharedValues<'_> {
+        SharedValues { client: self.client(), names: self.names(), keys: &self.keys }
+    }
+}
+
+impl SharedValues<'_> {
     /// Returns a value with its revision; `None` if it does not exist.
     ///
     /// # Errors
     /// When the broker does not respond, or somebody without the cluster's secret wrote the value.
-    pub async fn shared_value(&self, key: &str) -> Result<Option<(String, u64)>, ClusterError> {
-        let bucket = bucket(self.client(), self.names(), CURSORS_BUCKET, Duration::ZERO).await;
+    pub async fn get(&self, key: &str) -> Result<Option<(String, u64)>, ClusterError> {
+        let bucket = bucket(self.client, self.names, CURSORS_BUCKET, Duration::ZERO).await;
         let entry =
             bucket.map_err(|error| failed(&*error))?.entry(key).await.map_err(|error| failed(&error))?;
         let Some(entry) = entry else { return Ok(None) };
-        let value = decode(&self.settings().keys, key, &entry.value);
+        let value = decode(self.keys, key, &entry.value);
         let value = value.ok_or_else(|| failed(&format!("the value {key:?} is not authentic")))?;
         Ok(Some((value, entry.revision)))
     }
 
-    /// Replaces a value of this revision; 0 if it does not exist yet. Returns false if somebody else has replaced it.
+    /// Replaces a value of this revision; 0 if it does not exist yet. Returns the new revision, or `None` if somebody else
+    /// has replaced the value.
     ///
     /// # Errors
     /// When the broker does not accept it.
-    pub async fn replace_shared_value(
-        &self,
-        key: &str,
-        value: &str,
-        revision: u64,
-    ) -> Result<bool, ClusterError> {
-        let bucket = bucket(self.client(), self.names(), CURSORS_BUCKET, Duration::ZERO).await;
-        let text = encode(&self.settings().keys, key, value);
+    pub async fn replace(&self, key: &str, value: &str, revision: u64) -> Result<Option<u64>, ClusterError> {
+        let bucket = bucket(self.client, self.names, CURSORS_BUCKET, Duration::ZERO).await;
+        let text = encode(self.keys, key, value);
         let updated = bucket.map_err(|error| failed(&*error))?.update(key, text.into(), revision).await;
         match updated {
-            Ok(_) => Ok(true),
-            Err(error) if error.kind() == UpdateErrorKind::WrongLastRevision => Ok(false),
+            Ok(revision) => Ok(Some(revision)),
+            Err(error) if error.kind() == UpdateErrorKind::WrongLastRevision => Ok(None),
             Err(error) => Err(failed(&error)),
         }
     }

@@ -17,6 +17,7 @@ use tokio::time::Instant;
 use super::{
     Cluster, ClusterError, Names,
     authentication::Claim,
+    retry::{POLL_INTERVAL, retry},
     stream::{self, PREVIOUS, PROMOTING, epochs, write_epochs},
 };
 
@@ -29,8 +30,11 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a planned promotion waits until all records are replicated.
 const MIRROR_TIMEOUT: Duration = Duration::from_secs(120);
 
-/// How often the state is checked while waiting.
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
+/// How long a failed request is repeated. Streams refuse requests while they elect a leader, and just after a change.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// After this time, a mirror that reports no lag has everything. It never receives messages that were deleted first.
+const MIRROR_SETTLE_TIME: Duration = Duration::from_secs(3);
 
 /// A stream of another site, which is reached through the connection between the brokers.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -166,8 +170,8 @@ impl Cluster {
         };
         let previous = RemoteStream::from_mirror(source)
             .ok_or_else(|| cluster_error("the configuration of this site's mirror is invalid"))?;
-        let sealed = tokio::time::timeout(RESPONSE_TIMEOUT * 2, seal(self.client(), &previous)).await;
-        let sealed = sealed.unwrap_or_else(|_| Err("it does not respond".to_owned()));
+        let patience = if other_is_gone { Duration::ZERO } else { RESPONSE_TIMEOUT };
+        let sealed = retry(patience, || seal(self.client(), &previous)).await;
         let planned = match sealed {
             Ok(_) => true,
             Err(_) if other_is_gone => false,
@@ -180,6 +184,7 @@ impl Cluster {
         };
         if planned {
             self.wait_for_mirror(&previous).await?;
+            self.wait_for_media_mirror().await?;
         }
         let info = self.own_log().await?;
         self.stop_mirroring(&info, &previous, planned).await?;
@@ -191,13 +196,14 @@ impl Cluster {
     }
 
     async fn own_log(&self) -> Result<Info, ClusterError> {
-        let found = stream::find(self.client(), self.names()).await?;
+        let found = retry(RETRY_TIMEOUT, || stream::find(self.client(), self.names())).await?;
         found.ok_or_else(|| ClusterError::NoLog(self.settings().cluster.clone()))
     }
 
     /// Waits until all records of the other site are replicated.
     async fn wait_for_mirror(&self, previous: &RemoteStream) -> Result<(), ClusterError> {
-        let source_last = previous.info(self.client()).await.map_err(cluster_error)?.state.last_sequence;
+        let source = retry(RETRY_TIMEOUT, || previous.info(self.client())).await;
+        let source_last = source.map_err(cluster_error)?.state.last_sequence;
         let started = Instant::now();
         loop {
             let mirror_last = self.own_log().await?.state.last_sequence;
@@ -212,6 +218,37 @@ impl Cluster {
             }
             tokio::time::sleep(POLL_INTERVAL).await;
         }
+    }
+
+    /// Waits until the files that the other site has now are replicated. They have a mirror of their own.
+    async fn wait_for_media_mirror(&self) -> Result<(), ClusterError> {
+        let name = self.names().media_stream();
+        let source = self.local_stream(&name).await?.and_then(|media| media.config.mirror);
+        let Some(source) = source.as_ref().and_then(RemoteStream::from_mirror) else { return Ok(()) };
+        let source = retry(RETRY_TIMEOUT, || source.info(self.client())).await;
+        let (source_last, started) = (source.map_err(cluster_error)?.state.last_sequence, Instant::now());
+        while let Some(media) = self.local_stream(&name).await? {
+            let has_no_lag = media.mirror.is_some_and(|mirror| mirror.lag == 0 && mirror.active.is_some());
+            if media.state.last_sequence >= source_last
+                || (has_no_lag && started.elapsed() > MIRROR_SETTLE_TIME)
+            {
+                break;
+            }
+            if started.elapsed() > MIRROR_TIMEOUT {
+                return Err(cluster_error(format!(
+                    "the other site's log was sealed, but its files were not replicated within {MIRROR_TIMEOUT:?}: run this \
+                     command again"
+                )));
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        Ok(())
+    }
+
+    /// Replaces the configuration of a stream of this site.
+    async fn update_stream(&self, config: Config) -> Result<(), ClusterError> {
+        let context = jetstream::new(self.client().clone());
+        retry(RETRY_TIMEOUT, || context.update_stream(&config)).await.map(drop).map_err(cluster_error)
     }
 
     /// Stops mirroring, so that the streams of this site accept writes.
@@ -229,22 +266,14 @@ impl Cluster {
         if !planned {
             metadata.insert(RECORDS_LOST.to_owned(), "1".to_owned());
         }
-        let context = jetstream::new(self.client().clone());
-        let replicas = info.config.num_replicas;
-        let config = stream::config(self.names(), replicas, metadata);
-        context.update_stream(config).await.map_err(cluster_error)?;
-        if let Ok(media) = context.get_stream(self.names().media_stream()).await
-            && media.cached_info().config.mirror.is_some()
+        // The files come first, because a repeated command continues after the change of the log.
+        if let Some(media) = self.local_stream(&self.names().media_stream()).await?
+            && media.config.mirror.is_some()
         {
-            let config = Config {
-                mirror: None,
-                subjects: media_subjects(self.names()),
-                allow_rollup: true,
-                ..media.cached_info().config.clone()
-            };
-            context.update_stream(config).await.map_err(cluster_error)?;
+            let subjects = media_subjects(self.names());
+            self.update_stream(Config { mirror: None, subjects, allow_rollup: true, ..media.config }).await?;
         }
-        Ok(())
+        self.update_stream(stream::config(self.names(), info.config.num_replicas, metadata)).await
     }
 
     /// Starts the new epoch with a record, and lets the nodes write.
@@ -258,11 +287,10 @@ impl Cluster {
         let epoch: u32 =
             epoch.ok_or_else(|| cluster_error("this site was promoted by somebody else in the meantime"))?;
         let records_lost = config.metadata.remove(RECORDS_LOST).is_some();
-        let first = self.append_epoch_record(epoch, records_lost, now_ms).await?;
+        let first = retry(RETRY_TIMEOUT, || self.append_epoch_record(epoch, records_lost, now_ms)).await?;
         let all: Vec<_> = epochs(&config.metadata).into_iter().chain([(epoch, first)]).collect();
         write_epochs(&mut config.metadata, &all);
-        let context = jetstream::new(self.client().clone());
-        context.update_stream(config).await.map_err(cluster_error)?;
+        self.update_stream(config).await?;
         let (known_missing, last_contact) = mirror_state.unwrap_or_default();
         Ok(Promotion { epoch, last: first - 1, known_missing, last_contact, planned: false })
     }
@@ -314,20 +342,22 @@ impl Cluster {
             return Err(cluster_error("this site was not promoted, so no records can be missing"));
         };
         let from_previous_site = |reason: String| cluster_error(format!("the previous site's log: {reason}"));
-        seal_previous_log(self.client(), &previous, epochs(&metadata).len())
-            .await
-            .map_err(from_previous_site)?;
-        let info = previous.info(self.client()).await.map_err(from_previous_site)?;
+        let epoch_count = epochs(&metadata).len();
+        let sealed = retry(RETRY_TIMEOUT, || seal_previous_log(self.client(), &previous, epoch_count)).await;
+        sealed.map_err(from_previous_site)?;
+        let info = retry(RETRY_TIMEOUT, || previous.info(self.client())).await.map_err(from_previous_site)?;
         if !info.config.sealed {
             return Err(cluster_error(
                 "the previous site mirrors this one, or continues its log, so the records that were not replicated are gone",
             ));
         }
         let last = info.state.last_sequence;
+        let context = previous.context(self.client());
         let stream =
-            previous.context(self.client()).get_stream(&previous.stream).await.map_err(cluster_error)?;
+            retry(RETRY_TIMEOUT, || context.get_stream(&previous.stream)).await.map_err(cluster_error)?;
         for seq in first..=last {
-            let message = stream.get_raw_message(seq).await.map_err(cluster_error)?;
+            let message =
+                retry(RETRY_TIMEOUT, || stream.get_raw_message(seq)).await.map_err(cluster_error)?;
             let record = match serde_json::from_slice(&message.payload) {
                 Ok(record) => record,
                 // Records that no node wrote are ignored.

@@ -13,7 +13,7 @@ use async_nats::{
 use tokio::time::Instant;
 
 use super::{
-    POLL_INTERVAL, RESPONSE_TIMEOUT, RemoteStream, cluster_error, epochs, media_config, media_subjects,
+    POLL_INTERVAL, RETRY_TIMEOUT, RemoteStream, cluster_error, epochs, media_config, media_subjects, retry,
 };
 use crate::jetstream::{
     Cluster, ClusterError, Description, Names, cluster,
@@ -79,7 +79,7 @@ impl Cluster {
             ..base_config
         };
         // The files come first, because nodes rely on them as soon as the log exists.
-        self.mirror_media(&source_names, domain, replicas, discard_ended).await?;
+        retry(RETRY_TIMEOUT, || self.mirror_media(&source_names, domain, replicas, discard_ended)).await?;
         let info = match existing.filter(|_| is_mirror) {
             Some(existing) => existing,
             None => self.create_stream(config).await?,
@@ -89,14 +89,8 @@ impl Cluster {
 
     /// Returns the log of the other site, after checking that it can be mirrored.
     async fn find_source_log(&self, log: &RemoteStream) -> Result<Info, ClusterError> {
-        let started = Instant::now();
-        let info = loop {
-            match log.info(self.client()).await {
-                // The brokers may not be connected yet.
-                Err(_) if started.elapsed() < RESPONSE_TIMEOUT => tokio::time::sleep(POLL_INTERVAL).await,
-                found => break found,
-            }
-        };
+        // The brokers may not be connected yet.
+        let info = retry(RETRY_TIMEOUT, || log.info(self.client())).await;
         let info = info.map_err(|reason| {
             cluster_error(format!(
                 "could not reach the other site's log {} in the JetStream domain {:?}: {reason}",
@@ -156,7 +150,7 @@ impl Cluster {
 
     /// Returns a stream of this site; `None` if it does not exist. Only a definite response of the broker counts;
     /// otherwise the request is repeated.
-    async fn local_stream(&self, name: &str) -> Result<Option<Info>, ClusterError> {
+    pub(super) async fn local_stream(&self, name: &str) -> Result<Option<Info>, ClusterError> {
         let started = Instant::now();
         let context = jetstream::new(self.client().clone());
         loop {
@@ -195,8 +189,9 @@ impl Cluster {
         }
     }
 
-    /// Creates a stream. The name of a stream that was just deleted may not be available immediately.
-    async fn create_stream(&self, config: Config) -> Result<Info, ClusterError> {
+    /// Creates a stream. The name of a stream that was just deleted may not be available immediately, and the broker
+    /// responds only when the stream has a leader. It accepts a repeated request with the same configuration.
+    pub(in crate::jetstream) async fn create_stream(&self, config: Config) -> Result<Info, ClusterError> {
         let started = Instant::now();
         let context = jetstream::new(self.client().clone());
         loop {
