@@ -6,11 +6,14 @@ use http_body_util::{BodyExt as _, Full};
 use hyper::body::Incoming;
 
 use crate::{
-    Egress, EgressError, connection_error, invalid_request, request, resolve_reference, url::Target,
+    Connection, Egress, EgressError, connection_error, invalid_request, request, resolve_reference,
+    url::Target,
 };
 
 /// The maximum number of redirects.
 const REDIRECTS_MAX: usize = 5;
+
+const ANY_TYPE: &str = "*/*";
 
 /// A downloaded page or file.
 #[derive(Debug)]
@@ -21,6 +24,34 @@ pub struct Download {
     pub body: Bytes,
     /// Whether the body is longer.
     pub truncated: bool,
+}
+
+/// A response whose body has not been read yet.
+pub struct DownloadStream {
+    url: String,
+    response: Response<Incoming>,
+    _connection: Connection,
+}
+
+impl DownloadStream {
+    /// The headers of the response.
+    #[must_use]
+    pub fn headers(&self) -> &HeaderMap {
+        self.response.headers()
+    }
+
+    /// Returns the next piece of the body, or `None` at its end.
+    ///
+    /// # Errors
+    /// If the connection fails.
+    pub async fn next_piece(&mut self) -> Result<Option<Bytes>, EgressError> {
+        while let Some(frame) = self.response.body_mut().frame().await {
+            if let Ok(data) = frame.map_err(connection_error)?.into_data() {
+                return Ok(Some(data));
+            }
+        }
+        Ok(None)
+    }
 }
 
 impl Egress {
@@ -35,18 +66,21 @@ impl Egress {
         content_types: &[&str],
         bytes_max: usize,
     ) -> Result<Download, EgressError> {
-        match tokio::time::timeout(self.timeout, self.follow(url, content_types, bytes_max)).await {
-            Ok(outcome) => outcome,
-            Err(_) => Err(EgressError::TimedOut),
-        }
+        let download = async { read(self.follow(url, content_types).await?, bytes_max).await };
+        tokio::time::timeout(self.timeout, download).await.unwrap_or(Err(EgressError::TimedOut))
     }
 
-    async fn follow(
-        &self,
-        url: &str,
-        content_types: &[&str],
-        bytes_max: usize,
-    ) -> Result<Download, EgressError> {
+    /// Starts to download a file of any type. Redirects are followed. The caller limits the size and duration of the body.
+    ///
+    /// # Errors
+    /// [`EgressError`] if there is no response with status 200.
+    pub async fn get_stream(&self, url: &str) -> Result<DownloadStream, EgressError> {
+        tokio::time::timeout(self.timeout, self.follow(url, &[ANY_TYPE]))
+            .await
+            .unwrap_or(Err(EgressError::TimedOut))
+    }
+
+    async fn follow(&self, url: &str, content_types: &[&str]) -> Result<DownloadStream, EgressError> {
         let mut url = url.to_owned();
         for _ in 0..=REDIRECTS_MAX {
             let target = Target::parse(&url)?;
@@ -60,8 +94,7 @@ impl Egress {
             match response.status().as_u16() {
                 200 => {
                     check_headers(response.headers(), content_types)?;
-                    let (body, truncated) = read(response, bytes_max).await?;
-                    return Ok(Download { url, body, truncated });
+                    return Ok(DownloadStream { url, response, _connection: connection });
                 }
                 301 | 302 | 303 | 307 | 308 => {
                     let location = text(response.headers(), header::LOCATION);
@@ -81,7 +114,7 @@ fn text(headers: &HeaderMap, name: header::HeaderName) -> &str {
 
 fn check_headers(headers: &HeaderMap, content_types: &[&str]) -> Result<(), EgressError> {
     let found = text(headers, header::CONTENT_TYPE).split(';').next().unwrap_or_default().trim();
-    if !content_types.iter().any(|expected| expected.eq_ignore_ascii_case(found)) {
+    if !content_types.iter().any(|expected| *expected == ANY_TYPE || expected.eq_ignore_ascii_case(found)) {
         return Err(EgressError::Response("another content type"));
     }
     match text(headers, header::CONTENT_ENCODING) {
@@ -90,16 +123,14 @@ fn check_headers(headers: &HeaderMap, content_types: &[&str]) -> Result<(), Egre
     }
 }
 
-async fn read(response: Response<Incoming>, bytes_max: usize) -> Result<(Bytes, bool), EgressError> {
-    let mut incoming = response.into_body();
+async fn read(mut stream: DownloadStream, bytes_max: usize) -> Result<Download, EgressError> {
     let mut body = BytesMut::new();
-    while let Some(frame) = incoming.frame().await {
-        let Ok(data) = frame.map_err(connection_error)?.into_data() else { continue };
+    while let Some(data) = stream.next_piece().await? {
         let free = bytes_max.saturating_sub(body.len());
         body.extend_from_slice(data.get(..free).unwrap_or(&data));
         if data.len() > free {
-            return Ok((body.freeze(), true));
+            return Ok(Download { url: stream.url, body: body.freeze(), truncated: true });
         }
     }
-    Ok((body.freeze(), false))
+    Ok(Download { url: stream.url, body: body.freeze(), truncated: false })
 }

@@ -13,6 +13,18 @@ impl Egress {
     /// # Errors
     /// [`EgressError`] if there is no response.
     pub async fn exchange(&self, request: Request<Bytes>) -> Result<Response<Bytes>, EgressError> {
+        self.exchange_up_to(request, RESPONSE_BYTES_MAX).await
+    }
+
+    /// Like [`Egress::exchange`], with another limit for the size of the response.
+    ///
+    /// # Errors
+    /// [`EgressError`] if there is no response.
+    pub async fn exchange_up_to(
+        &self,
+        request: Request<Bytes>,
+        bytes_max: usize,
+    ) -> Result<Response<Bytes>, EgressError> {
         let (parts, body) = request.into_parts();
         let target = Target::parse(&parts.uri.to_string())?;
         let mut request =
@@ -22,7 +34,7 @@ impl Egress {
             let mut connection = self.connect(&target).await?;
             let response = connection.sender.send_request(request).await.map_err(connection_error)?;
             let (parts, body) = response.into_parts();
-            let body = Limited::new(body, RESPONSE_BYTES_MAX).collect().await.map_err(connection_error)?;
+            let body = Limited::new(body, bytes_max).collect().await.map_err(connection_error)?;
             Ok(Response::from_parts(parts, body.to_bytes()))
         };
         tokio::time::timeout(self.timeout, exchange).await.unwrap_or(Err(EgressError::TimedOut))

@@ -16,7 +16,9 @@ pub enum Destinations {
 }
 
 impl Destinations {
-    pub(crate) fn include(&self, host: &str, address: IpAddr) -> bool {
+    /// Returns true if requests can go to this address of a host.
+    #[must_use]
+    pub fn include(&self, host: &str, address: IpAddr) -> bool {
         match self {
             Self::All => true,
             Self::Public { internal_hosts } => {

@@ -6,7 +6,11 @@
 mod download;
 mod exchange;
 mod filter;
+mod mute;
+mod pinned;
+mod tcp;
 mod url;
+mod webhook;
 
 use std::{net::SocketAddr, sync::Arc, time::Duration};
 
@@ -26,9 +30,11 @@ use tokio_rustls::TlsConnector;
 
 use url::Target;
 
-pub use download::Download;
+pub use download::{Download, DownloadStream};
 pub use filter::{Destinations, is_public};
-pub use url::resolve_reference;
+pub use mute::{check_unmuted, set_muted, wait_until_unmuted};
+pub use url::{origin, resolve_reference};
+pub use webhook::{SignedWebhook, format_webhook_secret, hmac_sha256};
 
 /// Maximum size of a response in bytes.
 const RESPONSE_BYTES_MAX: usize = 1 << 20;
@@ -42,6 +48,9 @@ pub enum EgressError {
     /// The address filter blocks this destination.
     #[error("requests to {0} are not allowed; see `egress.allow_private_addresses`")]
     Forbidden(std::net::IpAddr),
+    /// The server was restored, and opens no connections yet.
+    #[error("this server was restored and is mute: see `alphorn backup unmute`")]
+    Muted,
     /// A certificate is invalid.
     #[error("invalid certificate: {0}")]
     Certificates(String),
@@ -122,8 +131,8 @@ impl Egress {
     }
 
     async fn open_stream(&self, target: &Target) -> Result<Box<dyn Stream>, EgressError> {
-        let address = self.resolve(&target.host, target.port).await?;
-        let stream = TcpStream::connect(address).await.map_err(connection_error)?;
+        let addresses = self.resolve(&target.host, target.port).await?;
+        let stream = TcpStream::connect(&*addresses).await.map_err(connection_error)?;
         if !target.secure {
             return Ok(Box::new(stream));
         }
@@ -132,14 +141,16 @@ impl Egress {
         Ok(Box::new(self.tls.connect(name, stream).await.map_err(connection_error)?))
     }
 
-    /// Resolves a host to its first address, if requests to it are allowed.
-    async fn resolve(&self, host: &str, port: u16) -> Result<SocketAddr, EgressError> {
-        let mut found = tokio::net::lookup_host((host, port)).await.map_err(connection_error)?;
-        let address = found.next().ok_or(EgressError::Url("its host has no address"))?;
-        if self.destinations.include(host, address.ip()) {
-            Ok(address)
-        } else {
-            Err(EgressError::Forbidden(address.ip()))
+    /// Resolves a host to the addresses to which requests are allowed. A server on `localhost` often listens on only one.
+    async fn resolve(&self, host: &str, port: u16) -> Result<Vec<SocketAddr>, EgressError> {
+        check_unmuted()?;
+        let found = tokio::net::lookup_host((host, port)).await.map_err(connection_error)?;
+        let (allowed, forbidden): (Vec<_>, Vec<_>) =
+            found.partition(|address| self.destinations.include(host, address.ip()));
+        match (allowed.is_empty(), forbidden.first()) {
+            (false, _) => Ok(allowed),
+            (true, Some(address)) => Err(EgressError::Forbidden(address.ip())),
+            (true, None) => Err(EgressError::Url("its host has no address")),
         }
     }
 }

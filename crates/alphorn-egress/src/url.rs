@@ -36,6 +36,14 @@ impl Target {
     }
 }
 
+/// Returns the scheme and host of a valid URL. The rest can contain a secret.
+#[must_use]
+pub fn origin(url: &str) -> Option<String> {
+    let uri: Uri = url.parse().ok()?;
+    let scheme = uri.scheme_str().filter(|scheme| ["http", "https"].contains(scheme))?;
+    uri.authority().filter(|host| !host.as_str().contains('@')).map(|host| format!("{scheme}://{host}"))
+}
+
 /// Returns the URL to which a reference on a page leads, or `None` if it is neither `https` nor `http`. `page` is the
 /// URL of the page.
 #[must_use]
