@@ -12,7 +12,7 @@ use serde::Deserialize;
 
 use crate::{
     Engine, ReadError,
-    sessions::{ACCESS_TOKEN_LIFETIME_MS, Session, new_access_token, new_refresh_token, token_hash},
+    sessions::{ACCESS_TOKEN_LIFETIME_MS, Session, new_access_token, new_refresh_token},
 };
 
 /// An account to create.
@@ -127,8 +127,44 @@ impl<'a> AccountHandle<'a> {
     /// `M_INVALID_PARAM` for an invalid device id, `M_FORBIDDEN` for one that equals a cross-signing key, or that
     /// nothing can be written now.
     pub async fn create_session(self, new: NewSession) -> Result<Session, Refusal> {
+        self.create_session_if(new, |_| true).await
+    }
+
+    /// Like [`AccountHandle::create_session`], for somebody whose password was checked while the account had this hash.
+    ///
+    /// # Errors
+    /// Also `M_FORBIDDEN` if the password has changed since.
+    pub async fn create_password_session(
+        self,
+        new: NewSession,
+        hash: Option<String>,
+    ) -> Result<Session, Refusal> {
+        self.create_session_if(new, move |account| account.password_hash == hash).await
+    }
+
+    async fn create_session_if(
+        self,
+        new: NewSession,
+        is_unchanged: impl Fn(&Account) -> bool + Send + Sync + 'static,
+    ) -> Result<Session, Refusal> {
+        let session = self.generate_session(&new)?;
+        let issued = session.issued_fact(self.engine.now_ms(), None);
+        let (user, device) = (self.user.to_string(), session.device.clone());
+        self.decide(move |reader| {
+            let facts = session_facts(reader, &user, &device, new.display_name.clone(), &issued)?;
+            if !is_unchanged(&find_account(reader, &user)?) {
+                return Err(Refusal::forbidden("incorrect username or password").into());
+            }
+            Ok((facts, ()))
+        })
+        .await?;
+        Ok(session)
+    }
+
+    /// Generates the tokens of a session, and a device id if there is none.
+    pub(crate) fn generate_session(self, new: &NewSession) -> Result<Session, Refusal> {
         // Some clients send an empty id if they have none.
-        let device = match new.device.filter(|device| !device.is_empty()) {
+        let device = match new.device.clone().filter(|device| !device.is_empty()) {
             Some(device) if device.len() > DEVICE_ID_BYTES_MAX => {
                 let message = format!("device id must not exceed {DEVICE_ID_BYTES_MAX} bytes");
                 return Err(Refusal::invalid_param(message));
@@ -136,37 +172,12 @@ impl<'a> AccountHandle<'a> {
             Some(device) => device,
             None => secret::uppercase(self.engine.entropy(), 10),
         };
-        let access_token = new_access_token(self.engine);
-        let refresh_token = new.refreshable.then(|| new_refresh_token(self.engine));
-        let expires_in_ms = new.refreshable.then_some(ACCESS_TOKEN_LIFETIME_MS);
-        let issued = Fact::Account(AccountFact::TokenIssued {
-            device: device.clone(),
-            token_hash: token_hash(&access_token),
-            expires_at: expires_in_ms.map(|lifetime| self.engine.now_ms() + lifetime),
-            refresh_hash: refresh_token.as_deref().map(token_hash),
-            replaces_refresh: None,
-        });
-        let (user, device_id, display_name) = (self.user.to_string(), device.clone(), new.display_name);
-        self.decide(move |reader| {
-            if reader.account(&user)?.is_none_or(|account| account.deactivated) {
-                return Err(account_deactivated().into());
-            }
-            let mut facts = Vec::new();
-            if reader.device(&user, &device_id)?.is_some() {
-                let hashes = reader.token_hashes(&user, &device_id)?;
-                facts.push(Fact::Account(AccountFact::TokensRevoked { hashes }));
-            } else {
-                check_is_no_key(reader, &user, &device_id)?;
-                let (device, display_name) = (device_id.clone(), display_name.clone());
-                facts.push(Fact::Account(AccountFact::DeviceCreated { device, display_name }));
-            }
-            // The user's other devices ask whether the user has signed in, even if the device id is known.
-            facts.push(Fact::Keys(KeysFact::DeviceListChanged {}));
-            facts.push(issued.clone());
-            Ok((facts, ()))
+        Ok(Session {
+            device,
+            access_token: new_access_token(self.engine),
+            refresh_token: new.refreshable.then(|| new_refresh_token(self.engine)),
+            expires_in_ms: new.refreshable.then_some(ACCESS_TOKEN_LIFETIME_MS),
         })
-        .await?;
-        Ok(Session { device, access_token, refresh_token, expires_in_ms })
     }
 
     /// Deletes a device at its own request. The messages that it has scheduled are still sent.
@@ -211,6 +222,27 @@ impl Engine {
         })
         .await
     }
+}
+
+/// Returns the facts that sign a device in with the tokens that `issued` names.
+pub(crate) fn session_facts(
+    reader: &Reader<'_>,
+    user: &str,
+    device: &str,
+    display_name: Option<String>,
+    issued: &Fact,
+) -> Result<Vec<Fact>, ReadError> {
+    if reader.account(user)?.is_none_or(|account| account.deactivated) {
+        return Err(account_deactivated().into());
+    }
+    let prepared = if reader.device(user, device)?.is_some() {
+        AccountFact::TokensRevoked { hashes: reader.token_hashes(user, device)? }
+    } else {
+        check_is_no_key(reader, user, device)?;
+        AccountFact::DeviceCreated { device: device.to_owned(), display_name }
+    };
+    // The user's other devices ask whether the user has signed in, even if the device id is known.
+    Ok(vec![Fact::Account(prepared), Fact::Keys(KeysFact::DeviceListChanged {}), issued.clone()])
 }
 
 /// Refuses a device id that equals one of the user's cross-signing keys, because signatures of both are stored by that

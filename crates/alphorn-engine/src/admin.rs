@@ -2,6 +2,7 @@
 //! the command line use the same actions.
 
 mod accounts;
+mod federation;
 mod groups;
 mod import;
 mod invitations;

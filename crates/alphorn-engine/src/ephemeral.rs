@@ -15,6 +15,7 @@ use std::{
 
 use alphorn_model::{OwnedUserId, TimestampMs};
 use parking_lot::RwLock;
+use tokio::sync::Notify;
 
 use crate::{Notifier, Topic};
 
@@ -40,6 +41,7 @@ pub struct EphemeralState {
     node_run: u32,
     notifier: Arc<Notifier>,
     changes: AtomicU64,
+    followers: Notify,
     typing_by_room: RwLock<HashMap<String, Typing>>,
     presence_by_user: RwLock<HashMap<String, Presence>>,
     /// Users by the number of their last presence change, to find recent changes quickly.
@@ -54,6 +56,7 @@ impl EphemeralState {
             node_run,
             notifier,
             changes: AtomicU64::new(1),
+            followers: Notify::new(),
             typing_by_room: RwLock::default(),
             presence_by_user: RwLock::default(),
             presence_order: RwLock::default(),
@@ -75,7 +78,28 @@ impl EphemeralState {
     }
 
     fn next_change(&self) -> u64 {
-        self.changes.fetch_add(1, Ordering::AcqRel) + 1
+        let change = self.changes.fetch_add(1, Ordering::AcqRel) + 1;
+        self.followers.notify_waiters();
+        change
+    }
+
+    /// Waits for a change after `position`.
+    pub async fn wait_changed_after(&self, position: u64) {
+        loop {
+            let notified = self.followers.notified();
+            if self.position() > position {
+                return;
+            }
+            notified.await;
+        }
+    }
+
+    /// At most `limit` rooms in which typing changed after the change `since`.
+    #[must_use]
+    pub fn typing_rooms_since(&self, since: u64, limit: usize) -> Vec<String> {
+        let rooms = self.typing_by_room.read();
+        let changed = rooms.iter().filter(|(_, typing)| typing.version > since);
+        changed.map(|(room, _)| room.clone()).take(limit).collect()
     }
 
     /// Sets how long a user is shown as typing in a room; `None` if the user stopped typing.
@@ -185,6 +209,12 @@ impl EphemeralState {
         }
         self.outbox.publish(|| EphemeralUpdate::Acted { user: user.to_owned(), device: device.to_owned() });
         self.change_presence(user, |presence| presence.record_activity(device, now_ms))
+    }
+
+    /// Half of the entries are reserved for the users of this server.
+    fn has_space_for_remote(&self, user: &str) -> bool {
+        let presence_by_user = self.presence_by_user.read();
+        presence_by_user.len() < ENTRIES_MAX / 2 || presence_by_user.contains_key(user)
     }
 
     fn change_presence(&self, user: &str, change: impl FnOnce(&mut Presence) -> bool) -> bool {

@@ -102,19 +102,20 @@ impl FairQueue {
             })
         };
         let result = match self.enter(subject)? {
-            Place::Running(turn) => start(turn).await.ok(),
+            Place::Running(turn) => Some(start(turn).await),
             Place::Waiting(turn) => {
                 // Dropping the set cancels the task.
                 let mut task = JoinSet::new();
-                task.spawn(async move { start(turn.await.ok()?).await.ok() });
+                task.spawn(async move { Some(start(turn.await.ok()?).await) });
                 task.join_next().await.and_then(Result::ok).flatten()
             }
         };
-        result.ok_or_else(|| {
+        // Work is only cancelled when the program stops, which is no error.
+        if matches!(&result, Some(Err(error)) if error.is_panic()) {
             // The panic message may contain user data. The panic hook has logged the location.
-            tracing::error!("blocking task panicked or was cancelled");
-            Refusal::internal()
-        })
+            tracing::error!("blocking task panicked");
+        }
+        result.and_then(Result::ok).ok_or_else(Refusal::internal)
     }
 
     /// Returns a turn if the subject does not have to wait for it.

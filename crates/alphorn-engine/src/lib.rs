@@ -10,16 +10,22 @@ mod audit;
 mod background;
 pub mod budget;
 mod call_membership;
+mod closed_room;
 mod closed_rooms;
+mod cursors;
 mod delayed_events;
 mod device_list_updates;
 mod ephemeral;
 mod epochs;
 mod fair_queue;
 mod faults;
+mod feature_level;
+mod grants;
+pub mod graph;
 mod groups;
 mod history_backup;
 mod ignored;
+mod imports;
 mod invitation_code;
 mod invitation_mails;
 mod journal;
@@ -27,17 +33,24 @@ mod locks;
 mod member_details;
 mod notifier;
 mod passwords;
+mod public_keys;
+pub mod push;
 mod reads;
 mod recovery;
 mod retention;
 mod rooms;
+mod server_access;
 mod sessions;
 mod sign_out;
+mod signing_keys;
 pub mod unread;
 pub mod view;
 mod writes;
 
-use std::sync::{Arc, OnceLock, atomic::AtomicU64};
+use std::sync::{
+    Arc, OnceLock, Weak,
+    atomic::{AtomicU32, AtomicU64},
+};
 
 use alphorn_domain::{Context, Signer};
 use alphorn_log::Log;
@@ -49,30 +62,38 @@ use alphorn_store::{Reader, Store};
 pub use accounts::{AccountHandle, NewAccount, NewSession};
 pub use admin::{Admin, ImportEffect, ImportedPerson, InvitationHandle, NewGroupRooms};
 pub use alert_sender::{AlertSender, SenderGuard};
+pub use cursors::{CursorError, Cursors, FileCursors};
 pub use delayed_events::{DELAY_MS_MAX, DELAYED_EVENTS_MAX, DelayedEventAction};
 pub use ephemeral::{EphemeralState, EphemeralUpdate, Presence, PresenceState};
 pub use epochs::Epochs;
 pub use fair_queue::Turn;
 pub use faults::{Faults, report_panics, skip_record, supervise};
+pub use grants::{Grant, credentials_stamp, grant_of_device};
 pub use history_backup::{DeviceSignOut, HistoryBackup, history_backup};
 pub use ignored::{IGNORED_MAX, ignored_users};
+pub use imports::BcryptHash;
 pub use invitation_code::InvitationCode;
 pub use journal::{Journal, Seal};
+pub use locks::KeyedLocks;
 pub use member_details::member_details;
 pub use notifier::{NotificationCount, Notifier, Subscription, Topic};
 pub use passwords::{PasswordCost, Passwords};
+pub use public_keys::{FALLBACK_KEYS, PublicKeys};
 pub use reads::ReadError;
 pub use recovery::{
     OFFICERS_MAX, RECOVERY_OFFICERS, RECOVERY_REQUIRED, RecoveryHandle, RecoveryPolicy, recovery_policy,
 };
 pub use retention::{DeleteBlob, OtherClocks};
-pub use rooms::{CommandResult, RoomCommand, RoomHandle, guests_can_join, is_allowed_by_rooms};
+pub use rooms::{
+    CommandResult, RemoteMembership, RemoteRooms, RoomCommand, RoomHandle, check_invite_permission,
+    guests_can_join, is_allowed_by_rooms,
+};
 pub use sessions::{Requester, Session, Sessions, token_hash};
-pub use sign_out::sign_out_facts;
+pub use sign_out::{session_end_facts, sign_out_facts};
+pub use signing_keys::SigningKeys;
 
 use budget::{TokenBuckets, WriteBudget};
 use fair_queue::FairQueue;
-use locks::KeyedLocks;
 
 /// What an [`Engine`] depends on.
 pub struct Dependencies {
@@ -100,6 +121,7 @@ struct Inner {
     store: Store,
     log: Arc<dyn Log>,
     signer: Arc<Signer>,
+    signing_keys: Arc<SigningKeys>,
     clock: Arc<dyn Clock>,
     entropy: Arc<dyn Entropy>,
     notifier: Arc<Notifier>,
@@ -114,6 +136,7 @@ struct Inner {
     body_queue: FairQueue,
     passwords: Passwords,
     rooms: rooms::RoomTasks,
+    remote_rooms: OnceLock<Weak<dyn RemoteRooms>>,
     locks: KeyedLocks,
     journal: OnceLock<Arc<Journal>>,
     sessions: sessions::SessionCache,
@@ -121,6 +144,8 @@ struct Inner {
     unread: unread::UnreadCounts,
     shared_events: view::SharedEvents,
     record_count: AtomicU64,
+    /// The log has at least this level.
+    feature_level: AtomicU32,
     /// The timestamp of the latest room that this node created.
     last_room_ms: AtomicU64,
     /// Makes record ids unique; chosen at random at each start.
@@ -142,13 +167,15 @@ impl Engine {
             dependencies;
         let record_prefix = secret::alphanumeric(&*entropy, 16);
         let inner = Inner {
+            signing_keys: follow_signing_keys(&signer, &store, &notifier),
             read_queue: FairQueue::default(),
             inline_read_time: TokenBuckets::new(reads::INLINE_TIME_US),
             locked_read_queue: FairQueue::default(),
             image_queue: FairQueue::default(),
             body_queue: FairQueue::default(),
-            passwords: Passwords::new(password_cost, Arc::clone(&entropy)),
+            passwords: Passwords::new(password_cost, Arc::clone(&entropy), Arc::clone(&signer)),
             rooms: rooms::RoomTasks::default(),
+            remote_rooms: OnceLock::new(),
             locks: KeyedLocks::default(),
             journal: OnceLock::new(),
             sessions: sessions::SessionCache::new(&notifier),
@@ -156,6 +183,7 @@ impl Engine {
             unread: unread::UnreadCounts::default(),
             shared_events: view::SharedEvents::default(),
             record_count: AtomicU64::new(0),
+            feature_level: AtomicU32::new(alphorn_model::feature_level::FIRST),
             last_room_ms: AtomicU64::new(0),
             record_prefix,
             store,
@@ -221,7 +249,13 @@ impl Engine {
     /// Signs in the name of the server.
     #[must_use]
     pub fn signer(&self) -> &Signer {
-        &self.0.signer
+        self.0.signing_keys.current(|| self.now_ms())
+    }
+
+    /// All signing keys of the server.
+    #[must_use]
+    pub fn signing_keys(&self) -> &SigningKeys {
+        &self.0.signing_keys
     }
 
     /// Milliseconds since the Unix epoch.
@@ -240,6 +274,12 @@ impl Engine {
     #[must_use]
     pub fn entropy(&self) -> &dyn Entropy {
         &*self.0.entropy
+    }
+
+    /// How the ids of all records start that this process writes.
+    #[must_use]
+    pub fn record_prefix(&self) -> &str {
+        &self.0.record_prefix
     }
 
     /// Notifies of new records.
@@ -287,8 +327,20 @@ impl Engine {
     /// Time, randomness and the signing key, for decisions of the domain.
     #[must_use]
     pub fn context(&self) -> Context<'_> {
-        Context { signer: &self.0.signer, now_ms: self.now_ms(), entropy: self.entropy() }
+        Context { signer: self.signer(), now_ms: self.now_ms(), entropy: self.entropy() }
     }
+}
+
+/// Loads the server's signing keys, and adds those of later records.
+fn follow_signing_keys(first: &Arc<Signer>, store: &Store, notifier: &Notifier) -> Arc<SigningKeys> {
+    let keys = Arc::new(SigningKeys::new(Arc::clone(first)));
+    let followed = Arc::clone(&keys);
+    notifier.add_record_hook(move |record| followed.apply(record));
+    match store.read(|reader| reader.own_keys()) {
+        Ok(stored) => stored.iter().for_each(|key| keys.add(key)),
+        Err(error) => tracing::error!(%error, "could not read the signing keys, using the first one"),
+    }
+    keys
 }
 
 /// Identifies this run of this node, by its random record prefix.

@@ -1,4 +1,5 @@
-//! One lock per aggregate, so that concurrent commands on this node do not conflict. Rooms have a task instead.
+//! One lock per aggregate, so that concurrent commands on this node do not conflict. The task of a room takes
+//! it only if events of other servers can arrive.
 
 use std::{
     collections::HashMap,
@@ -8,16 +9,16 @@ use std::{
 use parking_lot::Mutex;
 use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard};
 
-/// Locks by the key of an aggregate.
+/// Locks by a key, such as that of an aggregate.
 #[derive(Default)]
-pub(crate) struct KeyedLocks(Mutex<HashMap<String, Weak<AsyncMutex<()>>>>);
+pub struct KeyedLocks(Mutex<HashMap<String, Weak<AsyncMutex<()>>>>);
 
 /// At this number of entries, those of unused locks are removed.
 const CLEANUP_THRESHOLD: usize = 1_024;
 
 impl KeyedLocks {
     /// Locks a key until the guard is dropped.
-    pub(crate) async fn lock(&self, key: &str) -> OwnedMutexGuard<()> {
+    pub async fn lock(&self, key: &str) -> OwnedMutexGuard<()> {
         let lock = {
             let mut locks = self.0.lock();
             if locks.len() >= CLEANUP_THRESHOLD {

@@ -12,7 +12,7 @@ use std::{
 
 use alphorn_model::{
     Aggregate, Fact, Record, Seq,
-    fact::{AccountFact, KeysFact, LogFact, RoomFact},
+    fact::{AccountFact, KeysFact, LogFact, RoomFact, StateChange},
 };
 use alphorn_store::{Epoch, Observer};
 use parking_lot::{Mutex, RwLock};
@@ -201,6 +201,12 @@ impl Notifier {
         self.subscribers.lock().by_topic.values().map(HashMap::len).sum()
     }
 
+    fn notify_members(&self, changes: &[StateChange]) {
+        for (_, user, _) in changes.iter().filter(|(kind, ..)| kind == "m.room.member") {
+            self.notify(&Topic::user(user));
+        }
+    }
+
     fn notify_topics(&self, record: &Record) {
         match &record.aggregate {
             // The removal of old contents is not a change for clients.
@@ -220,7 +226,9 @@ impl Notifier {
                     {
                         self.notify(&Topic::user(&user));
                     }
+                    self.notify_members(&event.resolved);
                 }
+                Fact::Room(RoomFact::StateResolved { changes }) => self.notify_members(changes),
                 Fact::Account(AccountFact::ReceiptMoved { room, .. }) => {
                     self.notify(&Topic::room(room.as_str()));
                 }

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use alphorn_domain::Signer;
 use alphorn_model::{
     Entropy, Refusal,
     text::{decompose, normalize_password},
@@ -13,6 +14,7 @@ use argon2::{
 use tokio::sync::Semaphore;
 
 use crate::{
+    BcryptHash,
     budget::Subject,
     fair_queue::{FairQueue, Turn},
 };
@@ -45,14 +47,16 @@ const PARALLEL_HASHES_MAX: usize = 2;
 pub struct Passwords {
     cost: PasswordCost,
     entropy: Arc<dyn Entropy>,
+    /// Opens the pepper of imported hashes.
+    signer: Arc<Signer>,
     hash_permits: Semaphore,
     verification_queue: FairQueue,
 }
 
 impl Passwords {
-    pub(crate) fn new(cost: PasswordCost, entropy: Arc<dyn Entropy>) -> Self {
+    pub(crate) fn new(cost: PasswordCost, entropy: Arc<dyn Entropy>, signer: Arc<Signer>) -> Self {
         let hash_permits = Semaphore::new(PARALLEL_HASHES_MAX);
-        Self { cost, entropy, hash_permits, verification_queue: FairQueue::default() }
+        Self { cost, entropy, signer, hash_permits, verification_queue: FairQueue::default() }
     }
 
     /// Hashes a new password.
@@ -97,7 +101,11 @@ impl Passwords {
             }
             return Ok(false);
         };
+        let signer = Arc::clone(&self.signer);
         self.compute(move || {
+            if let Some(imported) = BcryptHash::parse(&hash, signer.secrets()) {
+                return imported.matches(&normalize_password(&password));
+            }
             PasswordHash::new(&hash).is_ok_and(|hash| {
                 let matches =
                     |password: &String| Argon2::default().verify_password(password.as_bytes(), &hash).is_ok();

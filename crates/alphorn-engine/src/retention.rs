@@ -212,12 +212,16 @@ impl Engine {
                     && let Some(sender) = sender_at(reader, position)?
                 {
                     files.push((id.to_owned(), sender));
+                } else if let Some(copy) = reader.media_row(&media)? {
+                    // The copy of another server's file.
+                    files.push((copy.id, copy.user));
                 }
             }
             Ok(files)
         });
         for (id, sender) in files.await? {
-            let (media_id, name) = (id.clone(), format!("{}/{id}", self.server_name()));
+            let name = if id.contains('/') { id.clone() } else { format!("{}/{id}", self.server_name()) };
+            let media_id = id.clone();
             let removed = self.decide(Aggregate::Media(id), move |reader| {
                 let media = reader.media_row(&media_id)?;
                 let media = media.filter(|media| media.user == sender && media.object.is_some());

@@ -8,13 +8,16 @@ mod canonical_alias;
 mod closure;
 mod decide;
 mod expiry;
+mod guests;
 mod invite_permission;
 mod join_rules;
 mod loaded_room;
 mod promotion;
 mod relations;
+mod remote;
 mod sticky_budget;
 mod task;
+mod template;
 
 use std::{
     num::NonZeroUsize,
@@ -24,9 +27,9 @@ use std::{
 use alphorn_domain::{Context, MemberDetails, MembershipChange, NewEvent, NewRoom, decide_creation};
 use alphorn_log::Outcome;
 use alphorn_model::{
-    Aggregate, ErrorCode, Fact, OwnedEventId, OwnedRoomAliasId, OwnedRoomId, OwnedUserId, Position, Refusal,
-    TimestampMs,
-    fact::{AuditAction, DirectoryFact, Transaction},
+    Aggregate, ErrorCode, Fact, OwnedEventId, OwnedRoomAliasId, OwnedRoomId, OwnedServerName, OwnedUserId,
+    Position, Refusal, TimestampMs,
+    fact::{AuditAction, DirectoryFact, EventFact, Transaction},
 };
 use alphorn_store::{Membership, Reader};
 use lru::LruCache;
@@ -36,7 +39,9 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::{Engine, ReadError, budget::Caller, writes::refusal_for};
 
+pub use invite_permission::check as check_invite_permission;
 pub use join_rules::{guests_can_join, is_allowed_by_rooms};
+pub use remote::{RemoteMembership, RemoteRooms};
 
 /// Most rooms that have a task.
 const ROOMS_MAX: NonZeroUsize = NonZeroUsize::MIN.saturating_add(3_999);
@@ -155,7 +160,15 @@ struct Request {
     command: RoomCommand,
     /// The caller, who is charged for the facts.
     caller: Option<Arc<Caller>>,
-    response: oneshot::Sender<Result<CommandResult, Refusal>>,
+    response: oneshot::Sender<Result<Reply, Refusal>>,
+}
+
+/// The response of a room's task to an accepted command.
+enum Reply {
+    /// The command is executed.
+    Executed(CommandResult),
+    /// This event is not stored yet, because it must pass [`RemoteRooms::submit`].
+    Deferred(Box<EventFact>),
 }
 
 /// The queues of active rooms.
@@ -194,17 +207,41 @@ impl<'a> RoomHandle<'a> {
     /// # Errors
     /// The refusal of the room's rules, `M_NOT_FOUND` for an unknown room, or that nothing can be written now.
     pub async fn execute(self, command: RoomCommand) -> Result<CommandResult, Refusal> {
+        self.execute_via(command, Vec::new()).await
+    }
+
+    /// Like [`RoomHandle::execute`]. If this server is not in the room, it asks those in `via` to join or knock.
+    ///
+    /// # Errors
+    /// Those of [`RoomHandle::execute`], and the refusals of other servers.
+    pub async fn execute_via(
+        self,
+        command: RoomCommand,
+        via: Vec<OwnedServerName>,
+    ) -> Result<CommandResult, Refusal> {
+        if self.engine.federates() && self.engine.epochs().lost_records() {
+            self.await_restored(&command).await?;
+        }
+        if self.engine.federates()
+            && let Some(request) = remote::own_membership(self.id, &command)
+        {
+            return Box::pin(self.change_own_membership(command, RemoteMembership { via, ..request })).await;
+        }
+        self.execute_here(command).await
+    }
+
+    async fn execute_here(self, command: RoomCommand) -> Result<CommandResult, Refusal> {
         let (response, result) = oneshot::channel();
         let mut request = Request { command, caller: Caller::current(), response };
         for _ in 0..SEND_ATTEMPTS {
             let queue = self.queue();
             match queue.send(request).await {
                 Ok(()) => {
-                    return result.await.unwrap_or_else(|_| {
-                        Err(Refusal::writes_unavailable(
-                            "the room's task ended; it is unknown whether this was stored",
-                        ))
-                    });
+                    let ended = "the room's task ended; it is unknown whether this was stored";
+                    return match result.await.map_err(|_| Refusal::writes_unavailable(ended))?? {
+                        Reply::Executed(result) => Ok(result),
+                        Reply::Deferred(event) => Box::pin(self.submit(*event)).await,
+                    };
                 }
                 // The task became idle and ended before it received the command. The next attempt starts another one.
                 Err(mpsc::error::SendError(unsent)) => {
@@ -293,7 +330,40 @@ impl Engine {
     /// # Errors
     /// The refusal of the rules, `M_ROOM_IN_USE` if the alias is taken, `M_INVITE_BLOCKED` if a user does not accept
     /// invites, or that nothing can be written now.
-    pub async fn create_room(&self, room: NewRoom) -> Result<OwnedRoomId, Refusal> {
+    pub async fn create_room(&self, mut room: NewRoom) -> Result<OwnedRoomId, Refusal> {
+        let mut invites = Vec::new();
+        if let Some(remote) = self.remote_rooms() {
+            for (target, details) in
+                room.invite.iter().filter(|(user, _)| user.server_name() != self.server_name())
+            {
+                remote.check_server(target.server_name())?;
+                let details = MemberDetails { is_direct: room.is_direct, ..details.clone() };
+                invites.push(MembershipChange::Invite {
+                    sender: room.creator.clone(),
+                    target: target.clone(),
+                    details,
+                });
+            }
+            room.skips_remote_invites = true;
+        }
+        let (creator, mut is_alone) = (room.creator.clone(), invites.len() == room.invite.len());
+        let room_id = self.append_room(room).await?;
+        for invite in invites {
+            if let Err(refusal) = Box::pin(self.room(&room_id).execute(RoomCommand::Membership(invite))).await
+            {
+                // The client does not learn the id, and every retry would add an empty room to the user's list.
+                if is_alone {
+                    let leave = MembershipChange::Leave { user: creator, details: MemberDetails::default() };
+                    drop(Box::pin(self.room(&room_id).execute(RoomCommand::Membership(leave))).await);
+                }
+                return Err(refusal);
+            }
+            is_alone = false;
+        }
+        Ok(room_id)
+    }
+
+    async fn append_room(&self, room: NewRoom) -> Result<OwnedRoomId, Refusal> {
         let (alias, creator) = (room.alias.clone(), room.creator.clone());
         let invited: Vec<_> = room.invite.iter().map(|(user, _)| user.clone()).collect();
         if !invited.is_empty() {

@@ -20,6 +20,12 @@ const SESSIONS_CACHED: NonZeroUsize = NonZeroUsize::MIN.saturating_add(19_999);
 /// Lifetime of access tokens that can be refreshed.
 pub(crate) const ACCESS_TOKEN_LIFETIME_MS: TimestampMs = 5 * 60 * 1_000;
 
+/// How long after their expiry access tokens are accepted while the log takes no writes (decision 0063).
+const OUTAGE_GRACE_MS: TimestampMs = 7 * 24 * 60 * 60 * 1_000;
+
+/// How long the result of a check of the storage is used.
+const WRITE_CHECK_MS: TimestampMs = 2_000;
+
 const ACCESS_TOKEN_PREFIX: &str = "alp_";
 const REFRESH_TOKEN_PREFIX: &str = "alr_";
 
@@ -43,6 +49,8 @@ pub struct Requester {
     pub token_hash: String,
     /// The application service that makes the request, if any.
     pub appservice: Option<String>,
+    /// The application service that created the account, if any.
+    pub owner: Option<String>,
     expires_at: Option<TimestampMs>,
 }
 
@@ -57,6 +65,19 @@ pub struct Session {
     pub refresh_token: Option<String>,
     /// The lifetime of the access token, in milliseconds.
     pub expires_in_ms: Option<u64>,
+}
+
+impl Session {
+    /// The fact that stores the tokens. The refresh token is stored under `refresh_key`, or else under its hash.
+    pub(crate) fn issued_fact(&self, now: TimestampMs, refresh_key: Option<String>) -> Fact {
+        Fact::Account(AccountFact::TokenIssued {
+            device: self.device.clone(),
+            token_hash: token_hash(&self.access_token),
+            expires_at: self.expires_in_ms.map(|lifetime| now + lifetime),
+            refresh_hash: refresh_key.or_else(|| self.refresh_token.as_deref().map(token_hash)),
+            replaces_refresh: None,
+        })
+    }
 }
 
 /// The hash under which a token is stored: SHA-256 in URL-safe Base64.
@@ -85,7 +106,10 @@ fn is_well_formed(token: &str) -> bool {
 type RequestersByToken = Mutex<LruCache<String, Requester>>;
 
 /// Recently used sessions by the hash of their token. A change of an account removes its sessions.
-pub(crate) struct SessionCache(Arc<RequestersByToken>);
+pub(crate) struct SessionCache(Arc<RequestersByToken>, tokio::sync::Mutex<WriteCheck>);
+
+/// When the storage was last checked, and whether it failed.
+type WriteCheck = (TimestampMs, bool);
 
 impl SessionCache {
     pub(crate) fn new(notifier: &Notifier) -> Self {
@@ -106,7 +130,7 @@ impl SessionCache {
                 }
             }
         });
-        Self(cache)
+        Self(cache, tokio::sync::Mutex::default())
     }
 }
 
@@ -168,12 +192,27 @@ impl<'a> Sessions<'a> {
                 loaded => loaded?,
             },
         };
-        if requester.expires_at.is_some_and(|end| end <= self.engine.now_ms()) {
+        if let Some(overdue_ms) = requester.expires_at.and_then(|end| self.engine.now_ms().checked_sub(end))
+            && (overdue_ms > OUTAGE_GRACE_MS || Box::pin(self.can_refresh()).await)
+        {
             return Err(
                 Refusal::new(ErrorCode::UnknownToken, "access token expired").with("soft_logout", true)
             );
         }
         Ok(requester)
+    }
+
+    /// Returns false while the log takes no writes. An outage must not sign everybody out.
+    async fn can_refresh(self) -> bool {
+        if self.engine.is_behind() {
+            return false;
+        }
+        let mut check = self.engine.0.sessions.1.lock().await;
+        if self.engine.now_ms().abs_diff(check.0) > WRITE_CHECK_MS {
+            let failed = self.engine.check_writes().await.is_err();
+            *check = (self.engine.now_ms(), failed);
+        }
+        !check.1
     }
 
     /// Returns true if an unknown token may have been issued in records that a restore or failover lost. Its device must
@@ -235,6 +274,7 @@ impl<'a> Sessions<'a> {
             suspended: account.suspended,
             token_hash: hash.clone(),
             appservice: None,
+            owner: account.appservice,
             expires_at: owner.expires_at,
         };
         // A record applied since the read may have ended this session. Then it must not be cached.
@@ -291,7 +331,7 @@ impl<'a> Sessions<'a> {
     /// The requester as which an application service acts. Specification: Application Service API, "Identity assertion".
     ///
     /// # Errors
-    /// `M_FORBIDDEN` if the user has no account, or not this device.
+    /// `M_FORBIDDEN` if the user has no account, `M_USER_LOCKED`, or `M_UNKNOWN_DEVICE`.
     pub async fn for_appservice(
         self,
         user: OwnedUserId,
@@ -299,26 +339,40 @@ impl<'a> Sessions<'a> {
         service: String,
     ) -> Result<Requester, Refusal> {
         let (name, device_id) = (user.to_string(), device.clone());
-        let account = self.engine.read(move |reader| {
+        let find = move |reader: &Reader<'_>| -> Result<Account, ReadError> {
             let account = reader.account(&name)?.filter(|account| !account.deactivated);
             let account = account
                 .ok_or_else(|| Refusal::forbidden("the application service has not registered this user"))?;
-            if let Some(device) = device_id
-                && reader.device(&name, &device)?.is_none()
+            if let Some(device) = &device_id
+                && reader.device(&name, device)?.is_none()
             {
-                return Err(Refusal::forbidden("the user does not have this device").into());
+                return Err(
+                    Refusal::new(ErrorCode::UnknownDevice, "the user does not have this device").into()
+                );
             }
             Ok(account)
-        });
-        let account = account.await?;
+        };
+        let account = match self.engine.read_short(find.clone()).await {
+            // Another node may have created the account or device a moment ago.
+            Err(refusal) if matches!(refusal.code, ErrorCode::Forbidden | ErrorCode::UnknownDevice) => {
+                self.engine.read_barrier().await?;
+                self.engine.read(find).await?
+            }
+            found => found?,
+        };
+        if account.locked {
+            return Err(account_locked());
+        }
         Ok(Requester {
             user,
             device: device.unwrap_or_default(),
             guest: account.guest,
-            admin: account.admin,
+            // A service can act as an administrator in rooms, but cannot administer the server.
+            admin: false,
             suspended: account.suspended,
             token_hash: String::new(),
             appservice: Some(service),
+            owner: account.appservice,
             expires_at: None,
         })
     }

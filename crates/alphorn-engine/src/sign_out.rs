@@ -8,14 +8,38 @@ use alphorn_model::{
 };
 use alphorn_store::Reader;
 
-use crate::{AccountHandle, ReadError, call_membership::ends_call, delayed_events::DELAYED_EVENTS_MAX};
+use crate::{
+    AccountHandle, ReadError, call_membership::ends_call, delayed_events::DELAYED_EVENTS_MAX, push::Pusher,
+};
+
+/// Returns the facts of [`session_end_facts`], and those that end the user's alert topic. It belongs to no device, so any
+/// of them may have its link. The topic also ends without a device if `is_selected` accepts an empty id.
+///
+/// # Errors
+/// If the store fails.
+pub fn sign_out_facts(
+    reader: &Reader<'_>,
+    user: &str,
+    is_selected: impl Fn(&str) -> bool,
+) -> Result<Vec<Fact>, ReadError> {
+    let mut facts = session_end_facts(reader, user, &is_selected)?;
+    if is_selected("")
+        || facts.iter().any(|fact| matches!(fact, Fact::Account(AccountFact::DeviceDeleted { .. })))
+    {
+        let topics = Pusher::of_user(reader, user)?.into_iter().filter(|pusher| pusher.device.is_empty());
+        facts.extend(topics.map(|Pusher { app_id, pushkey, .. }| {
+            Fact::Account(AccountFact::PusherRemoved { app_id, pushkey })
+        }));
+    }
+    Ok(facts)
+}
 
 /// Returns the facts that sign out the selected devices of a user, including a dehydrated one, and cancel their delayed
 /// events. `is_selected` also receives the ids of devices that have signed out themselves and left delayed events.
 ///
 /// # Errors
 /// If the store fails.
-pub fn sign_out_facts(
+pub fn session_end_facts(
     reader: &Reader<'_>,
     user: &str,
     is_selected: impl Fn(&str) -> bool,

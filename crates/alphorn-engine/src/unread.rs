@@ -143,6 +143,7 @@ pub struct UnreadCounts {
     preferences: Mutex<LruCache<String, Arc<PushPreferences>>>,
     events: Mutex<LruCache<i64, Arc<PushCandidate>>>,
     contexts: Mutex<LruCache<i64, RoomContext>>,
+    legacy_mentions: std::sync::atomic::AtomicBool,
 }
 
 struct PushCandidate {
@@ -158,6 +159,7 @@ struct PushCandidate {
 impl Default for UnreadCounts {
     fn default() -> Self {
         Self {
+            legacy_mentions: false.into(),
             counts: Mutex::new(LruCache::new(COUNTS_CACHED)),
             preferences: Mutex::new(LruCache::new(PREFERENCES_CACHED)),
             events: Mutex::new(LruCache::new(EVENTS_CACHED)),
@@ -405,6 +407,9 @@ impl UnreadCounts {
                 let pdu = Pdu::parse(event.event_id, id.clone(), &event.pdu, false);
                 state.push(Arc::new(pdu.map_err(|error| broken(error.to_string()))?));
             }
+        }
+        if state.is_empty() {
+            return Ok(Arc::new(PushContext::without_state(id, user)));
         }
         let tip = state.first().map(|create| (create.event_id.clone(), 0));
         let state = RoomState::load(id, &room.version, state, tip.into_iter().collect())

@@ -2,6 +2,7 @@
 
 mod aggregations;
 mod erasure;
+mod event_at_time;
 mod federation;
 mod shared_events;
 mod stripped;
@@ -24,10 +25,14 @@ use serde_json::value::RawValue;
 
 use crate::ReadError;
 
+pub use event_at_time::event_at_time;
 pub(crate) use shared_events::SharedEvents;
 pub use shared_events::{EventSummary, SharedEvent};
 pub use visibility::RoomVisibility;
 pub use visible_event::{VisibleEvent, VisiblePosition};
+
+/// Clients learn when an event arrived from another server, if it was on its way for longer than this.
+const LATE_MS: TimestampMs = 60_000;
 
 /// The fields that every event has, borrowed from its JSON.
 #[derive(Debug, Deserialize)]
@@ -304,6 +309,11 @@ impl<'a> View<'a> {
             push_field(&mut out, "transaction_id", &sent.id);
         }
         push_field(&mut out, "membership", self.membership_name(event)?);
+        if let Some(arrival) =
+            event.received_at.filter(|at| at.saturating_sub(head.origin_server_ts) > LATE_MS)
+        {
+            out.push_str(&format!(",\"io.alphorn.received_ts\":{arrival}"));
+        }
         if head.sticky.is_some()
             && let Some(ttl_ms) = self.reader.sticky_ttl_ms(event.room, event.position, self.now_ms)?
         {
@@ -314,6 +324,7 @@ impl<'a> View<'a> {
             let because =
                 self.reader.event_at(redaction)?.map(|because| self.visible_event(because)).transpose()?;
             if let Some(because) = because.flatten().filter(|_| detail != UnsignedFields::Inner) {
+                push_field(&mut out, "redacted_by", because.event_id.as_str());
                 out.push_str(",\"redacted_because\":");
                 self.write(&mut out, &because, true, UnsignedFields::Inner)?;
             }

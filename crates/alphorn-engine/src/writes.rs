@@ -120,6 +120,9 @@ impl Engine {
 
     /// Appends a record, and repeats that until the outcome is known.
     pub(crate) async fn append(&self, record: Record) -> Outcome {
+        if let Some(feature) = self.unavailable_feature(&record).await {
+            return Outcome::NotCommitted(LogError::Unavailable(feature));
+        }
         let record = Arc::new(record);
         let start = tokio::time::Instant::now();
         let mut attempt = 0_u32;
@@ -142,6 +145,9 @@ pub(crate) fn refusal_for(outcome: &Outcome) -> Refusal {
     match outcome {
         Outcome::NotCommitted(LogError::TooLarge) => Refusal::new(ErrorCode::TooLarge, "request too large"),
         Outcome::NotCommitted(LogError::Rejected) => Refusal::internal(),
+        Outcome::NotCommitted(LogError::Unavailable(feature)) => {
+            Refusal::new(ErrorCode::UpgradeNotFinalised, feature.to_string())
+        }
         Outcome::NotCommitted(reason) => Refusal::writes_unavailable(&reason.to_string()),
         _ => Refusal::writes_unavailable(
             "timed out: it is unknown whether this was stored; retry with the same transaction id",

@@ -59,6 +59,7 @@ impl Admin {
             find_active_account(reader, &name)?;
             let password_hash = password_hash.clone();
             let mut facts = vec![Fact::Account(AccountFact::PasswordChanged { password_hash })];
+            facts.extend(distrust_addresses(reader, &name)?);
             if sign_out != DeviceSignOut::Keep {
                 check_history_kept(reader, &name, sign_out)?;
                 facts.extend(sign_out_facts(reader, &name, |_| true)?);
@@ -198,6 +199,15 @@ impl Admin {
         .await?;
         self.engine.account(user).leave_rooms().await
     }
+}
+
+/// Returns the facts after which the addresses of an account reset no password until they are validated again. A thief may
+/// have added one.
+pub(super) fn distrust_addresses(reader: &Reader<'_>, user: &str) -> Result<Vec<Fact>, ReadError> {
+    let validated = reader.threepids(user)?.into_iter().filter(|(_, _, validated_at, _)| *validated_at > 0);
+    let fact =
+        |(medium, address, _, _)| AccountFact::ThreepidChanged { medium, address, validated_at: Some(0) };
+    Ok(validated.map(fact).map(Fact::Account).collect())
 }
 
 /// Adds the choice about devices to an entry of the audit log.

@@ -5,7 +5,7 @@ use alphorn_store::{Account, Reader};
 
 use super::{
     Admin,
-    accounts::{check_history_kept, with_sign_out},
+    accounts::{check_history_kept, distrust_addresses, with_sign_out},
 };
 use crate::{
     DeviceSignOut, Engine, HistoryBackup, InvitationCode, NewAccount, ReadError,
@@ -138,6 +138,7 @@ impl<'a> InvitationHandle<'a> {
                 }
                 let password_hash = password_hash.clone();
                 let mut facts = vec![Fact::Account(AccountFact::PasswordChanged { password_hash })];
+                facts.extend(distrust_addresses(reader, &user)?);
                 if signs_out {
                     facts.extend(sign_out_facts(reader, &user, |_| true)?);
                 }

@@ -3,7 +3,10 @@
 use std::{
     future::Future,
     net::IpAddr,
-    sync::{Arc, OnceLock},
+    sync::{
+        Arc, OnceLock,
+        atomic::{AtomicBool, Ordering},
+    },
 };
 
 use super::{Subject, network};
@@ -17,6 +20,7 @@ tokio::task_local! {
 pub struct Caller {
     network: IpAddr,
     account: OnceLock<Account>,
+    is_exempt: AtomicBool,
 }
 
 #[derive(Debug)]
@@ -30,7 +34,8 @@ struct Account {
 impl Caller {
     /// Runs a request from this address. Tasks that it starts with `tokio::spawn` have no caller.
     pub fn scope<F: Future>(address: IpAddr, request: F) -> impl Future<Output = F::Output> {
-        let caller = Self { network: network(address), account: OnceLock::new() };
+        let caller =
+            Self { network: network(address), account: OnceLock::new(), is_exempt: AtomicBool::new(false) };
         CALLER.scope(Arc::new(caller), request)
     }
 
@@ -50,6 +55,17 @@ impl Caller {
         let account = || Account { user: user.to_owned(), reader: service.to_owned() };
         // Without a caller nothing is charged.
         let _unused = CALLER.try_with(|caller| caller.account.get_or_init(account).user.len());
+    }
+
+    /// Exempts the running request from rate limits, as the registration of an application service can demand.
+    pub fn exempt_from_rate_limits() {
+        let _unused = CALLER.try_with(|caller| caller.is_exempt.store(true, Ordering::Relaxed));
+    }
+
+    /// Returns true if no rate limits apply to the request.
+    #[must_use]
+    pub fn is_exempt(&self) -> bool {
+        self.is_exempt.load(Ordering::Relaxed)
     }
 
     /// The user id; `None` before authentication.

@@ -5,7 +5,7 @@ use std::{io, sync::Arc};
 
 use alphorn_model::{
     Clock, ErrorCode, Fact, RawJson, Refusal,
-    fact::{AccountFact, DelayedEventFact, KeysFact, RecoveryFact},
+    fact::{AccountFact, DelayedEventFact, KeysFact, RecoveryFact, RemoteKeysFact},
 };
 use alphorn_store::Reader;
 
@@ -68,7 +68,7 @@ impl Priority {
 
     const fn of(fact: &Fact) -> Self {
         match fact {
-            Fact::Administration(_) | Fact::Journal(_) => Self::Essential,
+            Fact::Administration(_) | Fact::Journal(_) | Fact::SignIn(_) => Self::Essential,
             // Alerts have rate limits of their own, and must not fail because of other writes from the same network.
             Fact::Alert(_) | Fact::AlertProgress(_) | Fact::Source(_) | Fact::Cap(_) | Fact::Incident(_) => {
                 Self::Essential
@@ -224,7 +224,7 @@ impl WriteBudget {
         if priority == Priority::Bulk {
             self.check_disk_space()?;
         }
-        let Some(ledger) = &self.ledger else { return Ok(charge) };
+        let Some(ledger) = self.ledger.as_ref().filter(|_| !caller.is_exempt()) else { return Ok(charge) };
         let network = Subject::Address(caller.network());
         let (bytes, data, to_device) = (size_bytes(facts), data_bytes(facts), to_device_bytes(facts));
         let subject = caller.subject();
@@ -290,6 +290,7 @@ fn to_device_bytes(facts: &[Fact]) -> usize {
         Fact::Keys(KeysFact::ToDeviceSent { messages, .. }) => {
             messages.iter().map(|message| message.content.get().len()).sum()
         }
+        Fact::RemoteKeys(RemoteKeysFact::MessagesQueued { content, .. }) => content.get().len(),
         _ => 0,
     };
     facts.iter().map(of).sum()

@@ -13,6 +13,9 @@ const IDLE_AFTER_MS: TimestampMs = 5 * 60_000;
 /// Activity within this time of the last one is ignored, because it makes no visible difference.
 const ACTIVITY_INTERVAL_MS: TimestampMs = 20_000;
 
+/// A user of another server is offline if that server says nothing for this long. Servers repeat presence before.
+const REMOTE_OFFLINE_AFTER_MS: TimestampMs = 30 * 60_000;
+
 /// Most devices of one user. A further one replaces the one that synced least recently.
 const DEVICES_MAX: usize = 10;
 
@@ -67,6 +70,8 @@ pub struct Presence {
     /// The number of the last change on this node.
     pub version: u64,
     devices: Vec<Device>,
+    /// For a user of another server, until when the state is valid.
+    remote_until_ms: Option<TimestampMs>,
 }
 
 /// The functions that change a presence return true if others see a difference.
@@ -121,6 +126,21 @@ impl Presence {
         self.update(now)
     }
 
+    /// Sets the presence that another server reports for its user.
+    pub(super) fn set_remote(
+        &mut self,
+        state: PresenceState,
+        status_msg: Option<String>,
+        last_active_ago_ms: Option<TimestampMs>,
+        now: TimestampMs,
+    ) -> bool {
+        let changed = self.state != state || self.status_msg != status_msg || self.is_unannounced();
+        (self.state, self.status_msg) = (state, status_msg);
+        self.last_active_ms = last_active_ago_ms.map_or(self.last_active_ms, |ago| now.saturating_sub(ago));
+        self.remote_until_ms = Some(now + REMOTE_OFFLINE_AFTER_MS);
+        changed
+    }
+
     /// Returns true if further activity would make no visible difference.
     pub(super) const fn is_recently_active(&self, now: TimestampMs) -> bool {
         !matches!(self.state, PresenceState::Unavailable) && now < self.last_active_ms + ACTIVITY_INTERVAL_MS
@@ -133,6 +153,9 @@ impl Presence {
 
     /// Computes the state from the devices.
     pub(super) fn update(&mut self, now: TimestampMs) -> bool {
+        if let Some(until) = self.remote_until_ms {
+            return now >= until && std::mem::take(&mut self.state) != PresenceState::Offline;
+        }
         self.devices.retain(|device| now < device.last_sync_ms + OFFLINE_AFTER_MS);
         let any = |state| self.devices.iter().any(|device| device.state == state);
         let is_idle = now >= self.last_active_ms + IDLE_AFTER_MS;

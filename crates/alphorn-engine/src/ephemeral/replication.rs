@@ -56,6 +56,17 @@ pub enum EphemeralUpdate {
         /// The device.
         device: String,
     },
+    /// Another server reported the presence of its user.
+    Reported {
+        /// The user.
+        user: String,
+        /// The presence.
+        state: PresenceState,
+        /// The status message.
+        status_msg: Option<String>,
+        /// The milliseconds since the user was last active.
+        last_active_ago_ms: Option<TimestampMs>,
+    },
     /// A client restarted the delay of a delayed event.
     DelayRestarted {
         /// The id of the delayed event.
@@ -115,6 +126,12 @@ impl EphemeralState {
         *self.outbox.sender.lock() = Some(sender);
     }
 
+    /// Applies an update on this node and on the others. Returns the user whose rooms must be notified, if any.
+    pub fn apply(&self, update: EphemeralUpdate, now_ms: TimestampMs) -> Option<String> {
+        self.outbox.publish(|| update.clone());
+        self.receive(update, now_ms)
+    }
+
     /// Applies an update of another node. Returns the user whose rooms must be notified, if any.
     pub fn receive(&self, update: EphemeralUpdate, now_ms: TimestampMs) -> Option<String> {
         let (user, changed) = match update {
@@ -134,6 +151,12 @@ impl EphemeralState {
             EphemeralUpdate::Said { user, state, status_msg } => {
                 let changed =
                     self.change_presence(&user, |presence| presence.set_status(state, status_msg, now_ms));
+                (user, changed)
+            }
+            EphemeralUpdate::Reported { user, state, status_msg, last_active_ago_ms: ago_ms } => {
+                let changed = self.has_space_for_remote(&user)
+                    && self
+                        .change_presence(&user, |known| known.set_remote(state, status_msg, ago_ms, now_ms));
                 (user, changed)
             }
             EphemeralUpdate::Acted { user, device } => {

@@ -113,6 +113,9 @@ impl Engine {
 
     /// Offers a record to the log, unless that is known to be useless. It fails if the journal must not take it either.
     async fn try_log(&self, journal: &Journal, record: &Record) -> Result<Outcome, Refusal> {
+        if let Some(feature) = self.unavailable_feature(record).await {
+            return Err(refusal_for(&Outcome::NotCommitted(LogError::Unavailable(feature))));
+        }
         if self.is_behind() || !journal.is_empty() {
             return Ok(Outcome::NotCommitted(LogError::Behind));
         }

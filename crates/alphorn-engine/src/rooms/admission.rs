@@ -1,6 +1,6 @@
 //! Inviting a user in the name of a member who can do that, so that the members of a group can join its rooms.
 
-use alphorn_domain::{Decision, Member, MemberDetails, MembershipChange, RoomState};
+use alphorn_domain::{Decision, Member, MemberDetails, MembershipChange, PowerLevels, RoomState};
 use alphorn_model::{OwnedUserId, Refusal, UserId};
 use alphorn_store::{Membership, Reader};
 use serde::Deserialize;
@@ -62,6 +62,18 @@ fn is_public(state: &RoomState) -> bool {
 }
 
 impl RoomHandle<'_> {
+    /// Returns the current power levels.
+    ///
+    /// # Errors
+    /// `M_FORBIDDEN` if they are invalid, or `M_NOT_FOUND` for an unknown room.
+    pub async fn power_levels(self) -> Result<PowerLevels, Refusal> {
+        let room = LoadedRoom::load(self.engine, self.id).await?;
+        room.state
+            .power_levels()
+            .cloned()
+            .ok_or_else(|| Refusal::forbidden("the room has invalid power levels"))
+    }
+
     /// Checks that a user is in the room and can invite others.
     ///
     /// # Errors

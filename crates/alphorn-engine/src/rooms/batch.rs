@@ -5,14 +5,18 @@ use std::{
     panic::{AssertUnwindSafe, catch_unwind},
 };
 
-use alphorn_model::{Fact, OwnedEventId, OwnedUserId, Position, Refusal, Seq, fact::RoomFact};
+use alphorn_model::{
+    Fact, OwnedEventId, OwnedUserId, Position, Refusal, Seq,
+    fact::{EventFact, RoomFact},
+};
 use alphorn_store::{Reader, StoreError};
 
 use super::{
-    CommandResult, Request, RoomCommand,
+    CommandResult, Reply, Request, RoomCommand,
     decide::decide,
     loaded_room::{LoadedRoom, aggregate_key},
     relations::PendingRelations,
+    remote,
     sticky_budget::StickyBudget,
 };
 use crate::{Engine, ReadError, budget::Charge, reads::READ_TIMEOUT};
@@ -23,6 +27,14 @@ pub(super) const BATCH_MAX: usize = 256;
 /// A record gets no further commands when its facts have about this many bytes. A replicated log limits its records.
 const BATCH_BYTES_MAX: usize = 384 << 10;
 
+/// What an accepted command leads to.
+pub(super) enum Effect {
+    /// This event, which is in the batch or older.
+    Event(OwnedEventId),
+    /// This event, which is not in the batch.
+    Deferred(Box<EventFact>),
+}
+
 /// A batch after its decision.
 #[derive(Default)]
 pub(super) struct DecidedBatch {
@@ -31,7 +43,7 @@ pub(super) struct DecidedBatch {
     /// What the senders were charged for the facts.
     charges: Vec<Charge>,
     /// The decided commands, to which the task responds when the facts are durable.
-    pub(super) responses: Vec<(Request, Result<OwnedEventId, Refusal>)>,
+    pub(super) responses: Vec<(Request, Result<Effect, Refusal>)>,
     pending_relations: PendingRelations,
     sticky_budget: StickyBudget,
     /// Commands that did not fit into this record.
@@ -86,12 +98,12 @@ impl DecidedBatch {
             let transaction = transaction_key(&request.command);
             if let Some(event) = transaction.as_ref().and_then(|key| event_by_transaction.get(key)) {
                 let event = event.clone();
-                self.responses.push((request, Ok(event)));
+                self.responses.push((request, Ok(Effect::Event(event))));
                 continue;
             }
-            let result = self.decide_one(engine, reader, room, &request).map(|(facts, event)| {
-                if !facts.is_empty() {
-                    self.pending_relations.add(&request.command, &event);
+            let result = self.decide_one(engine, reader, room, &request).map(|(facts, effect)| {
+                if let (false, Effect::Event(event)) = (facts.is_empty(), &effect) {
+                    self.pending_relations.add(&request.command, event);
                 }
                 for fact in facts {
                     if let Fact::Room(fact) = &fact {
@@ -100,9 +112,9 @@ impl DecidedBatch {
                     }
                     self.facts.push(fact);
                 }
-                event
+                effect
             });
-            if let (Some(key), Ok(event)) = (transaction, &result) {
+            if let (Some(key), Ok(Effect::Event(event))) = (transaction, &result) {
                 event_by_transaction.insert(key, event.clone());
             }
             self.responses.push((request, result));
@@ -116,19 +128,22 @@ impl DecidedBatch {
         reader: &Reader<'_>,
         room: &mut LoadedRoom,
         request: &Request,
-    ) -> Result<(Vec<Fact>, OwnedEventId), Refusal> {
+    ) -> Result<(Vec<Fact>, Effect), Refusal> {
         let decision =
             AssertUnwindSafe(|| decide(engine, reader, room, &request.command, &self.pending_relations));
         let decision = catch_unwind(decision).unwrap_or_else(|_| {
             self.panicked = true;
             Err(Refusal::internal().into())
         });
-        let (facts, event) = decision.map_err(ReadError::into_refusal)?;
+        let (mut facts, event) = decision.map_err(ReadError::into_refusal)?;
         self.sticky_budget
             .charge(reader, room.nid, &request.command, &facts, engine.now_ms())
             .map_err(ReadError::into_refusal)?;
+        if let Some(event) = remote::take_deferred(engine, &room.state, &request.command, &mut facts) {
+            return Ok((facts, Effect::Deferred(Box::new(event))));
+        }
         self.charges.push(engine.write_budget().charge(request.caller.as_deref(), &facts)?);
-        Ok((facts, event))
+        Ok((facts, Effect::Event(event)))
     }
 
     /// Responds to all decided commands, after the record `head` was committed or not. Returns the undecided ones.
@@ -138,7 +153,10 @@ impl DecidedBatch {
         }
         for (request, result) in self.responses {
             let result = match (&committed, result) {
-                (Ok(()), Ok(event_id)) => Ok(CommandResult { event_id, position: Position::end_of(head) }),
+                (Ok(()), Ok(Effect::Event(event_id))) => {
+                    Ok(Reply::Executed(CommandResult { event_id, position: Position::end_of(head) }))
+                }
+                (Ok(()), Ok(Effect::Deferred(event))) => Ok(Reply::Deferred(event)),
                 // A refusal does not depend on the record.
                 (_, Err(refusal)) => Err(refusal),
                 (Err(refusal), Ok(_)) => Err(refusal.clone()),

@@ -1,7 +1,7 @@
 //! Which aliases a room can list as its own. Specification: Client-Server API, `m.room.canonical_alias`, "Room aliases".
 
-use alphorn_domain::RoomState;
-use alphorn_model::{ErrorCode, RawJson, Refusal, RoomAliasId};
+use alphorn_domain::{NewEvent, RoomState};
+use alphorn_model::{ErrorCode, Refusal, RoomAliasId};
 use alphorn_store::Reader;
 use serde::Deserialize;
 
@@ -27,9 +27,10 @@ impl Content {
     }
 }
 
-/// Refuses content with a new alias that does not point to the room.
-pub(super) fn check(reader: &Reader<'_>, state: &RoomState, content: &RawJson) -> Result<(), ReadError> {
-    let Ok(new) = serde_json::from_str::<Content>(content.get()) else { return Ok(()) };
+/// Refuses content with a new alias that does not point to the room. The endpoint checks those of other servers,
+/// because that needs the network.
+pub(super) fn check(reader: &Reader<'_>, state: &RoomState, event: &NewEvent) -> Result<(), ReadError> {
+    let Ok(new) = serde_json::from_str::<Content>(event.content.get()) else { return Ok(()) };
     let current = state.state(CANONICAL_ALIAS, "");
     let current: Option<Content> = current.and_then(|event| serde_json::from_str(event.content.get()).ok());
     let current = current.unwrap_or_default();
@@ -37,10 +38,11 @@ pub(super) fn check(reader: &Reader<'_>, state: &RoomState, content: &RawJson) -
         return Err(Refusal::invalid_param(format!("a room lists at most {ALIASES_MAX} aliases")).into());
     }
     for alias in new.aliases() {
-        if RoomAliasId::parse(alias).is_err() {
+        let Ok(parsed) = RoomAliasId::parse(alias) else {
             return Err(Refusal::invalid_param(format!("'{alias}' is not a room alias")).into());
-        }
-        if current.aliases().any(|known| known == alias) {
+        };
+        if parsed.server_name() != event.sender.server_name() || current.aliases().any(|known| known == alias)
+        {
             continue;
         }
         if reader.alias(alias)?.is_none_or(|(room, _)| room != state.room_id().as_str()) {

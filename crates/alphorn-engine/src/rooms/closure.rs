@@ -26,12 +26,7 @@ pub(super) fn check_allowed(command: &RoomCommand) -> Result<(), Refusal> {
         | RoomCommand::Purge { .. }
         | RoomCommand::EndPurge => true,
     };
-    if is_allowed {
-        return Ok(());
-    }
-    // The specification has no error code for closed rooms: clients recognise them by this field.
-    let refusal = Refusal::forbidden("this room was closed by an administrator of the server");
-    Err(refusal.with("io.alphorn.reason", "room_closed"))
+    if is_allowed { Ok(()) } else { Err(crate::closed_room::refusal()) }
 }
 
 /// Closes a room, and removes it from the public directory.

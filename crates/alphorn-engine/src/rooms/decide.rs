@@ -4,7 +4,7 @@ use alphorn_domain::{
     Decision, Member, MembershipChange, NewEvent, Redaction, RoomState, decide::needs_authorising_user,
     decide_event, decide_membership, decide_redaction,
 };
-use alphorn_model::{Fact, OwnedEventId, OwnedUserId, Refusal, UserId, fact::RoomFact};
+use alphorn_model::{Fact, OwnedEventId, OwnedUserId, RawJson, Refusal, UserId, fact::RoomFact};
 use alphorn_store::{Membership, Reader};
 
 use super::{
@@ -24,7 +24,7 @@ use crate::{Engine, ReadError, audit::audit_fact};
 const AUTHORISING_USERS_MAX: usize = 50;
 
 /// Rounds in which a decision can ask for further memberships. It needs few.
-const MEMBERSHIP_ROUNDS_MAX: usize = 16;
+pub(super) const MEMBERSHIP_ROUNDS_MAX: usize = 16;
 
 /// Decides one command. Returns the facts, and the event for the response.
 pub(super) fn decide(
@@ -42,6 +42,7 @@ pub(super) fn decide(
     if room.state.is_closed() {
         closure::check_allowed(command)?;
     }
+    super::remote::check_residency(engine, &room.state, command)?;
     match command {
         RoomCommand::Join { .. } => load_authorising_user(engine, reader, room)?,
         RoomCommand::Membership(MembershipChange::Invite { target, .. }) => {
@@ -59,13 +60,7 @@ pub(super) fn decide(
             }
             Decision::Existing(event) => return Ok((Vec::new(), event)),
             Decision::Refuse(refusal) => return Err(refusal.into()),
-            Decision::Missing(users) => {
-                for user in users {
-                    let event = reader.state_event(room.nid, "m.room.member", user.as_str())?;
-                    let member = event.map(|event| parse_event(&event, room.state.room_id())).transpose()?;
-                    room.state.provide_member(&user, member);
-                }
-            }
+            Decision::Missing(users) => load_members(reader, room, users)?,
         }
     }
     tracing::error!(
@@ -73,6 +68,20 @@ pub(super) fn decide(
         "command still lacks membership events after {MEMBERSHIP_ROUNDS_MAX} rounds"
     );
     Err(Refusal::internal().into())
+}
+
+/// Loads the membership events that a decision asked for.
+pub(super) fn load_members(
+    reader: &Reader<'_>,
+    room: &mut LoadedRoom,
+    users: Vec<OwnedUserId>,
+) -> Result<(), ReadError> {
+    for user in users {
+        let event = reader.state_event(room.nid, "m.room.member", user.as_str())?;
+        let member = event.map(|event| parse_event(&event, room.state.room_id())).transpose()?;
+        room.state.provide_member(&user, member);
+    }
+    Ok(())
 }
 
 /// Checks what the content of a permitted event refers to: other events, or aliases.
@@ -83,13 +92,13 @@ fn check_references(
     pending_relations: &PendingRelations,
 ) -> Result<(), ReadError> {
     if event.event_type == CANONICAL_ALIAS && event.state_key.as_deref() == Some("") {
-        canonical_alias::check(reader, &room.state, &event.content)?;
+        canonical_alias::check(reader, &room.state, event)?;
     }
     relations::check(reader, room.nid, event, pending_relations)
 }
 
 /// Loads the membership of a local user who can authorise a restricted join.
-fn load_authorising_user(
+pub(super) fn load_authorising_user(
     engine: &Engine,
     reader: &Reader<'_>,
     room: &mut LoadedRoom,
@@ -134,8 +143,19 @@ fn decide_with_members(
         }
         RoomCommand::Membership(change) => decide_membership(state, change.clone(), &context),
         RoomCommand::Redact { sender, target, reason, further, transaction } => {
-            let target = reader.redactable_event(target.as_str())?;
-            let target = target.ok_or_else(|| Refusal::not_found("event not found"))?;
+            let Some(target) = reader.redactable_event(target.as_str())? else {
+                // Other servers may have the event.
+                if reader.room_servers(room.nid)?.len() < 2 || reader.is_event_checked(target.as_str())? {
+                    return Err(Refusal::not_found("event not found").into());
+                }
+                let mut content = further.clone();
+                content.extend(reason.clone().map(|reason| ("reason".to_owned(), reason.into())));
+                let content = RawJson::of(&content).map_err(|_| Refusal::internal())?;
+                let event = NewEvent::new(sender.clone(), "m.room.redaction", None, content);
+                let event =
+                    NewEvent { redacts: Some(target.clone()), transaction: transaction.clone(), ..event };
+                return Ok(decide_event(state, event, &context));
+            };
             if target.room != room.nid {
                 return Err(Refusal::invalid_param("the event is in another room").into());
             }

@@ -10,7 +10,10 @@ use crate::ReadError;
 const INVITE_PERMISSION: &str = "m.invite_permission_config";
 
 /// Refuses to invite a user who blocks invites.
-pub(super) fn check(reader: &Reader<'_>, user: &UserId) -> Result<(), ReadError> {
+///
+/// # Errors
+/// `M_INVITE_BLOCKED`.
+pub fn check(reader: &Reader<'_>, user: &UserId) -> Result<(), ReadError> {
     #[derive(Deserialize)]
     struct Content {
         default_action: Option<String>,

@@ -34,7 +34,7 @@ impl LoadedRoom {
         }
     }
 
-    fn read(reader: &Reader<'_>, room_id: &OwnedRoomId) -> Result<Self, ReadError> {
+    pub(super) fn read(reader: &Reader<'_>, room_id: &OwnedRoomId) -> Result<Self, ReadError> {
         let row = reader.room(room_id.as_str())?.ok_or_else(|| Refusal::not_found("unknown room"))?;
         let head = reader.aggregate_seq(&aggregate_key(room_id))?;
         let mut state = Vec::new();
@@ -49,11 +49,20 @@ impl LoadedRoom {
             extremity_events.extend(reader.event_of_graph(&id)?);
             extremities.push((parse_event_id(&id)?, depth));
         }
+        // A local user was invited to a room of other servers, or is joining it.
+        if extremities.is_empty() {
+            return Err(Refusal::forbidden("you are not joined to this room").into());
+        }
         let mut state = RoomState::load(room_id.clone(), &row.version, state, extremities)
             .map_err(|error| StoreError::Inconsistent(format!("room {room_id}: {error}")))?;
         state.set_closed(row.closed);
         for event in extremity_events {
             state.provide_extremity(&*parse_event(&event, room_id)?);
+        }
+        // Senders choose the depth. Forks from old states must not keep newer members from writing.
+        if !state.can_merge_extremities() {
+            let distances = crate::graph::distances_from_current(reader, room_id)?;
+            state.rank_extremities(|id| distances.get(id).copied().unwrap_or(usize::MAX));
         }
         Ok(Self { state, nid: row.nid, head })
     }

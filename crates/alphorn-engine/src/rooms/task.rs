@@ -68,6 +68,11 @@ pub(super) async fn run(engine: Engine, room_id: OwnedRoomId, mut commands: mpsc
         )
         .await;
         let batch_size = batch.len();
+        // Events of other servers take turns with the batches, so that neither has to be decided again.
+        let _turn = match engine.federates() {
+            true => Some(engine.0.locks.lock(&aggregate_key(&room_id)).await),
+            false => None,
+        };
         let processing = process_batch(&engine, &room_id, &mut room, batch);
         // The senders learn that the outcome is unknown, and retry. The room is loaded again from the store.
         if AssertUnwindSafe(processing).catch_unwind().await.is_err() {
@@ -119,8 +124,10 @@ async fn process_batch(
                     reload = true;
                     batch = decided.into_requests();
                 }
-                // The store rejects one of the commands. The others must not fail with it, so each gets its own record.
-                Outcome::NotCommitted(LogError::Rejected) if decided.responses.len() > 1 => {
+                // One of the commands cannot be written. The others must not fail with it, so each gets its own record.
+                Outcome::NotCommitted(LogError::Rejected | LogError::Unavailable(_))
+                    if decided.responses.len() > 1 =>
+                {
                     reload = true;
                     size_max = 1;
                     attempts += BATCH_MAX;

@@ -23,6 +23,40 @@ pub struct NotifyingEvent {
 }
 
 impl UnreadCounts {
+    /// Returns true if a marked event has priority for a user: its sender may notify the whole room, and the user has
+    /// neither muted the room nor ignored the sender. For a mention of the room, its rule must be enabled, too.
+    pub(crate) fn accepts_priority(
+        &self,
+        reader: &Reader<'_>,
+        user: &OwnedUserId,
+        room: &RoomRow,
+        event: &StoredEvent,
+        is_room_mention: bool,
+    ) -> Result<bool, ReadError> {
+        let (preferences, prepared) = (self.preferences(reader, user)?, self.prepare(reader, event)?);
+        Ok(!preferences.never_notifies(&prepared)
+            && !preferences.mutes(&room.room_id)
+            && (!is_room_mention || preferences.accepts_room_mentions())
+            && self.context(reader, user, room)?.may_notify_room(&prepared.sender))
+    }
+
+    /// Returns true if a member has read an event, or has sent a message after it.
+    pub(crate) fn has_read(
+        &self,
+        reader: &Reader<'_>,
+        user: &OwnedUserId,
+        room: &RoomRow,
+        since: Position,
+        event: &StoredEvent,
+    ) -> Result<bool, ReadError> {
+        let (prepared, end) = (self.prepare(reader, event)?, Position::end_of(reader.applied()?));
+        self.with_count(reader, user, room, since, end, |cache| {
+            [&cache.read_to, &cache.sent]
+                .iter()
+                .any(|to| to.has_read(event.position, prepared.thread.as_deref()))
+        })
+    }
+
     /// Returns the events of a room up to a position that notified a member, newest first. It examines at most
     /// `examined_max` events. It also returns the position of the last examined event, or the start of the timeline if
     /// there are no earlier ones.

@@ -1,11 +1,14 @@
 //! A user's push rules and ignored users.
 
-use std::{collections::HashSet, sync::Arc};
+use std::{
+    collections::HashSet,
+    sync::{Arc, atomic::Ordering},
+};
 
-use alphorn_domain::read::{PushContext, PushOutcome, push_outcome, read_ruleset};
+use alphorn_domain::read::{PushContext, PushOutcome, add_legacy_mention_rules, push_outcome, read_ruleset};
 use alphorn_model::{OwnedUserId, Seq};
 use alphorn_store::Reader;
-use ruma_common::push::{PushCondition, Ruleset};
+use ruma_common::push::{Action, PushCondition, Ruleset};
 
 use super::{PushCandidate, UnreadCounts};
 use crate::{ReadError, ignored};
@@ -38,9 +41,17 @@ fn has_patterns(rules: &Ruleset) -> bool {
 }
 
 impl PushPreferences {
-    fn read(reader: &Reader<'_>, user: &OwnedUserId, version: PreferencesVersion) -> Result<Self, ReadError> {
+    fn read(
+        reader: &Reader<'_>,
+        user: &OwnedUserId,
+        version: PreferencesVersion,
+        has_legacy_mentions: bool,
+    ) -> Result<Self, ReadError> {
         let stored = reader.account_datum(user.as_str(), "", "m.push_rules")?;
-        let rules = read_ruleset(user, stored.as_deref());
+        let mut rules = read_ruleset(user, stored.as_deref());
+        if has_legacy_mentions {
+            add_legacy_mention_rules(&mut rules, user);
+        }
         Ok(Self {
             version,
             user: user.clone(),
@@ -61,12 +72,41 @@ impl PushPreferences {
         self.is_own(event) || self.ignored.contains(&event.sender)
     }
 
+    /// Returns true if the user has switched off all notifications, or those of a room. Clients name that rule after the room.
+    pub(super) fn mutes(&self, room_id: &str) -> bool {
+        self.rules.override_.iter().any(|rule| {
+            rule.enabled
+                && [".m.rule.master", room_id].contains(&rule.rule_id.as_str())
+                && !rule.actions.iter().any(Action::should_notify)
+        })
+    }
+
+    pub(super) fn accepts_room_mentions(&self) -> bool {
+        self.rules.override_.iter().any(|rule| {
+            rule.enabled
+                && rule.rule_id.as_str() == ".m.rule.is_room_mention"
+                && rule.actions.iter().any(Action::should_notify)
+        })
+    }
+
     pub(super) fn outcome(&self, event: &PushCandidate, context: &PushContext) -> PushOutcome {
         push_outcome(&self.rules, &event.event, context)
     }
 }
 
 impl UnreadCounts {
+    /// Adds the rules that search messages for names to the default ones, from now on.
+    pub fn enable_legacy_mentions(&self) {
+        self.legacy_mentions.store(true, Ordering::Relaxed);
+        self.preferences.lock().clear();
+    }
+
+    /// Returns true if the default rules search messages for names.
+    #[must_use]
+    pub fn has_legacy_mentions(&self) -> bool {
+        self.legacy_mentions.load(Ordering::Relaxed)
+    }
+
     /// Returns the preferences of a user, from the cache if they have not changed.
     pub(super) fn preferences(
         &self,
@@ -82,7 +122,7 @@ impl UnreadCounts {
         {
             return Ok(Arc::clone(cached));
         }
-        let preferences = Arc::new(PushPreferences::read(reader, user, version)?);
+        let preferences = Arc::new(PushPreferences::read(reader, user, version, self.has_legacy_mentions())?);
         self.preferences.lock().put(user.to_string(), Arc::clone(&preferences));
         Ok(preferences)
     }

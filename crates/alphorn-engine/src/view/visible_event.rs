@@ -3,14 +3,16 @@
 
 use std::{ops::Deref, rc::Rc};
 
-use alphorn_model::Position;
+use alphorn_domain::{HistoryVisibility, VisibilityInput, is_visible};
+use alphorn_model::{Position, json::text_at};
 use alphorn_store::{Membership, StoredEvent};
 
 use super::{EventHead, RoomVisibility, View};
 use crate::ReadError;
 
 /// The types of state events, with an empty state key, that describe a room to users who are not in it.
-const STRIPPED_EVENT_TYPES: [&str; 9] = [
+const STRIPPED_EVENT_TYPES: [&str; 10] = [
+    alphorn_domain::server_access::RESIDENCY,
     "m.room.create",
     "m.room.name",
     "m.room.avatar",
@@ -123,8 +125,36 @@ impl View<'_> {
     /// # Errors
     /// If the store fails.
     pub fn visible_event(&self, event: StoredEvent) -> Result<Option<VisibleEvent>, ReadError> {
-        let is_visible = self.is_visible(event.room, event.position)? || self.is_sticky_for_member(&event)?;
+        let is_visible = (self.is_visible(event.room, event.position)? && self.is_visible_on_fork(&event)?)
+            || self.is_sticky_for_member(&event)?;
         Ok(is_visible.then(|| VisibleEvent::new(event)))
+    }
+
+    /// A message from another server can arrive after a join that happened without its sender's knowledge. It is visible
+    /// only if its own state allows that, too.
+    fn is_visible_on_fork(&self, event: &StoredEvent) -> Result<bool, ReadError> {
+        if !event.is_on_fork || EventHead::parse(event)?.state_key.is_some() {
+            return Ok(true);
+        }
+        let Some(state) = self.reader.state_before_event(event.event_id.as_str())? else { return Ok(true) };
+        let content = |kind, key| -> Result<_, ReadError> {
+            let position = self.reader.state_position_in(event.room, state, kind, key)?;
+            let found = position.map(|position| self.reader.event_at(position)).transpose()?.flatten();
+            found.map(|found| self.content_of(&found)).transpose()
+        };
+        let visibility =
+            HistoryVisibility::from_content(content("m.room.history_visibility", "")?.as_deref());
+        if matches!(visibility, HistoryVisibility::Shared | HistoryVisibility::WorldReadable) {
+            return Ok(true);
+        }
+        let member =
+            content("m.room.member", self.user)?.and_then(|content| serde_json::from_str(content.get()).ok());
+        let membership = member.and_then(|content| text_at(&content, "/membership"));
+        Ok(is_visible(VisibilityInput {
+            visibility,
+            membership: membership.as_deref(),
+            ..VisibilityInput::default()
+        }))
     }
 
     /// Current members may see an event while it is sticky, even if they joined later. Specification: MSC4354.
@@ -169,7 +199,11 @@ impl View<'_> {
 /// Queries for a room's state. If the viewer may not know the state at a position, the nearest permitted position is
 /// used. For former members, the end of the room is where they left.
 impl View<'_> {
-    fn readable(&self, room: i64, at: Position) -> Result<Option<Position>, ReadError> {
+    fn readable(&self, room: i64, mut at: Position) -> Result<Option<Position>, ReadError> {
+        // The state at backfilled events is unknown. The nearest one is what this server received when it joined.
+        if at < Position::START {
+            at = self.reader.entered_room(room)?.map_or(Position::START, |entered| entered.position);
+        }
         if self.is_member_since(room, at)? {
             return Ok(Some(at));
         }
@@ -290,9 +324,14 @@ impl View<'_> {
     /// # Errors
     /// If the store fails.
     pub fn stripped_state(&self, room: i64, at: Position) -> Result<Vec<alphorn_model::RawJson>, ReadError> {
-        let Some(own) = self.own_membership(room, at)?.filter(|own| own.position == at) else {
+        let is_own = self.reader.member(room, self.user)?.is_some_and(|member| member.position == at);
+        let Some(own) = self.own_membership(room, at)?.filter(|own| is_own || own.position == at) else {
             return Ok(Vec::new());
         };
+        if let Some(mut received) = self.reader.received_stripped_state(own.position)? {
+            received.push(self.stripped(&own)?);
+            return Ok(received);
+        }
         let mut positions = Vec::new();
         for kind in STRIPPED_EVENT_TYPES {
             positions.extend(self.reader.state_position_at(room, kind, "", at)?);

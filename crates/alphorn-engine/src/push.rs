@@ -1,0 +1,23 @@
+//! Decides who is notified of what. The follower for gateways and the push server both use it, each for its own pushers.
+//! Specification: Client-Server API, "Push Notifications"; Push Gateway API; MSC4076; MSC4174.
+
+mod badge;
+mod content;
+mod notification;
+mod pusher;
+mod quiet_hours;
+mod records;
+mod web_push;
+
+pub use badge::Badges;
+pub use notification::{Notification, missed_notifications};
+pub use pusher::{
+    ALERT_TOPIC, ENDPOINT_PATH, Pusher, PusherKind, Subscription, WEB_PUSH, channel_of, is_app_topic,
+    topic_of_url,
+};
+pub use quiet_hours::is_quiet;
+pub use records::{PushRecords, read_records, record_notifications};
+pub use web_push::{
+    ACTIVATION_MS_MAX, AUTH_PURPOSE, WebPushKeys, activation_token, is_listed_service, vapid_authorization,
+    vapid_public_key,
+};

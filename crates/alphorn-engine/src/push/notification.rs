@@ -1,0 +1,322 @@
+//! Creates the notifications for events. Specification: Push Gateway API, `POST /_matrix/push/v1/notify`.
+
+use std::{cmp::Reverse, sync::Arc};
+
+use alphorn_model::{OwnedUserId, Position, TimestampMs, UserId, alert::SERVICE_LOCALPART};
+use alphorn_store::{Membership, Reader, RoomRow, StoredEvent};
+use serde_json::{Map, Value, json};
+
+use super::{
+    content::content,
+    pusher::{Pusher, PusherKind},
+    quiet_hours::is_quiet,
+    web_push::{ACTIVATION_MS_MAX, PLAINTEXT_BYTES_MAX, activation_token},
+};
+use crate::{
+    Engine, ReadError,
+    view::{EventHead, View, VisibleEvent},
+};
+
+/// The field that marks priority messages. Clients repeat it outside the encryption.
+const PRIORITY: &str = "io.alphorn.priority";
+
+/// After a gap, this many recently active rooms are examined, and this many events in each.
+const MISSED_ROOMS_MAX: usize = 100;
+const MISSED_EVENTS_MAX: usize = 50;
+
+/// Older events do not notify after a gap.
+const MISSED_AGE_MS_MAX: TimestampMs = 48 * 3_600_000;
+
+/// A notification for one pusher.
+#[derive(Debug, Clone)]
+pub struct Notification {
+    /// The pusher.
+    pub pusher: Arc<Pusher>,
+    /// The position of its cause.
+    pub position: Position,
+    /// The time of its cause.
+    pub time_ms: TimestampMs,
+    /// The event; `None` if the notification only contains counts or an activation token.
+    pub event_id: Option<String>,
+    /// The number of unread rooms, if the notification contains it.
+    pub unread: Option<u64>,
+    /// Whether it overrides quiet hours.
+    pub is_priority: bool,
+    /// The object `notification` of the Push Gateway API.
+    pub fields: Value,
+}
+
+impl Notification {
+    /// Returns the JSON that is sent, before any encryption.
+    #[must_use]
+    pub fn body(&self) -> String {
+        if self.pusher.kind != PusherKind::WebPush {
+            return json!({ "notification": self.fields }).to_string();
+        }
+        let mut fields = self.fields.clone();
+        for optional in ["content", "room_alias", "room_name", "sender_display_name", "devices"] {
+            let body = fields.to_string();
+            if body.len() <= PLAINTEXT_BYTES_MAX {
+                return body;
+            }
+            fields.as_object_mut().and_then(|fields| fields.remove(optional));
+        }
+        fields.to_string()
+    }
+
+    /// Returns true if the device should be woken at once.
+    #[must_use]
+    pub fn is_urgent(&self) -> bool {
+        self.fields["prio"] != "low"
+    }
+}
+
+/// Why an event may override quiet hours.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Mark {
+    /// It mentions the whole room.
+    Everybody,
+    /// It is marked as urgent or critical.
+    Urgent,
+    /// It is an urgent message of the alert service, which no setting silences.
+    Alert,
+}
+
+/// An event, prepared for many pushers.
+pub(super) struct Candidate<'a> {
+    engine: &'a Engine,
+    reader: &'a Reader<'a>,
+    room: &'a RoomRow,
+    event: &'a StoredEvent,
+    head: EventHead<'a>,
+    mark: Option<Mark>,
+    is_from_alert_service: bool,
+}
+
+/// How a user is notified.
+pub(super) struct Verdict {
+    user: OwnedUserId,
+    event: VisibleEvent,
+    tweaks: Map<String, Value>,
+    is_urgent: bool,
+    is_priority: bool,
+}
+
+impl<'a> Candidate<'a> {
+    pub(super) fn new(
+        engine: &'a Engine,
+        reader: &'a Reader<'a>,
+        room: &'a RoomRow,
+        event: &'a StoredEvent,
+    ) -> Result<Self, ReadError> {
+        let head = EventHead::parse(event)?;
+        let is_from_alert_service = head.sender == format!("@{SERVICE_LOCALPART}:{}", engine.server_name());
+        let is_message = matches!(&*head.event_type, "m.room.message" | "m.room.encrypted");
+        let content: Value = serde_json::from_str(head.content.get()).unwrap_or_default();
+        let mark = match content[PRIORITY].as_str() {
+            _ if !is_message || event.redacted_by.is_some() => None,
+            Some("urgent" | "critical") if is_from_alert_service => Some(Mark::Alert),
+            Some("urgent" | "critical") => Some(Mark::Urgent),
+            Some("everybody") => Some(Mark::Everybody),
+            _ => (content["m.mentions"]["room"] == true).then_some(Mark::Everybody),
+        };
+        Ok(Self { engine, reader, room, event, head, mark, is_from_alert_service })
+    }
+
+    /// The user whom a membership event concerns. They are notified although they are not a member.
+    pub(super) fn target(&self) -> Option<&str> {
+        self.head.state_key.as_deref().filter(|_| self.head.event_type == "m.room.member")
+    }
+
+    /// Returns the notification for a pusher. `last` caches the verdict for further pushers of the same user.
+    pub(super) fn notification(
+        &self,
+        pusher: Arc<Pusher>,
+        last: &mut Option<(String, Option<Verdict>)>,
+    ) -> Result<Option<Notification>, ReadError> {
+        if pusher.user == *self.head.sender || pusher.needs_activation() {
+            return Ok(None);
+        }
+        if pusher.kind == PusherKind::AlertTopic {
+            return self.for_alert_topic(pusher);
+        }
+        if last.as_ref().is_none_or(|(user, _)| *user != pusher.user) {
+            *last = Some((pusher.user.clone(), self.verdict(&pusher.user)?));
+        }
+        let Some((_, Some(verdict))) = last else { return Ok(None) };
+        let mut device = pusher.gateway_device(self.reader)?;
+        device["tweaks"] = verdict.tweaks.clone().into();
+        let mut fields = match pusher.accepts_content() {
+            true => content(&View::new(self.reader, &pusher.user, "", 0), &verdict.event)?,
+            false => json!({}),
+        };
+        fields["event_id"] = self.event.event_id.as_str().into();
+        // An older name of the same field, which some push gateways still use.
+        fields["id"] = self.event.event_id.as_str().into();
+        fields["room_id"] = self.room.room_id.as_str().into();
+        fields["prio"] = if verdict.is_urgent { "high" } else { "low" }.into();
+        fields["devices"] = json!([device]);
+        if verdict.is_priority && pusher.kind == PusherKind::WebPush {
+            fields[PRIORITY] = "urgent".into();
+        }
+        let mut unread = None;
+        if !pusher.disable_badge_count {
+            unread = Some(self.engine.unread().rooms_with_unread(self.reader, &verdict.user)?);
+            fields["counts"] = json!({ "unread": unread });
+        }
+        Ok(Some(Notification {
+            unread,
+            is_priority: verdict.is_priority,
+            ..self.with_fields(pusher, fields)
+        }))
+    }
+
+    fn with_fields(&self, pusher: Arc<Pusher>, fields: Value) -> Notification {
+        Notification {
+            pusher,
+            position: self.event.position,
+            time_ms: self.head.origin_server_ts,
+            event_id: Some(self.event.event_id.to_string()),
+            unread: None,
+            is_priority: self.mark == Some(Mark::Alert),
+            fields,
+        }
+    }
+
+    /// An alert topic receives the content of all messages of the alert service. Push rules do not apply.
+    fn for_alert_topic(&self, pusher: Arc<Pusher>) -> Result<Option<Notification>, ReadError> {
+        if !self.is_from_alert_service || self.head.event_type != "m.room.message" {
+            return Ok(None);
+        }
+        let view = View::new(self.reader, &pusher.user, "", 0);
+        let Some(event) = view.visible_event(self.event.clone())? else { return Ok(None) };
+        let content: Value = serde_json::from_str(view.content(&event)?.get()).unwrap_or_default();
+        Ok(Some(self.with_fields(Arc::clone(&pusher), json!({ "content": content }))))
+    }
+
+    /// Applies a user's push rules and quiet hours; `None` if the user is not notified.
+    fn verdict(&self, user: &str) -> Result<Option<Verdict>, ReadError> {
+        let Self { engine, reader, room, event, .. } = *self;
+        let view = View::new(reader, user, "", 0);
+        let visible_event = match view.visible_event(event.clone())? {
+            Some(visible_event) => Some(visible_event),
+            // Invited users can see the invite.
+            None => {
+                view.own_membership(room.nid, event.position)?.filter(|own| own.position == event.position)
+            }
+        };
+        let (Some(visible_event), Ok(user)) = (visible_event, UserId::parse(user)) else { return Ok(None) };
+        let outcome = engine.unread().outcome(reader, &user, room, event)?;
+        let is_priority = match self.mark {
+            None => false,
+            Some(Mark::Alert) => true,
+            Some(mark) => {
+                engine.unread().accepts_priority(reader, &user, room, event, mark == Mark::Everybody)?
+            }
+        };
+        if !is_priority && (!outcome.notify || is_quiet(reader, user.as_str(), engine.now_ms())?) {
+            return Ok(None);
+        }
+        let mut tweaks = Map::new();
+        for action in &outcome.actions {
+            if let Ok(Value::Object(action)) = serde_json::to_value(action)
+                && let Some(Value::String(name)) = action.get("set_tweak")
+            {
+                tweaks.insert(name.clone(), action.get("value").cloned().unwrap_or(Value::Bool(true)));
+            }
+        }
+        if is_priority && !outcome.notify {
+            tweaks.insert("sound".to_owned(), "default".into());
+        }
+        let is_urgent = is_priority || outcome.highlight || tweaks.contains_key("sound");
+        Ok(Some(Verdict { user, event: visible_event, tweaks, is_urgent, is_priority }))
+    }
+}
+
+/// Returns the notification with the activation token of a pusher, if the pusher waits for it.
+pub(super) fn activation(
+    engine: &Engine,
+    reader: &Reader<'_>,
+    pusher: Arc<Pusher>,
+) -> Result<Option<Notification>, ReadError> {
+    let time_ms = pusher.set_at_ms(reader)?;
+    if !pusher.needs_activation() || engine.now_ms() > time_ms.saturating_add(ACTIVATION_MS_MAX) {
+        return Ok(None);
+    }
+    let fields = json!({ "app_id": pusher.app_id, "ack_token": activation_token(engine, &pusher) });
+    let position = pusher.position;
+    Ok(Some(Notification {
+        pusher,
+        position,
+        time_ms,
+        event_id: None,
+        unread: None,
+        is_priority: false,
+        fields,
+    }))
+}
+
+/// Returns the notification of one pusher for an event.
+fn event_notification(
+    engine: &Engine,
+    reader: &Reader<'_>,
+    pusher: &Arc<Pusher>,
+    room: &RoomRow,
+    event: &StoredEvent,
+) -> Result<Option<Notification>, ReadError> {
+    Candidate::new(engine, reader, room, event)?.notification(Arc::clone(pusher), &mut None)
+}
+
+/// Returns what a pusher has missed after a position, in the order of the log: the newest unread event of each room
+/// that notifies, or all messages for an alert topic. Priority messages are the last to be left out for `limit`.
+///
+/// # Errors
+/// If the store fails.
+pub fn missed_notifications(
+    engine: &Engine,
+    reader: &Reader<'_>,
+    pusher: &Arc<Pusher>,
+    after: Position,
+    limit: usize,
+) -> Result<Vec<Notification>, ReadError> {
+    if pusher.needs_activation() {
+        let found = activation(engine, reader, Arc::clone(pusher))?;
+        return Ok(found.into_iter().filter(|found| found.position > after).collect());
+    }
+    let Ok(user) = UserId::parse(&pusher.user) else { return Ok(Vec::new()) };
+    let (after, end) = (after.max(pusher.position), Position::end_of(reader.applied()?));
+    let (alert_room, is_alert_topic) =
+        (reader.alert_room(&pusher.user)?, pusher.kind == PusherKind::AlertTopic);
+    let mut rooms = reader.room_list(&pusher.user)?;
+    rooms
+        .retain(|room| room.head > after && matches!(room.membership, Membership::Join | Membership::Invite));
+    rooms.retain(|room| !is_alert_topic || Some(room.nid) == alert_room);
+    rooms.sort_by_key(|room| Reverse((Some(room.nid) == alert_room, room.head)));
+    let (oldest, mut missed) = (engine.now_ms().saturating_sub(MISSED_AGE_MS_MAX), Vec::new());
+    for listed in rooms.iter().take(MISSED_ROOMS_MAX) {
+        let Some(room) = reader.room_by_nid(listed.nid)? else { continue };
+        let is_joined = listed.membership == Membership::Join;
+        // Invited users see only their invite, which is in no timeline if it is from another server.
+        let count = if is_joined { MISSED_EVENTS_MAX } else { 0 };
+        let invite =
+            (!is_joined && listed.position > after).then(|| reader.event_at(listed.position).transpose());
+        for event in reader.timeline_backwards(room.nid, after, end, count)?.chain(invite.flatten()) {
+            let event = event?;
+            reader.check_time()?;
+            let Some(found) = event_notification(engine, reader, pusher, &room, &event)? else { continue };
+            if is_alert_topic {
+                missed.push(found);
+                continue;
+            }
+            if !is_joined || !engine.unread().has_read(reader, &user, &room, listed.since, &event)? {
+                missed.push(found);
+            }
+            break;
+        }
+    }
+    missed.retain(|found| found.time_ms >= oldest);
+    missed.sort_by_key(|found| Reverse((found.is_priority, found.position)));
+    missed.truncate(limit);
+    missed.sort_by_key(|found| found.position);
+    Ok(missed)
+}
