@@ -1,6 +1,10 @@
 //! Application state shared by all handlers.
 
-use std::{net::IpAddr, sync::Arc};
+use std::{
+    any::Any,
+    net::IpAddr,
+    sync::{Arc, OnceLock},
+};
 
 use alphorn_engine::{Engine, budget::Pool};
 
@@ -8,12 +12,15 @@ use crate::{
     appservice::AppServices,
     client::Client,
     config::HandlerConfig,
+    federation::Federation,
     last_seen::LastSeenCache,
     limit::RateLimits,
+    password_directory::PasswordDirectory,
     pending_joins::PendingJoins,
     receive_body::BodyMemory,
     settings::{Registration, Settings},
     shutdown::Shutdown,
+    sign_in_rules::SignInRules,
     uiaa::UiaaSessions,
 };
 
@@ -28,11 +35,15 @@ struct Inner {
     shutdown: Shutdown,
     appservices: AppServices,
     uiaa_sessions: UiaaSessions,
+    sign_in_rules: OnceLock<Arc<dyn SignInRules>>,
+    third_parties: OnceLock<Box<dyn Any + Send + Sync>>,
+    federation: OnceLock<Arc<dyn Federation>>,
     pending_joins: PendingJoins,
     last_seen: LastSeenCache,
     settings: Settings,
     body_memory: BodyMemory,
     password_checks: Arc<Pool<IpAddr>>,
+    password_directory: OnceLock<Arc<dyn PasswordDirectory>>,
     uploads_in_progress: Arc<Pool<String>>,
 }
 
@@ -54,6 +65,7 @@ impl App {
             settings: Settings::follow(&engine),
             body_memory: BodyMemory::new(config.body_memory_bytes_max, config.body_bytes_max),
             password_checks: Pool::new(PASSWORD_CHECKS_PER_NETWORK_MAX, PASSWORD_CHECKS_MAX),
+            password_directory: OnceLock::new(),
             uploads_in_progress: Pool::new(u64::MAX, u64::MAX),
             engine,
             config,
@@ -61,6 +73,9 @@ impl App {
             shutdown,
             appservices,
             uiaa_sessions: UiaaSessions::default(),
+            sign_in_rules: OnceLock::new(),
+            third_parties: OnceLock::new(),
+            federation: OnceLock::new(),
             pending_joins: PendingJoins::default(),
             last_seen: LastSeenCache::default(),
         }))
@@ -108,6 +123,17 @@ impl App {
         &self.0.uploads_in_progress
     }
 
+    /// Sets the directory that checks the passwords of its people. Only the first call has an effect.
+    pub fn set_password_directory(&self, directory: Arc<dyn PasswordDirectory>) {
+        self.0.password_directory.get_or_init(|| directory);
+    }
+
+    /// Returns the directory that checks the password of an account. Such a password cannot be changed here.
+    #[must_use]
+    pub fn password_directory(&self, account: &alphorn_store::Account) -> Option<Arc<dyn PasswordDirectory>> {
+        self.0.password_directory.get().filter(|_| account.has_directory_password).cloned()
+    }
+
     /// Password checks that are waiting or running for unknown networks.
     #[must_use]
     pub(crate) fn password_checks(&self) -> &Arc<Pool<IpAddr>> {
@@ -120,10 +146,42 @@ impl App {
         &self.0.appservices
     }
 
+    /// Lets application services create a user or alias that a client asks for.
+    pub async fn provision(&self, client: &Client, id: &str) {
+        self.appservices().provision(self.limits(), client, id).await;
+    }
+
     /// Sessions of user-interactive authentication.
     #[must_use]
     pub(crate) fn uiaa_sessions(&self) -> &UiaaSessions {
         &self.0.uiaa_sessions
+    }
+
+    /// Sets the rules for signing in, once, before requests are served.
+    pub fn set_sign_in_rules(&self, rules: Arc<dyn SignInRules>) {
+        self.0.sign_in_rules.get_or_init(|| rules);
+    }
+
+    /// The rules for signing in. Without them, passwords are the only way.
+    #[must_use]
+    pub fn sign_in_rules(&self) -> Option<&dyn SignInRules> {
+        self.0.sign_in_rules.get().map(Arc::as_ref)
+    }
+
+    /// Holds what handles third-party identifiers, whose trait depends on this type.
+    pub(crate) fn third_parties_slot(&self) -> &OnceLock<Box<dyn Any + Send + Sync>> {
+        &self.0.third_parties
+    }
+
+    /// Enables federation, once, before requests are served.
+    pub fn set_federation(&self, federation: Arc<dyn Federation>) {
+        self.0.federation.get_or_init(|| federation);
+    }
+
+    /// The connections to other servers; `None` if federation is disabled.
+    #[must_use]
+    pub fn federation(&self) -> Option<&Arc<dyn Federation>> {
+        self.0.federation.get()
     }
 
     /// Joins whose responses have not been sent yet.

@@ -4,10 +4,10 @@
 use alphorn_engine::budget::Caller;
 use alphorn_model::{ErrorCode, Refusal, UserId};
 use axum::extract::{FromRef, FromRequestParts};
-use http::{header, request::Parts};
+use http::{HeaderMap, Uri, header, request::Parts};
 use serde::Deserialize;
 
-use crate::{ApiError, App, Client};
+use crate::{ApiError, App, Appservice, Client};
 
 /// A client whose user is not a guest. Specification: Client-Server API, "Guest Access".
 #[derive(Debug, Clone)]
@@ -22,44 +22,86 @@ struct TokenQuery {
     access_token: Option<String>,
     user_id: Option<String>,
     device_id: Option<String>,
+    #[serde(rename = "org.matrix.msc3202.device_id")]
+    unstable_device_id: Option<String>,
 }
 
 /// Returns the access token of a request, from the header or, as older clients send it, from the query.
 #[must_use]
 pub fn bearer_token(parts: &Parts) -> Option<String> {
-    let header = parts.headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
+    request_token(&parts.headers, &parts.uri)
+}
+
+/// Like [`bearer_token`], for handlers.
+#[must_use]
+pub fn request_token(headers: &HeaderMap, uri: &Uri) -> Option<String> {
+    let header = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
     if let Some((scheme, token)) = header.and_then(|value| value.split_once(' '))
         && scheme.eq_ignore_ascii_case("bearer")
     {
         return Some(token.trim().to_owned());
     }
-    query(parts).and_then(|query| query.access_token)
+    query(uri).and_then(|query| query.access_token)
 }
 
-fn query(parts: &Parts) -> Option<TokenQuery> {
-    axum::extract::Query::<TokenQuery>::try_from_uri(&parts.uri).ok().map(|query| query.0)
+fn query(uri: &Uri) -> Option<TokenQuery> {
+    axum::extract::Query::<TokenQuery>::try_from_uri(uri).ok().map(|query| query.0)
 }
 
 async fn identify(app: &App, parts: &Parts, token: &str) -> Result<Client, ApiError> {
-    let Some(service) = app.appservices().by_token.get(token) else {
-        let requester = app.engine().sessions().authenticate(token).await?;
-        Caller::identify(requester.user.as_str());
-        app.last_seen().record(&requester, parts, app.engine().now_ms());
-        return Ok(Client(requester));
-    };
-    let (wanted, device) = query(parts).map_or((None, None), |query| (query.user_id, query.device_id));
-    let user = match wanted {
-        None => service.user.clone(),
-        Some(wanted) => {
-            let user = UserId::parse(&wanted).map_err(|_| Refusal::invalid_param("invalid `user_id`"))?;
-            if user != service.user && !service.namespaces.may_act_as(&user) {
-                return Err(Refusal::forbidden("user id outside the application service's namespace").into());
-            }
-            user
+    if let Some(service) = app.appservices().by_token(token)? {
+        return Box::pin(identify_appservice(app, parts, service)).await;
+    }
+    let requester = match app.engine().sessions().authenticate(token).await {
+        Ok(requester) => requester,
+        // This node has now caught up with the others, which may have registered the service.
+        Err(refusal) => {
+            let service = app.appservices().by_token(token)?.ok_or(refusal)?;
+            return Box::pin(identify_appservice(app, parts, service)).await;
         }
     };
-    Caller::identify_service(service.user.as_str(), user.as_str());
-    Ok(Client(app.engine().sessions().for_appservice(user, device, service.id.clone()).await?))
+    app.appservices().admit_session(&requester)?;
+    Caller::identify(requester.user.as_str());
+    if let Some(rules) = app.sign_in_rules().filter(|rules| rules.has_policies()) {
+        rules.check_session(&requester, crate::PeerAddr::of(&parts.extensions).ip()).await?;
+    }
+    app.last_seen().record(&requester, parts, app.engine().now_ms());
+    Ok(Client(requester))
+}
+
+/// Specification: Application Service API, "Identity assertion".
+async fn identify_appservice(app: &App, parts: &Parts, service: Appservice) -> Result<Client, ApiError> {
+    let query = query(&parts.uri).ok_or_else(|| Refusal::invalid_param("invalid query"))?;
+    let user = match query.user_id {
+        None => service.user.clone(),
+        Some(user) => UserId::parse(user).map_err(|_| Refusal::invalid_param("invalid `user_id`"))?,
+    };
+    let outside = || Refusal::forbidden("user id outside the application service's namespace").into();
+    if !service.namespaces.contains(user.as_str()) {
+        return Err(outside());
+    }
+    service.identify_caller(&user);
+    let device = query.device_id.or(query.unstable_device_id).filter(|device| !device.is_empty());
+    let requester = app.engine().sessions().for_appservice(user, device, service.id.clone()).await?;
+    if service.may_use_account(requester.owner.as_deref()) { Ok(Client(requester)) } else { Err(outside()) }
+}
+
+impl App {
+    /// Returns the application service with this `as_token`, for requests that precede a session.
+    ///
+    /// # Errors
+    /// `M_MISSING_TOKEN`, `M_UNKNOWN_TOKEN`, or `M_FORBIDDEN` if the service is paused.
+    pub async fn authenticate_appservice(&self, token: Option<String>) -> Result<Appservice, ApiError> {
+        let token = token
+            .ok_or_else(|| Refusal::new(ErrorCode::MissingToken, "missing application service token"))?;
+        if let Some(service) = self.appservices().by_token(&token)? {
+            return Ok(service);
+        }
+        // Another node may have registered it a moment ago.
+        self.engine().read_barrier().await?;
+        let unknown = || Refusal::new(ErrorCode::UnknownToken, "unknown application service token").into();
+        self.appservices().by_token(&token)?.ok_or_else(unknown)
+    }
 }
 
 impl<S: Send + Sync> FromRequestParts<S> for Client

@@ -38,8 +38,16 @@ pub struct HandlerConfig {
     /// Whether the user directory returns all users, or only those who could be met in a room. `None`: all users,
     /// unless anybody can register.
     pub search_finds_everyone: Option<bool>,
+    /// The hosts of the push services to which Web Push pushers can lead.
+    pub web_push_services: Vec<String>,
     /// Whether presence is enabled.
     pub presence: bool,
+    /// Whether devices can follow world-readable rooms without joining them.
+    pub peeking: bool,
+    /// Whether the tokens at the start of a room are those that Synapse returns.
+    pub synapse_pagination: bool,
+    /// Whether sites copy fallback keys to each other, and use them while they are cut off.
+    pub copy_fallback_keys: bool,
     /// In a cluster, the URLs of the nodes that serve clients now.
     pub nodes: Option<watch::Receiver<Vec<String>>>,
     /// Whether the server can send e-mail.
@@ -82,7 +90,11 @@ impl Default for HandlerConfig {
             anyone_may_publish: true,
             public_directory_open: false,
             search_finds_everyone: None,
+            web_push_services: Vec::new(),
             presence: true,
+            peeking: false,
+            synapse_pagination: false,
+            copy_fallback_keys: true,
             email: false,
             nodes: None,
             calls_path: None,

@@ -17,6 +17,9 @@ const DEVICES_MAX: NonZeroUsize = NonZeroUsize::MIN.saturating_add(49_999);
 /// The maximum length of a stored user agent, in characters.
 const USER_AGENT_CHARS_MAX: usize = 200;
 
+/// How often the requests of a device renew its network in the cache.
+const NETWORK_RENEWAL_MS: TimestampMs = 60_000;
+
 /// When and from where a device was last seen.
 #[derive(Debug, Clone)]
 pub struct LastSeen {
@@ -28,12 +31,19 @@ pub struct LastSeen {
     pub agent: String,
 }
 
+/// [`LastSeen`], in a form that a request can update without allocating.
+struct Entry {
+    address: IpAddr,
+    at_ms: TimestampMs,
+    agent: String,
+}
+
 /// The maximum number of pairs of account and network to remember.
 const NETWORKS_MAX: NonZeroUsize = NonZeroUsize::MIN.saturating_add(99_999);
 
 /// The devices that sent requests to this node since its start.
 pub struct LastSeenCache {
-    devices: Mutex<LruCache<(String, String), LastSeen>>,
+    devices: Mutex<LruCache<(String, String), Entry>>,
     /// Networks from which accounts were used.
     networks: Mutex<LruCache<(String, IpAddr), ()>>,
 }
@@ -51,13 +61,22 @@ impl LastSeenCache {
     pub(crate) fn record(&self, requester: &Requester, parts: &Parts, now_ms: TimestampMs) {
         let Some(client_address) = parts.extensions.get::<PeerAddr>() else { return };
         let agent = parts.headers.get(header::USER_AGENT).and_then(|agent| agent.to_str().ok());
-        let last_seen = LastSeen {
-            address: client_address.ip().to_string(),
-            at_ms: now_ms,
-            agent: agent.unwrap_or_default().chars().take(USER_AGENT_CHARS_MAX).collect(),
-        };
-        self.devices.lock().put((requester.user.to_string(), requester.device.clone()), last_seen);
-        self.record_network(requester.user.as_str(), client_address.ip());
+        let (address, agent) = (client_address.ip(), agent.unwrap_or_default());
+        // The header contains only ASCII.
+        let agent = agent.get(..USER_AGENT_CHARS_MAX).unwrap_or(agent);
+        let key = (requester.user.to_string(), requester.device.clone());
+        let mut devices = self.devices.lock();
+        if let Some(known) = devices.get_mut(&key)
+            && known.address == address
+            && known.agent == agent
+            && known.at_ms / NETWORK_RENEWAL_MS == now_ms / NETWORK_RENEWAL_MS
+        {
+            known.at_ms = now_ms;
+            return;
+        }
+        devices.put(key, Entry { address, at_ms: now_ms, agent: agent.to_owned() });
+        drop(devices);
+        self.record_network(requester.user.as_str(), address);
     }
 
     /// Records that the owner of an account used it from an address.
@@ -73,6 +92,8 @@ impl LastSeenCache {
     /// Returns when and from where a device was last seen.
     #[must_use]
     pub fn get(&self, user: &str, device: &str) -> Option<LastSeen> {
-        self.devices.lock().get(&(user.to_owned(), device.to_owned())).cloned()
+        let mut devices = self.devices.lock();
+        let Entry { address, at_ms, agent } = devices.get(&(user.to_owned(), device.to_owned()))?;
+        Some(LastSeen { address: address.to_string(), at_ms: *at_ms, agent: agent.clone() })
     }
 }

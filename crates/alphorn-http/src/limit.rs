@@ -2,7 +2,7 @@
 
 use std::{collections::HashMap, sync::Arc};
 
-use alphorn_engine::budget::{Rate, Subject, TokenBuckets};
+use alphorn_engine::budget::{Caller, Rate, Subject, TokenBuckets};
 use alphorn_model::{Clock, ErrorCode, Refusal};
 
 use crate::ApiError;
@@ -35,6 +35,15 @@ impl RateLimits {
         self.check_amount(action, &subject, 1.0, 1.0)
     }
 
+    /// Takes one token from the bucket of the running request's account, server or network.
+    ///
+    /// # Errors
+    /// `M_LIMIT_EXCEEDED` with the time to wait.
+    pub fn check_caller(&self, action: &str) -> Result<(), Refusal> {
+        let Some(caller) = Caller::current() else { return Ok(()) };
+        self.check(action, caller.subject()).map_err(|error| error.0)
+    }
+
     /// Takes `amount` from a subject's bucket if it contains at least `least`.
     ///
     /// # Errors
@@ -47,6 +56,9 @@ impl RateLimits {
         least: f64,
     ) -> Result<(), ApiError> {
         let Some(buckets) = self.actions.get(action) else { return Ok(()) };
+        if Caller::current().is_some_and(|caller| caller.is_exempt()) {
+            return Ok(());
+        }
         buckets.take(subject, amount, least, self.clock.now_ms()).map_err(rate_limited)
     }
 

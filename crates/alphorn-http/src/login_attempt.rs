@@ -9,6 +9,8 @@
 use std::net::IpAddr;
 
 use alphorn_engine::budget::{PoolShare, Subject, network};
+use alphorn_model::OwnedUserId;
+use alphorn_store::Account;
 
 use crate::{ApiError, App, limit::rate_limited};
 
@@ -34,7 +36,40 @@ impl LoginAttempt {
         self.app.last_seen().record_network(user, self.address);
     }
 
-    /// Checks a password against the hash of an account, once it is the turn of the network. Without a hash the check
+    /// Checks the password of an account, here or in its directory. Without an account the check takes the same time.
+    ///
+    /// # Errors
+    /// Those of [`LoginAttempt::verify_password`].
+    pub async fn verify_account_password(
+        &mut self,
+        password: String,
+        account: Option<&Account>,
+    ) -> Result<bool, ApiError> {
+        let hash = account.and_then(|account| account.password_hash.clone());
+        let directory = account.and_then(|account| self.app.password_directory(account));
+        let (Some(account), Some(directory)) = (account, directory) else {
+            let is_correct = self.verify_password(password.clone(), hash).await?;
+            if let Some(account) = account.filter(|_| is_correct) {
+                self.app.engine().replace_imported_hash(account, password).await;
+            }
+            return Ok(is_correct);
+        };
+        if account.admin && hash.is_some() {
+            // Administrators can have a second password, with which they get in whatever the directory says.
+            if self.verify_password(password.clone(), hash).await? {
+                return Ok(true);
+            }
+        } else {
+            // The turn ends before the directory is asked, so that a slow directory delays nobody else.
+            let engine = self.app.engine().clone();
+            let _turn = engine.passwords().wait_for_turn(Subject::address(self.address)).await?;
+            self.take(NETWORK_LIMIT, Subject::address(self.address))?;
+        }
+        let is_known_network = self.app.last_seen().knows_network(&account.user, self.address);
+        Ok(directory.verify(&account.user, &password, is_known_network).await?)
+    }
+
+    /// Checks a password against a hash, once it is the turn of the network. Without a hash the check
     /// takes the same time.
     ///
     /// # Errors
@@ -69,6 +104,17 @@ impl LoginAttempt {
 }
 
 impl App {
+    /// Refuses a session for a user who has only entered or chosen a password, if that is not enough.
+    ///
+    /// # Errors
+    /// `M_FORBIDDEN`.
+    pub async fn check_password_login(&self, user: &OwnedUserId, address: IpAddr) -> Result<(), ApiError> {
+        match self.sign_in_rules() {
+            Some(rules) => Ok(rules.check_password_login(user, address).await?),
+            None => Ok(()),
+        }
+    }
+
     /// Starts an attempt to sign in from an address: with the password of a user ([`LoginAttempt::verify_password`]),
     /// or with a secret that identifies its owner.
     ///

@@ -15,6 +15,9 @@ use crate::{limit::rate_limited, response::ApiError};
 /// The largest body of a request without an access token, in bytes.
 const UNAUTHENTICATED_BODY_BYTES_MAX: usize = 64 * 1024;
 
+/// The largest body of a request of another server: a transaction with 50 events and 100 EDUs of maximum size.
+const SERVER_BODY_BYTES_MAX: usize = 13 << 20;
+
 /// How long it may take to receive a body.
 const BODY_TIMEOUT: Duration = Duration::from_secs(300);
 const UNAUTHENTICATED_BODY_TIMEOUT: Duration = Duration::from_secs(60);
@@ -26,6 +29,7 @@ const RETRY_MS: u64 = 2_000;
 pub(crate) struct BodyMemory {
     users: Arc<Pool<Subject>>,
     unauthenticated: Arc<Pool<Subject>>,
+    servers: Arc<Pool<Subject>>,
 }
 
 impl BodyMemory {
@@ -36,6 +40,7 @@ impl BodyMemory {
         Self {
             users: Pool::new((bytes_max / 8).max(body), bytes_max.max(body)),
             unauthenticated: Pool::new((bytes_max / 32).max(1 << 20), (bytes_max / 4).max(1 << 20)),
+            servers: Pool::new(2 * SERVER_BODY_BYTES_MAX as u64, 5 * SERVER_BODY_BYTES_MAX as u64),
         }
     }
 }
@@ -55,9 +60,28 @@ pub(crate) async fn receive(
         if is_unauthenticated { bytes_max.min(UNAUTHENTICATED_BODY_BYTES_MAX) } else { bytes_max };
     let subject = caller.map_or(Subject::Unauthenticated, |caller| caller.subject());
     let pool = if is_unauthenticated { &memory.unauthenticated } else { &memory.users };
-    // The request head is held in memory, too.
-    let share = pool.take(&subject, head_bytes(request.headers())).map_err(|_| rate_limited(RETRY_MS))?;
     let timeout = if is_unauthenticated { UNAUTHENTICATED_BODY_TIMEOUT } else { BODY_TIMEOUT };
+    receive_within(request, pool, &subject, bytes_max, timeout).await
+}
+
+/// Like [`receive`], for another server. Its signature covers the body, so its network is charged.
+pub(crate) async fn receive_from_server(
+    request: Request,
+    memory: &BodyMemory,
+) -> Result<(Bytes, PoolShare<Subject>), ApiError> {
+    let subject = Caller::current().map_or(Subject::Unauthenticated, |caller| caller.subject());
+    receive_within(request, &memory.servers, &subject, SERVER_BODY_BYTES_MAX, BODY_TIMEOUT).await
+}
+
+async fn receive_within(
+    request: Request,
+    pool: &Arc<Pool<Subject>>,
+    subject: &Subject,
+    bytes_max: usize,
+    timeout: Duration,
+) -> Result<(Bytes, PoolShare<Subject>), ApiError> {
+    // The request head is held in memory, too.
+    let share = pool.take(subject, head_bytes(request.headers())).map_err(|_| rate_limited(RETRY_MS))?;
     let body = tokio::select! {
         body = collect(request, &share, bytes_max) => body,
         () = share.revoked() => Err(rate_limited(RETRY_MS)),

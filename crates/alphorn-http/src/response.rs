@@ -39,7 +39,8 @@ impl IntoResponse for ApiError {
         let mut body = refusal.extra;
         // The first response of user-interactive authentication is a 401 without an error code.
         if !body.contains_key("flows") || !refusal.message.is_empty() {
-            body.insert("errcode".to_owned(), refusal.code.as_str().into());
+            // A refusal of another server can have a code that this one does not know.
+            body.entry("errcode").or_insert(refusal.code.as_str().into());
             body.insert("error".to_owned(), refusal.message.into());
         }
         let lacks_contact =

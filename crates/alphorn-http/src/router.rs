@@ -70,7 +70,9 @@ fn add_cors_headers(mut response: Response) -> Response {
         ),
         (
             header::ACCESS_CONTROL_ALLOW_HEADERS,
-            HeaderValue::from_static("X-Requested-With, Content-Type, Authorization, Date"),
+            HeaderValue::from_static(
+                "X-Requested-With, Content-Type, Authorization, Date, If-Match, If-None-Match",
+            ),
         ),
         (
             header::ACCESS_CONTROL_EXPOSE_HEADERS,

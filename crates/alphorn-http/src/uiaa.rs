@@ -12,7 +12,10 @@ use serde_json::{Map, Value, json};
 use self::sessions::Session;
 pub use self::sessions::Stage;
 pub(crate) use self::sessions::UiaaSessions;
-use crate::{ApiError, App, Client, PeerAddr};
+use crate::{ApiError, App, Client, Confirmation, PeerAddr, ThirdParties};
+
+/// Separates the session of the password from that of the page, if a client can choose between them.
+const SESSION_SEPARATOR: char = '~';
 
 /// What a client must prove for an operation.
 pub struct AuthRequirement<'a> {
@@ -44,11 +47,13 @@ pub struct AuthSession {
 }
 
 /// A completed authentication.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct CompletedAuth {
     session: Option<String>,
     /// The registration token, if that was a stage.
     pub registration_token: Option<String>,
+    /// The proof of an e-mail address, if that was a stage.
+    pub address_proof: Option<String>,
 }
 
 impl Parameters {
@@ -76,7 +81,8 @@ impl<'a> AuthData<'a> {
             Some(Value::Object(fields)) => fields,
             Some(_) => return Err(Refusal::bad_json("`auth` must be an object").into()),
         };
-        Ok(Some(Self { stage: text(fields, "type")?, session: text(fields, "session")?, fields }))
+        let session = text(fields, "session")?.and_then(|session| session.split(SESSION_SEPARATOR).next());
+        Ok(Some(Self { stage: text(fields, "type")?, session, fields }))
     }
 }
 
@@ -89,8 +95,23 @@ fn text<'a>(fields: &'a Map<String, Value>, name: &str) -> Result<Option<&'a str
     }
 }
 
+/// Adds single sign-on to the flows of a challenge.
+fn offer_page(mut error: ApiError, page_session: Option<String>) -> ApiError {
+    let Some(page_session) = page_session else { return error };
+    let extra = &mut error.0.extra;
+    if let Some(Value::Array(flows)) = extra.get_mut("flows") {
+        flows.push(json!({ "stages": ["m.login.sso"] }));
+    }
+    if let Some(Value::String(session)) = extra.get_mut("session") {
+        session.push(SESSION_SEPARATOR);
+        session.push_str(&page_session);
+    }
+    error
+}
+
 impl App {
-    /// Requires the user's password. Application services are exempt, because their users have none. `body` is the
+    /// Requires the user's password, or a confirmation in the browser where that is not enough. Application services
+    /// are exempt for the accounts that they created, which have none, and are refused for all others. `body` is the
     /// request's whole body, including `auth`.
     ///
     /// # Errors
@@ -103,17 +124,28 @@ impl App {
         client_address: PeerAddr,
     ) -> Result<CompletedAuth, ApiError> {
         if client.appservice.is_some() {
-            return Ok(CompletedAuth { session: None, registration_token: None });
+            if client.owner != client.appservice {
+                return Err(Refusal::forbidden("the application service has not created this account").into());
+            }
+            return Ok(CompletedAuth::default());
         }
         let mut parameters = body.clone();
         parameters.remove("auth");
+        let confirmation = match self.sign_in_rules() {
+            Some(rules) => rules.check_confirmation(client, operation, &parameters).await?,
+            None => Confirmation::ByPassword(None),
+        };
+        let Confirmation::ByPassword(page_session) = confirmation else {
+            return Ok(CompletedAuth::default());
+        };
         let requirement = AuthRequirement {
             operation: operation.to_owned(),
             user: Some(&client.user),
             flows: &[&[Stage::Password]],
             parameters: Parameters::Fixed(Value::Object(parameters)),
         };
-        self.require_auth(&requirement, body.get("auth"), client_address).await
+        let result = self.require_auth(&requirement, body.get("auth"), client_address).await;
+        result.map_err(|error| offer_page(error, page_session))
     }
 
     /// Requires authentication.
@@ -146,9 +178,9 @@ impl App {
         if let Some(stage) = auth_data.stage {
             self.complete_stage(requirement, &session, stage, auth_data.fields, client_address).await?;
         }
-        let (completed, registration_token) = self.progress(requirement, &session);
+        let (completed, completed_auth) = self.progress(requirement, &session);
         if requirement.flows.iter().any(|flow| completed.starts_with(flow)) {
-            return Ok(CompletedAuth { session: Some(session), registration_token });
+            return Ok(completed_auth);
         }
         Err(self.challenge(requirement, &session, &completed, ""))
     }
@@ -199,6 +231,7 @@ impl App {
             outcome: None,
             completed: Vec::new(),
             registration_token: None,
+            address_proof: None,
         };
         let sessions = self.uiaa_sessions().sessions(requirement.user.is_some());
         sessions.put(name.clone(), session, self.engine().now_ms());
@@ -220,10 +253,15 @@ impl App {
         Ok(same.is_some())
     }
 
-    fn progress(&self, requirement: &AuthRequirement<'_>, session: &str) -> (Vec<Stage>, Option<String>) {
+    fn progress(&self, requirement: &AuthRequirement<'_>, session: &str) -> (Vec<Stage>, CompletedAuth) {
         let sessions = self.uiaa_sessions().sessions(requirement.user.is_some());
-        let progress = sessions.with(session, self.engine().now_ms(), |session| {
-            (session.completed.clone(), session.registration_token.clone())
+        let progress = sessions.with(session, self.engine().now_ms(), |stored| {
+            let completed_auth = CompletedAuth {
+                session: Some(session.to_owned()),
+                registration_token: stored.registration_token.clone(),
+                address_proof: stored.address_proof.clone(),
+            };
+            (stored.completed.clone(), completed_auth)
         });
         progress.unwrap_or_default()
     }
@@ -251,8 +289,8 @@ impl App {
                 return Err(self.challenge(requirement, session, &completed, "unexpected stage"));
             }
         };
-        let registration_token = match self.check_stage(requirement, stage, fields, client_address).await? {
-            Ok(registration_token) => registration_token,
+        let value = match self.check_stage(requirement, stage, fields, client_address).await? {
+            Ok(value) => value,
             Err(error) => return Err(self.challenge(requirement, session, &completed, error)),
         };
         let sessions = self.uiaa_sessions().sessions(requirement.user.is_some());
@@ -260,8 +298,10 @@ impl App {
             if !session.completed.contains(&stage) {
                 session.completed.push(stage);
             }
-            if registration_token.is_some() {
-                session.registration_token = registration_token;
+            match stage {
+                Stage::RegistrationToken => session.registration_token = value,
+                Stage::Email => session.address_proof = value,
+                _ => {}
             }
         });
         Ok(())
@@ -279,10 +319,14 @@ impl App {
             .iter()
             .map(|flow| json!({"stages": flow.iter().map(|stage| stage.as_str()).collect::<Vec<_>>()}))
             .collect();
+        let has_captcha = requirement.flows.iter().any(|flow| flow.contains(&Stage::Captcha));
+        let key = self.third_parties().and_then(ThirdParties::captcha_key).filter(|_| has_captcha);
+        let params =
+            key.map_or_else(|| json!({}), |key| json!({ Stage::Captcha.as_str(): { "public_key": key } }));
         let mut refusal = Refusal::new(ErrorCode::Forbidden, error)
             .with_status(401)
             .with("flows", flows)
-            .with("params", json!({}))
+            .with("params", params)
             .with("session", session);
         if !completed.is_empty() || !error.is_empty() {
             let completed: Vec<_> = completed.iter().map(|stage| stage.as_str()).collect();

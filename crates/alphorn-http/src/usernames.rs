@@ -67,7 +67,7 @@ pub fn generate_user_id(app: &App) -> Result<OwnedUserId> {
 /// Returns true if an application service reserves a username.
 #[must_use]
 pub fn is_reserved(app: &App, user: &OwnedUserId) -> bool {
-    app.appservices().by_token.values().any(|service| service.namespaces.owns_user(user))
+    app.appservices().is_reserved(user.as_str(), None)
 }
 
 /// Refuses usernames that are taken or reserved by an application service.

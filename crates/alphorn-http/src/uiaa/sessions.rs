@@ -21,6 +21,10 @@ pub enum Stage {
     Dummy,
     /// A registration token.
     RegistrationToken,
+    /// A validated e-mail address.
+    Email,
+    /// A solved captcha.
+    Captcha,
 }
 
 impl Stage {
@@ -29,11 +33,15 @@ impl Stage {
             Self::Password => "m.login.password",
             Self::Dummy => "m.login.dummy",
             Self::RegistrationToken => "m.login.registration_token",
+            Self::Email => "m.login.email.identity",
+            Self::Captcha => "m.login.recaptcha",
         }
     }
 
     pub(super) fn parse(name: &str) -> Option<Self> {
-        [Self::Password, Self::Dummy, Self::RegistrationToken].into_iter().find(|it| it.as_str() == name)
+        [Self::Password, Self::Dummy, Self::RegistrationToken, Self::Email, Self::Captcha]
+            .into_iter()
+            .find(|it| it.as_str() == name)
     }
 }
 
@@ -47,6 +55,7 @@ pub(super) struct Session {
     pub(super) outcome: Option<String>,
     pub(super) completed: Vec<Stage>,
     pub(super) registration_token: Option<String>,
+    pub(super) address_proof: Option<String>,
 }
 
 /// The sessions of this node.

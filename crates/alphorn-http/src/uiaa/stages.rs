@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 use super::{AuthRequirement, Stage, text};
 use crate::{ApiError, App, PeerAddr};
 
-/// `Ok` if the stage is complete, with the registration token if it has one. `Err` contains the reason for a failure.
+/// `Ok` if the stage is complete, with its registration token or proof of an address. `Err` contains the reason for a failure.
 type StageResult = Result<Option<String>, &'static str>;
 
 impl App {
@@ -28,6 +28,22 @@ impl App {
                 Ok(if valid { Ok(Some(token.to_owned())) } else { Err("invalid registration token") })
             }
             Stage::Password => self.check_password(requirement, fields, client_address).await,
+            Stage::Email => {
+                let credentials = fields.get("threepid_creds").or_else(|| fields.get("threepidCreds"));
+                let credentials =
+                    credentials.ok_or_else(|| Refusal::missing_param("missing field `threepid_creds`"))?;
+                let third_parties = self.third_parties().ok_or_else(Refusal::internal)?;
+                let proof = third_parties.address_proof(self, &requirement.operation, credentials).await?;
+                Ok(proof.map(Some).ok_or("the address has not been validated"))
+            }
+            Stage::Captcha => {
+                let response = text(fields, "response")?
+                    .ok_or_else(|| Refusal::missing_param("missing field `response`"))?;
+                self.limits().check("captcha", Subject::address(client_address.ip()))?;
+                let third_parties = self.third_parties().ok_or_else(Refusal::internal)?;
+                let is_solved = third_parties.check_captcha(response, client_address.ip()).await?;
+                Ok(if is_solved { Ok(None) } else { Err("the captcha was not solved") })
+            }
         }
     }
 
@@ -57,8 +73,9 @@ impl App {
             return Err(Refusal::forbidden("the identifier names another user").into());
         }
         let mut login_attempt = self.start_login_attempt(client_address.ip(), Some(user.as_str()))?;
-        let hash = password_hash(self, user).await?;
-        let is_correct = login_attempt.verify_password(password.to_owned(), hash).await?;
+        let name = user.to_string();
+        let account = self.engine().read(move |reader| Ok(reader.account(&name)?)).await?;
+        let is_correct = login_attempt.verify_account_password(password.to_owned(), account.as_ref()).await?;
         if is_correct {
             login_attempt.record_success(user.as_str());
         }
@@ -89,10 +106,4 @@ impl App {
         let owner = self.engine().read(move |reader| Ok(reader.threepid_owner(&medium, &address)?)).await?;
         Ok(owner.is_some_and(|owner| owner == user.as_str()))
     }
-}
-
-async fn password_hash(app: &App, user: &UserId) -> Result<Option<String>, ApiError> {
-    let name = user.to_string();
-    let account = app.engine().read(move |reader| Ok(reader.account(&name)?)).await?;
-    Ok(account.and_then(|account| account.password_hash))
 }

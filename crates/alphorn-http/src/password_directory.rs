@@ -1,0 +1,16 @@
+//! The interface to a directory that checks the passwords of its people, such as LDAP.
+
+use alphorn_model::Refusal;
+use futures_util::future::BoxFuture;
+
+/// Checks the passwords of accounts that have `has_directory_password`.
+pub trait PasswordDirectory: Send + Sync {
+    /// Returns true if this is the password of a user. `is_known_network`: the account was used from the caller's
+    /// network before.
+    fn verify<'a>(
+        &'a self,
+        user: &'a str,
+        password: &'a str,
+        is_known_network: bool,
+    ) -> BoxFuture<'a, Result<bool, Refusal>>;
+}
