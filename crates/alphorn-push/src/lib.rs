@@ -1,8 +1,8 @@
 //! Layer 4: push notifications. This follower reads new events from its saved cursor, applies the push rules of the
-//! room's members, and notifies their push gateways. After a restart, notifications that were not confirmed are sent
-//! again. Specification: Client-Server API, "Push Notifications"; Push Gateway API.
+//! room's members, and notifies their push gateways and Web Push services. After a restart, notifications that were not
+//! confirmed are sent again. Devices that connect to this server are left to `alphorn-push-server`.
+//! Specification: Client-Server API, "Push Notifications"; Push Gateway API.
 
-mod badge;
 mod delivery;
 mod notification;
 mod queues;
@@ -10,21 +10,18 @@ mod queues;
 use std::{ops::Range, path::PathBuf, sync::Arc, time::Duration};
 
 use alphorn_egress::Egress;
-use alphorn_engine::{Engine, ReadError, skip_record};
-use alphorn_model::{
-    Aggregate, Fact, Record, Refusal, Seq, TimestampMs,
-    fact::{Placement, RoomFact},
+use alphorn_engine::{
+    Engine,
+    push::{Badges, PushRecords, read_records, record_notifications},
+    skip_record,
 };
-use alphorn_store::Reader;
+use alphorn_model::{Record, Refusal, Seq};
+use alphorn_store::PushRoute;
 use futures_util::{FutureExt as _, future::BoxFuture};
 use tokio::time::Instant;
 
-use badge::Badges;
 use delivery::Deliveries;
 use notification::Notification;
-
-/// Maximum number of records that are processed at once.
-const BATCH_RECORDS_MAX: usize = 200;
 
 /// With more bytes than this, notifications are passed on before all records of a batch are processed, to limit memory.
 const NOTIFICATION_BATCH_BYTES_MAX: usize = 4 << 20;
@@ -57,9 +54,18 @@ const RECORD_RETRY_INTERVAL: Duration = Duration::from_millis(500);
 /// The name of this follower in logs.
 const FOLLOWER: &str = "push";
 
-/// Follows the log until it is dropped. Notifications that wait for gateways use at most `queue_bytes_max` of memory.
-pub async fn follow(engine: Engine, egress: Arc<Egress>, cursor: Arc<dyn Cursor>, queue_bytes_max: u64) {
-    let deliveries = Deliveries::new(engine.clone(), egress, queue_bytes_max);
+/// The configuration of the follower.
+#[derive(Clone)]
+pub struct Settings {
+    /// The memory for notifications that wait for gateways.
+    pub queue_bytes_max: u64,
+    /// The hosts to which Web Push messages can be sent.
+    pub web_push_services: Arc<[String]>,
+}
+
+/// Follows the log until it is dropped.
+pub async fn follow(engine: Engine, egress: Arc<Egress>, cursor: Arc<dyn Cursor>, settings: Settings) {
+    let deliveries = Deliveries::new(engine.clone(), egress, settings);
     let mut position = loop {
         match cursor.load().await {
             Ok(position) => break position.unwrap_or_else(|| engine.notifier().applied()),
@@ -69,7 +75,7 @@ pub async fn follow(engine: Engine, egress: Arc<Egress>, cursor: Arc<dyn Cursor>
             }
         }
     };
-    let badges = Arc::new(Badges::new(position));
+    let badges = Arc::new(Badges::new(PushRoute::External, position));
     // The record at which the server had no pusher, if it had none at the last look.
     let mut without_pushers_at = None;
     let (mut saved, mut next_save) = (None, Instant::now());
@@ -109,44 +115,6 @@ struct Progress {
     has_pushers: bool,
 }
 
-/// Returns false if a record cannot cause a notification, or change an unread count that a pusher receives.
-fn may_concern_pushers(reader: &Reader<'_>, record: &Record) -> Result<bool, ReadError> {
-    // Users who are invited or have left are notified, although they are not members.
-    let is_membership = |fact: &Fact| matches!(fact, Fact::Room(RoomFact::Event(event)) if event.pdu.get().contains("\"m.room.member\""));
-    Ok(match &record.aggregate {
-        Aggregate::Room(_) if record.facts.iter().any(is_membership) => true,
-        Aggregate::Room(id) => match reader.room(id)? {
-            Some(room) => reader.room_has_pushers(room.nid)?,
-            None => false,
-        },
-        Aggregate::User(_) => true,
-        _ => false,
-    })
-}
-
-/// Reads the next records, and returns those that can concern somebody with a pusher.
-fn read_batch(
-    reader: &Reader<'_>,
-    position: Seq,
-    oldest: TimestampMs,
-) -> Result<(Records, Progress), ReadError> {
-    if !reader.has_pushers()? {
-        return Ok((
-            Records::default(),
-            Progress { up_to: reader.applied()?.max(position), has_pushers: false },
-        ));
-    }
-    let followed = reader.accepted_records_after(position, BATCH_RECORDS_MAX)?;
-    let mut records = Vec::new();
-    for (seq, record) in followed.records {
-        if record.time >= oldest && may_concern_pushers(reader, &record)? {
-            records.push((seq, record));
-        }
-    }
-    followed.unreadable.iter().for_each(|seq| skip_record(FOLLOWER, *seq));
-    Ok((records.into(), Progress { up_to: followed.up_to, has_pushers: true }))
-}
-
 /// Processes the next records.
 async fn process_batch(
     engine: &Engine,
@@ -155,7 +123,8 @@ async fn process_batch(
     position: Seq,
 ) -> Result<Progress, Refusal> {
     let oldest = engine.now_ms().saturating_sub(EVENT_AGE_MS_MAX);
-    let (records, progress) = engine.read_short(move |reader| read_batch(reader, position, oldest)).await?;
+    let PushRecords { records, up_to, has_pushers } =
+        engine.read_short(move |reader| read_records(reader, PushRoute::External, position, oldest)).await?;
     let mut next_index = 0;
     while next_index < records.len() {
         let (found, end) =
@@ -166,7 +135,7 @@ async fn process_batch(
         found.into_iter().for_each(|notification| deliveries.send(notification));
         next_index = end;
     }
-    Ok(progress)
+    Ok(Progress { up_to, has_pushers })
 }
 
 /// Returns the notifications of a single record, after processing a batch that starts with it has failed. If this
@@ -206,10 +175,12 @@ async fn collect_notifications(
         .read(move |reader| {
             let (mut all, mut bytes) = (Vec::new(), 0);
             for index in range.clone() {
-                let Some((_, record)) = records.get(index) else { break };
-                let notifications = record_notifications(&inner, reader, &badges, record)?;
-                bytes += notifications.iter().map(|notification| notification.body.len()).sum::<usize>();
-                all.extend(notifications);
+                let Some((seq, record)) = records.get(index) else { break };
+                for found in record_notifications(&inner, reader, &badges, &|_| true, (*seq, record))? {
+                    let notification = Notification::new(&inner, found);
+                    bytes += notification.body.len();
+                    all.push(notification);
+                }
                 if bytes > NOTIFICATION_BATCH_BYTES_MAX {
                     return Ok((all, index + 1));
                 }
@@ -217,27 +188,6 @@ async fn collect_notifications(
             Ok((all, range.end))
         })
         .await
-}
-
-fn record_notifications(
-    engine: &Engine,
-    reader: &Reader<'_>,
-    badges: &Badges,
-    record: &Record,
-) -> Result<Vec<Notification>, ReadError> {
-    let mut notifications = Vec::new();
-    for fact in &record.facts {
-        if let Fact::Room(RoomFact::Event(event)) = fact
-            && event.placement == Placement::Timeline
-        {
-            notifications.extend(notification::notifications(engine, reader, event.event_id.as_str())?);
-        }
-    }
-    notifications.iter().for_each(|notification| badges.remember(notification));
-    let count_updates = badges.notifications(engine, reader, [record])?;
-    count_updates.iter().for_each(|notification| badges.remember(notification));
-    notifications.extend(count_updates);
-    Ok(notifications)
 }
 
 /// A cursor in a file, for a single server.

@@ -192,7 +192,7 @@ mod tests {
             url: String::new(),
             body: "x".repeat(bytes),
             event_id: None,
-            unread: 0,
+            transport: crate::notification::Transport::Gateway,
         }
     }
 
