@@ -1,0 +1,182 @@
+//! The API under `/_alphorn/v1/sign-in`, for the web client and for administrators.
+
+mod people;
+
+use std::sync::Arc;
+
+use alphorn_engine::grant_of_device;
+use alphorn_http::{
+    App, Json, JsonBody, MaybeClient, NonGuestClient, Path, Result,
+    openapi::{Document, Empty, OperationInfo, OperationTypes},
+};
+use alphorn_model::Refusal;
+use axum::{
+    Extension, Router,
+    extract::State,
+    handler::Handler,
+    routing::{MethodFilter, get, on},
+};
+use http::Method;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::{SignIn, confirmation::reset_key, settings::PasswordMode};
+
+const BASE: &str = "/_alphorn/v1/sign-in";
+
+type Service = Extension<Arc<SignIn>>;
+
+#[derive(Default)]
+struct Api {
+    router: Router<App>,
+    document: Document,
+}
+
+impl Api {
+    fn on<B: JsonSchema + 'static, A: JsonSchema, T: 'static>(
+        &mut self,
+        (method, path): (Method, &str),
+        (id, summary): (&'static str, &'static str),
+        handler: impl Handler<T, App>,
+    ) {
+        let (path, types) = (format!("{BASE}{path}"), OperationTypes::of::<Empty, B, A>(path != "/options"));
+        self.document.add(&method, &path, OperationInfo { id, summary }, &types);
+        let filter = MethodFilter::try_from(method).unwrap_or(MethodFilter::GET);
+        self.router = std::mem::take(&mut self.router).route(&path, on(filter, handler));
+    }
+}
+
+pub(crate) fn routes() -> Router<App> {
+    let mut api = Api::default();
+    let info =
+        ("ways.getOptions", "Returns the ways to sign in and, with an access token, what the user can do.");
+    api.on::<Empty, Options, _>((Method::GET, "/options"), info, options);
+    let info =
+        ("devices.getDeviceRequest", "Returns the device that shows this code and waits to be let in.");
+    api.on::<Empty, WaitingDevice, _>((Method::GET, "/requests/{code}"), info, device_request);
+    let info =
+        ("devices.decideDeviceRequest", "Lets a waiting device in to the caller's account, or refuses it.");
+    api.on::<DeviceDecision, Empty, _>((Method::POST, "/requests/{code}"), info, decide_device_request);
+    let info = ("people.getWays", "Returns the factors and identities of an account. For administrators.");
+    api.on::<Empty, people::Ways, _>((Method::GET, "/people/{user_id}"), info, people::ways);
+    let info = (
+        "people.issueCode",
+        "Issues a code that signs a person in once. For administrators and duty officers.",
+    );
+    api.on::<people::Reason, people::IssuedCode, _>(
+        (Method::POST, "/people/{user_id}/code"),
+        info,
+        people::issue_code,
+    );
+    let info =
+        ("people.resetFactors", "Removes all passkeys, authenticator apps and codes. For administrators.");
+    api.on::<people::Reason, Empty, _>((Method::POST, "/people/{user_id}/reset"), info, people::reset);
+    let info = (
+        "people.changeIdentities",
+        "Links accounts to identities at a provider, or unlinks them. For administrators.",
+    );
+    api.on::<people::Links, people::LinkResults, _>(
+        (Method::POST, "/identities"),
+        info,
+        people::change_identities,
+    );
+    let description =
+        "Signing in, besides the OAuth 2.0 API of the Matrix specification. See docs/sign-in.md.";
+    let document = api.document.finish("Alphorn sign-in API", description);
+    api.router.route(&format!("{BASE}/openapi.json"), get(move || std::future::ready(Json(document.clone()))))
+}
+
+/// The ways to sign in.
+#[derive(Default, Serialize, JsonSchema)]
+struct Options {
+    /// The origins at which the sign-in pages work, the public one first. Empty if the server has none.
+    origins: Vec<String>,
+    /// Whether anybody can use a password.
+    passwords: bool,
+    /// The names of the identity providers.
+    providers: Vec<String>,
+    /// Whether users can add e-mail addresses to their accounts.
+    validates_addresses: bool,
+    /// Whether users can reset their passwords by e-mail.
+    resets_passwords: bool,
+    /// Whether the caller's account has a password.
+    has_password: bool,
+    /// Whether the caller confirms sensitive actions with their password, and not on a page.
+    confirms_with_password: bool,
+    /// Whether the caller has just allowed a reset of their cross-signing keys.
+    reset_confirmed: bool,
+    /// Whether the caller can issue one-time codes.
+    issues_codes: bool,
+}
+
+async fn options(
+    State(app): State<App>,
+    Extension(service): Service,
+    MaybeClient(client): MaybeClient,
+) -> Result<Json<Options>> {
+    let passwords = service.settings.passwords != PasswordMode::Off;
+    let providers = service.providers.iter().map(|provider| provider.settings.name.clone()).collect();
+    let mut options = Options { origins: service.origins(), passwords, providers, ..Options::default() };
+    if let Some(third_parties) = app.third_parties() {
+        options.validates_addresses = third_parties.validates_addresses();
+        options.resets_passwords = passwords && third_parties.resets_passwords();
+    }
+    if let Some(client) = client {
+        let person = service.person(client.user.as_str()).await?;
+        let (key, now) = (reset_key(&service, client.user.as_str()), service.engine.now_ms());
+        options.has_password = passwords && person.has_password();
+        options.confirms_with_password = service.password_confirms(&person);
+        options.reset_confirmed =
+            service.engine.read(move |reader| Ok(reader.request_decision(&key, now)?.is_some())).await?;
+        options.issues_codes = people::issues_codes(&service, &client).await?;
+    }
+    Ok(Json(options))
+}
+
+/// A device that waits to be let in.
+#[derive(Serialize, JsonSchema)]
+struct WaitingDevice {
+    /// The code that it shows.
+    code: String,
+    /// The name that its application has given itself.
+    app: String,
+    /// Its IP address.
+    address: String,
+}
+
+#[derive(Deserialize, JsonSchema)]
+struct DeviceDecision {
+    /// Whether the device is let in.
+    allow: bool,
+}
+
+async fn device_request(
+    State(app): State<App>,
+    Extension(service): Service,
+    NonGuestClient(client): NonGuestClient,
+    Path(code): Path<String>,
+) -> Result<Json<WaitingDevice>> {
+    let request = service.find_device_request(&app, client.user.as_str(), &code).await?;
+    Ok(Json(WaitingDevice { code: request.code, app: request.app, address: request.address.to_string() }))
+}
+
+async fn decide_device_request(
+    State(app): State<App>,
+    Extension(service): Service,
+    NonGuestClient(client): NonGuestClient,
+    Path(code): Path<String>,
+    JsonBody(body): JsonBody<DeviceDecision>,
+) -> Result<Json<Empty>> {
+    if client.appservice.is_some() || client.owner.is_some() {
+        return Err(Refusal::forbidden("application services and bots cannot let devices in").into());
+    }
+    let user = client.user.clone();
+    let request = service.find_device_request(&app, user.as_str(), &code).await?;
+    let (id, expires_at) = (request.id.clone(), request.expires_at);
+    let grant = app
+        .engine()
+        .read(move |reader| grant_of_device(reader, (&client.user, &client.device), id, expires_at));
+    let grant = Some(grant.await?).filter(|_| body.allow);
+    service.decide_device_request(&request, &user, grant).await?;
+    Ok(Json(Empty {}))
+}

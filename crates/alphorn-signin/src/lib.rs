@@ -1,0 +1,56 @@
+//! Layer 4: signing in. The OAuth 2.0 API with its pages, second factors, OpenID providers and policies.
+//! Specification: Client-Server API, "OAuth 2.0 API". See docs/sign-in.md and decisions 0062 to 0064.
+
+mod api;
+mod confirmation;
+mod context;
+mod device_requests;
+mod factors;
+mod flow;
+mod form;
+mod oauth;
+mod pages;
+mod policy;
+mod providers;
+mod rendezvous;
+mod rules;
+mod service;
+mod settings;
+mod shared;
+mod texts;
+
+use std::sync::Arc;
+
+use alphorn_engine::Engine;
+use alphorn_http::{App, TtlCache};
+use axum::{Extension, Router};
+
+use self::{policy::SessionTerms, providers::Provider, shared::SharedEntries};
+
+pub use oauth::check_untrusted;
+pub use providers::cas_response::{CasPerson, parse_cas_response};
+pub use settings::{
+    CasSettings, LogoutEffect, NetworkFilter, PasswordMode, Policy, ProviderSettings, Settings, usable_origin,
+};
+pub use shared::SharedEntry;
+
+/// Signs people in.
+pub struct SignIn {
+    engine: Engine,
+    settings: Settings,
+    providers: Vec<Provider>,
+    shared: SharedEntries,
+    session_terms: TtlCache<SessionTerms>,
+}
+
+/// Returns the routes of this package, except for [`token_routes`].
+pub fn routes(service: Arc<SignIn>) -> Router<App> {
+    let routes = api::routes().merge(oauth::routes()).merge(pages::routes()).merge(rendezvous::routes());
+    routes.layer(Extension(service))
+}
+
+/// Returns the routes with which clients refresh their tokens. Nothing else may answer in their place: matrix-js-sdk signs
+/// out if it receives a Matrix error here, even with status 503.
+pub fn token_routes(service: Arc<SignIn>) -> Router<App> {
+    oauth::token_routes().layer(Extension(service))
+}

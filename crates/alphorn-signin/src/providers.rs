@@ -1,0 +1,365 @@
+//! CAS servers, and OpenID providers with the authorization code flow and PKCE. An account belongs to an issuer and a
+//! subject, never to an e-mail address. Sessions never ask the provider, so its outage signs nobody out.
+
+pub(crate) mod accounts;
+mod cas;
+pub(crate) mod cas_response;
+mod exchanges;
+mod http_client;
+pub(crate) mod logout;
+
+use std::{net::IpAddr, str::FromStr as _, sync::Arc, time::Duration};
+
+use alphorn_engine::token_hash;
+use alphorn_model::{TimestampMs, fact::ProviderSession};
+use base64::{Engine as _, engine::general_purpose::STANDARD};
+use http::{Request, header};
+use openidconnect::{
+    AdditionalClaims, ClientId, IdToken, IssuerUrl, Nonce, NonceVerifier,
+    core::{
+        CoreClientAuthMethod, CoreGenderClaim, CoreIdTokenVerifier, CoreJweContentEncryptionAlgorithm,
+        CoreJwsSigningAlgorithm, CoreProviderMetadata,
+    },
+};
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value};
+use tokio::{sync::Mutex, time::Instant};
+
+use self::{exchanges::Exchanges, http_client::HttpClient};
+use crate::{
+    SignIn,
+    form::{clean, encode},
+    settings::ProviderSettings,
+};
+
+/// After this time without a response, a provider counts as silent.
+const SILENCE: Duration = Duration::from_secs(3);
+
+/// How long the metadata and keys of a provider are used, and also its silence.
+const METADATA_LIFETIME: Duration = Duration::from_secs(5);
+
+/// How recently the provider must have checked a person who manages their account, and the tolerance for clocks.
+const FRESH_SECONDS: u64 = 300;
+const SKEW_SECONDS: u64 = 120;
+
+pub(crate) const SUBJECT_BYTES_MAX: usize = 255;
+
+/// A request with which a browser was sent to a provider.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct ProviderRequest {
+    pub(crate) issuer: String,
+    pub(crate) state: String,
+    /// When the request was made, if the proof has to be fresh.
+    pub(crate) fresh_at: Option<TimestampMs>,
+    /// Whether the proof has to be newer than the request.
+    pub(crate) asks_again: bool,
+}
+
+/// A person whom a provider has confirmed.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) struct Visitor {
+    pub(crate) session: ProviderSession,
+    pub(crate) subject: String,
+    pub(crate) username: String,
+    pub(crate) name: String,
+}
+
+/// Why a provider has confirmed nobody.
+#[derive(Debug)]
+pub(crate) enum ProviderError {
+    /// It has not responded to this request.
+    Silent,
+    /// It also fails for a request that this server has made up, so the browser's code is not the cause.
+    Down,
+    /// It was not asked, because of a limit.
+    Limited,
+    Invalid(String),
+}
+
+fn invalid(error: impl ToString) -> ProviderError {
+    ProviderError::Invalid(error.to_string())
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+struct OtherClaims {
+    #[serde(flatten)]
+    claims: Map<String, Value>,
+}
+
+impl AdditionalClaims for OtherClaims {}
+
+type Token =
+    IdToken<OtherClaims, CoreGenderClaim, CoreJweContentEncryptionAlgorithm, CoreJwsSigningAlgorithm>;
+
+type Discovery = (Instant, Option<Arc<CoreProviderMetadata>>);
+
+pub(crate) struct Provider {
+    pub(crate) settings: ProviderSettings,
+    http: HttpClient,
+    exchanges: Exchanges,
+    discovery: Mutex<Option<Discovery>>,
+    /// When a CAS server was last asked, and whether it responded.
+    probe: Mutex<Option<(Instant, bool)>>,
+}
+
+impl SignIn {
+    pub(crate) fn provider_index(&self, issuer: &str) -> Option<usize> {
+        self.providers.iter().position(|provider| provider.settings.issuer == issuer)
+    }
+
+    /// Returns the CAS server that clients of the legacy API are sent to.
+    pub(crate) fn legacy_cas(&self) -> Option<&Provider> {
+        self.providers.iter().find(|provider| provider.settings.cas.is_some_and(|cas| cas.legacy_endpoints))
+    }
+
+    pub(crate) fn provider(&self, issuer: &str) -> Option<&Provider> {
+        self.providers.get(self.provider_index(issuer)?)
+    }
+}
+
+impl ProviderRequest {
+    fn nonce(&self, service: &SignIn) -> String {
+        service.keyed_hash("provider nonce", &[&self.state])
+    }
+
+    fn verifier(&self, service: &SignIn) -> String {
+        service.keyed_hash("provider verifier", &[&self.state])
+    }
+}
+
+impl Provider {
+    pub(crate) fn new(settings: ProviderSettings) -> Self {
+        Self {
+            http: HttpClient(Arc::clone(&settings.egress)),
+            settings,
+            exchanges: Exchanges::new(),
+            discovery: Mutex::new(None),
+            probe: Mutex::new(None),
+        }
+    }
+
+    /// Returns false if the provider is silent.
+    pub(crate) async fn responds(&self) -> bool {
+        if self.settings.cas.is_none() {
+            return self.metadata().await.is_some();
+        }
+        let mut probe = self.probe.lock().await;
+        if let Some((_, responds)) = probe.filter(|(at, _)| at.elapsed() < METADATA_LIFETIME) {
+            return responds;
+        }
+        let request = Request::get(format!("{}/login", self.settings.issuer.trim_end_matches('/')));
+        let Ok(request) = request.body(Vec::new().into()) else { return false };
+        let response = tokio::time::timeout(SILENCE, self.settings.egress.exchange(request)).await;
+        let responds = matches!(response, Ok(Ok(response)) if !response.status().is_server_error());
+        if !responds {
+            tracing::warn!(issuer = self.settings.issuer, "the identity provider cannot be used");
+        }
+        probe.insert((Instant::now(), responds)).1
+    }
+
+    /// Returns the metadata with the current keys, or `None` if the provider does not respond properly. Requests that
+    /// arrive together share one discovery.
+    pub(crate) async fn metadata(&self) -> Option<Arc<CoreProviderMetadata>> {
+        if self.settings.cas.is_some() {
+            return None;
+        }
+        let mut discovery = self.discovery.lock().await;
+        if let Some((_, metadata)) = discovery.as_ref().filter(|(at, _)| at.elapsed() < METADATA_LIFETIME) {
+            return metadata.clone();
+        }
+        let issuer = IssuerUrl::new(self.settings.issuer.clone()).ok()?;
+        let result =
+            match tokio::time::timeout(SILENCE, CoreProviderMetadata::discover_async(issuer, &self.http))
+                .await
+            {
+                Ok(result) => result.map(Arc::new).map_err(|error| http_client::describe(&error)),
+                Err(_) => Err("no response within 3 s".to_owned()),
+            };
+        if let Err(error) = &result {
+            tracing::warn!(issuer = self.settings.issuer, error, "the identity provider cannot be used");
+        }
+        discovery.insert((Instant::now(), result.ok())).1.clone()
+    }
+
+    /// Returns the URL to which the browser is sent, unless the provider is silent.
+    pub(crate) async fn authorization_url(
+        &self,
+        service: &SignIn,
+        request: &ProviderRequest,
+        callback: &str,
+    ) -> Option<String> {
+        if self.settings.cas.is_some() {
+            return self.responds().await.then(|| self.cas_login_url(callback, request.fresh_at.is_some()));
+        }
+        let mut url = self.metadata().await?.authorization_endpoint().url().clone();
+        let max_age = request.fresh_at.map(|_| ("max_age", FRESH_SECONDS.to_string()));
+        url.query_pairs_mut()
+            .extend_pairs([
+                ("response_type", "code"),
+                ("code_challenge_method", "S256"),
+                ("redirect_uri", callback),
+            ])
+            .append_pair("client_id", &self.settings.client_id)
+            .append_pair("scope", &self.settings.scopes.join(" "))
+            .append_pair("state", &request.state)
+            .append_pair("nonce", &request.nonce(service))
+            .append_pair("code_challenge", &token_hash(&request.verifier(service)))
+            .extend_pairs(max_age)
+            .extend_pairs(request.asks_again.then_some(("prompt", "login")));
+        Some(url.into())
+    }
+
+    /// Checks the signature, issuer, audience, expiry and nonce of a token, and returns all of its claims.
+    fn verify(
+        &self,
+        metadata: &CoreProviderMetadata,
+        token: &str,
+        nonce: impl NonceVerifier,
+    ) -> Result<Value, ProviderError> {
+        use CoreJwsSigningAlgorithm::{
+            EcdsaP256Sha256, EcdsaP384Sha384, EdDsa, RsaSsaPkcs1V15Sha256, RsaSsaPssSha256,
+        };
+        let client = ClientId::new(self.settings.client_id.clone());
+        let verifier = CoreIdTokenVerifier::new_public_client(
+            client,
+            metadata.issuer().clone(),
+            metadata.jwks().clone(),
+        )
+        .set_allowed_algs([RsaSsaPkcs1V15Sha256, RsaSsaPssSha256, EcdsaP256Sha256, EcdsaP384Sha384, EdDsa])
+        // The nonce and the claim `events` tell ID tokens and logout tokens apart.
+        .allow_all_jose_types();
+        let token = Token::from_str(token)
+            .map_err(|_| invalid("the token is malformed or lacks a required claim"))?;
+        serde_json::to_value(token.claims(&verifier, nonce).map_err(invalid)?).map_err(invalid)
+    }
+
+    fn subject<'a>(&self, claims: &'a Value) -> Result<&'a str, ProviderError> {
+        let claim = &self.settings.subject_claim;
+        let subject =
+            claims[claim].as_str().filter(|subject| (1..=SUBJECT_BYTES_MAX).contains(&subject.len()));
+        subject.ok_or_else(|| invalid(format!("the token lacks the claim `{claim}`")))
+    }
+
+    async fn request_tokens(
+        &self,
+        metadata: &CoreProviderMetadata,
+        fields: &[(&str, &str)],
+    ) -> Result<Value, ProviderError> {
+        let ProviderSettings { client_id, client_secret, .. } = &self.settings;
+        let url = metadata.token_endpoint().ok_or_else(|| invalid("the provider has no token endpoint"))?;
+        let mut request =
+            Request::post(url.as_str()).header(header::CONTENT_TYPE, "application/x-www-form-urlencoded");
+        let mut fields = fields.to_vec();
+        let methods = metadata.token_endpoint_auth_methods_supported();
+        if client_secret.is_empty() {
+            fields.push(("client_id", client_id));
+        } else if methods.is_none_or(|methods| methods.contains(&CoreClientAuthMethod::ClientSecretBasic)) {
+            let escape = |text: &str| form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>();
+            let credentials = STANDARD.encode(format!("{}:{}", escape(client_id), escape(client_secret)));
+            request = request.header(header::AUTHORIZATION, format!("Basic {credentials}"));
+        } else {
+            fields.extend([("client_id", client_id.as_str()), ("client_secret", client_secret.as_str())]);
+        }
+        self.json(request, encode(&fields)).await
+    }
+
+    async fn json(&self, request: http::request::Builder, body: String) -> Result<Value, ProviderError> {
+        let request =
+            request.header(header::ACCEPT, "application/json").body(body.into()).map_err(invalid)?;
+        let response = self.settings.egress.exchange(request).await.map_err(|_| ProviderError::Silent)?;
+        let body: Value = alphorn_model::json::parse(response.body()).unwrap_or_default();
+        match response.status().as_u16() {
+            200 => Ok(body),
+            500.. => Err(ProviderError::Silent),
+            status => Err(invalid(format!(
+                "status {status}, {}",
+                clean(body["error"].as_str().unwrap_or_default(), 60)
+            ))),
+        }
+    }
+
+    /// Exchanges the code that a browser at `address` has brought back, within the limits.
+    pub(crate) async fn identify(
+        &self,
+        service: &SignIn,
+        request: &ProviderRequest,
+        (callback, code): (&str, &str),
+        address: IpAddr,
+    ) -> Result<Visitor, ProviderError> {
+        if self.settings.cas.is_none() {
+            self.metadata().await.ok_or(ProviderError::Silent)?;
+        }
+        let _turn = self.exchanges.wait_for_turn(address).await.ok_or(ProviderError::Limited)?;
+        let error = match self.exchange(service, request, callback, code).await {
+            Ok(visitor) => return Ok(visitor),
+            Err(error) => error,
+        };
+        if matches!(error, ProviderError::Silent) {
+            // A stranger may know a code on which the provider fails. That must not pass for an outage.
+            let own_code =
+                format!("{}{}", if self.settings.cas.is_some() { "ST-" } else { "" }, service.random_id());
+            let probe = tokio::time::timeout(SILENCE, self.exchange(service, request, callback, &own_code));
+            if matches!(probe.await, Err(_) | Ok(Err(ProviderError::Silent))) {
+                return Err(ProviderError::Down);
+            }
+        }
+        if self.exchanges.record_failure(address) {
+            let error = if let ProviderError::Invalid(text) = &error { text.as_str() } else { "no response" };
+            tracing::warn!(
+                issuer = request.issuer,
+                error,
+                "the response of the identity provider was refused"
+            );
+        }
+        Err(error)
+    }
+
+    async fn exchange(
+        &self,
+        service: &SignIn,
+        request: &ProviderRequest,
+        callback: &str,
+        code: &str,
+    ) -> Result<Visitor, ProviderError> {
+        if self.settings.cas.is_some() {
+            return self.validate(callback, code, request.fresh_at.is_some()).await;
+        }
+        let metadata = self.metadata().await.ok_or(ProviderError::Silent)?;
+        let verifier = request.verifier(service);
+        let fields = [
+            ("grant_type", "authorization_code"),
+            ("code", code),
+            ("redirect_uri", callback),
+            ("code_verifier", &verifier),
+        ];
+        let tokens = self.request_tokens(&metadata, &fields).await?;
+        let nonce = Nonce::new(request.nonce(service));
+        let claims = self.verify(&metadata, tokens["id_token"].as_str().unwrap_or_default(), &nonce)?;
+        // With `max_age`, the claim is required (OpenID Connect Core 1.0, section 2).
+        let checked_at = claims["auth_time"].as_u64().unwrap_or_default();
+        let age_seconds_max = SKEW_SECONDS + if request.asks_again { 0 } else { FRESH_SECONDS };
+        if request.fresh_at.is_some_and(|asked| checked_at.saturating_add(age_seconds_max) < asked / 1_000) {
+            return Err(invalid("the provider has ignored `max_age` or `prompt=login`"));
+        }
+        // Some providers put names only into their user info.
+        let mut info = Value::Null;
+        if let Some((url, token)) = metadata.userinfo_endpoint().zip(tokens["access_token"].as_str())
+            && !claims[&self.settings.username_claim].is_string()
+        {
+            let request = Request::get(url.as_str()).header(header::AUTHORIZATION, format!("Bearer {token}"));
+            let found = self.json(request, String::new()).await.ok();
+            info = found.filter(|found| found["sub"] == claims["sub"]).unwrap_or_default();
+        }
+        let text = |claim: &str| Some(clean(claims[claim].as_str().or_else(|| info[claim].as_str())?, 100));
+        let username = text(&self.settings.username_claim).or_else(|| text("email")).unwrap_or_default();
+        Ok(Visitor {
+            session: ProviderSession {
+                issuer: request.issuer.clone(),
+                id_hash: claims["sid"].as_str().map(token_hash),
+            },
+            subject: self.subject(&claims)?.to_owned(),
+            name: text("name").unwrap_or_else(|| username.clone()),
+            username,
+        })
+    }
+}

@@ -1,0 +1,259 @@
+//! People sign in at an OpenID provider. tests/clients/oauth uses a real one; this one also issues invalid tokens.
+
+use std::sync::Arc;
+
+use alphorn_model::{Clock as _, SystemClock};
+use alphorn_tests::{Server, segment};
+use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
+use ed25519_dalek::{Signer as _, SigningKey};
+use http::Method;
+use serde_json::{Value, json};
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::net::{TcpListener, TcpStream};
+
+use super::API;
+use super::browser::{Browser, OAuthApp, parameter, password_login, post_form, start};
+use crate::admin_api::{ADMIN, administrator};
+
+const KEY: [u8; 32] = [7; 32];
+
+/// A provider whose token endpoint returns the code as the ID token.
+struct Provider {
+    issuer: String,
+    task: tokio::task::JoinHandle<()>,
+}
+
+async fn serve(mut stream: TcpStream, issuer: Arc<str>) {
+    let mut request = String::new();
+    let is_complete = |text: &str| {
+        text.contains("\r\n\r\n") && (text.starts_with("GET") || text.contains("code_verifier="))
+    };
+    while !is_complete(&request) {
+        let mut bytes = [0; 4_096];
+        let Ok(count @ 1..) = stream.read(&mut bytes).await else { return };
+        request += &String::from_utf8_lossy(&bytes[..count]);
+    }
+    let public = URL_SAFE_NO_PAD.encode(SigningKey::from_bytes(&KEY).verifying_key().as_bytes());
+    let body = match request.split(' ').nth(1) {
+        Some("/keys") => json!({ "keys": [{ "kty": "OKP", "crv": "Ed25519", "x": public }] }),
+        Some("/token") => json!({ "id_token": parameter(&request, "code") }),
+        _ => json!({
+            "issuer": &*issuer,
+            "authorization_endpoint": format!("{issuer}/auth"),
+            "token_endpoint": format!("{issuer}/token"),
+            "jwks_uri": format!("{issuer}/keys"),
+            "response_types_supported": ["code"],
+            "subject_types_supported": ["public"],
+            "id_token_signing_alg_values_supported": ["EdDSA"],
+        }),
+    };
+    let response =
+        format!("HTTP/1.1 200 OK\r\ncontent-type: application/json\r\nconnection: close\r\n\r\n{body}");
+    let _closed = stream.write_all(response.as_bytes()).await;
+}
+
+impl Provider {
+    async fn start() -> Self {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let issuer = format!("http://{}", listener.local_addr().unwrap());
+        let shared: Arc<str> = issuer.as_str().into();
+        let task = tokio::spawn(async move {
+            while let Ok((stream, _)) = listener.accept().await {
+                tokio::spawn(serve(stream, Arc::clone(&shared)));
+            }
+        });
+        Self { issuer, task }
+    }
+
+    async fn server(&self, passwords: &str) -> Server {
+        let directory = format!("[directory]\nopenid_issuer = '{}'", self.issuer);
+        let provider = format!(
+            "name = 'Hospital'\nissuer = '{}'\nclient_id = 'alphorn'\ncreate_accounts = true",
+            self.issuer
+        );
+        start(&format!("{directory}\n[signin]\npasswords = '{passwords}'\n[[signin.providers]]\n{provider}"))
+            .await
+    }
+
+    fn token(&self, key: &[u8; 32], mut claims: Value) -> String {
+        let now = SystemClock.now_ms() / 1_000;
+        for (name, value) in [
+            ("iss", json!(self.issuer)),
+            ("aud", json!("alphorn")),
+            ("iat", json!(now)),
+            ("exp", json!(now + 60)),
+        ] {
+            claims.as_object_mut().unwrap().entry(name).or_insert(value);
+        }
+        let input = [json!({ "alg": "EdDSA" }), claims]
+            .map(|part| URL_SAFE_NO_PAD.encode(part.to_string()))
+            .join(".");
+        format!(
+            "{input}.{}",
+            URL_SAFE_NO_PAD.encode(SigningKey::from_bytes(key).sign(input.as_bytes()).to_bytes())
+        )
+    }
+
+    /// Goes to the provider, and returns with a token that has these claims.
+    async fn visit(&self, browser: &mut Browser, key: &[u8; 32], mut claims: Value) {
+        browser.submit("provider", &[("provider", "0")]).await;
+        let url = browser.left_for.clone();
+        claims.as_object_mut().unwrap().entry("nonce").or_insert(parameter(&url, "nonce").into());
+        browser
+            .open(&format!(
+                "/sign-in/callback?state={}&code={}",
+                parameter(&url, "state"),
+                self.token(key, claims)
+            ))
+            .await;
+    }
+}
+
+#[tokio::test]
+async fn a_stranger_with_the_name_and_address_of_the_administrator_gets_a_new_account() {
+    let provider = Provider::start().await;
+    let server = provider.server("local").await;
+    let (root, app) = (administrator(&server).await, OAuthApp::register(server.client()).await);
+    let link = json!({ "issuer": provider.issuer, "links": [{ "user_id": root.user_id, "subject": "1" }] });
+    assert_eq!(root.post(&format!("{API}/identities"), link).await.expect_ok()["errors"], json!([null]));
+
+    let mut browser = Browser::at(&server, &app.url("PHONE")).await;
+    for (key, claims) in [
+        ([8; 32], json!({ "sub": "1" })),
+        (KEY, json!({ "sub": "1", "nonce": "of another browser" })),
+        (KEY, json!({ "sub": "1", "aud": "another client" })),
+        (KEY, json!({ "sub": "1", "iss": "https://another.example" })),
+        (KEY, json!({ "sub": "1", "exp": 1_000 })),
+    ] {
+        provider.visit(&mut browser, &key, claims).await;
+        browser.expect("didn’t confirm");
+    }
+    let claims = json!({ "sub": "2", "sid": "a", "preferred_username": "Root@example.org", "name": "root", "email": "root@example.org" });
+    provider.visit(&mut browser, &KEY, claims).await;
+    browser.submit("create_account", &[]).await;
+    let tokens = app.finish(&mut browser).await;
+    let stranger = app.user(&tokens).await;
+    assert!(stranger.user_id.starts_with("@root2:"), "{}", stranger.user_id);
+    stranger.get(&format!("{ADMIN}/people")).await.expect_error(403, "M_FORBIDDEN");
+
+    // Without a password, the stranger confirms at the provider.
+    let mut browser = Browser::at(&server, &app.url("TABLET")).await;
+    provider.visit(&mut browser, &KEY, json!({ "sub": "2", "sid": "b" })).await;
+    let tablet = app.finish(&mut browser).await;
+    let delete =
+        async || stranger.post("/_matrix/client/v3/delete_devices", json!({ "devices": ["OLD"] })).await;
+    let session = delete().await.expect_status(401)["session"].as_str().unwrap().to_owned();
+    let mut browser =
+        Browser::at(&server, &format!("/_matrix/client/v3/auth/m.login.sso/fallback/web?session={session}"))
+            .await;
+    provider.visit(&mut browser, &KEY, json!({ "sub": "2", "auth_time": 1_000 })).await;
+    browser.expect("didn’t confirm");
+    provider.visit(&mut browser, &KEY, json!({ "sub": "2" })).await;
+    browser.expect("didn’t confirm");
+    provider
+        .visit(&mut browser, &KEY, json!({ "sub": "2", "auth_time": SystemClock.now_ms() / 1_000 }))
+        .await;
+    browser.submit("allow", &[]).await;
+    delete().await.expect_ok();
+    delete().await.expect_status(401);
+
+    let events = json!({ "http://schemas.openid.net/event/backchannel-logout": {} });
+    let logout = json!({ "sub": "2", "sid": "a", "jti": "1", "events": events });
+    for (token, status) in [
+        (provider.token(&[8; 32], logout.clone()), 400),
+        (provider.token(&KEY, json!({ "sub": "2", "jti": "1" })), 400),
+        (provider.token(&KEY, logout), 200),
+    ] {
+        app.whoami(&tokens).await.expect_ok();
+        post_form(server.client(), "/sign-in/logout", &[("logout_token", &token)])
+            .await
+            .expect_status(status);
+    }
+    app.whoami(&tokens).await.expect_error(401, "M_UNKNOWN_TOKEN");
+    app.whoami(&tablet).await.expect_ok();
+}
+
+#[tokio::test]
+async fn a_person_from_scim_signs_in_to_their_own_account_until_they_leave() {
+    let provider = Provider::start().await;
+    let server = provider.server("local").await;
+    let (root, app) = (administrator(&server).await, OAuthApp::register(server.client()).await);
+    let token = root.post(&format!("{ADMIN}/directory/tokens"), json!({ "name": "Okta" })).await.expect_ok();
+    let scim = async |method: Method, path: &str, body: Value| {
+        let path = format!("/_alphorn/scim/v2/Users{path}");
+        server.client().json(method, token["token"].as_str(), &path, &body).await.unwrap()
+    };
+    let created = scim(Method::POST, "", json!({ "userName": "anna", "externalId": "4711" })).await;
+    let path = format!("/{}", created.expect_status(201)["id"].as_str().unwrap());
+
+    let claims = json!({ "sub": "4711", "preferred_username": "another name" });
+    let mut browser = Browser::at(&server, &app.url("PHONE")).await;
+    provider.visit(&mut browser, &KEY, claims.clone()).await;
+    let tokens = app.finish(&mut browser).await;
+    assert!(app.user(&tokens).await.user_id.starts_with("@anna:"));
+
+    assert_eq!(scim(Method::DELETE, &path, json!({})).await.status, 204);
+    app.whoami(&tokens).await.expect_error(401, "M_USER_LOCKED");
+    // The provider still knows her, and is allowed to create accounts.
+    let mut browser = Browser::at(&server, &app.url("TABLET")).await;
+    provider.visit(&mut browser, &KEY, claims).await;
+    browser.expect("locked");
+}
+
+#[tokio::test]
+async fn on_a_shared_computer_the_session_of_the_previous_person_at_the_provider_does_not_count() {
+    let provider = Provider::start().await;
+    let server = provider.server("local").await;
+    let app = OAuthApp::register(server.client()).await;
+    let mut browser = Browser::at(&server, &format!("{}&prompt=login", app.url("WARD"))).await;
+    let now = SystemClock.now_ms() / 1_000;
+    for claims in [json!({ "sub": "1" }), json!({ "sub": "1", "auth_time": now - 200 })] {
+        provider.visit(&mut browser, &KEY, claims).await;
+        browser.expect("didn’t confirm");
+    }
+    provider.visit(&mut browser, &KEY, json!({ "sub": "1", "auth_time": now })).await;
+    browser.expect("create_account");
+}
+
+#[tokio::test]
+async fn people_get_in_while_the_provider_is_down() {
+    let provider = Provider::start().await;
+    let mut server = provider.server("emergency").await;
+    let (root, alice) = (administrator(&server).await, server.register("alice").await);
+    let app = OAuthApp::register(server.client()).await;
+    // Alice connects her account by signing in to both.
+    let mut browser = Browser::at(&server, &app.url("PHONE")).await;
+    provider.visit(&mut browser, &KEY, json!({ "sub": "a", "preferred_username": "alice" })).await;
+    browser.enter_password("alice").await;
+    browser.submit("join", &[]).await;
+    let phone = app.finish(&mut browser).await;
+    password_login(&server, "alice").await.expect_error(403, "M_FORBIDDEN");
+    let mut browser = Browser::at(&server, &app.url("TABLET")).await;
+    browser.enter_password("alice").await;
+    browser.expect("can’t sign in with a password");
+    provider.visit(&mut browser, &KEY, json!({ "sub": "a" })).await;
+    assert_eq!(app.user(&app.finish(&mut browser).await).await.user_id, alice.user_id);
+
+    provider.task.abort();
+    // The server also starts without the provider.
+    server.stop().await;
+    server.start_again().await;
+    let phone = app.user(&app.refresh(&phone).await.expect_ok()).await;
+    let mut browser = Browser::at(&server, &app.url("WARD")).await;
+    browser.submit("provider", &[("provider", "0")]).await;
+    browser.expect("isn’t responding");
+    browser.submit("ask_device", &[]).await;
+    let path = format!("{API}/requests/{}", browser.between("<p class=\"code\">", "<"));
+    browser.submit("check_device", &[]).await;
+    browser.expect("hasn’t confirmed");
+    phone.post(&path, json!({ "allow": true })).await.expect_ok();
+    browser.submit("check_device", &[]).await;
+    assert_eq!(app.user(&app.finish(&mut browser).await).await.user_id, alice.user_id);
+
+    let issued =
+        root.post(&format!("{API}/people/{}/code", segment(&alice.user_id)), json!({})).await.expect_ok();
+    let mut browser = Browser::at(&server, &app.url("DESK")).await;
+    browser.submit("code", &[("username", "alice"), ("code", issued["code"].as_str().unwrap())]).await;
+    app.finish(&mut browser).await;
+    app.sign_in("alice", "LAPTOP").await;
+}
