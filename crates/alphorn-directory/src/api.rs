@@ -1,0 +1,16 @@
+//! The API under `/_alphorn/admin/v1/directory`. Routes and the OpenAPI document are built from the same table.
+
+mod call;
+mod rules;
+mod runs;
+mod tokens;
+
+use alphorn_http::{ApiBuilder, App};
+use axum::Router;
+
+pub(crate) fn routes() -> Router<App> {
+    let api = tokens::add(rules::add(runs::add(ApiBuilder::new("/_alphorn/admin/v1/directory"))));
+    let description = "For administrators of an Alphorn server whose people and groups come from LDAP or SCIM: see \
+                       docs/directory.md.";
+    api.finish("Alphorn directory API", description)
+}

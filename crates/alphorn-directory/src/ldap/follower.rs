@@ -1,0 +1,214 @@
+//! Follows an LDAP directory. Full runs change people and groups. A frequent check, which reads only ids, locks leavers
+//! also while a run is slow, fails or waits for a confirmation.
+
+use std::{
+    sync::atomic::{AtomicBool, Ordering::Relaxed},
+    time::Duration,
+};
+
+use alphorn_model::{
+    Aggregate, ErrorCode, Fact, Refusal,
+    fact::ProvisioningFact,
+    provisioning::{DirectoryGroup, DirectorySource::Ldap, PersonStatus},
+};
+use futures_util::{FutureExt as _, future::join_all};
+use tokio::{sync::Notify, time::sleep};
+
+use super::{
+    connection::LdapClient,
+    listing::{STATUS_TIMEOUT, Statuses, read_listing, read_statuses},
+    plan::{GroupUpdate, PEOPLE_PER_READ, Plan, plan_leavers, read_accounts},
+};
+use crate::{
+    people::{Outcome, Update},
+    report::{Problem, ProblemKind, Report},
+    service::Directory,
+};
+
+/// Longest time to read everything from one server.
+const LISTING_TIMEOUT: Duration = Duration::from_secs(600);
+
+/// Accounts that are changed at the same time, so that they share flushes.
+const PARALLEL_UPDATES: usize = 16;
+
+/// What the two loops tell each other.
+#[derive(Default)]
+struct Signals {
+    needs_run: Notify,
+    /// Whether a run has made people active since the last check.
+    has_run: AtomicBool,
+}
+
+pub(crate) async fn follow(directory: &Directory) {
+    let Some(client) = &directory.ldap else { return };
+    let signals = Signals::default();
+    tokio::join!(
+        Box::pin(repeat_runs(directory, client, &signals)),
+        Box::pin(repeat_checks(directory, client, &signals))
+    );
+}
+
+async fn repeat_runs(directory: &Directory, client: &LdapClient, signals: &Signals) {
+    let mut requests = directory.run_requests.clone();
+    loop {
+        requests.mark_unchanged();
+        let pause = match Box::pin(run(directory, client)).await {
+            Ok(has_changed_people) => {
+                signals.has_run.fetch_or(has_changed_people, Relaxed);
+                client.settings.run_interval
+            }
+            Err(error) => {
+                signals.has_run.store(true, Relaxed);
+                tracing::warn!(%error, "could not apply the changes of the LDAP directory, retrying");
+                client.settings.check_interval
+            }
+        };
+        tokio::select! {
+            Ok(()) = requests.changed() => {}
+            () = signals.needs_run.notified() => {}
+            () = sleep(pause) => {}
+        }
+    }
+}
+
+async fn repeat_checks(directory: &Directory, client: &LdapClient, signals: &Signals) {
+    // The last response that was processed completely; `Some(None)` if no server could be used.
+    let mut previous: Option<Option<Statuses>> = None;
+    loop {
+        // Somebody can come and leave between two checks, and get an account from a run in the meantime.
+        let (has_run, now) = (signals.has_run.swap(false, Relaxed), directory.engine().now_ms());
+        let read =
+            client.on_any_server(STATUS_TIMEOUT, move |connection| read_statuses(connection, now).boxed());
+        let statuses = read.await.ok();
+        let has_changed = previous.as_ref().is_some_and(|previous| *previous != statuses);
+        let result = match &statuses {
+            Some(statuses) if has_changed || has_run || previous.is_none() => {
+                lock_leavers(directory, statuses, now).await
+            }
+            _ => Ok(false),
+        };
+        if has_changed || !matches!(result, Ok(false)) {
+            signals.needs_run.notify_one();
+        }
+        if let Err(error) = &result {
+            tracing::warn!(%error, "could not lock people who have left, retrying");
+        }
+        previous = result.is_ok().then_some(statuses);
+        sleep(client.settings.check_interval).await;
+    }
+}
+
+/// Returns true if there were leavers, whether or not they could be locked. The run that follows reports the problems.
+async fn lock_leavers(directory: &Directory, statuses: &Statuses, since: u64) -> Result<bool, Refusal> {
+    let accounts = read_accounts(directory).await?;
+    save_people(directory, &plan_leavers(directory, &accounts, statuses, since).await?).await?;
+    let is_active = |status: Option<&PersonStatus>| status == Some(&PersonStatus::Active);
+    Ok(accounts.iter().any(|(subject, (person, _))| {
+        is_active(Some(&person.entry.status)) && !is_active(statuses.get(subject))
+    }))
+}
+
+async fn save_people(directory: &Directory, updates: &[Update]) -> Result<Vec<Problem>, Refusal> {
+    let mut problems = Vec::new();
+    for part in updates.chunks(PARALLEL_UPDATES) {
+        let mut saves = Vec::new();
+        for update in part {
+            saves.push(directory.save_person(update.clone()).boxed());
+        }
+        for outcome in join_all(saves).await {
+            if let Outcome::Done(Some(problem)) | Outcome::Refusal(problem) = outcome? {
+                problems.push(problem);
+            }
+        }
+    }
+    Ok(problems)
+}
+
+async fn make_plan(directory: &Directory, client: &LdapClient) -> Result<Plan, Refusal> {
+    // The accounts are read first. A change that is based on an older listing then conflicts with a newer lock.
+    let accounts = read_accounts(directory).await?;
+    let now = directory.engine().now_ms();
+    match client.on_any_server(LISTING_TIMEOUT, move |connection| read_listing(connection, now).boxed()).await
+    {
+        Ok(listing) => Box::pin(Plan::new(directory, &accounts, listing)).await,
+        Err(error) => {
+            let mut plan = Plan::default();
+            plan.report.error = Some(error.to_string());
+            Ok(plan)
+        }
+    }
+}
+
+/// Returns what a run would change.
+pub(crate) async fn preview(directory: &Directory, client: &LdapClient) -> Result<Report, Refusal> {
+    Ok(Box::pin(make_plan(directory, client)).await?.report)
+}
+
+/// Returns true if accounts may have become active.
+async fn run(directory: &Directory, client: &LdapClient) -> Result<bool, Refusal> {
+    let engine = directory.engine();
+    engine.read_barrier().await?;
+    let Plan { people, groups, is_confirmed, mut report, .. } =
+        Box::pin(make_plan(directory, client)).await?;
+    if let Some(error) = &report.error {
+        tracing::warn!(error, "could not read the LDAP directory");
+    } else if let Some(stop) = &report.stop {
+        tracing::warn!(
+            people = stop.people,
+            "the LDAP directory would lock or remove many people: confirm this on the page \"Directory\""
+        );
+    } else {
+        let mut problems = save_people(directory, &people).await?;
+        for group in groups {
+            match save_group(directory, group).await {
+                // An administrator has deleted the group or deactivated a member in the meantime.
+                Err(refusal) if matches!(refusal.code, ErrorCode::NotFound | ErrorCode::UserDeactivated) => {}
+                result => problems.extend(result?),
+            }
+        }
+        problems.into_iter().for_each(|problem| report.add_problem(problem));
+    }
+    let previous = engine.read(|reader| Ok(Report::of(&reader.directory_state(Ldap)?))).await?;
+    let mut facts = vec![report.fact(Ldap, previous.as_ref())?];
+    if is_confirmed {
+        // The confirmation is used up, and the locks of this run do not count towards the limit of the next.
+        facts.push(Fact::Provisioning(ProvisioningFact::RemovalsConfirmed {
+            source: Ldap,
+            fingerprint: String::new(),
+        }));
+    }
+    engine.append_facts(Aggregate::Server, facts).await?;
+    Ok(report.stop.is_none() && people.iter().any(|update| update.entry.status == PersonStatus::Active))
+}
+
+async fn save_group(directory: &Directory, group: GroupUpdate) -> Result<Option<Problem>, Refusal> {
+    let GroupUpdate { id, subject, name, add, remove } = group;
+    let entry =
+        DirectoryGroup { source: Ldap, subject, external_id: None, only_adds: false, grants_admin: false };
+    let id = match id {
+        Some(id) => id,
+        None => match directory.link_group(name.clone(), entry).await? {
+            Ok(id) => id,
+            Err(problem) => return Ok(Some(problem)),
+        },
+    };
+    let mut users = Vec::new();
+    for part in add.chunks(PEOPLE_PER_READ) {
+        let subjects = part.to_vec();
+        let read = directory.engine().read(move |reader| {
+            let mut users = Vec::new();
+            for subject in subjects {
+                users.extend(reader.linked_person_by_subject(Ldap, &subject)?.map(|person| person.user));
+            }
+            Ok(users)
+        });
+        users.extend(read.await?);
+    }
+    match directory.change_members(&id, &users, &remove).await {
+        Err(refusal) if refusal.code == ErrorCode::InvalidParam => {
+            Ok(Some(Problem::new(ProblemKind::TooMany, &name)))
+        }
+        Err(refusal) => Err(refusal),
+        Ok(()) => directory.rename_group(&id, &name).await,
+    }
+}

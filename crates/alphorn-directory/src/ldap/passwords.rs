@@ -1,0 +1,170 @@
+//! Checks passwords with a bind. While no server can be used, the last accepted password of each person is valid.
+
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering::Relaxed},
+    },
+    time::Duration,
+};
+
+use alphorn_engine::Engine;
+use alphorn_http::{PasswordDirectory, rate_limited};
+use alphorn_model::{ErrorCode, Refusal, provisioning::PersonStatus};
+use futures_util::{FutureExt as _, future::BoxFuture};
+use ldap3::Scope;
+use tokio::{sync::Semaphore, time::timeout};
+
+use super::{
+    connection::{Connection, LdapClient, LdapError, Verdict},
+    entry::id_filter,
+    password_state::PasswordState,
+};
+
+const DAY_MS: u64 = 24 * 3_600_000;
+
+/// How long after a sign-in its password is valid without the directory.
+const CACHE_LIFETIME_MS: u64 = 14 * DAY_MS;
+
+/// Longest time to find a person on one server.
+const SEARCH_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// After all servers have failed, sign-ins do not wait for them for this time.
+const PAUSE_AFTER_FAILURE_MS: u64 = 3_000;
+
+/// Connections for sign-ins at the same time, and the longest wait for one.
+const CONNECTIONS_MAX: usize = 32;
+const QUEUE_TIMEOUT: Duration = Duration::from_secs(20);
+
+const PASSWORD_BYTES_MAX: usize = 1_024;
+
+pub(crate) struct LdapPasswords {
+    engine: Engine,
+    client: Arc<LdapClient>,
+    connections: Semaphore,
+    failed_at: AtomicU64,
+}
+
+impl PasswordDirectory for LdapPasswords {
+    fn verify<'a>(
+        &'a self,
+        user: &'a str,
+        password: &'a str,
+        is_known_network: bool,
+    ) -> BoxFuture<'a, Result<bool, Refusal>> {
+        self.check(user, password, is_known_network).boxed()
+    }
+}
+
+impl LdapPasswords {
+    pub(crate) const fn new(engine: Engine, client: Arc<LdapClient>) -> Self {
+        Self {
+            engine,
+            client,
+            connections: Semaphore::const_new(CONNECTIONS_MAX),
+            failed_at: AtomicU64::new(0),
+        }
+    }
+
+    async fn check(&self, user: &str, password: &str, is_known_network: bool) -> Result<bool, Refusal> {
+        // Some servers end a password at a zero byte, and would see an empty one.
+        if password.is_empty() || password.len() > PASSWORD_BYTES_MAX || password.contains('\0') {
+            return Ok(false);
+        }
+        let (name, engine, opener) = (user.to_owned(), &self.engine, self.engine.clone());
+        let read = engine.read(move |reader| {
+            Ok((reader.linked_person(&name)?, PasswordState::read(&opener, reader, &name)?))
+        });
+        let (person, state) = read.await?;
+        let is_cached = engine.passwords().verify(password.to_owned(), state.hash.clone()).await?;
+        let Some(person) = person.filter(|person| person.entry.status == PersonStatus::Active) else {
+            return Ok(false);
+        };
+        let age_ms = engine.now_ms().saturating_sub(state.accepted_at);
+        // A full queue is no outage: otherwise anybody could make old passwords valid by filling it.
+        let permit = timeout(QUEUE_TIMEOUT, self.connections.acquire()).await;
+        let permit = permit.ok().and_then(Result::ok).ok_or_else(|| rate_limited(1_000).0)?;
+        let Some(found) = self.find(person.entry.subject).await else {
+            return Ok(is_cached && age_ms < CACHE_LIFETIME_MS);
+        };
+        let Some((mut connection, dn)) = found else { return Ok(false) };
+        if !is_cached {
+            self.count_failure(user, is_known_network).await?;
+        }
+        let verdict = connection.bind(&dn, password).await;
+        drop((connection, permit));
+        let new_state = match verdict {
+            Verdict::Correct if !is_cached || age_ms > DAY_MS || state.failures > 0 => {
+                let hash = Some(engine.passwords().hash(password.to_owned()).await?);
+                PasswordState { hash, accepted_at: engine.now_ms(), ..PasswordState::default() }
+            }
+            Verdict::Incorrect if is_cached => PasswordState { hash: None, ..state },
+            Verdict::Undecided => {
+                self.client.use_next_server();
+                return Err(Refusal::new(ErrorCode::ConnectionFailed, "the directory is busy: try again")
+                    .with_status(503));
+            }
+            _ => return Ok(verdict == Verdict::Correct),
+        };
+        if let Err(error) = PasswordState::change(engine, user, move |_| Ok(new_state.clone())).await {
+            tracing::warn!(%error, "could not update the cached password of a user");
+        }
+        Ok(verdict == Verdict::Correct)
+    }
+
+    /// Counts a bind as failed before it is sent, or refuses it. Directories lock an account after a few wrong passwords,
+    /// for all of their services, so strangers must not be able to send that many.
+    async fn count_failure(&self, user: &str, is_known_network: bool) -> Result<(), Refusal> {
+        let (all, window_ms) =
+            (self.client.settings.failed_binds_max, self.client.settings.failed_bind_window_ms);
+        if all == 0 {
+            return Ok(());
+        }
+        let (limit, now) =
+            (if is_known_network { all } else { (all - all.div_ceil(4)).max(1) }, self.engine.now_ms());
+        let change = move |state: PasswordState| {
+            // As in Active Directory, the count starts again only after a whole window without failures.
+            let wait_ms = state.failed_at.saturating_add(window_ms).saturating_sub(now);
+            let failures = if wait_ms == 0 { 0 } else { state.failures };
+            if failures >= limit {
+                return Err(rate_limited(wait_ms).0);
+            }
+            Ok(PasswordState { failures: failures + 1, failed_at: now, ..state })
+        };
+        PasswordState::change(&self.engine, user, change).await
+    }
+
+    /// Returns a connection with the DN of an active person, `Some(None)` if there is none, or `None` if no server works.
+    async fn find(&self, subject: String) -> Option<Option<(Connection, String)>> {
+        let now = self.engine.now_ms();
+        if now.abs_diff(self.failed_at.load(Relaxed)) < PAUSE_AFTER_FAILURE_MS {
+            return None;
+        }
+        let find = move |connection| find_person(connection, subject.clone(), now).boxed();
+        let result = self.client.on_any_server(SEARCH_TIMEOUT, find).await;
+        if let Err(error) = &result {
+            tracing::warn!(%error, "no LDAP server can be used: cached passwords apply");
+            self.failed_at.store(self.engine.now_ms(), Relaxed);
+        }
+        result.ok()
+    }
+}
+
+/// Finds the DN of an active person by the permanent id. A stored DN could belong to somebody else by now.
+async fn find_person(
+    mut connection: Connection,
+    subject: String,
+    now_ms: u64,
+) -> Result<Option<(Connection, String)>, LdapError> {
+    let settings = Arc::clone(&connection.settings);
+    let (base, id) =
+        ((settings.base_dn.as_str(), Scope::Subtree), id_filter(&settings.id_attribute, &subject));
+    let mut found = connection
+        .search(base, &format!("(&{id}{})", settings.person_filter), vec!["1.1".to_owned()])
+        .await?;
+    let disabled = connection
+        .search(base, &format!("(&{id}{})", settings.disabled_at(now_ms)), vec!["1.1".to_owned()])
+        .await?;
+    let entry = found.pop().filter(|_| found.is_empty() && disabled.is_empty());
+    Ok(entry.map(|entry| (connection, entry.dn)))
+}

@@ -1,0 +1,44 @@
+//! Layer 4: accounts and groups from an organisation's directory. The server reads LDAP and Active Directory, and
+//! receives SCIM. Both change people and groups through the same code. `docs/directory.md` describes what administrators
+//! see.
+
+mod api;
+mod assignments;
+mod groups;
+mod health;
+mod ldap;
+mod people;
+mod placement;
+mod removal_limit;
+mod report;
+mod roles;
+mod scim;
+mod service;
+mod text;
+
+use alphorn_http::App;
+use axum::{Extension, Router};
+
+pub use health::Health;
+pub use ldap::{LdapClient, LdapSettings, is_filter, parse_url};
+pub use scim::{ScimError, patch_user};
+pub use service::{Directory, Settings};
+
+/// Returns the routes of SCIM and of the administrator's page.
+pub fn routes(directory: Directory) -> Router<App> {
+    api::routes().merge(scim::routes()).layer(Extension(directory))
+}
+
+/// Runs the followers until the future is dropped. Only one node of a cluster runs this.
+pub async fn run(directory: Directory) {
+    // A node that takes over the lease has to know everything that the previous one did.
+    while directory.engine().read_barrier().await.is_err() {
+        tokio::time::sleep(service::RETRY_INTERVAL).await;
+    }
+    tokio::join!(
+        Box::pin(assignments::expire(&directory)),
+        Box::pin(roles::follow(&directory)),
+        Box::pin(ldap::follow(&directory)),
+        Box::pin(scim::update_links(&directory))
+    );
+}

@@ -1,0 +1,101 @@
+//! What the endpoints and followers of this package share.
+
+use std::{sync::Arc, time::Duration};
+
+use alphorn_engine::Engine;
+use alphorn_http::App;
+use alphorn_model::{
+    Fact,
+    fact::{AccountFact, Actor, AdministrationFact, AuditAction, GroupFact, ProvisioningFact},
+};
+use tokio::sync::watch;
+
+use crate::ldap::{LdapClient, LdapPasswords};
+
+/// The pause after a failed round of a follower.
+pub(crate) const RETRY_INTERVAL: Duration = Duration::from_secs(2);
+
+/// The configuration of directories.
+pub struct Settings {
+    /// The LDAP servers, if there are any.
+    pub ldap: Option<LdapClient>,
+    /// The OpenID provider at which the external ids of people are subjects.
+    pub openid_issuer: Option<String>,
+}
+
+/// The service for directories. Cheap to clone.
+#[derive(Clone)]
+pub struct Directory {
+    pub(crate) app: App,
+    pub(crate) ldap: Option<Arc<LdapClient>>,
+    pub(crate) openid_issuer: Option<Arc<str>>,
+    pub(crate) run_requests: watch::Receiver<()>,
+    pub(crate) role_changes: watch::Receiver<()>,
+}
+
+impl Directory {
+    /// Creates the service. From now on, LDAP checks the passwords of its people.
+    #[must_use]
+    pub fn new(app: App, settings: Settings) -> Self {
+        let ldap = settings.ldap.map(Arc::new);
+        if let Some(ldap) = &ldap {
+            app.set_password_directory(Arc::new(LdapPasswords::new(app.engine().clone(), Arc::clone(ldap))));
+        }
+        let run_requests = watch_facts(app.engine(), |fact| {
+            matches!(fact, Fact::Provisioning(ProvisioningFact::RunRequested {}))
+        });
+        let role_changes = watch_facts(app.engine(), |fact| {
+            matches!(
+                fact,
+                Fact::Provisioning(
+                    ProvisioningFact::GroupLinked { .. } | ProvisioningFact::PersonChanged { .. }
+                ) | Fact::Group(GroupFact::MembersChanged { .. } | GroupFact::Deleted { .. })
+                    | Fact::Account(
+                        AccountFact::AdminChanged { .. }
+                            | AccountFact::LockChanged { .. }
+                            | AccountFact::SuspensionChanged { .. }
+                    )
+            )
+        });
+        Self { app, ldap, openid_issuer: settings.openid_issuer.map(Arc::from), run_requests, role_changes }
+    }
+
+    pub(crate) fn engine(&self) -> &Engine {
+        self.app.engine()
+    }
+
+    /// The issuer at which an external id is linked.
+    pub(crate) fn issuer_for(&self, external_id: Option<&str>) -> Option<String> {
+        external_id.and(self.openid_issuer.as_deref()).map(str::to_owned)
+    }
+
+    /// The URL of this server, without a slash at the end.
+    pub(crate) fn base_url(&self) -> String {
+        let configured = self.app.config().public_base_url.clone();
+        configured.unwrap_or_else(|| format!("https://{}", self.engine().server_name()))
+    }
+}
+
+fn watch_facts(engine: &Engine, is_relevant: fn(&Fact) -> bool) -> watch::Receiver<()> {
+    let (sender, receiver) = watch::channel(());
+    engine.notifier().add_record_hook(move |record| {
+        if record.facts.iter().any(is_relevant) {
+            sender.send_replace(());
+        }
+    });
+    receiver
+}
+
+/// The directory, as the audit log names it.
+pub(crate) fn actor() -> Actor {
+    Actor { via: "directory".to_owned(), user: None, device: None }
+}
+
+/// An action of the directory, for the audit log.
+pub(crate) fn action(name: &str, target: &str) -> AuditAction {
+    AuditAction::new(actor(), name).on_target(target)
+}
+
+pub(crate) const fn audit(action: AuditAction) -> Fact {
+    Fact::Administration(AdministrationFact::Acted(action))
+}

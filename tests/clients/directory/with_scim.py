@@ -1,0 +1,22 @@
+"""Runs all checks of scim2-tester."""
+
+import collections
+import sys
+
+from harness import DIRECTORY, Scenario, Server
+from httpx2 import Client
+from scim2_client.engines.httpx2 import SyncSCIMClient
+from scim2_tester import check_server
+
+with Scenario() as scenario:
+    server = Server(scenario)
+    token = server.admin("POST", f"{DIRECTORY}/tokens", {"name": "scim2-tester"})["token"]
+    # The tester deletes all of its users, which is a mass removal.
+    server.admin("POST", f"{DIRECTORY}/confirm", {"source": "scim"})
+    http = Client(base_url=f"{server.url}/_alphorn/scim/v2", headers={"Authorization": f"Bearer {token}"}, trust_env=False)
+    results = check_server(SyncSCIMClient(http))
+    failures = [result for result in results if result.status.name in ("ERROR", "CRITICAL", "DEVIATION")]
+    for result in failures:
+        print(f"not ok - {result.title}: {result.reason}")
+    print(dict(collections.Counter(result.status.name for result in results)))
+    sys.exit(1 if failures or len(results) < 50 else 0)
