@@ -1,6 +1,7 @@
 //! Layer 4: sends invitations by e-mail. Administrators request them, and the store knows which are waiting, so that a
 //! restart or an unavailable mail server loses none.
 
+mod helo;
 mod mailer;
 mod texts;
 

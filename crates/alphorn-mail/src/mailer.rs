@@ -68,6 +68,8 @@ pub struct Mailer {
     builder: AsyncSmtpTransportBuilder,
     transport: Mutex<AsyncSmtpTransport<Tokio1Executor>>,
     sender: Mailbox,
+    /// The host and port, if neither encryption nor authentication is needed.
+    plain_relay: Option<(String, u16)>,
     base_url: String,
 }
 
@@ -94,6 +96,8 @@ impl Mailer {
             Encryption::Tls => (Tls::Wrapper(tls()?), 465),
             Encryption::None => (Tls::None, 25),
         };
+        let is_plain = server.encryption == Encryption::None && server.credentials.is_none();
+        let plain_relay = is_plain.then(|| (server.host.clone(), server.port.unwrap_or(usual_port)));
         let mut builder = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(server.host)
             .port(server.port.unwrap_or(usual_port))
             .tls(tls)
@@ -104,6 +108,7 @@ impl Mailer {
         Ok(Self {
             transport: Mutex::new(builder.clone().build()),
             builder,
+            plain_relay,
             sender,
             base_url: server.base_url,
         })
@@ -116,11 +121,18 @@ impl Mailer {
 
     /// Limits a conversation. The library's own timeout only applies to connecting.
     async fn with_timeout<T>(&self, conversation: impl Future<Output = T>) -> Result<T, MailError> {
+        alphorn_egress::check_unmuted().map_err(|error| MailError::Unavailable(error.to_string()))?;
         let mut guard = InterruptionGuard(Some(self));
         let result = tokio::time::timeout(TIMEOUT, conversation).await;
         let result = result.map_err(|_| MailError::Unavailable("it does not respond".to_owned()))?;
         guard.0.take();
         Ok(result)
+    }
+
+    /// Returns the relay if it has not understood a command, and can be used without extensions.
+    fn relay_without_extensions(&self, error: &lettre::transport::smtp::Error) -> Option<&(String, u16)> {
+        let is_unknown_command = error.status().is_some_and(|code| matches!(u16::from(code), 500 | 502));
+        self.plain_relay.as_ref().filter(|_| is_unknown_command)
     }
 
     /// Checks that the mail server accepts e-mail from this server.
@@ -132,6 +144,7 @@ impl Mailer {
         match self.with_timeout(transport.test_connection()).await? {
             Ok(true) => Ok(()),
             Ok(false) => Err(MailError::Unavailable("it closes connections".to_owned())),
+            Err(error) if self.relay_without_extensions(&error).is_some() => Ok(()),
             Err(error) => Err(MailError::Unavailable(describe(&error))),
         }
     }
@@ -162,7 +175,18 @@ impl Mailer {
             .body(body)
             .map_err(|error| MailError::Refused(error.to_string()))?;
         let transport = self.transport.lock().clone();
-        match self.with_timeout(transport.send(message)).await? {
+        let result = self.with_timeout(transport.send(message.clone())).await?;
+        if let Some((host, port)) =
+            result.as_ref().err().and_then(|error| self.relay_without_extensions(error))
+        {
+            return match self.with_timeout(crate::helo::send(host, *port, &message)).await? {
+                Ok(None) => Ok(()),
+                Ok(Some(code @ ..500)) => Err(MailError::Deferred(format!("reply {code}"))),
+                Ok(Some(code)) => Err(MailError::Refused(format!("reply {code}"))),
+                Err(error) => Err(MailError::Unavailable(describe(&error))),
+            };
+        }
+        match result {
             Ok(_) => Ok(()),
             // The connection works, so an error of the client concerns this e-mail, for example its address.
             Err(error) if error.is_permanent() || error.is_client() => {

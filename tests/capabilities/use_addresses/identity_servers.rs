@@ -1,0 +1,124 @@
+//! People publish addresses at an identity server, and invite others by address.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use alphorn_tests::server::PASSWORD;
+use alphorn_tests::user::room_path;
+use alphorn_tests::{Server, User};
+use base64::{Engine as _, engine::general_purpose::STANDARD_NO_PAD};
+use ed25519_dalek::{Signer as _, SigningKey};
+use serde_json::{Value, json};
+
+use super::{CLIENT, service::Service};
+
+const KEY: [u8; 32] = [7; 32];
+
+/// Starts an identity server, and a server that trusts it.
+async fn start(is_key_valid: Arc<AtomicBool>) -> (Service, Server) {
+    let respond = move |host: &str, target: &str, _: &str| {
+        let key = STANDARD_NO_PAD.encode(SigningKey::from_bytes(&KEY).verifying_key().as_bytes());
+        let url = format!("https://{host}/_matrix/identity/v2/pubkey/isvalid");
+        let response = match target.trim_start_matches("/_matrix/identity/v2/") {
+            "hash_details" => json!({ "lookup_pepper": "pepper", "algorithms": ["sha256"] }),
+            "store-invite" => json!({
+                "token": "token", "display_name": "b...", "public_keys": [{ "public_key": key, "key_validity_url": url }],
+            }),
+            "3pid/bind" => json!({ "medium": "email", "address": "alice@example.org" }),
+            _ => json!({ "valid": is_key_valid.load(Ordering::SeqCst) }),
+        };
+        response.to_string()
+    };
+    let service = Service::start(true, Arc::new(respond)).await;
+    let config = format!(
+        "[[addresses.identity_servers]]\nname = '127.0.0.1:*'\ncertificate_file = {:?}",
+        service.certificate_file
+    );
+    (service, Server::builder().config(&config).start().await)
+}
+
+fn signed(key: &[u8; 32], user: &User, sender: &User) -> Value {
+    let mut signed = json!({ "mxid": user.user_id, "sender": sender.user_id, "token": "token" });
+    let signature = SigningKey::from_bytes(key).sign(signed.to_string().as_bytes());
+    signed["signatures"] =
+        json!({ "id.example.org": { "ed25519:0": STANDARD_NO_PAD.encode(signature.to_bytes()) } });
+    signed
+}
+
+#[tokio::test]
+async fn an_invite_by_address_works_once_with_a_valid_signature() {
+    let is_key_valid = Arc::new(AtomicBool::new(false));
+    let (service, server) = start(Arc::clone(&is_key_valid)).await;
+    let (alice, bob) = (server.register("alice").await, server.register("bob").await);
+    let room = alice.create_room(json!({})).await;
+    let invite = async |user: &User, host: &str| {
+        let body = json!({ "id_server": host, "id_access_token": "t", "medium": "email", "address": "bob@example.org" });
+        user.post(&room_path(&room, "invite"), body).await
+    };
+    invite(&alice, "id.example.org").await.expect_error(400, "M_SERVER_NOT_TRUSTED");
+    invite(&bob, &service.host).await.expect_error(403, "M_FORBIDDEN");
+    let impostor = Service::start(true, Arc::new(|_, _, _| "{}".to_owned())).await;
+    invite(&alice, &impostor.host).await.expect_status(502);
+    assert_eq!(service.count("") + impostor.count(""), 0);
+    invite(&alice, &service.host).await.expect_ok();
+    assert_eq!(service.count("bob@example.org"), 1, "the lookup has only a hash");
+
+    let join = async |signed: Value| {
+        bob.post(&room_path(&room, "join"), json!({ "third_party_signed": signed })).await
+    };
+    join(signed(&KEY, &bob, &alice)).await.expect_error(403, "M_FORBIDDEN");
+    is_key_valid.store(true, Ordering::SeqCst);
+    join(signed(&[8; 32], &bob, &alice)).await.expect_error(403, "M_FORBIDDEN");
+    join(signed(&KEY, &alice, &alice)).await.expect_error(403, "M_FORBIDDEN");
+    let claim = json!({ "room_id": room, "sender": alice.user_id, "mxid": bob.user_id, "signed": signed(&KEY, &bob, &alice) });
+    let mut forged = claim.clone();
+    forged["signed"] = signed(&[8; 32], &bob, &alice);
+    let notify = async |invites: Value| {
+        server.post("/_matrix/federation/v1/3pid/onbind", json!({ "invites": invites })).await
+    };
+    notify(json!([forged, claim])).await.expect_error(403, "M_FORBIDDEN");
+    assert_eq!(alice.state(&room, "m.room.member", &bob.user_id).await["membership"], "invite");
+    notify(json!([claim])).await.expect_ok();
+    join(signed(&KEY, &bob, &alice)).await.expect_ok();
+    alice.post(&room_path(&room, "kick"), json!({ "user_id": bob.user_id })).await.expect_ok();
+    join(signed(&KEY, &bob, &alice)).await.expect_error(403, "M_FORBIDDEN");
+    let carl = server.register("carl").await;
+    let for_another = json!({ "third_party_signed": signed(&KEY, &carl, &alice) });
+    carl.post(&room_path(&room, "join"), for_another).await.expect_error(403, "M_FORBIDDEN");
+}
+
+#[tokio::test]
+async fn a_removed_member_lets_nobody_in_with_an_earlier_invite() {
+    let (service, server) = start(Arc::new(AtomicBool::new(true))).await;
+    let (alice, bob) = (server.register("alice").await, server.register("bob").await);
+    let room = alice.create_room(json!({ "preset": "private_chat", "invite": [bob.user_id] })).await;
+    bob.join(&room).await;
+    let invite = json!({ "id_server": service.host, "id_access_token": "t", "medium": "email", "address": "b@example.org" });
+    bob.post(&room_path(&room, "invite"), invite).await.expect_ok();
+    alice.post(&room_path(&room, "kick"), json!({ "user_id": bob.user_id })).await.expect_ok();
+    let carl = server.register("carl").await;
+    for user in [&bob, &carl] {
+        let signed = signed(&KEY, user, &bob);
+        let content =
+            json!({ "membership": "invite", "third_party_invite": { "display_name": "", "signed": signed } });
+        let path = room_path(&room, &format!("state/m.room.member/{}", user.user_id));
+        bob.put(&path, content).await.expect_error(403, "M_FORBIDDEN");
+        let join = json!({ "third_party_signed": signed });
+        user.post(&room_path(&room, "join"), join).await.expect_error(403, "M_FORBIDDEN");
+    }
+}
+
+#[tokio::test]
+async fn a_binding_ends_with_the_account() {
+    let (service, mut server) = start(Arc::default()).await;
+    let alice = server.register("alice").await;
+    let binding =
+        json!({ "id_server": service.host, "id_access_token": "t", "sid": "1", "client_secret": "s" });
+    alice.post(&format!("{CLIENT}/account/3pid/bind"), binding).await.expect_ok();
+    server.kill();
+    server.start_again().await;
+    let auth = json!({ "auth": { "type": "m.login.password", "password": PASSWORD } });
+    let response = alice.post(&format!("{CLIENT}/account/deactivate"), auth).await.expect_ok();
+    assert_eq!(response["id_server_unbind_result"], "success");
+    assert!(service.count("alice@example.org") > 0 && service.count("3pid/unbind") > 0);
+}
