@@ -1,0 +1,21 @@
+//! Layer 4: application services, such as bridges. Their registrations are on the log, and a follower for each service
+//! sends it transactions. `docs/bridges.md` describes what administrators see. Specification: Application Service API.
+
+mod api;
+mod cursor;
+mod ephemeral;
+mod interest;
+mod namespaces;
+mod registration;
+mod registry;
+mod sender;
+mod service;
+mod setup;
+mod transaction;
+
+pub use api::routes;
+pub use registration::{InvalidRegistration, Registration};
+pub use registry::{Registry, Statistics};
+pub use sender::send_transactions;
+pub use service::REQUEST_TIMEOUT;
+pub use setup::RegistrationFiles;
