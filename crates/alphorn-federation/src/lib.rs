@@ -1,0 +1,30 @@
+//! Layer 4: finds and authenticates other servers, and sends requests to them. [`Transport`] implements the interface
+//! that all endpoints use. `docs/federation.md` describes what administrators see. Specification: Server-Server API,
+//! "Server discovery" and "Authentication".
+
+mod api;
+pub mod authorization;
+pub mod canonical;
+mod client;
+mod compression;
+mod connection;
+mod discovery;
+mod dns;
+mod health;
+mod keys;
+mod labels;
+mod probe;
+mod settings;
+mod signatures;
+mod tls;
+mod transport;
+
+pub use api::{Backlog, Difference, Operations, repair_room, routes};
+pub use client::Client;
+pub use compression::with_compression;
+pub use health::Statistics;
+pub use probe::{CheckStep, check_site};
+pub use settings::{Mode, Settings, SiteSettings};
+pub use signatures::normalise_key;
+pub use tls::{ClientCertificate, SiteTls, TlsError};
+pub use transport::Transport;

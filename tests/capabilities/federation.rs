@@ -1,0 +1,15 @@
+//! Federation between sites and other servers.
+
+mod directories;
+mod encryption;
+mod files;
+mod forged_events;
+mod history;
+mod links;
+mod moves;
+mod other_software;
+mod outages;
+mod refusals;
+mod rooms;
+mod rotation;
+mod trust;
