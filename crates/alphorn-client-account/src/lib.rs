@@ -5,13 +5,13 @@ mod account;
 mod account_data_routes;
 mod devices;
 mod moderation;
+mod moved;
 mod profile;
 mod push;
 mod registration;
 mod server;
 mod session;
 mod short_lived_tokens;
-mod third_party_networks;
 mod users;
 mod versioned_routes;
 
@@ -20,6 +20,8 @@ use axum::{Extension, Router};
 
 use short_lived_tokens::ShortLivedTokens;
 use versioned_routes::RouteBuilder;
+
+pub use users::copy_site_people;
 
 /// Returns the routes of this package.
 pub fn routes() -> Router<App> {
@@ -34,7 +36,6 @@ pub fn routes() -> Router<App> {
         push::add_routes,
         users::add_routes,
         moderation::add_routes,
-        third_party_networks::add_routes,
     ]
     .into_iter()
     .fold(RouteBuilder::default(), |routes, add| add(routes))

@@ -1,9 +1,11 @@
 //! Push: rules and pushers. Specification: Client-Server API, "Push Notifications".
 
 mod notifications;
+mod own_addresses;
 mod pushers;
 mod rules;
 mod ruleset;
+mod web_push;
 
 use axum::routing::{get, post};
 
@@ -26,5 +28,6 @@ pub(crate) fn add_routes(routes: RouteBuilder) -> RouteBuilder {
         .v3("/pushrules/global/{kind}/{rule}/actions", get(rules::actions).put(rules::set_actions))
         .v3("/pushers", get(pushers::get))
         .v3("/pushers/set", post(pushers::set))
+        .at("/_matrix/client/unstable/io.alphorn.webpush/pushers/ack", post(web_push::activate))
         .v3("/notifications", get(notifications::get))
 }

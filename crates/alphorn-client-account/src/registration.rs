@@ -11,8 +11,6 @@ use axum::routing::{get, post};
 
 use crate::versioned_routes::RouteBuilder;
 
-pub(crate) use appservice::find_by_token as appservice_by_token;
-
 pub(crate) fn add_routes(routes: RouteBuilder) -> RouteBuilder {
     routes
         .v3("/register", post(register::post))

@@ -1,34 +1,15 @@
-//! In-memory login tokens and used nonces.
+//! Used nonces, in memory.
 
 mod nonce;
 
-use std::{convert::Infallible, num::NonZeroUsize, sync::Arc};
+use std::{convert::Infallible, sync::Arc};
 
-use alphorn_http::TtlCache;
-use alphorn_model::OwnedUserId;
 use axum::extract::FromRequestParts;
 use http::request::Parts;
 
 use nonce::Nonces;
 
-/// The maximum number of unused login tokens.
-const LOGIN_TOKENS_MAX: NonZeroUsize = NonZeroUsize::MIN.saturating_add(9_999);
-
-/// The lifetime of a login token. Specification: `POST /login/get_token`, at most a few minutes.
-const LOGIN_TOKEN_MS: u64 = 2 * 60 * 1_000;
-
-/// What a login token permits. It becomes invalid if the password changes or the device that requested it is deleted.
-pub(crate) struct LoginGrant {
-    /// The user who can sign in with it.
-    pub(crate) user: OwnedUserId,
-    /// The device that requested it.
-    pub(crate) device: String,
-    /// The hash of the account's password when the token was issued.
-    pub(crate) password_hash: Option<String>,
-}
-
 struct Inner {
-    login_tokens: TtlCache<LoginGrant>,
     nonces: Nonces,
 }
 
@@ -38,19 +19,11 @@ pub(crate) struct ShortLivedTokens(Arc<Inner>);
 
 impl Default for ShortLivedTokens {
     fn default() -> Self {
-        Self(Arc::new(Inner {
-            login_tokens: TtlCache::new(LOGIN_TOKENS_MAX, LOGIN_TOKEN_MS),
-            nonces: Nonces::default(),
-        }))
+        Self(Arc::new(Inner { nonces: Nonces::default() }))
     }
 }
 
 impl ShortLivedTokens {
-    /// Login tokens by their hashes.
-    pub(crate) fn login_tokens(&self) -> &TtlCache<LoginGrant> {
-        &self.0.login_tokens
-    }
-
     pub(crate) fn nonces(&self) -> &Nonces {
         &self.0.nonces
     }

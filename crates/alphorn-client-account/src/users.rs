@@ -5,13 +5,17 @@ mod colleagues;
 mod mutual_rooms;
 mod openid;
 mod presence;
+mod remote;
 mod search;
+mod site_people;
 
 use axum::routing::{get, post};
 
 use crate::versioned_routes::RouteBuilder;
 
+pub(crate) use remote::remote_profile;
 pub(crate) use search::is_visible;
+pub use site_people::copy_site_people;
 
 pub(crate) fn add_routes(routes: RouteBuilder) -> RouteBuilder {
     routes
@@ -21,4 +25,5 @@ pub(crate) fn add_routes(routes: RouteBuilder) -> RouteBuilder {
         .v3("/user/{user}/openid/request_token", post(openid::request))
         .at("/_matrix/federation/v1/openid/userinfo", get(openid::userinfo))
         .at("/_alphorn/v1/people", get(colleagues::get))
+        .at(site_people::PATH, get(site_people::changes))
 }

@@ -1,10 +1,12 @@
 //! Issues tokens for calls. Only members of a room can join its calls. Old versions of Element Call authenticate with
-//! an OpenID token, as they would with a separate service. Specification: MSC4195, "Acquiring a token for the SFU".
+//! an OpenID token, as they would with a separate service. So do members on other servers: they publish at home,
+//! and only listen here. Specification: MSC4195, "Acquiring a token for the SFU".
 
 use alphorn_engine::{ReadError, token_hash};
+use alphorn_http::federation::{FederationError, FederationRequest, encode_component};
 use alphorn_http::{App, Client, JsonBody, JsonResponse, Result};
-use alphorn_model::{ErrorCode, Refusal};
-use alphorn_store::{Membership, OpenIdToken, Reader};
+use alphorn_model::{ErrorCode, OwnedUserId, Refusal, RoomId, ServerName, UserId};
+use alphorn_store::{Membership, OpenIdToken, Reader, server_of};
 use axum::Extension;
 use axum::extract::State;
 use base64::Engine as _;
@@ -14,7 +16,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use crate::calls::Calls;
-use crate::token::Owner;
+use crate::token::{Grant, Owner};
 use crate::transports::socket_url;
 
 /// The slot of the call that every room has.
@@ -22,6 +24,9 @@ const ROOM_CALL: &str = "m.call#ROOM";
 
 /// The maximum length of an id from a client, in bytes.
 const ID_BYTES_MAX: usize = 512;
+
+/// The maximum size of another server's response about an OpenID token.
+const USER_INFO_BYTES_MAX: usize = 16 * 1024;
 
 /// The response of `request_token`.
 #[derive(Deserialize)]
@@ -43,7 +48,7 @@ pub(super) async fn token_by_openid(
     Extension(calls): Extension<Calls>,
     JsonBody(request): JsonBody<OldRequest>,
 ) -> Result {
-    let owner = owner(&app, &request.openid_token).await?;
+    let owner = owner(&app, &request.openid_token, &request.room).await?;
     let identity = format!("{}:{}", owner.user, request.device_id);
     issue(&app, &calls, owner, request.room, ROOM_CALL, identity).await
 }
@@ -70,7 +75,7 @@ pub(super) async fn member_token_by_openid(
     Extension(calls): Extension<Calls>,
     JsonBody(request): JsonBody<MemberRequest>,
 ) -> Result {
-    let owner = owner(&app, &request.openid_token).await?;
+    let owner = owner(&app, &request.openid_token, &request.room_id).await?;
     if request.member.claimed_user_id.as_ref().is_some_and(|claimed| *claimed != owner.user) {
         return Err(unauthorised().into());
     }
@@ -95,7 +100,10 @@ pub(super) async fn token(
     JsonBody(request): JsonBody<Request>,
 ) -> Result {
     if request.server_name.is_some_and(|name| name != app.engine().server_name().as_str()) {
-        return Err(Refusal::not_found("calls on other servers cannot be joined yet").into());
+        return Err(Refusal::not_found(
+            "request the token from the call service of that server, with an OpenID token",
+        )
+        .into());
     }
     let user = client.user.to_string();
     let identity = match (request.member, request.member_id) {
@@ -117,35 +125,95 @@ async fn issue(app: &App, calls: &Calls, owner: Owner, room: String, slot: &str,
         return Err(unauthorised().into());
     }
     let conference = hash(&[&room, slot]);
-    let jwt = calls.tokens.issue(app.engine().now_ms(), owner, room, conference, identity);
+    let grant = Grant::new(conference, server_of(&owner.user) == app.engine().server_name().as_str());
+    let jwt = calls.tokens.issue(app.engine().now_ms(), owner, room, grant, identity);
     JsonResponse::from_value(&json!({ "url": socket_url(app), "jwt": jwt }))
 }
 
-/// Whether somebody is in a room, may use their account, and has not signed out the device.
+/// Whether somebody is in a room, may use their account, and has not signed out the device. The user of another server
+/// must be in the room, and that server must have access to it.
 pub(crate) async fn may_take_part(
     app: &App,
     owner: &Owner,
     room: &str,
 ) -> std::result::Result<bool, Refusal> {
     let (Owner { user, device }, room) = (owner.clone(), room.to_owned());
+    let reading_app = app.clone();
     let read = move |reader: &Reader<'_>| -> std::result::Result<bool, ReadError> {
         let Some(room) = reader.room(&room)? else { return Ok(false) };
+        let member = reader.member(room.nid, &user)?;
+        if member.is_none_or(|member| member.membership != Membership::Join) {
+            return Ok(false);
+        }
+        let user_id = UserId::parse(&user).map_err(|_| Refusal::internal())?;
+        if user_id.server_name() != &**reading_app.engine().server_name() {
+            return shares_room(reader, &reading_app, room.nid, user_id.server_name());
+        }
         let is_active = reader.account(&user)?.is_some_and(|account| !account.locked && !account.deactivated);
         // Users of application services may have no device. Its id is then empty.
         let is_signed_in = match device.filter(|device| !device.is_empty()) {
             Some(device) => reader.device(&user, &device)?.is_some(),
             None => true,
         };
-        let member = reader.member(room.nid, &user)?;
-        Ok(is_active && is_signed_in && member.is_some_and(|member| member.membership == Membership::Join))
+        Ok(is_active && is_signed_in)
     };
     app.engine().read(read).await
 }
 
-/// Returns the user and device of an OpenID token.
-async fn owner(app: &App, token: &OpenIdResponse) -> std::result::Result<Owner, Refusal> {
-    if token.matrix_server_name != app.engine().server_name().as_str() {
+/// Returns true if this server and another one are in a room, and data of the room may pass between them.
+fn shares_room(
+    reader: &Reader<'_>,
+    app: &App,
+    room: i64,
+    server: &ServerName,
+) -> std::result::Result<bool, ReadError> {
+    let Some(federation) = app.federation() else { return Ok(false) };
+    Ok(reader.is_server_in_room(room, app.engine().server_name().as_str())?
+        && reader.is_server_in_room(room, server.as_str())?
+        && federation.has_room_access(reader, room, server)?)
+}
+
+/// Asks another server to whom its OpenID token belongs. Anybody can cause this, so only servers in the room are asked.
+async fn remote_owner(app: &App, token: &OpenIdResponse, room: &str) -> std::result::Result<Owner, Refusal> {
+    #[derive(Deserialize)]
+    struct UserInfo {
+        sub: OwnedUserId,
+    }
+    let (Some(federation), Ok(server), Ok(room)) =
+        (app.federation(), ServerName::parse(&token.matrix_server_name), RoomId::parse(room))
+    else {
         return Err(unauthorised());
+    };
+    app.limits().check_caller("remote query")?;
+    let audience = format!("call {} {room}", app.engine().server_name());
+    let (reading_app, named) = (app.clone(), server.clone());
+    let is_shared = app.engine().read(move |reader| match reader.room(room.as_str())? {
+        Some(room) => shares_room(reader, &reading_app, room.nid, &named),
+        None => Ok(false),
+    });
+    if token.access_token.len() > ID_BYTES_MAX || !is_shared.await? {
+        return Err(unauthorised());
+    }
+    let path = format!(
+        "/_matrix/federation/v1/openid/userinfo?access_token={}&io.alphorn.audience={}",
+        encode_component(&token.access_token),
+        encode_component(&audience)
+    );
+    let request =
+        FederationRequest { response_bytes_max: USER_INFO_BYTES_MAX, ..FederationRequest::get(path) };
+    match federation.fetch::<UserInfo>(&server, request).await {
+        Ok(info) if info.sub.server_name() == &*server => {
+            Ok(Owner { user: info.sub.to_string(), device: None })
+        }
+        Err(error @ FederationError::Unreachable(..)) => Err(error.into_refusal()),
+        _ => Err(unauthorised()),
+    }
+}
+
+/// Returns the user and device of an OpenID token.
+async fn owner(app: &App, token: &OpenIdResponse, room: &str) -> std::result::Result<Owner, Refusal> {
+    if token.matrix_server_name != app.engine().server_name().as_str() {
+        return remote_owner(app, token, room).await;
     }
     let (hash, now) = (token_hash(&token.access_token), app.engine().now_ms());
     let token = app.engine().read(move |reader| Ok(reader.openid_token(&hash)?)).await?;

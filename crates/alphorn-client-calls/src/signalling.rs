@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use alphorn_engine::{Topic, budget::Subject};
+use alphorn_http::federation::Site;
 use alphorn_http::{App, Query};
 use alphorn_sfu::{Join, JoinError, ParticipantId, parse_join_request};
 use axum::Extension;
@@ -139,8 +140,13 @@ fn prepare(claims: &Claims) -> Join {
 }
 
 fn accept(app: App, calls: Calls, claims: Claims, join: Join, upgrade: WebSocketUpgrade) -> Response {
+    let server = alphorn_store::server_of(&claims.owner.user);
+    let is_site = |site: &Site| site.server.as_str() == server;
+    let is_external = server != app.engine().server_name().as_str()
+        && app.federation().is_some_and(|federation| !federation.sites().iter().any(is_site));
+    let join = if is_external { Join { owner: server.to_owned(), is_external, ..join } } else { join };
     // Joining takes time on the thread of all calls, above all if the request contains an offer.
-    if app.limits().check("call", Subject::User(claims.owner.user.clone())).is_err() {
+    if app.limits().check("call", Subject::User(join.owner.clone())).is_err() {
         return refuse(StatusCode::TOO_MANY_REQUESTS, "too many attempts to join calls");
     }
     let join = Join { ice_servers: calls.ice_servers(app.engine().now_ms(), &join.owner), ..join };

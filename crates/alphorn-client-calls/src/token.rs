@@ -50,6 +50,13 @@ pub(crate) struct Grant {
     pub(crate) can_subscribe: bool,
 }
 
+impl Grant {
+    /// Allows to join a conference and to listen.
+    pub(crate) const fn new(conference: String, can_publish: bool) -> Self {
+        Self { room: conference, room_join: true, can_publish, can_subscribe: true }
+    }
+}
+
 /// The key of all tokens.
 #[derive(Clone)]
 pub(crate) struct TokenKey(hmac::Key);
@@ -65,7 +72,7 @@ impl TokenKey {
         now_ms: u64,
         owner: Owner,
         room: String,
-        conference: String,
+        video: Grant,
         identity: String,
     ) -> String {
         let now = now_ms / 1000;
@@ -74,7 +81,7 @@ impl TokenKey {
             nbf: now.saturating_sub(TOLERANCE_S),
             exp: now + LIFETIME_S,
             sub: identity,
-            video: Grant { room: conference, room_join: true, can_publish: true, can_subscribe: true },
+            video,
             owner,
             room,
         };
@@ -121,7 +128,7 @@ mod tests {
 
     fn issue(key: &TokenKey, identity: &str) -> String {
         let owner = Owner { user: "@anna:x.org".to_owned(), device: Some("PHONE".to_owned()) };
-        key.issue(NOW_MS, owner, "!r:x.org".into(), "call".into(), identity.into())
+        key.issue(NOW_MS, owner, "!r:x.org".into(), Grant::new("call".into(), true), identity.into())
     }
 
     #[test]

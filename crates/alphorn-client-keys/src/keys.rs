@@ -6,8 +6,13 @@ mod claim;
 mod cross_signing;
 mod device_signing_upload;
 mod query;
+mod remote_lists;
+mod remote_query;
+mod remote_repair;
+pub(crate) mod remote_updates;
 mod signatures_upload;
 mod upload;
+mod user_devices;
 
 use alphorn_http::App;
 use axum::{
@@ -16,6 +21,14 @@ use axum::{
 };
 
 pub(crate) use bundle::KeyBundleBody;
+pub use remote_repair::RemoteDeviceLists;
+
+pub(crate) fn federation_routes() -> Router<App> {
+    Router::new()
+        .route("/_matrix/federation/v1/user/devices/{user_id}", get(user_devices::get))
+        .route("/_matrix/federation/v1/user/keys/query", post(query::query_for_server))
+        .route("/_matrix/federation/v1/user/keys/claim", post(claim::claim_for_server))
+}
 
 pub(crate) fn routes() -> Router<App> {
     let routes_below = |base: &str| {

@@ -1,6 +1,8 @@
 //! `PUT /_matrix/client/v3/sendToDevice/{eventType}/{txnId}`: sends messages to devices.
 //! Specification: Client-Server API, "Send-to-Device messaging".
 
+pub(crate) mod remote;
+
 use std::collections::BTreeMap;
 
 use alphorn_engine::ReadError;
@@ -23,9 +25,12 @@ const MESSAGE_BYTES_MAX: usize = 64 << 10;
 /// Selects all devices of a user.
 const ALL_DEVICES: &str = "*";
 
+/// Contents by device id.
+type ByDevice = BTreeMap<String, RawJson>;
+
 #[derive(Deserialize)]
 pub(crate) struct Body {
-    messages: BTreeMap<String, BTreeMap<String, RawJson>>,
+    messages: BTreeMap<String, ByDevice>,
 }
 
 pub(crate) async fn send(
@@ -40,7 +45,7 @@ pub(crate) async fn send(
         ))
         .into());
     }
-    let mut local = Vec::new();
+    let (mut local, mut remote) = (Vec::new(), Vec::new());
     for (user, by_device) in body.messages {
         let parsed =
             UserId::parse(&user).map_err(|_| Refusal::invalid_param(format!("invalid user id {user:?}")))?;
@@ -54,10 +59,11 @@ pub(crate) async fn send(
         if parsed.server_name() == app.engine().server_name() {
             local.push((parsed, by_device));
         } else {
-            tracing::debug!(server = %parsed.server_name(), "dropped a to-device message to another server");
+            remote.push((parsed, by_device));
         }
     }
     let request = SendRequest {
+        queued: remote::queue(&app, &client.user, &kind, remote).await?,
         sender: client.user.to_string(),
         transaction: (client.device.clone(), transaction_key(&kind, &transaction)),
         kind,
@@ -80,7 +86,9 @@ struct SendRequest {
     /// The device, and the key of the transaction.
     transaction: (String, String),
     kind: String,
-    local: Vec<(OwnedUserId, BTreeMap<String, RawJson>)>,
+    local: Vec<(OwnedUserId, ByDevice)>,
+    /// The facts for the messages to other servers.
+    queued: Vec<Fact>,
 }
 
 impl SendRequest {
@@ -108,11 +116,12 @@ impl SendRequest {
                 }
             }
         }
-        if messages.is_empty() {
+        if messages.is_empty() && self.queued.is_empty() {
             return Ok(Vec::new());
         }
         let transaction = Some(self.transaction.clone());
-        Ok(vec![Fact::Keys(KeysFact::ToDeviceSent { transaction, messages })])
+        let sent = Fact::Keys(KeysFact::ToDeviceSent { transaction, messages });
+        Ok(std::iter::once(sent).chain(self.queued.iter().cloned()).collect())
     }
 }
 

@@ -10,7 +10,8 @@ use http::HeaderMap;
 use serde::Deserialize;
 
 use crate::{
-    Repository, lookup,
+    Remote, Repository,
+    lookup::{self, StoredMedia},
     response::{self, Content},
 };
 
@@ -23,35 +24,36 @@ pub(crate) struct DownloadQuery {
 pub(crate) async fn download(
     State(app): State<App>,
     media: Repository,
-    _: Client,
+    remote: Remote,
+    client: Client,
     Path((server, id)): Path<(String, String)>,
     Query(query): Query<DownloadQuery>,
     request_headers: HeaderMap,
 ) -> Result<Response> {
-    serve(&app, &media, (&server, &id, None), &query, &request_headers).await
+    let file = lookup::for_client(&app, remote, &client, (&server, &id), query.timeout_ms).await?;
+    serve(&media, file, None, &request_headers).await
 }
 
 pub(crate) async fn download_named(
     State(app): State<App>,
     media: Repository,
-    _: Client,
+    remote: Remote,
+    client: Client,
     Path((server, id, name)): Path<(String, String, String)>,
     Query(query): Query<DownloadQuery>,
     request_headers: HeaderMap,
 ) -> Result<Response> {
-    serve(&app, &media, (&server, &id, Some(&name)), &query, &request_headers).await
+    let file = lookup::for_client(&app, remote, &client, (&server, &id), query.timeout_ms).await?;
+    serve(&media, file, Some(&name), &request_headers).await
 }
 
 /// Serves a file. A file name in the path replaces that of the upload.
 pub(crate) async fn serve(
-    app: &App,
     media: &Arc<MediaRepository>,
-    (server, id, name): (&str, &str, Option<&str>),
-    query: &DownloadQuery,
+    media_file: StoredMedia,
+    name: Option<&str>,
     request_headers: &HeaderMap,
 ) -> Result<Response> {
-    let id = lookup::local_media_id(app, server, id)?;
-    let media_file = lookup::content(app, &id, query.timeout_ms).await?;
     let content = Content {
         key: media_file.key,
         size_bytes: media_file.size_bytes,

@@ -1,15 +1,19 @@
 //! Layer 4: the Client-Server API of media. Files are streamed in both directions, and are durable before the log
 //! refers to them. Each endpoint is one file.
-//! Specification: Client-Server API, "Content repository".
+//! Specification: Client-Server API, "Content repository"; Server-Server API, "Content Repository".
 
 mod config;
 mod create;
 mod download;
+mod for_server;
 mod garbage_collect;
 pub mod link_previews;
 mod lookup;
+pub mod multipart;
 mod preview_url;
 mod range;
+mod remote;
+mod residency;
 mod response;
 mod store_upload;
 mod thumbnail;
@@ -28,11 +32,16 @@ use axum::{
 
 pub use garbage_collect::{GarbageReport, collect_garbage_in_shard, collect_garbage_regularly};
 pub use link_previews::LinkPreviews;
+pub use remote::{RemoteMedia, RemoteMediaLimits, copy_site_avatars};
 
 /// The extractor for the media repository.
 type Repository = Extension<Arc<MediaRepository>>;
 
-/// Returns the routes of this package.
+/// The extractor for the files of other servers. It is missing if federation is disabled.
+type Remote = Option<Extension<Arc<RemoteMedia>>>;
+
+/// Returns the routes of this package. With a layer of the extension `Arc<RemoteMedia>`, they also serve the files of other
+/// servers.
 pub fn routes(media: Arc<MediaRepository>) -> Router<App> {
     const CURRENT: &str = "/_matrix/client/v1/media";
     let current = Router::new()
@@ -40,6 +49,8 @@ pub fn routes(media: Arc<MediaRepository>) -> Router<App> {
         .route(&format!("{CURRENT}/download/{{server}}/{{id}}"), get(download::download))
         .route(&format!("{CURRENT}/download/{{server}}/{{id}}/{{name}}"), get(download::download_named))
         .route(&format!("{CURRENT}/thumbnail/{{server}}/{{id}}"), get(thumbnail::thumbnail))
+        .route("/_matrix/federation/v1/media/download/{id}", get(for_server::download))
+        .route("/_matrix/federation/v1/media/thumbnail/{id}", get(for_server::thumbnail))
         .route("/_matrix/media/v1/create", post(create::create));
     ["/_matrix/media/v3", "/_matrix/media/r0", "/_matrix/media/v1"]
         .into_iter()

@@ -120,6 +120,8 @@ impl LinkPreviews {
             ("og:title", page.title),
             ("og:description", page.description),
             ("og:site_name", page.site_name),
+            ("og:type", page.kind),
+            ("og:url", page.url),
         ];
         for (name, text) in texts {
             preview.extend(text.map(|text| (name.to_owned(), text.into())));

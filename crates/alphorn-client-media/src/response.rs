@@ -1,7 +1,7 @@
 //! File responses: security headers for browsers, range requests, and caching. Specification: Client-Server API,
 //! "Serving inline content"; RFC 9110, sections 13 and 14.
 
-use std::sync::Arc;
+use std::{ops::Range, sync::Arc};
 
 use alphorn_http::{ApiError, Result};
 use alphorn_media::{
@@ -50,7 +50,7 @@ pub(crate) fn headers(
     Ok(headers)
 }
 
-fn etag(tag: &str) -> String {
+pub(crate) fn etag(tag: &str) -> String {
     format!("\"{tag}\"")
 }
 
@@ -87,12 +87,10 @@ pub(crate) async fn serve(
         return Ok(not_modified(headers));
     }
     let size = content.size_bytes;
-    let (status, part) = match requested_range(request_headers, &content) {
+    let (status, part) = match requested_range(request_headers, &content.tag, size) {
         ByteRange::Whole => (StatusCode::OK, None),
         ByteRange::Part(part) => {
-            let content_range = format!("bytes {}-{}/{size}", part.start, part.end.saturating_sub(1));
-            let content_range = HeaderValue::from_str(&content_range).map_err(|_| Refusal::internal())?;
-            headers.insert(header::CONTENT_RANGE, content_range);
+            headers.insert(header::CONTENT_RANGE, content_range(&part, size)?);
             (StatusCode::PARTIAL_CONTENT, Some(part))
         }
         ByteRange::Unsatisfiable => return Ok(out_of_range(size)),
@@ -108,15 +106,22 @@ pub(crate) async fn serve(
 }
 
 /// Returns the requested range. With `If-Range`, it applies only if the client has a part of the same content.
-fn requested_range(request_headers: &HeaderMap, content: &Content) -> ByteRange {
+pub(crate) fn requested_range(request_headers: &HeaderMap, tag: &str, size: u64) -> ByteRange {
     let text = |name: HeaderName| request_headers.get(name).and_then(|value| value.to_str().ok());
-    if text(header::IF_RANGE).is_some_and(|etags| etags.trim() != etag(&content.tag)) {
+    if text(header::IF_RANGE).is_some_and(|etags| etags.trim() != etag(tag)) {
         return ByteRange::Whole;
     }
-    range::parse_range(text(header::RANGE), content.size_bytes)
+    range::parse_range(text(header::RANGE), size)
 }
 
-fn out_of_range(size: u64) -> Response {
+/// Returns the value of `Content-Range`.
+pub(crate) fn content_range(part: &Range<u64>, size: u64) -> std::result::Result<HeaderValue, Refusal> {
+    let text = format!("bytes {}-{}/{size}", part.start, part.end.saturating_sub(1));
+    HeaderValue::from_str(&text).map_err(|_| Refusal::internal())
+}
+
+/// Returns `416 Range Not Satisfiable`.
+pub(crate) fn out_of_range(size: u64) -> Response {
     let refusal = Refusal::invalid_param("the range is outside the content").with_status(416);
     let mut response = ApiError(refusal).into_response();
     if let Ok(content_range) = HeaderValue::from_str(&format!("bytes */{size}")) {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use alphorn_engine::budget::{PoolShare, Subject};
 use alphorn_http::{App, Client};
 use alphorn_media::{BlobKey, MediaId, MediaRepository, PutError, StorageError, content_type, file_name};
-use alphorn_model::{Aggregate, ErrorCode, Fact, Refusal, fact::MediaFact};
+use alphorn_model::{Aggregate, ErrorCode, Fact, OwnedRoomId, Refusal, fact::MediaFact};
 use axum::body::Body;
 use http::{HeaderMap, header};
 use serde::Deserialize;
@@ -14,6 +14,9 @@ use serde::Deserialize;
 #[derive(Default, Deserialize)]
 pub(crate) struct UploadQuery {
     filename: Option<String>,
+    /// The room for which the file is meant. Its residency then applies to the file.
+    #[serde(rename = "io.alphorn.room_id")]
+    room: Option<OwnedRoomId>,
 }
 
 /// Returns the size limit of an upload in bytes.
@@ -62,7 +65,7 @@ impl Drop for UploadPermit {
 }
 
 #[expect(clippy::cast_precision_loss, reason = "uploads are far smaller than 2^53 bytes")]
-const fn amount(bytes: u64) -> f64 {
+pub(crate) const fn amount(bytes: u64) -> f64 {
     bytes as f64
 }
 
@@ -116,8 +119,7 @@ pub(crate) async fn store_new(
     let permit = check_may_upload(app, media, client, headers).await?;
     let stored = store(app, media, client, (headers, query), body, permit).await?;
     let id = MediaId::from_random(random(app));
-    let fact = Fact::Media(stored.fact);
-    if let Err(refusal) = app.engine().append_facts(Aggregate::Media(id.to_string()), vec![fact]).await {
+    if let Err(refusal) = app.engine().append_facts(Aggregate::Media(id.to_string()), stored.facts).await {
         discard(media, &stored.key, &refusal).await;
         return Err(refusal.into());
     }
@@ -126,7 +128,7 @@ pub(crate) async fn store_new(
 }
 
 /// Stores the body of an upload. It is durable when this function returns, but nobody can access it until the returned
-/// fact is appended to the log.
+/// facts are appended to the log.
 ///
 /// # Errors
 /// `M_TOO_LARGE`, or if the disk is full, the client closed the connection, or the storage failed.
@@ -150,13 +152,15 @@ pub(crate) async fn store(
         sha256: stored.sha256.to_hex(),
         object: key.to_string(),
     };
-    Ok(StoredUpload { key, fact, size_bytes: stored.size_bytes, permit })
+    let room = query.room.filter(|_| app.federation().is_some()).map(|room| MediaFact::RoomNamed { room });
+    let facts = [fact].into_iter().chain(room).map(Fact::Media).collect();
+    Ok(StoredUpload { key, facts, size_bytes: stored.size_bytes, permit })
 }
 
-/// A stored file, and the fact that makes it accessible.
+/// A stored file, and the facts that make it accessible.
 pub(crate) struct StoredUpload {
     pub(crate) key: BlobKey,
-    pub(crate) fact: MediaFact,
+    pub(crate) facts: Vec<Fact>,
     pub(crate) size_bytes: u64,
     pub(crate) permit: UploadPermit,
 }

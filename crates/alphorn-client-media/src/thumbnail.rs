@@ -14,7 +14,7 @@ use http::{HeaderMap, HeaderValue, header};
 use serde::Deserialize;
 
 use crate::{
-    Repository,
+    Remote, Repository,
     lookup::{self, StoredMedia},
     response::{self, Content},
 };
@@ -29,11 +29,11 @@ pub(crate) struct ThumbnailQuery {
     height: u32,
     method: Option<String>,
     animated: Option<bool>,
-    timeout_ms: Option<u64>,
+    pub(crate) timeout_ms: Option<u64>,
 }
 
 impl ThumbnailQuery {
-    fn request(&self) -> std::result::Result<ThumbnailRequest, Refusal> {
+    pub(crate) fn request(&self) -> std::result::Result<ThumbnailRequest, Refusal> {
         let method = match self.method.as_deref() {
             None | Some("scale") => Method::Scale,
             Some("crop") => Method::Crop,
@@ -48,29 +48,37 @@ impl ThumbnailQuery {
 pub(crate) async fn thumbnail(
     State(app): State<App>,
     media: Repository,
-    _: Client,
+    remote: Remote,
+    client: Client,
     Path((server, id)): Path<(String, String)>,
     Query(query): Query<ThumbnailQuery>,
     request_headers: HeaderMap,
 ) -> Result<Response> {
-    serve(&app, &media, (&server, &id), &query, &request_headers).await
+    let request = query.request()?;
+    let file = lookup::for_client(&app, remote, &client, (&server, &id), query.timeout_ms).await?;
+    serve(&app, &media, file, request, &request_headers).await
+}
+
+/// Returns a stored thumbnail, or creates it when it is the caller's turn.
+pub(crate) async fn create(
+    app: &App,
+    media: &MediaRepository,
+    media_file: &StoredMedia,
+    request: ThumbnailRequest,
+) -> std::result::Result<Thumbnail, Refusal> {
+    let _worker = app.engine().wait_for_image_turn().await?;
+    media.thumbnail(&media_file.key, request).await.map_err(refuse)
 }
 
 /// Serves a thumbnail, or the original image if no thumbnail is needed.
 pub(crate) async fn serve(
     app: &App,
     media: &Arc<MediaRepository>,
-    (server, id): (&str, &str),
-    query: &ThumbnailQuery,
+    media_file: StoredMedia,
+    request: ThumbnailRequest,
     request_headers: &HeaderMap,
 ) -> Result<Response> {
-    let request = query.request()?;
-    let id = lookup::local_media_id(app, server, id)?;
-    let media_file = lookup::content(app, &id, query.timeout_ms).await?;
-    let worker = app.engine().wait_for_image_turn().await?;
-    let thumbnail = media.thumbnail(&media_file.key, request).await.map_err(refuse)?;
-    drop(worker);
-    match thumbnail {
+    match create(app, media, &media_file, request).await? {
         Thumbnail::Original(format) => original(media, request_headers, media_file, format).await,
         Thumbnail::Image { format, bytes } => {
             // Thumbnails of one URI never change. Their size distinguishes those that different versions of this

@@ -22,7 +22,8 @@ pub(crate) async fn download(
     request_headers: HeaderMap,
 ) -> Result<Response> {
     check_enabled(&app)?;
-    download::serve(&app, &media, (&server, &id, None), &query, &request_headers).await
+    let file = lookup::local(&app, (&server, &id), query.timeout_ms).await?;
+    download::serve(&media, file, None, &request_headers).await
 }
 
 pub(crate) async fn download_named(
@@ -33,7 +34,8 @@ pub(crate) async fn download_named(
     request_headers: HeaderMap,
 ) -> Result<Response> {
     check_enabled(&app)?;
-    download::serve(&app, &media, (&server, &id, Some(&name)), &query, &request_headers).await
+    let file = lookup::local(&app, (&server, &id), query.timeout_ms).await?;
+    download::serve(&media, file, Some(&name), &request_headers).await
 }
 
 pub(crate) async fn thumbnail(
@@ -44,7 +46,9 @@ pub(crate) async fn thumbnail(
     request_headers: HeaderMap,
 ) -> Result<Response> {
     check_enabled(&app)?;
-    thumbnail::serve(&app, &media, (&server, &id), &query, &request_headers).await
+    let request = query.request()?;
+    let file = lookup::local(&app, (&server, &id), query.timeout_ms).await?;
+    thumbnail::serve(&app, &media, file, request, &request_headers).await
 }
 
 fn check_enabled(app: &App) -> Result<()> {

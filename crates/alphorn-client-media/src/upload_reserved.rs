@@ -3,7 +3,7 @@
 
 use alphorn_engine::ReadError;
 use alphorn_http::{App, Client, Path, Query, Result, empty_object};
-use alphorn_model::{Aggregate, ErrorCode, Fact, Refusal};
+use alphorn_model::{Aggregate, ErrorCode, Refusal};
 use alphorn_store::Reader;
 use axum::{body::Body, extract::State};
 use http::HeaderMap;
@@ -29,12 +29,12 @@ pub(crate) async fn upload(
     let (check_before, name) = (check_upload.clone(), id.to_string());
     app.engine().read(move |reader| check_before(reader, &name)).await?;
     let stored = store_upload::store(&app, &media, &client, (&headers, query), body, permit).await?;
-    let (fact, name) = (Fact::Media(stored.fact), id.to_string());
+    let (facts, name) = (stored.facts, id.to_string());
     let result = app
         .engine()
         .decide(Aggregate::Media(name.clone()), move |reader| {
             check_upload(reader, &name)?;
-            Ok((vec![fact.clone()], ()))
+            Ok((facts.clone(), ()))
         })
         .await;
     if let Err(refusal) = result {

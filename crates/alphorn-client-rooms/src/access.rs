@@ -41,6 +41,16 @@ impl VisibleRoom {
         Ok(Self { row, visibility, last_visible })
     }
 
+    /// Opens a room to read its state. Who has left can read the state of that time, but not who was banned from it.
+    pub(crate) fn open_for_state(view: &View<'_>, room: &RoomId) -> Result<Self, ReadError> {
+        let room = Self::open(view, room)?;
+        let memberships = [room.visibility.membership(room.last_visible), room.visibility.membership_now()];
+        if memberships == [Some(alphorn_store::Membership::Ban); 2] && !room.visibility.world_readable() {
+            return Err(Refusal::forbidden("you are banned from this room").into());
+        }
+        Ok(room)
+    }
+
     /// Opens a room for current members only.
     pub(crate) fn open_as_member(view: &View<'_>, room: &RoomId) -> Result<Self, ReadError> {
         let room = Self::open(view, room)?;

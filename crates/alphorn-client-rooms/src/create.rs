@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use alphorn_domain::{MemberDetails, NewRoom, Preset};
 use alphorn_engine::{budget::Subject, member_details};
-use alphorn_http::{App, Client, JoinResponse, JsonBody, JsonResponse, Result};
+use alphorn_http::{App, Client, JoinResponse, JsonBody, JsonResponse, Result, ThirdPartyInvite};
 use alphorn_model::{
     ErrorCode, OwnedRoomAliasId, OwnedUserId, RawJson, Refusal, RoomAliasId, RoomVersionId, UserId,
 };
@@ -17,6 +17,7 @@ use crate::{direct, invite_permission};
 
 /// The maximum number of invites in one request.
 const INVITES_MAX: usize = 100;
+const THIRD_PARTY_INVITES_MAX: usize = 10;
 
 /// The maximum number of initial state events in one request. Each is signed while other requests wait.
 const INITIAL_STATE_MAX: usize = 200;
@@ -38,7 +39,7 @@ struct Body {
     #[serde(default)]
     invite: Option<Vec<String>>,
     #[serde(default)]
-    invite_3pid: Option<Vec<Value>>,
+    invite_3pid: Option<Vec<ThirdPartyInvite>>,
     #[serde(default)]
     room_version: Option<String>,
     #[serde(default)]
@@ -65,16 +66,15 @@ struct InitialState {
 async fn create_room(
     State(app): State<App>,
     client: Client,
-    JsonBody(body): JsonBody<Body>,
+    JsonBody(mut body): JsonBody<Body>,
 ) -> Result<JoinResponse> {
     client.require_not_guest()?;
     client.require_not_suspended()?;
     app.limits().check("message", Subject::User(client.user.to_string()))?;
     app.record_activity(&client).await;
-    if body.invite_3pid.as_ref().is_some_and(|invites| !invites.is_empty()) {
-        return Err(invite_permission::third_party_refusal().into());
-    }
-    let invite = parse_invites(body.invite.as_deref().unwrap_or_default(), &client.user)?;
+    let by_address = body.invite_3pid.take().unwrap_or_default();
+    check_third_party_invites(&app, &by_address)?;
+    let invite = parse_invites(&take_invites(&mut body), &client.user)?;
     let (creator_profile, invite) = profiles(&app, &client.user, invite).await?;
     if body.initial_state.as_ref().is_some_and(|state| state.len() > INITIAL_STATE_MAX) {
         let message = format!("`initial_state` has more than {INITIAL_STATE_MAX} events");
@@ -115,7 +115,26 @@ async fn create_room(
         // If this fails, the invitation remains.
         drop(direct::join_invited(&app, &client.user, &room_id, invited).await);
     }
+    for invite in &by_address {
+        // The client must learn of the room in any case. It sees there who was invited.
+        if let Err(error) =
+            invite_permission::third_parties(&app)?.invite(&app, &client.user, &room_id, invite).await
+        {
+            tracing::info!(refusal = %error.0, "could not invite by address to a new room");
+            if error.0.code == ErrorCode::ConnectionFailed {
+                break;
+            }
+        }
+    }
     Ok((Extension(pending), JsonResponse::from_value(&json!({ "room_id": room_id }))?))
+}
+
+fn check_third_party_invites(app: &App, invites: &[ThirdPartyInvite]) -> Result<()> {
+    if invites.len() > THIRD_PARTY_INVITES_MAX {
+        let message = format!("`invite_3pid` has more than {THIRD_PARTY_INVITES_MAX} addresses");
+        return Err(Refusal::invalid_param(message).into());
+    }
+    invites.iter().try_for_each(|invite| invite_permission::third_parties(app)?.check_invite(invite))
 }
 
 /// An alias that is taken results in status 400 here, and 409 when setting an alias.
@@ -150,6 +169,21 @@ fn alias(app: &App, client: &Client, name: &str) -> Result<OwnedRoomAliasId, Ref
         alias.ok_or_else(|| Refusal::invalid_param("`room_alias_name` is not the local part of an alias"))?;
     crate::directory::check_exclusive(app, client, &alias)?;
     Ok(alias)
+}
+
+/// Takes the invited users from a request. Those in the initial state are invited like the others, so that the same limits
+/// and permissions apply.
+fn take_invites(body: &mut Body) -> Vec<String> {
+    let is_invite = |state: &mut InitialState| {
+        state.event_type == "m.room.member"
+            && serde_json::from_str::<Value>(state.content.get())
+                .is_ok_and(|content| content["membership"] == "invite")
+    };
+    let mut names = body.invite.take().unwrap_or_default();
+    if let Some(state) = &mut body.initial_state {
+        names.extend(state.extract_if(.., is_invite).map(|invite| invite.state_key));
+    }
+    names
 }
 
 /// Parses the invited users. Duplicates and the creator are removed.

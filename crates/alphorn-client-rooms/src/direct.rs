@@ -31,7 +31,9 @@ pub(crate) async fn join_invited(
     room: &OwnedRoomId,
     (user, details): (OwnedUserId, MemberDetails),
 ) -> Result<(), Refusal> {
-    if !app.finds_everyone() || user.server_name() != app.engine().server_name() {
+    // Bridges accept invitations themselves.
+    let is_bridged = app.appservices().is_reserved(user.as_str(), None);
+    if !app.finds_everyone() || is_bridged || user.server_name() != app.engine().server_name() {
         return Ok(());
     }
     let (name, other) = (user.to_string(), creator.to_string());

@@ -19,3 +19,9 @@ pub(crate) fn routes() -> Router<App> {
         .route("/publicRooms", get(public_rooms::list).post(public_rooms::search))
         .route("/rooms/{room_id}/aliases", get(room_aliases::room_aliases))
 }
+
+pub(crate) fn routes_federation() -> Router<App> {
+    Router::new()
+        .route("/query/directory", get(alias::find_for_server))
+        .route("/publicRooms", get(public_rooms::list_for_server).post(public_rooms::search_for_server))
+}

@@ -1,8 +1,10 @@
 //! Invites by e-mail address or phone number. Specification: Client-Server API, "Third-party invites".
 
+use alphorn_http::{App, ThirdParties};
 use alphorn_model::{ErrorCode, Refusal};
 
-/// The refusal of third-party invites, which need an identity server.
-pub(crate) fn third_party_refusal() -> Refusal {
-    Refusal::new(ErrorCode::ThreepidDenied, "inviting by e-mail address or phone number is not supported")
+/// Returns what handles third-party invites.
+pub(crate) fn third_parties(app: &App) -> Result<&dyn ThirdParties, Refusal> {
+    let message = "inviting by e-mail address or phone number is not supported";
+    app.third_parties().ok_or_else(|| Refusal::new(ErrorCode::ThreepidDenied, message))
 }

@@ -9,11 +9,13 @@ mod history;
 mod invite_permission;
 mod legacy;
 mod membership;
+mod peek;
 mod receipts;
 mod relations;
 mod reports;
 mod resolve;
 mod search;
+mod self_destruct;
 mod send;
 mod spaces;
 mod state_content;
@@ -21,16 +23,23 @@ mod summary;
 mod upgrade;
 
 use alphorn_http::App;
-use axum::Router;
+use axum::{Extension, Router};
+
+pub use self_destruct::redact_expired_messages;
 
 /// Returns the routes of this package. Clients from before version 1.1 of the specification use the prefix `r0` for the
 /// same requests.
 pub fn routes() -> Router<App> {
+    let spaces = Router::new()
+        .nest("/_matrix/client/v1", spaces::routes_v1())
+        .nest("/_matrix/client/unstable", spaces::routes_unstable())
+        .layer(Extension(spaces::RemoteSpaces::default()));
     Router::new()
         .nest("/_matrix/client/v3", routes_v3())
         .nest("/_matrix/client/r0", routes_v3())
         .nest("/_matrix/client/v1", routes_v1())
-        .nest("/_matrix/client/unstable", spaces::routes_unstable())
+        .nest("/_matrix/federation/v1", directory::routes_federation().merge(spaces::routes_federation()))
+        .merge(spaces)
         .merge(send::delayed::routes())
 }
 
@@ -42,6 +51,7 @@ fn routes_v3() -> Router<App> {
         .merge(directory::routes())
         .merge(history::routes())
         .merge(legacy::routes())
+        .merge(peek::routes())
         .merge(receipts::routes())
         .merge(reports::routes())
         .merge(search::routes())
@@ -49,5 +59,5 @@ fn routes_v3() -> Router<App> {
 }
 
 fn routes_v1() -> Router<App> {
-    Router::new().merge(history::routes_v1()).merge(relations::routes_v1()).merge(spaces::routes_v1())
+    Router::new().merge(history::routes_v1()).merge(relations::routes_v1())
 }

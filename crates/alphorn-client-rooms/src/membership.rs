@@ -7,6 +7,7 @@ mod joined_rooms;
 mod knock;
 mod leave;
 mod moderation;
+mod via;
 
 use alphorn_http::App;
 use axum::Router;

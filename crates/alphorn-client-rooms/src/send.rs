@@ -1,8 +1,8 @@
 //! Sending events. Specification: Client-Server API, "Sending events to a room", "Redactions".
 
 pub(crate) mod delayed;
-mod guests;
 mod redact;
+mod remote_aliases;
 mod send_event;
 mod set_state;
 mod tombstone;

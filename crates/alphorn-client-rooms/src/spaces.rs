@@ -1,6 +1,9 @@
 //! Space hierarchies and room summaries. Specification: Client-Server API, "Spaces", "Room summaries".
 
+mod children;
 mod hierarchy;
+mod hierarchy_for_server;
+mod remote;
 mod summary;
 
 use alphorn_engine::{ReadError, is_allowed_by_rooms};
@@ -11,6 +14,12 @@ use axum::routing::get;
 use serde_json::{Map, Value, json};
 
 use crate::{state_content, summary::summary};
+
+pub(crate) use remote::RemoteSpaces;
+
+pub(crate) fn routes_federation() -> Router<App> {
+    Router::new().route("/hierarchy/{room_id}", get(hierarchy_for_server::hierarchy))
+}
 
 pub(crate) fn routes_v1() -> Router<App> {
     Router::new()
@@ -23,6 +32,16 @@ pub(crate) fn routes_unstable() -> Router<App> {
     Router::new()
         .route("/im.nheko.summary/summary/{room_id_or_alias}", get(summary::summary))
         .route("/im.nheko.summary/rooms/{room_id_or_alias}/summary", get(summary::summary))
+}
+
+/// Returns a room whose state is up to date on this server: it is in the room, or no server is.
+fn current_room(reader: &Reader<'_>, app: &App, room: &str) -> Result<Option<RoomRow>, ReadError> {
+    let Some(row) = reader.room(room)? else { return Ok(None) };
+    let is_current = app.federation().is_none()
+        || reader.is_server_in_room(row.nid, app.engine().server_name().as_str())?
+        || reader.room_servers(row.nid)?.is_empty()
+            && reader.state_position(row.nid, "m.room.create", "")?.is_some();
+    Ok(is_current.then_some(row))
 }
 
 /// Returns true if a user, or somebody who is not signed in (`None`), can see the summary of a room.

@@ -2,7 +2,9 @@
 //! "Published room directory", "Spaces", "Room summaries".
 
 use alphorn_engine::ReadError;
+use alphorn_model::{OwnedRoomId, RawJson};
 use alphorn_store::{Reader, RoomRow};
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use crate::state_content;
@@ -28,4 +30,41 @@ pub(crate) fn summary(reader: &Reader<'_>, room: &RoomRow) -> Result<Map<String,
     summary.insert("guest_can_join".to_owned(), json!(guests.as_deref() == Some("can_join")));
     summary.insert("world_readable".to_owned(), json!(state_content::world_readable(reader, room)?));
     Ok(summary)
+}
+
+/// The summary of a room as another server states it. Only the specified fields are passed on to clients.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct RemoteSummary {
+    pub(crate) room_id: OwnedRoomId,
+    #[serde(default)]
+    num_joined_members: u32,
+    #[serde(default)]
+    pub(crate) world_readable: bool,
+    #[serde(default)]
+    guest_can_join: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    name: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    topic: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    avatar_url: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    canonical_alias: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) room_type: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) join_rule: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) allowed_room_ids: Option<Vec<String>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    room_version: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    encryption: Option<String>,
+}
+
+impl RemoteSummary {
+    /// Parses at most `limit` summaries. Invalid ones are left out.
+    pub(crate) fn parse_list(list: &[RawJson], limit: usize) -> Vec<Self> {
+        list.iter().take(limit).filter_map(|room| serde_json::from_str(room.get()).ok()).collect()
+    }
 }

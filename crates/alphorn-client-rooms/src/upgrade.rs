@@ -145,7 +145,7 @@ async fn finish_upgrade(app: &App, client: &Client, old: &OwnedRoomId, new: &Own
     };
     log_failure("groups", engine.replace_group_room(old.clone(), new.clone()).await);
     for alias in plan.aliases {
-        log_failure("alias", move_alias(app, &alias, new).await);
+        log_failure("alias", move_alias(app, &alias, old, new).await);
     }
     if plan.published {
         let command = RoomCommand::Publish { by: None, public: false };
@@ -164,12 +164,36 @@ async fn finish_upgrade(app: &App, client: &Client, old: &OwnedRoomId, new: &Own
     log_failure("settings", user_settings::inherit(app, &client.user, old, new).await);
 }
 
-async fn move_alias(app: &App, alias: &str, new: &OwnedRoomId) -> Result<(), Refusal> {
+/// Moves this server's aliases and directory entry after an upgrade on another server. The caller has checked that the
+/// tombstone of the old room names the new one.
+pub(crate) async fn move_directory_entries(
+    app: &App,
+    old: &OwnedRoomId,
+    new: &OwnedRoomId,
+) -> Result<(), Refusal> {
+    let (engine, replaced) = (app.engine(), old.clone());
+    let read = engine.read(move |reader| {
+        let row = resolve::room(reader, &replaced)?;
+        Ok((reader.aliases_of(&row.room_id)?, row.public))
+    });
+    let (aliases, is_published) = read.await?;
+    for alias in aliases {
+        move_alias(app, &alias, old, new).await?;
+    }
+    if is_published {
+        engine.room(new).execute(RoomCommand::Publish { by: None, public: true }).await?;
+        engine.room(old).execute(RoomCommand::Publish { by: None, public: false }).await?;
+    }
+    Ok(())
+}
+
+async fn move_alias(app: &App, alias: &str, old: &OwnedRoomId, new: &OwnedRoomId) -> Result<(), Refusal> {
     let alias = RoomAliasId::parse(alias).map_err(|_| Refusal::internal())?;
-    let new = new.clone();
+    let (old, new) = (old.clone(), new.clone());
     app.engine()
         .decide(Aggregate::Alias(alias.to_string()), move |reader| {
-            let Some((_, creator)) = reader.alias(alias.as_str())? else { return Ok((Vec::new(), ())) };
+            let entry = reader.alias(alias.as_str())?.filter(|(room, _)| room == old.as_str());
+            let Some((_, creator)) = entry else { return Ok((Vec::new(), ())) };
             let creator = OwnedUserId::try_from(creator).map_err(|_| Refusal::internal())?;
             let fact = DirectoryFact::AliasSet { alias: alias.clone(), room: new.clone(), creator };
             Ok((vec![Fact::Directory(fact)], ()))

@@ -7,6 +7,7 @@ mod joined;
 mod json_object;
 mod lazy_members;
 mod not_joined;
+mod peeked;
 mod presence;
 mod request;
 mod response;
@@ -62,7 +63,13 @@ impl Poll for SyncRequest {
     type Response = String;
 
     fn topics(&self, reader: &Reader<'_>) -> ReadResult<Vec<Topic>> {
-        long_poll::topics_of_user(reader, self.user.as_str())
+        let mut topics = long_poll::topics_of_user(reader, self.user.as_str())?;
+        if self.peeking {
+            topics.extend(
+                reader.peeks(self.user.as_str(), &self.device)?.iter().map(|(id, _)| Topic::room(id)),
+            );
+        }
+        Ok(topics)
     }
 
     fn respond(&self, engine: &Engine, reader: &Reader<'_>) -> ReadResult<PollResponse<String>> {

@@ -21,6 +21,11 @@ pub(super) async fn post(
     let fact = Fact::Account(AccountFact::Deactivated { erase });
     app.engine().append_facts(Aggregate::User(client.user.to_string()), vec![fact]).await?;
     app.finish_auth(&completed_auth);
-    // This server never binds identifiers at identity servers, so there is nothing to unbind.
-    JsonResponse::from_value(&json!({ "id_server_unbind_result": "success" }))
+    let is_unbound = match app.third_parties() {
+        Some(third_parties) => third_parties.unbind_all(&app, client.user.as_str()).await,
+        None => true,
+    };
+    JsonResponse::from_value(
+        &json!({ "id_server_unbind_result": if is_unbound { "success" } else { "no-support" } }),
+    )
 }

@@ -4,17 +4,23 @@ use alphorn_engine::sign_out_facts;
 use alphorn_http::{
     App, JsonBody, NonGuestClient, PeerAddr, Result, empty_object, usernames::check_password,
 };
-use alphorn_model::{Aggregate, Fact, Refusal, fact::AccountFact};
+use alphorn_model::{Aggregate, ErrorCode, Fact, Refusal, fact::AccountFact};
 use axum::extract::State;
 use serde_json::{Map, Value};
 
-/// Changes the password. Other devices are signed out unless the client requests otherwise.
+/// Changes the password, or resets it by e-mail. Other devices are signed out unless the client requests otherwise.
 pub(super) async fn post(
     State(app): State<App>,
-    NonGuestClient(client): NonGuestClient,
+    client: Result<NonGuestClient>,
     peer: PeerAddr,
-    JsonBody(body): JsonBody<Map<String, Value>>,
+    body: Result<JsonBody<Map<String, Value>>>,
 ) -> Result {
+    let resetter = app.third_parties().filter(|third_parties| third_parties.resets_passwords());
+    let client = match client {
+        Err(error) if error.0.code == ErrorCode::MissingToken && resetter.is_some() => None,
+        client => Some(client?.0),
+    };
+    let JsonBody(body) = body?;
     let password = match body.get("new_password") {
         Some(Value::String(password)) => password.clone(),
         Some(_) => return Err(Refusal::bad_json("`new_password` must be a string").into()),
@@ -26,6 +32,18 @@ pub(super) async fn post(
         Some(_) => return Err(Refusal::bad_json("`logout_devices` must be true or false").into()),
     };
     check_password(&app, &password)?;
+    let Some(client) = client else {
+        resetter
+            .ok_or_else(Refusal::internal)?
+            .reset_password(&app, peer, &body, password, logout_devices)
+            .await?;
+        return empty_object();
+    };
+    let name = client.user.to_string();
+    let account = app.engine().read(move |reader| Ok(reader.account(&name)?)).await?;
+    if account.is_some_and(|account| app.password_directory(&account).is_some()) {
+        return Err(Refusal::forbidden("change this password in your organisation's directory").into());
+    }
     let completed_auth = app.require_user_auth(&client, "POST /account/password", &body, peer).await?;
     let hash = app.engine().passwords().hash(password).await?;
     let (name, kept) = (client.user.to_string(), client.device.clone());

@@ -77,7 +77,7 @@ pub(super) async fn put_of_room(
 }
 
 async fn write(app: &App, client: &Client, room: Option<OwnedRoomId>, kind: String, body: Value) -> Result {
-    if RESERVED.contains(&kind.as_str()) {
+    if RESERVED.contains(&kind.as_str()) || kind.starts_with(crate::moved::DATA_PREFIX) {
         let message = format!("{kind} cannot be set with this endpoint");
         return Err(Refusal::bad_json(message).with_status(405).into());
     }

@@ -38,6 +38,9 @@ fn check(client: &Client, user: &OwnedUserId, key: &str) -> Result<()> {
     if key.len() > ID_BYTES_MAX {
         return Err(Refusal::new(ErrorCode::KeyTooLarge, "the key exceeds 255 bytes").into());
     }
+    if key.starts_with(crate::moved::MOVED_TO) {
+        return Err(Refusal::forbidden("only the server sets this field").into());
+    }
     if !is_key(key) {
         let message = "the key must be `displayname`, `avatar_url` or a namespaced identifier";
         return Err(Refusal::invalid_param(message).into());

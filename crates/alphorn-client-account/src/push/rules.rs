@@ -10,7 +10,8 @@ use super::ruleset::{Kind, NewRule, Rules, check_actions};
 
 async fn load(app: &App, client: &Client) -> Result<Rules> {
     let user = client.user.clone();
-    Ok(app.engine().read(move |reader| Rules::load(reader, &user)).await?)
+    let has_legacy_mentions = app.engine().unread().has_legacy_mentions();
+    Ok(app.engine().read(move |reader| Rules::load(reader, &user, has_legacy_mentions)).await?)
 }
 
 /// Changes the push rules, and stores them if anything changed.
@@ -20,9 +21,10 @@ async fn change(
     change: impl Fn(&mut Rules) -> std::result::Result<(), Refusal> + Send + Sync + 'static,
 ) -> Result {
     let user = client.user.clone();
+    let has_legacy_mentions = app.engine().unread().has_legacy_mentions();
     app.engine()
         .decide(Aggregate::User(user.to_string()), move |reader| {
-            let before = Rules::load(reader, &user)?;
+            let before = Rules::load(reader, &user, has_legacy_mentions)?;
             let mut rules = before.clone();
             change(&mut rules)?;
             if rules == before {

@@ -1,7 +1,7 @@
 //! A user's push rules as clients read and change them. They are stored as the JSON that clients sent, so that unknown
 //! fields are preserved. Specification: "Push Rules".
 
-use alphorn_domain::read::default_ruleset;
+use alphorn_domain::read::{add_legacy_mention_rules, default_ruleset};
 use alphorn_engine::ReadError;
 use alphorn_model::{ErrorCode, RawJson, Refusal, UserId};
 use alphorn_store::Reader;
@@ -130,14 +130,18 @@ impl NewRule {
 
 impl Rules {
     /// Loads a user's rules: the stored ones, and default rules that were added later.
-    pub(super) fn load(reader: &Reader<'_>, user: &UserId) -> Result<Self, ReadError> {
+    pub(super) fn load(
+        reader: &Reader<'_>,
+        user: &UserId,
+        has_legacy_mentions: bool,
+    ) -> Result<Self, ReadError> {
         #[derive(Deserialize)]
         struct Content {
             global: Rules,
         }
         let stored = reader.account_datum(user.as_str(), "", "m.push_rules")?;
         let stored = stored.and_then(|content| serde_json::from_str::<Content>(content.get()).ok());
-        let defaults = Self::defaults(user)?;
+        let defaults = Self::defaults(user, has_legacy_mentions)?;
         let Some(Content { global: mut rules }) = stored else { return Ok(defaults) };
         for kind in [Kind::Override, Kind::Content, Kind::Room, Kind::Sender, Kind::Underride] {
             for rule in defaults.of(kind) {
@@ -149,8 +153,12 @@ impl Rules {
         Ok(rules)
     }
 
-    fn defaults(user: &UserId) -> Result<Self, ReadError> {
-        serde_json::to_value(default_ruleset(user)).and_then(serde_json::from_value).map_err(|error| {
+    fn defaults(user: &UserId, has_legacy_mentions: bool) -> Result<Self, ReadError> {
+        let mut rules = default_ruleset(user);
+        if has_legacy_mentions {
+            add_legacy_mention_rules(&mut rules, user);
+        }
+        serde_json::to_value(rules).and_then(serde_json::from_value).map_err(|error| {
             tracing::error!(%error, "failed to serialise the default push rules");
             Refusal::internal().into()
         })

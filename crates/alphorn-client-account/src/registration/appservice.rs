@@ -2,35 +2,30 @@
 //! Specification: Application Service API, "Server admin style permissions".
 
 use alphorn_engine::NewAccount;
-use alphorn_http::{App, Appservice, Result, usernames};
+use alphorn_http::{App, Result, usernames};
 use alphorn_model::{ErrorCode, Refusal};
-use http::{HeaderMap, header};
+use alphorn_store::Membership;
 
 use super::request::{RegistrationRequest, registration_response};
 
-/// Returns the application service whose token a request contains.
-pub(crate) fn find_by_token<'a>(app: &'a App, headers: &HeaderMap) -> Result<&'a Appservice> {
-    let header = headers.get(header::AUTHORIZATION).and_then(|value| value.to_str().ok());
-    let token = header
-        .and_then(|value| value.split_once(' '))
-        .filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer"))
-        .map(|(_, token)| token.trim())
-        .ok_or_else(|| Refusal::new(ErrorCode::MissingToken, "missing application service token"))?;
-    app.appservices()
-        .by_token
-        .get(token)
-        .ok_or_else(|| Refusal::new(ErrorCode::UnknownToken, "unknown application service token").into())
-}
-
 /// Creates an account in the application service's namespace.
-pub(super) async fn register(app: &App, headers: &HeaderMap, request: RegistrationRequest) -> Result {
-    let service = find_by_token(app, headers)?;
+pub(super) async fn register(app: &App, token: Option<String>, request: RegistrationRequest) -> Result {
+    let service = app.authenticate_appservice(token).await?;
     let username =
         request.username.as_deref().ok_or_else(|| Refusal::missing_param("missing field `username`"))?;
     let user = usernames::parse_appservice_username(app, username)?;
-    if !service.namespaces.may_act_as(&user) {
+    if !service.namespaces.contains(user.as_str())
+        || app.appservices().is_reserved(user.as_str(), Some(&service.id))
+    {
         let message = "username outside the application service's namespace";
         return Err(Refusal::new(ErrorCode::Exclusive, message).into());
+    }
+    service.identify_caller(&user);
+    // The new account would inherit the rooms of a member without an account.
+    let name = user.to_string();
+    let rooms = app.engine().read(move |reader| Ok(reader.rooms_with_membership(&name, Membership::Join)?));
+    if !rooms.await?.is_empty() {
+        return Err(Refusal::new(ErrorCode::UserInUse, "the username is taken").into());
     }
     let account = NewAccount { appservice: Some(service.id.clone()), ..NewAccount::default() };
     app.engine().account(&user).register(account).await?;

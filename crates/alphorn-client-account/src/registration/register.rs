@@ -6,7 +6,7 @@ use alphorn_http::{
 };
 use alphorn_model::{ErrorCode, OwnedUserId, Refusal, UserId};
 use axum::extract::State;
-use http::HeaderMap;
+use http::{HeaderMap, Uri};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -39,6 +39,7 @@ pub(super) async fn post(
     State(app): State<App>,
     peer: PeerAddr,
     headers: HeaderMap,
+    uri: Uri,
     Query(params): Query<Params>,
     JsonBody(body): JsonBody<Body>,
 ) -> Result {
@@ -49,7 +50,7 @@ pub(super) async fn post(
         Some(_) => return Err(Refusal::invalid_param("`kind` must be `user` or `guest`").into()),
     }
     if body.kind.as_deref() == Some("m.login.application_service") {
-        return appservice::register(&app, &headers, request).await;
+        return appservice::register(&app, alphorn_http::request_token(&headers, &uri), request).await;
     }
     register_person(&app, peer, request, body.auth).await
 }
@@ -61,9 +62,9 @@ async fn register_person(
     mut request: RegistrationRequest,
     auth: Option<Value>,
 ) -> Result {
-    let flows: &[&[Stage]] = match app.registration() {
-        Registration::Open => &[&[Stage::Dummy]],
-        Registration::Token => &[&[Stage::RegistrationToken]],
+    let flows = match app.registration() {
+        Registration::Open => app.open_registration_flows(),
+        Registration::Token => vec![vec![Stage::RegistrationToken]],
         Registration::Closed => return Err(Refusal::forbidden("registration is disabled").into()),
     };
     if let Some(auth_session) = app.resume_auth_session(OPERATION, auth.as_ref()) {
@@ -89,7 +90,7 @@ async fn register_person(
     let requirement = AuthRequirement {
         operation: OPERATION.to_owned(),
         user: None,
-        flows,
+        flows: &flows.iter().map(Vec::as_slice).collect::<Vec<_>>(),
         parameters: Parameters::Remembered(parameters),
     };
     let completed_auth = app.require_auth(&requirement, auth.as_ref(), peer).await?;
@@ -97,6 +98,10 @@ async fn register_person(
         return Err(Refusal::missing_param("missing field `password`").into());
     };
     app.limits().check("registration", Subject::address(peer.ip()))?;
+    let address = app.third_parties().zip(completed_auth.address_proof.as_deref());
+    if let Some((third_parties, proof)) = address {
+        third_parties.add_address(app, None, proof).await?;
+    }
     if let Some(token) = &completed_auth.registration_token {
         app.engine().use_registration_token(token).await?;
     }
@@ -107,6 +112,9 @@ async fn register_person(
         app.engine().account(&user).register(account).await?;
     }
     app.store_auth_result(&completed_auth, user.as_str());
+    if let Some((third_parties, proof)) = address {
+        third_parties.add_address(app, Some(&user), proof).await?;
+    }
     registration_response(app, &user, request.session(), request.inhibit_login == Some(true)).await
 }
 
@@ -134,6 +142,7 @@ async fn repeat_response(app: &App, peer: PeerAddr, user: &str, request: Registr
         return Err(Refusal::new(ErrorCode::UserInUse, "username already taken").into());
     }
     attempt.record_success(user.as_str());
+    app.check_password_login(&user, peer.ip()).await?;
     registration_response(app, &user, request.session(), request.inhibit_login == Some(true)).await
 }
 

@@ -1,6 +1,7 @@
 //! `GET /_matrix/client/versions`. Specification: Client-Server API, "Specification Versions".
 
-use alphorn_http::{JsonResponse, Result};
+use alphorn_http::{App, JsonResponse, Result};
+use axum::extract::State;
 use serde_json::json;
 
 /// The supported versions of the specification.
@@ -36,8 +37,16 @@ const UNSTABLE_FEATURES: [&str; 11] = [
 ];
 
 /// Returns the supported versions.
-pub(super) async fn get() -> Result {
-    let features: serde_json::Map<_, _> =
+pub(super) async fn get(State(app): State<App>) -> Result {
+    let mut features: serde_json::Map<_, _> =
         UNSTABLE_FEATURES.iter().map(|name| ((*name).to_owned(), true.into())).collect();
+    if app.sign_in_rules().is_some_and(|rules| rules.offers_oauth()) {
+        // Signing in with a QR code.
+        features.insert("org.matrix.msc4108".to_owned(), true.into());
+    }
+    if app.federation().is_some() {
+        // The web client asks for the sites only if there can be any.
+        features.insert("io.alphorn.federation".to_owned(), true.into());
+    }
     JsonResponse::from_value(&json!({ "versions": VERSIONS, "unstable_features": features }))
 }

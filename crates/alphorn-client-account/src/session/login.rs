@@ -1,17 +1,14 @@
 //! `POST /_matrix/client/v3/login`. Specification: Client-Server API, "Login".
 
-use alphorn_engine::{NewSession, budget::Caller, token_hash};
+use alphorn_engine::{Grant, NewSession, Session, budget::Caller};
 use alphorn_http::{App, JsonBody, JsonResponse, PeerAddr, Result, login_response};
 use alphorn_model::{ErrorCode, OwnedUserId, Refusal, UserId, text::normalize_user_name};
 use alphorn_store::Account;
 use axum::extract::State;
-use http::HeaderMap;
+use http::{HeaderMap, Uri};
 use serde::Deserialize;
 
-use crate::{
-    devices::shorten_name, registration::appservice_by_token, server::client_config,
-    short_lived_tokens::ShortLivedTokens,
-};
+use crate::{devices::shorten_name, server::client_config};
 
 #[derive(Deserialize)]
 pub(super) struct Body {
@@ -64,28 +61,32 @@ impl LoginIdentifier {
 
 pub(super) async fn post(
     State(app): State<App>,
-    tokens: ShortLivedTokens,
     peer: PeerAddr,
     headers: HeaderMap,
+    uri: Uri,
     JsonBody(body): JsonBody<Body>,
 ) -> Result {
+    let new = NewSession {
+        device: body.device_id.clone(),
+        display_name: body.initial_device_display_name.as_deref().map(shorten_name),
+        refreshable: body.refresh_token == Some(true),
+    };
     let user = match body.kind.as_str() {
-        "m.login.password" => by_password(&app, peer, &body).await?,
-        "m.login.token" => by_token(&app, peer, &tokens, &body).await?,
-        "m.login.application_service" => appservice_user(&app, &headers, &body).await?,
+        "m.login.password" => return by_password(&app, peer, &body, new).await,
+        "m.login.token" => return by_token(&app, peer, &body, new).await,
+        "m.login.application_service" => appservice_user(&app, &headers, &uri, &body).await?,
         _ => {
             let refusal = Refusal::new(ErrorCode::Unknown, "unsupported login type");
             return Err(refusal.with_status(400).into());
         }
     };
-    let session = NewSession {
-        device: body.device_id,
-        display_name: body.initial_device_display_name.as_deref().map(shorten_name),
-        refreshable: body.refresh_token == Some(true),
-    };
     Caller::identify(user.as_str());
-    let session = app.engine().account(&user).create_session(session).await?;
-    let mut response = login_response(&user, &session);
+    let session = app.engine().account(&user).create_session(new).await?;
+    respond(&app, &user, &session)
+}
+
+fn respond(app: &App, user: &OwnedUserId, session: &Session) -> Result {
+    let mut response = login_response(user, session);
     if let Some(config) = client_config(app.config()) {
         response["well_known"] = config;
     }
@@ -94,16 +95,34 @@ pub(super) async fn post(
 
 /// All failed attempts have the same response and take the same time, so that nobody can find out which accounts exist.
 /// Only a client with the correct password learns that the account is locked.
-async fn by_password(app: &App, peer: PeerAddr, body: &Body) -> Result<OwnedUserId> {
+async fn by_password(app: &App, peer: PeerAddr, body: &Body, new: NewSession) -> Result {
     let identifier = parse_identifier(app, body)?;
     let password = body.password.clone().ok_or_else(|| Refusal::missing_param("missing field `password`"))?;
     let mut attempt = app.start_login_attempt(peer.ip(), Some(&identifier.name()))?;
     let account = find(app, identifier).await?.filter(|account| !account.deactivated);
-    let hash = account.as_ref().and_then(|account| account.password_hash.clone());
-    let is_correct = attempt.verify_password(password, hash).await?;
+    let is_correct = attempt.verify_account_password(password.clone(), account.as_ref()).await?;
     let account = account.filter(|_| is_correct).ok_or_else(incorrect_password)?;
     attempt.record_success(&account.user);
-    check_may_log_in(&account)
+    if !account.admin {
+        let name = account.user.clone();
+        app.engine().read(move |reader| crate::moved::check_has_not_moved(reader, &name)).await?;
+    }
+    let user = check_may_log_in(&account)?;
+    // A refusal can contain a ticket for the current credentials, so it has to wait for the following check.
+    let verdict = app.check_password_login(&user, peer.ip()).await;
+    let current = find(app, LoginIdentifier::User(user.clone())).await?.ok_or_else(incorrect_password)?;
+    // In the meantime the owner may have changed the password, or the check may have replaced an imported hash.
+    if current.password_hash != account.password_hash {
+        let mut attempt = app.start_login_attempt(peer.ip(), Some(user.as_str()))?;
+        if !attempt.verify_account_password(password, Some(&current)).await? {
+            return Err(incorrect_password().into());
+        }
+        attempt.record_success(user.as_str());
+    }
+    verdict?;
+    Caller::identify(user.as_str());
+    let session = app.engine().account(&user).create_password_session(new, current.password_hash).await?;
+    respond(app, &user, &session)
 }
 
 fn incorrect_password() -> Refusal {
@@ -122,35 +141,42 @@ fn check_may_log_in(account: &Account) -> Result<OwnedUserId> {
     UserId::parse(&account.user).map_err(|_| Refusal::internal().into())
 }
 
-async fn by_token(app: &App, peer: PeerAddr, tokens: &ShortLivedTokens, body: &Body) -> Result<OwnedUserId> {
+async fn by_token(app: &App, peer: PeerAddr, body: &Body, new: NewSession) -> Result {
     let token = body.token.as_deref().ok_or_else(|| Refusal::missing_param("missing field `token`"))?;
     let attempt = app.start_login_attempt(peer.ip(), None)?;
-    let unknown = || Refusal::forbidden("unknown login token");
-    let grant = tokens.login_tokens().take(&token_hash(token), app.engine().now_ms()).ok_or_else(unknown)?;
-    let (user, device) = (grant.user.to_string(), grant.device);
-    // Application services can request a token without a device.
-    let signed_in = device.is_empty()
-        || app.engine().read(move |reader| Ok(reader.device(&user, &device)?.is_some())).await?;
-    let account = find(app, LoginIdentifier::User(grant.user)).await?.ok_or_else(incorrect_password)?;
-    if !signed_in || account.password_hash != grant.password_hash {
-        return Err(unknown().into());
+    let grant = Grant::from_login_token(app.engine(), token);
+    let grant = grant.ok_or_else(|| Refusal::forbidden("unknown login token"))?;
+    let user = grant.user.clone();
+    // A session replaces the device with its id. That takes more than the access token of another device.
+    if let Some(device) = new.device.clone().filter(|_| grant.by_device.is_some()) {
+        let name = user.to_string();
+        app.engine().read_barrier().await?;
+        if app.engine().read(move |reader| Ok(reader.device(&name, &device)?.is_some())).await? {
+            return Err(Refusal::forbidden("the device id is in use").into());
+        }
     }
-    attempt.record_success(&account.user);
-    check_may_log_in(&account)
+    let session = app.engine().use_login_token(grant, new).await?;
+    attempt.record_success(user.as_str());
+    respond(app, &user, &session)
 }
 
 /// Specification: Application Service API, "Server admin style permissions".
-async fn appservice_user(app: &App, headers: &HeaderMap, body: &Body) -> Result<OwnedUserId> {
-    let service = appservice_by_token(app, headers)?;
+async fn appservice_user(app: &App, headers: &HeaderMap, uri: &Uri, body: &Body) -> Result<OwnedUserId> {
+    let service = app.authenticate_appservice(alphorn_http::request_token(headers, uri)).await?;
     let LoginIdentifier::User(user) = parse_identifier(app, body)? else {
         return Err(Refusal::invalid_param("only identifiers of type `m.id.user` are supported").into());
     };
-    if user != service.user && !service.namespaces.may_act_as(&user) {
+    if !service.namespaces.contains(user.as_str()) {
         let message = "user id outside the application service's namespace";
         return Err(Refusal::new(ErrorCode::Exclusive, message).into());
     }
+    service.identify_caller(&user);
     let account = find(app, LoginIdentifier::User(user)).await?;
-    check_may_log_in(&account.ok_or_else(|| Refusal::forbidden("user not found"))?)
+    // A session has all rights of its account, and outlives a service that does not own the account.
+    let account =
+        account.filter(|account| account.appservice.as_ref() == Some(&service.id) && !account.admin);
+    let message = "the application service has not created this account, or it is an administrator's";
+    check_may_log_in(&account.ok_or_else(|| Refusal::forbidden(message))?)
 }
 
 fn parse_identifier(app: &App, body: &Body) -> Result<LoginIdentifier> {

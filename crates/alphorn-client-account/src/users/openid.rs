@@ -1,5 +1,8 @@
 //! `POST /_matrix/client/v3/user/{userId}/openid/request_token` and, for services that receive such a token, `GET
 //! /_matrix/federation/v1/openid/userinfo`. Specification: Client-Server API, "OpenID"; Server-Server API, "OpenID".
+//!
+//! A token's recipient can impersonate its user elsewhere. So a token for a call at another site has an *audience*, and is
+//! valid only if the verifier names the same audience (`docs/decisions/0077`).
 
 use alphorn_engine::token_hash;
 use alphorn_http::{App, JsonResponse, NonGuestClient, OptionalJsonBody, Path, Query, Result};
@@ -7,7 +10,7 @@ use alphorn_model::{Aggregate, ErrorCode, Fact, Refusal, fact::AccountFact, secr
 use alphorn_store::Reader;
 use axum::extract::State;
 use serde::Deserialize;
-use serde_json::{Map, Value, json};
+use serde_json::json;
 
 /// The lifetime of a token.
 const LIFETIME_S: u64 = 3_600;
@@ -15,19 +18,32 @@ const LIFETIME_S: u64 = 3_600;
 /// The maximum number of valid tokens of one user.
 const TOKENS_MAX: u64 = 500;
 
+#[derive(Default, Deserialize)]
+pub(super) struct Body {
+    #[serde(rename = "io.alphorn.audience")]
+    audience: Option<String>,
+}
+
+/// Returns the hash under which a token with an audience is stored. No token without one has such a hash.
+fn bound_hash(token: &str, audience: &str) -> String {
+    format!("{}.{}", token_hash(token), token_hash(audience))
+}
+
 /// Issues a token with which the user can prove their identity to another service.
 pub(super) async fn request(
     State(app): State<App>,
     NonGuestClient(client): NonGuestClient,
     Path(user): Path<String>,
-    OptionalJsonBody(_): OptionalJsonBody<Map<String, Value>>,
+    OptionalJsonBody(Body { audience }): OptionalJsonBody<Body>,
 ) -> Result {
     client.require_user(&user)?;
     let engine = app.engine();
     let token = format!("alo_{}", secret::alphanumeric(engine.entropy(), 40));
     let now = engine.now_ms();
     let fact = Fact::Account(AccountFact::OpenIdIssued {
-        token_hash: token_hash(&token),
+        token_hash: audience
+            .as_ref()
+            .map_or_else(|| token_hash(&token), |audience| bound_hash(&token, audience)),
         expires_at: now + LIFETIME_S * 1_000,
         device: Some(client.device.clone()),
     });
@@ -51,6 +67,8 @@ pub(super) async fn request(
 #[derive(Deserialize)]
 pub(super) struct Params {
     access_token: Option<String>,
+    #[serde(rename = "io.alphorn.audience")]
+    audience: Option<String>,
 }
 
 /// Returns the user to whom a token belongs.
@@ -59,8 +77,10 @@ pub(super) async fn userinfo(State(app): State<App>, Query(params): Query<Params
         .access_token
         .ok_or_else(|| Refusal::new(ErrorCode::MissingToken, "missing parameter `access_token`"))?;
     let (hash, now) = (token_hash(&token), app.engine().now_ms());
+    let bound = params.audience.map(|audience| bound_hash(&token, &audience));
     let read = move |reader: &Reader<'_>| {
-        let Some(token) = reader.openid_token(&hash)? else { return Ok(None) };
+        let bound = bound.map(|hash| reader.openid_token(&hash)).transpose()?.flatten();
+        let Some(token) = bound.or(reader.openid_token(&hash)?) else { return Ok(None) };
         let account = reader.account(&token.user)?.filter(|account| !account.locked && !account.deactivated);
         Ok(account.map(|_| token))
     };

@@ -7,6 +7,9 @@ use alphorn_store::{Reader, words};
 use axum::extract::State;
 use serde::{Deserialize, Serialize};
 
+use super::remote;
+use crate::moved::has_moved;
+
 /// The maximum and default number of results.
 const RESULTS_MAX: usize = 50;
 const RESULTS_DEFAULT: usize = 10;
@@ -49,11 +52,26 @@ pub(super) async fn post(
     let search_words = words(term);
     let find_everyone = app.finds_everyone();
     let user = client.user.to_string();
-    let response =
-        app.engine().read(move |reader| search(reader, &user, &search_words, limit, find_everyone)).await?;
-    JsonResponse::from_value(&response)
+    let engine = app.engine().clone();
+    let response = engine.read(move |reader| {
+        let mut response = search(reader, &user, &search_words, limit, find_everyone)?;
+        if app.federation().is_some() {
+            let (users, is_limited) =
+                remote::search(reader, &app, &user, &search_words, limit - response.results.len())?;
+            response.limited |= is_limited;
+            for user_id in users {
+                let mut profile = remote::remote_profile(reader, &app, &user, &user_id)?.unwrap_or_default();
+                let (display_name, avatar_url) =
+                    (profile.remove("displayname"), profile.remove("avatar_url"));
+                response.results.push(SearchResult { user_id, display_name, avatar_url });
+            }
+        }
+        Ok(response)
+    });
+    JsonResponse::from_value(&response.await?)
 }
 
+/// Searches the users of this server.
 fn search(
     reader: &Reader<'_>,
     user: &str,
@@ -68,7 +86,7 @@ fn search(
     response.limited = candidates.len() == CANDIDATES_MAX;
     for candidate in candidates {
         let visible = find_everyone || is_visible(reader, user, &candidate)?;
-        if !visible || !has_words(reader, &candidate, search_words)? {
+        if !visible || !has_words(reader, &candidate, search_words)? || has_moved(reader, &candidate)? {
             continue;
         }
         if response.results.len() == limit {

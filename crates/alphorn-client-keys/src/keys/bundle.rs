@@ -13,7 +13,7 @@ use serde_json::value::RawValue;
 use crate::signed_json;
 
 /// The maximum size of a device's identity keys in bytes.
-const DEVICE_KEYS_BYTES_MAX: usize = 16 * 1024;
+pub(super) const DEVICE_KEYS_BYTES_MAX: usize = 16 * 1024;
 /// The maximum size of a one-time or fallback key in bytes.
 const KEY_BYTES_MAX: usize = 4 * 1024;
 /// The maximum length of `algorithm:key_id` in bytes.
@@ -170,7 +170,7 @@ fn is_string_map(value: &CanonicalJsonValue) -> bool {
     value.as_object().is_some_and(|map| map.values().all(CanonicalJsonValue::is_string))
 }
 
-fn check_key(id: &str, key: &RawValue) -> Result<(), Refusal> {
+pub(super) fn check_key(id: &str, key: &RawValue) -> Result<(), Refusal> {
     let is_valid_id =
         id.split_once(':').is_some_and(|(algorithm, name)| !algorithm.is_empty() && !name.is_empty());
     if !is_valid_id || id.len() > KEY_ID_BYTES_MAX {

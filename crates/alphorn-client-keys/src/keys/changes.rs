@@ -18,9 +18,12 @@ pub(crate) async fn changes(
     client: Client,
     Query(parameters): Query<Parameters>,
 ) -> Result {
-    let from = token(&parameters.from, "from")?;
-    let (from, lost_records) =
-        (app.engine().epochs().translate(from).seq, app.engine().epochs().saw_lost_records(from));
+    let (from, lost_records) = if SyncToken::is_from_synapse(&parameters.from) {
+        (app.engine().notifier().applied(), true)
+    } else {
+        let from = token(&parameters.from, "from")?;
+        (app.engine().epochs().translate(from).seq, app.engine().epochs().saw_lost_records(from))
+    };
     token(&parameters.to, "to")?;
     let user = client.user.to_string();
     // Only the last change of each user is known. Ignoring changes after `to` would miss users who changed their keys

@@ -6,20 +6,24 @@
 //! account can claim, so that others find some, too.
 
 mod budget;
+mod remote;
 
 use std::collections::BTreeMap;
 
-use alphorn_engine::ReadError;
-use alphorn_http::{App, Client, JsonBody, JsonResponse, Result};
-use alphorn_model::{Aggregate, Fact, RawJson, Refusal, UserId, fact::KeysFact};
+use alphorn_engine::{ReadError, budget::Caller};
+use alphorn_http::{App, Client, JsonBody, JsonResponse, Result, federation::SignedRequest};
+use alphorn_model::{Aggregate, Fact, OwnedServerName, RawJson, Refusal, UserId, fact::KeysFact};
 use alphorn_store::Reader;
 use axum::extract::State;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use self::budget::KeyBudget;
-use super::query::unreachable_server;
+use self::budget::{Claimer, KeyBudget};
+use super::{
+    remote_query::{self, CONCURRENT_SERVERS_MAX},
+    user_devices::charge_strangers,
+};
 
 /// The maximum number of devices in a request.
 const DEVICES_MAX: usize = 2_000;
@@ -30,49 +34,92 @@ const CONCURRENT_CLAIMS_MAX: usize = 16;
 type ClaimRequest = BTreeMap<String, String>;
 /// Keys by device and `algorithm:key_id`.
 type ClaimedKeys = BTreeMap<String, BTreeMap<String, RawJson>>;
+/// Requests by user.
+type Claims = BTreeMap<String, ClaimRequest>;
 
 #[derive(Deserialize)]
 pub(crate) struct Body {
-    one_time_keys: BTreeMap<String, ClaimRequest>,
+    one_time_keys: Claims,
+    #[serde(default)]
+    timeout: Value,
+}
+
+impl Body {
+    fn by_server(self) -> Result<BTreeMap<OwnedServerName, Claims>, Refusal> {
+        if self.one_time_keys.values().map(|devices| devices.len().max(1)).sum::<usize>() > DEVICES_MAX {
+            return Err(Refusal::invalid_param(format!("more than {DEVICES_MAX} devices in one request")));
+        }
+        let mut by_server = BTreeMap::<_, Claims>::new();
+        for (user, requested) in self.one_time_keys {
+            let parsed = UserId::parse(&user)
+                .map_err(|_| Refusal::invalid_param(format!("invalid user id {user:?}")))?;
+            by_server.entry(parsed.server_name().to_owned()).or_default().insert(user, requested);
+        }
+        Ok(by_server)
+    }
 }
 
 #[derive(Default, Serialize)]
 struct ClaimResponse {
     one_time_keys: BTreeMap<String, ClaimedKeys>,
-    failures: BTreeMap<String, Value>,
+    failures: BTreeMap<OwnedServerName, Value>,
 }
 
 pub(crate) async fn claim(State(app): State<App>, client: Client, JsonBody(body): JsonBody<Body>) -> Result {
-    if body.one_time_keys.values().map(BTreeMap::len).sum::<usize>() > DEVICES_MAX {
-        return Err(Refusal::invalid_param(format!("more than {DEVICES_MAX} devices in one request")).into());
+    let deadline = remote_query::deadline(body.timeout.as_u64());
+    let mut by_server = body.by_server()?;
+    let local = by_server.remove(app.engine().server_name()).unwrap_or_default();
+    let (app, user) = (&app, client.user.as_str());
+    let one_time_keys = claim_local(app, &Claimer::User(user.to_owned()), local).await?;
+    let mut response = ClaimResponse { one_time_keys, ..ClaimResponse::default() };
+    let of_server = |(server, claims): (OwnedServerName, Claims)| async move {
+        Box::pin(remote::claim(app, user, &server, claims, deadline)).await.map(|found| (server, found))
+    };
+    let remote = stream::iter(by_server).map(of_server).buffer_unordered(CONCURRENT_SERVERS_MAX);
+    for (server, found) in remote.try_collect::<Vec<_>>().await? {
+        response.one_time_keys.extend(found.keys);
+        response.failures.extend(found.has_failed.then(|| (server, remote_query::unreachable_server())));
     }
-    let engine = app.engine();
-    let (mut response, mut local) = (ClaimResponse::default(), Vec::new());
-    for (user, requested) in body.one_time_keys {
-        let parsed =
-            UserId::parse(&user).map_err(|_| Refusal::invalid_param(format!("invalid user id {user:?}")))?;
-        if parsed.server_name() == engine.server_name() {
-            local.push((user, requested));
-        } else {
-            response.failures.insert(parsed.server_name().to_string(), unreachable_server());
-        }
-    }
-    let claimed: Vec<(String, ClaimedKeys)> = stream::iter(local)
-        .map(|(user, requested)| claim_keys_of(&app, &client, user, requested))
+    JsonResponse::from_value(&response)
+}
+
+/// `POST /_matrix/federation/v1/user/keys/claim`: responds to another server, with keys of the users of this one.
+pub(crate) async fn claim_for_server(State(app): State<App>, request: SignedRequest) -> Result {
+    let body: Body = request.json(&app).await?;
+    let local = body.by_server()?.remove(app.engine().server_name()).unwrap_or_default();
+    charge_strangers(&app, &request.origin, local.keys().cloned().collect()).await?;
+    let is_site = app.federation().is_some_and(|federation| federation.site(&request.origin).is_some());
+    let origin = request.origin.to_string();
+    let claimer = if is_site { Claimer::Site(origin) } else { Claimer::Server(origin) };
+    // The new scope lacks the exemption of sites from rate limits, which would include the budgets of devices.
+    let network = Caller::current().ok_or_else(Refusal::internal)?.network();
+    let claimed = Caller::scope(network, async {
+        Caller::identify(request.origin.as_str());
+        claim_local(&app, &claimer, local).await
+    });
+    JsonResponse::from_value(&json!({ "one_time_keys": claimed.await? }))
+}
+
+async fn claim_local(
+    app: &App,
+    claimer: &Claimer,
+    claims: Claims,
+) -> Result<BTreeMap<String, ClaimedKeys>, Refusal> {
+    let claimed: Vec<(String, ClaimedKeys)> = stream::iter(claims)
+        .map(|(user, requested)| claim_keys_of(app, claimer, user, requested))
         .buffer_unordered(CONCURRENT_CLAIMS_MAX)
         .try_collect()
         .await?;
-    response.one_time_keys.extend(claimed.into_iter().filter(|(_, claimed)| !claimed.is_empty()));
-    JsonResponse::from_value(&response)
+    Ok(claimed.into_iter().filter(|(_, claimed)| !claimed.is_empty()).collect())
 }
 
 async fn claim_keys_of(
     app: &App,
-    client: &Client,
+    claimer: &Claimer,
     user: String,
     requested: ClaimRequest,
 ) -> std::result::Result<(String, ClaimedKeys), Refusal> {
-    let (app_clone, claimer, owner) = (app.clone(), client.user.to_string(), user.clone());
+    let (app_clone, claimer, owner) = (app.clone(), claimer.clone(), user.clone());
     let decide =
         move |reader: &Reader<'_>| claim_available_keys(reader, &app_clone, &claimer, &owner, &requested);
     let (claimed, budget) = app.engine().decide(Aggregate::User(user.clone()), decide).await?;
@@ -83,7 +130,7 @@ async fn claim_keys_of(
 fn claim_available_keys(
     reader: &Reader<'_>,
     app: &App,
-    claimer: &str,
+    claimer: &Claimer,
     user: &str,
     requested: &ClaimRequest,
 ) -> std::result::Result<(Vec<Fact>, (ClaimedKeys, KeyBudget)), ReadError> {

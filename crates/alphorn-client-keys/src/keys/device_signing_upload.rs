@@ -43,8 +43,7 @@ pub(crate) async fn upload(
         user_signing: key(&body, Usage::UserSigning, &user)?,
         user,
     };
-    // The users of application services have no password.
-    if upload.store(&app, client.appservice.is_some()).await? == UploadResult::NeedsAuth {
+    if upload.store(&app, false).await? == UploadResult::NeedsAuth {
         let operation = "POST /keys/device_signing/upload";
         let completed_auth = app.require_user_auth(&client, operation, &body, peer).await?;
         upload.store(&app, true).await?;

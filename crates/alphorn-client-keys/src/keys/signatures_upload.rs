@@ -8,19 +8,27 @@ use std::collections::BTreeMap;
 
 use alphorn_engine::ReadError;
 use alphorn_http::{App, Client, JsonBody, JsonResponse, Result};
-use alphorn_model::{Aggregate, ErrorCode, Fact, OwnedUserId, RawJson, Refusal, UserId, fact::KeysFact};
+use alphorn_model::{
+    Aggregate, ErrorCode, Fact, OwnedUserId, Position, RawJson, Refusal, UserId, fact::KeysFact,
+};
 use alphorn_store::{KeySignature, Reader};
 use axum::extract::State;
+use futures_util::future::join_all;
 use ruma_common::CanonicalJsonObject;
 use serde_json::{Value, json};
 
-use super::cross_signing::{CrossSigningKey, Usage};
+use super::{
+    cross_signing::{CrossSigningKey, Usage},
+    remote_lists,
+};
 use crate::signed_json;
 
 /// The maximum number of signed objects in a request.
 const OBJECTS_MAX: usize = 500;
 /// The maximum number of signatures by one user on one object.
 const SIGNATURES_MAX: usize = 8;
+/// The maximum number of remote users whose keys are fetched for one request.
+const FETCHED_USERS_MAX: usize = 10;
 
 type Body = BTreeMap<String, BTreeMap<String, RawJson>>;
 type Failures = BTreeMap<String, BTreeMap<String, Value>>;
@@ -31,12 +39,47 @@ pub(crate) async fn upload(State(app): State<App>, client: Client, JsonBody(body
             Refusal::invalid_param(format!("more than {OBJECTS_MAX} signed objects in one request")).into()
         );
     }
+    Box::pin(fetch_unknown_master_keys(&app, &body)).await?;
     let signer = client.user.to_string();
     let failures = app
         .engine()
         .decide(Aggregate::User(signer.clone()), move |reader| decide(reader, &signer, &body))
         .await?;
     JsonResponse::from_value(&json!({ "failures": failures }))
+}
+
+/// Fetches the keys of remote users whose signed master key is not the stored one. If that fails, the key is not found.
+async fn fetch_unknown_master_keys(app: &App, body: &Body) -> Result<(), Refusal> {
+    let Some(federation) = app.federation() else { return Ok(()) };
+    let signed =
+        body.iter().filter_map(|(user, keys)| Some((UserId::parse(user).ok()?, keys.keys().next()?.clone())));
+    let signed: Vec<_> =
+        signed.filter(|(user, _)| user.server_name() != app.engine().server_name()).collect();
+    let inner = app.clone();
+    let unknown = app.engine().read(move |reader| {
+        let mut unknown = Vec::new();
+        for (user, key) in signed {
+            let master = CrossSigningKey::stored(reader, user.as_str(), Usage::Master)?;
+            if master.is_none_or(|master| master.public_key != key) && unknown.len() < FETCHED_USERS_MAX {
+                let is_followed = remote_lists::shares_room(&inner, reader, user.as_str(), Position::END)?;
+                unknown.push((user, is_followed));
+            }
+        }
+        Ok(unknown)
+    });
+    let unknown = unknown.await?;
+    for _ in &unknown {
+        app.limits().check_caller("remote query")?;
+    }
+    let fetches = unknown.into_iter().map(|(user, is_followed)| async move {
+        if is_followed {
+            remote_lists::refresh(app, &**federation, &user).await
+        } else {
+            remote_lists::refresh_signing_keys(app, &**federation, &user).await
+        }
+    });
+    join_all(fetches).await;
+    Ok(())
 }
 
 fn decide(

@@ -5,6 +5,7 @@
 const TITLE_MAX: usize = 200;
 const DESCRIPTION_MAX: usize = 500;
 const SITE_NAME_MAX: usize = 100;
+const KIND_MAX: usize = 50;
 const URL_MAX: usize = 2_000;
 /// The maximum number of attributes that are read for each element.
 const ATTRIBUTES_MAX: usize = 20;
@@ -66,6 +67,10 @@ pub struct Page {
     pub site_name: Option<String>,
     /// The URL of an image, possibly relative to the page.
     pub image: Option<String>,
+    /// The kind of content, such as `article`.
+    pub kind: Option<String>,
+    /// The permanent URL that the page claims to have.
+    pub url: Option<String>,
 }
 
 impl Page {
@@ -126,27 +131,32 @@ impl Properties {
     }
 
     fn page(&self) -> Page {
-        let [title, description, site_name, image] = NAMES.map(|names| {
+        let [title, description, site_name, image, kind, url] = NAMES.map(|names| {
             let first = |name: &&str| self.0.iter().find(|(known, _)| known == name);
             names.iter().find_map(first).map(|(_, text)| text.as_str())
         });
+        let reference = |url: Option<&str>| {
+            url.map(|url| characters(url.trim())).filter(|url| !url.is_empty() && url.len() <= URL_MAX)
+        };
         Page {
             title: title.and_then(|text| clean(text, TITLE_MAX)),
             description: description.and_then(|text| clean(text, DESCRIPTION_MAX)),
             site_name: site_name.and_then(|text| clean(text, SITE_NAME_MAX)),
-            image: image
-                .map(|url| characters(url.trim()))
-                .filter(|url| !url.is_empty() && url.len() <= URL_MAX),
+            image: reference(image),
+            kind: kind.and_then(|text| clean(text, KIND_MAX)),
+            url: reference(url).filter(|url| url.starts_with("https://") || url.starts_with("http://")),
         }
     }
 }
 
-/// The names of the properties for title, description, site name and image, the best ones first.
-const NAMES: [&[&str]; 4] = [
+/// The names of the properties for title, description, site name, image, kind and URL, the best ones first.
+const NAMES: [&[&str]; 6] = [
     &["og:title", "twitter:title", "title"],
     &["og:description", "twitter:description", "description"],
     &["og:site_name", "application-name"],
     &["og:image:secure_url", "og:image", "og:image:url", "twitter:image", "twitter:image:src"],
+    &["og:type"],
+    &["og:url"],
 ];
 
 /// Pages that are not UTF-8 are read as Windows-1252, which contains Latin-1.
@@ -272,12 +282,15 @@ mod tests {
             <meta property="og:description" content="  Soup
                and   bread ">
             <meta property=og:site_name content=Hochmatt>
+            <meta property=og:type content=article><meta property=og:url content="javascript:alert(1)">
             <meta property="og:image" content="/menu.png?a=1&amp;b=2">"#;
         let expected = Page {
             title: Some("Today's menu".to_owned()),
             description: Some("Soup and bread".to_owned()),
             site_name: Some("Hochmatt".to_owned()),
             image: Some("/menu.png?a=1&b=2".to_owned()),
+            kind: Some("article".to_owned()),
+            url: None,
         };
         assert_eq!(Page::parse(html.as_bytes()), expected);
     }

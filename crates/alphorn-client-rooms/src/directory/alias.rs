@@ -1,9 +1,11 @@
-//! `GET`, `PUT` and `DELETE /_matrix/client/v3/directory/room/{roomAlias}`.
-//! Specification: Client-Server API, "Room aliases".
+//! `GET`, `PUT` and `DELETE /_matrix/client/v3/directory/room/{roomAlias}`, and
+//! `GET /_matrix/federation/v1/query/directory`.
+//! Specification: Client-Server API, "Room aliases"; Server-Server API, "Querying for information".
 
 use alphorn_domain::NewEvent;
 use alphorn_engine::{ReadError, RoomCommand};
-use alphorn_http::{App, Client, JsonBody, JsonResponse, Path, Result, empty_object};
+use alphorn_http::federation::Origin;
+use alphorn_http::{App, Client, JsonBody, JsonResponse, MaybeClient, Path, Query, Result, empty_object};
 use alphorn_model::fact::{DirectoryFact, Fact};
 use alphorn_model::ids::ID_BYTES_MAX;
 use alphorn_model::{
@@ -16,18 +18,43 @@ use serde_json::{Map, Value, json};
 
 use crate::{resolve, state_content};
 
-/// Needs no access token.
-pub(super) async fn find(State(app): State<App>, Path(alias): Path<String>) -> Result {
+/// Needs no access token, but only users who are signed in can make an application service create a room.
+pub(super) async fn find(
+    State(app): State<App>,
+    client: Result<MaybeClient>,
+    Path(alias): Path<String>,
+) -> Result {
     let alias = parse(&alias)?;
-    let room = app
-        .engine()
-        .read(move |reader| {
-            let Some((room, _)) = reader.alias(alias.as_str())? else { return Ok(None) };
-            Ok(reader.room(&room)?.map(|row| row.room_id))
-        })
-        .await?;
-    let room = room.ok_or_else(no_alias)?;
-    JsonResponse::from_value(&json!({ "room_id": room, "servers": [app.engine().server_name()] }))
+    if let Ok(MaybeClient(Some(client))) = client {
+        app.provision(&client, alias.as_str()).await;
+    }
+    let (room, servers) = resolve::resolve(&app, alias.as_str()).await?;
+    JsonResponse::from_value(&json!({ "room_id": room, "servers": servers }))
+}
+
+#[derive(Deserialize)]
+pub(super) struct AliasQuery {
+    room_alias: String,
+}
+
+/// Resolves an alias for another server. It does not learn of rooms that it may not hold.
+pub(super) async fn find_for_server(
+    State(app): State<App>,
+    Origin(origin): Origin,
+    Query(query): Query<AliasQuery>,
+) -> Result {
+    app.limits().check_caller("query of server")?;
+    let alias = parse(&query.room_alias)?;
+    let federation = app.federation().cloned().ok_or_else(Refusal::internal)?;
+    let own = app.engine().server_name().clone();
+    let response = app.engine().read(move |reader| {
+        let room = resolve::local_alias(reader, alias.as_str())?;
+        if !federation.has_room_access(reader, room.nid, &origin)? {
+            return Err(resolve::alias_not_found().into());
+        }
+        Ok(json!({ "room_id": room.room_id, "servers": resolve::servers(reader, &room, &own)? }))
+    });
+    JsonResponse::from_value(&response.await?)
 }
 
 #[derive(Deserialize)]
@@ -49,9 +76,11 @@ pub(super) async fn set(
     }
     check_exclusive(&app, &client, &alias)?;
     let (engine, user) = (app.engine(), client.user.clone());
-    match client.appservice {
-        Some(_) => engine.room(&room_id).add_service_alias(alias, user).await?,
-        None => engine.room(&room_id).add_alias(alias, user).await?,
+    match &client.appservice {
+        Some(service) if app.appservices().may_name_any_room(service, alias.as_str()) => {
+            engine.room(&room_id).add_service_alias(alias, user).await?;
+        }
+        _ => engine.room(&room_id).add_alias(alias, user).await?,
     }
     empty_object()
 }
@@ -61,13 +90,15 @@ pub(super) async fn remove(State(app): State<App>, client: Client, Path(alias): 
     client.require_not_suspended()?;
     let alias = parse(&alias)?;
     check_exclusive(&app, &client, &alias)?;
-    let (user, admin, removed) = (client.user.to_string(), client.admin, alias.clone());
+    // After `check_exclusive`, a reserved alias belongs to the service that makes the request.
+    let controls_alias = client.admin || app.appservices().is_reserved(alias.as_str(), None);
+    let (user, removed) = (client.user.to_string(), alias.clone());
     let room = app
         .engine()
         .decide(Aggregate::Alias(alias.to_string()), move |reader| {
-            let (room, creator) = reader.alias(removed.as_str())?.ok_or_else(no_alias)?;
+            let (room, creator) = reader.alias(removed.as_str())?.ok_or_else(resolve::alias_not_found)?;
             let row = reader.room(&room)?;
-            if creator != user && !admin && !may_remove(reader, row.as_ref(), &user)? {
+            if creator != user && !controls_alias && !may_remove(reader, row.as_ref(), &user)? {
                 return Err(Refusal::forbidden("you cannot remove this alias").into());
             }
             let fact = DirectoryFact::AliasRemoved { alias: removed.clone() };
@@ -124,10 +155,6 @@ fn without_alias(content: &Map<String, Value>, alias: &str) -> Option<Map<String
     Some(content)
 }
 
-fn no_alias() -> Refusal {
-    Refusal::not_found("room alias not found")
-}
-
 fn parse(text: &str) -> Result<OwnedRoomAliasId, Refusal> {
     if text.len() > ID_BYTES_MAX {
         return Err(Refusal::invalid_param(format!("the alias exceeds {ID_BYTES_MAX} bytes")));
@@ -137,11 +164,7 @@ fn parse(text: &str) -> Result<OwnedRoomAliasId, Refusal> {
 
 /// Refuses aliases that are reserved by another application service.
 pub(crate) fn check_exclusive(app: &App, client: &Client, alias: &RoomAliasId) -> Result<(), Refusal> {
-    let owned = app.appservices().by_token.values().any(|service| {
-        client.appservice.as_deref() != Some(service.id.as_str())
-            && service.namespaces.owns_alias(alias.as_str())
-    });
-    if owned {
+    if app.appservices().is_reserved(alias.as_str(), client.appservice.as_deref()) {
         return Err(Refusal::new(ErrorCode::Exclusive, "alias reserved by an application service"));
     }
     Ok(())

@@ -50,7 +50,7 @@ pub(crate) fn around(
 ) -> Result<(TimelineChunk, TimelineChunk), ReadError> {
     let matcher = EventMatcher::new(filter);
     let start = Position(event.position.0 - 1);
-    let before = matcher.read_page(view, room, Direction::Back, start, Position::START, before)?;
+    let before = matcher.read_page(view, room, Direction::Back, start, Position::EARLIEST, before)?;
     let after = matcher.read_page(view, room, Direction::Forward, event.position, room.end(), after)?;
     Ok((before, after))
 }

@@ -1,6 +1,8 @@
 //! `GET /_matrix/client/v3/rooms/{roomId}/messages`. Specification: Client-Server API, "Getting events
 //! for a room", "Lazy-loading room members".
 
+use std::sync::Arc;
+
 use alphorn_engine::{ReadError, view::View};
 use alphorn_http::filter::{LIMIT_MAX, RoomEventFilter};
 use alphorn_http::{App, Client, JsonResponse, Path, Query, Result};
@@ -31,6 +33,7 @@ struct MessagesQuery {
     to: Option<Position>,
     limit: usize,
     filter: RoomEventFilter,
+    synapse_pagination: bool,
 }
 
 pub(super) async fn messages(
@@ -51,25 +54,80 @@ pub(super) async fn messages(
         to: token(params.to)?,
         limit: usize::try_from(limit).unwrap_or(1),
         filter,
+        synapse_pagination: app.config().synapse_pagination,
     };
-    let response = access::read_as(&app, &client, move |view| respond(view, &query)).await?;
-    Ok(JsonResponse::new(response))
+    let query = Arc::new(query);
+    let read = |attempt| {
+        let query = Arc::clone(&query);
+        access::read_as(&app, &client, move |view| respond(view, &query, attempt))
+    };
+    let (response, lack) = read(Attempt::First).await?;
+    let Some((remote, lack)) = app.engine().remote_rooms().zip(lack) else {
+        return Ok(JsonResponse::new(response));
+    };
+    let attempt = match lack {
+        Lack::Hole(hole) if remote.fill_hole(query.room.clone(), hole).await => {
+            Attempt::AfterFill { passed: None }
+        }
+        Lack::Hole(hole) => Attempt::AfterFill { passed: Some(hole) },
+        Lack::History if remote.backfill(query.room.clone()).await => Attempt::AfterFill { passed: None },
+        Lack::History => return Ok(JsonResponse::new(response)),
+    };
+    Ok(JsonResponse::new(read(attempt).await?.0))
 }
 
-fn respond(view: &View<'_>, query: &MessagesQuery) -> Result<String, ReadError> {
+/// What other servers can add to a page.
+enum Lack {
+    /// The events of the hole at this position.
+    Hole(Position),
+    /// The history before the timeline.
+    History,
+}
+
+#[derive(Clone, Copy)]
+enum Attempt {
+    First,
+    /// Other servers were asked. The page ends where more is missing, and tells the client to continue there.
+    AfterFill {
+        /// A hole that nobody can fill now.
+        passed: Option<Position>,
+    },
+}
+
+/// Returns the response, and the newest of what it lacks.
+fn respond(
+    view: &View<'_>,
+    query: &MessagesQuery,
+    attempt: Attempt,
+) -> Result<(String, Option<Lack>), ReadError> {
     let room = VisibleRoom::open(view, &query.room)?;
     let end = room.end();
     let (from, to) = match query.direction {
-        Direction::Back => (query.from.unwrap_or(end).min(end), query.to.unwrap_or(Position::START)),
-        Direction::Forward => (query.from.unwrap_or(Position::START), query.to.unwrap_or(end).min(end)),
+        Direction::Back => (query.from.unwrap_or(end).min(end), query.to.unwrap_or(Position::EARLIEST)),
+        Direction::Forward => (query.from.unwrap_or(Position::EARLIEST), query.to.unwrap_or(end).min(end)),
     };
     let matcher = EventMatcher::new(&query.filter);
-    let chunk = matcher.read_page(view, &room, query.direction, from, to, query.limit)?;
+    let (is_after_fill, holes_from) = match attempt {
+        Attempt::First => (false, from),
+        Attempt::AfterFill { passed } => (true, passed.map_or(from, |hole| Position(hole.0 - 1))),
+    };
+    let hole = view.reader.hole_at_or_before(room.row.nid, holes_from)?;
+    let hole = hole.filter(|hole| query.direction == Direction::Back && hole.edge > to);
+    let stop = hole.as_ref().filter(|_| is_after_fill).map(|hole| hole.edge.min(from));
+    let mut chunk = matcher.read_page(view, &room, query.direction, from, stop.unwrap_or(to), query.limit)?;
+    if let Some(stop) = stop.filter(|_| !chunk.more) {
+        (chunk.next, chunk.more) = (stop, true);
+    }
     let start = query.from.unwrap_or(from).to_token();
     let mut text = format!("{{\"start\":\"{start}\"");
     // At the start of the room there is no next page. At the end there may be one later.
-    let may_continue = query.direction == Direction::Forward && !chunk.events.is_empty();
-    if chunk.more || may_continue {
+    let may_continue =
+        (query.direction == Direction::Forward || query.synapse_pagination) && !chunk.events.is_empty();
+    let lacks_history = !chunk.more
+        && query.direction == Direction::Back
+        && query.to.is_none()
+        && view.reader.entered_room(room.row.nid)?.is_some_and(|entered| !entered.missing.is_empty());
+    if chunk.more || may_continue || (lacks_history && is_after_fill) {
         text.push_str(&format!(",\"end\":\"{}\"", chunk.next.to_token()));
     }
     text.push_str(",\"chunk\":");
@@ -81,5 +139,7 @@ fn respond(view: &View<'_>, query: &MessagesQuery) -> Result<String, ReadError> 
         text.push_str(&access::array(view, &members)?);
     }
     text.push('}');
-    Ok(text)
+    let hole =
+        hole.filter(|hole| !chunk.more || hole.edge > chunk.next).map(|hole| Lack::Hole(hole.position));
+    Ok((text, hole.or(lacks_history.then_some(Lack::History))))
 }

@@ -71,7 +71,7 @@ impl<'a> EventMatcher<'a> {
     fn is_related(&self, view: &View<'_>, event: &VisibleEvent) -> Result<bool, ReadError> {
         let (room, id) = (event.room, event.event_id.as_str());
         let relations =
-            view.reader.relations_backwards(room, id, Position::START, Position::END, RELATIONS_MAX)?;
+            view.reader.relations_backwards(room, id, Position::EARLIEST, Position::END, RELATIONS_MAX)?;
         let contains =
             |list: &Option<NameList>, name: &str| list.as_ref().is_none_or(|list| list.contains(name));
         for relation in &relations {

@@ -9,7 +9,7 @@ use crate::access::{self, VisibleRoom};
 
 pub(super) async fn state(State(app): State<App>, client: Client, Path(room): Path<OwnedRoomId>) -> Result {
     let response = access::read_as(&app, &client, move |view| {
-        let room = VisibleRoom::open(view, &room)?;
+        let room = VisibleRoom::open_for_state(view, &room)?;
         let positions = room.state(view, true)?.into_iter().map(|(_, _, position)| position);
         access::array(view, &view.events_at(positions)?)
     })

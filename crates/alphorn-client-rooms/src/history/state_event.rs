@@ -45,7 +45,7 @@ async fn get(
         Some(_) => return Err(Refusal::invalid_param("`format` must be `content` or `event`").into()),
     };
     let response = access::read_as(app, client, move |view| {
-        let room = VisibleRoom::open(view, &room)?;
+        let room = VisibleRoom::open_for_state(view, &room)?;
         let event = room.state_event(view, &event_type, &state_key)?;
         let event = event.ok_or_else(|| Refusal::not_found("state event not found"))?;
         if full_event { view.event(&event) } else { view.content(&event) }

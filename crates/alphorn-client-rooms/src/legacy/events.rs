@@ -65,7 +65,10 @@ pub(super) async fn events(State(app): State<App>, client: Client, Query(params)
         Some(text) => {
             let token = SyncToken::parse(text)
                 .map(|token| engine.epochs().translate(token))
-                .or_else(|| Position::from_token(text).map(|place| SyncToken { seq: place.seq(), ..current }))
+                .or_else(|| {
+                    Position::from_token(text)
+                        .map(|place| SyncToken { seq: place.max(Position::START).seq(), ..current })
+                })
                 .ok_or_else(|| Refusal::invalid_param("invalid `from` token"))?;
             SyncToken { seq: token.seq.min(now), ..token }
         }

@@ -3,11 +3,10 @@
 
 use alphorn_domain::{MemberDetails, MembershipChange};
 use alphorn_engine::{RoomCommand, budget::Subject, member_details};
-use alphorn_http::{App, Client, JsonBody, Path, Result, empty_object};
+use alphorn_http::{App, Client, JsonBody, Path, Result, ThirdPartyInvite, empty_object};
 use alphorn_model::{OwnedRoomId, Refusal, UserId};
 use axum::extract::State;
 use serde::Deserialize;
-use serde_json::Value;
 
 use crate::invite_permission;
 
@@ -17,10 +16,8 @@ pub(super) struct Body {
     user_id: Option<String>,
     #[serde(default)]
     reason: Option<String>,
-    #[serde(default)]
-    medium: Option<Value>,
-    #[serde(default)]
-    address: Option<Value>,
+    #[serde(flatten)]
+    by_address: ThirdPartyInvite,
 }
 
 pub(super) async fn invite(
@@ -33,8 +30,11 @@ pub(super) async fn invite(
     client.require_not_suspended()?;
     app.limits().check("message", Subject::User(client.user.to_string()))?;
     let Some(name) = body.user_id else {
-        if body.medium.is_some() && body.address.is_some() {
-            return Err(invite_permission::third_party_refusal().into());
+        if !body.by_address.medium.is_empty() && !body.by_address.address.is_empty() {
+            invite_permission::third_parties(&app)?
+                .invite(&app, &client.user, &room, &body.by_address)
+                .await?;
+            return empty_object();
         }
         return Err(Refusal::missing_param("missing field `user_id`").into());
     };

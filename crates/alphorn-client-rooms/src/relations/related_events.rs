@@ -109,8 +109,8 @@ async fn get(
 fn respond(view: &View<'_>, room: &VisibleRoom, query: &RelationsQuery) -> Result<String, ReadError> {
     let end = room.end();
     let (after, up_to) = match query.direction {
-        Direction::Back => (query.to.unwrap_or(Position::START), query.from.unwrap_or(end).min(end)),
-        Direction::Forward => (query.from.unwrap_or(Position::START), query.to.unwrap_or(end).min(end)),
+        Direction::Back => (query.to.unwrap_or(Position::EARLIEST), query.from.unwrap_or(end).min(end)),
+        Direction::Forward => (query.from.unwrap_or(Position::EARLIEST), query.to.unwrap_or(end).min(end)),
     };
     let mut events: Vec<VisibleEvent> = Vec::new();
     let mut next = None;
@@ -199,7 +199,7 @@ fn recursive_relations(
         for parent in &parents {
             let left = EXAMINED_MAX.saturating_sub(found.len());
             let (nid, end) = (room.row.nid, room.end());
-            for relation in view.reader.relations_backwards(nid, parent, Position::START, end, left)? {
+            for relation in view.reader.relations_backwards(nid, parent, Position::EARLIEST, end, left)? {
                 let Some(event) = related_event(view, room, &relation)? else { continue };
                 if seen.insert(event.event_id.to_string()) {
                     children.insert(event.event_id.to_string());

@@ -9,7 +9,7 @@ use axum::extract::State;
 use serde_json::{Map, Value, json};
 
 use super::delayed::{self, NewDelayedEvent};
-use super::{SendQuery, check_may_send, guests, tombstone};
+use super::{SendQuery, check_may_send, remote_aliases, tombstone};
 
 pub(super) async fn without_key(
     State(app): State<App>,
@@ -55,6 +55,9 @@ async fn put(
     let timestamp_ms = query.timestamp_ms(client);
     check_may_send(app, client).await?;
     tombstone::check(&room, &event_type, content.get())?;
+    if event_type == remote_aliases::CANONICAL_ALIAS && key.is_empty() {
+        remote_aliases::check(app, client, &room, &content).await?;
+    }
     let changes_guest_access = event_type == "m.room.guest_access" && key.is_empty();
     let tombstone_content = (event_type == "m.room.tombstone" && key.is_empty()).then(|| content.clone());
     let event = NewEvent::new(client.user.clone(), event_type, Some(key), content);
@@ -65,7 +68,7 @@ async fn put(
     };
     let sent = app.engine().room(&room).execute(command).await?;
     if changes_guest_access {
-        guests::remove_guests_if_forbidden(app, &room).await;
+        app.engine().room(&room).remove_guests_if_forbidden().await;
     }
     if let Some(content) = tombstone_content {
         tombstone::inherit(app, &room, content.get()).await;
@@ -85,6 +88,9 @@ async fn member(app: &App, client: &Client, event: NewEvent) -> Result<RoomComma
         .map_err(|_| Refusal::invalid_param("the state key of a membership must be a user id"))?;
     if !(membership == "invite" || membership == "join" && target == client.user) {
         return Ok(RoomCommand::Event(event));
+    }
+    if membership == "invite" {
+        client.require_not_guest().map_err(|error| error.0)?;
     }
     let user = target.to_string();
     let details = app.engine().read(move |reader| member_details(reader, &user)).await?;

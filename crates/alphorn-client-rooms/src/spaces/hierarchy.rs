@@ -1,19 +1,21 @@
 //! `GET /_matrix/client/v1/rooms/{roomId}/hierarchy`. Specification: Client-Server API, "Discovering
 //! rooms within spaces", "Ordering of children within a space".
 
-use std::collections::HashSet;
+use std::{collections::HashSet, sync::Arc, time::Duration};
 
 use alphorn_engine::ReadError;
-use alphorn_engine::view::{EventHead, View};
 use alphorn_http::{App, Client, JsonResponse, Path, Query, Result};
-use alphorn_model::{OwnedRoomId, Refusal};
-use alphorn_store::RoomRow;
-use axum::extract::State;
+use alphorn_model::{OwnedRoomId, OwnedServerName, Refusal};
+use alphorn_store::{Reader, RoomRow};
+use axum::{Extension, extract::State};
+use futures_util::future::join_all;
 use serde::Deserialize;
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
+use tokio::time::{Instant, timeout_at};
 
-use super::{is_visible, summary_of};
-use crate::{access, state_content};
+use super::children::{self, Child};
+use super::remote::{self, RemoteQuery, RemoteRoom, RemoteRooms, RemoteSpaces};
+use super::{current_room, is_visible, summary_of};
 
 /// The default and maximum number of rooms in a response.
 const LIMIT: usize = 50;
@@ -24,8 +26,12 @@ const DEPTH_MAX: u32 = 20;
 /// The maximum number of rooms in a hierarchy, on all pages together.
 const ROOMS_MAX: usize = 2_000;
 
-/// The maximum number of children of a space.
-const CHILDREN_MAX: usize = 1_000;
+/// How many rooms one request looks up at other servers: at the same time, and in total.
+const QUERIES_AT_ONCE: usize = 10;
+const QUERIES_MAX: usize = 200;
+
+/// How long one request waits for other servers.
+const QUERY_TIME_MAX: Duration = Duration::from_secs(15);
 
 #[derive(Deserialize)]
 pub(super) struct Params {
@@ -36,6 +42,7 @@ pub(super) struct Params {
 }
 
 /// The traversal of a hierarchy.
+#[derive(Clone, Copy)]
 struct Traversal {
     suggested_only: bool,
     depth_max: u32,
@@ -81,118 +88,120 @@ impl Traversal {
     }
 }
 
+/// The traversal is repeated with what other servers said about the rooms that it missed, until it misses none.
 pub(super) async fn hierarchy(
     State(app): State<App>,
+    Extension(spaces): Extension<RemoteSpaces>,
     client: Client,
-    Path(room): Path<OwnedRoomId>,
+    Path(root): Path<OwnedRoomId>,
     Query(params): Query<Params>,
 ) -> Result {
     client.require_not_guest()?;
     let traversal = Traversal::new(&params)?;
-    let response = access::read_as(&app, &client, move |view| {
-        let forbidden = || Refusal::forbidden("you cannot view this room");
-        let root = view.reader.room(room.as_str())?.ok_or_else(forbidden)?;
-        if !is_visible(view.reader, &root, Some(view.user()))? {
-            return Err(forbidden().into());
+    let deadline = Instant::now() + QUERY_TIME_MAX;
+    let user = client.user.to_string();
+    let mut walk = Walk { app: app.clone(), user, root, traversal, remote: Arc::default(), may_query: true };
+    let mut queries = 0;
+    loop {
+        walk.may_query = app.federation().is_some() && queries < QUERIES_MAX && Instant::now() < deadline;
+        let round = walk.clone();
+        let (response, missing) = app.engine().read(move |reader| round.traverse(reader)).await?;
+        if missing.is_empty() {
+            return JsonResponse::from_value(&response);
         }
-        traverse(view, root, &traversal)
-    })
-    .await?;
-    JsonResponse::from_value(&response)
+        queries += missing.len();
+        let found =
+            missing.iter().map(|query| timeout_at(deadline, spaces.find(&app, query, traversal.skip > 0)));
+        let found = join_all(found).await;
+        let remote = Arc::make_mut(&mut walk.remote);
+        for (query, found) in missing.into_iter().zip(found) {
+            remote.add(query.room, found.unwrap_or(Ok(None))?.as_deref());
+        }
+    }
 }
 
-/// Traverses the hierarchy depth-first. Each room is returned once.
-fn traverse(view: &View<'_>, root: RoomRow, traversal: &Traversal) -> Result<Value, ReadError> {
-    let mut rooms = Vec::new();
-    let mut seen = HashSet::from([root.nid]);
-    let mut stack = vec![(root, 0_u32)];
-    let mut visited = 0;
-    let mut more = false;
-    while let Some((room, depth)) = stack.pop() {
-        if rooms.len() == traversal.limit {
-            more = true;
-            break;
-        }
-        let children = children(view, &room, traversal.suggested_only)?;
-        if depth < traversal.depth_max {
-            for child in children.iter().rev() {
-                if seen.len() >= ROOMS_MAX {
-                    break;
+/// A room of the hierarchy.
+enum Node {
+    Local(RoomRow),
+    Remote(Arc<RemoteRoom>),
+    /// Other servers have to be asked.
+    Missing(RemoteQuery),
+}
+
+/// A traversal for a user.
+#[derive(Clone)]
+struct Walk {
+    app: App,
+    user: String,
+    root: OwnedRoomId,
+    traversal: Traversal,
+    remote: Arc<RemoteRooms>,
+    /// Whether other servers can still be asked. Otherwise, unknown rooms are left out.
+    may_query: bool,
+}
+
+impl Walk {
+    /// Traverses the hierarchy depth-first. Each room is returned once. The response is valid if no room is missing.
+    fn traverse(&self, reader: &Reader<'_>) -> Result<(Value, Vec<RemoteQuery>), ReadError> {
+        let traversal = &self.traversal;
+        let root = self.node(reader, self.root.as_str(), &remote::likely_servers(reader, &self.root)?)?;
+        let mut stack = vec![(root.ok_or_else(|| Refusal::forbidden("you cannot view this room"))?, 0_u32)];
+        let mut seen = HashSet::from([self.root.to_string()]);
+        let (mut rooms, mut missing, mut visited) = (Vec::new(), Vec::new(), 0);
+        while visited < traversal.skip + traversal.limit && missing.len() < QUERIES_AT_ONCE {
+            let Some((node, depth)) = stack.pop() else { break };
+            visited += 1;
+            let is_on_page = visited > traversal.skip;
+            let (summary, children) = match node {
+                Node::Local(room) => {
+                    let summary = is_on_page.then(|| summary_of(reader, &room)).transpose()?;
+                    (summary.map(Value::Object), children::of_room(reader, &room, traversal.suggested_only)?)
                 }
-                let Some(row) = view.reader.room(&child.room)? else { continue };
-                if !seen.contains(&row.nid) && is_visible(view.reader, &row, Some(view.user()))? {
-                    seen.insert(row.nid);
-                    stack.push((row, depth + 1));
+                Node::Remote(room) => (is_on_page.then(|| json!(room.summary)), room.children.clone()),
+                Node::Missing(query) => {
+                    missing.push(query);
+                    continue;
+                }
+            };
+            for child in children.iter().rev().filter(|_| depth < traversal.depth_max) {
+                if seen.len() < ROOMS_MAX
+                    && !seen.contains(&child.room)
+                    && let Some(node) = self.node(reader, &child.room, &child.via)?
+                {
+                    seen.insert(child.room.clone());
+                    stack.push((node, depth + 1));
                 }
             }
+            if let Some(mut summary) = summary {
+                summary["children_state"] = Child::events(&children);
+                rooms.push(summary);
+            }
         }
-        visited += 1;
-        if visited <= traversal.skip {
-            continue;
+        let mut response = json!({ "rooms": rooms });
+        if !stack.is_empty() {
+            response["next_batch"] = json!(traversal.token());
         }
-        let mut entry = summary_of(view.reader, &room)?;
-        let events: Vec<_> = children.into_iter().map(|child| child.event).collect();
-        entry.insert("children_state".to_owned(), json!(events));
-        rooms.push(entry);
+        Ok((response, missing))
     }
-    let mut response = json!({ "rooms": rooms });
-    if more {
-        response["next_batch"] = json!(traversal.token());
-    }
-    Ok(response)
-}
 
-/// A child of a space.
-struct Child {
-    room: String,
-    order: Option<String>,
-    ts: u64,
-    event: Value,
-}
-
-/// Returns the children of a space, in order.
-fn children(view: &View<'_>, room: &RoomRow, suggested_only: bool) -> Result<Vec<Child>, ReadError> {
-    if state_content::text(view.reader, room, "m.room.create", "type")?.as_deref() != Some("m.space") {
-        return Ok(Vec::new());
-    }
-    let mut children = Vec::new();
-    for (child, position) in
-        view.reader.current_state_of(room.nid, "m.space.child")?.into_iter().take(CHILDREN_MAX)
-    {
-        let Some(event) = view.reader.event_at(position)? else { continue };
-        let content = state_content::of_event(room, "m.space.child", &event)?;
-        let suggested = content.get("suggested").and_then(Value::as_bool).unwrap_or(false);
-        if !content.get("via").is_some_and(Value::is_array) || suggested_only && !suggested {
-            continue;
+    /// Returns a room, unless the user cannot see it.
+    fn node(
+        &self,
+        reader: &Reader<'_>,
+        room: &str,
+        via: &[OwnedServerName],
+    ) -> Result<Option<Node>, ReadError> {
+        if let Some(row) = current_room(reader, &self.app, room)? {
+            return Ok(is_visible(reader, &row, Some(&self.user))?.then_some(Node::Local(row)));
         }
-        let head = EventHead::parse(&event)?;
-        let stripped = json!({
-            "type": "m.space.child",
-            "state_key": child,
-            "sender": head.sender,
-            "content": content,
-            "origin_server_ts": head.origin_server_ts,
-        });
-        children.push(Child {
-            room: child,
-            order: order(&content),
-            ts: head.origin_server_ts,
-            event: stripped,
-        });
+        Ok(match self.remote.get(room) {
+            Some(Some(room)) if room.is_visible(reader, Some(&self.user))? => {
+                Some(Node::Remote(Arc::clone(room)))
+            }
+            None if self.may_query => {
+                RemoteQuery::new(&self.app, room, via, self.traversal.suggested_only).map(Node::Missing)
+            }
+            _ => None,
+        })
     }
-    children.sort_by(|a, b| {
-        let unordered = a.order.is_none().cmp(&b.order.is_none());
-        unordered
-            .then_with(|| a.order.cmp(&b.order))
-            .then_with(|| a.ts.cmp(&b.ts))
-            .then_with(|| a.room.cmp(&b.room))
-    });
-    Ok(children)
-}
-
-/// Returns `order` if it is valid: up to 50 printable ASCII characters.
-fn order(content: &Map<String, Value>) -> Option<String> {
-    let order = content.get("order")?.as_str()?;
-    let valid = order.len() <= 50 && order.bytes().all(|byte| (0x20..=0x7e).contains(&byte));
-    valid.then(|| order.to_owned())
 }

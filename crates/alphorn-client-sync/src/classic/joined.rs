@@ -128,7 +128,9 @@ impl ClassicContext<'_> {
 
     pub(super) fn put_timeline(&self, body: &mut JsonObject, timeline: &Timeline) -> ReadResult<()> {
         let events = self.serialize_events(&timeline.events, UnsignedFields::Bundled)?;
-        let json = TimelineJson { events, limited: timeline.limited, prev_batch: timeline.start.to_token() };
+        let repeats = self.request.synapse_pagination && self.since.is_none() && !timeline.limited;
+        let prev_batch = if repeats { self.end() } else { timeline.start }.to_token();
+        let json = TimelineJson { events, limited: timeline.limited, prev_batch };
         body.insert("timeline".into(), to_part(&json)?);
         Ok(())
     }

@@ -36,6 +36,8 @@ pub(super) struct SyncRequest {
     pub(super) user: OwnedUserId,
     pub(super) device: String,
     pub(super) since: Option<SyncToken>,
+    /// Whether the client last synced with Synapse, before an import. Its token counts as none.
+    pub(super) from_synapse: bool,
     pub(super) filter: Arc<Filter>,
     pub(super) full_state: bool,
     /// The name of the field for the state at the end of the timeline. `None`: the client requests the state at its
@@ -43,6 +45,10 @@ pub(super) struct SyncRequest {
     pub(super) state_after: Option<&'static str>,
     /// Whether presence is enabled.
     pub(super) presence: bool,
+    /// Whether peeking is enabled.
+    pub(super) peeking: bool,
+    /// Whether a complete timeline of an initial sync has its `prev_batch` at its end, as in Synapse.
+    pub(super) synapse_pagination: bool,
     pub(super) caches: Arc<Caches>,
 }
 
@@ -53,7 +59,8 @@ impl SyncRequest {
         params: Params,
         caches: Arc<Caches>,
     ) -> Result<Self> {
-        let since = match &params.since {
+        let from_synapse = params.since.as_deref().is_some_and(SyncToken::is_from_synapse);
+        let since = match params.since.as_ref().filter(|_| !from_synapse) {
             Some(token) => {
                 Some(SyncToken::parse(token).ok_or_else(|| Refusal::invalid_param("invalid `since` token"))?)
             }
@@ -75,10 +82,13 @@ impl SyncRequest {
             user: requester.user.clone(),
             device: requester.device.clone(),
             since,
+            from_synapse,
             filter,
             full_state: params.full_state,
             state_after,
             presence: app.config().presence,
+            peeking: app.config().peeking,
+            synapse_pagination: app.config().synapse_pagination,
             caches,
         })
     }

@@ -110,6 +110,10 @@ impl ClassicContext<'_> {
                 sections.entry(section).or_default().insert(row.room_id.into(), content);
             }
         }
+        if self.request.peeking {
+            let peeked = self.peeked_rooms()?;
+            sections.extend((!peeked.is_empty()).then_some(("peek", peeked)));
+        }
         Ok(sections)
     }
 
@@ -151,20 +155,31 @@ impl ClassicContext<'_> {
             events.extend(receipts.map(|content| json!({ "type": "m.receipt", "content": content })));
         }
         if filter.event.matches("m.typing", "") {
-            let since = if all { None } else { self.ephemeral_since() };
-            let typing = self.typing(&room.room_id, since)?;
+            // A client without a position of this node may still show somebody as typing, so it gets empty lists, too.
+            let since = self.ephemeral_since().filter(|_| !all).unwrap_or(0);
+            let typing = self.typing(&room.room_id, Some(since))?;
             events.extend(typing.map(|content| json!({ "type": "m.typing", "content": content })));
         }
         Ok(events)
     }
 
     fn device_lists(&self) -> ReadResult<Option<Value>> {
+        // The client relies on hearing of every change since its last sync.
+        if self.request.from_synapse {
+            let changed = self.reader.users_in_shared_rooms(self.user.as_str())?;
+            return Ok(Some(serde_json::json!({ "changed": changed, "left": [] })));
+        }
         let Some(since) = self.since else { return Ok(None) };
         let mut changes = self.device_list_changes(since.seq)?;
         if self.saw_lost_records {
             changes.changed.extend(self.reader.users_in_shared_rooms(self.user.as_str())?);
         }
-        Ok(changes.to_json())
+        // Empty lists are left out, as clients know it from Synapse.
+        let mut lists = changes.to_json();
+        if let Some(Value::Object(lists)) = &mut lists {
+            lists.retain(|_, users| users.as_array().is_some_and(|users| !users.is_empty()));
+        }
+        Ok(lists)
     }
 
     /// Adds the remaining keys of the device, which are part of every response.

@@ -26,7 +26,7 @@ impl ClassicContext<'_> {
         }
         let lazy = filter.lazy_load_members;
         let at = self.state_position(timeline, end);
-        let entries = if full_state {
+        let mut entries = if full_state {
             let mut entries = self.view.state_at(room.nid, at, !lazy)?;
             if let Some(members_since) = members_since.filter(|_| lazy && self.since.is_some()) {
                 let changes = self.view.state_changes(room.nid, members_since, at)?;
@@ -39,6 +39,10 @@ impl ClassicContext<'_> {
         } else {
             Vec::new()
         };
+        if self.request.state_after.is_none() && self.reader.room_servers(room.nid)?.len() > 1 {
+            let after = if full_state || timeline.limited { at } else { self.after() };
+            self.add_resolved(&mut entries, room.nid, timeline, after, end)?;
+        }
         let exists = |position: &VisiblePosition| position.position() > Position::START;
         let mut positions: BTreeSet<_> =
             entries.into_iter().map(|(_, _, position)| position).filter(exists).collect();
@@ -46,6 +50,25 @@ impl ClassicContext<'_> {
             positions.extend(self.lazy_members(room.nid, timeline, full_state, at)?);
         }
         self.matching_state(positions)
+    }
+
+    /// Adds the changes in `(after, end]` that no event of the timeline shows, because state resolution made them.
+    fn add_resolved(
+        &self,
+        entries: &mut Vec<(String, String, VisiblePosition)>,
+        room: i64,
+        timeline: &Timeline,
+        after: Position,
+        end: Position,
+    ) -> ReadResult<()> {
+        let mut changes = self.view.state_changes(room, after, end)?;
+        changes.retain(|(.., position)| {
+            timeline.events.iter().all(|event| event.visible_position() != *position)
+        });
+        let keys: BTreeSet<_> = changes.iter().map(|(kind, key, _)| (kind, key)).collect();
+        entries.retain(|(kind, key, _)| !keys.contains(&(kind, key)));
+        entries.extend(changes);
+        Ok(())
     }
 
     /// Returns the position at which the client needs the state of a room.

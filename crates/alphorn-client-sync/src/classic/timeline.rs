@@ -40,6 +40,9 @@ impl ClassicContext<'_> {
         if !filter.matches_room(room_id) {
             return Ok(timeline);
         }
+        let hole = self.reader.hole_end_in(room, after, end)?;
+        timeline.limited = hole.is_some();
+        let after = hole.unwrap_or(after);
         let mut examined = 0;
         let mut before = end;
         'pages: while before > after {
@@ -71,6 +74,7 @@ impl ClassicContext<'_> {
         if !timeline.limited && timeline.events.is_empty() {
             timeline.start = end;
         }
+        timeline.limited |= after == Position::START && self.reader.has_earlier_history(room)?;
         timeline.events.reverse();
         Ok(timeline)
     }

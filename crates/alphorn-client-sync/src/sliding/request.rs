@@ -104,6 +104,8 @@ impl PagedExtension {
 fn parse_since(extension: Option<&PagedExtension>, name: &str) -> Result<Option<SyncToken>, Refusal> {
     let invalid = || Refusal::invalid_param(format!("invalid `{name}.since` token"));
     let since = extension.and_then(|extension| extension.since.as_deref());
+    // After an import, clients still have the token of Synapse's to-device extension, which is a number.
+    let since = since.filter(|token| token.parse::<u64>().is_err());
     since.map(|token| SyncToken::parse(token).ok_or_else(invalid)).transpose()
 }
 

@@ -34,10 +34,12 @@ impl SlidingContext<'_> {
         if window.limit == 0 {
             return Ok(timeline);
         }
+        let hole = self.reader.hole_end_in(window.room, window.after, window.end)?;
+        let after = hole.unwrap_or(window.after);
         let (mut before, mut examined) = (window.end, 0);
         'pages: loop {
             let page_size = window.limit + 1;
-            let page = self.reader.timeline_backwards(window.room, window.after, before, page_size)?;
+            let page = self.reader.timeline_backwards(window.room, after, before, page_size)?;
             let is_last_page = page.len() < page_size;
             for event in page {
                 let event = event?;
@@ -60,6 +62,8 @@ impl SlidingContext<'_> {
                 break;
             }
         }
+        timeline.limited |=
+            hole.is_some() || (after == Position::START && self.reader.has_earlier_history(window.room)?);
         timeline.events.reverse();
         Ok(timeline)
     }

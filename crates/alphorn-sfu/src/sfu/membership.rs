@@ -30,6 +30,9 @@ const PING_TIMEOUT: i32 = 10;
 /// The timeout if another node can take over.
 const CLUSTER_PING_TIMEOUT: i32 = 3;
 
+/// Another server has the places of this many accounts.
+const ACCOUNTS_PER_SERVER: usize = 4;
+
 /// A request to join a conference. The caller has checked the token.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Join {
@@ -39,6 +42,8 @@ pub struct Join {
     pub identity: String,
     /// The account, which can take part in a limited number of calls at the same time.
     pub owner: String,
+    /// Whether the owner is another server, which can invent accounts. Such participants get only a part of the places.
+    pub is_external: bool,
     /// Whether the participant may send tracks and data.
     pub can_publish: bool,
     /// Whether there is only one connection, for which the client makes all offers (`/rtc/v1`). Otherwise the server
@@ -80,6 +85,20 @@ pub fn refusal() -> Vec<u8> {
 }
 
 impl Sfu {
+    /// External participants get at most half of a call, and a quarter of this server.
+    fn check_external_places(&self, conference: &str) -> Result<(), JoinError> {
+        let external = self.participants.values().filter(|other| other.join.is_external);
+        if external.clone().count() >= self.settings.participants_total_max.div_ceil(4) {
+            return Err(JoinError::ServerFull);
+        }
+        if external.filter(|other| other.conference == conference).count()
+            >= self.settings.participants_max.div_ceil(2)
+        {
+            return Err(JoinError::CallFull);
+        }
+        Ok(())
+    }
+
     /// Adds a participant, and queues their first messages.
     ///
     /// # Errors
@@ -94,12 +113,16 @@ impl Sfu {
             if self.statistics().participants >= self.settings.participants_total_max {
                 return Err(JoinError::ServerFull);
             }
+            if join.is_external {
+                self.check_external_places(&join.conference)?;
+            }
         }
         let own = self
             .participants
             .iter()
             .filter(|(id, other)| other.join.owner == join.owner && Some(**id) != same);
-        if own.count() >= self.settings.participants_per_owner_max {
+        let accounts = if join.is_external { ACCOUNTS_PER_SERVER } else { 1 };
+        if own.count() >= self.settings.participants_per_owner_max * accounts {
             return Err(JoinError::TooManyCalls);
         }
         let mut joined_at_ms = self.settings.clock.now_ms();

@@ -3,7 +3,7 @@
 use super::*;
 
 fn rules() -> Rules {
-    Rules::defaults(&UserId::parse("@alice:example.org").unwrap()).unwrap()
+    Rules::defaults(&UserId::parse("@alice:example.org").unwrap(), false).unwrap()
 }
 
 fn room_rule(id: &str) -> Rule {

@@ -3,6 +3,7 @@
 
 use alphorn_engine::budget::Subject;
 use alphorn_http::App;
+use alphorn_model::Position;
 use alphorn_store::{ClaimableKey, Reader, StoreError};
 
 /// The rate limit for claiming one-time keys of one device, for each account.
@@ -10,9 +11,22 @@ const ACCOUNT_LIMIT: &str = "one-time keys";
 /// The rate limit for claiming one-time keys of one device, for all accounts together that share no room with its
 /// owner.
 const STRANGERS_LIMIT: &str = "one-time keys for strangers";
+/// The rate limit for claiming one-time keys of one device, for each site that shares a room with its owner.
+const SITE_LIMIT: &str = "one-time keys for sites";
 
 /// The largest number of remaining keys that is counted.
 const COUNTED_KEYS_MAX: u32 = 1_000;
+
+/// Who claims keys.
+#[derive(Clone)]
+pub(super) enum Claimer {
+    /// An account of this server.
+    User(String),
+    /// Another server, which has the budget of one account.
+    Server(String),
+    /// A site, which has a larger budget because it speaks for many people.
+    Site(String),
+}
 
 /// The number of keys that one account can claim from one user. Claimed keys are refunded unless [`KeyBudget::keep`] is
 /// called.
@@ -32,15 +46,24 @@ impl KeyBudget {
     pub(super) fn new(
         reader: &Reader<'_>,
         app: &App,
-        claimer: &str,
+        claimer: &Claimer,
         owner: &str,
     ) -> Result<Self, StoreError> {
-        let unlimited = claimer == owner;
-        let is_stranger = !unlimited && !reader.share_room(claimer, owner)?;
+        let own_limit = if matches!(claimer, Claimer::Site(_)) { SITE_LIMIT } else { ACCOUNT_LIMIT };
+        let (claimer, unlimited, is_stranger) = match claimer {
+            Claimer::User(user) => {
+                (user.as_str(), user == owner, user != owner && !reader.share_room(user, owner)?)
+            }
+            Claimer::Server(server) | Claimer::Site(server) => (
+                server.as_str(),
+                false,
+                reader.rooms_shared_with_server(owner, server, Position::END, 1)?.is_empty(),
+            ),
+        };
         Ok(Self {
             app: app.clone(),
             owner: owner.to_owned(),
-            action: if is_stranger { STRANGERS_LIMIT } else { ACCOUNT_LIMIT },
+            action: if is_stranger { STRANGERS_LIMIT } else { own_limit },
             claimer: (!is_stranger).then(|| claimer.to_owned()),
             unlimited,
             claimed: Vec::new(),

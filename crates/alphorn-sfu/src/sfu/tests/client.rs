@@ -230,6 +230,7 @@ impl World {
             conference: "call".into(),
             identity: identity.into(),
             owner: identity.into(),
+            is_external: false,
             can_publish: true,
             one_connection,
             auto_subscribe: true,

@@ -8,23 +8,35 @@ use crate::protocol::{
     ConnectionQuality, LeaveAction, MuteTrack, ParticipantState, Request, Response, UpdateTrackSettings,
 };
 
-/// Checks that each of these clients hears each other one during the next second.
-fn check_voices(world: &mut World, clients: &[(usize, &str)]) {
+/// Runs for a second. Returns each listener, each other speaker, and how many packets of the speaker have arrived.
+fn count_voices<'a>(world: &mut World, clients: &[(usize, &'a str)]) -> Vec<(usize, &'a str, usize)> {
     let count =
         |world: &World, listener: usize, speaker| world.clients[listener].received_from(speaker).len();
-    let pairs = || {
-        let listeners = clients.iter().map(|(listener, _)| listener);
-        listeners.flat_map(|listener| {
-            let others = clients.iter().filter(move |(other, _)| other != listener);
-            others.map(|(_, speaker)| (*listener, *speaker))
-        })
-    };
-    let before = pairs().map(|(listener, speaker)| count(world, listener, speaker)).collect::<Vec<_>>();
+    let mut pairs = Vec::new();
+    for (listener, _) in clients {
+        for (_, speaker) in clients.iter().filter(|(other, _)| other != listener) {
+            pairs.push((*listener, *speaker, count(world, *listener, *speaker)));
+        }
+    }
     world.run(SECOND);
-    for ((listener, speaker), before) in pairs().zip(before) {
-        let heard = count(world, listener, speaker) - before;
+    for (listener, speaker, packets) in &mut pairs {
+        *packets = count(world, *listener, *speaker) - *packets;
+    }
+    pairs
+}
+
+/// Checks that each of these clients hears each other one during the next second.
+fn check_voices(world: &mut World, clients: &[(usize, &str)]) {
+    for (listener, speaker, heard) in count_voices(world, clients) {
         assert!(heard >= 40, "client {listener} heard {heard} packets of {speaker} in a second");
     }
+}
+
+/// Waits until new clients are connected. A handshake takes seconds if one of its packets is lost, and the seed does not
+/// determine that, because str0m has its own random numbers.
+fn wait_for_voices(world: &mut World, clients: &[(usize, &str)]) {
+    let is_connected = (0..15).any(|_| count_voices(world, clients).iter().all(|(_, _, heard)| *heard > 0));
+    assert!(is_connected, "not all of {clients:?} hear each other");
 }
 
 #[test]
@@ -38,7 +50,8 @@ fn everybody_hears_everybody_whatever_their_node() {
             (client, *name)
         };
         let clients = clients.iter().enumerate().map(join).collect::<Vec<_>>();
-        world.run(SECOND * 2);
+        world.run(SECOND);
+        wait_for_voices(&mut world, &clients);
         check_voices(&mut world, &clients);
         // Anna and dario are on the same node, which receives each packet of ben once.
         let received = world.nodes[0].statistics().packets_received_from_nodes;
@@ -100,14 +113,16 @@ fn calls_outlive_their_nodes() {
         let anna = world.join_at(0, "anna", true, Sends::Voice);
         let ben = world.join_at(1, "ben", true, Sends::Voice);
         let carla = world.join_at(2, "carla", true, Sends::Voice);
-        world.run(SECOND * 3);
+        world.run(SECOND * 2);
+        wait_for_voices(&mut world, &[(anna, "anna"), (ben, "ben"), (carla, "carla")]);
         world.dead.insert(0);
         check_voices(&mut world, &[(ben, "ben"), (carla, "carla")]);
         for client in [ben, carla] {
             assert_eq!(world.clients[client].others["anna"].state(), ParticipantState::Disconnected);
         }
         let again = world.join_at(1, "anna", true, Sends::Voice);
-        world.run(SECOND * 2);
+        world.run(SECOND);
+        wait_for_voices(&mut world, &[(again, "anna"), (ben, "ben"), (carla, "carla")]);
         check_voices(&mut world, &[(again, "anna"), (ben, "ben"), (carla, "carla")]);
         // The node was only frozen. It learns that anna is elsewhere now.
         world.dead.clear();
@@ -126,12 +141,14 @@ fn halves_of_a_call_grow_together() {
         let ben = world.join_at(0, "ben", true, Sends::Voice);
         let carla = world.join_at(1, "carla", true, Sends::Voice);
         let dario = world.join_at(2, "dario", true, Sends::Voice);
-        world.run(SECOND * 3);
+        world.run(SECOND * 2);
+        wait_for_voices(&mut world, &[(anna, "anna"), (ben, "ben"), (carla, "carla"), (dario, "dario")]);
         world.cut.extend([(0, 1), (0, 2)]);
         world.run(SECOND);
         // Ben's phone finds the other half.
         let again = world.join_at(2, "ben", true, Sends::Voice);
-        world.run(SECOND * 2);
+        world.run(SECOND);
+        wait_for_voices(&mut world, &[(carla, "carla"), (dario, "dario"), (again, "ben")]);
         check_voices(&mut world, &[(carla, "carla"), (dario, "dario"), (again, "ben")]);
         check_voices(&mut world, &[(anna, "anna"), (ben, "ben")]);
         world.cut.clear();
