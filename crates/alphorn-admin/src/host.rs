@@ -7,6 +7,8 @@ use serde::Serialize;
 pub trait HostInfo: Send + Sync {
     /// The nodes. A single server is one node.
     fn nodes(&self) -> Vec<Node>;
+    /// The state of an upgrade.
+    fn upgrade(&self) -> crate::upgrade_status::UpgradeStatus;
     /// The nodes that are up and serve calls.
     fn call_nodes(&self) -> Vec<CallNode>;
     /// The disk with the data directory. May block.

@@ -116,6 +116,7 @@ async fn accept(call: PublicRequest<Empty, Acceptance>) -> Result<Json<Session>>
     usernames::check_password(&app, &body.password)?;
     let user = app.engine().invitation(&code).accept(body.password).await?;
     attempt.record_success(user.as_str());
+    app.check_password_login(&user, peer.ip()).await?;
     let new = NewSession { device, display_name, refreshable: body.refresh_token };
     let session = app.engine().account(&user).create_session(new).await?;
     Ok(Json(Session {

@@ -18,6 +18,8 @@ mod settings;
 #[cfg(test)]
 mod tests;
 mod tokens;
+mod upgrade;
+mod upgrade_status;
 
 use std::sync::Arc;
 
@@ -27,6 +29,7 @@ use axum::{Extension, Router};
 
 use api::{ApiBuilder, Services};
 pub use host::{CallNode, Disk, HostInfo, Node};
+pub use upgrade_status::{UpgradeNode, UpgradeRestart, UpgradeStage, UpgradeStatus};
 
 /// Returns the routes of this package.
 pub fn routes(media: Arc<MediaRepository>, host: Arc<dyn HostInfo>) -> Router<App> {
@@ -52,6 +55,7 @@ fn api() -> ApiBuilder {
         operation::add,
         settings::add,
         recovery::add,
+        upgrade::add,
     ];
     areas.into_iter().fold(ApiBuilder::new(), |api, add| add(api))
 }

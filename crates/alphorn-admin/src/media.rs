@@ -1,10 +1,11 @@
-//! Uploaded files: storage per person, quarantine, deletion.
+//! Uploaded files: storage per person, quarantine, deletion. The copy of another server's file has the id `server/id`, and
+//! that server in place of a person.
 
 use alphorn_engine::Admin;
 use alphorn_http::{App, Json, Result};
 use alphorn_media::BlobKey;
 use alphorn_model::{
-    Aggregate, Fact, Refusal,
+    Aggregate, Fact, Refusal, ServerName,
     fact::{AuditAction, MediaFact},
 };
 use alphorn_store::{MediaRow, MediaTotal};
@@ -110,7 +111,10 @@ struct File {
 
 fn file_response(app: &App, media_row: MediaRow) -> File {
     File {
-        uri: format!("mxc://{}/{}", app.engine().server_name(), media_row.id),
+        uri: match media_row.is_remote() {
+            true => format!("mxc://{}", media_row.id),
+            false => format!("mxc://{}/{}", app.engine().server_name(), media_row.id),
+        },
         media_id: media_row.id,
         user_id: media_row.user,
         created_at_ms: media_row.created_at,
@@ -125,11 +129,19 @@ fn file_response(app: &App, media_row: MediaRow) -> File {
 
 async fn of_person(call: AdminRequest<String, Paging>) -> Result<Json<Page<File>>> {
     let Paging { from, limit } = call.query;
-    let user = local_user(&call.app, &call.path)?.to_string();
+    let path = call.path.clone();
+    let is_server = call
+        .app
+        .engine()
+        .read(move |reader| Ok(ServerName::parse(&path).is_ok() && reader.media_total(&path)?.is_some()));
+    let is_server = is_server.await?;
+    let user = if is_server { call.path } else { local_user(&call.app, &call.path)?.to_string() };
     let before = from.map(|from| cursor(&from).ok_or_else(bad_cursor)).transpose()?;
     let limit = page::limit(limit);
     let found = call.app.engine().read(move |reader| {
-        reader.account(&user)?.ok_or_else(|| Refusal::not_found("account not found"))?;
+        if !is_server && reader.account(&user)?.is_none() {
+            return Err(Refusal::not_found("account not found").into());
+        }
         let before = before.as_ref().map(|(at, id)| (*at, id.as_str()));
         Ok(reader.media_of(&user, before, limit + 1)?)
     });

@@ -14,12 +14,14 @@ mod rotas;
 mod source_calls;
 mod templates;
 
-use alphorn_http::{App, Json};
+use alphorn_http::{ApiBuilder, App, Json};
 use axum::{Extension, Router, routing::get};
 use serde_json::{Value, json};
 
-use self::request::{ApiBuilder, BASE};
+use self::request::BASE;
 use crate::{link, link_page, service::Alerts, sms_callback, voice};
+
+const BODY_BYTES_MAX: usize = 64 << 10;
 
 fn api() -> ApiBuilder {
     let areas = [
@@ -37,7 +39,7 @@ fn api() -> ApiBuilder {
         integrations::add,
         source_calls::add,
     ];
-    areas.into_iter().fold(ApiBuilder::default(), |api, add| add(api))
+    areas.into_iter().fold(ApiBuilder::new(BASE).with_body_limit(BODY_BYTES_MAX), |api, add| add(api))
 }
 
 /// Returns the routes of this package.

@@ -2,6 +2,7 @@
 //! take the steps, send the messages and read the replies. `docs/alerts.md` describes what users see.
 
 mod access;
+mod administrators;
 mod answers;
 mod api;
 mod audience;
@@ -24,6 +25,7 @@ mod people;
 mod plan;
 mod principal;
 mod provider;
+mod push;
 mod replies;
 mod report;
 mod roles;

@@ -8,6 +8,7 @@ mod setup;
 
 use alphorn_model::{TimestampMs, integration::Source};
 
+pub(crate) use alphorn_model::text::shorten;
 pub use formats::{Update, parse_updates};
 pub(crate) use setup::{SignalList, signals, signals_of_alert};
 pub use setup::{SourceList, SourceToken, delete, list, save};
@@ -25,14 +26,4 @@ pub(crate) const WINDOW_MS: TimestampMs = 5 * 60_000;
 /// time in addition to its interval.
 fn call_precision_ms(source: &Source) -> TimestampMs {
     source.heartbeat_seconds.map_or(WINDOW_MS, |seconds| WINDOW_MS.min(u64::from(seconds) * 250))
-}
-
-/// Cuts a text to a number of characters.
-pub(crate) fn shorten(text: &str, chars_max: usize) -> String {
-    let text = text.trim();
-    match text.chars().nth(chars_max) {
-        None => text.to_owned(),
-        Some(_) if chars_max == 0 => String::new(),
-        Some(_) => text.chars().take(chars_max - 1).chain(['…']).collect(),
-    }
 }

@@ -2,8 +2,8 @@
 
 pub(crate) mod sending;
 
+use alphorn_egress::origin;
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, fact::WebhookFact, integration::Webhook, secret};
-use http::Uri;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -18,13 +18,6 @@ const WEBHOOKS_MAX: usize = 10;
 
 /// Waiting events are counted up to this number.
 const COUNTED_MAX: usize = 100;
-
-/// Returns the scheme and host of a valid URL. The rest can contain a secret.
-fn origin(url: &str) -> Option<String> {
-    let uri: Uri = url.parse().ok()?;
-    let scheme = uri.scheme_str().filter(|scheme| ["http", "https"].contains(scheme))?;
-    uri.authority().filter(|host| !host.as_str().contains('@')).map(|host| format!("{scheme}://{host}"))
-}
 
 /// Creates or changes a webhook. Returns the salt of its secret if that is new.
 pub(crate) async fn save(

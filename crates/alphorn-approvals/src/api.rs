@@ -7,20 +7,19 @@ mod systems;
 
 use std::sync::Arc;
 
-use alphorn_http::{App, Json};
-use axum::{Extension, Router, routing::get};
+use alphorn_http::{ApiBuilder, App};
+use axum::{Extension, Router};
 
-use self::call::{ApiBuilder, BASE};
 use crate::notices::Settings;
+
+const BODY_BYTES_MAX: usize = 64 << 10;
 
 /// Returns the routes of this package.
 pub fn routes(settings: Settings) -> Router<App> {
-    let api = systems::add(setup::add(people::add(ApiBuilder::default())));
+    let api = ApiBuilder::new("/_alphorn/v1/approvals").with_body_limit(BODY_BYTES_MAX);
+    let api = systems::add(setup::add(people::add(api)));
     let description = "Asking for approvals, deciding, and fetching proofs. docs/approval-proofs.md defines the signed \
                        payloads. Every call can be repeated safely. Lists are paginated: pass `next` of a response as \
                        `from` in the next request.";
-    let document = api.document.finish("Alphorn approvals API", description);
-    api.router
-        .route(&format!("{BASE}/openapi.json"), get(move || std::future::ready(Json(document.clone()))))
-        .layer(Extension(Arc::new(settings)))
+    api.finish("Alphorn approvals API", description).layer(Extension(Arc::new(settings)))
 }

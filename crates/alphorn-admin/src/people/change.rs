@@ -116,6 +116,7 @@ pub(super) async fn renew_invitation(
     let AdminRequest { app, body, .. } = call;
     let sign_out = sign_out(body.log_out, body.accept_history_loss);
     let life = invitation_life(body.expires_in_ms)?;
+    check_own_password(&app, &user).await?;
     let invitation = admin.renew_invitation(&user, life, sign_out).await?;
     Ok(Json(invitation_response(app.config().public_base_url.as_ref(), &user, invitation)))
 }
@@ -180,6 +181,16 @@ pub(super) struct NewPassword {
     reason: Option<String>,
 }
 
+/// Refuses to give access to an account whose password a directory checks. Administrators can have a second password.
+async fn check_own_password(app: &alphorn_http::App, user: &alphorn_model::UserId) -> Result<()> {
+    let name = user.to_string();
+    let account = app.engine().read(move |reader| Ok(reader.account(&name)?)).await?;
+    if account.is_some_and(|account| !account.admin && app.password_directory(&account).is_some()) {
+        return Err(Refusal::forbidden("the directory checks the password of this account").into());
+    }
+    Ok(())
+}
+
 fn sign_out(log_out: bool, accept_history_loss: bool) -> DeviceSignOut {
     if log_out { DeviceSignOut::All { accept_history_loss } } else { DeviceSignOut::Keep }
 }
@@ -191,6 +202,7 @@ pub(super) async fn set_password(
     let AdminRequest { app, body, .. } = call;
     let sign_out = sign_out(body.log_out, body.accept_history_loss);
     usernames::check_password(&app, &body.password)?;
+    check_own_password(&app, &user).await?;
     admin.set_password(&user, body.password, sign_out).await?;
     respond(&app, user).await
 }

@@ -179,7 +179,7 @@ pub(crate) fn state_of(
         suspended: account.suspended,
         deactivated: account.deactivated,
         erased: account.erased,
-        has_password: account.password_hash.is_some(),
+        has_password: account.password_hash.is_some() || account.has_directory_password,
         invitation_expires_at_ms: invitation.map(|found| found.expires_at),
         application_service: account.appservice,
         created_at_ms: account.created_at,

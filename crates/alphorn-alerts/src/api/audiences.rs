@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use alphorn_engine::ReadError;
-use alphorn_http::{Result, openapi::Empty};
+use alphorn_http::{ApiBuilder, Result, openapi::Empty};
 use alphorn_model::{
     TimestampMs,
     alert::{Channel, Target},
@@ -14,7 +14,7 @@ use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::request::{ApiBuilder, Request};
+use super::request::Request;
 use crate::{
     access::{Access, ROLE_HOLDERS_MAX, require},
     audience::{check_target, resolve},
@@ -27,13 +27,13 @@ const CHOICES_MAX: usize = 2_000;
 const UNREACHABLE_NAMES_MAX: usize = 100;
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
-    api.on(
+    api.on_request(
         Method::GET,
         "/audiences",
         ("audiences.listAudiences", "Lists rotas, groups, departments, roles, sites and officers."),
         choices,
     )
-    .on(
+    .on_request(
         Method::POST,
         "/audiences/preview",
         ("audiences.previewAudience", "Returns whom an audience would reach."),

@@ -1,7 +1,7 @@
 //! Following alerts: lists, boards, recipients, reports, and answers for others.
 
 use alphorn_engine::ReadError;
-use alphorn_http::{Result, openapi::Empty};
+use alphorn_http::{ApiBuilder, Path, Result, openapi::Empty};
 use alphorn_model::{
     Position, TimestampMs,
     alert::{Answer, Channel, DeliveryOutcome, Stage},
@@ -14,7 +14,7 @@ use http::header;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::request::{ApiBuilder, Request};
+use super::request::{Request, Session};
 use crate::{
     access::require,
     answers,
@@ -28,20 +28,20 @@ const ALERTS_PER_PAGE: usize = 50;
 const RECIPIENTS_PER_PAGE_MAX: usize = 500;
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
-    api.on(
+    api.on_request(
         Method::GET,
         "",
         ("boards.listAlerts", "Lists alerts, newest first. Senders see only their own."),
         list,
     )
-    .on(Method::GET, "/{alert_id}", ("boards.getBoard", "Returns the board of an alert."), show)
-    .on(
+    .on_request(Method::GET, "/{alert_id}", ("boards.getBoard", "Returns the board of an alert."), show)
+    .on_request(
         Method::GET,
         "/{alert_id}/recipients",
         ("boards.listRecipients", "Lists recipients by user id."),
         recipients,
     )
-    .on(
+    .on_request(
         Method::PUT,
         "/{alert_id}/answers/{user_id}",
         ("boards.answerForRecipient", "Enters the answer of a recipient."),
@@ -200,7 +200,7 @@ async fn recipients(
     read.await
 }
 
-pub(super) async fn report(Request { session, path, .. }: Request<String>) -> Result<Response> {
+pub(super) async fn report(session: Session, Path(path): Path<String>) -> Result<Response> {
     session.limit("alert setup")?;
     let read = session.read(move |reader, access| {
         let alert = access.visible_alert(reader, &path)?;

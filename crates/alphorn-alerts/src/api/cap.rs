@@ -2,7 +2,7 @@
 
 use alphorn_engine::budget::{Caller, Subject};
 use alphorn_http::{
-    ApiError, App, Json, Path, RawBody, Result, bearer_token,
+    ApiBuilder, ApiError, App, Json, Path, Query, RawBody, Result, bearer_token,
     openapi::{Empty, OperationInfo, OperationTypes},
 };
 use alphorn_model::{
@@ -21,7 +21,7 @@ use serde_json::{Value, json};
 
 use super::{
     integrations::Renewal,
-    request::{ApiBuilder, BASE, Request},
+    request::{BASE, Request, Session},
     text_operation,
 };
 use crate::{
@@ -45,21 +45,26 @@ pub(super) fn add(mut api: ApiBuilder) -> ApiBuilder {
         .route(&messages, post(receive))
         .route(&format!("{BASE}/cap/feed"), get(feed))
         .route(&format!("{BASE}/{{alert_id}}/cap"), get(export));
-    api.on(Method::GET, "/cap/sources", ("cap.listCapSources", "Lists the CAP sources."), list)
-        .on(
+    api.on_request(Method::GET, "/cap/sources", ("cap.listCapSources", "Lists the CAP sources."), list)
+        .on_request(
             Method::PUT,
             source,
             ("cap.saveCapSource", "Creates or changes a source. For planners who can send its template."),
             save,
         )
-        .on(Method::DELETE, source, ("cap.deleteCapSource", "Deletes a source with its warnings."), delete)
-        .on(
+        .on_request(
+            Method::DELETE,
+            source,
+            ("cap.deleteCapSource", "Deletes a source with its warnings."),
+            delete,
+        )
+        .on_request(
             Method::GET,
             "/cap/warnings",
             ("cap.listWarnings", "Lists warnings. For officers and auditors."),
             warnings,
         )
-        .on(
+        .on_request(
             Method::PUT,
             "/cap/warnings/{warning_id}/decision",
             ("cap.decideWarning", "Releases or dismisses a warning. For officers."),
@@ -171,12 +176,16 @@ struct ExportQuery {
     cancel: bool,
 }
 
-async fn export(Request { session, path, query, .. }: Request<String, ExportQuery>) -> Result<Response> {
+async fn export(
+    session: Session,
+    Path(path): Path<String>,
+    Query(query): Query<ExportQuery>,
+) -> Result<Response> {
     let file = cap::export(&session.principal("alert overview")?, path, query.cancel).await?;
     Ok(([(header::CONTENT_TYPE, CAP_TYPE)], file).into_response())
 }
 
-async fn feed(Request { session, .. }: Request) -> Result<Response> {
+async fn feed(session: Session) -> Result<Response> {
     let feed = cap::atom_feed(&session.principal("alert overview")?).await?;
     Ok(([(header::CONTENT_TYPE, ATOM_TYPE)], feed).into_response())
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use alphorn_engine::ReadError;
-use alphorn_http::{Path, Result};
+use alphorn_http::{ApiBuilder, Path, Result};
 use alphorn_model::{ErrorCode, Refusal, TimestampMs, alert::Channel};
 use alphorn_store::Reader;
 use axum::{Extension, response::IntoResponse};
@@ -12,7 +12,7 @@ use http::{Method, header};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::request::{ApiBuilder, Request};
+use super::request::Request;
 use crate::{
     access::require,
     commands::conflict,
@@ -25,13 +25,13 @@ use crate::{
 const WAITING_MAX: usize = 50_000;
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
-    api.on(
+    api.on_request(
         Method::GET,
         "/channels",
         ("channels.listChannels", "Returns the health and budgets of channels."),
         list,
     )
-    .on(
+    .on_request(
         Method::POST,
         "/channels/{channel}/test",
         ("channels.testChannel", "Sends you a test message through each provider of a channel."),

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use alphorn_http::{Result, openapi::Empty};
+use alphorn_http::{ApiBuilder, Result, openapi::Empty};
 use alphorn_model::{
     Aggregate, Fact, Refusal,
     alert::{Answer, AnswerWay, Channel, Contact, Roles, Stage},
@@ -12,7 +12,7 @@ use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::request::{ApiBuilder, Request};
+use super::request::Request;
 use crate::{
     access::unknown_alert,
     answers,
@@ -25,16 +25,21 @@ const OPEN_ALERTS_MAX: usize = 50;
 const RECENT_ALERTS_MAX: usize = 20;
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
-    api.on(Method::GET, "/inbox", ("inbox.getInbox", "Returns your alerts and your roles."), inbox)
-        .on(Method::PUT, "/{alert_id}/answer", ("inbox.answerAlert", "Gives or changes your answer."), answer)
-        .on(
+    api.on_request(Method::GET, "/inbox", ("inbox.getInbox", "Returns your alerts and your roles."), inbox)
+        .on_request(
+            Method::PUT,
+            "/{alert_id}/answer",
+            ("inbox.answerAlert", "Gives or changes your answer."),
+            answer,
+        )
+        .on_request(
             Method::PUT,
             "/{alert_id}/receipt",
             ("inbox.confirmReceipt", "Confirms that your device has an alert."),
             receipt,
         )
-        .on(Method::GET, "/contact", ("inbox.getContact", "Returns how alerts reach you."), contact)
-        .on(
+        .on_request(Method::GET, "/contact", ("inbox.getContact", "Returns how alerts reach you."), contact)
+        .on_request(
             Method::PUT,
             "/contact",
             ("inbox.setContact", "Sets your mobile number and your deputy."),

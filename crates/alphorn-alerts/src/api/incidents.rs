@@ -1,6 +1,6 @@
 //! Incidents and their templates.
 
-use alphorn_http::{Result, openapi::Empty};
+use alphorn_http::{ApiBuilder, Path, Query, Result, openapi::Empty};
 use alphorn_model::incident::{IncidentChange, IncidentTemplate};
 use axum::{
     response::{IntoResponse as _, Response},
@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::{
-    request::{ApiBuilder, BASE, Request},
+    request::{BASE, Request, Session},
     text_operation,
 };
 use crate::incidents::{
@@ -24,39 +24,49 @@ const REPORT: &str = "/incidents/{incident_id}/report";
 pub(super) fn add(mut api: ApiBuilder) -> ApiBuilder {
     let (incident, template) = ("/incidents/{incident_id}", "/incident_templates/{template_id}");
     api.router = api.router.route(&format!("{BASE}{REPORT}"), get(report));
-    api.on(
+    api.on_request(
         Method::GET,
         "/incidents",
         ("incidents.listIncidents", "Lists the incidents that you can see."),
         list,
     )
-    .on(
+    .on_request(
         Method::PUT,
         incident,
         ("incidents.openIncident", "Opens an incident with an id of your choice."),
         open,
     )
-    .on(Method::GET, incident, ("incidents.getIncident", "Returns roles, checklist and timeline."), details)
-    .on(
+    .on_request(
+        Method::GET,
+        incident,
+        ("incidents.getIncident", "Returns roles, checklist and timeline."),
+        details,
+    )
+    .on_request(
         Method::PUT,
         "/incidents/{incident_id}/entries/{transaction_id}",
         ("incidents.changeIncident", "Changes or closes an incident, with an entry in its timeline."),
         change,
     )
-    .on(Method::GET, "/report_key", ("incidents.getReportKey", "Returns the key that verifies reports."), key)
-    .on(
+    .on_request(
+        Method::GET,
+        "/report_key",
+        ("incidents.getReportKey", "Returns the key that verifies reports."),
+        key,
+    )
+    .on_request(
         Method::GET,
         "/incident_templates",
         ("incidents.listIncidentTemplates", "Lists the templates of incidents."),
         templates,
     )
-    .on(
+    .on_request(
         Method::PUT,
         template,
         ("incidents.saveIncidentTemplate", "Creates or replaces a template. For planners."),
         save,
     )
-    .on(
+    .on_request(
         Method::DELETE,
         template,
         ("incidents.deleteIncidentTemplate", "Deletes a template. For planners."),
@@ -125,7 +135,11 @@ struct ReportQuery {
     format: ReportFormat,
 }
 
-async fn report(Request { session, path, query, .. }: Request<String, ReportQuery>) -> Result<Response> {
+async fn report(
+    session: Session,
+    Path(path): Path<String>,
+    Query(query): Query<ReportQuery>,
+) -> Result<Response> {
     let report =
         incidents::report(&session.principal("incident report")?, path.clone(), query.format).await?;
     let (content_type, extension) = match query.format {

@@ -1,13 +1,12 @@
 //! The settings of sources and outgoing webhooks.
 
-use alphorn_http::{Result, openapi::Empty};
+use alphorn_http::{ApiBuilder, Result, openapi::Empty};
 use alphorn_model::integration::{Source, Webhook};
-use base64::{Engine as _, engine::general_purpose::STANDARD};
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::request::{ApiBuilder, Request};
+use super::request::Request;
 use crate::{
     sources::{self, SignalList, SourceList, SourceToken},
     webhooks::{self, WebhookList},
@@ -15,35 +14,35 @@ use crate::{
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     let (source, webhook) = ("/sources/{source_id}", "/webhooks/{webhook_id}");
-    api.on(Method::GET, "/sources", ("sources.listSources", "Lists the sources."), list_sources)
-        .on(
+    api.on_request(Method::GET, "/sources", ("sources.listSources", "Lists the sources."), list_sources)
+        .on_request(
             Method::GET,
             "/{alert_id}/signals",
             ("sources.listAlertSignals", "Lists the signals of an alert. Also for its recipients."),
             signals_of_alert,
         )
-        .on(
+        .on_request(
             Method::PUT,
             source,
             ("sources.saveSource", "Creates or changes a source. For planners who can send its template."),
             save_source,
         )
-        .on(Method::DELETE, source, ("sources.deleteSource", "Deletes a source."), delete_source)
-        .on(
+        .on_request(Method::DELETE, source, ("sources.deleteSource", "Deletes a source."), delete_source)
+        .on_request(
             Method::GET,
             "/sources/{source_id}/history",
             ("sources.listSignals", "Lists the last 200 signals of a source. For officers and auditors."),
             signals,
         )
-        .on(Method::GET, "/webhooks", ("webhooks.listWebhooks", "Lists the webhooks."), list_webhooks)
-        .on(
+        .on_request(Method::GET, "/webhooks", ("webhooks.listWebhooks", "Lists the webhooks."), list_webhooks)
+        .on_request(
             Method::PUT,
             webhook,
             ("webhooks.saveWebhook", "Creates or changes a webhook. For planners who are officers."),
             save_webhook,
         )
-        .on(Method::DELETE, webhook, ("webhooks.deleteWebhook", "Deletes a webhook."), delete_webhook)
-        .on(
+        .on_request(Method::DELETE, webhook, ("webhooks.deleteWebhook", "Deletes a webhook."), delete_webhook)
+        .on_request(
             Method::POST,
             "/webhooks/{webhook_id}/test",
             ("webhooks.testWebhook", "Queues a test event."),
@@ -97,7 +96,7 @@ async fn save_webhook(
 ) -> Result<WebhookSecret> {
     let salt = webhooks::save(&session.principal("alert setup")?, path, body, query.renew).await?;
     let secret = salt.map(|salt| session.alerts.settings.link_key.webhook_secret(&salt));
-    Ok(WebhookSecret { secret: secret.map(|secret| format!("whsec_{}", STANDARD.encode(secret))) })
+    Ok(WebhookSecret { secret: secret.as_ref().map(alphorn_egress::format_webhook_secret) })
 }
 
 async fn delete_webhook(Request { session, path, .. }: Request<String>) -> Result<Empty> {

@@ -1,29 +1,29 @@
 //! Raising, escalating, ending and withdrawing alerts.
 
-use alphorn_http::{Result, openapi::Empty};
+use alphorn_http::{ApiBuilder, Result, openapi::Empty};
 use alphorn_model::alert::Ending;
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::request::{ApiBuilder, Request};
+use super::request::Request;
 use crate::commands::{self, NewAlert, is_emergency};
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
-    api.on(Method::POST, "", ("alerts.raiseAlert", "Raises an alert. For senders."), raise)
-        .on(
+    api.on_request(Method::POST, "", ("alerts.raiseAlert", "Raises an alert. For senders."), raise)
+        .on_request(
             Method::POST,
             "/{alert_id}/escalate",
             ("alerts.escalateAlert", "Takes the next step now."),
             escalate,
         )
-        .on(
+        .on_request(
             Method::POST,
             "/{alert_id}/end",
             ("alerts.endAlert", "Ends an alert, and notifies its recipients by chat."),
             |request| close(request, Ending::Ended),
         )
-        .on(
+        .on_request(
             Method::POST,
             "/{alert_id}/withdraw",
             ("alerts.withdrawAlert", "Withdraws an alert on all channels on which it was sent."),

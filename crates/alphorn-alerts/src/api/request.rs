@@ -1,28 +1,18 @@
-//! Requests to the alerts API, and the table of its endpoints.
+//! Requests to the alerts API.
 
 use alphorn_engine::{ReadError, budget::Subject};
-use alphorn_http::{
-    ApiError, App, Client, Json, NonGuestClient, Path, Query, RawBody, Result,
-    openapi::{Document, Empty, OperationInfo, OperationTypes},
-    parse_body,
-};
-use alphorn_model::{ErrorCode, Refusal, fact::Actor};
+use alphorn_http::{ApiError, ApiRequest, App, Client, NonGuestClient, Path, Result, openapi::Empty};
+use alphorn_model::{Refusal, fact::Actor};
 use alphorn_store::Reader;
-use axum::{
-    Router,
-    extract::{FromRequest, FromRequestParts},
-    routing::{MethodFilter, on},
-};
-use http::Method;
+use axum::extract::FromRequestParts;
+use http::request::Parts;
 use schemars::JsonSchema;
-use serde::{Serialize, de::DeserializeOwned};
+use serde::de::DeserializeOwned;
 
 use crate::{access::Access, principal::Principal, service::Alerts};
 
 /// The path of all endpoints.
 pub(super) const BASE: &str = "/_alphorn/v1/alerts";
-
-const BODY_BYTES_MAX: usize = 64 << 10;
 
 /// Who makes a request.
 pub(super) struct Session {
@@ -72,6 +62,17 @@ impl Session {
     }
 }
 
+impl FromRequestParts<App> for Session {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
+        let NonGuestClient(client) = NonGuestClient::from_request_parts(parts, app).await?;
+        // `routes` adds a layer that sets it.
+        let alerts = parts.extensions.get::<Alerts>().cloned().ok_or_else(Refusal::internal)?;
+        Ok(Self { app: app.clone(), client, alerts })
+    }
+}
+
 /// A request of a person who is signed in.
 pub(super) struct Request<P = (), Q = Empty, B = Empty> {
     pub(super) session: Session,
@@ -80,63 +81,17 @@ pub(super) struct Request<P = (), Q = Empty, B = Empty> {
     pub(super) body: B,
 }
 
-impl<P, Q, B> FromRequest<App> for Request<P, Q, B>
+impl<P, Q, B> ApiRequest for Request<P, Q, B>
 where
-    P: DeserializeOwned + Send,
-    Q: DeserializeOwned + Send,
-    B: DeserializeOwned,
+    P: DeserializeOwned + Send + 'static,
+    Q: DeserializeOwned + JsonSchema + Send + 'static,
+    B: DeserializeOwned + JsonSchema + Send + 'static,
 {
-    type Rejection = ApiError;
+    type Caller = (Session, Path<P>);
+    type Query = Q;
+    type Body = B;
 
-    async fn from_request(request: axum::extract::Request, app: &App) -> Result<Self> {
-        let (mut parts, body) = request.into_parts();
-        let NonGuestClient(client) = NonGuestClient::from_request_parts(&mut parts, app).await?;
-        // `routes` adds a layer that sets it.
-        let alerts = parts.extensions.get::<Alerts>().cloned().ok_or_else(Refusal::internal)?;
-        let Path(path) = Path::from_request_parts(&mut parts, app).await?;
-        let Query(query) = Query::from_request_parts(&mut parts, app).await?;
-        let RawBody(bytes) = RawBody::from_request(http::Request::from_parts(parts, body), app).await?;
-        if bytes.len() > BODY_BYTES_MAX {
-            return Err(Refusal::new(ErrorCode::TooLarge, "request too large").into());
-        }
-        let body = parse_body(app, if bytes.is_empty() { b"{}" } else { &bytes }).await?;
-        Ok(Self { session: Session { app: app.clone(), client, alerts }, path, query, body })
-    }
-}
-
-/// Builds the routes and the OpenAPI document.
-#[derive(Default)]
-pub(super) struct ApiBuilder {
-    pub(super) router: Router<App>,
-    pub(super) document: Document,
-}
-
-impl ApiBuilder {
-    /// Adds an endpoint, with its id and summary.
-    pub(super) fn on<P, Q, B, A, Fut>(
-        mut self,
-        method: Method,
-        path: &str,
-        (id, summary): (&'static str, &'static str),
-        handler: fn(Request<P, Q, B>) -> Fut,
-    ) -> Self
-    where
-        P: DeserializeOwned + Send + 'static,
-        Q: DeserializeOwned + JsonSchema + Send + 'static,
-        B: DeserializeOwned + JsonSchema + Send + 'static,
-        A: Serialize + JsonSchema + Send + 'static,
-        Fut: Future<Output = Result<A>> + Send + 'static,
-    {
-        let path = format!("{BASE}{path}");
-        self.document.add(
-            &method,
-            &path,
-            OperationInfo { id, summary },
-            &OperationTypes::of::<Q, B, A>(true),
-        );
-        let filter = MethodFilter::try_from(method).unwrap_or(MethodFilter::GET);
-        let handler = move |request: Request<P, Q, B>| async move { handler(request).await.map(Json) };
-        self.router = self.router.route(&path, on(filter, handler));
-        self
+    fn new((session, Path(path)): Self::Caller, query: Q, body: B) -> Self {
+        Self { session, path, query, body }
     }
 }

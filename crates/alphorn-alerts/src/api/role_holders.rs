@@ -1,12 +1,12 @@
 //! Listing, assigning and confirming roles.
 
-use alphorn_http::{Result, openapi::Empty};
+use alphorn_http::{ApiBuilder, Result, openapi::Empty};
 use alphorn_model::alert::{Proposal, Roles};
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::request::{ApiBuilder, Request};
+use super::request::Request;
 use crate::{access::require, people::Person, roles};
 
 const PAGE: usize = 500;
@@ -14,9 +14,9 @@ const PAGE: usize = 500;
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     let summary = "Sets the roles of a person. For administrators. A second person has to confirm the permission to send \
                    critical alerts, and roles that administrators give themselves.";
-    api.on(Method::GET, "/roles", ("roles.listRoles", "Lists the people who have roles."), list)
-        .on(Method::PUT, "/roles/{user_id}", ("roles.setRoles", summary), set)
-        .on(
+    api.on_request(Method::GET, "/roles", ("roles.listRoles", "Lists the people who have roles."), list)
+        .on_request(Method::PUT, "/roles/{user_id}", ("roles.setRoles", summary), set)
+        .on_request(
             Method::POST,
             "/roles/{user_id}/confirm",
             ("roles.confirmRoles", "Confirms proposed roles. For officers and administrators."),

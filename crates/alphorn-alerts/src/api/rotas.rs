@@ -1,14 +1,14 @@
 //! Rotas, overrides, swaps and calendar feeds.
 
 use alphorn_engine::budget::{Caller, Subject};
-use alphorn_http::{App, Path, Result, openapi::Empty};
+use alphorn_http::{ApiBuilder, App, Path, Result, openapi::Empty};
 use alphorn_model::{rota::Rota, secret};
 use axum::{extract::State, response::IntoResponse};
 use http::{Method, header};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::request::{ApiBuilder, BASE, Request};
+use super::request::{BASE, Request};
 use crate::rotas::{
     self, Days, NewOverride, RotaList, Schedule, calendar, handover,
     swaps::{self, NewSwap},
@@ -19,45 +19,50 @@ type Ids = (String, String);
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     let rota = "/rotas/{rota_id}";
-    api.on(Method::GET, "/rotas", ("rotas.listRotas", "Lists who is on duty now."), list)
-        .on(Method::GET, rota, ("rotas.getRota", "Returns a rota with its shifts."), get)
-        .on(Method::PUT, rota, ("rotas.saveRota", "Creates or replaces a rota. For planners."), save)
-        .on(Method::DELETE, rota, ("rotas.deleteRota", "Deletes a rota. For planners."), delete)
-        .on(
+    api.on_request(Method::GET, "/rotas", ("rotas.listRotas", "Lists who is on duty now."), list)
+        .on_request(Method::GET, rota, ("rotas.getRota", "Returns a rota with its shifts."), get)
+        .on_request(Method::PUT, rota, ("rotas.saveRota", "Creates or replaces a rota. For planners."), save)
+        .on_request(Method::DELETE, rota, ("rotas.deleteRota", "Deletes a rota. For planners."), delete)
+        .on_request(
             Method::POST,
             "/rotas/{rota_id}/preview",
             ("rotas.previewRota", "Returns what saving would change, and for whom."),
             preview,
         )
-        .on(
+        .on_request(
             Method::PUT,
             "/rotas/{rota_id}/note",
             ("rotas.setNote", "Sets the note for the next person. For those on duty."),
             set_note,
         )
-        .on(
+        .on_request(
             Method::POST,
             "/calendar",
             ("rotas.createCalendar", "Creates your calendar feed, and revokes the previous one."),
             create_feed,
         )
-        .on(Method::DELETE, "/calendar", ("rotas.revokeCalendar", "Revokes your calendar feed."), revoke_feed)
+        .on_request(
+            Method::DELETE,
+            "/calendar",
+            ("rotas.revokeCalendar", "Revokes your calendar feed."),
+            revoke_feed,
+        )
 }
 
 pub(super) fn add_exceptions(api: ApiBuilder) -> ApiBuilder {
     let (change, swap) = ("/rotas/{rota_id}/overrides/{override_id}", "/rotas/{rota_id}/swaps/{swap_id}");
-    api.on(
+    api.on_request(
         Method::PUT,
         change,
         ("rotas.addOverride", "Adds an override, with an id of your choice. For planners and officers."),
         add_override,
     )
-    .on(Method::DELETE, change, ("rotas.removeOverride", "Removes an override."), remove_override)
-    .on(Method::PUT, swap, ("rotas.askSwap", "Asks for a swap, with an id of your choice."), ask)
-    .on(Method::DELETE, swap, ("rotas.cancelSwap", "Declines a swap, or takes it back."), |request| {
+    .on_request(Method::DELETE, change, ("rotas.removeOverride", "Removes an override."), remove_override)
+    .on_request(Method::PUT, swap, ("rotas.askSwap", "Asks for a swap, with an id of your choice."), ask)
+    .on_request(Method::DELETE, swap, ("rotas.cancelSwap", "Declines a swap, or takes it back."), |request| {
         close(request, false)
     })
-    .on(
+    .on_request(
         Method::POST,
         "/rotas/{rota_id}/swaps/{swap_id}/accept",
         ("rotas.acceptSwap", "Accepts a swap."),

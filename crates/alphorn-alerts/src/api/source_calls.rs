@@ -2,7 +2,7 @@
 
 use alphorn_engine::budget::{Caller, Subject};
 use alphorn_http::{
-    ApiError, App, Json, Path, RawBody, Result, bearer_token,
+    ApiBuilder, ApiError, App, Json, Path, RawBody, Result, bearer_token,
     openapi::{Empty, OperationInfo, OperationTypes},
 };
 use alphorn_model::{
@@ -17,7 +17,7 @@ use axum::{
 };
 use http::{Method, request::Parts};
 
-use super::request::{ApiBuilder, BASE};
+use super::request::BASE;
 use crate::{
     access::require,
     call_list::CallList,

@@ -1,6 +1,6 @@
 //! Templates: prepared alerts, with blanks that the sender fills in.
 
-use alphorn_http::{Result, openapi::Empty};
+use alphorn_http::{ApiBuilder, Result, openapi::Empty};
 use alphorn_model::{
     Aggregate, Fact,
     alert::Plan,
@@ -10,7 +10,7 @@ use http::Method;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::request::{ApiBuilder, Request, Session};
+use super::request::{Request, Session};
 use crate::{
     access::{Access, require},
     commands::{audit, check_plan, conflict},
@@ -19,14 +19,24 @@ use crate::{
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     let path = "/templates/{template_id}";
-    api.on(
+    api.on_request(
         Method::GET,
         "/templates",
         ("templates.listTemplates", "Lists the templates that you can see."),
         list,
     )
-    .on(Method::PUT, path, ("templates.saveTemplate", "Creates or replaces a template. For planners."), save)
-    .on(Method::DELETE, path, ("templates.deleteTemplate", "Deletes a template. For planners."), delete)
+    .on_request(
+        Method::PUT,
+        path,
+        ("templates.saveTemplate", "Creates or replaces a template. For planners."),
+        save,
+    )
+    .on_request(
+        Method::DELETE,
+        path,
+        ("templates.deleteTemplate", "Deletes a template. For planners."),
+        delete,
+    )
 }
 
 /// A template.

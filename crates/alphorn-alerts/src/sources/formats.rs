@@ -3,7 +3,7 @@
 use alphorn_model::{
     Refusal,
     integration::{Mapping, Signal, SourceFormat},
-    json,
+    json::{self, items, text_at},
 };
 use serde_json::Value;
 
@@ -51,21 +51,8 @@ pub fn parse_updates(format: SourceFormat, mapping: &Mapping, body: &[u8]) -> Re
     }
 }
 
-/// Returns the text, number or boolean at a pointer.
-fn text_at(value: &Value, pointer: &str) -> Option<String> {
-    match value.pointer(pointer).filter(|_| !pointer.is_empty())? {
-        Value::String(text) if !text.trim().is_empty() => Some(text.clone()),
-        scalar @ (Value::Number(_) | Value::Bool(_)) => Some(scalar.to_string()),
-        _ => None,
-    }
-}
-
 fn texts_at(value: &Value, pointers: &[&str]) -> Vec<String> {
     pointers.iter().filter_map(|pointer| text_at(value, pointer)).collect()
-}
-
-fn items<'a>(value: &'a Value, field: &'static str) -> impl Iterator<Item = &'a Value> {
-    value[field].as_array().into_iter().flatten()
 }
 
 fn alertmanager(body: &Value) -> Result<Vec<Update>, Refusal> {

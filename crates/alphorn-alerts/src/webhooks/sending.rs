@@ -3,15 +3,12 @@
 
 use std::time::Duration;
 
+use alphorn_egress::{EgressError, SignedWebhook};
 use alphorn_engine::ReadError;
 use alphorn_model::{Aggregate, Fact, Refusal, fact::WebhookFact};
 use alphorn_store::{Reader, StoredWebhook, WebhookDelivery};
-use base64::{Engine as _, engine::general_purpose::STANDARD};
 use futures_util::future::join_all;
-use hmac::{Hmac, Mac as _};
-use http::{Request, header};
 use serde_json::json;
-use sha2::Sha256;
 
 use crate::{
     follower::{NextRound, Trigger, follow},
@@ -103,21 +100,13 @@ async fn post(
         "msg_{}",
         short_hash(&format!("{} {} {}", stored.id, delivery.position.0, delivery.time), 32)
     );
-    let seconds = alerts.engine.now_ms() / 1_000;
-    let secret = alerts.settings.link_key.webhook_secret(&stored.salt);
-    let mac = Hmac::<Sha256>::new_from_slice(&secret).map_err(|error| error.to_string())?;
-    let signature =
-        STANDARD.encode(mac.chain_update(format!("{id}.{seconds}.{body}")).finalize().into_bytes());
-    let request = Request::post(&stored.webhook.url)
-        .header(header::CONTENT_TYPE, "application/json")
-        .header("webhook-id", id)
-        .header("webhook-timestamp", seconds)
-        .header("webhook-signature", format!("v1,{signature}"));
-    let request = request.body(body.to_owned().into()).map_err(|error| error.to_string())?;
-    match alerts.settings.webhook_egress.exchange(request).await {
+    let secrets = &[alerts.settings.link_key.webhook_secret(&stored.salt)];
+    let webhook =
+        SignedWebhook { url: &stored.webhook.url, id: &id, now_ms: alerts.engine.now_ms(), secrets, body };
+    match alerts.settings.webhook_egress.post_webhook(webhook).await {
         Ok(response) if response.status().is_success() => Ok(()),
         Ok(response) => Err(format!("the receiver responded with status {}", response.status().as_u16())),
-        Err(alphorn_egress::EgressError::Forbidden(_)) => {
+        Err(EgressError::Forbidden(_)) => {
             Err("the host has a private address, and is not in `alerts.webhook_internal_hosts`".to_owned())
         }
         Err(error) => Err(error.to_string()),

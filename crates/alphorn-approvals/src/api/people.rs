@@ -1,13 +1,13 @@
 //! The endpoints for requesters, approvers and auditors.
 
 use alphorn_engine::ReadError;
-use alphorn_http::{Result, openapi::Empty};
+use alphorn_http::{ApiBuilder, Result, openapi::Empty};
 use alphorn_model::approval::{Content, Jws, Message, State, Submission};
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::call::{ApiBuilder, Person, done};
+use super::call::{Person, done};
 use crate::{
     context::Context,
     requests::{self, Details, policy_of},

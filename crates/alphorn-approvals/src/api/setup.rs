@@ -1,13 +1,13 @@
 //! The endpoints for policies, key officers and confirmed keys.
 
 use alphorn_engine::ReadError;
-use alphorn_http::{Result, openapi::Empty};
+use alphorn_http::{ApiBuilder, Result, openapi::Empty};
 use alphorn_model::approval::Jws;
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::call::{ApiBuilder, Person, done};
+use super::call::{Person, done};
 use crate::{
     access::require,
     context::Context,

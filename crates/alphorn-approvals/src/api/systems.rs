@@ -6,7 +6,9 @@ use alphorn_engine::{
     Topic,
     budget::{Caller, Pool},
 };
-use alphorn_http::{ApiError, App, Path, Result, Shutdown, bearer_token, openapi::Empty, rate_limited};
+use alphorn_http::{
+    ApiBuilder, ApiError, App, Path, Result, Shutdown, bearer_token, openapi::Empty, rate_limited,
+};
 use alphorn_model::{
     ErrorCode, Refusal,
     approval::{Content, State},
@@ -19,7 +21,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use tokio::time::{Instant, sleep, sleep_until};
 
-use super::call::{ApiBuilder, admit, done};
+use super::call::{admit, done};
 use crate::{
     access::find_system,
     context::Principal,

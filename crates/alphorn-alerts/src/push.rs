@@ -1,0 +1,67 @@
+//! What the push server asks of the alert service: test messages, and receipts and answers from notifications.
+
+use alphorn_model::{
+    Refusal,
+    alert::{Answer, AnswerWay, Language, Stage},
+    fact::AlertProgressFact,
+    secret,
+};
+use serde_json::json;
+
+use crate::{answers, rooms, service::Alerts};
+
+impl Alerts {
+    /// Sends a message to a person's alert room that reaches their devices in the same way as an urgent alert.
+    ///
+    /// # Errors
+    /// If nothing can be written now.
+    pub async fn send_ring_test(&self, user: &str, language: Language) -> Result<(), Refusal> {
+        let body = match language {
+            Language::En => "Test: this device rings\nYou asked for this test. It needs no answer.",
+            Language::De => {
+                "Test: Dieses Gerät klingelt\nSie haben diesen Test ausgelöst. Eine Antwort ist nicht nötig."
+            }
+            Language::Fr => "Test\u{a0}: cet appareil sonne\nVous avez demandé ce test. Inutile de répondre.",
+            Language::It => {
+                "Test: questo dispositivo squilla\nHai richiesto tu questo test. Non serve rispondere."
+            }
+        };
+        let (service, name) = (self.user.clone(), user.to_owned());
+        let found = self.read(move |reader| rooms::find(reader, &service, &name)).await?;
+        let room = rooms::open(self, user, found).await?;
+        let content = json!({
+            "msgtype": "m.text",
+            "body": body,
+            "m.mentions": { "user_ids": [user] },
+            "io.alphorn.priority": "urgent",
+            "io.alphorn.ring_test": true,
+        });
+        let id = format!("ring test {}", secret::alphanumeric(self.engine.entropy(), 16));
+        rooms::send(self, &room, "m.room.message", id, &content).await.map(drop)
+    }
+
+    /// Records that an alert is on a person's device. It does nothing if the person is not a recipient.
+    ///
+    /// # Errors
+    /// If nothing can be written now.
+    pub async fn confirm_from_notification(&self, alert: &str, user: &str) -> Result<(), Refusal> {
+        let (alert, user, now) = (alert.to_owned(), user.to_owned(), self.engine.now_ms());
+        let read = self.engine.read(move |reader| {
+            let stage = Stage::OnDevice;
+            let found = reader.alert(&alert)?.zip(reader.recipient(&alert, &user)?);
+            let is_news =
+                found.is_some_and(|(alert, recipient)| alert.is_open(now) && recipient.stage < stage);
+            Ok(is_news.then_some(AlertProgressFact::Reached { alert, user, stage }))
+        });
+        self.record(read.await?.into_iter().collect()).await
+    }
+
+    /// Records the answer that a person has given with a button of a notification.
+    ///
+    /// # Errors
+    /// If the person is not a recipient, the alert is over, or nothing can be written now.
+    pub async fn answer_from_notification(&self, alert: &str, user: &str, choice: u8) -> Result<(), Refusal> {
+        let answer = Answer { choice, way: AnswerWay::App, at: self.engine.now_ms(), by: None };
+        answers::record(&self.engine, alert, user, answer, Vec::new()).await
+    }
+}
