@@ -1,0 +1,108 @@
+//! Reads the results of rehearsals, compares their digests with the live log, and writes them to the audit log.
+
+use alphorn_model::{
+    Aggregate, Fact, Seq,
+    fact::{Actor, AdministrationFact, AuditAction},
+};
+use serde_json::Value;
+
+use super::{Follower, Next};
+use crate::{
+    error::Result,
+    hash::Hex,
+    history::{REHEARSAL_FAILED, REHEARSAL_PASSED, last_rehearsal_at},
+    names::{RESULTS, time_of},
+    report::Report,
+    seal,
+    snapshot::PART_BYTES,
+    state::Checkpoint,
+};
+
+const RESULTS_AT_ONCE: usize = 50;
+const RESULT_BYTES_MAX: usize = 8_192;
+
+/// How far the clock of the rehearsal machine may be ahead. Later results wait for their time.
+const CLOCK_SKEW_MS_MAX: u64 = 600_000;
+
+impl Follower {
+    pub(super) async fn read_results(&self) -> Result<Next> {
+        let mut names = self.target.list(RESULTS).await?;
+        if names.is_empty() {
+            return Ok(Next::Later);
+        }
+        let read = self.engine().read(|reader| {
+            Ok(last_rehearsal_at(reader, REHEARSAL_PASSED)?.max(last_rehearsal_at(reader, REHEARSAL_FAILED)?))
+        });
+        // Signatures cover the names, so an old result cannot count again.
+        let (last, latest) = (read.await?, self.now() + CLOCK_SKEW_MS_MAX);
+        names.retain(|name| time_of(name) > last && time_of(name) <= Some(latest));
+        self.rejected_results.lock().retain(|name| names.binary_search(name).is_ok());
+        names.retain(|name| !self.rejected_results.lock().contains(name));
+        for name in names.iter().take(RESULTS_AT_ONCE) {
+            let path = format!("{RESULTS}/{name}");
+            let Some(signed) = self.target.get(&path).await? else { continue };
+            match self.parse_result(&path, &signed) {
+                Some(report) => self.record_result(report, &signed).await?,
+                None => {
+                    tracing::warn!(name, "ignoring a result that no key of the plan has signed");
+                    self.rejected_results.lock().insert(name.clone());
+                }
+            }
+            if let Err(error) = self.target.delete(&path).await {
+                tracing::debug!(%error, "could not delete the result of a rehearsal");
+            }
+        }
+        Ok(Next::Later)
+    }
+
+    fn parse_result(&self, path: &str, signed: &[u8]) -> Option<Report> {
+        let signed = Some(signed).filter(|signed| signed.len() <= RESULT_BYTES_MAX)?;
+        let report: Report =
+            alphorn_model::json::parse(seal::verify(&self.plan.reporters, path, signed).ok()?).ok()?;
+        (path == crate::rehearsal::result_path(&report)).then_some(report)
+    }
+
+    async fn record_result(&self, mut report: Report, signed: &[u8]) -> Result<()> {
+        if report.problem.is_none() {
+            let state = self.state();
+            if report.chain != Some(state.chain) {
+                // It could not have restored this chain yet.
+                let began_ms = report.finished_at_ms.saturating_sub(report.duration_ms);
+                if !state.has_all_files || began_ms < state.started_at_ms {
+                    return Ok(());
+                }
+                report.fail("it restored another chain than the one that the server writes");
+            } else if self.live_digest(report.records).await?.map(String::from)
+                != Some(report.digest.clone().unwrap_or_default())
+            {
+                report.fail("the restored log differs from the live one");
+            }
+        }
+        let name = if report.problem.is_none() { REHEARSAL_PASSED } else { REHEARSAL_FAILED };
+        let mut action = AuditAction::new(Actor::script(), name);
+        if let Value::Object(details) = serde_json::to_value(&report)? {
+            action.details = details;
+        }
+        let fact = Fact::Administration(AdministrationFact::Acted(
+            action.with("signed", String::from_utf8_lossy(signed)),
+        ));
+        self.engine().append_facts(Aggregate::Server, vec![fact]).await?;
+        Ok(())
+    }
+
+    /// Computes the digest of this node's log up to a record, starting at a snapshot. `None` if the log is shorter.
+    async fn live_digest(&self, up_to: Seq) -> Result<Option<Hex>> {
+        let mut at = self.state().snapshots.into_iter().find(|start| start.seq <= up_to).unwrap_or_default();
+        while at.seq < up_to {
+            let read = self.engine().read(move |reader| {
+                let records = reader.raw_records(at.seq, up_to, PART_BYTES)?;
+                let digest =
+                    Hex(records.iter().fold(at.digest.0, |digest, record| record.digest_after(&digest)));
+                Ok(records.last().map(|last| Checkpoint { seq: last.seq, digest }))
+            });
+            let Some(next) = read.await? else { return Ok(None) };
+            at = next;
+        }
+        Ok(Some(at.digest))
+    }
+}

@@ -1,0 +1,124 @@
+//! Writes snapshots of the database.
+
+use std::{fs::File, io::Read as _, path::Path, sync::Arc, time::Duration};
+
+use alphorn_model::TimestampMs;
+use alphorn_store::maintenance;
+use bytes::Bytes;
+use flate2::Compression;
+use parking_lot::Mutex;
+use tokio::time::Instant;
+
+use super::{Follower, Next};
+use crate::{
+    error::{BackupError, Result, blocking},
+    hash::Hex,
+    names::SnapshotName,
+    snapshot::{Manifest, PART_BYTES, parts_of},
+    state::Checkpoint,
+    time::{CLOCK_ERROR_MS, DAY_MS},
+};
+
+/// The copy next to the database.
+const COPY: &str = "backup-snapshot.db";
+
+/// A copy continues when its follower is dropped, and must end before the next one starts.
+static COPYING: Mutex<()> = Mutex::new(());
+
+/// The space that a copy leaves to the server.
+const FREE_BYTES_MIN: u64 = 512 << 20;
+
+/// How long a copy waits for a target that fails. Making another one costs more.
+const PATIENCE: Duration = Duration::from_secs(3_600);
+
+/// The number of snapshots from whose digests those of rehearsals are computed.
+const CHECKPOINTS_MAX: usize = 16;
+
+/// Copies the database to a file without a name, which disappears when it is closed.
+fn copy(database: &Path) -> Result<(File, Checkpoint)> {
+    let _guard = COPYING.lock();
+    let path = database.with_file_name(COPY);
+    maintenance::discard(&path);
+    let copy = || {
+        maintenance::backup(database, &path)?;
+        let (seq, digest) = (maintenance::last_record_at(&path)?, Hex(maintenance::digest_at(&path)?));
+        Ok((File::open(&path)?, Checkpoint { seq, digest }))
+    };
+    let copied = copy();
+    maintenance::discard(&path);
+    copied
+}
+
+impl Follower {
+    pub(super) async fn write_snapshot(&self) -> Result<Next> {
+        let state = self.state();
+        let period_ms = u64::from(self.plan.snapshot_days) * DAY_MS;
+        // Restores ignore a snapshot from the future.
+        let is_current =
+            |at: TimestampMs| (at.saturating_sub(CLOCK_ERROR_MS)..at + period_ms).contains(&self.now());
+        if state.snapshot_at_ms.is_some_and(is_current) {
+            return Ok(Next::Later);
+        }
+        self.check_clock().await?;
+        self.target.check(self.engine().server_name().as_str()).await?;
+        let database = self.engine().store().path().to_owned();
+        // A killed server may have left its copy.
+        if let Some(_guard) = COPYING.try_lock() {
+            maintenance::discard(&database.with_file_name(COPY));
+        }
+        self.check_space(tokio::fs::metadata(&database).await?.len())?;
+        let (file, end) = blocking(move || copy(&database)).await?;
+        let name = SnapshotName { at_ms: self.now(), chain: state.chain, records: end.seq };
+        self.state.lock().copied_at_ms = Some(name.at_ms);
+        if state.log.is_none() {
+            let mut state = self.state.lock();
+            (state.log, state.files) = (Some(end), end.seq);
+        }
+        let (parts, lock) = (parts_of(file.metadata()?.len()), self.lock().await?);
+        let file = Arc::new(file);
+        for number in 0..parts {
+            let file = Arc::clone(&file);
+            let read = blocking(move || {
+                let mut part = Vec::with_capacity(PART_BYTES);
+                (&*file).take(PART_BYTES as u64).read_to_end(&mut part)?;
+                Ok(part)
+            });
+            let object = self.seal(&name.part(number), read.await?, Compression::fast()).await?;
+            self.put_patiently(&name.part(number), object, lock).await?;
+        }
+        let manifest =
+            Manifest { records: end.seq, digest: end.digest, parts, identity: self.identity_files().await? };
+        let object = self.seal(&name.manifest(), serde_json::to_vec(&manifest)?, Compression::fast()).await?;
+        self.put_patiently(&name.manifest(), object, lock).await?;
+        tracing::info!(records = end.seq, parts, "snapshot backed up");
+        let mut state = self.state.lock();
+        state.snapshots.insert(0, end);
+        state.snapshots.truncate(CHECKPOINTS_MAX);
+        state.earliest_at_ms.get_or_insert(name.at_ms);
+        (state.snapshot_at_ms, state.sweep) = (Some(name.at_ms), Some(String::new()));
+        self.backups.hurry();
+        Ok(Next::Later)
+    }
+
+    fn check_space(&self, copy_bytes: u64) -> Result<()> {
+        let needed = copy_bytes + FREE_BYTES_MIN;
+        if self.backups.host.free_bytes().is_some_and(|free| free < needed) {
+            let why = format!("a snapshot needs {} MiB of free space in the data directory", needed >> 20);
+            return Err(BackupError::Impossible(why));
+        }
+        Ok(())
+    }
+
+    async fn put_patiently(&self, name: &str, object: Bytes, lock: Option<TimestampMs>) -> Result<()> {
+        let start = Instant::now();
+        loop {
+            // The server needs the space more than the copy does.
+            self.check_space(0)?;
+            match self.target.put(name, object.clone(), lock).await {
+                Err(error) if start.elapsed() < PATIENCE => self.note("snapshot", Some(&error)),
+                result => return result.inspect(|()| self.note("snapshot", None)),
+            }
+            tokio::time::sleep(self.plan.interval()).await;
+        }
+    }
+}

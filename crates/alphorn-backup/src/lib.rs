@@ -1,0 +1,41 @@
+//! Layer 4: continuous encrypted backups, restores to a point in time, and their rehearsal. `docs/backups.md` describes
+//! what operators see, and decision 0080 the format.
+//!
+//! The modules `target`, `seal` and `segment` store signed and encrypted records, and know nothing of backups.
+
+mod alarm;
+mod api;
+mod archive;
+mod error;
+mod follower;
+mod hash;
+mod history;
+mod keys;
+mod leader;
+mod names;
+mod plan;
+mod rehearsal;
+mod report;
+mod seal;
+mod segment;
+mod service;
+mod snapshot;
+mod state;
+mod status;
+mod target;
+mod time;
+
+pub use alarm::Alarm;
+pub use api::routes;
+pub use archive::{Archive, Period, RestoredFiles, RestoredLog};
+pub use error::BackupError;
+pub use history::{has_plan, lacks_recent_rehearsal, restore_action};
+pub use keys::{KeyFile, NewKeys};
+pub use plan::{PlanRequest, check_canary};
+pub use rehearsal::Rehearsal;
+pub use report::Report;
+pub use segment::{IdentityFiles, Segment};
+pub use service::{Backups, Host};
+pub use status::{PlanSummary, Status};
+pub use target::{S3Access, Target};
+pub use time::{format_time, parse_time};

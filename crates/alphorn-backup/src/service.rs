@@ -1,0 +1,201 @@
+//! The backup service: what every node does.
+
+use std::{io, sync::Arc, time::Duration};
+
+use alphorn_engine::{Cursors, Engine};
+use alphorn_media::storage::Storage;
+use alphorn_model::{
+    Aggregate, Fact, Refusal,
+    alert::Language,
+    fact::{Actor, AdministrationFact, AuditAction},
+};
+use futures_util::future::BoxFuture;
+use serde_json::{Map, Value};
+use tokio::sync::{Notify, watch};
+
+use crate::{
+    error::Result,
+    history::{self, PLAN, PLAN_SETTING, UNMUTE},
+    plan::{Plan, PlanRequest},
+    segment::IdentityFiles,
+    state::State,
+    status::Status,
+};
+
+pub(crate) const RETRY_INTERVAL: Duration = Duration::from_secs(2);
+
+/// The most rehearsals of each result in a status.
+const REHEARSALS_MAX: usize = 100;
+
+/// What backups need from the program.
+pub trait Host: Send + Sync + 'static {
+    /// Reads the name, keys and certificates of the server. Blocks the thread.
+    ///
+    /// # Errors
+    /// If one of them exists and cannot be read.
+    fn identity_files(&self) -> io::Result<IdentityFiles>;
+
+    /// The free space on the disk of the database, if it is known.
+    fn free_bytes(&self) -> Option<u64>;
+
+    /// The language of alerts.
+    fn language(&self) -> Language;
+
+    /// Alerts the administrators, once for each key.
+    fn alert<'a>(
+        &'a self,
+        key: &'a str,
+        title: &'a str,
+        text: &'a str,
+    ) -> BoxFuture<'a, std::result::Result<(), Refusal>>;
+}
+
+/// The backup service. Cheap to clone.
+#[derive(Clone)]
+pub struct Backups {
+    pub(crate) engine: Engine,
+    pub(crate) storage: Storage,
+    pub(crate) cursors: Arc<dyn Cursors>,
+    pub(crate) host: Arc<dyn Host>,
+    pub(crate) hurry: Arc<Notify>,
+    /// Changes with the plan, the epoch, rehearsals and restores.
+    pub(crate) changes: watch::Receiver<()>,
+}
+
+fn changes_of(engine: &Engine) -> watch::Receiver<()> {
+    let (sender, receiver) = watch::channel(());
+    engine.notifier().add_record_hook(move |record| {
+        let is_relevant = |fact: &Fact| match fact {
+            Fact::Administration(AdministrationFact::Acted(action)) => action.area() == "backup",
+            fact => matches!(fact, Fact::Log(_)),
+        };
+        if record.facts.iter().any(is_relevant) {
+            sender.send_replace(());
+        }
+    });
+    receiver
+}
+
+/// Waits for a change, but at most for `timeout`.
+pub(crate) async fn wait(changes: &mut watch::Receiver<()>, timeout: Option<Duration>) {
+    let change = async {
+        if changes.changed().await.is_err() {
+            std::future::pending::<()>().await;
+        }
+    };
+    drop(tokio::time::timeout(timeout.unwrap_or(Duration::from_secs(3_600)), change).await);
+}
+
+impl Backups {
+    /// Makes this process mute as long as the log says so. Call it before anything can open a connection.
+    ///
+    /// # Errors
+    /// If the store cannot be read.
+    pub async fn follow_mute(engine: &Engine) -> std::result::Result<(), Refusal> {
+        async fn update(engine: &Engine) -> std::result::Result<bool, Refusal> {
+            let is_muted = engine.read(|reader| Ok(history::muted_restore(reader)?.is_some())).await?;
+            alphorn_egress::set_muted(is_muted);
+            Ok(is_muted)
+        }
+        let (mut changes, engine) = (changes_of(engine), engine.clone());
+        if update(&engine).await? {
+            tracing::warn!(
+                "this server was restored and is mute: check it, then run `alphorn backup unmute`"
+            );
+        }
+        tokio::spawn(async move {
+            loop {
+                wait(&mut changes, None).await;
+                while update(&engine).await.is_err() {
+                    tokio::time::sleep(RETRY_INTERVAL).await;
+                }
+            }
+        });
+        Ok(())
+    }
+
+    /// Creates the service.
+    #[must_use]
+    pub fn new(engine: Engine, storage: Storage, cursors: Arc<dyn Cursors>, host: Arc<dyn Host>) -> Self {
+        Self { changes: changes_of(&engine), engine, storage, cursors, host, hurry: Arc::default() }
+    }
+
+    /// Ends the pauses of the tasks that work, if this node writes the backup.
+    pub fn hurry(&self) {
+        self.hurry.notify_waiters();
+    }
+
+    async fn plan(&self) -> Result<Option<Plan>> {
+        Ok(self.engine.read(|reader| Ok(Plan::read(reader)?)).await?)
+    }
+
+    /// Returns the status, with the latest rehearsals.
+    ///
+    /// # Errors
+    /// If the store or the cursor cannot be read.
+    pub async fn status(&self) -> Result<Status> {
+        self.status_with(REHEARSALS_MAX).await
+    }
+
+    async fn status_with(&self, rehearsals_max: usize) -> Result<Status> {
+        let mut progress = None;
+        if let Some(plan) = self.plan().await? {
+            let state = State::load(&*self.cursors, &plan, self.engine.epochs().current()).await?;
+            progress = Some((plan, state));
+        }
+        let now = self.engine.now_ms();
+        Ok(self.engine.read(move |reader| Ok(Status::read(reader, progress, rehearsals_max, now)?)).await?)
+    }
+
+    /// Passes the status to a function whenever it may have changed, until the future is dropped.
+    pub async fn observe<F: Future<Output = ()>>(&self, mut observer: impl FnMut(Status) -> F) {
+        let mut changes = self.changes.clone();
+        loop {
+            let mut timeout = Some(RETRY_INTERVAL);
+            if let Ok(status) = self.status_with(1).await {
+                timeout = status.plan.as_ref().map(|plan| Duration::from_secs(plan.interval_seconds.into()));
+                observer(status).await;
+            }
+            wait(&mut changes, timeout).await;
+        }
+    }
+
+    /// Starts backups, or changes or confirms their plan.
+    ///
+    /// # Errors
+    /// If the request is incomplete, the target does not work, or nothing can be written.
+    pub async fn set_plan(&self, request: PlanRequest) -> Result<()> {
+        let has_new_keys = request.keys.is_some();
+        let plan = Box::pin(request.prepare(&self.engine, self.plan().await?)).await?;
+        let action = AuditAction::new(Actor::command_line(), PLAN).on_target(plan.target.as_str());
+        let action = action.with("keep_days", plan.keep_days).with("new_keys", has_new_keys);
+        self.store_plan(action, serde_json::to_value(plan)?).await
+    }
+
+    /// Stops backups. What the target has remains there.
+    ///
+    /// # Errors
+    /// If nothing can be written.
+    pub async fn stop(&self) -> Result<()> {
+        self.store_plan(AuditAction::new(Actor::command_line(), "backup.stop"), Value::Null).await
+    }
+
+    async fn store_plan(&self, action: AuditAction, plan: Value) -> Result<()> {
+        let changes = Map::from_iter([(PLAN_SETTING.to_owned(), plan)]);
+        let fact = Fact::Administration(AdministrationFact::SettingsChanged { changes });
+        let admin = self.engine.admin(Actor::command_line());
+        Ok(admin.execute(Aggregate::Server, action, move |_| Ok((vec![fact.clone()], ()))).await?)
+    }
+
+    /// Lets a restored server open connections, and start the work that follows the log.
+    ///
+    /// # Errors
+    /// If nothing can be written.
+    pub async fn unmute(&self, actor: Actor) -> Result<()> {
+        let fact = Fact::Administration(AdministrationFact::Acted(AuditAction::new(actor, UNMUTE)));
+        let decision = self.engine.decide(Aggregate::Server, move |reader| {
+            Ok((history::muted_restore(reader)?.map(|_| fact.clone()).into_iter().collect(), ()))
+        });
+        Ok(decision.await?)
+    }
+}

@@ -1,0 +1,183 @@
+//! A folder, usually on another machine. Objects are encrypted, so the rehearsal machine's user may read them.
+
+use std::{
+    fs::{self, File, Permissions},
+    io::{self, ErrorKind, Write as _},
+    os::unix::fs::{MetadataExt as _, PermissionsExt as _},
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use alphorn_model::{SystemEntropy, TimestampMs, secret};
+use bytes::Bytes;
+use tokio::sync::{Semaphore, oneshot};
+
+use super::MARKER;
+use crate::{
+    error::{BackupError, Result},
+    names::RESULTS,
+    seal::OBJECT_BYTES_MAX,
+};
+
+/// A network file system can block permanently. It gets threads of its own, instead of those that read from the store.
+static THREADS: Semaphore = Semaphore::const_new(16);
+
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The start of the names of files that are being written.
+const UNFINISHED: &str = ".unfinished-";
+
+pub(super) struct Folder(PathBuf);
+
+impl Folder {
+    pub(super) fn new(location: &str) -> Result<Self> {
+        let path = PathBuf::from(location);
+        if !path.is_absolute() {
+            return Err(BackupError::impossible("expected an absolute path, or https://HOST/BUCKET"));
+        }
+        Ok(Self(path))
+    }
+
+    async fn run<T: Send + 'static>(
+        &self,
+        operation: impl FnOnce(&Path) -> io::Result<T> + Send + 'static,
+    ) -> Result<T> {
+        let root = self.0.clone();
+        let work = async {
+            let permit = THREADS.acquire().await.map_err(io::Error::other)?;
+            let (sender, receiver) = oneshot::channel();
+            let thread = std::thread::Builder::new().name("backup".to_owned());
+            thread.spawn(move || drop((sender.send(operation(&root)), permit)))?;
+            receiver.await.map_err(io::Error::other)?
+        };
+        let result =
+            tokio::time::timeout(TIMEOUT, work).await.unwrap_or_else(|_| Err(ErrorKind::TimedOut.into()));
+        result.map_err(|error| BackupError::Target(format!("{}: {error}", self.0.display())))
+    }
+
+    /// The folder must exist: below a mount point without its disk, backups would fill the server's own disk.
+    pub(super) async fn claim(&self, marker: Bytes) -> Result<()> {
+        self.run(move |root| {
+            if !root.try_exists()? {
+                return Err(io::Error::other("it does not exist: create it, or mount its disk"));
+            }
+            write(root, &root.join(MARKER), &marker)?;
+            // The rehearsal machine writes here, as any user. Only signed results count.
+            create_folder(&root.join(RESULTS), 0o777)
+        })
+        .await
+    }
+
+    pub(super) async fn put(&self, name: &str, content: Bytes) -> Result<()> {
+        let name = PathBuf::from(name);
+        self.run(move |root| {
+            if !root.join(MARKER).try_exists()? {
+                return Err(io::Error::other(format!("it lacks {MARKER}: is its disk mounted?")));
+            }
+            let mut folder = root.to_owned();
+            let mut top = None;
+            for part in name.parent().into_iter().flatten() {
+                folder.push(part);
+                create_folder(&folder, 0o755)?;
+                top.get_or_insert_with(|| folder.clone());
+            }
+            write(top.as_deref().unwrap_or(root), &root.join(&name), &content)
+        })
+        .await
+    }
+
+    pub(super) async fn get(&self, name: &str) -> Result<Option<Bytes>> {
+        let name = name.to_owned();
+        self.run(move |root| {
+            let path = root.join(&name);
+            let Some(found) = unless_missing(fs::symlink_metadata(&path))? else { return Ok(None) };
+            if !found.is_file() || found.len() > OBJECT_BYTES_MAX as u64 {
+                // Nothing valid is empty, so the caller reports it.
+                return Ok(Some(Bytes::new()));
+            }
+            Ok(unless_missing(fs::read(path))?.map(Bytes::from))
+        })
+        .await
+    }
+
+    pub(super) async fn exists(&self, name: &str) -> Result<bool> {
+        let name = name.to_owned();
+        self.run(move |root| root.join(name).try_exists()).await
+    }
+
+    pub(super) async fn list(&self, folder: &str) -> Result<Vec<String>> {
+        let folder = folder.to_owned();
+        self.run(move |root| {
+            let entries = unless_missing(fs::read_dir(root.join(folder)))?.into_iter().flatten();
+            entries.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect()
+        })
+        .await
+    }
+
+    pub(super) async fn delete(&self, name: &str) -> Result<()> {
+        let name = name.to_owned();
+        self.run(move |root| {
+            let path = root.join(&name);
+            unless_missing(fs::remove_file(&path))?;
+            if let Some(folder) = path.parent().filter(|_| name.matches('/').count() > 1) {
+                // This fails unless it is empty.
+                drop(fs::remove_dir(folder));
+            }
+            Ok(())
+        })
+        .await
+    }
+
+    pub(super) async fn delete_unfinished(&self, before: TimestampMs) -> Result<()> {
+        self.run(move |root| {
+            // Other folders, such as `lost+found`, may not be readable.
+            let folders = fs::read_dir(root)?.flatten().filter_map(|top| fs::read_dir(top.path()).ok());
+            for entry in folders.flatten().flatten() {
+                let is_old = |found: fs::Metadata| found.mtime().unsigned_abs() < before / 1_000;
+                if entry.file_name().to_string_lossy().starts_with(UNFINISHED)
+                    && entry.metadata().is_ok_and(is_old)
+                {
+                    unless_missing(fs::remove_file(entry.path()))?;
+                }
+            }
+            Ok(())
+        })
+        .await
+    }
+}
+
+fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+    match result {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        result => result.map(Some),
+    }
+}
+
+fn create_folder(path: &Path, mode: u32) -> io::Result<()> {
+    match fs::create_dir(path) {
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => return Ok(()),
+        created => created?,
+    }
+    // Some network file systems have no permissions.
+    drop(fs::set_permissions(path, Permissions::from_mode(mode)));
+    sync_parent(path)
+}
+
+fn sync_parent(path: &Path) -> io::Result<()> {
+    path.parent().map_or(Ok(()), |folder| File::open(folder)?.sync_all())
+}
+
+/// Writes a file in `scratch`, and moves it to its path.
+fn write(scratch: &Path, path: &Path, content: &[u8]) -> io::Result<()> {
+    let temporary = scratch.join(format!("{UNFINISHED}{}", secret::alphanumeric(&SystemEntropy, 12)));
+    let written = File::create_new(&temporary).and_then(|mut file| {
+        drop(file.set_permissions(Permissions::from_mode(0o644)));
+        file.write_all(content)?;
+        file.sync_all()?;
+        fs::rename(&temporary, path)
+    });
+    if written.is_err() {
+        drop(fs::remove_file(&temporary));
+    }
+    written.and_then(|()| sync_parent(path))
+}

@@ -1,0 +1,247 @@
+//! A bucket of an S3 server, with Object Lock in compliance mode.
+
+use std::time::{Duration, Instant};
+
+use alphorn_egress::{Destinations, Egress};
+use alphorn_model::TimestampMs;
+use base64::{Engine as _, engine::general_purpose::STANDARD};
+use bytes::Bytes;
+use http::{Request, Response, StatusCode};
+use md5::{Digest as _, Md5};
+use parking_lot::Mutex;
+use rusty_s3::{Credentials, S3Action, UrlStyle, actions::ListObjectsV2};
+
+use super::{MARKER, S3Access};
+use crate::{
+    error::{BackupError, Result},
+    seal::OBJECT_BYTES_MAX,
+    time::{format_time, parse_http_date, parse_time},
+};
+
+const TIMEOUT: Duration = Duration::from_secs(60);
+const SIGNATURE_LIFETIME: Duration = Duration::from_secs(900);
+
+/// The pauses before requests are repeated.
+const RETRY_PAUSES: [Duration; 2] = [Duration::from_millis(200), Duration::from_secs(2)];
+
+/// The most versions of an object that are deleted at once, and the most names in a folder.
+const VERSIONS_MAX: usize = 20;
+const NAMES_MAX: usize = 2_000_000;
+
+const LOCKED_UNTIL: &str = "x-amz-object-lock-retain-until-date";
+
+type Headers = Vec<(&'static str, String)>;
+
+pub(super) struct Bucket {
+    bucket: rusty_s3::Bucket,
+    /// Empty, or with `/` at its end.
+    prefix: String,
+    credentials: Credentials,
+    egress: Egress,
+    /// The time that the last response has stated, and when it arrived.
+    date: Mutex<Option<(Option<TimestampMs>, Instant)>>,
+}
+
+/// A signed request. Its URL is a secret.
+struct SignedRequest {
+    method: &'static str,
+    url: String,
+    headers: Headers,
+    body: Bytes,
+}
+
+fn sign<'a, A: S3Action<'a>>(mut action: A, mut headers: Headers, body: Bytes) -> SignedRequest {
+    if !body.is_empty() {
+        // Object Lock requires it.
+        headers.push(("content-md5", STANDARD.encode(Md5::digest(&body))));
+    }
+    for (name, value) in &headers {
+        action.headers_mut().insert(*name, value.clone());
+    }
+    SignedRequest { method: A::METHOD.to_str(), url: action.sign(SIGNATURE_LIFETIME).into(), headers, body }
+}
+
+fn header<'a>(response: &'a Response<Bytes>, name: &str) -> Option<&'a str> {
+    response.headers().get(name)?.to_str().ok()
+}
+
+/// Returns the text of the first element with this name.
+fn element(response: &Response<Bytes>, name: &str) -> Option<String> {
+    let (_, rest) = str::from_utf8(response.body()).ok()?.split_once(&format!("<{name}>"))?;
+    Some(rest.chars().take_while(char::is_ascii_alphanumeric).take(60).collect())
+}
+
+fn check_status(what: &str, response: Response<Bytes>) -> Result<Response<Bytes>> {
+    if response.status().is_success() {
+        return Ok(response);
+    }
+    // The rest of the response can repeat the request's signature.
+    let (status, code) = (response.status().as_u16(), element(&response, "Code").unwrap_or_default());
+    Err(BackupError::Target(format!("cannot {what}: status {status} {code}").trim_end().to_owned()))
+}
+
+impl Bucket {
+    pub(super) fn new(location: &str, access: &S3Access) -> Result<Self> {
+        let invalid =
+            || BackupError::impossible("expected https://HOST/BUCKET or https://HOST/BUCKET/PREFIX");
+        let origin = alphorn_egress::origin(location).ok_or_else(invalid)?;
+        let path = location.strip_prefix(&origin).ok_or_else(invalid)?.trim_matches('/');
+        let (name, prefix) = path.split_once('/').unwrap_or((path, ""));
+        if name.is_empty() || !path.chars().all(|c| c.is_ascii_alphanumeric() || "/-_.".contains(c)) {
+            return Err(invalid());
+        }
+        let endpoint = origin.parse().map_err(|_| invalid())?;
+        let bucket = rusty_s3::Bucket::new(endpoint, UrlStyle::Path, name.to_owned(), access.region.clone());
+        // Only the operator chooses the server, and it is often in the local network.
+        let egress = Egress::new(Destinations::All, TIMEOUT, access.ca_pem.as_deref().map(str::as_bytes));
+        Ok(Self {
+            bucket: bucket.map_err(|_| invalid())?,
+            prefix: if prefix.is_empty() { String::new() } else { format!("{prefix}/") },
+            credentials: Credentials::new(&access.key_id, &access.secret),
+            egress: egress.map_err(BackupError::impossible)?,
+            date: Mutex::new(None),
+        })
+    }
+
+    fn key(&self, name: &str) -> String {
+        format!("{}{name}", self.prefix)
+    }
+
+    async fn send(&self, signed: SignedRequest) -> Result<Response<Bytes>> {
+        let mut pauses = RETRY_PAUSES.into_iter();
+        loop {
+            let mut request = Request::builder().method(signed.method).uri(&signed.url);
+            for (name, value) in &signed.headers {
+                request = request.header(*name, value);
+            }
+            let request = request.body(signed.body.clone()).map_err(BackupError::impossible)?;
+            let result = Box::pin(self.egress.exchange_up_to(request, OBJECT_BYTES_MAX)).await;
+            if let Ok(response) = &result {
+                *self.date.lock() =
+                    Some((header(response, "date").and_then(parse_http_date), Instant::now()));
+            }
+            let is_final = result.as_ref().is_ok_and(|response| !response.status().is_server_error());
+            match pauses.next().filter(|_| !is_final) {
+                Some(pause) => tokio::time::sleep(pause).await,
+                None => return result.map_err(|error| BackupError::Target(error.to_string())),
+            }
+        }
+    }
+
+    pub(super) async fn time(&self) -> Result<Option<TimestampMs>> {
+        if self.date.lock().is_none_or(|(_, at)| at.elapsed() > TIMEOUT) {
+            // A refusal states the time, too.
+            let key = self.key(MARKER);
+            self.send(sign(self.bucket.head_object(Some(&self.credentials), &key), Vec::new(), Bytes::new()))
+                .await?;
+        }
+        Ok(self.date.lock().and_then(|(date, _)| date))
+    }
+
+    pub(super) async fn put(
+        &self,
+        name: &str,
+        content: Bytes,
+        locked_until: Option<TimestampMs>,
+    ) -> Result<()> {
+        let lock = |time| {
+            vec![("x-amz-object-lock-mode", "COMPLIANCE".to_owned()), (LOCKED_UNTIL, format_time(time))]
+        };
+        let (key, headers) = (self.key(name), locked_until.map(lock).unwrap_or_default());
+        let request = sign(self.bucket.put_object(Some(&self.credentials), &key), headers, content);
+        check_status("store an object", self.send(request).await?).map(drop)
+    }
+
+    pub(super) async fn get(&self, name: &str) -> Result<Option<Bytes>> {
+        let key = self.key(name);
+        let request = sign(self.bucket.get_object(Some(&self.credentials), &key), Vec::new(), Bytes::new());
+        let response = self.send(request).await?;
+        if response.status() == StatusCode::NOT_FOUND {
+            return Ok(None);
+        }
+        Ok(Some(check_status("read an object", response)?.into_body()))
+    }
+
+    async fn head(&self, key: &str) -> Result<Option<Response<Bytes>>> {
+        let request = sign(self.bucket.head_object(Some(&self.credentials), key), Vec::new(), Bytes::new());
+        let response = self.send(request).await?;
+        (response.status() != StatusCode::NOT_FOUND)
+            .then(|| check_status("find an object", response))
+            .transpose()
+    }
+
+    pub(super) async fn retain(&self, name: &str, locked_until: Option<TimestampMs>) -> Result<bool> {
+        let key = self.key(name);
+        let Some(found) = self.head(&key).await? else { return Ok(false) };
+        let current = header(&found, LOCKED_UNTIL).and_then(parse_time).unwrap_or(0);
+        let Some(time) = locked_until.filter(|time| time / 1_000 > current / 1_000) else { return Ok(true) };
+        let body = format!(
+            "<Retention xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\"><Mode>COMPLIANCE</Mode>\
+             <RetainUntilDate>{}</RetainUntilDate></Retention>",
+            format_time(time)
+        );
+        let mut action = self.bucket.put_object(Some(&self.credentials), &key);
+        action.query_mut().insert("retention", "");
+        check_status("extend a lock", self.send(sign(action, Vec::new(), body.into())).await?).map(|_| true)
+    }
+
+    pub(super) async fn list(&self, folder: &str) -> Result<Vec<String>> {
+        let prefix = self.key(&format!("{folder}/"));
+        let (mut names, mut token) = (Vec::new(), None::<String>);
+        for _ in 0..NAMES_MAX / 100 {
+            let mut action = self.bucket.list_objects_v2(Some(&self.credentials));
+            action.with_prefix(prefix.clone());
+            action.with_delimiter("/");
+            if let Some(token) = token {
+                action.with_continuation_token(token);
+            }
+            let response = self.send(sign(action, Vec::new(), Bytes::new())).await?;
+            let body = check_status("list objects", response)?.into_body();
+            let page = ListObjectsV2::parse_response(&String::from_utf8_lossy(&body))
+                .map_err(|_| BackupError::Target("its list of objects is invalid".to_owned()))?;
+            let folders = page.common_prefixes.iter().map(|folder| folder.prefix.trim_end_matches('/'));
+            let keys = page.contents.iter().map(|object| object.key.as_str()).chain(folders);
+            names.extend(keys.filter_map(|key| key.strip_prefix(&prefix)).map(str::to_owned));
+            token = page.next_continuation_token;
+            if token.is_none() {
+                return Ok(names);
+            }
+            if names.len() > NAMES_MAX {
+                break;
+            }
+        }
+        Err(BackupError::Target(format!("{folder} has too many objects")))
+    }
+
+    /// Without a version, a bucket with versions would only hide the object.
+    pub(super) async fn delete(&self, name: &str) -> Result<bool> {
+        let key = self.key(name);
+        for _ in 0..VERSIONS_MAX {
+            let Some(found) = self.head(&key).await? else { return Ok(true) };
+            let mut action = self.bucket.delete_object(Some(&self.credentials), &key);
+            if let Some(version) = header(&found, "x-amz-version-id") {
+                action.query_mut().insert("versionId", version.to_owned());
+            }
+            let response = self.send(sign(action, Vec::new(), Bytes::new())).await?;
+            if response.status().is_client_error() && response.status() != StatusCode::NOT_FOUND {
+                break;
+            }
+            if response.status() != StatusCode::NOT_FOUND {
+                check_status("delete an object", response)?;
+            }
+        }
+        Ok(false)
+    }
+
+    pub(super) async fn offers_locks(&self) -> Result<bool> {
+        let mut action = self.bucket.get_object(Some(&self.credentials), "");
+        action.query_mut().insert("object-lock", "");
+        let response = self.send(sign(action, Vec::new(), Bytes::new())).await?;
+        // Without the permission, the locks of a bucket would silently not be used.
+        if response.status() == StatusCode::FORBIDDEN {
+            return check_status("read the bucket's configuration of Object Lock", response).map(|_| false);
+        }
+        Ok(response.status().is_success()
+            && element(&response, "ObjectLockEnabled").is_some_and(|is| is == "Enabled"))
+    }
+}

@@ -1,0 +1,141 @@
+"""Backups to S3 servers: SeaweedFS enforces Object Lock, and rclone's server does not."""
+
+import http.client
+import json
+import os
+import random
+import subprocess
+import threading
+import time
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+from harness import Server, Writer, format_time, free_port, kill, now_ms, passed, request, spawn, tool, until
+
+KEY_ID, SECRET = "alphorn", "a-secret-that-no-log-contains"
+os.environ.update(AWS_ACCESS_KEY_ID=KEY_ID, AWS_SECRET_ACCESS_KEY=SECRET)
+os.environ.pop("AWS_CA_BUNDLE", None)
+
+
+class Seaweed:
+    def __init__(self, folder):
+        self.folder, self.port = folder, free_port()
+        identity = {"name": "all", "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}], "actions": ["Admin"]}
+        (folder / "s3.json").write_text(json.dumps({"identities": [identity]}))
+        (folder / "seaweed").mkdir()
+        self.command = ["weed", "server", "-ip=127.0.0.1", f"-dir={folder}/seaweed", "-master.telemetry=false"]
+        self.command += ["-master.volumeSizeLimitMB=100", "-volume.max=100", "-s3", f"-s3.config={folder}/s3.json"]
+        self.command += [f"-s3.port={self.port}", f"-s3.port.grpc={free_port()}", "-s3.port.iceberg=0"]
+        for part in ["master", "volume", "filer"]:
+            self.command += [f"-{part}.port={free_port()}", f"-{part}.port.grpc={free_port()}"]
+        self.start()
+
+    def start(self):
+        self.process = spawn(self.command, self.folder / "seaweed.log", cwd=self.folder)
+        until("SeaweedFS", lambda: request(self.port, "GET", "/")[0])
+
+    def rclone(self, *words):
+        options = f"--s3-provider=SeaweedFS --s3-env-auth --s3-endpoint=http://127.0.0.1:{self.port} --config=/dev/null"
+        return subprocess.run(["rclone", *options.split(), "--retries=1", "--low-level-retries=1", *words], capture_output=True, text=True)
+
+    def locked_bucket(self):
+        url, sign = f"http://127.0.0.1:{self.port}/locked", ["--aws-sigv4", "aws:amz:us-east-1:s3", "--user", f"{KEY_ID}:{SECRET}"]
+        headers = ["-H", "x-amz-bucket-object-lock-enabled: true", "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD"]
+        tool("curl", "--fail", "--retry", "5", "--noproxy", "*", *sign, *headers, "--request", "PUT", url)
+        return f"{url}/site"
+
+
+def locked(folder):
+    """An attacker who has the server's access key deletes all that they can."""
+    seaweed, live, copy = Seaweed(folder), Server(folder, "live").start().sign_in(), Server(folder, "copy")
+    bucket = seaweed.locked_bucket()
+    writer, content = Writer([live]), random.randbytes(9 << 20)
+    writer.files[live.upload(content)] = content
+    key, rehearsal_key = live.plan(bucket, "--interval-seconds", "1")
+    live.wait()
+    until("the probe", lambda: live.metric("backup_lock_verified") == live.metric("backup_lock_expected") == 1)
+    kill(seaweed.process)
+    until("the error", lambda: live.status()["errors"])
+    count = len(writer.messages)
+    until("messages without the bucket", lambda: len(writer.messages) > count + 20)
+    live.kill()
+    live.start()
+    seaweed.start()
+    writer.stop()
+    live.wait()
+    assert "problem" not in (report := live.rehearse(rehearsal_key)), report
+    live.kill()
+    assert SECRET not in live.log.read_text() and all(SECRET.encode() not in path.read_bytes() for path in live.data.glob("*.db*"))
+    copy.restore(key, "latest")
+    writer.check(copy.start().use(live))
+    copy.kill()
+    passed("SeaweedFS: the lock holds, the backup survives a kill of both servers, and a rehearsal and a restore pass")
+    before, objects = now_ms() + 1000, seaweed.rclone("lsf", "--recursive", "--s3-versions", ":s3:locked").stdout
+    live.prefix = ["faketime", "--exclude-monotonic", "-f", "+3650d"]
+    live.start().room()
+    until("the error", lambda: "its clock differs from the server's" in str(live.status()["errors"]))
+    time.sleep(3)
+    live.kill()
+    assert objects == seaweed.rclone("lsf", "--recursive", "--s3-versions", ":s3:locked").stdout != ""
+    passed("a server whose clock is ten years ahead locks nothing")
+    seaweed.rclone("delete", "--s3-versions", ":s3:locked")
+    snapshot = seaweed.rclone("lsf", ":s3:locked/site/snapshots").stdout.strip()
+    seaweed.rclone("copyto", live.config, f":s3:locked/site/snapshots/{snapshot}")
+    # Only the marker is not locked. Unlike Amazon S3, SeaweedFS does not even let locked objects be hidden.
+    assert "alphorn-backups.txt" in objects and "alphorn-backups.txt" not in seaweed.rclone("lsf", ":s3:locked/site").stdout
+    copy.restore(key, "latest")
+    done = seaweed.rclone("copy", "--s3-version-at", format_time(before), ":s3:locked/site", folder / "rescued")
+    assert done.returncode == 0, done.stderr
+    copy.restore(key, "latest", "--from", folder / "rescued")
+    writer.check(copy.start())
+    passed("after an attacker has deleted and overwritten what they can, the bucket and rclone's copy of it are restored")
+
+
+def claim_locks(port):
+    """Returns the port of a proxy that only claims Object Lock."""
+
+    class Proxy(BaseHTTPRequestHandler):
+        def forward(self):
+            body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+            if "object-lock=" in self.path:
+                body = b"<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled></ObjectLockConfiguration>"
+                status, headers = 200, [("Content-Length", len(body))]
+            else:
+                connection = http.client.HTTPConnection("127.0.0.1", port)
+                connection.request(self.command, self.path, body, self.headers)
+                response = connection.getresponse()
+                status, headers, body = response.status, response.getheaders(), response.read()
+            self.send_response_only(status)
+            for name, value in headers:
+                if name != "Transfer-Encoding":
+                    self.send_header(name, value)
+            self.end_headers()
+            self.wfile.write(body)
+
+        do_GET = do_PUT = do_HEAD = do_DELETE = forward
+
+    proxy = ThreadingHTTPServer(("127.0.0.1", 0), Proxy)
+    threading.Thread(target=proxy.serve_forever, daemon=True).start()
+    return proxy.server_port
+
+
+def unlocked(folder):
+    """A server without Object Lock, with TLS; then the same one claims to have it."""
+    (folder / "s3/plain").mkdir(parents=True)
+    (folder / "s3/lying").mkdir()
+    certificate = "req -x509 -newkey ed25519 -nodes -subj /CN=s3 -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:false"
+    tool("openssl", *certificate.split(), "-keyout", "tls.key", "-out", "tls.pem", cwd=folder)
+    port, tls_port = free_port(), free_port()
+    serve = f"rclone serve s3 s3 --config=/dev/null --auth-key={KEY_ID},{SECRET} --cert=tls.pem --key=tls.key"
+    spawn([*serve.split(), f"--addr=http://127.0.0.1:{port}", f"--addr=tls://127.0.0.1:{tls_port}"], folder / "s3.log", cwd=folder)
+    until("rclone", lambda: request(port, "GET", "/")[0])
+    live, bucket = Server(folder, "live").start().sign_in(), f"https://127.0.0.1:{tls_port}/plain"
+    assert "certificate" in live.refusal("backup", "plan", "--to", bucket, "--keys", folder / "unused")
+    live.prefix = ["env", f"AWS_CA_BUNDLE={folder}/tls.pem"]
+    _, rehearsal_key = live.plan(bucket, "--interval-seconds", "1")
+    assert not live.wait()["plan"]["object_lock"]
+    assert "problem" not in (report := live.rehearse(rehearsal_key)), report
+    passed("rclone's S3 server: its certificate is checked, and a rehearsal passes without Object Lock")
+    live.plan(f"http://127.0.0.1:{claim_locks(port)}/lying", "--interval-seconds", "1")
+    until("the alert", lambda: live.is_alerted("Locked backups can be deleted"))
+    until("the metrics", lambda: (live.metric("backup_lock_expected"), live.metric("backup_lock_verified")) == (1, 0))
+    passed("a server that only claims Object Lock raises the alarm")

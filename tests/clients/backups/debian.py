@@ -1,0 +1,56 @@
+"""The runbook and the unit of rehearsals, on a Debian system with systemd."""
+
+import os
+import re
+import shutil
+import sys
+from pathlib import Path
+
+from harness import format_time, now_ms, passed, tool, until
+
+sys.path.append(str(Path(__file__).parents[1] / "upgrade"))
+from machines import BRIDGE, ROOT, Machine, build_packages
+
+
+def follow_runbook(machine):
+    machine.run("echo 'alphorn alphorn/server-name string example.org' | debconf-set-selections")
+    machine.install("this")
+    # Credentials of units need this, and systemd does it by itself only outside of containers.
+    machine.run("mount --make-rshared /")
+    machine.run("install --directory --owner alphorn /mnt/alphorn-backup && systemctl restart alphorn")
+    add = lambda name: machine.run(f"echo anna-in-the-alps | alphorn user add {name} --password-stdin")
+    time = ""
+    for block in re.findall(r"```sh\n(.*?)```", (ROOT / "docs/backups.md").read_text(), re.DOTALL):
+        if "alphorn restore" in block:
+            machine.run("cp ~/backup-keys/rehearsal.key /etc/alphorn && cp alphorn-rehearsal.timer /lib/systemd/system")
+            machine.run("systemctl enable --now alphorn-rehearsal.timer && systemctl start alphorn-rehearsal")
+            results = lambda: [one.get("problem") for one in machine.json("backup status")["rehearsals"]]
+            until("two results", lambda: results() == [None, None], pause=1)
+            passed("the unit of the package rehearses as a user of its own")
+            add("before")
+            time = format_time(now_ms())
+            add("after")
+            machine.run("alphorn backup status --wait")
+        print(machine.run(block.replace("2027-01-14T09:30:00+01:00", time)), end="")
+    users = machine.run("alphorn user list")
+    assert "@before" in users and "@after" not in users
+    passed("root executes the runbook with systemd, exactly as it is written")
+
+
+def debian(folder):
+    if not (system := Path(os.environ["DEBIAN_SYSTEM"])).exists():
+        tool(*"mmdebstrap --variant=minbase --include=adduser,curl,systemd-sysv bookworm".split(), folder / "system.tar")
+        shutil.move(folder / "system.tar", system)
+    build_packages(folder)
+    tool("ip", "link", "add", BRIDGE, "type", "bridge")
+    machine = Machine(folder, 1, None)
+    try:
+        shutil.copy(ROOT / "packaging/alphorn-rehearsal.timer", folder / "machine1/srv")
+        machine.connect()
+        follow_runbook(machine)
+    except AssertionError:
+        print(machine.attempt("journalctl --lines 25 --unit alphorn --unit alphorn-rehearsal")[1])
+        raise
+    finally:
+        machine.end()
+        tool("ip", "link", "del", BRIDGE)

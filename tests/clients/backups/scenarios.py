@@ -1,0 +1,35 @@
+"""Runs the named scenarios, or all. The folder of one that fails remains, with the logs."""
+
+import shutil
+import signal
+import sys
+import tempfile
+import traceback
+from pathlib import Path
+
+from buckets import locked, unlocked
+from cluster import cluster
+from debian import debian
+from folder import any_second, changes, damage, kills, mute, other_programs, weeks, wrong_clocks
+from harness import kill, processes
+
+ALL = [other_programs, any_second, kills, damage, weeks, wrong_clocks, changes, mute, locked, unlocked, cluster, debian]
+SCENARIOS = {one.__name__: one for one in ALL}
+
+
+def passes(name):
+    folder = Path(tempfile.mkdtemp(prefix="backups-"))
+    try:
+        SCENARIOS[name](folder)
+    except Exception:
+        print(f"not ok - {name}: see {folder}\n{traceback.format_exc()}")
+        return False
+    finally:
+        while processes:
+            kill(processes.pop())
+    shutil.rmtree(folder)
+    return True
+
+
+signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+sys.exit(not all([passes(name) for name in sys.argv[1:] or SCENARIOS]))
