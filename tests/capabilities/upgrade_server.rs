@@ -2,6 +2,8 @@
 //!
 //! `save-data-folder` (`tests/src/bin`) creates the archive. It was run with the program of commit 9a7d1e8.
 
+mod way_back;
+
 use std::process::Command;
 
 use alphorn_tests::{Server, User, segment};
@@ -71,4 +73,13 @@ async fn a_data_folder_of_an_earlier_version_opens_without_loss() {
     assert!(check.status.success(), "{}", String::from_utf8_lossy(&check.stdout));
     server.start_again().await;
     bob.get(&alphorn_tests::user::room_path(room, &format!("event/{}", segment(&event)))).await.expect_ok();
+
+    // What the earlier version could not read is written only after the finalisation.
+    let rotate = ["federation", "rotate-key"];
+    let (done, printed) = way_back::run(&server, &rotate).await;
+    assert!(!done && printed.contains("needs feature level 2"), "{printed}");
+    for command in [&["upgrade", "finalise", "--yes"][..], &rotate[..]] {
+        let (done, printed) = way_back::run(&server, command).await;
+        assert!(done, "{printed}");
+    }
 }

@@ -61,7 +61,7 @@ impl Manager {
     /// # Errors
     /// When the log servers do not respond.
     pub async fn machines(&self) -> Result<Option<(Machines, u64)>, ClusterError> {
-        let Some((text, revision)) = self.cluster.shared_value(KEY).await? else { return Ok(None) };
+        let Some((text, revision)) = self.cluster.shared_values().get(KEY).await? else { return Ok(None) };
         let machines = serde_json::from_str(&text);
         let machines =
             machines.map_err(|error| ClusterError::Refused(format!("list of machines: {error}")))?;
@@ -75,7 +75,7 @@ impl Manager {
     pub async fn replace(&self, machines: &Machines, revision: u64) -> Result<bool, ClusterError> {
         let text =
             serde_json::to_string(machines).map_err(|error| ClusterError::Refused(error.to_string()))?;
-        self.cluster.replace_shared_value(KEY, &text, revision).await
+        Ok(self.cluster.shared_values().replace(KEY, &text, revision).await?.is_some())
     }
 
     /// Returns the log servers that lack data. `except` is a machine that is being replaced.

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use alphorn_engine::Engine;
 use alphorn_log::jetstream::{Channel, ClusterHandle, Incoming, State};
-use alphorn_model::{Seq, TimestampMs, secret};
+use alphorn_model::{Digest, Seq, TimestampMs, feature_level, release, secret};
 use futures_util::StreamExt as _;
 use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
@@ -56,6 +56,39 @@ pub struct CallLoad {
     pub connected_nodes: usize,
 }
 
+/// Another version is installed on a node, but does not run yet.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct PendingRestart {
+    /// The installed version; empty if it is unknown.
+    pub version: String,
+    /// What the restart waits for, or why it did not happen.
+    pub reason: String,
+    /// Whether it needs an administrator.
+    pub is_overdue: bool,
+}
+
+/// What matters about a node during an upgrade.
+#[derive(Debug, Clone, Default)]
+pub struct NodeRelease {
+    /// The number of the node.
+    pub node: u32,
+    /// The node's site. The first one has no name.
+    pub site: String,
+    /// The version that runs, or that ran last.
+    pub version: String,
+    /// The highest feature level of that version.
+    pub highest_level: u32,
+    /// Whether the node is up and follows the log.
+    pub is_current: bool,
+    /// Whether it has applied the same records as this node, if that could be compared.
+    pub has_same_log: Option<bool>,
+    /// The restart that it waits for.
+    pub restart: Option<PendingRestart>,
+    /// How long it has run a new version together with all others, without a crash.
+    pub quiet_ms: u64,
+}
+
 /// What a node announces about itself.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 struct NodeAnnouncement {
@@ -82,6 +115,20 @@ struct NodeAnnouncement {
     /// The media server for calls, if the node has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     calls: Option<CallContact>,
+    /// The highest feature level of the node's program.
+    #[serde(default = "first_level")]
+    highest_level: u32,
+    /// The digest of the log up to `applied`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    digest: Option<Digest>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    restart: Option<PendingRestart>,
+    #[serde(default)]
+    quiet_ms: u64,
+}
+
+const fn first_level() -> u32 {
+    feature_level::FIRST
 }
 
 const fn first_epoch() -> u32 {
@@ -162,6 +209,8 @@ pub struct Members {
     all_urls: Arc<watch::Sender<Vec<String>>>,
     own_calls: Arc<watch::Sender<Option<CallContact>>>,
     other_calls: Arc<watch::Sender<Vec<(u32, CallContact)>>>,
+    /// The restart that this node waits for, and its quiet time.
+    upgrade: Arc<Mutex<(Option<PendingRestart>, u64)>>,
     leaving: watch::Receiver<bool>,
 }
 
@@ -184,6 +233,7 @@ impl Members {
             all_urls: Arc::new(watch::channel(Vec::new()).0),
             own_calls: Arc::new(watch::channel(None).0),
             other_calls: Arc::new(watch::channel(Vec::new()).0),
+            upgrade: Arc::default(),
             leaving,
         }
     }
@@ -202,6 +252,30 @@ impl Members {
     /// Announces how the other nodes reach the media server of this one.
     pub fn announce_calls(&self, contact: Option<CallContact>) {
         send_if_changed(&self.own_calls, contact);
+    }
+
+    /// Announces the restart that this node waits for, and how long it has run a new version without a crash.
+    pub fn announce_upgrade(&self, restart: Option<PendingRestart>, quiet_ms: u64) {
+        *self.upgrade.lock() = (restart, quiet_ms);
+    }
+
+    /// The releases of this node and of those that are up.
+    pub fn releases(&self) -> Vec<NodeRelease> {
+        let own = self.announcement();
+        let peers = self.peers.lock();
+        let awake = peers.values().filter(|peer| peer.is_awake()).map(|peer| &peer.announcement);
+        let release = |node: &NodeAnnouncement| NodeRelease {
+            node: node.node,
+            site: node.site.clone(),
+            version: node.version.clone(),
+            highest_level: node.highest_level,
+            // The nodes of a standby site are never ready for writes.
+            is_current: node.ready || node.lag.is_some(),
+            has_same_log: node.digest.zip(self.cluster.digest_at(node.applied)).map(|(one, own)| one == own),
+            restart: node.restart.clone(),
+            quiet_ms: node.quiet_ms,
+        };
+        std::iter::once(&own).chain(awake).map(release).collect()
     }
 
     /// How the media servers of the other nodes that are up are reached.
@@ -254,7 +328,8 @@ impl Members {
     }
 
     fn announcement(&self) -> NodeAnnouncement {
-        let standby = self.cluster.standby();
+        let (standby, applied) = (self.cluster.standby(), self.cluster.applied());
+        let (restart, quiet_ms) = self.upgrade.lock().clone();
         NodeAnnouncement {
             site: self.cluster.site().to_owned(),
             epoch: self.engine.epochs().current(),
@@ -263,10 +338,14 @@ impl Members {
             node: self.cluster.node(),
             run: self.run.to_string(),
             url: self.url.as_deref().map(str::to_owned),
-            applied: self.cluster.applied(),
+            applied,
+            digest: self.cluster.digest_at(applied),
+            highest_level: release::highest_level(),
+            restart,
+            quiet_ms,
             ready: *self.cluster.state().borrow() == State::Live && !*self.leaving.borrow(),
             now_ms: self.engine.now_ms(),
-            version: env!("CARGO_PKG_VERSION").to_owned(),
+            version: release::version().to_owned(),
             calls: self.own_calls.borrow().clone(),
         }
     }

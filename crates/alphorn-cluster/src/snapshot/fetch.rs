@@ -66,16 +66,15 @@ pub(crate) async fn fetch(
     let mut offers = Vec::new();
     for response in fetcher.request_all(RequestKind::Offer).await? {
         match response {
-            SnapshotResponse::Offer { node, applied, format }
-                if applied >= minimum && format <= alphorn_store::FORMAT_VERSION =>
-            {
-                offers.push((applied, node));
+            SnapshotResponse::Offer { node, applied, format } if applied >= minimum => {
+                // The tables of another layout have to be rebuilt, so such a snapshot is the second choice.
+                offers.push((format == alphorn_store::format_version(), applied, node));
             }
             _ => {}
         }
     }
     offers.sort_unstable();
-    for (_, node) in offers.into_iter().rev().take(NODES_TRIED_MAX) {
+    for (_, _, node) in offers.into_iter().rev().take(NODES_TRIED_MAX) {
         match fetcher.fetch(node, target).await {
             Ok(snapshot) if snapshot.applied >= minimum => return Ok(Some(snapshot)),
             Ok(_) => tracing::warn!(node, "snapshot is too old"),

@@ -117,7 +117,7 @@ impl SnapshotServer {
             RequestKind::Offer => self.is_caught_up().then(|| SnapshotResponse::Offer {
                 node: self.cluster.node(),
                 applied: self.cluster.applied(),
-                format: alphorn_store::FORMAT_VERSION,
+                format: alphorn_store::format_version(),
             }),
             RequestKind::Digest(seq) => {
                 let digest = self.cluster.digest_at(seq);

@@ -1,0 +1,74 @@
+//! What operators see of the whole cluster on every node: the replicas of the log, and the measurements of the others.
+
+use std::time::Duration;
+
+use alphorn_log::jetstream::{ClusterHandle, Incoming};
+use async_nats::jetstream::{self, stream::PeerInfo};
+use futures_util::StreamExt as _;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use tokio::sync::watch;
+
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// The replicas of the log.
+#[derive(Debug, Clone, Copy)]
+pub struct ReplicaCount {
+    /// How many there should be.
+    pub all: usize,
+    /// How many follow the leader, including the leader itself.
+    pub current: usize,
+}
+
+/// Counts the replicas of the log. Returns `None` if it has no leader that responds.
+pub async fn count_replicas(cluster: &ClusterHandle) -> Option<ReplicaCount> {
+    let context = jetstream::new(cluster.client().clone());
+    let request = Box::pin(context.get_stream(cluster.names().stream()));
+    let stream = tokio::time::timeout(REQUEST_TIMEOUT, request).await.ok()?.ok()?;
+    let info = stream.cached_info();
+    let all = info.config.num_replicas;
+    let Some(group) = info.cluster.as_ref().filter(|_| all > 1) else {
+        return Some(ReplicaCount { all, current: all });
+    };
+    group.leader.as_ref().filter(|leader| !leader.is_empty())?;
+    Some(ReplicaCount { all, current: 1 + group.replicas.iter().filter(|peer| follows(peer)).count() })
+}
+
+/// Under load, the slower of two healthy followers is always a few records behind.
+fn follows(peer: &PeerInfo) -> bool {
+    let is_near =
+        peer.lag.is_some_and(|lag| (1..1_000).contains(&lag)) && peer.active < Duration::from_secs(5);
+    !peer.offline && (peer.current || is_near)
+}
+
+/// Sends each new value of `own` to the other nodes of all sites, and passes theirs to `receive`, until the server stops.
+pub async fn exchange_measurements<T: Serialize + DeserializeOwned>(
+    cluster: ClusterHandle,
+    mut own: watch::Receiver<T>,
+    receive: impl Fn(T),
+) {
+    let channel = cluster.channel(cluster.names().shared_subject("measurements"));
+    let Ok(mut messages) = cluster.client().subscribe(channel.subject()).await else { return };
+    let mut new_peers = channel.new_peers();
+    loop {
+        tokio::select! {
+            Ok(()) = own.changed() => {}
+            Ok(()) = new_peers.changed() => {}
+            message = messages.next() => {
+                let Some(message) = message else { return };
+                if let Incoming::Message(body) = channel.decode(&message.payload)
+                    && let Ok(measurements) = serde_json::from_str(body.get())
+                {
+                    receive(measurements);
+                }
+                continue;
+            }
+        }
+        let message = channel.encode(&*own.borrow_and_update());
+        if let Some(message) = message
+            && let Err(error) = cluster.client().publish(channel.subject(), message.into()).await
+        {
+            tracing::debug!(%error, "could not send the measurements to other nodes");
+        }
+    }
+}
