@@ -1,0 +1,19 @@
+//! Layer 4: what operators see without Prometheus. Each node keeps a short history of its own metrics, from which the
+//! figures of the page *Operation* and the plan of disk space follow. The module `support` decides what a support bundle
+//! can contain. See `docs/decisions/0082-nodes-keep-a-history-of-their-metrics.md`.
+
+mod api;
+mod exposition;
+mod figures;
+mod history;
+mod plan;
+mod reading;
+pub mod support;
+
+pub use api::{HistorySource, routes};
+pub use history::{Histories, History, SAMPLE_INTERVAL};
+pub use plan::{Outlook, StoragePlan, plan};
+pub use reading::{Reading, Storage};
+
+const HOUR_MS: u64 = 3_600_000;
+const DAY_MS: u64 = 24 * HOUR_MS;
