@@ -118,12 +118,20 @@ impl Backend {
             password_cost: password_cost(&config.passwords),
             write_budget,
         });
+        begin_log(&engine, is_single_server && applied == 0).await;
         Ok(Self { engine, cluster, quarantine, writer })
     }
 
     /// Drops the engine. The writer ends when no other part of the program uses it.
     pub(crate) fn into_writer(self) -> WriterHandle {
         WriterHandle(self.writer)
+    }
+}
+
+/// Gives a new server all features at once.
+async fn begin_log(engine: &Engine, is_new: bool) {
+    if is_new && let Err(error) = engine.begin_log().await {
+        tracing::warn!(%error, "could not enable all features: run `alphorn upgrade finalise`");
     }
 }
 

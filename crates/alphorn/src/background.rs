@@ -35,6 +35,9 @@ pub(crate) fn start(
     members: Option<&Members>,
     media: &Arc<MediaRepository>,
 ) -> anyhow::Result<()> {
+    if config.compatibility.legacy_mentions {
+        engine.unread().enable_legacy_mentions();
+    }
     let egress = outgoing::push_client(config)?;
     tokio::spawn({
         let engine = engine.clone();
@@ -45,7 +48,7 @@ pub(crate) fn start(
     let members = members.cloned();
     let others: OtherClocks = Arc::new(move || members.as_ref().and_then(Members::slowest_clock));
     let (engine, egress) = (engine.clone(), Arc::new(egress));
-    let waiting_push = config.limits.max_waiting_push_bytes;
+    let push_settings = crate::push::follower_settings(config);
     let Some(link) = link else {
         let cursor = Arc::new(FileCursor(folder.path("push.cursor")));
         start_engine_tasks(&engine, None);
@@ -54,15 +57,15 @@ pub(crate) fn start(
         tokio::spawn(async move {
             let run_retention =
                 || retention_engine.clone().run_retention(Arc::clone(&delete_blob), Arc::clone(&others));
-            supervise(RETENTION, run_retention).await;
+            supervise_unmuted(RETENTION, run_retention).await;
         });
         tokio::spawn(async move {
             let cursor: Arc<dyn Cursor> = cursor;
             let push = || {
                 let (engine, egress, cursor) = (engine.clone(), Arc::clone(&egress), Arc::clone(&cursor));
-                alphorn_push::follow(engine, egress, cursor, waiting_push)
+                alphorn_push::follow(engine, egress, cursor, push_settings.clone())
             };
-            supervise(PUSH, push).await;
+            supervise_unmuted(PUSH, push).await;
         });
         return Ok(());
     };
@@ -80,16 +83,17 @@ pub(crate) fn start(
             (retention_engine.clone(), Arc::clone(&delete_blob), Arc::clone(&others));
         let run_retention =
             move || retention_engine.clone().run_retention(Arc::clone(&delete_blob), Arc::clone(&others));
-        async move { supervise(RETENTION, run_retention).await }.boxed()
+        async move { supervise_unmuted(RETENTION, run_retention).await }.boxed()
     }));
     let cursor: Arc<dyn Cursor> = Arc::new(ClusterCursor { leases: leases.clone(), name: PUSH });
     tokio::spawn(leases.hold(PUSH, move || {
         let (engine, egress, cursor) = (engine.clone(), Arc::clone(&egress), Arc::clone(&cursor));
+        let push_settings = push_settings.clone();
         let push = move || {
             let (engine, egress, cursor) = (engine.clone(), Arc::clone(&egress), Arc::clone(&cursor));
-            alphorn_push::follow(engine, egress, cursor, waiting_push)
+            alphorn_push::follow(engine, egress, cursor, push_settings.clone())
         };
-        async move { supervise(PUSH, push).await }.boxed()
+        async move { supervise_unmuted(PUSH, push).await }.boxed()
     }));
     Ok(())
 }
@@ -124,13 +128,24 @@ fn start_mail(mailer: Option<Mailer>, engine: &Engine, leases: Option<&Leases>) 
 
 /// Starts the followers of alerts.
 pub(crate) fn start_alerts(alerts: Alerts, engine: &Engine, link: Option<&ClusterHandle>) {
-    tokio::spawn(alphorn_alerts::run_sender(alerts.clone()));
+    tokio::spawn(after_unmute(alphorn_alerts::run_sender(alerts.clone())));
     let leases = link.cloned().map(Leases::new);
     start_on_one_node(ALERTS, engine, leases.as_ref(), move |_| alphorn_alerts::run(alerts.clone()));
 }
 
+/// Runs a task when the server is not mute. After a restore, followers would record failures, or delete what has expired.
+pub(crate) async fn after_unmute(task: impl Future<Output = ()>) {
+    alphorn_egress::wait_until_unmuted().await;
+    task.await;
+}
+
+async fn supervise_unmuted<F: Future<Output = ()>>(name: &'static str, start: impl Fn() -> F) {
+    alphorn_egress::wait_until_unmuted().await;
+    supervise(name, start).await;
+}
+
 /// Starts a task. In a cluster, one node at a time runs it.
-fn start_on_one_node<F: Future<Output = ()> + Send + 'static>(
+pub(crate) fn start_on_one_node<F: Future<Output = ()> + Send + 'static>(
     name: &'static str,
     engine: &Engine,
     leases: Option<&Leases>,
@@ -139,7 +154,7 @@ fn start_on_one_node<F: Future<Output = ()> + Send + 'static>(
     let engine = engine.clone();
     let run = move || {
         let (engine, task) = (engine.clone(), task.clone());
-        async move { supervise(name, || task(engine.clone())).await }.boxed()
+        async move { supervise_unmuted(name, || task(engine.clone())).await }.boxed()
     };
     match leases {
         Some(leases) => tokio::spawn(leases.clone().hold(name, run)),

@@ -18,6 +18,7 @@ use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
 use rustls_pki_types::pem::PemObject as _;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer};
+use x509_cert::der::Decode as _;
 
 use crate::config::Config;
 use crate::data_dir::{DataDir, DataDirError};
@@ -134,6 +135,20 @@ impl Certificates {
             Origin::Files { .. } => None,
             Origin::Authority(authority) => Some(authority.certificate_pem()),
         }
+    }
+
+    /// The start and the end of the validity of the certificate for clients, in seconds since 1970.
+    pub(crate) fn validity_s(&self) -> Option<(u64, u64)> {
+        if let Some(acme) = self.acme() {
+            return Some(acme.validity_s());
+        }
+        let certified = Arc::clone(&self.current.read().certified);
+        let leaf = x509_cert::Certificate::from_der(certified.cert.first()?).ok()?;
+        let validity = leaf.tbs_certificate().validity();
+        Some((
+            validity.not_before.to_unix_duration().as_secs(),
+            validity.not_after.to_unix_duration().as_secs(),
+        ))
     }
 
     /// Reloads changed files, or issues a new certificate before the old one expires. Returns true if the certificate

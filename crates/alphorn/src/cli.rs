@@ -2,8 +2,13 @@
 
 mod alert;
 mod approvals;
+mod backup;
+mod federation;
 mod incident;
+mod migration;
 mod on_call;
+mod support;
+mod upgrade;
 
 use std::net::IpAddr;
 use std::path::PathBuf;
@@ -15,8 +20,13 @@ use crate::log_server::token::Token;
 
 pub(crate) use alert::{AlertCommand, AlertRequest, Closing};
 pub(crate) use approvals::{ApprovalsCommand, VerifyOptions};
+pub(crate) use backup::{ArchiveAccess, BackupCommand, BackupOptions, PlanOptions, RestoreOptions};
+pub(crate) use federation::FederationCommand;
 pub(crate) use incident::{CapRequest, IncidentCommand, IncidentRequest};
+pub(crate) use migration::{ArchiveOptions, ExportFormat, ExportOptions, ImportOptions, ImportSystem};
 pub(crate) use on_call::{ChangeOptions, RotaRequest, SourceRequest, WebhookRequest};
+pub(crate) use support::{BundleOptions, SupportCommand};
+pub(crate) use upgrade::{RestartOptions, UpgradeCommand};
 
 /// A Matrix homeserver in a single program.
 #[derive(Debug, Parser)]
@@ -57,6 +67,14 @@ pub(crate) enum Command {
     Setup(SetupOptions),
     /// Find problems of this server, and suggest corrections.
     Doctor,
+    /// Say when the disk of each node is full, from its growth so far.
+    Plan,
+    /// Collect what others need to help you.
+    #[command(subcommand)]
+    Support(SupportCommand),
+    /// Check, follow and finalise upgrades.
+    #[command(subcommand)]
+    Upgrade(UpgradeCommand),
     /// Inspect the configuration.
     #[command(subcommand)]
     Config(ConfigCommand),
@@ -92,7 +110,7 @@ pub(crate) enum Command {
     /// Manage registration tokens.
     #[command(subcommand)]
     Token(TokenCommand),
-    /// Inspect rooms.
+    /// Inspect and repair rooms.
     #[command(subcommand)]
     Room(RoomCommand),
     /// Verify the audit log.
@@ -107,16 +125,19 @@ pub(crate) enum Command {
     /// Create and manage a cluster.
     #[command(subcommand)]
     Cluster(ClusterCommand),
-    /// Back up the data directory, also while the server runs.
-    Backup {
-        /// Target directory; must be empty or not exist.
-        dir: PathBuf,
-    },
-    /// Verify and restore a backup.
-    Restore {
-        /// Directory written by `alphorn backup`.
-        dir: PathBuf,
-    },
+    /// Connect this server to other sites.
+    #[command(subcommand)]
+    Federation(FederationCommand),
+    /// Make continuous backups and rehearse restores, or copy the data directory once.
+    Backup(BackupOptions),
+    /// Verify and restore a backup, into an empty data directory.
+    Restore(RestoreOptions),
+    /// Import people, rooms and files from another system, while this server or node is stopped.
+    ///
+    /// A repeated import adds only what is new.
+    Import(ImportOptions),
+    /// Export people, rooms and files, also while the server runs.
+    Export(ExportOptions),
     /// Print shell completions.
     Completions {
         /// Name of the shell.
@@ -314,6 +335,11 @@ pub(crate) enum RoomCommand {
     /// Show one room.
     Show {
         /// Room id or alias.
+        room: String,
+    },
+    /// Resolve the state of a shared room again from its events; the server must be running.
+    Repair {
+        /// Room id.
         room: String,
     },
 }

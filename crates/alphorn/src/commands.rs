@@ -6,24 +6,33 @@ mod approvals;
 mod archive;
 mod backup;
 mod cluster;
+mod continuous;
 mod doctor;
 mod epoch;
+mod federation;
 mod incident;
 mod log;
 mod media;
+mod migration;
 mod on_call;
 mod password;
+mod plan;
 mod progress;
 mod restore;
 mod setup;
 mod show;
 mod store;
+mod support;
+mod upgrade;
 mod watch;
 
 use serde_json::{Value, json};
 
 use crate::backend;
-use crate::cli::{AuditCommand, GroupCommand, RoomCommand, TokenCommand, UserCommand};
+use crate::cli::{
+    ArchiveAccess, AuditCommand, BackupOptions, GroupCommand, RestoreOptions, RoomCommand, TokenCommand,
+    UserCommand,
+};
 use crate::config::Config;
 use crate::control_request::{ControlRequest, handle};
 use crate::control_socket::client;
@@ -31,15 +40,21 @@ use crate::data_dir::DataDir;
 
 pub(crate) use alert::alert;
 pub(crate) use approvals::{approval_token, verify_approval};
-pub(crate) use backup::backup;
+pub(crate) use backup::IDENTITY_FILES;
 pub(crate) use cluster::cluster;
 pub(crate) use doctor::doctor;
+pub(crate) use federation::{
+    check_sites, create_authority, issue_certificate, print_entry, resume_writing, rotate_key,
+};
 pub(crate) use incident::{cap, incident, verify_report};
 pub(crate) use log::log;
+pub(crate) use migration::{export, import};
 pub(crate) use on_call::{oncall, source, webhook};
-pub(crate) use restore::restore;
+pub(crate) use plan::plan;
 pub(crate) use setup::setup;
 pub(crate) use store::{check, new_epoch, rebuild};
+pub(crate) use support::support;
+pub(crate) use upgrade::upgrade;
 pub(crate) use watch::watch;
 
 /// The format of a command's result.
@@ -67,6 +82,26 @@ fn execute(config: &Config, request: ControlRequest) -> anyhow::Result<Value> {
     let outcome =
         backend::run_stopped(&folder, config, async |engine| handle(engine, passwords, request).await);
     Ok(outcome??)
+}
+
+/// `alphorn backup`
+pub(crate) fn backup(config: &Config, output: Output, options: &BackupOptions) -> anyhow::Result<()> {
+    match (&options.dir, &options.command) {
+        (Some(dir), None) => backup::backup(config, output, dir),
+        (None, Some(command)) => continuous::continuous(config, output, command),
+        _ => anyhow::bail!("expected either a directory or a command"),
+    }
+}
+
+/// `alphorn restore`
+pub(crate) fn restore(config: &Config, output: Output, options: &RestoreOptions) -> anyhow::Result<()> {
+    match (&options.dir, options.at, options.key.clone()) {
+        (Some(dir), ..) => restore::restore(config, output, dir, options.mute),
+        (None, Some(at), Some(key)) => {
+            continuous::restore_at(config, output, &ArchiveAccess { key, from: options.from.clone() }, at.0)
+        }
+        _ => anyhow::bail!("expected a directory, or --at and --key"),
+    }
 }
 
 /// `alphorn approvals reset-officers`
@@ -207,6 +242,12 @@ pub(crate) fn room(config: &Config, output: Output, command: &RoomCommand) -> an
         RoomCommand::Show { room } => {
             let answer = execute(config, ControlRequest::RoomShow { room: room.clone() })?;
             output.print(&answer, show::room)
+        }
+        RoomCommand::Repair { room } => {
+            let result = execute(config, ControlRequest::RoomRepair { room: room.clone() })?;
+            output.print(&result, |result| {
+                format!("The state was resolved again. Changed entries: {}.\n", result["changed"])
+            })
         }
     }
 }

@@ -3,10 +3,17 @@
 mod acme;
 mod alerts;
 mod check;
+pub(crate) mod directory;
+pub(crate) mod federation;
+mod hooks;
 mod problem;
+mod push;
 mod reference;
 mod sections;
+pub(crate) mod sign_in;
 mod sources;
+pub(crate) mod third_parties;
+pub(crate) mod upgrade;
 mod voice;
 mod watch;
 
@@ -24,11 +31,13 @@ pub(crate) use check::is_base_url;
 pub(crate) use problem::{Problem, Problems, Source};
 pub(crate) use reference::reference_page;
 pub(crate) use sections::{
-    AppServices, Calls, Cluster, Egress, Email, EmailEncryption, Federation, Limits, LinkPreviews, Listener,
-    Log, LogFormat, Metrics, Passwords, People, PeopleDirectory, ProxyHeader, Rate, Registration,
+    AppServices, Calls, Cluster, Egress, Email, EmailEncryption, Limits, LinkPreviews, Listener, Log,
+    LogFormat, Metrics, Passwords, People, PeopleDirectory, ProxyHeader, Rate, Registration,
     RegistrationMode, Rooms, Secret, Tls,
 };
-pub(crate) use sources::{Environment, Flag, Loaded, NATS_SERVER, NODE_FILE, SETUP_FILE, load};
+pub(crate) use sources::{
+    Environment, Flag, Loaded, NATS_SERVER, NODE_FILE, SETUP_FILE, SIMULATE_NEXT_RELEASE, load,
+};
 
 /// The whole configuration. Every key has a default, so no file is needed to start.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
@@ -59,22 +68,38 @@ pub(crate) struct Config {
     pub(crate) rooms: Rooms,
     /// The user directory.
     pub(crate) people: People,
+    /// Accounts and groups from LDAP, Active Directory or SCIM: see docs/directory.md.
+    pub(crate) directory: Box<directory::Directory>,
     /// Limits on what clients can use.
     pub(crate) limits: Limits,
     /// Password hashing (Argon2id) and minimum length.
     pub(crate) passwords: Passwords,
+    /// Identity providers, second factors and policies: see docs/sign-in.md.
+    pub(crate) signin: sign_in::SignIn,
     /// Clusters of several nodes: see docs/cluster.md.
     pub(crate) cluster: Cluster,
+    /// Upgrades: see docs/upgrades.md.
+    pub(crate) upgrade: upgrade::Upgrade,
     /// Voice and video calls: see docs/calls.md.
     pub(crate) calls: Calls,
+    /// Notifications for phones and browsers: see docs/phones.md.
+    pub(crate) push: push::Push,
     /// The mail server that sends invitations and alerts.
     pub(crate) email: Email,
+    /// E-mail addresses of accounts, and identity servers: see docs/addresses.md.
+    pub(crate) addresses: Box<third_parties::Addresses>,
+    /// A captcha for open registration: see docs/addresses.md.
+    pub(crate) captcha: Box<third_parties::Captcha>,
+    /// Behaviour for older clients, and proposals that are not in the specification: see docs/compatibility.md.
+    pub(crate) compatibility: third_parties::Compatibility,
     /// Alerts: see docs/alerts.md.
     pub(crate) alerts: Alerts,
+    /// Webhooks of rooms and slash commands: see docs/webhooks.md.
+    pub(crate) hooks: hooks::Hooks,
     /// `alphorn watch`, which runs on another machine: see docs/watcher.md.
     pub(crate) watch: watch::Watch,
-    /// Federation with other servers.
-    pub(crate) federation: Federation,
+    /// Other sites and servers: see docs/federation.md.
+    pub(crate) federation: Box<federation::Federation>,
     /// Application services, such as bridges.
     pub(crate) appservices: AppServices,
     /// Connections from this server to others.
@@ -110,14 +135,22 @@ impl Default for Config {
             registration: Registration::default(),
             rooms: Rooms::default(),
             people: People::default(),
+            directory: Box::default(),
             limits: Limits::default(),
             passwords: Passwords::default(),
+            signin: sign_in::SignIn::default(),
             cluster: Cluster::default(),
+            upgrade: upgrade::Upgrade::default(),
             calls: Calls::default(),
+            push: push::Push::default(),
             email: Email::default(),
+            addresses: Box::default(),
+            captcha: Box::default(),
+            compatibility: third_parties::Compatibility::default(),
             alerts: Alerts::default(),
+            hooks: hooks::Hooks::default(),
             watch: watch::Watch::default(),
-            federation: Federation::default(),
+            federation: Box::default(),
             appservices: AppServices::default(),
             egress: Egress::default(),
             link_previews: LinkPreviews::default(),

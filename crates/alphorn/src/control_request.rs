@@ -1,6 +1,7 @@
 //! Requests of an administrator on the same machine. The command line sends them to the running server, or executes
 //! them itself if no server runs.
 
+pub(crate) mod backup;
 mod handle;
 
 use serde::{Deserialize, Serialize};
@@ -155,6 +156,18 @@ pub(crate) enum ControlRequest {
     /// Returns the details of a room.
     RoomShow {
         /// The room id or alias.
+        room: String,
+    },
+    /// Replaces the signing key.
+    RotateKey {
+        /// Whether the new key signs at once.
+        is_immediate: bool,
+    },
+    /// Lets people write in shared rooms after a restore.
+    ResumeWriting,
+    /// Resolves the state of a shared room again.
+    RoomRepair {
+        /// The room id.
         room: String,
     },
 }

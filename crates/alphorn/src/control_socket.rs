@@ -27,6 +27,7 @@ use tower::ServiceExt as _;
 use crate::config::Passwords;
 use crate::control_request::{ControlRequest, handle};
 use crate::data_dir::DataDir;
+use crate::federation::Federation;
 
 /// The name of the socket in the data directory.
 const SOCKET: &str = "admin.sock";
@@ -53,6 +54,7 @@ pub(crate) fn address(folder: &Path) -> io::Result<(PathBuf, Option<File>)> {
 struct ControlSocket {
     engine: Engine,
     passwords: Arc<Passwords>,
+    federation: Arc<Federation>,
 }
 
 /// Opens the socket. The data directory is locked, so an existing socket is a remnant of a killed server, and is
@@ -78,8 +80,8 @@ pub(crate) fn unbind(folder: &DataDir) {
 }
 
 /// The commands of a running server.
-pub(crate) fn routes(engine: Engine, passwords: Passwords) -> Router {
-    let control_socket = ControlSocket { engine, passwords: Arc::new(passwords) };
+pub(crate) fn routes(engine: Engine, passwords: Passwords, federation: Arc<Federation>) -> Router {
+    let control_socket = ControlSocket { engine, passwords: Arc::new(passwords), federation };
     Router::new()
         .route(PATH, post(respond))
         .layer(DefaultBodyLimit::max(BODY_BYTES_MAX))
@@ -118,7 +120,14 @@ async fn respond(
     State(control_socket): State<ControlSocket>,
     Json(request): Json<ControlRequest>,
 ) -> Response {
-    match handle(&control_socket.engine, &control_socket.passwords, request).await {
+    let ControlSocket { engine, passwords, federation } = &control_socket;
+    let outcome = match request {
+        ControlRequest::RoomRepair { room } => {
+            federation.repair_room(engine, &room).await.map_err(Into::into)
+        }
+        request => handle(engine, passwords, request).await,
+    };
+    match outcome {
         Ok(result) => Json(result).into_response(),
         Err(error) => (StatusCode::UNPROCESSABLE_ENTITY, Json(error)).into_response(),
     }

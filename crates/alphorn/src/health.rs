@@ -36,6 +36,13 @@ pub(crate) struct HealthState {
     pub(crate) stopping: watch::Receiver<bool>,
 }
 
+impl HealthState {
+    /// Returns all metrics in the text format of Prometheus.
+    pub(crate) fn render_metrics(&self) -> String {
+        self.metrics.render(&self.members.as_ref().map(Members::nodes).unwrap_or_default())
+    }
+}
+
 pub(crate) fn routes(state: HealthState) -> Router {
     Router::new()
         .route("/health", get(health))
@@ -117,8 +124,7 @@ async fn get_metrics(State(state): State<HealthState>, client: PeerAddr) -> Resp
         let why = "your address cannot read metrics: see metrics.allowed_networks\n";
         return (StatusCode::FORBIDDEN, why).into_response();
     }
-    let nodes = state.members.as_ref().map(Members::nodes).unwrap_or_default();
-    ([(header::CONTENT_TYPE, metrics::CONTENT_TYPE)], state.metrics.render(&nodes)).into_response()
+    ([(header::CONTENT_TYPE, metrics::CONTENT_TYPE)], state.render_metrics()).into_response()
 }
 
 async fn get_authority(State(state): State<HealthState>) -> Response {

@@ -57,9 +57,13 @@ impl HostInfo for HostStats {
             here: true,
             applied: self.engine.notifier().applied(),
             behind: 0,
-            version: env!("CARGO_PKG_VERSION").to_owned(),
+            version: alphorn_model::release::version().to_owned(),
             heard_ms_ago: 0,
         }]
+    }
+
+    fn upgrade(&self) -> alphorn_admin::UpgradeStatus {
+        self.metrics.upgrade.lock().clone()
     }
 
     fn call_nodes(&self) -> Vec<CallNode> {

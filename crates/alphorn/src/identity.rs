@@ -77,6 +77,13 @@ pub(crate) fn server_name(folder: &DataDir, wanted: Option<&str>) -> Result<Owne
     Ok(name)
 }
 
+/// Reads the name, also while a server uses the folder.
+pub(crate) fn existing_server_name(folder: &Path) -> Result<Option<OwnedServerName>, IdentityError> {
+    let path = folder.join(NAME_FILE);
+    let name = read_text(&path)?.map(|text| ServerName::parse(text.trim()));
+    name.transpose().map_err(|_| IdentityError::Damaged { path, what: "it contains no valid server name" })
+}
+
 /// The key with which this server signs events.
 pub(crate) struct SigningKey {
     /// The part of the key id after `ed25519:`.
@@ -134,7 +141,8 @@ pub(crate) fn adopt(folder: &DataDir, name: &str, key: &str) -> Result<(), Ident
     Ok(())
 }
 
-fn parse_signing_key(text: &str) -> Result<SigningKey, &'static str> {
+/// Parses the content of a signing key's file.
+pub(crate) fn parse_signing_key(text: &str) -> Result<SigningKey, &'static str> {
     let mut words = text.split_ascii_whitespace();
     let (Some("ed25519"), Some(version), Some(encoded), None) =
         (words.next(), words.next(), words.next(), words.next())

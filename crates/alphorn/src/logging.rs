@@ -29,16 +29,16 @@ pub(crate) fn start(config: &Log) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Libraries that log details about every event.
+/// Libraries that log details about every event, and warn about each one that loses a conflict.
 const NOISY_TARGETS: [&str; 1] = ["ruma_state_res"];
 
 /// The libraries of calls warn about each invalid packet, so that a participant could fill the disk.
 const SILENT_TARGETS: [&str; 4] = ["dimpl", "is::", "sctp_proto", "str0m"];
 
-/// Parses the configured levels. Noisy libraries only log warnings, unless the configuration names them.
+/// Parses the configured levels. Noisy libraries only log errors, unless the configuration names them.
 fn levels(text: &str) -> Result<Targets, ParseError> {
     let wanted: Targets = text.parse()?;
-    let quiet = wanted.default_level().unwrap_or(LevelFilter::OFF).min(LevelFilter::WARN);
+    let quiet = wanted.default_level().unwrap_or(LevelFilter::OFF).min(LevelFilter::ERROR);
     let named: Vec<_> = wanted.iter().map(|(target, level)| (target.to_owned(), level)).collect();
     let wanted = wanted.with_targets(SILENT_TARGETS.map(|target| (target, LevelFilter::OFF)));
     Ok(wanted.with_targets(NOISY_TARGETS.map(|target| (target, quiet))).with_targets(named))
@@ -51,10 +51,10 @@ mod tests {
     use super::levels;
 
     #[test]
-    fn noisy_libraries_only_log_warnings_unless_configured() {
+    fn noisy_libraries_only_log_errors_unless_configured() {
         let cases = [
-            ("info", Level::WARN, true),
-            ("info", Level::INFO, false),
+            ("info", Level::ERROR, true),
+            ("info", Level::WARN, false),
             ("debug", Level::INFO, false),
             ("error", Level::WARN, false),
             ("warn,ruma_state_res=debug", Level::DEBUG, true),

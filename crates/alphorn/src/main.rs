@@ -3,8 +3,10 @@
 mod acme;
 mod addresses;
 mod alerts;
+mod appservices;
 mod backend;
 mod background;
+mod backup;
 mod budgets;
 mod calls;
 mod certificates;
@@ -15,8 +17,13 @@ mod commands;
 mod config;
 mod control_request;
 mod control_socket;
+mod cursors;
 mod data_dir;
+mod directory;
+mod federation;
+mod federation_sender;
 mod health;
+mod hooks;
 mod host_stats;
 mod http_server;
 mod identity;
@@ -26,16 +33,23 @@ mod log_server;
 mod logging;
 mod mail;
 mod metrics;
+mod monitor;
+mod moves;
 mod os;
 mod outgoing;
 mod proxy_probe;
+mod push;
 mod reach;
+mod remote_data;
 mod router;
 mod sealing;
 mod serve;
 mod services;
 mod setup;
+mod sign_in;
 mod systemd;
+mod third_parties;
+mod upgrade;
 
 use std::io::Write as _;
 use std::process::ExitCode;
@@ -43,12 +57,18 @@ use std::process::ExitCode;
 use anyhow::Context as _;
 use clap::{CommandFactory as _, Parser as _};
 
-use cli::{ApprovalsCommand, Cli, ClusterCommand, Command, ConfigCommand, LogCommand, StoreCommand};
+use cli::{
+    ApprovalsCommand, Cli, ClusterCommand, Command, ConfigCommand, FederationCommand, LogCommand,
+    StoreCommand,
+};
 use commands::Output;
 use config::Environment;
 use services::Services;
 
 fn main() -> ExitCode {
+    if Environment::of_process().get(config::SIMULATE_NEXT_RELEASE).is_some() {
+        alphorn_model::release::simulate_next();
+    }
     let cli = Cli::parse();
     let json = cli.common.json;
     match run(&cli) {
@@ -73,6 +93,7 @@ fn run(cli: &Cli) -> anyhow::Result<()> {
         Command::Incident(cli::IncidentCommand::Verify { file, key }) => {
             commands::verify_report(Output { json: cli.common.json }, file, key)
         }
+        Command::Support(command) => support(cli, command),
         Command::Man { dir } => man_pages(dir),
         Command::Config(ConfigCommand::Reference) => print(&config::reference_page()),
         Command::Config(ConfigCommand::Check) => check_config(cli),
@@ -81,6 +102,16 @@ fn run(cli: &Cli) -> anyhow::Result<()> {
         }
         Command::Approvals(ApprovalsCommand::Token) => {
             commands::approval_token(Output { json: cli.common.json })
+        }
+        Command::Federation(FederationCommand::Authority { dir }) => {
+            commands::create_authority(Output { json: cli.common.json }, dir)
+        }
+        Command::Federation(FederationCommand::Certificate { dir, server, days }) => {
+            commands::issue_certificate(Output { json: cli.common.json }, dir, server, *days)
+        }
+        // The rehearsal machine has no server, and its user may not read the configuration.
+        Command::Backup(options) if options.needs_only_key() => {
+            commands::backup(&config::Config::default(), Output { json: cli.common.json }, options)
         }
         Command::Serve(_) => {
             os::configure_allocator();
@@ -102,13 +133,16 @@ fn run(cli: &Cli) -> anyhow::Result<()> {
 
 /// Runs the commands that use the data of a server.
 fn administer(cli: &Cli) -> anyhow::Result<()> {
-    let config = load(cli)?.config;
+    let loaded = load(cli)?;
+    let config = loaded.config.clone();
     if !uses_other_files(&cli.command) {
         installed::become_owner(&config.data_dir)?;
     }
     let output = Output { json: cli.common.json };
     match &cli.command {
-        Command::Doctor => commands::doctor(&config, output),
+        Command::Plan => commands::plan(&config, output),
+        Command::Doctor => commands::doctor(&loaded, output),
+        Command::Upgrade(command) => commands::upgrade(&loaded, output, command),
         Command::Setup(options) => commands::setup(&config, output, options),
         Command::User(command) => commands::user(&config, output, command),
         Command::Group(command) => commands::group(&config, output, command),
@@ -125,13 +159,25 @@ fn administer(cli: &Cli) -> anyhow::Result<()> {
         }
         Command::Audit(command) => commands::audit(&config, output, command),
         Command::Room(command) => commands::room(&config, output, command),
+        Command::Federation(FederationCommand::Entry { address }) => {
+            commands::print_entry(&config, output, address)
+        }
+        Command::Federation(FederationCommand::Check { server }) => {
+            commands::check_sites(&config, output, server.as_deref())
+        }
+        Command::Federation(FederationCommand::RotateKey { now }) => {
+            commands::rotate_key(&config, output, *now)
+        }
+        Command::Federation(FederationCommand::Resume) => commands::resume_writing(&config, output),
         Command::Store(StoreCommand::Rebuild) => commands::rebuild(&config, output),
         Command::Store(StoreCommand::Check) => commands::check(&config, output),
         Command::Store(StoreCommand::NewEpoch) => commands::new_epoch(&config, output),
         Command::Log(command) => commands::log(&config, output, command),
         Command::Cluster(command) => commands::cluster(&config, &Environment::of_process(), output, command),
-        Command::Backup { dir } => commands::backup(&config, output, dir),
-        Command::Restore { dir } => commands::restore(&config, output, dir),
+        Command::Backup(options) => commands::backup(&config, output, options),
+        Command::Restore(options) => commands::restore(&config, output, options),
+        Command::Import(options) => commands::import(&config, output, options),
+        Command::Export(options) => commands::export(&config, output, options),
         _ => anyhow::bail!("this command needs no configuration"),
     }?;
     match &cli.command {
@@ -160,7 +206,10 @@ fn uses_other_files(command: &Command) -> bool {
         Command::Setup(_)
             | Command::Backup { .. }
             | Command::Restore { .. }
+            | Command::Import(_)
+            | Command::Export(_)
             | Command::Log(_)
+            | Command::Upgrade(cli::UpgradeCommand::Restart(_))
             | Command::Cluster(ClusterCommand::Lost { .. })
     )
 }
@@ -173,6 +222,22 @@ fn load(cli: &Cli) -> Result<config::Loaded, config::Problems> {
         Some(_) => chosen,
     };
     config::load(&environment, file.as_deref(), &cli.flags())
+}
+
+/// `alphorn support` also works if the configuration is invalid, which may be why the server is down.
+fn support(cli: &Cli, command: &cli::SupportCommand) -> anyhow::Result<()> {
+    let output = Output { json: cli.common.json };
+    let problems = match load(cli) {
+        Ok(loaded) => return commands::support(&loaded.config, &[], output, command),
+        Err(problems) => problems.0,
+    };
+    let mut config = config::Config::default();
+    let option = cli.flags().into_iter().find(|flag| flag.key == "data_dir");
+    let installed = installed::is_installed().then_some("/var/lib/alphorn");
+    if let Some(data_dir) = option.as_ref().and_then(|flag| flag.value.as_str()).or(installed) {
+        config.data_dir = data_dir.into();
+    }
+    commands::support(&config, &problems, output, command)
 }
 
 fn check_config(cli: &Cli) -> anyhow::Result<()> {

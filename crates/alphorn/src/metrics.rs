@@ -1,17 +1,25 @@
 //! Prometheus metrics. No label has values that clients choose.
 
+mod appservices;
+mod backup;
 mod calls;
 mod cluster;
+mod directory;
+mod federation;
 mod http;
 mod log;
+mod node;
+mod objectives;
 mod process;
+mod upgrade;
 
 use std::sync::atomic::AtomicU64;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 
 use alphorn_client_calls::Calls;
 use alphorn_cluster::NodeStatus;
 use alphorn_engine::{Faults, Journal};
+use alphorn_push_server::StatisticsSource;
 use prometheus_client::encoding::prometheus_text;
 use prometheus_client::metrics::counter::{ConstCounter, Counter};
 use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
@@ -19,6 +27,7 @@ use prometheus_client::registry::Registry;
 
 pub(crate) use http::with_metrics;
 pub(crate) use log::TimedLog;
+pub(crate) use node::{ClusterState, NodeState, StorageSpace};
 pub(crate) use prometheus_text::CONTENT_TYPE;
 
 /// Upper bounds of histogram buckets, in seconds.
@@ -31,12 +40,24 @@ type UnsignedGauge = Gauge<u64, AtomicU64>;
 pub(crate) struct Metrics {
     registry: Registry,
     requests: http::RequestMetrics,
+    objectives: objectives::Objectives,
+    node_state: parking_lot::Mutex<Option<NodeState>>,
     connections: Gauge,
     connections_total: Counter,
+    /// The last known status of backups.
+    pub(crate) backup: parking_lot::Mutex<alphorn_backup::Status>,
+    /// The state of LDAP and SCIM.
+    pub(crate) directory: Arc<alphorn_directory::Health>,
+    /// The state of an upgrade, as it was last read.
+    pub(crate) upgrade: parking_lot::Mutex<alphorn_admin::UpgradeStatus>,
     log: log::LogMetrics,
     /// The media server for calls, if it runs.
     calls: OnceLock<Calls>,
+    appservices: OnceLock<Weak<alphorn_appservices::Registry>>,
+    federation: OnceLock<Weak<alphorn_federation::Transport>>,
+    federation_sender: OnceLock<Arc<alphorn_federation_sender::Statistics>>,
     journal: OnceLock<Arc<Journal>>,
+    push_server: OnceLock<StatisticsSource>,
 }
 
 /// Decrements a gauge when it is dropped.
@@ -67,12 +88,21 @@ impl Metrics {
         );
         Self {
             requests: http::RequestMetrics::register(&mut registry),
+            objectives: objectives::Objectives::register(&mut registry),
+            node_state: parking_lot::Mutex::default(),
             log: log::LogMetrics::register(&mut registry),
             registry,
             connections,
             connections_total,
+            backup: parking_lot::Mutex::default(),
+            directory: Arc::default(),
+            upgrade: parking_lot::Mutex::default(),
             calls: OnceLock::new(),
+            appservices: OnceLock::new(),
+            federation: OnceLock::new(),
+            federation_sender: OnceLock::new(),
             journal: OnceLock::new(),
+            push_server: OnceLock::new(),
         }
     }
 
@@ -82,6 +112,16 @@ impl Metrics {
         InFlightGuard::new(self.connections.clone())
     }
 
+    /// Counts from now on whether records are delivered in time.
+    pub(crate) fn observe_deliveries(&self, notifier: &alphorn_engine::Notifier) {
+        self.objectives.observe(notifier);
+    }
+
+    /// Stores the last measurement of this node.
+    pub(crate) fn set_node_state(&self, state: NodeState) {
+        *self.node_state.lock() = Some(state);
+    }
+
     /// Adds the metrics of a media server for calls.
     pub(crate) fn set_calls(&self, calls: Option<Calls>) {
         if let Some(calls) = calls {
@@ -89,9 +129,29 @@ impl Metrics {
         }
     }
 
+    /// Adds the metrics of application services. The log owns the metrics, so they must not keep the engine open.
+    pub(crate) fn set_appservices(&self, registry: &Arc<alphorn_appservices::Registry>) {
+        self.appservices.get_or_init(|| Arc::downgrade(registry));
+    }
+
+    /// Adds the metrics of transactions to other servers.
+    pub(crate) fn set_federation_sender(&self, statistics: Arc<alphorn_federation_sender::Statistics>) {
+        self.federation_sender.get_or_init(|| statistics);
+    }
+
+    /// Adds the metrics of federation.
+    pub(crate) fn set_federation(&self, transport: &Arc<alphorn_federation::Transport>) {
+        self.federation.get_or_init(|| Arc::downgrade(transport));
+    }
+
     /// Adds the metric of the emergency journal.
     pub(crate) fn set_journal(&self, journal: Arc<Journal>) {
         self.journal.get_or_init(|| journal);
+    }
+
+    /// Adds the metrics of the push server.
+    pub(crate) fn set_push_server(&self, statistics: StatisticsSource) {
+        self.push_server.get_or_init(|| statistics);
     }
 
     /// Returns all metrics in the text format of Prometheus. `nodes` are those of the cluster.
@@ -100,9 +160,37 @@ impl Metrics {
         let mut current = Registry::default();
         register_faults(&mut current);
         process::register(&mut current);
+        if let Some(state) = &*self.node_state.lock() {
+            node::register(&mut current, state);
+        }
+        backup::register(&mut current, &self.backup.lock());
+        directory::register(&mut current, &self.directory);
         cluster::register(&mut current, nodes);
+        upgrade::register(&mut current, &self.upgrade.lock());
         if let Some(calls) = self.calls.get() {
             calls::register(&mut current, &calls.statistics());
+        }
+        if let Some(registry) = self.appservices.get().and_then(Weak::upgrade) {
+            appservices::register(&mut current, registry.statistics());
+        }
+        if let Some(transport) = self.federation.get().and_then(Weak::upgrade) {
+            federation::register(&mut current, &transport.statistics());
+        }
+        if let Some(statistics) = self.federation_sender.get() {
+            federation::register_sender(&mut current, statistics);
+        }
+        if let Some(push) = self.push_server.get().and_then(|statistics| statistics()) {
+            let connections = ConstGauge::new(i64::try_from(push.connections).unwrap_or(i64::MAX));
+            current.register(
+                "alphorn_push_connections",
+                "Phones and browsers that wait for notifications",
+                connections,
+            );
+            current.register(
+                "alphorn_push_messages",
+                "Notifications that were sent to them",
+                ConstCounter::new(push.messages),
+            );
         }
         if let Some(journal) = self.journal.get() {
             let entries = ConstGauge::new(i64::try_from(journal.len()).unwrap_or(i64::MAX));

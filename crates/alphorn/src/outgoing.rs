@@ -32,7 +32,7 @@ pub(crate) fn link_previews(config: &Config) -> anyhow::Result<Arc<LinkPreviews>
 }
 
 /// Reads the certificate authorities that the administrator trusts additionally.
-fn trusted_authorities(config: &Config) -> anyhow::Result<Option<Vec<u8>>> {
+pub(crate) fn trusted_authorities(config: &Config) -> anyhow::Result<Option<Vec<u8>>> {
     let Some(path) = &config.federation.trusted_ca_file else { return Ok(None) };
     let read = std::fs::read(path);
     read.map(Some).with_context(|| format!("cannot read trusted_ca_file {}", path.display()))

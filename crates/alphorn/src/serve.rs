@@ -18,19 +18,22 @@ use tokio::task::JoinHandle;
 use tokio_rustls::TlsAcceptor;
 
 use crate::acme::AcmeClient;
+use crate::appservices::Appservices;
 use crate::backend::{self, Backend, WriterHandle};
 use crate::background;
 use crate::certificates::Certificates;
 use crate::client_address::{InvalidNetwork, Network, parse_network};
 use crate::config::{Config, Environment, Loaded};
 use crate::data_dir::DataDir;
+use crate::federation::Federation;
 use crate::health::{self, Condition, HealthState, SelfCheck};
 use crate::http_server::{self, HttpServer};
 use crate::identity::{self, SigningKey};
 use crate::metrics::{Metrics, with_metrics};
+use crate::monitor::Monitor;
 use crate::router;
 use crate::systemd::Systemd;
-use crate::{alerts, calls, cluster, control_socket, journal, os};
+use crate::{alerts, backup, calls, cluster, control_socket, journal, os, upgrade};
 
 /// Threads for reads from the store, password hashes and files. More would only need memory, and wait for a connection
 /// to the store.
@@ -48,6 +51,7 @@ struct ServerIdentity {
     name: OwnedServerName,
     key: SigningKey,
     certificates: Arc<Certificates>,
+    federation: Arc<Federation>,
 }
 
 /// Runs the server until a signal stops it.
@@ -62,7 +66,7 @@ pub(crate) fn run(loaded: &Loaded, environment: &Environment) -> anyhow::Result<
         .thread_name("alphorn")
         .max_blocking_threads(BLOCKING_THREADS)
         .build()?;
-    let outcome = runtime.block_on(serve(&loaded.config, environment));
+    let outcome = runtime.block_on(serve(loaded, environment));
     // All requests have ended, so unfinished blocking work is no longer needed.
     runtime.shutdown_timeout(Duration::from_secs(1));
     let (writer, exit) = outcome?;
@@ -92,17 +96,20 @@ fn reexec(environment: &Environment) -> anyhow::Result<()> {
     Err(std::process::Command::new(program).args(arguments).exec()).context(WHY)
 }
 
-async fn serve(config: &Config, environment: &Environment) -> anyhow::Result<(WriterHandle, Exit)> {
+async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(WriterHandle, Exit)> {
+    let config = &loaded.config;
     let clock: Arc<dyn Clock> = Arc::new(SystemClock);
     let metrics = Arc::new(Metrics::new());
     let prepared = prepare(config, Arc::clone(&clock)).await?;
-    let ServerIdentity { folder, name, key, .. } = &prepared;
+    let ServerIdentity { folder, name, key, federation, .. } = &prepared;
     let mut backend =
         Backend::open(folder, config, name, key, Arc::clone(&clock), Arc::clone(&metrics)).await?;
+    alphorn_backup::Backups::follow_mute(&backend.engine).await?;
     let (stop, stopping) = watch::channel(false);
     let (leave, leaving) = watch::channel(false);
     let members = members(config, &backend, leaving.clone());
     let health = health_state(config, &prepared, &metrics, &backend, members.clone(), leaving)?;
+    let monitor = Monitor::new(config, &backend.engine, &health, &prepared.certificates);
     let media = backend::open_media(folder, &config.limits, &backend.engine, backend.cluster.as_ref())?;
     let cluster = backend.cluster.as_ref();
     background::start(config, folder, &backend.engine, cluster, members.as_ref(), &media)?;
@@ -110,35 +117,31 @@ async fn serve(config: &Config, environment: &Environment) -> anyhow::Result<(Wr
     let sender = journal::start(config, folder, key, &backend, &metrics).await?;
     let alerts = alerts::service(config, key, &engine, sender)?;
     background::start_alerts(alerts.clone(), &engine, cluster);
+    let backups = backup::start(config, &backend, &media, &alerts, &metrics);
+    let backup_commands = backup::control_routes(backups.clone());
+    let appservices = Appservices::start(config, &engine, cluster).await?;
     let calls = calls::start(config, key, clock);
-    metrics.set_calls(calls.clone());
-    let call_server = calls.clone();
-    if let Some((calls, members)) = calls.clone().zip(members.clone()) {
-        tokio::spawn(calls::connect_nodes(calls, members));
-    }
-    let api = router::router(
-        config,
-        engine,
-        router::Subsystems { media, calls, alerts },
-        stopping.clone(),
-        members.as_ref(),
-        Arc::clone(&metrics),
-    )?;
+    let call_server = share_calls(calls.clone(), members.clone(), &metrics);
+    let (federation, histories) = (Arc::clone(federation), monitor.source());
+    let parts = router::Subsystems { media, appservices, calls, alerts, federation, histories, backups };
+    let api =
+        router::router(config, engine, parts, stopping.clone(), members.as_ref(), Arc::clone(&metrics))?;
     let check = Arc::clone(&health.check);
     let challenges = start_acme(config, &prepared, &metrics, stopping.clone())?;
     let router = with_metrics(api.merge(challenges).merge(health::routes(health)), Arc::clone(&metrics));
+    let commands = upgrade::start(loaded, &backend.engine, members.as_ref(), &metrics).await?;
     let server = HttpServer::new(router, config, metrics, stopping.clone())?;
     server.share_with_calls(call_server.clone());
     // The control socket is opened first, so that a server that responds also accepts commands.
-    let control_listener = control_socket::bind(folder).context("cannot open the control socket")?;
-    let commands = control_socket::routes(backend.engine.clone(), config.passwords.clone());
-    tokio::spawn(control_socket::serve(control_listener, commands, stopping));
+    let commands = commands.merge(monitor.control_routes()).merge(backup_commands);
+    open_control_socket(config, &prepared, &backend.engine, commands, stopping)?;
     let addresses = open_listeners(config, &prepared, &server).await?;
     // Signals are handled before the server reports that it is ready, because it may be stopped immediately.
     let mut signals = Signals::listen()?;
     announce(config, &prepared, &addresses, &backend.engine).await?;
     let systemd = Systemd::connect(environment);
     systemd.notify("READY=1");
+    monitor.start();
     let exit = tokio::select! {
         () = wait_for_stop(&mut signals, &prepared) => Exit::Stop,
         () = watchdog(&systemd, &check) => Exit::Stop,
@@ -157,9 +160,25 @@ async fn serve(config: &Config, environment: &Environment) -> anyhow::Result<(Wr
     if !server.drain(within).await {
         tracing::warn!(?within, "some requests did not finish in time");
     }
+    monitor.stop().await;
     control_socket::unbind(folder);
     tracing::info!("stopped");
     Ok((backend.into_writer(), exit))
+}
+
+/// Serves the commands, and `further` routes, at the control socket.
+fn open_control_socket(
+    config: &Config,
+    identity: &ServerIdentity,
+    engine: &Engine,
+    further: axum::Router,
+    stopping: watch::Receiver<bool>,
+) -> anyhow::Result<()> {
+    let listener = control_socket::bind(&identity.folder).context("cannot open the control socket")?;
+    let federation = Arc::clone(&identity.federation);
+    let commands = control_socket::routes(engine.clone(), config.passwords.clone(), federation);
+    tokio::spawn(control_socket::serve(listener, commands.merge(further), stopping));
+    Ok(())
 }
 
 /// Starts to renew the certificate with ACME, if that is enabled. Returns the route for challenges.
@@ -181,6 +200,15 @@ fn start_acme(
         signal(SignalKind::hangup())?,
     ));
     Ok(routes)
+}
+
+/// Connects the media server to the metrics and to the other nodes, and returns it.
+fn share_calls(calls: Option<Calls>, members: Option<Members>, metrics: &Metrics) -> Option<Calls> {
+    metrics.set_calls(calls.clone());
+    if let Some((calls, members)) = calls.clone().zip(members) {
+        tokio::spawn(calls::connect_nodes(calls, members));
+    }
+    calls
 }
 
 /// Moves the participants of calls to other nodes within this time.
@@ -249,7 +277,8 @@ async fn prepare(config: &Config, clock: Arc<dyn Clock>) -> anyhow::Result<Serve
     let name = identity::server_name(&folder, config.server_name.as_deref())?;
     let key = identity::signing_key(&folder, &SystemEntropy)?;
     let certificates = Certificates::prepare(config, &folder, &name, &host_name, clock)?;
-    Ok(ServerIdentity { folder, name, key, certificates: Arc::new(certificates) })
+    let federation = Arc::new(Federation::prepare(config, &name)?);
+    Ok(ServerIdentity { folder, name, key, certificates: Arc::new(certificates), federation })
 }
 
 /// Binds all addresses before it accepts a connection, so that the server either starts completely or not at all.
@@ -267,6 +296,16 @@ async fn open_listeners(
         })?;
         bound.push((socket, listener.tls));
     }
+    let mut for_sites = Vec::new();
+    if let Some(tls) = prepared.federation.acceptor()? {
+        for address in &config.federation.site_listeners {
+            let socket = http_server::bind(address.parse()?).await.with_context(|| {
+                format!("cannot listen on {address}: see `federation.site_listeners` in the configuration")
+            })?;
+            for_sites.push(Arc::clone(server).accept(socket, Some(tls.clone())));
+        }
+    }
+    tokio::spawn(futures_util::future::join_all(for_sites));
     let mut addresses = Vec::new();
     for (socket, encrypted) in bound {
         addresses.push((socket.local_addr()?, encrypted));

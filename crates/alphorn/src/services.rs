@@ -30,7 +30,8 @@ impl Services {
         if can && knows().is_ok_and(|output| output.status.success()) { Self::Systemd } else { Self::Manual }
     }
 
-    fn run(self, arguments: &[&str]) -> anyhow::Result<()> {
+    /// Runs `systemctl`.
+    pub(crate) fn run(self, arguments: &[&str]) -> anyhow::Result<()> {
         if self == Self::Manual {
             return Ok(());
         }

@@ -69,6 +69,11 @@ impl AcmeCertificate {
         self.directory_url == directory_url && names.is_subset(&self.names)
     }
 
+    /// The start and the end of its validity, in seconds since 1970.
+    pub(super) const fn validity_s(&self) -> (u64, u64) {
+        (self.not_before_ms / 1000, self.not_after_ms / 1000)
+    }
+
     /// When half of its lifetime has passed. The other half bridges outages of the internet or the authority.
     pub(crate) fn renewal_time_ms(&self) -> TimestampMs {
         self.not_before_ms.midpoint(self.not_after_ms)

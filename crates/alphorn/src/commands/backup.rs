@@ -22,7 +22,7 @@ use crate::{cluster, installed};
 
 /// Small files with the server's identity. They include the private authority, because devices trust it. Its key is
 /// encrypted, and the secret that decrypts it is not part of the backup.
-const IDENTITY_FILES: [&str; 12] = [
+pub(crate) const IDENTITY_FILES: [&str; 12] = [
     "server_name",
     SETUP_FILE,
     ACME_FILE,

@@ -1,16 +1,19 @@
 //! `alphorn doctor`: finds problems of this server, and suggests corrections.
 
 mod address;
+mod backup;
 mod certificate;
 mod cluster;
 mod machine;
 mod proxy;
+pub(super) mod upgrade;
 
+use alphorn_operation::support::Filter;
 use serde::Serialize;
 use serde_json::json;
 
 use super::Output;
-use crate::config::Config;
+use crate::config::{Config, Loaded};
 use crate::control_socket::client;
 use crate::data_dir::read_text;
 
@@ -27,7 +30,7 @@ enum Grade {
 
 /// The result of one check.
 #[derive(Clone, Debug, Serialize)]
-struct Finding {
+pub(super) struct Finding {
     check: &'static str,
     grade: Grade,
     found: String,
@@ -49,8 +52,7 @@ impl Finding {
     }
 }
 
-/// `alphorn doctor`
-pub(crate) fn doctor(config: &Config, output: Output) -> anyhow::Result<()> {
+fn examine(config: &Config) -> anyhow::Result<Vec<Finding>> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let name = read_text(&config.data_dir.join("server_name"))?.map(|name| name.trim().to_owned());
     let running = runtime.block_on(client::connect(&config.data_dir))?.is_some();
@@ -61,16 +63,34 @@ pub(crate) fn doctor(config: &Config, output: Output) -> anyhow::Result<()> {
     findings.extend(certificate::acme_failure(config));
     findings.extend(runtime.block_on(machine::ports(config, running)));
     findings.extend(runtime.block_on(cluster::check(config)));
+    findings.extend(runtime.block_on(upgrade::leftovers(config)));
     findings.extend(
-        [
-            certificate::missing_secret(config),
-            Some(machine::clock()),
-            machine::disk(config),
-            machine::backup(config),
-        ]
-        .into_iter()
-        .flatten(),
+        [certificate::missing_secret(config), Some(machine::clock()), machine::disk(config)]
+            .into_iter()
+            .flatten(),
     );
+    findings.extend(backup::check(config));
+    Ok(findings)
+}
+
+/// The findings for a support bundle.
+pub(super) fn filtered_findings(config: &Config, filter: &Filter) -> serde_json::Value {
+    let filtered = |finding: &Finding| json!({ "check": finding.check, "grade": finding.grade, "found": filter.sentence(&finding.found) });
+    match examine(config) {
+        Ok(findings) => json!({ "findings": findings.iter().map(filtered).collect::<Vec<_>>() }),
+        Err(error) => json!({ "error": filter.sentence(&format!("{error:#}")) }),
+    }
+}
+
+/// `alphorn doctor`
+pub(crate) fn doctor(loaded: &Loaded, output: Output) -> anyhow::Result<()> {
+    let mut findings = examine(&loaded.config)?;
+    findings.extend(upgrade::ignored_settings(loaded));
+    report(&findings, output)
+}
+
+/// Prints findings, and fails if one is a problem.
+pub(super) fn report(findings: &[Finding], output: Output) -> anyhow::Result<()> {
     output.print(&json!({ "findings": findings }), |_| findings.iter().map(line).collect())?;
     let problems = findings.iter().filter(|finding| finding.grade == Grade::Problem).count();
     anyhow::ensure!(problems == 0, "problems found: {problems}");

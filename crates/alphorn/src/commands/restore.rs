@@ -1,8 +1,15 @@
 //! `alphorn restore`: verifies a backup, and creates a data directory from it.
 
 use std::path::Path;
+use std::sync::Arc;
 
-use alphorn_store::maintenance;
+use alphorn_model::fact::AdministrationFact;
+use alphorn_model::record::RECORD_VERSION;
+use alphorn_model::{
+    Aggregate, AppendOutcome, Clock as _, Fact, Record, RecordId, RecordSink as _, SystemClock,
+    SystemEntropy, TimestampMs, secret,
+};
+use alphorn_store::{Store, maintenance};
 use anyhow::Context as _;
 use serde_json::json;
 
@@ -15,9 +22,13 @@ use crate::config::Config;
 use crate::data_dir::{DataDir, LAST_BACKUP, RESTORING, make_private_folder, write_file};
 
 /// `alphorn restore`
-pub(crate) fn restore(config: &Config, output: Output, dir: &Path) -> anyhow::Result<()> {
+pub(crate) fn restore(config: &Config, output: Output, dir: &Path, is_mute: bool) -> anyhow::Result<()> {
     let manifest = read_manifest(dir)?;
     verify(dir, &manifest, output)?;
+    anyhow::ensure!(
+        !is_mute || maintenance::cluster_at(&dir.join(DATABASE))?.is_none(),
+        "--mute is not possible with the copy of a cluster's node, whose log is elsewhere"
+    );
     let root = &config.data_dir;
     archive::create_or_check_empty(root)?;
     // No server starts while this marker file exists, so an incomplete restore is never used.
@@ -29,8 +40,14 @@ pub(crate) fn restore(config: &Config, output: Output, dir: &Path) -> anyhow::Re
     let media_problems = media::check(&store::database(root)?, root, cluster::is_node(config), output)?;
     // The log of a node is in the cluster. If that is lost, too, `cluster init` or `cluster leave` starts a new epoch.
     let database = store::database(root)?;
+    let mut is_mute = is_mute;
     if maintenance::cluster_at(&database).context("cannot read the restored database")?.is_none() {
         epoch::start(&database, cluster::number(config))?;
+        // Otherwise the copy would write to the real server's backups, and delete from them.
+        is_mute |= Store::open(&database, true, Arc::new(()))?.0.read(alphorn_backup::has_plan)?;
+    }
+    if is_mute {
+        mute(&database, cluster::number(config), manifest.made_at_ms)?;
     }
     std::fs::remove_file(root.join(RESTORING))
         .context("cannot remove the marker file of an incomplete restore")?;
@@ -38,7 +55,7 @@ pub(crate) fn restore(config: &Config, output: Output, dir: &Path) -> anyhow::Re
     drop(DataDir::open(root)?);
     let result = json!({
         "data_dir": root, "server_name": manifest.server_name, "records": manifest.records, "files": manifest.files.len(),
-        "media_problems": media_problems,
+        "media_problems": media_problems, "mute": is_mute,
     });
     output.print(&result, |_| {
         let (records, files) = (manifest.records, manifest.files.len());
@@ -47,12 +64,12 @@ pub(crate) fn restore(config: &Config, output: Output, dir: &Path) -> anyhow::Re
             "Restored {} to {}: {records} records and {files} files, all verified.\n{problems}{}",
             manifest.server_name,
             root.display(),
-            next_steps(config),
+            next_steps(config, is_mute),
         )
     })
 }
 
-fn next_steps(config: &Config) -> String {
+fn next_steps(config: &Config, is_mute: bool) -> String {
     let mut steps = String::from("Next steps:\n");
     if config.data_dir.join("tls/ca.key").exists() && config.tls.authority_secret_file.is_none() {
         steps.push_str(
@@ -62,6 +79,7 @@ fn next_steps(config: &Config) -> String {
     steps
         + "- Start the server: `systemctl start alphorn`, or `alphorn serve`.\n\
              - Lock or remove again the accounts that were locked or removed after the backup.\n"
+        + if is_mute { "- The server notifies nobody until you run `alphorn backup unmute`.\n" } else { "" }
 }
 
 fn read_manifest(dir: &Path) -> anyhow::Result<Manifest> {
@@ -120,12 +138,34 @@ fn copy_back(dir: &Path, root: &Path, manifest: &Manifest, output: Output) -> an
     Ok(())
 }
 
-fn check(root: &Path, output: Output) -> anyhow::Result<()> {
+pub(super) fn check(root: &Path, output: Output) -> anyhow::Result<()> {
     let report = store::report(&store::database(root)?, &root.join("check-restored.db"), output)?;
     anyhow::ensure!(
         report.problems.is_empty(),
         "the restored database is invalid: {}",
         report.problems.join("; ")
+    );
+    Ok(())
+}
+
+/// Appends the entry of the audit log that keeps a restored server mute.
+pub(super) fn mute(database: &Path, node: u32, restored_to_ms: TimestampMs) -> anyhow::Result<()> {
+    let (_store, mut writer) =
+        Store::open(database, true, Arc::new(())).context("cannot open the database")?;
+    let action = alphorn_backup::restore_action(restored_to_ms);
+    let record = Record {
+        v: RECORD_VERSION,
+        id: RecordId(secret::alphanumeric(&SystemEntropy, 16)),
+        aggregate: Aggregate::Server,
+        prev: None,
+        node,
+        time: SystemClock.now_ms(),
+        facts: vec![Fact::Administration(AdministrationFact::Acted(action))],
+    };
+    let outcomes = writer.append_batch(vec![record.into()]).context("cannot write to the database")?;
+    anyhow::ensure!(
+        matches!(outcomes.as_slice(), [AppendOutcome::Committed(_)]),
+        "the database rejected the record"
     );
     Ok(())
 }

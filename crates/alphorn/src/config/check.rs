@@ -1,5 +1,9 @@
 //! Validation beyond types: invalid values, missing files, and keys that depend on each other.
 
+mod directory;
+mod federation;
+mod sign_in;
+mod third_parties;
 mod voice;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -72,8 +76,13 @@ pub(super) fn check(
     tls(&mut check, config);
     limits(&mut check, config);
     passwords(&mut check, config);
+    sign_in::check(&mut check, config);
+    third_parties::check(&mut check, config);
+    directory::check(&mut check, config, warnings);
     cluster(&mut check, config);
     calls(&mut check, config);
+    check.positive("push.max_connections", config.push.max_connections.into());
+    check.positive("push.keepalive_seconds", config.push.keepalive_seconds.into());
     for (section, server) in config.mail_servers() {
         email(&mut check, config, section, server);
     }
@@ -506,9 +515,7 @@ fn rest(check: &mut Check<'_>, config: &Config, warnings: &mut Vec<String>) {
             "use a long random string, or remove the key to disable this kind of registration",
         );
     }
-    if let Some(path) = &config.federation.trusted_ca_file {
-        check.file("federation.trusted_ca_file", path);
-    }
+    federation::check(check, config, warnings);
     for path in &config.appservices.files {
         check.file("appservices.files", path);
     }
@@ -517,14 +524,6 @@ fn rest(check: &mut Check<'_>, config: &Config, warnings: &mut Vec<String>) {
             "log.level",
             format!("`{}` is not a valid log level", config.log.level),
             "use error, warn, info, debug or trace, or a list such as info,alphorn_engine=debug",
-        );
-    }
-    if config.federation.enabled {
-        warnings.push("federation is not implemented yet: `federation.enabled` has no effect".to_owned());
-    }
-    if !config.appservices.files.is_empty() {
-        warnings.push(
-            "application services are not implemented yet: `appservices.files` has no effect".to_owned(),
         );
     }
 }

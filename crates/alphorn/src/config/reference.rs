@@ -10,6 +10,12 @@ use toml::{Table, Value};
 
 use super::Config;
 
+/// Stands for the name of an entry in a table of tables.
+const ANY_NAME: &str = "\"NAME\"";
+
+/// The problem of a key that does not exist.
+pub(super) const UNKNOWN_KEY: &str = "unknown key";
+
 /// A key in the reference.
 #[derive(Clone, Debug)]
 struct Key {
@@ -77,7 +83,7 @@ pub(super) fn check_value(path: &[String], value: Value) -> Option<(String, Stri
     insert(&mut table, path, value);
     let error = Config::deserialize(Value::Table(table)).err()?;
     if error.message().starts_with("unknown field") && !is_key(path) {
-        return Some(("unknown key".to_owned(), suggestion(path)));
+        return Some((UNKNOWN_KEY.to_owned(), suggestion(path)));
     }
     let remedy = match SECTIONS.iter().flat_map(|section| &section.keys).find(|key| key.path == path) {
         Some(Key { kind, default: Some(default), .. }) => format!("expected: {kind}; for example {default}"),
@@ -114,21 +120,27 @@ fn collect(sections: &mut Vec<Section>, path: Vec<String>, schema: &Json, repeat
             let mut path = path.clone();
             path.push(name.clone());
             let items = property.get("items").filter(|items| items.get("properties").is_some());
+            let entries =
+                property.get("additionalProperties").filter(|entry| entry.get("properties").is_some());
             match (property.get("properties").is_some(), items) {
                 (true, _) => inner.push((path, property, false)),
                 (_, Some(_)) => inner.push((path, property, true)),
+                _ if entries.is_some() => {
+                    inner.push(([path, vec![ANY_NAME.to_owned()]].concat(), property, false));
+                }
                 _ => section.keys.push(key_of(path, property)),
             }
         }
     }
     sections.push(section);
     for (path, property, repeated) in inner {
-        if repeated {
-            let mut table = property.get("items").cloned().unwrap_or_default();
+        if repeated || path.last().is_some_and(|name| name == ANY_NAME) {
+            let table = property.get(if repeated { "items" } else { "additionalProperties" });
+            let mut table = table.cloned().unwrap_or_default();
             if let (Some(table), Some(text)) = (table.as_object_mut(), property.get("description")) {
                 table.insert("description".to_owned(), text.clone());
             }
-            collect(sections, path, &table, true);
+            collect(sections, path, &table, repeated);
         } else {
             collect(sections, path, property, false);
         }
@@ -176,6 +188,7 @@ fn kind_of(schema: &Json) -> String {
         Some("number") => "number",
         Some("array") => "list of strings",
         Some("string") => "string",
+        Some("object") => "table of strings",
         _ => "value",
     }
     .to_owned()
@@ -200,6 +213,7 @@ pub(crate) fn reference_page() -> String {
                 let _ = writeln!(page, "\n## `[{name}]`\n\n{}", section.text);
             }
         }
+        let name_varies = section.path.iter().any(|name| name == ANY_NAME);
         for key in &section.keys {
             let name = key.path.last().map_or("", String::as_str);
             let default = key.default.as_deref().unwrap_or(if section.repeated {
@@ -207,7 +221,7 @@ pub(crate) fn reference_page() -> String {
             } else {
                 "not set"
             });
-            let variable = if section.repeated {
+            let variable = if section.repeated || name_varies {
                 String::new()
             } else {
                 format!(" Environment variable: `ALPHORN_{}`.", key.path.join("__").to_uppercase())

@@ -311,6 +311,10 @@ pub(crate) struct Limits {
     pub(crate) upload_bytes: Rate,
     /// Maximum total size of a user's files in bytes. 0: unlimited. Administrators can change it while the server runs.
     pub(crate) max_media_bytes_per_user: u64,
+    /// Maximum size in bytes of a file that is fetched from another server.
+    pub(crate) max_remote_file_bytes: u64,
+    /// Maximum total size in bytes of the copies of other servers' files. When it is reached, the oldest copies are deleted.
+    pub(crate) max_remote_media_bytes: u64,
     /// Bytes written to the log, for each user: messages, keys and settings, but not files. An eighth is reserved for
     /// messages and cannot be used by large data that can wait, such as key backups.
     pub(crate) written_bytes: Rate,
@@ -351,6 +355,8 @@ impl Default for Limits {
             upload: Rate { per_second: 2.0, burst: 20 },
             upload_bytes: Rate { per_second: 2_097_152.0, burst: 512 * 1024 * 1024 },
             max_media_bytes_per_user: 10 * 1024 * 1024 * 1024,
+            max_remote_file_bytes: 100 * 1024 * 1024,
+            max_remote_media_bytes: 10 * 1024 * 1024 * 1024,
             written_bytes: Rate { per_second: 32_768.0, burst: 256 * 1024 * 1024 },
             written_bytes_per_network: Rate { per_second: 1_048_576.0, burst: 2 * 1024 * 1024 * 1024 },
             written_bytes_of_strangers: Rate { per_second: 65_536.0, burst: 64 * 1024 * 1024 },
@@ -412,21 +418,11 @@ impl Default for Passwords {
     }
 }
 
-/// Federation with other servers.
-#[derive(Clone, Debug, Default, Deserialize, Serialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub(crate) struct Federation {
-    /// Exchange messages with other servers. Not implemented yet: this key has no effect.
-    pub(crate) enabled: bool,
-    /// Additional certificate authorities that are trusted for connections to other servers, in PEM format.
-    pub(crate) trusted_ca_file: Option<PathBuf>,
-}
-
 /// Application services, such as bridges.
 #[derive(Clone, Debug, Default, Deserialize, Serialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct AppServices {
-    /// Registration files of application services. Not implemented yet: this key has no effect.
+    /// Registration files of application services. They are read at the start.
     pub(crate) files: Vec<PathBuf>,
 }
 

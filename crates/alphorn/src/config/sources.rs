@@ -7,10 +7,13 @@ use serde::Deserialize as _;
 use toml::{Table, Value};
 
 use super::problem::{Problem, Problems, Source};
+use super::upgrade::{self, UsedSettings};
 use super::{Config, check, reference};
 
 /// Environment variables of Alphorn that are not configuration keys.
-const OTHER_VARIABLES: [&str; 3] = ["ALPHORN_CONFIG", "ALPHORN_BIN", NATS_SERVER];
+const OTHER_VARIABLES: [&str; 4] = ["ALPHORN_CONFIG", "ALPHORN_BIN", NATS_SERVER, SIMULATE_NEXT_RELEASE];
+/// The environment variable that lets a debug build act as the next release.
+pub(crate) const SIMULATE_NEXT_RELEASE: &str = "ALPHORN_SIMULATE_NEXT_RELEASE";
 /// The environment variable with the path of the NATS server that Alphorn runs.
 pub(crate) const NATS_SERVER: &str = "ALPHORN_NATS_SERVER";
 const PREFIX: &str = "ALPHORN_";
@@ -65,6 +68,8 @@ pub(crate) struct Loaded {
     pub(crate) warnings: Vec<String>,
     /// The source of each setting that differs from its default.
     pub(crate) origins: BTreeMap<String, Source>,
+    /// Settings that only another release knows.
+    pub(crate) ignored: UsedSettings,
 }
 
 struct Setting {
@@ -88,7 +93,7 @@ pub(crate) fn load(
             Err(problem) => problems.push(problem),
         }
     }
-    let warnings = from_environment(environment, &mut settings);
+    let mut warnings = from_environment(environment, &mut settings);
     for flag in flags {
         settings.push(Setting {
             path: flag.key.split('.').map(str::to_owned).collect(),
@@ -108,8 +113,13 @@ pub(crate) fn load(
     }
     let mut merged = reference::defaults();
     let mut origins = BTreeMap::new();
+    let ignored = remove_ignored(&mut settings, &upgrade::read_used_settings(&data_dir));
+    warnings.extend(ignored.iter().map(|(key, version)| upgrade::ignored_setting(key, version)));
     for setting in settings {
         match convert(&setting) {
+            Err(_) if upgrade::is_simulated(&setting.path.join(".")) => {
+                origins.insert(setting.path.join("."), setting.source);
+            }
             Ok(value) => {
                 origins.insert(setting.path.join("."), setting.source);
                 reference::insert(&mut merged, &setting.path, value);
@@ -122,7 +132,24 @@ pub(crate) fn load(
     {
         merged.insert("data_dir".to_owned(), Value::String(folder.to_owned()));
     }
-    finish(merged, origins, warnings, problems)
+    finish(merged, origins, warnings, problems).map(|loaded| Loaded { ignored, ..loaded })
+}
+
+/// Removes and returns the settings that this release does not know, but another one has used.
+fn remove_ignored(settings: &mut Vec<Setting>, used: &UsedSettings) -> UsedSettings {
+    let mut ignored = UsedSettings::new();
+    settings.retain(|setting| {
+        let key = setting.path.join(".");
+        let is_unknown = || {
+            let problem = reference::check_value(&setting.path, setting.value.clone());
+            problem.is_some_and(|(what, _)| what == reference::UNKNOWN_KEY)
+        };
+        let version = used.get(&key).filter(|version| *version != alphorn_model::release::version());
+        let Some(version) = version.filter(|_| is_unknown()) else { return true };
+        ignored.insert(key, version.clone());
+        false
+    });
+    ignored
 }
 
 /// The data directory that the settings name, or the default.
@@ -171,7 +198,11 @@ fn finish(
         }
     };
     check::check(&config, &origins, &mut problems, &mut warnings);
-    if problems.is_empty() { Ok(Loaded { config, warnings, origins }) } else { Err(Problems(problems)) }
+    if problems.is_empty() {
+        Ok(Loaded { config, warnings, origins, ignored: UsedSettings::new() })
+    } else {
+        Err(Problems(problems))
+    }
 }
 
 fn read_file(path: &Path) -> Result<Table, Problem> {

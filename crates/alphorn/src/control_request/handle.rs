@@ -61,6 +61,14 @@ pub(crate) async fn handle(engine: &Engine, passwords: &Passwords, request: Cont
         ControlRequest::AuditHash { entry } => audit_hash(engine, entry).await,
         ControlRequest::RoomList { after } => list_rooms(engine, after).await,
         ControlRequest::RoomShow { room } => show_room(engine, room).await,
+        ControlRequest::RotateKey { is_immediate } => {
+            let rotation = admin_of(engine).rotate_signing_key(is_immediate).await;
+            rotation.map(|(key_id, starts_at)| json!({ "key_id": key_id, "starts_at": starts_at }))
+        }
+        ControlRequest::ResumeWriting => {
+            admin_of(engine).resume_writing().await.map(|resumed| json!({ "resumed": resumed }))
+        }
+        ControlRequest::RoomRepair { .. } => Err(Refusal::forbidden("start the server to repair a room")),
     };
     outcome.map_err(Into::into)
 }

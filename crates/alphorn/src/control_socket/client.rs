@@ -34,12 +34,17 @@ pub(crate) async fn connect(folder: &Path) -> anyhow::Result<Option<UnixStream>>
 
 /// Sends a request, and returns the result.
 pub(crate) async fn send(stream: UnixStream, request: &ControlRequest) -> anyhow::Result<Value> {
+    post(stream, super::PATH, serde_json::to_vec(request)?).await
+}
+
+/// Sends a body to a path, and returns the result.
+pub(crate) async fn post(stream: UnixStream, path: &str, body: Vec<u8>) -> anyhow::Result<Value> {
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
     let connection = tokio::spawn(connection);
-    let request = Request::post(super::PATH)
+    let request = Request::post(path)
         .header("host", "localhost")
         .header("content-type", "application/json")
-        .body(Full::new(Bytes::from(serde_json::to_vec(request)?)))?;
+        .body(Full::new(Bytes::from(body)))?;
     let response = sender.send_request(request).await.context("the server closed the connection")?;
     let status = response.status();
     let body =

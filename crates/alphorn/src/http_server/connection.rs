@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
+use alphorn_federation::ClientCertificate;
 use alphorn_http::PeerAddr;
 use axum::body::Body;
 use futures_util::future::BoxFuture;
@@ -83,6 +84,9 @@ async fn accept_tls(
     let handshake_time = first_request_timeout(&slot.server);
     let stream = tokio::time::timeout(handshake_time, acceptor.accept(stream)).await.ok()?;
     let stream = stream.inspect_err(|error| tracing::debug!(%error, "a TLS handshake failed")).ok()?;
+    if let Some([certificate, ..]) = stream.get_ref().1.peer_certificates() {
+        slot.certificate.get_or_init(|| ClientCertificate(Arc::new(certificate.clone())));
+    }
     if stream.get_ref().1.alpn_protocol() == Some(b"h2") {
         return Some(Box::pin(http2(slot, Box::new(stream), peer)));
     }
@@ -219,6 +223,9 @@ fn respond(
         server.proxy_header,
     );
     request.extensions_mut().insert(PeerAddr(SocketAddr::new(client, peer.port())));
+    if let Some(certificate) = slot.certificate.get() {
+        request.extensions_mut().insert(certificate.clone());
+    }
     // Clients with `Expect: 100-continue` do not send a refused body, and HTTP/2 can close a single stream.
     let must_read_body =
         request.version() < Version::HTTP_2 && !request.headers().contains_key(header::EXPECT);

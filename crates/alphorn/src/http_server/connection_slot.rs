@@ -2,10 +2,11 @@
 //! closed first.
 
 use std::net::IpAddr;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+use std::sync::{Arc, OnceLock};
 
 use alphorn_engine::budget::{PoolFull, PoolShare, network};
+use alphorn_federation::ClientCertificate;
 use hyper::body::Incoming;
 use parking_lot::Mutex;
 
@@ -21,6 +22,8 @@ pub(super) struct ConnectionSlot {
     shares: Option<Shares>,
     /// The number of requests that are complete and whose responses are not sent yet.
     requests: Mutex<u32>,
+    /// The verified certificate of another site.
+    pub(super) certificate: OnceLock<ClientCertificate>,
 }
 
 struct Shares {
@@ -49,7 +52,12 @@ impl ConnectionSlot {
             }),
         };
         server.open.send_modify(|open| *open = open.saturating_add(1));
-        Some(Arc::new(Self { server: Arc::clone(server), shares, requests: Mutex::new(0) }))
+        Some(Arc::new(Self {
+            server: Arc::clone(server),
+            shares,
+            requests: Mutex::new(0),
+            certificate: OnceLock::new(),
+        }))
     }
 
     /// Waits until the connection must be closed to free its resources.

@@ -140,7 +140,7 @@ async fn hello(
     let highest = if is_known { state.marks.remember(&hello.log_server, hello.mark) } else { Ok(0) };
     match highest {
         Ok(highest_mark) => {
-            let version = env!("CARGO_PKG_VERSION").to_owned();
+            let version = alphorn_model::release::version().to_owned();
             Json(HelloResponse { highest_mark, is_removed, version, now_ms: SystemClock.now_ms() })
                 .into_response()
         }
@@ -201,7 +201,7 @@ async fn admit(state: &State, permission: &Permission, request: JoinRequest) -> 
 }
 
 fn check(request: &JoinRequest, server_name: &str) -> anyhow::Result<()> {
-    let own = env!("CARGO_PKG_VERSION");
+    let own = alphorn_model::release::version();
     anyhow::ensure!(
         request.version == own,
         "the joining machine has version {} of Alphorn, and this one has {own}: install the same version on both; \

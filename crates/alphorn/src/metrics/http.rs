@@ -85,9 +85,14 @@ pub(crate) fn with_metrics(router: Router, metrics: Arc<Metrics>) -> Router {
         let route = request.extensions().get::<MatchedPath>().cloned();
         let group = endpoint_group(route.as_ref().map(MatchedPath::as_str));
         let (in_flight, start) = (metrics.requests.track(group), Instant::now());
+        let is_write = group == "send" && method == Method::PUT;
+        let write = is_write.then(|| metrics.objectives.begin_write(start));
         next.run(request).map(move |response| {
             let (duration, status) = (start.elapsed(), response.status());
             metrics.requests.record(group, status.as_u16(), duration);
+            if let Some(write) = write {
+                metrics.objectives.end_write(write, status, duration);
+            }
             drop(in_flight);
             log_request(&method, route.as_ref().map_or("no route", MatchedPath::as_str), status, duration);
             response
@@ -116,6 +121,7 @@ fn endpoint_group(route: Option<&str>) -> &'static str {
         (Some("_matrix"), Some("media")) => return "media",
         // Connections of calls last as long as the calls.
         (Some("_alphorn"), Some("v1")) if route.starts_with(alphorn_client_calls::SERVICE) => return "other",
+        (Some("_alphorn"), Some("v1")) if route.starts_with("/_alphorn/v1/push/") => return "other",
         (Some("_synapse" | "_alphorn"), _) => return "admin",
         (Some("health" | "ready" | "readable" | "metrics"), _) => return "health",
         _ => return "other",

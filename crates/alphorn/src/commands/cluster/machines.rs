@@ -126,7 +126,7 @@ pub(super) async fn create(
     if is_interrupted {
         undo(&config.data_dir)?;
     }
-    let created = create_cluster(config, output, services, program, address).await;
+    let created = Box::pin(create_cluster(config, output, services, program, address)).await;
     installed::give_to_owner(&config.data_dir)?;
     services.start(services::NODE)?;
     let (log, credentials) = created.context("the server is unchanged")?;
@@ -322,7 +322,7 @@ async fn enter(
     let log_server = marks::create(data_dir)?;
     let request = JoinRequest {
         secret: token.secret(),
-        version: env!("CARGO_PKG_VERSION").to_owned(),
+        version: alphorn_model::release::version().to_owned(),
         now_ms: SystemClock.now_ms(),
         address,
         log_server,

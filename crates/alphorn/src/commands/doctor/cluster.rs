@@ -69,10 +69,9 @@ async fn judge(machine: &Machine, response: &HelloResponse) -> Finding {
         let found = format!("the clock of machine {node} differs by {} seconds", skew_ms / 1000);
         return Finding::problem(CHECK, found, "synchronise both, for example with systemd-timesyncd");
     }
-    if response.version != env!("CARGO_PKG_VERSION") {
+    if response.version != alphorn_model::release::version() {
         let found = format!("the log server of machine {node} has version {} of Alphorn", response.version);
-        let remedy =
-            "upgrade all machines, and then run `systemctl restart alphorn-log` on one after the other";
+        let remedy = "upgrade all machines, and run `alphorn upgrade restart` where the installed version does not run";
         return Finding::warning(CHECK, found, remedy);
     }
     for port in [CLIENT_PORT, ROUTE_PORT] {

@@ -80,7 +80,7 @@ pub(super) fn disk(config: &Config) -> Option<Finding> {
 }
 
 pub(super) fn backup(config: &Config) -> Option<Finding> {
-    let remedy = "run `alphorn backup DIR` every night, and copy the directory to another machine";
+    let remedy = "start continuous backups: `alphorn backup plan --to TARGET --keys DIR`";
     let noted = read_text(&config.data_dir.join(LAST_BACKUP)).ok()?;
     let Some(made_at_ms) = noted.and_then(|text| text.trim().parse::<u64>().ok()) else {
         return Some(Finding::warning("backup", "there is no backup yet", remedy));

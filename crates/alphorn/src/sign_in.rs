@@ -1,0 +1,140 @@
+//! The sign-in service, as configured, and the exchange of its short-lived entries between nodes.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use alphorn_cluster::Members;
+use alphorn_egress::{Destinations, Egress};
+use alphorn_http::App;
+use alphorn_log::jetstream::{ClusterHandle, Incoming};
+use alphorn_signin::{CasSettings, LogoutEffect, NetworkFilter, Policy, ProviderSettings, Settings, SignIn};
+use anyhow::Context as _;
+use futures_util::StreamExt as _;
+use tokio::sync::mpsc;
+
+use crate::client_address::parse_network;
+use crate::config::{Config, sign_in};
+
+/// The timeout of requests to identity providers.
+const PROVIDER_TIMEOUT: Duration = Duration::from_secs(8);
+
+/// Most entries that wait to be sent to the other nodes.
+const QUEUE_MAX: usize = 1_024;
+
+/// Creates the service, and makes its rules apply to all endpoints.
+pub(crate) fn start(config: &Config, app: &App, members: Option<&Members>) -> anyhow::Result<Arc<SignIn>> {
+    let signin = &config.signin;
+    let providers = signin.providers.iter().map(|one| provider(signin, one));
+    let providers = providers.chain(signin.cas.iter().map(|one| cas(signin, one)));
+    let settings = Settings {
+        origin: config.sign_in_origin(),
+        nodes: members.map(Members::all_urls),
+        passwords: signin.passwords,
+        passkey_domain: signin.passkey_domain.clone(),
+        access_token_ms: u64::from(signin.access_token_seconds) * 1_000,
+        duty_officers: signin.duty_officers.clone(),
+        providers: providers.collect::<Result<_, _>>()?,
+        policies: signin.policies.iter().map(policy).collect::<Result<_, _>>()?,
+    };
+    let service = SignIn::new(app.engine().clone(), settings);
+    app.set_sign_in_rules(service.rules());
+    if let Some(members) = members {
+        tokio::spawn(replicate(members.cluster(), Arc::clone(&service)));
+    }
+    Ok(service)
+}
+
+fn provider(signin: &sign_in::SignIn, provider: &sign_in::Provider) -> anyhow::Result<ProviderSettings> {
+    let secret_file = Some(&provider.client_secret_file).filter(|path| !path.as_os_str().is_empty());
+    let secret =
+        secret_file.map(std::fs::read_to_string).transpose().context("cannot read a client_secret_file")?;
+    let others = provider.scopes.iter().filter(|scope| *scope != "openid").cloned();
+    Ok(ProviderSettings {
+        cas: None,
+        name: provider.name.clone(),
+        issuer: provider.issuer.clone(),
+        client_id: provider.client_id.clone(),
+        client_secret: secret.unwrap_or_default().trim().to_owned(),
+        scopes: std::iter::once("openid".to_owned()).chain(others).collect(),
+        subject_claim: provider.subject_claim.clone(),
+        username_claim: provider.username_claim.clone(),
+        create_accounts: provider.create_accounts,
+        checks_second_factor: provider.checks_second_factor,
+        logout: provider.logout,
+        egress: egress(signin)?,
+    })
+}
+
+fn cas(signin: &sign_in::SignIn, cas: &sign_in::Cas) -> anyhow::Result<ProviderSettings> {
+    Ok(ProviderSettings {
+        cas: Some(CasSettings {
+            match_usernames: cas.match_usernames,
+            legacy_endpoints: cas.legacy_endpoints,
+        }),
+        name: cas.name.clone(),
+        issuer: cas.url.clone(),
+        client_id: String::new(),
+        client_secret: String::new(),
+        scopes: Vec::new(),
+        subject_claim: String::new(),
+        username_claim: String::new(),
+        create_accounts: cas.create_accounts,
+        checks_second_factor: cas.checks_second_factor,
+        logout: LogoutEffect::default(),
+        egress: egress(signin)?,
+    })
+}
+
+fn egress(signin: &sign_in::SignIn) -> anyhow::Result<Arc<Egress>> {
+    let authorities =
+        signin.ca_file.as_ref().map(std::fs::read).transpose().context("cannot read signin.ca_file")?;
+    // Only the operator chooses providers, and they are often in the local network.
+    Ok(Arc::new(Egress::new(Destinations::All, PROVIDER_TIMEOUT, authorities.as_deref())?))
+}
+
+fn policy(policy: &sign_in::Policy) -> anyhow::Result<Policy> {
+    let limit_ms = |hours: f64| {
+        let duration =
+            Duration::try_from_secs_f64(hours * 3_600.0).ok().filter(|duration| !duration.is_zero())?;
+        u64::try_from(duration.as_millis()).ok()
+    };
+    let networks = policy.networks.iter().map(|text| parse_network(text)).collect::<Result<Vec<_>, _>>()?;
+    let filter: NetworkFilter =
+        Box::new(move |address| networks.iter().any(|network| network.contains(address)));
+    Ok(Policy {
+        administrators: policy.administrators,
+        groups: policy.groups.clone(),
+        except: policy.except.clone(),
+        second_factor: policy.second_factor,
+        session_ms_max: limit_ms(policy.max_session_hours),
+        idle_ms_max: limit_ms(policy.max_idle_hours),
+        networks: (!policy.networks.is_empty()).then_some(filter),
+    })
+}
+
+/// Sends this node's entries to the other nodes and receives theirs, until the server stops.
+async fn replicate(cluster: ClusterHandle, service: Arc<SignIn>) {
+    let channel = cluster.channel(cluster.names().subject("sign-in"));
+    let Ok(mut messages) = cluster.client().subscribe(channel.subject()).await else { return };
+    let (sender, mut own_entries) = mpsc::channel(QUEUE_MAX);
+    service.replicate_to(sender);
+    loop {
+        tokio::select! {
+            Some(entry) = own_entries.recv() => {
+                if let Some(bytes) = channel.encode(&entry)
+                    && let Err(error) = cluster.client().publish(channel.subject(), bytes.into()).await
+                {
+                    tracing::debug!(%error, "could not send a sign-in request to other nodes");
+                }
+            }
+            message = messages.next() => {
+                let Some(message) = message else { return };
+                if let Incoming::Message(body) = channel.decode(&message.payload)
+                    && let Ok(entry) = serde_json::from_str(body.get())
+                {
+                    service.receive(entry);
+                }
+            }
+        }
+    }
+}
