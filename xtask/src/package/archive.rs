@@ -16,6 +16,7 @@ pub(super) fn archive(contents: &Contents<'_>, release: &Release) -> Result<File
     let unit = contents.source("alphorn.service")?.replace("/usr/bin/alphorn", "/usr/local/bin/alphorn");
     tree.add("lib/systemd/system/alphorn.service", unit);
     contents.add_completions(&mut tree, "share");
+    contents.add_monitoring(&mut tree, "share")?;
     for (page, content) in &contents.manual {
         tree.add(&format!("share/man/man1/{page}"), content.as_slice());
     }

@@ -21,6 +21,10 @@ const COMPLETIONS: [(&str, &str); 3] = [
     ("fish", "fish/vendor_completions.d/alphorn.fish"),
 ];
 
+/// Documents that the alert rules link to, directly or through the runbooks.
+const DOCUMENTS: [&str; 6] =
+    ["runbooks.md", "monitoring.md", "operation.md", "cluster.md", "backups.md", "certificates.md"];
+
 /// The parts of all packages.
 pub(super) struct Contents<'a> {
     checkout: &'a Checkout,
@@ -64,6 +68,21 @@ impl<'a> Contents<'a> {
     /// The text of Alphorn's own licence.
     pub(super) fn licence(&self) -> Result<String> {
         self.checkout.text(Path::new("LICENSE"))?.context("LICENSE is not text")
+    }
+
+    /// Adds the alert rules, the dashboard and the runbooks below a folder such as `usr/share`.
+    pub(super) fn add_monitoring(&self, tree: &mut Tree, folder: &str) -> Result<()> {
+        for name in ["monitoring/alerts.yml", "monitoring/dashboard.json"] {
+            tree.add(&format!("{folder}/alphorn/{name}"), self.source(name)?);
+        }
+        for name in DOCUMENTS {
+            let text = self.checkout.text(&Path::new("docs").join(name))?;
+            tree.add(
+                &format!("{folder}/doc/alphorn/{name}"),
+                text.with_context(|| format!("{name} is not text"))?,
+            );
+        }
+        Ok(())
     }
 
     /// Adds the completions below `folder`.

@@ -111,12 +111,14 @@ pub(super) fn test(system: &Path, package: &Path) -> Result<()> {
     wait_until_complete(&third)?;
     second.run("alphorn doctor >findings || true; grep --quiet 'good *cluster' findings")?;
 
-    step("the log continues while a node is upgraded");
+    step("an upgrade restarts a node and its log server in their turn");
     let before = second.run("systemctl show --property MainPID alphorn-log")?;
     second.run("apt-get install --yes --reinstall ./alphorn.deb")?;
+    wait_for("the end of the turn", || second.run("! systemctl --quiet is-active alphorn-upgrade"))?;
+    second.run("! systemctl --quiet is-failed alphorn-upgrade")?;
     ensure!(
-        second.run("systemctl show --property MainPID alphorn-log")? == before,
-        "the log server was restarted"
+        second.run("systemctl show --property MainPID alphorn-log")? != before,
+        "the log server was not restarted"
     );
     people.check_on(&second)?;
 
