@@ -8,6 +8,8 @@ import { build, type Plugin } from "vite";
 const LEFT_OUT = /(\.map|\.br|\.gz|^\.vite\/.*|^sw\.js)$/;
 /** Blur and noise suppression are only downloaded by those who switch them on. */
 const CALL_EFFECTS = /^assets\/(blur\.worker|litert|selfie_segmentation|gtcrn|workletProcessor)/;
+/** The loader of the package needs `import.meta`, which a classic service worker does not have. */
+const CRYPTO_BINDINGS = "node_modules/@matrix-org/matrix-sdk-crypto-wasm/pkg/matrix_sdk_crypto_wasm_bg.js";
 
 function filesBelow(folder: string): string[] {
     const found = readdirSync(folder, { recursive: true, withFileTypes: true });
@@ -46,6 +48,7 @@ export function serviceWorker(): Plugin {
                     configFile: false,
                     publicDir: false,
                     logLevel: "warn",
+                    resolve: { alias: { "crypto-bindings": join(root, CRYPTO_BINDINGS) } },
                     define: { __SHELL__: JSON.stringify(shell) },
                     build: {
                         outDir,

@@ -33,10 +33,11 @@ export class Firefox {
     #received = Buffer.alloc(0);
     #socket;
 
-    async start() {
-        assert.ok([FIREFOX, PULSEAUDIO].every(existsSync), "install Debian's packages firefox-esr and pulseaudio");
+    async start({ sound: hasSound = true, preferences = {} } = {}) {
+        assert.ok(existsSync(FIREFOX), "install Debian's package firefox-esr");
+        assert.ok(!hasSound || existsSync(PULSEAUDIO), "install Debian's package pulseaudio");
         const profile = this.#profile;
-        const lines = Object.entries(PREFERENCES).map(
+        const lines = Object.entries({ ...PREFERENCES, ...preferences }).map(
             ([name, value]) => `user_pref("${name}", ${JSON.stringify(value)});`,
         );
         writeFileSync(join(profile, "user.js"), lines.join("\n"));
@@ -45,8 +46,8 @@ export class Firefox {
         const options = { env, stdio: process.env.E2E_CONSOLE ? "inherit" : "ignore" };
         // A silent speaker, because machines for tests have none.
         const modules = ["-L", "module-null-sink", "-L", `module-native-protocol-unix socket=${sound}`];
+        if (hasSound) this.#programs.push(spawn(PULSEAUDIO, ["-n", "--exit-idle-time=-1", ...modules], options));
         this.#programs.push(
-            spawn(PULSEAUDIO, ["-n", "--exit-idle-time=-1", ...modules], options),
             spawn(FIREFOX, ["--headless", "--marionette", "--no-remote", "--profile", profile], options),
         );
         const port = await until("Firefox has started", () => readFile(join(profile, "MarionetteActivePort"), "utf8"));

@@ -59,14 +59,29 @@ export class Server {
     /** Programs of other clients, which are stopped with the server. */
     guests = [];
 
-    static async start({ serve = [], registration = "open", settings = [], publicUrl = false, tls = false } = {}) {
+    name = "localhost";
+    /** Options that precede the command. */
+    options = [];
+
+    /** `prepare` can change the server and fill its folder before it starts. */
+    static async start({
+        serve = [],
+        registration = "open",
+        settings = [],
+        publicUrl = false,
+        tls = false,
+        prepare,
+    } = {}) {
         const server = new Server();
         server.folder = mkdtempSync(join(tmpdir(), "alphorn-e2e-"));
+        prepare?.(server);
         server.port = await freePort();
         server.api = `http://127.0.0.1:${server.port}`;
         server.url = `http://localhost:${server.port}`;
         server.extra = serve;
         server.settings = publicUrl ? [...settings, `public_base_url=${server.api}`] : settings;
+        // Passkeys need a name.
+        if (publicUrl === "localhost") server.settings = [...settings, `public_base_url=${server.url}`];
         if (tls) {
             const address = `https://127.0.0.1:${await freePort()}`;
             server.extra = [...serve, "--listen", address];
@@ -110,11 +125,12 @@ export class Server {
             `registration.mode=${this.registration}`,
             "--set",
             "limits.rate_limits=false",
+            ...this.options,
             ...this.settings.flatMap((setting) => ["--set", setting]),
         ];
         this.child = spawn(
             program(),
-            [...args, "serve", "--server-name", "localhost", "--listen", this.api, ...this.extra],
+            [...args, "serve", "--server-name", this.name, "--listen", this.api, ...this.extra],
             { stdio: "ignore" },
         );
         await until("the server is ready", async () => (await fetch(`${this.api}/_matrix/client/versions`)).ok);
@@ -167,7 +183,7 @@ export class Server {
             `${password}\n`,
         );
         if (shown) await this.asPerson(name, password, shown);
-        return { name, password, id: `@${name}:localhost` };
+        return { name, password, id: `@${name}:${this.name}` };
     }
 
     /** Sends an unencrypted event over the API. */
@@ -292,8 +308,9 @@ export class Server {
 /** A browser. `visit` opens the client in a separate profile. */
 export class Browser {
     /** `shell` selects Chromium without its own user interface, which needs much less CPU time but has no notifications. */
-    static async start({ shell = false, flags = [] } = {}) {
+    static async start({ shell = false, serviceWorker = true, flags = [] } = {}) {
         const browser = new Browser();
+        browser.serviceWorkers = serviceWorker ? "allow" : "block";
         browser.faults = [];
         browser.chromium = await chromium.launch({
             executablePath: process.env.CHROMIUM ?? (shell ? "/usr/bin/chromium-headless-shell" : "/usr/bin/chromium"),
@@ -326,7 +343,12 @@ export class Browser {
             ...rest
         } = {},
     ) {
-        const context = await this.chromium.newContext({ viewport: { width, height }, locale: language, ...rest });
+        const context = await this.chromium.newContext({
+            viewport: { width, height },
+            locale: language,
+            serviceWorkers: this.serviceWorkers,
+            ...rest,
+        });
         context.setDefaultTimeout(PATIENCE_MS);
         // The setup guide is postponed, except in its own tests.
         if (!guide) await context.addInitScript(() => localStorage.setItem("alphorn.guide", "9999999999999"));
@@ -420,4 +442,4 @@ export async function say(page, text) {
     await page.waitForSelector(`.msg.own:has-text(${JSON.stringify(text.split("\n")[0].replace(/^- |[*`]/g, ""))})`);
 }
 
-export { until };
+export { freePort, run, until };

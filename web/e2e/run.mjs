@@ -1,10 +1,48 @@
-// `npm run e2e [-- WORDS]`: runs the tests whose name contains one of the words, or all.
+// `npm run e2e [-- WORDS]`: runs the tests whose name contains one of the words, or all but the slowest.
+// `npm run e2e -- --all` includes the slowest.
 import { mkdirSync, readdirSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { Browser, Server } from "./harness.mjs";
 
 const folder = fileURLToPath(new URL("./tests/", import.meta.url));
-const words = process.argv.slice(2);
+const words = process.argv.slice(2).filter((word) => word !== "--all");
+// These tests take 15 seconds or more each. With them, `./test` would exceed its 45 minutes on two cores.
+const SLOWEST = [
+    "an e-mail address is added",
+    "axe finds no serious problems in rooms, people",
+    "blur and noise suppression",
+    "calls pass firewalls",
+    "members get roles",
+    "sites: ",
+    "pinned and forwarded messages",
+    "recovery: two officers restore",
+    "security: a device is verified with a QR code",
+    "security: a session continues after signing in again",
+    "security: devices that are missing on a restored server",
+];
+// The service worker copies the whole client, which takes each user a second and a half. Only these tests need it: they
+// use the client without a server, show notifications, or check what it stores or intercepts.
+const WITH_SERVICE_WORKER = [
+    "admin.mjs the overview",
+    "approvals.mjs",
+    "beginning.mjs",
+    "call-effects.mjs",
+    "calls.mjs nothing offers",
+    "calls.mjs people raise hands",
+    "device.mjs a device whose clock is an hour fast",
+    "files.mjs a file that is sent offline",
+    "first-start.mjs",
+    "large.mjs",
+    "move-in.mjs",
+    "next-person.mjs",
+    "notifications.mjs",
+    "passkeys.mjs",
+    "recovery.mjs",
+    "ring.mjs",
+    "security.mjs security: devices that are missing",
+    "talking.mjs a second window",
+];
+const skipsSlowest = process.argv.length === 2;
 const files = readdirSync(folder)
     .filter((name) => name.endsWith(".mjs"))
     .sort();
@@ -17,11 +55,15 @@ for (const file of files) {
     const { tests, needsFullBrowser } = await import(`./tests/${file}`);
     for (const [name, test] of Object.entries(tests)) {
         if (words.length > 0 && !words.some((word) => `${file} ${name}`.includes(word))) continue;
+        if (skipsSlowest && SLOWEST.some((start) => name.startsWith(start))) continue;
         const title = `web::${file.replace(".mjs", "")}::${name.replace(/\W+/g, "_")}`;
         const errors = [];
         const started = Date.now();
         while (errors.length < CHANCES) {
-            const error = await once(test, name, !needsFullBrowser);
+            // A second attempt has it too, so a test that is missing from the list is reported, but does not fail.
+            const serviceWorker =
+                errors.length > 0 || WITH_SERVICE_WORKER.some((start) => `${file} ${name}`.startsWith(start));
+            const error = await once(test, name, { shell: !needsFullBrowser, serviceWorker });
             if (!error) break;
             errors.push(error);
             console.log(`${title}, attempt ${errors.length}: ${error.stack ?? error}`);
@@ -43,11 +85,11 @@ console.log(
 process.exit(result === "ok" ? 0 : 1);
 
 /** Runs a test with its own server and browser. Returns the error, or null. */
-async function once(test, name, shell) {
-    const browser = await Browser.start({ shell, flags: test.browserFlags });
+async function once(test, name, options) {
+    const browser = await Browser.start({ ...options, flags: test.browserFlags });
     let server;
     try {
-        server = await (test.unnamed ? Server.unnamed() : Server.start(test.server));
+        server = await (test.start?.() ?? (test.unnamed ? Server.unnamed() : Server.start(test.server)));
         await test({ server, browser });
         if (browser.faults.length > 0) throw new Error(browser.faults.join("\n"));
         return null;

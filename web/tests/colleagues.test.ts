@@ -40,7 +40,7 @@ describe("colleagues", () => {
         expect(personLine(nadia, all, "spital.ch")).toBe("Ward 4B, charge nurse");
         expect(personLine(other, all, "spital.ch")).toBe("beat2");
         expect(personLine(other, [nadia, other], "spital.ch")).toBe("");
-        expect(personLine(nadia, all, "other.ch")).toBe("@nadia:spital.ch");
+        expect(personLine(nadia, all, "other.ch")).toBe("Ward 4B, charge nurse · @nadia:spital.ch");
     });
 });
 

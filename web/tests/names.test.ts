@@ -40,6 +40,7 @@ test("a long name is cut between characters", () => {
 test("initials have two letters, without titles", () => {
     expect(initials("Nadia Frei")).toBe("NF");
     expect(initials("Dr. Elif Yalçın")).toBe("EY");
+    expect(initials("Anna Meier (@anna:seeburg.test)")).toBe("AM");
     expect(initials("anna")).toBe("AN");
     expect(initials("💥")).toBe("");
 });

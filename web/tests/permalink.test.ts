@@ -6,12 +6,19 @@ const OWN = ["https://chat.example.org", "https://node-b.example.org:8443"];
 test.each([
     ["https://matrix.to/#/@anna:example.org", { person: "@anna:example.org" }],
     ["https://matrix.to/#/%23ward:example.org", { room: "#ward:example.org" }],
-    ["https://matrix.to/#/#ward:example.org?via=x.org", { room: "#ward:example.org" }],
-    ["https://matrix.to/#/!abc/%24ev?via=x.org", { room: "!abc", event: "$ev" }],
+    ["https://matrix.to/#/#ward:example.org?via=x.org", { room: "#ward:example.org", via: ["x.org"] }],
+    ["https://matrix.to/#/!abc/%24ev?via=x.org", { room: "!abc", event: "$ev", via: ["x.org"] }],
+    [
+        "https://matrix.to/#/!abc?via=a%20b&via=b.org:8448&via=c&via=d&via=e",
+        { room: "!abc", via: ["b.org:8448", "c", "d"] },
+    ],
     ["matrix:u/anna:example.org", { person: "@anna:example.org" }],
     ["matrix:u/anna:example.org?action=chat", { person: "@anna:example.org" }],
     ["matrix:r/ward:example.org", { room: "#ward:example.org" }],
-    ["MATRIX:roomid/abc:example.org/e/xyz?via=example.org", { room: "!abc:example.org", event: "$xyz" }],
+    [
+        "MATRIX:roomid/abc:example.org/e/xyz?via=example.org",
+        { room: "!abc:example.org", event: "$xyz", via: ["example.org"] },
+    ],
     ["https://chat.example.org/chats/%23ward%3Aexample.org", { room: "#ward:example.org" }],
     ["https://node-b.example.org:8443/chats/!abc/event/%24ev", { room: "!abc", event: "$ev" }],
     ["https://chat.example.org/people/%40anna%3Aexample.org", { person: "@anna:example.org" }],
@@ -34,6 +41,7 @@ test.each([
 test("other tabs open links with this client's address", () => {
     expect(matrixLinkPath({ person: "@anna:example.org" })).toBe("/people/%40anna%3Aexample.org");
     expect(matrixLinkPath({ room: "!a/b", event: "$e" })).toBe("/chats/!a%2Fb/event/%24e");
+    expect(matrixLinkPath({ room: "!a", via: ["x.org", "y.org"] })).toBe("/chats/!a?via=x.org&via=y.org");
 });
 
 const texts = (text: string): string[] => linksIn(text).map((one) => one.text);

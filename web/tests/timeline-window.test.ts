@@ -11,7 +11,7 @@ const COUNT = 5000;
 const LIVE = 20;
 
 /** A server with many events. Tokens are positions between them, and the newest events are live. */
-function runtime() {
+function runtime(isHidden = (_index: number) => false) {
     const event = (index: number): MatrixEvent =>
         ({ index, getId: () => `$${index}`, status: null, getType: () => "m.room.message" }) as unknown as MatrixEvent;
     const live = Array.from({ length: LIVE }, (_none, index) => event(COUNT - LIVE + index));
@@ -39,7 +39,7 @@ function runtime() {
                     : Array.from({ length: Math.min(limit, COUNT - at) }, (_n, index) => at + index);
             const end = dir === "b" ? at - indexes.length : at + indexes.length;
             return {
-                chunk: indexes.map((index) => ({ event_id: `$${index}` })),
+                chunk: indexes.filter((index) => !isHidden(index)).map((index) => ({ event_id: `$${index}` })),
                 state: [],
                 end: (dir === "b" && end === 0) || (dir === "f" && end === COUNT) ? undefined : `t${end}`,
             };
@@ -54,6 +54,12 @@ const indexes = (window: RoomWindow): number[] =>
 function unbroken(numbers: readonly number[]): boolean {
     return numbers.every((number, at) => at === 0 || number === numbers[at - 1]! + 1);
 }
+
+test("history continues after a page without events", async () => {
+    const { window } = runtime((index) => index >= COUNT - 300);
+    for (let page = 0; page < 3 && window.hasOlder; page++) await window.loadOlder();
+    expect(indexes(window)).toContain(COUNT - 301);
+});
 
 test("scrolling to the beginning and back shows no gaps, and the number of events is limited", async () => {
     const { window } = runtime();

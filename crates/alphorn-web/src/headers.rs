@@ -28,7 +28,7 @@ pub(crate) fn add_security_headers(headers: &mut HeaderMap, nodes: &[String]) {
 }
 
 /// Returns the content security policy: no inline scripts or styles, WebAssembly for encryption, and requests only to
-/// the nodes.
+/// the nodes and sites.
 pub(crate) fn content_security_policy(nodes: &[String]) -> String {
     let mut connect = String::from("'self'");
     for node in nodes.iter().filter_map(|node| origin(node)) {
@@ -45,7 +45,8 @@ pub(crate) fn content_security_policy(nodes: &[String]) -> String {
 }
 
 /// Returns the origin of a URL, `https://host:port`, or `None` if it contains characters that could end the directive.
-fn origin(url: &str) -> Option<String> {
+#[must_use]
+pub fn origin(url: &str) -> Option<String> {
     let (scheme, rest) = url.split_once("://")?;
     let authority = rest.split(['/', '?', '#']).next()?;
     let is_allowed = |character: char| {

@@ -20,6 +20,8 @@ use tokio::sync::watch;
 
 use crate::files::{File, find};
 
+pub use headers::origin;
+
 /// The first segments of the client's own paths, the same as `CLIENT_PATHS` in `web/src/model/route.ts`.
 const CLIENT_PATHS: &[&str] =
     &["chats", "alerts", "approvals", "calls", "people", "settings", "admin", "help", "invite"];
@@ -32,20 +34,23 @@ const MISSING_CLIENT_PAGE: &str = "<!doctype html><html lang=\"en\"><meta charse
 <p>The program was built without <code>web/dist</code>. In the checkout, <code>./run</code> builds both; \
 <code>web/build.sh</code> builds the client alone. Other Matrix clients work with this address.</p>";
 
-/// The servers that pages can access in addition to their own: the other nodes.
+/// The servers that pages can access in addition to their own: the other nodes, and other sites for calls.
 #[derive(Clone)]
 struct OtherNodes {
     nodes: Option<Arc<watch::Receiver<Vec<String>>>>,
+    sites: Arc<[String]>,
 }
 
 impl OtherNodes {
     fn nodes(&self) -> Vec<String> {
-        self.nodes.as_ref().map(|nodes| nodes.borrow().clone()).unwrap_or_default()
+        let mut all = self.nodes.as_ref().map(|nodes| nodes.borrow().clone()).unwrap_or_default();
+        all.extend_from_slice(&self.sites);
+        all
     }
 }
 
-/// Returns the routes of the client. `nodes` contains the URLs of all nodes of a cluster.
-pub fn router(nodes: Option<watch::Receiver<Vec<String>>>) -> Router {
+/// Returns the routes of the client. `nodes` contains the URLs of all nodes of a cluster, and `sites` those of other sites.
+pub fn router(nodes: Option<watch::Receiver<Vec<String>>>, sites: Vec<String>) -> Router {
     let mut router = Router::new().route("/", get(page)).route("/assets/{*path}", get(file));
     for path in CLIENT_PATHS {
         router = router.route(&format!("/{path}"), get(page)).route(&format!("/{path}/{{*rest}}"), get(page));
@@ -55,7 +60,7 @@ pub fn router(nodes: Option<watch::Receiver<Vec<String>>>) -> Router {
     }
     router = router.route("/certificate", get(setup_page));
     router = router.route("/_alphorn/v1/clear-browser-data", post(clear_browser_data));
-    router.with_state(OtherNodes { nodes: nodes.map(Arc::new) })
+    router.with_state(OtherNodes { nodes: nodes.map(Arc::new), sites: sites.into() })
 }
 
 /// Returns the routes of the page that asks for the server's name and address before its first start.
@@ -64,7 +69,7 @@ pub fn setup_router() -> Router {
     for found in files::FILES.iter().filter(|file| is_loose(file)) {
         router = router.route(found.path, get(file));
     }
-    router.with_state(OtherNodes { nodes: None })
+    router.with_state(OtherNodes { nodes: None, sites: Arc::default() })
 }
 
 /// Returns true for files that have a route of their own.

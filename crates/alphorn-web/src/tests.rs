@@ -9,7 +9,7 @@ use tower::ServiceExt as _;
 use super::{CLIENT_PATHS, files, headers, router};
 
 async fn fetch(path: &str) -> axum::response::Response {
-    router(None).oneshot(Request::get(path).body(Body::empty()).unwrap()).await.unwrap()
+    router(None, Vec::new()).oneshot(Request::get(path).body(Body::empty()).unwrap()).await.unwrap()
 }
 
 #[tokio::test]
@@ -38,7 +38,7 @@ async fn only_pages_of_the_same_origin_can_clear_browser_data() {
         if let Some(from) = from {
             request = request.header("sec-fetch-site", from);
         }
-        let response = router(None).oneshot(request.body(Body::empty()).unwrap()).await.unwrap();
+        let response = router(None, Vec::new()).oneshot(request.body(Body::empty()).unwrap()).await.unwrap();
         assert_eq!(response.status(), status, "{from:?}");
         let cleared = response.headers().get("clear-site-data").map(|value| value.to_str().unwrap());
         assert_eq!(cleared, (from == Some("same-origin")).then_some(r#""cache", "storage""#), "{from:?}");
@@ -61,7 +61,7 @@ async fn hashed_files_are_cached_and_others_revalidated() {
         assert_eq!(caching.contains("immutable"), path.starts_with("/assets/"), "{path}: {caching}");
         let tag = response.headers()[header::ETAG].clone();
         let again = Request::get(path).header(header::IF_NONE_MATCH, tag).body(Body::empty()).unwrap();
-        let again = router(None).oneshot(again).await.unwrap();
+        let again = router(None, Vec::new()).oneshot(again).await.unwrap();
         assert_eq!(again.status(), StatusCode::NOT_MODIFIED, "{path}");
     }
 }
@@ -72,7 +72,7 @@ async fn browsers_receive_a_supported_encoding() {
         let path = if file.path == "/index.html" { "/" } else { file.path };
         let request =
             Request::get(path).header(header::ACCEPT_ENCODING, "br;q=0, gzip").body(Body::empty()).unwrap();
-        let response = router(None).oneshot(request).await.unwrap();
+        let response = router(None, Vec::new()).oneshot(request).await.unwrap();
         assert_eq!(response.headers()[header::CONTENT_ENCODING], "gzip", "{path}");
         assert!(!fetch(path).await.headers().contains_key(header::CONTENT_ENCODING), "{path}");
     }
@@ -82,7 +82,10 @@ async fn browsers_receive_a_supported_encoding() {
 async fn pages_can_access_only_the_nodes() {
     let (_hold, nodes) =
         watch::channel(vec!["https://b.example.org:8448/".to_owned(), "https://x; script-src *".to_owned()]);
-    let response = router(Some(nodes)).oneshot(Request::get("/").body(Body::empty()).unwrap()).await.unwrap();
+    let response = router(Some(nodes), Vec::new())
+        .oneshot(Request::get("/").body(Body::empty()).unwrap())
+        .await
+        .unwrap();
     let policy = response.headers()[header::CONTENT_SECURITY_POLICY].to_str().unwrap().to_owned();
     assert!(
         policy.contains("connect-src 'self' https://b.example.org:8448 wss://b.example.org:8448;"),

@@ -5,7 +5,8 @@ import { accessible } from "./accessibility.mjs";
 import { look } from "../look.mjs";
 
 export const section = async (page, name) => {
-    await page.click(`.adm-nav a:has-text("${name}")`);
+    const link = page.locator(".adm-nav").getByRole("link", { name: new RegExp(`^${name}`) });
+    await link.click();
     await page.waitForSelector(`.adm-main h1:has-text("${name}")`);
 };
 

@@ -15,7 +15,7 @@ import { MessageFiles } from "./media/messageFiles.ts";
 import { stopSyncOnKeyStoreFailure } from "./encryption/keyPersistence.ts";
 import { deleteRoomListCache, RoomListCache, readRoomListCache } from "./rooms/roomListCache.ts";
 import { Media } from "./media/media.ts";
-import { baseUrl, allowHttpCache, networkFetch } from "./network.ts";
+import { baseUrl, allowHttpCache, networkFetch, setAuthorizer } from "./network.ts";
 import type { Continuity } from "../continuity/continuity.ts";
 import { SessionOutbox } from "./messages/outbox.ts";
 import { NotificationSettings } from "./notifications/notificationSettings.ts";
@@ -25,7 +25,10 @@ import { RoomList } from "./rooms/roomList.ts";
 import { SecretStorageKeys } from "./encryption/secretStorageKeys.ts";
 import { Security } from "./encryption/security.ts";
 import { deleteSession, openVault, type Session } from "./session/session.ts";
+import { fetchSignInOptions } from "./session/signInOptions.ts";
+import { TokenRefresher } from "./session/tokenRefresher.ts";
 import { prioritiseRoom, processSyncInChunks } from "./sync/syncChunks.ts";
+import { Sites } from "./sites.ts";
 import { SpacesStore } from "./rooms/spaces.ts";
 import { Timeline } from "./timeline/timeline.ts";
 import { Trust } from "./encryption/trust.ts";
@@ -62,6 +65,7 @@ export class AlphornClient {
     readonly sdk: sdk.MatrixClient;
     readonly rooms: RoomList;
     readonly spaces: SpacesStore;
+    readonly sites: Sites;
     readonly media: Media;
     readonly files: MessageFiles;
     readonly actions: RoomActions;
@@ -115,12 +119,18 @@ export class AlphornClient {
             cryptoCallbacks: secretKeys.callbacks,
             store: session.shared ? new sdk.MemoryStore() : createSyncStore(),
         } as sdk.ICreateClientOpts);
+        setAuthorizer(
+            session.refreshToken ? new TokenRefresher(session, (token) => this.sdk.setAccessToken(token)) : null,
+        );
         this.rooms = new RoomList(this.sdk);
         this.spaces = new SpacesStore(this.sdk);
+        this.sites = new Sites(this.sdk);
         this.media = new Media(this.sdk);
         this.files = new MessageFiles(this.media);
-        this.actions = new RoomActions(this.sdk);
-        this.reauthentication = new Reauthentication(session.userId);
+        this.actions = new RoomActions(this.sdk, this.sites);
+        this.reauthentication = new Reauthentication(session.userId, () =>
+            fetchSignInOptions(this.sdk.getAccessToken()),
+        );
         this.security = new Security(this.sdk, secretKeys, this.reauthentication);
         this.verifications = new Verifications(
             this.sdk,

@@ -3,11 +3,23 @@
 export type FailureKind =
     | "offline"
     | "wrong-password"
+    | "password-not-allowed"
+    | "wrong-network"
     | "locked-account"
     | "suspended-account"
     | "too-many"
     | "forbidden"
     | "closed-room"
+    | "server-not-allowed"
+    | "server-unreachable"
+    | "server-refused"
+    | "missing-label"
+    | "policy-server"
+    | "moved"
+    | "move-not-offered"
+    | "move-exists"
+    | "move-administrator"
+    | "move-blocked"
     | "not-found"
     | "too-large"
     | "not-picture"
@@ -17,6 +29,10 @@ export type FailureKind =
     | "signed-out"
     | "wrong-key"
     | "wrong-token"
+    | "address-taken"
+    | "address-unknown"
+    | "address-denied"
+    | "address-unconfirmed"
     | "given-up"
     | "storage"
     | "unknown";
@@ -44,20 +60,58 @@ const KIND_BY_ERRCODE: Record<string, FailureKind> = {
     "IO.ALPHORN.NAME_IN_USE": "name-taken",
     M_INVALID_USERNAME: "bad-name",
     M_WEAK_PASSWORD: "weak-password",
+    M_THREEPID_IN_USE: "address-taken",
+    M_THREEPID_DENIED: "address-denied",
+    M_THREEPID_AUTH_FAILED: "address-unconfirmed",
     M_UNKNOWN_TOKEN: "signed-out",
     M_MISSING_TOKEN: "signed-out",
 };
+
+/** The reasons with which the server says that another server is the cause. */
+const KIND_BY_REMOTE_REASON = new Map<unknown, FailureKind>([
+    ["server_not_allowed", "server-not-allowed"],
+    ["server_unreachable", "server-unreachable"],
+    ["server_refused", "server-refused"],
+    ["policy_server_unreachable", "policy-server"],
+]);
+
+const KIND_BY_MOVE_REASON = new Map<unknown, FailureKind>([
+    ["not_offered", "move-not-offered"],
+    ["move_exists", "move-exists"],
+    ["administrator", "move-administrator"],
+    ["invites_blocked", "move-blocked"],
+]);
+
+/** The password was correct, but the account has moved to another site. */
+export class MovedFailure extends Failure {
+    constructor(readonly home: { id: string; url: string | null }) {
+        super("moved");
+    }
+}
+
+/** Returns true if another server is the cause. */
+export function isRemoteFailure(error: unknown): boolean {
+    return [...KIND_BY_REMOTE_REASON.values()].includes(toFailure(error).kind);
+}
 
 interface ErrorBody {
     errcode?: unknown;
     retry_after_ms?: unknown;
     /** Alphorn's addition to `M_FORBIDDEN`: the specification has no error code for closed rooms. */
     "io.alphorn.reason"?: unknown;
+    /** The label of a room's residency that a site lacks. */
+    "io.alphorn.missing_label"?: unknown;
 }
 
 export function failureOf(errcode: unknown, retryAfterMs?: unknown, reason?: unknown): Failure {
     const kind = (typeof errcode === "string" && KIND_BY_ERRCODE[errcode]) || "unknown";
+    const remote = KIND_BY_REMOTE_REASON.get(reason);
+    if (remote && (kind === "forbidden" || kind === "unknown")) return new Failure(remote);
+    const ofMove = KIND_BY_MOVE_REASON.get(reason);
+    if (kind === "forbidden" && ofMove) return new Failure(ofMove);
     if (kind === "forbidden" && reason === "room_closed") return new Failure("closed-room");
+    if (kind === "forbidden" && reason === "network") return new Failure("wrong-network");
+    if (kind === "forbidden" && reason === "password_not_allowed") return new Failure("password-not-allowed");
     return new Failure(kind, typeof retryAfterMs === "number" ? Math.ceil(retryAfterMs / 1000) : null);
 }
 
@@ -70,6 +124,7 @@ export function toFailure(error: unknown): Failure {
         name?: string;
         httpStatus?: number;
     };
+    if (data?.["io.alphorn.missing_label"]) return new Failure("missing-label");
     if (errcode) return failureOf(errcode, data?.retry_after_ms, data?.["io.alphorn.reason"]);
     if (name === "ConnectionError" || name === "TypeError" || name === "AbortError") return new Failure("offline");
     if (httpStatus === 502 || httpStatus === 503 || httpStatus === 504) return new Failure("offline");
@@ -80,8 +135,9 @@ export function toFailure(error: unknown): Failure {
 /** Returns true if the server has refused the request permanently, so that a retry is useless. */
 export function isRefusal(error: unknown): boolean {
     const { errcode, httpStatus } = (error ?? {}) as { errcode?: unknown; httpStatus?: number };
-    if (error instanceof Failure)
-        return error.kind !== "offline" && error.kind !== "too-many" && error.kind !== "unknown";
+    // Automatic retries would hide that nobody can write in the room.
+    if (toFailure(error).kind === "policy-server") return true;
+    if (error instanceof Failure) return !["offline", "server-unreachable", "too-many", "unknown"].includes(error.kind);
     if (typeof httpStatus !== "number") return false;
     return (
         httpStatus >= 400 && httpStatus < 500 && httpStatus !== 429 && httpStatus !== 408 && typeof errcode === "string"

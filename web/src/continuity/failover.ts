@@ -176,7 +176,9 @@ function bufferedResponse(response: Response, bytes: ArrayBuffer): Response {
 
 async function errcodeOf(response: Response): Promise<string | null> {
     try {
-        const body = (await response.clone().json()) as { errcode?: unknown };
+        const body = (await response.clone().json()) as { errcode?: unknown; error?: unknown };
+        // The token endpoint of the OAuth 2.0 API has errors of its own.
+        if (body.error === "temporarily_unavailable") return body.error;
         return typeof body.errcode === "string" ? body.errcode : null;
     } catch {
         return null;

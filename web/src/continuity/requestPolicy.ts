@@ -17,6 +17,7 @@ const REPEATABLE_POSTS: readonly RegExp[] = [
     /\/(search|publicRooms|user_directory\/search)$/,
     /\/pushers\/set$/,
     /\/refresh$/,
+    /^\/oauth2\/token$/,
     /\/delete_devices$/,
     /\/media\/v3\/(upload|create)$/,
     /\/org\.matrix\.(msc3575|simplified_msc3575)\/sync$/,

@@ -50,6 +50,12 @@ const LAZY_LOADERS = {
         fr: () => import("./languages/onCall/fr.ts"),
         it: () => import("./languages/onCall/it.ts"),
     },
+    hooks: {
+        en: () => import("./languages/hooks/en.ts"),
+        de: () => import("./languages/hooks/de.ts"),
+        fr: () => import("./languages/hooks/fr.ts"),
+        it: () => import("./languages/hooks/it.ts"),
+    },
     incidents: {
         en: () => import("./languages/incidents/en.ts"),
         de: () => import("./languages/incidents/de.ts"),

@@ -73,8 +73,8 @@ export function workLine({ department, role }: Pick<WorkProfile, "department" | 
  * their name with somebody else.
  */
 export function personLine(person: Colleague, all: readonly Colleague[], server: string): string {
-    if (!person.id.endsWith(`:${server}`)) return person.id;
     const work = workLine(person);
+    if (!person.id.endsWith(`:${server}`)) return [work, person.id].filter(Boolean).join(" · ");
     const unique = !all.some((other) => other.id !== person.id && other.name === person.name);
     return unique || work !== "" ? work : localpart(person.id);
 }

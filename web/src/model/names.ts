@@ -96,7 +96,9 @@ export function localpart(userId: string): string {
 
 /** At most two letters, for avatars without an image. */
 export function initials(name: string): string {
-    const words = name.split(/[\s\-_.,/]+/u).filter((word) => /[\p{L}\p{N}]/u.test(word));
+    // People with the same name are shown with their ids.
+    const plain = name.replace(/ \(@\S+\)/gu, "");
+    const words = plain.split(/[\s\-_.,/]+/u).filter((word) => /[\p{L}\p{N}]/u.test(word));
     const firstOf = (word: string | undefined): string => /[\p{L}\p{N}]/u.exec(word ?? "")?.[0] ?? "";
     const one = firstOf(words[0]);
     if (words.length > 1) {
@@ -121,3 +123,7 @@ export function hue(id: string): number {
 
 /** The account that sends alerts. Its messages state their severity themselves, and it takes no calls. */
 export const isAlertService = (userId: string | null | undefined): boolean => !!userId?.startsWith("@_alerts:");
+
+/** Webhooks and slash commands write as members that have no account. Only the own server reserves the prefix. */
+export const isHook = (userId: string, ownUserId: string): boolean =>
+    userId.startsWith("@_hook_") && userId.slice(userId.indexOf(":")) === ownUserId.slice(ownUserId.indexOf(":"));

@@ -27,6 +27,8 @@ export interface QuietHours {
     to: string;
     /** Do not disturb until this time, in milliseconds; 0 if it is off. */
     until: number;
+    /** The time zone of the device that has last changed them. The server needs it to hold back pushes. */
+    zone?: string;
 }
 
 export const QUIET_DEFAULT: QuietHours = { on: false, from: "22:00", to: "06:00", until: 0 };
@@ -37,9 +39,16 @@ export interface NotificationPreferences {
     sounds: boolean;
     /** Notifications contain the message text. */
     text: boolean;
+    /** The browser receives pushes while the client is closed. */
+    whenClosed: boolean;
 }
 
-export const NOTIFICATION_DEFAULTS: NotificationPreferences = { banners: true, sounds: true, text: true };
+export const NOTIFICATION_DEFAULTS: NotificationPreferences = {
+    banners: true,
+    sounds: true,
+    text: true,
+    whenClosed: false,
+};
 
 export type Tone = "message" | "mention" | "priority";
 

@@ -9,9 +9,12 @@ export interface MatrixLink {
     person?: string;
     room?: string;
     event?: string;
+    /** Servers through which the room can be joined. */
+    via?: string[];
 }
 
 const LENGTH_MAX = 2000;
+const VIA_MAX = 3;
 const PERSON = /^@[^\s:]+:\S+$/;
 // In newer room versions, room ids do not contain a server name.
 const ROOM = /^(![^\s]+|#[^\s:]+:\S+)$/;
@@ -55,21 +58,33 @@ function parseClientUrl(href: string, own: readonly string[]): MatrixLink | null
     return route.page === "chats" && route.room ? matrixLink(route.room, route.event ?? "") : null;
 }
 
+/** The servers in the query of a link. */
+export function viaIn(href: string): string[] {
+    const names = new URLSearchParams(/\?([^#]*)/.exec(href)?.[1]).getAll("via");
+    return names.filter((name) => /^[\w.:[\]-]{1,255}$/.test(name)).slice(0, VIA_MAX);
+}
+
 /** Parses a link. `own`: the origins of this client. */
 export function parseMatrixLink(href: string, own: readonly string[] = []): MatrixLink | null {
     if (href.length > LENGTH_MAX) return null;
+    const [link, via] = [parseTarget(href, own), viaIn(href)];
+    return link?.room && via.length > 0 ? { ...link, via } : link;
+}
+
+function parseTarget(href: string, own: readonly string[]): MatrixLink | null {
     if (/^matrix:/i.test(href)) return parseMatrixUri(href);
     const found = /^https:\/\/matrix\.to\/#\/([^?/]+)(?:\/([^?/]+))?(?:\?.*)?$/i.exec(href);
     return found ? matrixLink(decoded(found[1]), decoded(found[2])) : parseClientUrl(href, own);
 }
 
-export function matrixLinkRoute({ person, room, event }: MatrixLink): Route {
-    return person ? { page: "people", user: person } : { page: "chats", room, event };
+export function matrixLinkRoute({ person, room, event, via }: MatrixLink): Route {
+    return person ? { page: "people", user: person } : { page: "chats", room, event, via };
 }
 
 /** The path of this client for a link, which also works in another tab. */
 export function matrixLinkPath(to: MatrixLink): string {
-    return formatRoute(matrixLinkRoute(to));
+    const query = to.via ? `?${new URLSearchParams(to.via.map((server) => ["via", server]))}` : "";
+    return formatRoute(matrixLinkRoute(to)) + query;
 }
 
 export interface FoundLink {

@@ -1,4 +1,5 @@
 /** Permissions in a room: power levels, and the roles that users see. */
+import { RESIDENCY } from "./sites.ts";
 
 export interface PowerLevels {
     users: Readonly<Record<string, number>>;
@@ -32,6 +33,7 @@ export type RoomAction =
     | "history"
     | "lifetime"
     | "access"
+    | "residency"
     | "encryption"
     | "aliases"
     | "children"
@@ -160,6 +162,11 @@ export function requiredLevel(powers: PowerLevels, act: RoomAction): number {
             return powers.redact;
         case "notifyAll":
             return powers.notifyRoom;
+        case "residency":
+            // The server writes the ACL in the name of the same user.
+            return Math.max(
+                ...[RESIDENCY, "m.room.server_acl"].map((type) => powers.events[type] ?? powers.stateDefault),
+            );
         default:
             return powers.events[EVENT_TYPES[act]!] ?? powers.stateDefault;
     }

@@ -21,6 +21,8 @@ export interface RoomDetails {
     /** Members of these spaces may join. */
     allowedSpaces: readonly string[];
     historyVisibility: HistoryVisibility;
+    /** The labels that a site needs to hold the room. */
+    residency: readonly string[];
     /** The lifetime of messages in milliseconds. Null: no limit. */
     lifetime: number | null;
     allowsGuests: boolean;

@@ -49,6 +49,8 @@ export interface RoomSummary {
     successor?: string | null;
     /** Messages disappear after some time. */
     disappearing?: boolean;
+    /** The labels that a site needs to hold the room. */
+    residency?: readonly string[];
     /** From the cached list: the room itself has not been read yet. */
     fromCache?: boolean;
 }

@@ -11,6 +11,8 @@ export type Route =
           event?: string;
           view?: "explore" | "search" | "saved" | "space";
           space?: string;
+          /** Servers through which the room can be joined. They are not part of the path. */
+          via?: readonly string[];
       }
     | { page: "alerts"; section?: string; item?: string }
     | { page: "approvals"; section?: string; item?: string }

@@ -42,6 +42,11 @@ export function listTime(atMs: number, nowMs: number, language: string): string 
         : format(language, "year", { day: "2-digit", month: "2-digit", year: "2-digit" }).format(atMs);
 }
 
+/** For example "12 November". */
+export function shortDate(atMs: number, language: string): string {
+    return format(language, "short", { day: "numeric", month: "long" }).format(atMs);
+}
+
 /** A time in the future: "14:02" today, "Fri 08:00" within a week, otherwise "12/11, 08:00". */
 export function upcomingTime(atMs: number, nowMs: number, language: string): string {
     const clock = clockTime(atMs, language);

@@ -116,9 +116,13 @@ export interface MessageItem {
     sender: Person;
     own: boolean;
     at: number;
+    /** When it arrived from another server, if that was much later. */
+    arrivedAt?: number;
     content: MessageContent;
     edited: boolean;
     encrypted: boolean;
+    /** Its room is encrypted, but the message or its edit is not. */
+    bypassesEncryption?: boolean;
     replyTo: string | null;
     /** The first message of the thread that contains it. */
     threadRoot: string | null;
@@ -151,6 +155,7 @@ export type StateChange =
               | "upgraded"
               | "pinned"
               | "powers"
+              | "residency"
               | "knocked"
               | "called";
       }
@@ -165,6 +170,7 @@ export interface StateEventItem {
     sender: Person;
     own: boolean;
     at: number;
+    arrivedAt?: number;
     change: StateChange;
 }
 
@@ -201,6 +207,7 @@ export function timelineRows(all: readonly TimelineItem[], readUpTo: string | nu
     let newLine = false;
     let onlyHere = false;
     let day = 0;
+    const dayKeys = new Set<string>();
     let newWaits = false;
     const isShown = (item: TimelineItem): boolean =>
         !direct || item.kind === "message" || SHOWN_IN_DIRECT_CHATS.includes(item.change.kind);
@@ -209,9 +216,14 @@ export function timelineRows(all: readonly TimelineItem[], readUpTo: string | nu
             if (readUpTo !== null && item.eventId === readUpTo) newWaits = true;
             continue;
         }
-        if (!day || !sameDay(day, item.at)) {
-            rows.push({ row: "day", key: `day-${new Date(item.at).toDateString()}`, at: item.at });
-            day = item.at;
+        // The timeline has the order of arrival.
+        const at = item.arrivedAt ?? item.at;
+        if (!day || !sameDay(day, at)) {
+            // The clocks of other servers can make a day appear twice.
+            const key = `day-${new Date(at).toDateString()}`;
+            rows.push({ row: "day", key: dayKeys.has(key) ? `${key}-${item.key}` : key, at });
+            dayKeys.add(key);
+            day = at;
             before = null;
         }
         if (newWaits && !newLine && !item.own && item.kind === "message") {
@@ -246,7 +258,7 @@ function pushItem(rows: Row[], item: TimelineItem, before: TimelineItem | null):
         top?.row === "message" &&
         before?.kind === "message" &&
         before.sender.id === item.sender.id &&
-        item.at - before.at < GROUP_MS &&
+        Math.abs(item.at - before.at) < GROUP_MS &&
         item.replyTo === null &&
         before.content.type !== "deleted" &&
         item.content.type !== "deleted";

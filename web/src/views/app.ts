@@ -6,6 +6,7 @@ import {
     markSessionStarted,
     loadSession,
     ensureFreeSpace,
+    finishBrowserSignIn,
     hasSessionOfOtherWindow,
     signIn,
     type Credentials,
@@ -25,6 +26,8 @@ export type AppState =
     | { status: "ready"; client: AlphornClient };
 
 class App extends Store<AppState> {
+    /** Why the return from the server’s sign-in page has failed. */
+    signInFailure: Failure | null = null;
     #continuity!: Continuity;
     #loadShell!: () => Promise<unknown>;
     #tabLock: TabLock | null = null;
@@ -41,7 +44,13 @@ class App extends Store<AppState> {
     start(continuity: Continuity, loadShell: () => Promise<unknown>): Promise<void> {
         this.#continuity = continuity;
         this.#loadShell = loadShell;
-        return this.#restoreSession();
+        return finishBrowserSignIn().then(
+            (session) => (session ? this.open(session) : this.#restoreSession()),
+            (error: unknown) => {
+                this.signInFailure = toFailure(error);
+                return this.#restoreSession();
+            },
+        );
     }
 
     /** Opens the stored session, unless another tab uses it. */

@@ -14,7 +14,7 @@ export const PREFIX = "alphorn-shell-";
 export const cacheName = (version: string): string => PREFIX + version;
 
 /** Requests to the server are never answered from the cache. */
-const SERVER = /^\/(_matrix|_alphorn|_synapse|\.well-known|health|ready|metrics)(\/|$)/;
+const SERVER = /^\/(_matrix|_alphorn|_synapse|\.well-known|oauth2|sign-in|account|link|health|ready|metrics)(\/|$)/;
 
 /** Addresses that do not open the client. */
 const OTHER_PAGES = ["/sw.js", "/certificate", "/setup.html"];

@@ -12,6 +12,9 @@ import {
     sharedText,
     TEXT_ENTRY,
 } from "../model/sharedContent.ts";
+import type { Push } from "../model/push.ts";
+import { formatRoute } from "../model/route.ts";
+import { receivePush } from "./push.ts";
 import { cacheName, unusedVersions, isHashed, planFor, PREFIX, type Shell } from "./shell.ts";
 
 declare const __SHELL__: Shell;
@@ -62,14 +65,19 @@ async function receiveShared(request: Request): Promise<Response> {
     return Response.redirect(`/?${SHARE_QUERY}`, 303);
 }
 
-/** Notifications on phones: opens the room. */
+self.addEventListener("push", (event) => {
+    event.waitUntil(receivePush((event.data?.json() ?? {}) as Push, shell.files));
+});
+
+/** Opens the room of a notification. */
 self.addEventListener("notificationclick", (event) => {
     const { roomId } = (event.notification.data ?? {}) as { roomId?: unknown };
     event.notification.close();
     event.waitUntil(
         self.clients.matchAll({ type: "window" }).then(async ([open]) => {
-            const client = open ? await open.focus() : await self.clients.openWindow("/");
-            client?.postMessage({ kind: "open-room", roomId });
+            const room = typeof roomId === "string" ? roomId : undefined;
+            if (open) (await open.focus()).postMessage({ kind: "open-room", roomId });
+            else await self.clients.openWindow(formatRoute({ page: "chats", room }));
         }),
     );
 });

@@ -3,10 +3,12 @@ import type { AlphornClient } from "../client.ts";
 import { Failure, failureOf, toFailure } from "../failures.ts";
 import { baseUrl, networkFetch } from "../network.ts";
 import { withSites, type ServerNode } from "../../model/admin/serverHealth.ts";
-import type { components, paths } from "./api.gen.ts";
+import type { paths as DirectoryPaths } from "../directory/api.gen.ts";
+import type { components, paths as AdminPaths } from "./api.gen.ts";
 
 const BASE = "/_alphorn/admin/v1";
 
+type paths = AdminPaths & DirectoryPaths;
 type Schemas = components["schemas"];
 export type Person = Schemas["Person"];
 export type PersonDetails = Schemas["PersonDetails"];

@@ -10,7 +10,8 @@ import { MatrixRTCSession, MatrixRTCSessionEvent } from "matrix-js-sdk/lib/matri
 import { CallFailover, type CallNodes } from "../../continuity/callFailover.ts";
 import { browserRuntime } from "../../continuity/runtime.ts";
 import { CALL_MEMBER, declinedInvitation, type JoinOptions } from "../../model/calls.ts";
-import { Store, throttle } from "../../model/store.ts";
+import { serverOf, type SiteList } from "../../model/sites.ts";
+import { Store, throttle, type Readable } from "../../model/store.ts";
 import { toFailure, type FailureKind } from "../failures.ts";
 import { CallToken, callTransport, type CallTransport } from "./callAccess.ts";
 import { isCallEvent, toCallEvent } from "./callEvents.ts";
@@ -19,6 +20,7 @@ import { deviceChoice } from "./deviceChoice.ts";
 import { Gestures } from "./gestures.ts";
 import { LocalMedia } from "./localMedia.ts";
 import { MediaConnection, type CallResources } from "./mediaConnection.ts";
+import { OtherSites } from "./otherSites.ts";
 import { ParticipantList, type CallParticipant } from "./participants.ts";
 import { PUSH_TO_TALK, PushToTalk } from "./pushToTalk.ts";
 
@@ -68,6 +70,7 @@ export class ActiveCall extends Store<ActiveCallState> {
     readonly #token: CallToken;
     readonly #keys: CallKeys | null;
     readonly #failover: CallFailover;
+    readonly #otherSites: OtherSites;
     readonly #participants: ParticipantList;
     readonly #update = throttle(() => this.#refresh(), UPDATE_INTERVAL_MS);
     readonly #stopFollowingSpeaker = deviceChoice.subscribe(() => this.#useSpeaker());
@@ -82,6 +85,7 @@ export class ActiveCall extends Store<ActiveCallState> {
     constructor(
         private readonly sdk: MatrixClient,
         nodes: CallNodes,
+        sites: Readable<SiteList | null>,
         readonly roomId: string,
         /** A call between two people, which ends when one of them leaves. */
         readonly direct: boolean,
@@ -101,10 +105,11 @@ export class ActiveCall extends Store<ActiveCallState> {
         const resources: CallResources = {
             token: this.#token,
             media: this.media,
-            keys: this.#keys,
+            keys: this.#keys?.startWorker() ?? null,
             onChange: this.#update,
             onMessage: (topic, sender, message) => topic === PUSH_TO_TALK && this.talk.receive(sender, message),
         };
+        this.#otherSites = new OtherSites(this.#session, sites, { ...resources, sdk, roomId, keys: this.#keys });
         this.#failover = new CallFailover(browserRuntime(), nodes, {
             connect: (node) => {
                 this.#connection = new MediaConnection(node, resources);
@@ -112,7 +117,8 @@ export class ActiveCall extends Store<ActiveCallState> {
             },
             onConnected: () => this.#onConnected(),
             onInterrupted: () => this.#onInterrupted(),
-            isAnybodyMissing: () => this.getSnapshot().participants.some((one) => one.line === "lost"),
+            isAnybodyMissing: () =>
+                this.getSnapshot().participants.some((one) => one.line === "lost" && this.#isLocal(one.person.id)),
             isRefusal: (error) => toFailure(error).kind === "forbidden",
         });
         this.#listen();
@@ -124,6 +130,7 @@ export class ActiveCall extends Store<ActiveCallState> {
             const [transport] = await Promise.all([callTransport(this.sdk), this.#token.get()]);
             if (this.#isEnded()) return;
             this.#announce(transport, camera);
+            this.#otherSites.update();
             if (this.talk.getSnapshot().enabled) void this.media.openMicrophone();
             else void this.setMicrophone(microphone);
             void this.setCamera(camera);
@@ -158,10 +165,13 @@ export class ActiveCall extends Store<ActiveCallState> {
 
     /** Tells the room that this device takes part. The SDK also invites the others and exchanges the keys. */
     #announce(transport: CallTransport, video: boolean): void {
+        const focus = { ...transport, livekit_alias: this.roomId };
+        // Otherwise, other clients would expect this device at the server of the first participant.
+        const spansServers = this.#room.getJoinedMembers().some((member) => !this.#isLocal(member.userId));
         this.#session.joinRTCSession(
             { userId: this.sdk.getSafeUserId(), deviceId: this.sdk.getDeviceId()!, memberId: crypto.randomUUID() },
-            [{ ...transport, livekit_alias: this.roomId }],
-            undefined,
+            spansServers ? [] : [focus],
+            spansServers ? focus : undefined,
             {
                 callIntent: video ? "video" : "audio",
                 notificationType: this.direct ? "ring" : "notification",
@@ -172,6 +182,10 @@ export class ActiveCall extends Store<ActiveCallState> {
                 maximumNetworkErrorRetryCount: Number.POSITIVE_INFINITY,
             },
         );
+    }
+
+    #isLocal(userId: string): boolean {
+        return serverOf(userId) === this.sdk.getDomain();
     }
 
     #listen(): void {
@@ -213,7 +227,8 @@ export class ActiveCall extends Store<ActiveCallState> {
     #useSpeaker(): void {
         const speaker = deviceChoice.getSnapshot().speaker ?? "";
         // Browsers that cannot change the speaker list none.
-        this.#connection?.room.switchActiveDevice("audiooutput", speaker).catch(() => undefined);
+        for (const room of [this.#connection?.room, ...this.#otherSites.rooms().values()])
+            room?.switchActiveDevice("audiooutput", speaker).catch(() => undefined);
     }
 
     #onMembers(): void {
@@ -222,6 +237,7 @@ export class ActiveCall extends Store<ActiveCallState> {
         this.#others = this.#session.memberships.filter((member) => member.userId !== me).length;
         if (this.direct && before > 0 && this.#others === 0) this.#end("over");
         this.gestures.loadHands();
+        this.#otherSites.update();
         this.#update();
     }
 
@@ -249,7 +265,7 @@ export class ActiveCall extends Store<ActiveCallState> {
             ...this.getSnapshot(),
             since:
                 this.getSnapshot().since ?? (this.#connected && (!this.direct || this.#others > 0) ? Date.now() : null),
-            participants: this.#participants.update(room, media),
+            participants: this.#participants.update(room, this.#otherSites.rooms(), media),
             microphone: media.microphone !== null && !media.muted,
             camera: media.camera !== null || media.preparingBlur,
             screen: media.screen !== null,
@@ -276,6 +292,7 @@ export class ActiveCall extends Store<ActiveCallState> {
         globalThis.removeEventListener("pagehide", this.#onPageHidden);
         this.#stopFollowingSpeaker();
         this.#failover.stop();
+        this.#otherSites.stop();
         this.talk.stop();
         this.media.stop();
         this.#token.stop();

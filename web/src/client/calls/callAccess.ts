@@ -2,15 +2,22 @@
 import type { MatrixClient } from "matrix-js-sdk";
 import { Failure, failureOf } from "../failures.ts";
 import { networkFetch } from "../network.ts";
-import { request } from "../request.ts";
+import { apiPath, request } from "../request.ts";
 
 const SERVICE = "/_alphorn/v1/calls";
 /** Tokens are valid for six hours. */
 const RENEW_INTERVAL_MS = 3_600_000;
+const SITE_TIMEOUT_MS = 10_000;
 
 export interface CallTransport extends Record<string, unknown> {
     type: "livekit";
     livekit_service_url: string;
+}
+
+interface OtherSite {
+    server: string;
+    /** Returns the node to ask. */
+    node(): string;
 }
 
 /** The call service for other clients. Without a public address, only this client can be used, on any address of the server. */
@@ -41,6 +48,8 @@ export class CallToken {
     constructor(
         private readonly client: MatrixClient,
         private readonly roomId: string,
+        /** Another site that issues the token. By default, the own server does. */
+        private readonly otherSite?: OtherSite,
     ) {}
 
     async get(): Promise<string> {
@@ -57,14 +66,21 @@ export class CallToken {
     }
 
     async #renew(): Promise<string> {
-        this.#token = await requestToken(this.client, this.roomId);
+        this.#token = await requestToken(this.client, this.roomId, this.otherSite);
         return this.#token;
     }
 }
 
-async function requestToken(client: MatrixClient, roomId: string): Promise<string> {
-    const openid_token = await client.getOpenIdToken();
-    const response = await networkFetch(`${client.baseUrl}${SERVICE}/sfu/get`, {
+/** Returns an OpenID token for this call at this site only. With an ordinary one, the site could join all calls of the user. */
+function openIdTokenFor(client: MatrixClient, roomId: string, { server }: OtherSite): Promise<unknown> {
+    const path = apiPath`/user/${client.getSafeUserId()}/openid/request_token`;
+    return request(client, "POST", path, { "io.alphorn.audience": `call ${server} ${roomId}` });
+}
+
+async function requestToken(client: MatrixClient, roomId: string, otherSite?: OtherSite): Promise<string> {
+    const openid_token = await (otherSite ? openIdTokenFor(client, roomId, otherSite) : client.getOpenIdToken());
+    const response = await networkFetch(`${otherSite?.node() ?? client.baseUrl}${SERVICE}/sfu/get`, {
+        signal: otherSite ? AbortSignal.timeout(SITE_TIMEOUT_MS) : undefined,
         method: "POST",
         headers: { "Content-Type": "application/json" },
         body: JSON.stringify({ room: roomId, openid_token, device_id: client.getDeviceId() }),

@@ -4,6 +4,8 @@ import { BaseKeyProvider, Room, type RoomOptions } from "livekit-client";
 
 /** The same values as in Element Call. */
 const OPTIONS = { ratchetWindowSize: 10, keyringSize: 256 };
+/** A worker that starts later receives the newest keys of each participant. Older ones are no longer in use. */
+const RECENT_KEYS_MAX = 4;
 
 type MediaKey = [material: CryptoKey, identity: string, index: number];
 
@@ -13,12 +15,41 @@ class KeyProvider extends BaseKeyProvider {
     }
 }
 
-/** One worker holds the keys for the whole call, so that a change of node needs neither its script nor new keys. */
-export class CallKeys {
+/** Encrypts and decrypts for one connection at a time. A change of node needs neither its script nor new keys. */
+export class KeyWorker {
     readonly #worker = new Worker(new URL("./mediaEncryption.worker.ts", import.meta.url), { type: "module" });
-    /** Keys that arrived before the first connection. */
-    readonly #waiting: MediaKey[] = [];
     #provider: KeyProvider | null = null;
+
+    constructor(
+        /** Keys that arrived before the first connection. */
+        private readonly waiting: MediaKey[],
+        private readonly onStop: () => void,
+    ) {}
+
+    /** Creates a LiveKit room that takes over the worker. */
+    createRoom(options: RoomOptions): Room {
+        // A new room repeats the keys of its provider, and can then encrypt with an old one. So the provider is new.
+        this.#provider = new KeyProvider(OPTIONS);
+        const room = new Room({ ...options, encryption: { keyProvider: this.#provider, worker: this.#worker } });
+        for (const key of this.waiting.splice(0)) this.#provider.add(key);
+        return room;
+    }
+
+    add(key: MediaKey): void {
+        if (this.#provider) this.#provider.add(key);
+        else this.waiting.push(key);
+    }
+
+    stop(): void {
+        this.#worker.terminate();
+        this.onStop();
+    }
+}
+
+/** The keys of a call. The own server and each other site have a worker. */
+export class CallKeys {
+    readonly #workers = new Set<KeyWorker>();
+    readonly #recent = new Map<string, MediaKey[]>();
 
     constructor(session: MatrixRTCSession) {
         session.on(MatrixRTCSessionEvent.EncryptionKeyChanged, (key, index, _member, identity) => {
@@ -26,22 +57,20 @@ export class CallKeys {
         });
     }
 
-    /** Creates a LiveKit room that takes over the worker. */
-    createRoom(options: RoomOptions): Room {
-        // A new room repeats the keys of its provider, and can then encrypt with an old one. So the provider is new.
-        this.#provider = new KeyProvider(OPTIONS);
-        const room = new Room({ ...options, encryption: { keyProvider: this.#provider, worker: this.#worker } });
-        for (const key of this.#waiting.splice(0)) this.#provider.add(key);
-        return room;
+    startWorker(): KeyWorker {
+        const worker: KeyWorker = new KeyWorker([...this.#recent.values()].flat(), () => this.#workers.delete(worker));
+        this.#workers.add(worker);
+        return worker;
     }
 
     stop(): void {
-        this.#worker.terminate();
+        for (const worker of this.#workers) worker.stop();
     }
 
-    async #use(key: Uint8Array<ArrayBuffer>, index: number, identity: string): Promise<void> {
-        const material = await crypto.subtle.importKey("raw", key, "HKDF", false, ["deriveBits", "deriveKey"]);
-        if (this.#provider) this.#provider.add([material, identity, index]);
-        else this.#waiting.push([material, identity, index]);
+    async #use(bytes: Uint8Array<ArrayBuffer>, index: number, identity: string): Promise<void> {
+        const material = await crypto.subtle.importKey("raw", bytes, "HKDF", false, ["deriveBits", "deriveKey"]);
+        const key: MediaKey = [material, identity, index];
+        this.#recent.set(identity, [...(this.#recent.get(identity) ?? []), key].slice(-RECENT_KEYS_MAX));
+        for (const worker of this.#workers) worker.add(key);
     }
 }

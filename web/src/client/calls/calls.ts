@@ -22,6 +22,7 @@ import {
     type PastCall,
 } from "../../model/calls.ts";
 import { loadWithRetry } from "../../model/loadWithRetry.ts";
+import type { Sites } from "../sites.ts";
 import { WritableStore } from "../../model/store.ts";
 import type { Person } from "../../model/timeline.ts";
 import { Failure } from "../failures.ts";
@@ -61,6 +62,7 @@ export class Calls {
     constructor(
         readonly sdk: MatrixClient,
         private readonly nodes: CallNodes,
+        private readonly sites: Sites,
         readonly isDirect: (roomId: string) => boolean,
     ) {
         sdk.on(RoomStateEvent.Events, (event) => {
@@ -96,7 +98,7 @@ export class Calls {
         await this.active.getSnapshot()?.leave();
         await this.#allowCalls(roomId);
         const { ActiveCall } = await loadWithRetry(() => import("./activeCall.ts"));
-        const call = new ActiveCall(this.sdk, this.nodes, roomId, this.isDirect(roomId), () => {
+        const call = new ActiveCall(this.sdk, this.nodes, this.sites, roomId, this.isDirect(roomId), () => {
             if (this.active.getSnapshot() === call) this.active.set(null);
         });
         this.active.set(call);

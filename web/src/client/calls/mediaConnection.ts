@@ -5,12 +5,13 @@ import {
     Room,
     RoomEvent,
     Track,
+    type Participant,
     type RemoteTrack,
     type RoomOptions,
 } from "livekit-client";
 import type { CallConnection, ConnectionEnd } from "../../continuity/callFailover.ts";
 import { socketUrl, type CallToken } from "./callAccess.ts";
-import type { CallKeys } from "./callKeys.ts";
+import type { KeyWorker } from "./callKeys.ts";
 import { deviceChoice } from "./deviceChoice.ts";
 import type { LocalMedia, MediaSourceName } from "./localMedia.ts";
 import { TrackPublisher } from "./trackPublisher.ts";
@@ -40,10 +41,13 @@ const CHANGES = [
 
 /** What all connections of a call share. */
 export interface CallResources {
-    token: CallToken;
-    media: LocalMedia;
+    token: Pick<CallToken, "get" | "discard">;
+    /** Null at other sites, where this device only listens. */
+    media: LocalMedia | null;
     /** Null in rooms without encryption. */
-    keys: CallKeys | null;
+    keys: KeyWorker | null;
+    /** Whose voice and messages count. By default, everybody's. */
+    accepts?(participant: Participant): boolean;
     onChange(): void;
     onMessage(topic: string, sender: string, message: string): void;
 }
@@ -77,15 +81,17 @@ export class MediaConnection implements CallConnection {
             this.#end = resolve;
         });
         this.room
-            .on(RoomEvent.TrackSubscribed, (track) => this.#play(track))
+            .on(RoomEvent.TrackSubscribed, (track, _publication, sender) => this.#play(track, sender))
             .on(RoomEvent.TrackUnsubscribed, (track) => this.#voices.delete(track) && track.detach())
             .on(RoomEvent.Disconnected, (reason) => this.#end((reason && ENDS[reason]) || "lost"))
             .on(RoomEvent.DataReceived, (bytes, sender, _kind, topic) => {
-                if (sender && topic) call.onMessage(topic, sender.identity, new TextDecoder().decode(bytes));
+                if (!sender || !topic || call.accepts?.(sender) === false) return;
+                call.onMessage(topic, sender.identity, new TextDecoder().decode(bytes));
             })
             // The voice is negotiated while the media connection is being established.
             .once(RoomEvent.SignalConnected, () => this.#publish("microphone"));
         for (const event of CHANGES) this.room.on(event, call.onChange);
+        this.room.on(RoomEvent.ParticipantPermissionsChanged, () => this.updateVoices());
     }
 
     async open(): Promise<void> {
@@ -105,6 +111,12 @@ export class MediaConnection implements CallConnection {
     send(topic: string, message: string): void {
         const bytes = new TextEncoder().encode(message);
         this.room.localParticipant.publishData(bytes, { topic, reliable: true }).catch(() => undefined);
+    }
+
+    /** Call this when `accepts` may return another result. */
+    updateVoices(): void {
+        for (const sender of this.room.remoteParticipants.values())
+            for (const { track } of sender.audioTrackPublications.values()) if (track) this.#play(track, sender);
     }
 
     isAudible(): boolean {
@@ -147,13 +159,18 @@ export class MediaConnection implements CallConnection {
     }
 
     #publish(name: MediaSourceName): void {
-        if (this.#closed) return;
+        if (this.#closed || !this.call.media) return;
         const failed = (): void => this.#end("lost");
         this.#publishers.push(new TrackPublisher(this.room.localParticipant, this.call.media, name, failed));
     }
 
-    #play(track: RemoteTrack): void {
+    #play(track: RemoteTrack, sender: Participant): void {
         if (track.kind !== Track.Kind.Audio) return;
+        if (this.call.accepts?.(sender) === false) {
+            if (this.#voices.delete(track)) track.detach();
+            return;
+        }
+        if (this.#voices.has(track)) return;
         this.#voices.add(track);
         track.attach();
     }

@@ -2,6 +2,7 @@
 import type { Room as MatrixRoom } from "matrix-js-sdk";
 import type { MatrixRTCSession } from "matrix-js-sdk/lib/matrixrtc/MatrixRTCSession";
 import { ConnectionQuality, Track, type Participant, type Room } from "livekit-client";
+import { serverOf } from "../../model/sites.ts";
 import type { Person } from "../../model/timeline.ts";
 import { personOf } from "../timeline/eventToItem.ts";
 import type { Gesture, Gestures } from "./gestures.ts";
@@ -24,8 +25,8 @@ export interface CallParticipant extends Gesture {
     screen: Picture | null;
     /** This device's line is too thin for the participant's pictures. */
     paused: boolean;
-    /** The connection of this participant is bad, or broken. */
-    line: "good" | "weak" | "lost";
+    /** The connection of this participant is bad, or broken. "unreachable": this client cannot connect to their server. */
+    line: "good" | "weak" | "lost" | "unreachable";
 }
 
 const pictures = new WeakMap<Track | MediaStreamTrack, Picture>();
@@ -52,6 +53,11 @@ function userIdOf(participant: Participant, session: MatrixRTCSession): string {
     const { identity } = participant;
     const member = session.memberships.find((one) => one.rtcBackendIdentity === identity);
     return member?.userId ?? identity.slice(0, identity.lastIndexOf(":"));
+}
+
+/** Whether a participant is played and shown at another site. A site cannot present people who are not its own. */
+export function publishesAt(server: string, participant: Participant, session: MatrixRTCSession): boolean {
+    return participant.permissions?.canPublish !== false && serverOf(userIdOf(participant, session)) === server;
 }
 
 const LINES: Partial<Record<ConnectionQuality, CallParticipant["line"]>> = {
@@ -84,16 +90,34 @@ export class ParticipantList {
         private readonly gestures: Gestures,
     ) {}
 
-    /** Returns all participants in the order of their arrival, and this user last. `call` is null between connections. */
-    update(call: Room | null, media: LocalMediaState): CallParticipant[] {
-        const members = new Set(this.session.memberships.map((member) => member.rtcBackendIdentity));
+    /**
+     * Returns all participants in the order of their arrival, and this user last. `call` is null between connections, as
+     * are those to other sites.
+     */
+    update(call: Room | null, sites: ReadonlyMap<string, Room | null>, media: LocalMediaState): CallParticipant[] {
+        const home = serverOf(this.room.myUserId);
+        const present = new Map<string, Participant>();
+        // People of other servers are connected too, but only listen.
+        for (const [id, one] of call?.remoteParticipants ?? [])
+            if (one.permissions?.canPublish !== false) present.set(id, one);
+        for (const [server, room] of sites) {
+            for (const [id, one] of room?.remoteParticipants ?? [])
+                if (publishesAt(server, one, this.session)) present.set(id, one);
+        }
+        const members = new Map(this.session.memberships.map((member) => [member.rtcBackendIdentity, member.userId]));
         const absent = { speaking: false, camera: null, screen: null, paused: false, reaction: null };
         for (const [id, one] of this.#others) {
-            if (call?.remoteParticipants.has(id)) continue;
+            if (present.has(id)) continue;
             if (members.has(id)) this.#others.set(id, { ...one, ...absent, line: call ? "lost" : one.line });
             else this.#others.delete(id);
         }
-        for (const [id, one] of call?.remoteParticipants ?? []) this.#others.set(id, this.#describe(one));
+        for (const [id, userId] of members) {
+            if (serverOf(userId) === home || present.has(id)) continue;
+            const line = sites.has(serverOf(userId)) ? "lost" : "unreachable";
+            const person = personOf(this.room, userId);
+            this.#others.set(id, { id, person, own: false, muted: false, ...this.gestures.of(id), ...absent, line });
+        }
+        for (const [id, one] of present) this.#others.set(id, this.#describe(one));
         const own: CallParticipant = {
             id: "own",
             person: personOf(this.room, this.room.myUserId),

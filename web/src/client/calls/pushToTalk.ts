@@ -49,6 +49,8 @@ export class PushToTalk extends Store<PushToTalkState> {
 
     /** Handles the message of another device: its ticket, or an empty text. */
     receive(identity: string, message: string): void {
+        // Only the user's own button opens the microphone, whatever a server says.
+        if (identity === this.#identity) return;
         this.#queue.note(identity, /^\d{1,15}$/.test(message) ? Number(message) : null, performance.now());
         this.#refresh();
     }

@@ -158,7 +158,7 @@ export class Security extends Store<SecurityView> {
     /** Creates a new identity. Everything that only the old keys can decrypt is lost. */
     async resetIdentity(): Promise<void> {
         // Asked in advance: the user can still cancel without losing anything.
-        const password = await this.reauthentication.askInAdvance();
+        const password = await this.reauthentication.askInAdvance(true);
         // No updates run in the meantime: a response with the old keys would undo the new ones on this device.
         const reset = this.#updates.then(() =>
             this.#crypto().resetEncryption((make) =>

@@ -1,6 +1,7 @@
 /** How certain the identity of a user or of the sender of a message is. */
 import type { MatrixClient } from "matrix-js-sdk";
 import { CryptoEvent, EventShieldColour, EventShieldReason } from "matrix-js-sdk/lib/crypto-api/index.js";
+import { isHook } from "../../model/names.ts";
 import { WritableStore, Store, type Readable } from "../../model/store.ts";
 import { toFailure } from "../failures.ts";
 
@@ -117,7 +118,8 @@ export class Trust {
         const room = this.client.getRoom(roomId);
         if (!room || room.getInvitedAndJoinedMemberCount() > CHECKED_MEMBERS_MAX) return [];
         const members = (await room.getEncryptionTargetMembers()).map(({ userId }) => userId);
-        const others = members.filter((userId) => userId !== this.client.getUserId());
+        const ownUserId = this.client.getSafeUserId();
+        const others = members.filter((userId) => userId !== ownUserId && !isHook(userId, ownUserId));
         const devices = await this.client.getCrypto()?.getUserDeviceInfo(others, true);
         return devices ? others.filter((userId) => !devices.get(userId)?.size) : [];
     }

@@ -5,6 +5,7 @@ import { upload } from "../../continuity/upload.ts";
 import { browserRuntime } from "../../continuity/runtime.ts";
 import type { Transport } from "../../continuity/outbox/item.ts";
 import { Failure, failureOf } from "../failures.ts";
+import { ensureFreshToken } from "../network.ts";
 
 /** The parts that a message can have. */
 export type AttachmentPart = "file" | "thumbnail";
@@ -30,9 +31,11 @@ export async function encryptFile(file: Blob): Promise<{ blob: Blob; info: Recor
     return { blob: new Blob([sealed], { type: "application/octet-stream" }), info };
 }
 
-/** Uploads a file to the node in use, and returns its URL. */
-export function fileUploader(client: MatrixClient, continuity: Continuity) {
+/** Uploads a file to the node in use, and returns its URL. The residency of the room decides which sites may fetch it. */
+export function fileUploader(client: MatrixClient, continuity: Continuity, roomId?: string) {
+    const path = `/_matrix/media/v3/upload${roomId ? `?io.alphorn.room_id=${encodeURIComponent(roomId)}` : ""}`;
     return async (file: Blob, progress: (done: number) => void = () => undefined): Promise<string> => {
+        await ensureFreshToken();
         const token = client.getAccessToken();
         if (!token) throw new Failure("signed-out");
         const parts = {
@@ -41,7 +44,7 @@ export function fileUploader(client: MatrixClient, continuity: Continuity) {
             request: () => new XMLHttpRequest(),
         };
         // Without the file name, which is in the encrypted message.
-        const { status, body } = await upload(parts, "/_matrix/media/v3/upload", token, file, progress);
+        const { status, body } = await upload(parts, path, token, file, progress);
         if (status === 200 && typeof body.content_uri === "string") return body.content_uri;
         if (status === 413) throw new Failure("too-large");
         throw status >= 500 ? new Failure("offline") : failureOf(body.errcode, body.retry_after_ms);
@@ -50,8 +53,8 @@ export function fileUploader(client: MatrixClient, continuity: Continuity) {
 
 /** Uploads the files of a message, and returns its content with their addresses. */
 export function attachmentUploader(client: MatrixClient, continuity: Continuity): Transport["upload"] {
-    const send = fileUploader(client, continuity);
     return async ({ roomId, content }, files, progress) => {
+        const send = fileUploader(client, continuity, roomId);
         const secret = client.getRoom(roomId)?.hasEncryptionStateEvent() ?? true;
         const filled = structuredClone(content);
         const total = files.reduce((sum, { blob }) => sum + blob.size, 0) || 1;

@@ -38,7 +38,8 @@ export class LinkPreviews extends Store<boolean> {
             "/_matrix/client/v1",
         );
         if (!page["og:title"] && !page["og:image"]) return null;
-        const preview = { matched_url: url, "og:url": url, ...page };
+        // The page must not choose where the preview leads.
+        const preview = { matched_url: url, ...page, "og:url": url };
         return encrypted ? this.#withEncryptedImage(preview) : preview;
     }
 

@@ -80,9 +80,9 @@ export class SessionOutbox extends Store<readonly PendingEvent[]> {
     start(send: Transport["send"], client: MatrixClient): void {
         const uploads = () => import("../media/uploads.ts");
         // The SDK uploads avatars, and message keys for invited users, to a single node.
-        client.http.uploadContent = async (file, { type } = {}) => {
+        client.http.uploadContent = async (file, { type, roomId }: { type?: string; roomId?: string } = {}) => {
             const blob = file instanceof Blob && !type ? file : new Blob([file as BlobPart], type ? { type } : {});
-            return { content_uri: await (await uploads()).fileUploader(client, this.#continuity)(blob) };
+            return { content_uri: await (await uploads()).fileUploader(client, this.#continuity, roomId)(blob) };
         };
         this.#stored.startSending({
             send: (item) => withOutboxError(() => send(item)),

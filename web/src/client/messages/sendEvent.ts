@@ -1,5 +1,6 @@
 /** Sends an event with the transaction id under which it was stored, encrypted if the room requires it. */
 import { EventStatus, MatrixEvent, Method, type MatrixClient, type Room } from "matrix-js-sdk";
+import { PRIORITY, urgencyOf } from "../../model/compose.ts";
 import { Failure } from "../failures.ts";
 import type { Transport } from "../../continuity/outbox/item.ts";
 
@@ -48,6 +49,10 @@ export async function encryptedIfRequired(
         // Never send unencrypted where encryption is expected.
         if (!crypto) throw new Failure("offline");
         await crypto.encryptEvent(event, room);
+        // The server decides whether closed apps ring during quiet hours. It learns that a message is urgent, not what it says.
+        const mentionsRoom = (content["m.mentions"] as { room?: unknown } | undefined)?.room === true;
+        if (urgencyOf(content) || mentionsRoom)
+            event.getWireContent()[PRIORITY] = urgencyOf(content) ? "urgent" : "everybody";
     }
     return event;
 }

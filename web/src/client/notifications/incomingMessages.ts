@@ -4,6 +4,7 @@ import { cleanName, localpart } from "../../model/names.ts";
 import type { IncomingMessage } from "../../model/notifications.ts";
 import { notificationLevel } from "./notificationLevel.ts";
 import { serverNow } from "../serverTime.ts";
+import { lateArrivalOf } from "../timeline/eventToItem.ts";
 import { previewOf } from "../timeline/preview.ts";
 import { hasPriorityMark, priorityOf } from "../timeline/priority.ts";
 
@@ -47,7 +48,7 @@ export class IncomingMessages {
             !sender ||
             sender === me ||
             this.#seenIds.has(eventId) ||
-            serverNow() - event.getTs() > RECENT_MS
+            serverNow() - (lateArrivalOf(event) ?? event.getTs()) > RECENT_MS
         )
             return;
         this.#seenIds.add(eventId);

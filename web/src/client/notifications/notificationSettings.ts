@@ -43,6 +43,10 @@ export class NotificationSettings extends Store<NotificationSettingsView> {
     start(): void {
         this.client.on(ClientEvent.AccountData, (event) => {
             if (event.getType() === "m.push_rules" || event.getType() === QUIET_HOURS_TYPE) this.#update();
+            // Earlier versions stored no time zone.
+            const { on, zone } = event.getContent<Partial<QuietHours>>();
+            if (event.getType() === QUIET_HOURS_TYPE && on === true && !zone)
+                this.setQuietHours({}).catch(() => undefined);
         });
         this.#update();
     }
@@ -72,7 +76,7 @@ export class NotificationSettings extends Store<NotificationSettingsView> {
     }
 
     async setQuietHours(part: Partial<QuietHours>): Promise<void> {
-        const quiet = { ...this.getSnapshot().quiet, ...part };
+        const quiet = { ...this.getSnapshot().quiet, ...part, zone: Intl.DateTimeFormat().resolvedOptions().timeZone };
         this.#change({ quiet });
         await withFailure(() => this.client.setAccountData(QUIET_HOURS_TYPE as never, quiet as never));
     }

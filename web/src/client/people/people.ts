@@ -1,6 +1,7 @@
 /** Profiles, ignoring and reporting of users. */
 import { ClientEvent, UserEvent, type MatrixClient, type MatrixEvent, type User } from "matrix-js-sdk";
 import { parseWorkProfile, type WorkProfile } from "../../model/colleagues.ts";
+import { parseNewHome } from "../../model/moves.ts";
 import { cleanName, localpart } from "../../model/names.ts";
 import type { Presence } from "../../model/roomDetails.ts";
 import { Store } from "../../model/store.ts";
@@ -14,6 +15,8 @@ export interface Profile extends WorkProfile {
     presence: Presence;
     /** Rooms that this user shares with the other one. */
     sharedRooms: readonly string[];
+    /** The new account, if the user has moved to another site. */
+    movedTo?: string;
 }
 
 const REASON_MAX = 500;
@@ -47,6 +50,7 @@ export class People {
             ...parseWorkProfile(fields as Record<string, unknown>, serverNow()),
             name: cleanName(fields.displayname, cached.name),
             avatar: fields.avatar_url ?? cached.avatar,
+            movedTo: parseNewHome(fields as Record<string, unknown>)?.id,
         };
     }
 

@@ -4,8 +4,9 @@ import { cleanName, localpart } from "../../model/names.ts";
 import { Store } from "../../model/store.ts";
 import { request, withFailure, apiPath } from "../request.ts";
 import { messageContent } from "../timeline/eventToItem.ts";
-import { Failure } from "../failures.ts";
+import { Failure, isRemoteFailure } from "../failures.ts";
 import { toRoomPreview, type RoomPreview } from "./spaces.ts";
+import { serverOf } from "../../model/sites.ts";
 
 const ROOMS_PER_PAGE = 30;
 const PREVIEW_MESSAGES_MAX = 12;
@@ -47,21 +48,21 @@ export class Directory {
         }
     }
 
-    /** Returns null if this user may not see the room. */
-    async summary(idOrAlias: string): Promise<RoomPreview | null> {
+    /** Returns null if this user may not see the room. `via`: the servers that a link names. */
+    async summary(idOrAlias: string, via: readonly string[] = []): Promise<RoomPreview | null> {
         try {
+            const isRemoteAlias = idOrAlias.startsWith("#") && serverOf(idOrAlias) !== this.client.getDomain();
+            // The room is joined by its id, which does not name a server.
+            const resolved = isRemoteAlias ? await this.resolveAlias(idOrAlias) : null;
+            const servers = resolved?.via ?? [...via];
+            const path = apiPath`/room_summary/${idOrAlias}`;
+            const query = servers.length > 0 ? { via: servers } : undefined;
             return toRoomPreview(
-                await request(
-                    this.client,
-                    "GET",
-                    apiPath`/room_summary/${idOrAlias}`,
-                    undefined,
-                    undefined,
-                    "/_matrix/client/v1",
-                ),
+                await request(this.client, "GET", path, undefined, query, "/_matrix/client/v1"),
+                servers,
             );
         } catch (error) {
-            if (error instanceof Failure && error.kind !== "offline") return null;
+            if (error instanceof Failure && error.kind !== "offline" && !isRemoteFailure(error)) return null;
             throw error;
         }
     }

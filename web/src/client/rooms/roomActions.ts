@@ -3,8 +3,10 @@ import { Preset, ReceiptType, Visibility, type MatrixClient, type MatrixEvent } 
 import { WritableStore } from "../../model/store.ts";
 import type { Person } from "../../model/timeline.ts";
 import { personOf } from "../timeline/eventToItem.ts";
-import { Failure, toFailure } from "../failures.ts";
+import { Failure, isRemoteFailure, toFailure } from "../failures.ts";
 import { networkFetch } from "../network.ts";
+import { siteOf } from "../../model/sites.ts";
+import type { Sites } from "../sites.ts";
 
 const ENCRYPTION = { type: "m.room.encryption", state_key: "", content: { algorithm: "m.megolm.v1.aes-sha2" } };
 
@@ -18,7 +20,10 @@ export class RoomActions {
     /** Whether this user is an administrator of the server. Null until the server has answered. */
     readonly isAdministrator = new WritableStore<boolean | null>(null);
 
-    constructor(private readonly client: MatrixClient) {}
+    constructor(
+        private readonly client: MatrixClient,
+        private readonly sites: Sites,
+    ) {}
 
     /** Returns the direct chat with this user, and creates it if there is none. */
     async openDirect(userId: string): Promise<string> {
@@ -27,6 +32,9 @@ export class RoomActions {
             const room = this.client.getRoom(roomId);
             if (room?.getMyMembership() === "join" && room.getMember(userId)?.membership !== "leave") return roomId;
         }
+        // The server would create the room before the invite fails.
+        const list = this.sites.getSnapshot();
+        if (list && siteOf(list, userId)?.unreachable_since) throw new Failure("server-unreachable");
         return this.#withFailure(async () => {
             const { room_id } = await this.client.createRoom({
                 invite: [userId],
@@ -38,6 +46,14 @@ export class RoomActions {
             await this.#markDirect(userId, room_id);
             return room_id;
         });
+    }
+
+    /** Makes a direct chat that of the account to which its person has moved. */
+    async followMove(roomId: string, from: string, to: string): Promise<void> {
+        const all = this.#directRooms();
+        const others = (user: string): string[] => (all[user] ?? []).filter((one) => one !== roomId);
+        const content = { ...all, [from]: others(from), [to]: [roomId, ...others(to)] };
+        await this.#withFailure(() => this.client.setAccountData("m.direct" as never, content as never));
     }
 
     async acceptInvitation(roomId: string): Promise<void> {
@@ -80,10 +96,11 @@ export class RoomActions {
         return null;
     }
 
+    /** Fails if the user's server cannot be asked. */
     async userExists(userId: string): Promise<boolean> {
         return this.client.getProfileInfo(userId).then(
             () => true,
-            () => false,
+            (error: unknown) => (isRemoteFailure(error) ? Promise.reject(toFailure(error)) : false),
         );
     }
 

@@ -21,6 +21,7 @@ import { cleanName, localpart } from "../../model/names.ts";
 import { levelOf, parsePowerLevels, roleOf, type PowerLevels } from "../../model/powerLevels.ts";
 import { debounceOnce, Store } from "../../model/store.ts";
 import { ownLifetime } from "./messageLifetime.ts";
+import { RESIDENCY, residencyLabels } from "../../model/sites.ts";
 
 const TOPIC_MAX = 4000;
 const text = (value: unknown): string => (typeof value === "string" ? value : "");
@@ -91,6 +92,7 @@ export function detailsOf(client: MatrixClient, room: Room): RoomDetails {
         historyVisibility: (["joined", "invited", "shared", "world_readable"].includes(history)
             ? history
             : "shared") as HistoryVisibility,
+        residency: residencyLabels(content(RESIDENCY)),
         lifetime: ownLifetime(room),
         allowsGuests: content("m.room.guest_access").guest_access === "can_join",
         alias: text(canonical.alias) || null,

@@ -20,6 +20,8 @@ import { roomLifetime, serverLifetimes } from "./messageLifetime.ts";
 import { notificationLevel } from "../notifications/notificationLevel.ts";
 import { priorityOf, unconfirmedCritical } from "../timeline/priority.ts";
 import { previewOf } from "../timeline/preview.ts";
+import { lateArrivalOf } from "../timeline/eventToItem.ts";
+import { RESIDENCY, residencyLabels } from "../../model/sites.ts";
 
 const EVENTS_MAX = 40;
 
@@ -157,6 +159,7 @@ export class RoomList extends Store<readonly RoomSummary[]> {
         const person = this.#directUsers.get(room.roomId) ?? room.getDMInviter() ?? null;
         const last = this.#lastPreview(room);
         const other = person ? room.getMember(person) : null;
+        const residency = residencyLabels(room.currentState.getStateEvents(RESIDENCY, "")?.getContent());
         const level = notificationLevel(this.client, room.roomId);
         return {
             id: room.roomId,
@@ -185,7 +188,7 @@ export class RoomList extends Store<readonly RoomSummary[]> {
             lowPriority: "m.lowpriority" in room.tags,
             priority: this.#unreadPriority(room, me),
             critical: unconfirmedCritical(room, me),
-            lastAt: last?.event.getTs() ?? invite?.getTs() ?? room.getLastActiveTimestamp(),
+            lastAt: last ? arrivalOf(last.event) : (invite?.getTs() ?? room.getLastActiveTimestamp()),
             preview: this.#stablePreview(room.roomId, last),
             typing: room
                 .getMembersWithMembership("join")
@@ -193,6 +196,7 @@ export class RoomList extends Store<readonly RoomSummary[]> {
                 .map((member) => cleanName(member.name, localpart(member.userId))),
             isSpace: room.isSpaceRoom(),
             successor: successorOf(room),
+            residency: residency.length > 0 ? residency : undefined,
             disappearing: roomLifetime(room) !== null,
         };
     }
@@ -202,7 +206,7 @@ export class RoomList extends Store<readonly RoomSummary[]> {
         if (!last) return null;
         const closed = last.preview.kind === "locked" && !last.event.isDecryptionFailure();
         const before = closed ? this.find(roomId) : undefined;
-        return before?.preview && before.lastAt === last.event.getTs() ? before.preview : last.preview;
+        return before?.preview && before.lastAt === arrivalOf(last.event) ? before.preview : last.preview;
     }
 
     /** The priority of an unread message. */
@@ -232,6 +236,11 @@ export class RoomList extends Store<readonly RoomSummary[]> {
         }
         return null;
     }
+}
+
+/** A message that arrives after a cut moves its room to the top, like any new one. */
+function arrivalOf(event: MatrixEvent): number {
+    return lateArrivalOf(event) ?? event.getTs();
 }
 
 function successorOf(room: Room): string | null {

@@ -4,6 +4,7 @@ import type { HistoryVisibility, JoinRule, RoomDetails } from "../../model/roomD
 import { withLevel, withRequiredLevel, type RoomAction } from "../../model/powerLevels.ts";
 import { request, withFailure, apiPath } from "../request.ts";
 import { Failure } from "../failures.ts";
+import { RESIDENCY } from "../../model/sites.ts";
 
 const AVATAR_BYTES_MAX = 8 * 1024 * 1024;
 
@@ -23,7 +24,8 @@ export class RoomSettingsApi {
 
     async setAvatar(file: File): Promise<void> {
         if (file.size > AVATAR_BYTES_MAX) throw new Failure("too-large");
-        const { content_uri: url } = await withFailure(() => this.client.uploadContent(file, { type: file.type }));
+        const options = { type: file.type, roomId: this.roomId };
+        const { content_uri: url } = await withFailure(() => this.client.uploadContent(file, options));
         await this.#sendState("m.room.avatar", { url, info: { mimetype: file.type, size: file.size } });
     }
 
@@ -46,6 +48,11 @@ export class RoomSettingsApi {
     /** Null: the room does not limit the lifetime. */
     setLifetime(ms: number | null): Promise<void> {
         return this.#sendState("m.room.retention", ms === null ? {} : { max_lifetime: ms });
+    }
+
+    /** The server also writes the server ACL. */
+    setResidency(labels: readonly string[]): Promise<void> {
+        return this.#sendState(RESIDENCY, { labels });
     }
 
     setGuestAccess(may: boolean): Promise<void> {

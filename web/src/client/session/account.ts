@@ -1,7 +1,8 @@
-/** Profile, password and deactivation of the account. */
+/** Profile, password, e-mail addresses and deactivation of the account. */
 import type { MatrixClient } from "matrix-js-sdk";
 import { toFailure } from "../failures.ts";
 import { apiPath, request } from "../request.ts";
+import { tokenRequest, type Validation } from "./addresses.ts";
 import type { Reauthentication } from "./reauthentication.ts";
 
 export class Account {
@@ -39,6 +40,32 @@ export class Account {
             (auth) => this.client.setPassword(auth as never, password, signOutOthers),
             current,
         );
+    }
+
+    async fetchAddresses(): Promise<string[]> {
+        const { threepids } = await request<{ threepids: { medium: string; address: string }[] }>(
+            this.client,
+            "GET",
+            "/account/3pid",
+        );
+        return threepids.filter(({ medium }) => medium === "email").map(({ address }) => address);
+    }
+
+    /** Sends a link to an address. */
+    async requestAddress(address: string): Promise<Validation> {
+        const body = tokenRequest(address);
+        const { sid } = await request<{ sid: string }>(this.client, "POST", "/account/3pid/email/requestToken", body);
+        return { sid, client_secret: body.client_secret };
+    }
+
+    async addAddress(validation: Validation): Promise<void> {
+        await this.reauthentication.run((auth) =>
+            this.client.addThreePidOnly({ ...validation, auth: (auth ?? undefined) as never }),
+        );
+    }
+
+    async removeAddress(address: string): Promise<void> {
+        await request(this.client, "POST", "/account/3pid/delete", { medium: "email", address });
     }
 
     /** Permanent: the username cannot be used again. */

@@ -1,6 +1,6 @@
 /** Creating an account with an administrator's invitation or a registration token. Does not load the SDK. */
 import { Failure, failureOf } from "../failures.ts";
-import { requestJson, saveSession, ensureFreeSpace, type Session } from "./session.ts";
+import { requestJson, saveSession, ensureFreeSpace, followPolicy, type Session } from "./session.ts";
 
 export interface Invitee {
     userId: string;
@@ -37,6 +37,7 @@ export async function acceptInvitation(
         password,
         initial_device_display_name: deviceName,
     });
+    await followPolicy(answer, { shared, deviceName });
     if (status !== 200) throw tokenFailure(status, answer);
     return saveSession(answer, { shared });
 }

@@ -1,15 +1,16 @@
 /** Signing in, and the stored session. Does not load the SDK, so that the sign-in page stays small. */
-import { Failure, failureOf, toFailure } from "../failures.ts";
+import { parseNewHome } from "../../model/moves.ts";
+import { Failure, failureOf, toFailure, MovedFailure } from "../failures.ts";
 import { baseUrl, networkFetch } from "../network.ts";
 import { serverNow } from "../serverTime.ts";
+import { goToSignInPage, returnFromSignInPage, type BrowserSignIn, type Granted, type Tokens } from "./oauth.ts";
 import { Vault } from "./vault.ts";
 import { createWindowKey, deleteWindowKey, windowKey } from "./windowKey.ts";
 import { clearLocalStorage } from "./clearBrowserData.ts";
 
-export interface Session {
+export interface Session extends Tokens {
     userId: string;
     deviceId: string;
-    accessToken: string;
     /** 32 random bytes that encrypt the crypto store. */
     storageKey: number[];
     /** On a shared workstation, stored data is encrypted with a key of this window, and less is stored. */
@@ -87,8 +88,6 @@ async function requestOk(path: string, body?: unknown): Promise<Record<string, u
 export interface LoginOptions {
     reachable: boolean;
     password: boolean;
-    /** The server has its own sign-in pages. Not supported yet. */
-    oauth: boolean;
 }
 
 /** The sign-in methods that the server offers. */
@@ -96,9 +95,9 @@ export async function fetchLoginOptions(): Promise<LoginOptions> {
     try {
         const { flows } = (await requestOk("/_matrix/client/v3/login")) as { flows?: { type?: string }[] };
         const types = new Set((flows ?? []).map((flow) => flow.type));
-        return { reachable: true, password: types.has("m.login.password"), oauth: false };
+        return { reachable: true, password: types.has("m.login.password") };
     } catch (error) {
-        return { reachable: toFailure(error).kind !== "offline", password: true, oauth: false };
+        return { reachable: toFailure(error).kind !== "offline", password: true };
     }
 }
 
@@ -112,23 +111,38 @@ export interface Credentials {
 }
 
 export async function signIn({ user, password, shared, deviceName, previousSession }: Credentials): Promise<Session> {
-    let answer: Record<string, unknown>;
     // An existing session continues even on a full device.
     if (!previousSession) await ensureFreeSpace();
-    try {
-        answer = await requestOk("/_matrix/client/v3/login", {
-            type: "m.login.password",
-            identifier: { type: "m.id.user", user: user.trim() },
-            password,
-            ...(previousSession
-                ? { device_id: previousSession.deviceId }
-                : { initial_device_display_name: deviceName }),
-        });
-    } catch (error) {
-        const failure = toFailure(error);
-        throw failure.kind === "forbidden" ? new Failure("wrong-password") : failure;
-    }
-    return saveSession(answer, { shared, again: previousSession });
+    const deviceId = previousSession?.deviceId;
+    const { status, answer } = await requestJson("/_matrix/client/v3/login", {
+        type: "m.login.password",
+        identifier: /^[^@]+@/.test(user.trim())
+            ? { type: "m.id.thirdparty", medium: "email", address: user.trim() }
+            : { type: "m.id.user", user: user.trim() },
+        password,
+        ...(deviceId ? { device_id: deviceId } : { initial_device_display_name: deviceName }),
+    });
+    if (status === 200) return saveSession(answer, { shared, again: previousSession });
+    const home = parseNewHome(answer);
+    if (home) throw new MovedFailure(home);
+    await followPolicy(answer, { shared, deviceName, deviceId });
+    const failure = failureOf(answer.errcode, answer.retry_after_ms);
+    throw failure.kind === "forbidden" ? new Failure("wrong-password") : failure;
+}
+
+/** Throws if the password was correct but is not enough. For a second factor, the server's own page opens. */
+export async function followPolicy(refusal: Record<string, unknown>, device: BrowserSignIn): Promise<void> {
+    const { errcode, "io.alphorn.reason": reason, "io.alphorn.ticket": ticket } = refusal;
+    if (!reason) return;
+    if (typeof ticket !== "string") throw failureOf(errcode, undefined, reason);
+    await goToSignInPage({ ...device, ticket });
+    throw new Failure("given-up");
+}
+
+/** Stores the session with which the server's own page has sent the browser back. Null if there is none. */
+export async function finishBrowserSignIn(): Promise<Session | null> {
+    const granted = await returnFromSignInPage();
+    return granted && storeSession(granted, (await loadSession()) ?? undefined);
 }
 
 /** Stores a response of `/login` or `/register`. */
@@ -140,14 +154,23 @@ export async function saveSession(
     if (typeof user_id !== "string" || typeof device_id !== "string" || typeof access_token !== "string") {
         throw new Failure("unknown");
     }
-    const same = again?.userId === user_id && again.deviceId === device_id;
+    return storeSession({ userId: user_id, deviceId: device_id, shared, tokens: { accessToken: access_token } }, again);
+}
+
+export async function storeTokens(deviceId: string, tokens: Tokens): Promise<void> {
+    const session = await loadSession();
+    if (session?.deviceId === deviceId) await (await openVault()).put(SESSION_ENTRY, { ...session, ...tokens });
+}
+
+async function storeSession({ userId, deviceId, shared, tokens }: Granted, again?: Session): Promise<Session> {
+    const same = again?.userId === userId && again.deviceId === deviceId;
     const storageKey = same ? again.storageKey : [...crypto.getRandomValues(new Uint8Array(32))];
     const since = same ? again.since : serverNow();
     if (!same && (shared || (await windowKey()))) await resetVault(shared);
     const session: Session = {
-        userId: user_id,
-        deviceId: device_id,
-        accessToken: access_token,
+        userId,
+        deviceId,
+        ...tokens,
         storageKey,
         shared,
         fresh: !same,

@@ -82,6 +82,10 @@ export class Vault {
         return (await this.database.getAllKeys("values")).filter((name) => name !== KEY_NAME && name !== PROBE_ENTRY);
     }
 
+    close(): void {
+        this.database.close();
+    }
+
     /** Deletes all values and the key: other data that was encrypted with it can never be read again. */
     async destroy(): Promise<void> {
         await this.database.clear("values");

@@ -3,6 +3,7 @@ import { Direction, type MatrixClient, type MatrixEvent, type Room } from "matri
 import { CALL_NOTIFICATION } from "../../model/calls.ts";
 import { parseLinkPreviews, type LinkPreview } from "../../model/linkPreview.ts";
 import { cleanName, localpart } from "../../model/names.ts";
+import { RESIDENCY } from "../../model/sites.ts";
 import type {
     FileInfo,
     StateChange,
@@ -73,6 +74,12 @@ function currentContent(event: MatrixEvent): Record<string, unknown> {
     return changed ?? event.getOriginalContent();
 }
 
+/** The time of a message is no excuse, because the server chooses it. A local echo is encrypted when it is sent. */
+function bypassesEncryption(room: Room, event: MatrixEvent): boolean {
+    if (!room.hasEncryptionStateEvent() || event.isRedacted()) return false;
+    return [event, editOf(event)].some((part) => part !== null && !part.isEncrypted() && !part.status);
+}
+
 function messageOf(
     client: MatrixClient,
     room: Room,
@@ -99,9 +106,11 @@ function messageOf(
         sender: personOf(room, sender),
         own: sender === me,
         at: timeOf(event),
+        arrivedAt: lateArrivalOf(event),
         content,
         edited: editOf(event) !== null,
         encrypted: event.isEncrypted(),
+        bypassesEncryption: bypassesEncryption(room, event),
         replyTo: event.isRedacted() || (threaded !== null && wire?.is_falling_back === true) ? null : answered,
         threadRoot: threaded,
         thread: threadSummary(room, event, eventId),
@@ -120,6 +129,12 @@ function messageOf(
 function timeOf(event: MatrixEvent): number {
     const at = event.getTs();
     return typeof at === "number" && Number.isFinite(at) && Math.abs(at) < 8e15 ? at : 0;
+}
+
+/** When an event of another server arrived, if it was on its way for more than a minute. */
+export function lateArrivalOf(event: MatrixEvent): number | undefined {
+    const at = number(event.getUnsigned()?.["io.alphorn.received_ts"]);
+    return at && at < 8e15 ? at : undefined;
 }
 
 function threadSummary(room: Room, event: MatrixEvent, eventId: string): ThreadSummary | null {
@@ -302,6 +317,7 @@ function lineOf(room: Room, event: MatrixEvent, sender: string, eventId: string,
         sender: personOf(room, sender),
         own: sender === room.myUserId,
         at: timeOf(event),
+        arrivedAt: lateArrivalOf(event),
         change,
     };
 }
@@ -322,6 +338,8 @@ function stateChangeOf(room: Room, event: MatrixEvent, sender: string): StateCha
             return { kind: "upgraded" };
         case "m.room.pinned_events":
             return { kind: "pinned" };
+        case RESIDENCY:
+            return { kind: "residency" };
         case "m.room.power_levels":
             return event.getPrevContent().users ? { kind: "powers" } : null;
         case "m.room.member":

@@ -22,6 +22,7 @@ export async function fetchHistoryPage(
         // Messages that cannot be decrypted remain in the page.
         if (event.isEncrypted()) await client.decryptEventIfNeeded(event).catch(() => undefined);
     }
-    const next = answer.end && answer.end !== from && answer.chunk.length > 0 ? answer.end : null;
+    // An empty page is not the last one if the server has only fetched events that this user may not see.
+    const next = answer.end && answer.end !== from ? answer.end : null;
     return { events, next };
 }

@@ -77,7 +77,8 @@ export class RoomWindow implements TimelineSource {
         // The live timeline may have been reset in the meantime: then these events do not continue it.
         if (this.#pages[0] !== first || (!first && this.#live() !== live)) return;
         const events = this.#toEvents(answer.chunk, answer.state).reverse();
-        this.#pages.unshift({ events, older: answer.end && answer.chunk.length > 0 ? answer.end : null, newer: token });
+        // An empty page need not be the last one.
+        this.#pages.unshift({ events, older: answer.end && answer.end !== token ? answer.end : null, newer: token });
     }
 
     async loadNewer(): Promise<void> {
@@ -100,7 +101,7 @@ export class RoomWindow implements TimelineSource {
                 .map((event) => event.getId()),
         );
         const events = this.#toEvents(answer.chunk, answer.state);
-        const end = !answer.end || answer.end === last.newer || answer.chunk.length === 0;
+        const end = !answer.end || answer.end === last.newer;
         this.#pages.push({ events, older: last.newer, newer: end ? null : answer.end! });
         if (end || events.some((event) => live.has(event.getId()))) this.#reachesLive = true;
     }

@@ -20,6 +20,22 @@ export function formatBytes(number: number, language: string): string {
     return `${new Intl.NumberFormat(locale(language), { maximumFractionDigits: digits }).format(value)}\u00a0${language === "fr" ? UNITS[unit]!.replace("B", "o") : UNITS[unit]}`;
 }
 
+/** For example "99.95%". It is rounded down, so that a missed objective never looks met. */
+export function formatShare(share: number, language: string, digits = 3): string {
+    const steps = 10 ** (digits + 2);
+    const format = new Intl.NumberFormat(locale(language), { style: "percent", maximumFractionDigits: digits });
+    return format.format(Math.floor(share * steps + 1e-6) / steps);
+}
+
+const TIME_UNITS = { day: 86_400, hour: 3600, minute: 60 };
+
+/** For example "3 days", in the largest unit of which there are at least two. */
+export function formatSeconds(seconds: number, language: string): string {
+    const [unit, size] = Object.entries(TIME_UNITS).find(([, size]) => seconds >= 2 * size) ?? ["second", 1];
+    const format = new Intl.NumberFormat(locale(language), { style: "unit", unit, unitDisplay: "long" });
+    return format.format(Math.floor(seconds / size));
+}
+
 /** For example "23 Nov 2026, 14:02". */
 export function formatDateTime(atMs: number, language: string, seconds = false): string {
     const clock = seconds

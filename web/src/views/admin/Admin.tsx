@@ -2,6 +2,7 @@
 import { Suspense } from "react";
 import { EmptyState } from "../../design/Empty.tsx";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
+import { language } from "../../i18n/i18n.ts";
 import { useAdministrator } from "../shell/useAdministrator.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { AdminNav, firstSection } from "./AdminNav.tsx";
@@ -13,20 +14,36 @@ import "./admin.css";
 const OverviewPage = lazy(() =>
     import("./operation/OverviewPage.tsx").then((file) => ({ default: file.OverviewPage })),
 );
+const OperationPage = lazy(() =>
+    import("./operation/OperationPage.tsx").then((file) => ({ default: file.OperationPage })),
+);
 const NodesPage = lazy(() => import("./operation/NodesPage.tsx").then((file) => ({ default: file.NodesPage })));
+const SitesPage = lazy(() => import("./sites/SitesPage.tsx").then((file) => ({ default: file.SitesPage })));
 const CallsPage = lazy(() => import("./operation/CallsPage.tsx").then((file) => ({ default: file.CallsPage })));
 const StoragePage = lazy(() => import("./operation/StoragePage.tsx").then((file) => ({ default: file.StoragePage })));
+const BridgesPage = lazy(() => import("./bridges/BridgesPage.tsx").then((file) => ({ default: file.BridgesPage })));
 const MediaPage = lazy(() => import("./operation/MediaPage.tsx").then((file) => ({ default: file.MediaPage })));
 const RoomsPage = lazy(() => import("./rooms/RoomsPage.tsx").then((file) => ({ default: file.RoomsPage })));
+const HooksPage = lazy(() => language.loadNamespace("hooks").then(() => import("./HooksPage.tsx")));
 const SettingsPage = lazy(() => import("./settings/SettingsPage.tsx").then((file) => ({ default: file.SettingsPage })));
 const ReportsPage = lazy(() => import("./audit/ReportsPage.tsx").then((file) => ({ default: file.ReportsPage })));
 const PeoplePage = lazy(() => import("./people/PeoplePage.tsx").then((file) => ({ default: file.PeoplePage })));
+const UnreachablePage = lazy(() =>
+    import("./people/UnreachablePage.tsx").then((file) => ({ default: file.UnreachablePage })),
+);
 const GroupsPage = lazy(() => import("./groups/GroupsPage.tsx").then((file) => ({ default: file.GroupsPage })));
+const DirectoryPage = lazy(() =>
+    import("./directory/DirectoryPage.tsx").then((file) => ({ default: file.DirectoryPage })),
+);
 const ImportPage = lazy(() => import("./import/ImportPage.tsx").then((file) => ({ default: file.ImportPage })));
+const MoveInPage = lazy(() => import("./migration/MoveInPage.tsx").then((file) => ({ default: file.MoveInPage })));
 const InvitationsPage = lazy(() =>
     import("./invitations/InvitationsPage.tsx").then((file) => ({ default: file.InvitationsPage })),
 );
 const TokensPage = lazy(() => import("./tokens/TokensPage.tsx").then((file) => ({ default: file.TokensPage })));
+const ContinuityPage = lazy(() =>
+    import("./continuity/ContinuityPage.tsx").then((file) => ({ default: file.ContinuityPage })),
+);
 const AuditPage = lazy(() => import("./audit/AuditPage.tsx").then((file) => ({ default: file.AuditPage })));
 
 /** These pages show a selected row in a side panel. */
@@ -62,16 +79,26 @@ function Section({ section, item, hidden }: { section: string; item?: string; hi
     switch (section) {
         case "overview":
             return <OverviewPage />;
+        case "operation":
+            return <OperationPage />;
         case "nodes":
             return <NodesPage />;
+        case "sites":
+            return <SitesPage />;
         case "calls":
             return <CallsPage />;
+        case "unreachable":
+            return <UnreachablePage />;
         case "storage":
             return <StoragePage />;
         case "media":
             return <MediaPage item={item} />;
+        case "bridges":
+            return <BridgesPage />;
         case "rooms":
             return <RoomsPage item={item} hidden={hidden} />;
+        case "hooks":
+            return <HooksPage />;
         case "settings":
             return <SettingsPage />;
         case "reports":
@@ -80,12 +107,18 @@ function Section({ section, item, hidden }: { section: string; item?: string; hi
             return <PeoplePage item={item} hidden={hidden} />;
         case "groups":
             return <GroupsPage item={item} hidden={hidden} />;
+        case "directory":
+            return <DirectoryPage />;
         case "import":
             return <ImportPage />;
+        case "move-in":
+            return <MoveInPage />;
         case "invitations":
             return <InvitationsPage />;
         case "tokens":
             return <TokensPage />;
+        case "continuity":
+            return <ContinuityPage />;
         case "audit":
             return <AuditPage />;
         default:

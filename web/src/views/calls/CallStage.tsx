@@ -83,13 +83,19 @@ function Tile({ participant, pinned, onPin }: { participant: CallParticipant } &
     const t = useTranslation();
     const { id, person, own, speaking, muted, camera, paused, line, hand, reaction } = participant;
     const PinIcon = pinned === id ? PinOff : Pin;
-    const classes = ["call-tile", speaking ? "speaks" : "", line === "lost" ? "lost" : "", paused ? "paused" : ""]
+    const classes = [
+        "call-tile",
+        speaking ? "speaks" : "",
+        line === "lost" || line === "unreachable" ? "lost" : "",
+        paused ? "paused" : "",
+    ]
         .filter(Boolean)
         .join(" ");
     const notes = [
         own ? t("calls.you") : "",
         line === "weak" && !own ? t("calls.weak") : "",
         line === "lost" ? t("calls.lost") : "",
+        line === "unreachable" ? t("calls.unreachable") : "",
     ].filter(Boolean);
     return (
         <li className={classes} onDoubleClick={() => onPin(id)} data-user={person.id}>

@@ -14,7 +14,7 @@ function callsOf(client: AlphornClient): Calls {
     let calls = known.get(client);
     if (!calls) {
         const isDirect = (roomId: string): boolean => client.rooms.find(roomId)?.kind === "person";
-        calls = new Calls(client.sdk, client.continuity.nodeSelector, isDirect);
+        calls = new Calls(client.sdk, client.continuity.nodeSelector, client.sites, isDirect);
         known.set(client, calls);
     }
     return calls;

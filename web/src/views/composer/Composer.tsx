@@ -8,6 +8,7 @@ import { mentionText } from "../../model/compose.ts";
 import { IconButton } from "../../design/Button.tsx";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
 import { useStore } from "../../design/useStore.ts";
+import { language } from "../../i18n/i18n.ts";
 import { useClient } from "../ClientContext.ts";
 import { ErrorBoundary } from "../ErrorBoundary.tsx";
 import { preferences } from "../preferences.ts";
@@ -18,6 +19,7 @@ import { ReplyPreview, LongTextHint, UrgencyBanner } from "./ReplyPreview.tsx";
 import { Suggestions, useSuggestions, type Suggestion } from "./Suggestions.tsx";
 import { applyStyle, ComposerTools } from "./ComposerTools.tsx";
 import { PhoneTools } from "./PhoneTools.tsx";
+import { useCommands } from "./useCommands.ts";
 import { useComposer } from "./useComposer.ts";
 import { replaceRange } from "./textEditing.ts";
 import { lazy } from "../lazy.tsx";
@@ -27,6 +29,7 @@ const VoiceRecorder = lazy(() => import("./VoiceRecorder.tsx"));
 const ScheduledList = lazy(() => import("./ScheduledList.tsx"));
 const AttachmentTiles = lazy(() => import("./AttachmentTiles.tsx"));
 const LinkPreviewDraft = lazy(() => import("./LinkPreviewDraft.tsx"));
+const CommandPanel = lazy(() => language.loadNamespace("hooks").then(() => import("./CommandPanel.tsx")));
 const MissingDevicesHint = lazy(() => import("./MissingDevicesHint.tsx"));
 
 const LINES_PX_MAX = 260;
@@ -50,7 +53,9 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
     const tiles = attachmentsOf(room.id, timeline.threadId);
     const attached = useStore(tiles);
     const [recording, setRecording] = useState(false);
-    const suggestions = useSuggestions(room.id, text, writing.caret);
+    // Captions, replies, edits and messages in threads are never commands.
+    const typed = useCommands(room.id, related || attached.length > 0 || timeline.threadId ? "" : text);
+    const suggestions = useSuggestions(room.id, text, writing.caret, typed.suggested);
     const [at, setAt] = useState(0);
     const goTo = useRef<number | null>(null);
     /** The user has selected a suggestion with the arrow keys. */
@@ -81,12 +86,22 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
     });
 
     const take = (one: Suggestion): void => {
-        const insert = one.kind === "emoji" ? one.emoji.text : `${mentionText(one.mention)} `;
+        const insert =
+            one.kind === "emoji"
+                ? one.emoji.text
+                : one.kind === "command"
+                  ? `/${one.command.name} `
+                  : `${mentionText(one.mention)} `;
         if (one.kind === "person") writing.mention(one.mention);
         const done = replaceRange(text, suggestions.from, writing.caret, insert);
         writing.change(done.text, done.caret);
         setAt(0);
         goTo.current = done.caret;
+    };
+    const send = (): void => {
+        if (!typed.command) return void writing.send();
+        typed.call(typed.command);
+        writing.change("", 0);
     };
     const choosing = (event: KeyboardEvent): boolean => {
         if (offered.length === 0) return false;
@@ -120,7 +135,7 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
         if (choosing(event)) event.preventDefault();
         else if (event.key === "Enter" && !event.shiftKey && (ctrl || preferences.getSnapshot().sendKey === "enter")) {
             event.preventDefault();
-            writing.send();
+            send();
         } else if (event.key === "Escape" && related) {
             event.preventDefault();
             writing.cancel();
@@ -155,13 +170,20 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
             aria-label={t("composer.send")}
             onSubmit={(event) => {
                 event.preventDefault();
-                writing.send();
+                send();
             }}
         >
             {!timeline.threadId && (
                 <ErrorBoundary of="layer">
                     <Suspense fallback={null}>
                         <ScheduledList roomId={room.id} />
+                    </Suspense>
+                </ErrorBoundary>
+            )}
+            {(typed.command || (typed.hasResponses && !timeline.threadId)) && (
+                <ErrorBoundary of="layer">
+                    <Suspense fallback={null}>
+                        <CommandPanel room={room} command={typed.command} />
                     </Suspense>
                 </ErrorBoundary>
             )}

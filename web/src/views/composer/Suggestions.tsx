@@ -1,8 +1,10 @@
 /**
- * Suggests users after "@" and emoji after ":". Arrow keys select one, Enter or Tab inserts it, Escape closes the list.
+ * Suggests users after "@", emoji after ":" and commands after "/". Arrow keys select one, Enter or Tab inserts it, Escape
+ * closes the list.
  */
 import { Users } from "lucide-react";
 import { useEffect, useState } from "react";
+import type { Command } from "../../client/integrations/commands.ts";
 import type { Mention } from "../../model/compose.ts";
 import { Name } from "../../design/Name.tsx";
 import { useClient } from "../ClientContext.ts";
@@ -12,7 +14,10 @@ import { PersonLine } from "../people/PersonLine.tsx";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { suggestionTrigger } from "./textEditing.ts";
 
-export type Suggestion = { kind: "person"; mention: Mention; avatar: string | null } | { kind: "emoji"; emoji: Emoji };
+export type Suggestion =
+    | { kind: "person"; mention: Mention; avatar: string | null }
+    | { kind: "emoji"; emoji: Emoji }
+    | { kind: "command"; command: Command };
 
 const PEOPLE_MAX = 6;
 const EMOJI_MAX = 7;
@@ -22,6 +27,7 @@ export function useSuggestions(
     roomId: string,
     text: string,
     caret: number,
+    commands: readonly Command[],
 ): { all: readonly Suggestion[]; from: number; begun: boolean } {
     const t = useTranslation();
     const client = useClient();
@@ -39,6 +45,8 @@ export function useSuggestions(
             gone = true;
         };
     }, [wanted, language]);
+    if (commands.length > 0)
+        return { all: commands.map((command) => ({ kind: "command", command })), from: 0, begun: text !== "/" };
     if (!word) return { all: [], from: 0, begun: false };
     if (word.kind === ":") return { all: emoji, from: word.from, begun: true };
     const people: Suggestion[] = client.messages
@@ -67,7 +75,13 @@ export function Suggestions({
         <ul className="suggest" role="listbox" id={id} aria-label={t("composer.suggestions")}>
             {all.map((one, index) => (
                 <li
-                    key={one.kind === "emoji" ? one.emoji.text : one.mention.id}
+                    key={
+                        one.kind === "emoji"
+                            ? one.emoji.text
+                            : one.kind === "command"
+                              ? one.command.name
+                              : one.mention.id
+                    }
                     id={`${id}-${index}`}
                     role="option"
                     aria-selected={index === at}
@@ -80,6 +94,11 @@ export function Suggestions({
                         <>
                             <span className="pic">{one.emoji.text}</span> {one.emoji.label}{" "}
                             <span className="xs dim end">:{one.emoji.short}:</span>
+                        </>
+                    ) : one.kind === "command" ? (
+                        <>
+                            <span className="mono">/{one.command.name}</span>{" "}
+                            <span className="xs dim end ell">{one.command.description}</span>
                         </>
                     ) : one.mention.id === "@room" ? (
                         <>

@@ -14,11 +14,13 @@ import { setBadge } from "./badge.ts";
 import { permission } from "./permission.ts";
 import { playSound } from "./sounds.ts";
 import { notificationPreferences } from "./preferences.ts";
+import { usePush } from "./usePush.ts";
 
 export default function NotificationLayer() {
     useIncomingMessages();
     useBadge();
     useNotificationClicks();
+    usePush();
     return null;
 }
 
@@ -85,6 +87,15 @@ function show(one: IncomingMessage, withText: boolean): void {
     const body = withText ? textOf(one) : t("notifications.newMessage");
     // A new notification replaces the previous one of the same room. The client plays its own sound.
     const options = { body, tag: one.roomId, silent: true, icon: "/icon.svg", requireInteraction: one.priority };
+    const showByWorker = (): void =>
+        void navigator.serviceWorker?.ready.then((worker) =>
+            worker.showNotification(title, { ...options, data: { roomId: one.roomId, eventId: one.eventId } }),
+        );
+    // The service worker receives a push for the same message, and only recognises its own notifications.
+    if (notificationPreferences.getSnapshot().whenClosed) {
+        showByWorker();
+        return;
+    }
     try {
         const shown = new Notification(title, options);
         shown.onclick = () => {
@@ -93,9 +104,7 @@ function show(one: IncomingMessage, withText: boolean): void {
         };
     } catch {
         // On phones, only the service worker may show notifications.
-        void navigator.serviceWorker?.ready.then((worker) =>
-            worker.showNotification(title, { ...options, data: { roomId: one.roomId } }),
-        );
+        showByWorker();
     }
 }
 

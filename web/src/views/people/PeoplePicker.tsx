@@ -3,6 +3,7 @@ import type { DirectoryUser } from "../../client/rooms/roomActions.ts";
 import { Name } from "../../design/Name.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { PersonSelect } from "./PersonSelect.tsx";
+import { SiteTag } from "../sites/SiteTag.tsx";
 
 interface Props {
     label: string;
@@ -28,7 +29,7 @@ export function PeoplePicker({ chosen, onChange, without = [], onWords, ...selec
                             title={t("people.unpick", { name: person.name })}
                             onClick={() => onChange(chosen.filter((one) => one.id !== person.id))}
                         >
-                            <Name of={person.name} className="ell" /> ×
+                            <Name of={person.name} className="ell" /> <SiteTag userId={person.id} /> ×
                         </button>
                     ))}
                 </div>

@@ -22,6 +22,8 @@ import { StatusText } from "./PersonSummary.tsx";
 import { RoomMembership } from "./RoomMembership.tsx";
 import { useProfile } from "./useProfile.ts";
 import { useAsyncAction } from "../useAsyncAction.ts";
+import MovedNotice from "../sites/MovedNotice.tsx";
+import { SiteTag } from "../sites/SiteTag.tsx";
 import "./people.css";
 
 const CallPerson = lazy(() => language.loadNamespace("calls").then(() => import("../calls/CallPerson.tsx")));
@@ -62,6 +64,7 @@ export default function PersonCard({ userId, roomId, onClose }: OpenCard & { onC
                     <h3>
                         <Name of={profile.name} />
                     </h3>
+                    <SiteTag userId={userId} always />
                     {workLine(profile) && (
                         <p className="muted">
                             <bdi>{workLine(profile)}</bdi>
@@ -82,6 +85,7 @@ export default function PersonCard({ userId, roomId, onClose }: OpenCard & { onC
                     )}
                 </div>
             </div>
+            {profile.movedTo && <MovedNotice userId={userId} onOpen={onClose} />}
             {unknown && <p className="muted">{t("people.unknown")}</p>}
             {ignored && <p className="muted">{t("people.ignored")}</p>}
             <div className="row wrap">

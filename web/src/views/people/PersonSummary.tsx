@@ -9,6 +9,9 @@ import { useClient } from "../ClientContext.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { useConnectionStatus } from "../shell/connection.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
+import { SiteTag } from "../sites/SiteTag.tsx";
+import { siteOf } from "../../model/sites.ts";
+import { useStore } from "../../design/useStore.ts";
 
 export function PersonSummary({ person }: { person: Colleague }) {
     const t = useTranslation();
@@ -16,7 +19,12 @@ export function PersonSummary({ person }: { person: Colleague }) {
     // While offline, presence is unknown.
     const offline = useConnectionStatus().state === "offline";
     const presence = offline ? null : person.presence;
-    const line = personLine(person, colleaguesOf(client).getSnapshot().people, client.sdk.getDomain() ?? "");
+    const sites = useStore(client.sites);
+    const site = sites && siteOf(sites, person.id);
+    const isRemote = sites !== null && site !== sites.own;
+    // The name of a site replaces the user id.
+    const server = site?.server ?? client.sdk.getDomain() ?? "";
+    const line = personLine(person, colleaguesOf(client).getSnapshot().people, server);
     return (
         <>
             <MxcAvatar
@@ -27,8 +35,9 @@ export function PersonSummary({ person }: { person: Colleague }) {
             />
             <span className="grow">
                 <Name of={person.name} className="nm ell" />
-                {(line || person.status) && (
+                {(line || person.status || isRemote) && (
                     <span className="ln ell">
+                        <SiteTag userId={person.id} />
                         {person.status && <StatusText status={person.status} />}
                         {person.status && line && " · "}
                         {line && <bdi>{line}</bdi>}

@@ -17,6 +17,7 @@ import { useRoom } from "../rooms/useRoom.ts";
 import { useConnectionStatus } from "../shell/connection.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { KnockList } from "./KnockList.tsx";
+import { SiteTag } from "../sites/SiteTag.tsx";
 import "../people/people.css";
 
 export function MemberRow({ room, member, onOpen }: { room: RoomDetails; member: Member; onOpen: () => void }) {
@@ -33,6 +34,7 @@ export function MemberRow({ room, member, onOpen }: { room: RoomDetails; member:
             <span className="grow">
                 <Name of={member.name} className="nm ell" />
                 <span className="ln ell">
+                    <SiteTag userId={member.id} />
                     <bdi>{line}</bdi>
                     {presence && (
                         <span className="sr">, {t(presence === "here" ? "details.here" : "details.away")}</span>

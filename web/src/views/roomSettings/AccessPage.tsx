@@ -12,6 +12,8 @@ import { SettingChoice, SettingSwitch } from "./SettingChoice.tsx";
 import { LifetimeChoice } from "./LifetimeChoice.tsx";
 import type { PageProps } from "./pageProps.ts";
 import { PermissionHint } from "./PermissionHint.tsx";
+import { ResidencyChoice } from "./ResidencyChoice.tsx";
+import { useAllowsExternals } from "../sites/useAllowsExternals.ts";
 
 const JOIN_RULE_LABELS: Record<Exclude<JoinRule, "other">, TranslationKey> = {
     invite: "governance.joinInvite",
@@ -60,6 +62,7 @@ export function AccessPage(props: PageProps) {
                 busy={action.busy}
                 onChange={(value) => void action.run(() => settings.setHistoryVisibility(value), t("governance.saved"))}
             />
+            <ResidencyChoice {...props} />
             {!room.isSpace && <LifetimeChoice {...props} />}
             {!room.isSpace && <EncryptionSetting {...props} />}
             <DirectorySetting {...props} />
@@ -81,6 +84,7 @@ function JoinRuleSetting({ room, settings, action, denialHint }: PageProps) {
     const spaces = rooms.filter((one) => one.isSpace && one.membership === "join" && one.id !== room.id);
     const [chosen, setChosen] = useState<readonly string[]>(room.allowedSpaces);
     const [open, setOpen] = useState<JoinRule | null>(null);
+    const allowsExternals = useAllowsExternals();
     const whyNot = denialHint("access");
     const rule = open ?? room.joinRule;
     const bySpace = rule === "restricted" || rule === "knock_restricted";
@@ -102,7 +106,7 @@ function JoinRuleSetting({ room, settings, action, denialHint }: PageProps) {
             chosen.some((id) => !room.allowedSpaces.includes(id)));
     const options = (Object.keys(JOIN_RULE_LABELS) as (keyof typeof JOIN_RULE_LABELS)[]).map((value) => ({
         value: value as JoinRule,
-        label: t(JOIN_RULE_LABELS[value]),
+        label: t(value === "public" && allowsExternals ? "sites.anybody" : JOIN_RULE_LABELS[value]),
         disabled:
             !supportsJoinRule(room.version, value) ||
             (/restricted/.test(value) && spaces.length === 0 && room.allowedSpaces.length === 0),

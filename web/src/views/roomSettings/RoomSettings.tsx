@@ -1,5 +1,5 @@
 /** The settings of a room or space. */
-import { useMemo, useState } from "react";
+import { Suspense, useMemo, useState } from "react";
 import { RoomSettingsApi } from "../../client/rooms/roomSettings.ts";
 import { RoomDetailsStore } from "../../client/rooms/roomDetails.ts";
 import {
@@ -13,8 +13,11 @@ import {
 import { Dialog } from "../../design/Dialog.tsx";
 import { Segmented } from "../../design/Segmented.tsx";
 import { useStore } from "../../design/useStore.ts";
+import { language } from "../../i18n/i18n.ts";
 import { useClient } from "../ClientContext.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
+import { ErrorBoundary } from "../ErrorBoundary.tsx";
+import { lazy } from "../lazy.tsx";
 import { ROLE_LABELS } from "../people/roles.ts";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useTranslation } from "../useTranslation.ts";
@@ -27,7 +30,11 @@ import { RolesPage } from "./RolesPage.tsx";
 import { StickersPage } from "./StickersPage.tsx";
 import "./roomSettings.css";
 
-type Section = "general" | "access" | "roles" | "stickers" | "addresses" | "advanced";
+const RoomIntegrations = lazy(() =>
+    language.loadNamespace("hooks").then(() => import("../integrations/RoomIntegrations.tsx")),
+);
+
+type Section = "general" | "access" | "roles" | "stickers" | "addresses" | "integrations" | "advanced";
 
 export default function RoomSettings({ roomId, onClose }: { roomId: string; onClose: () => void }) {
     const t = useTranslation();
@@ -67,6 +74,9 @@ export default function RoomSettings({ roomId, onClose }: { roomId: string; onCl
                             { value: "roles", label: t("governance.roles") },
                             { value: "stickers", label: t("governance.stickers") },
                             { value: "addresses", label: t("governance.addresses") },
+                            ...(room.isSpace
+                                ? []
+                                : [{ value: "integrations" as const, label: t("governance.integrations") }]),
                             { value: "advanced", label: t("governance.advanced") },
                         ]}
                     />
@@ -80,6 +90,13 @@ export default function RoomSettings({ roomId, onClose }: { roomId: string; onCl
                 {section === "roles" && <RolesPage {...props} />}
                 {section === "stickers" && <StickersPage {...props} />}
                 {section === "addresses" && <AddressesPage {...props} />}
+                {section === "integrations" && (
+                    <ErrorBoundary of="layer">
+                        <Suspense fallback={null}>
+                            <RoomIntegrations roomId={roomId} />
+                        </Suspense>
+                    </ErrorBoundary>
+                )}
                 {section === "advanced" && <AdvancedPage {...props} />}
             </div>
         </Dialog>

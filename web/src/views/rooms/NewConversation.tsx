@@ -17,6 +17,13 @@ import { useSpaces } from "../spaces/useSpaces.ts";
 import { JoinAccessChoice } from "../spaces/JoinAccessChoice.tsx";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useTranslation } from "../useTranslation.ts";
+import type { AlphornClient } from "../../client/client.ts";
+import { toFailure } from "../../client/failures.ts";
+import { RoomSettingsApi } from "../../client/rooms/roomSettings.ts";
+import { serverOf } from "../../model/sites.ts";
+import { toasts } from "../../design/Toasts.tsx";
+import { t } from "../../i18n/i18n.ts";
+import { errorMessage } from "../errorMessage.ts";
 
 export function NewConversation({ onClose }: { onClose: () => void }) {
     const t = useTranslation();
@@ -56,7 +63,11 @@ function NewMessage({ choice, onClose }: FormProps) {
     /** A user id or username that is not in the list. */
     const openTyped = async (): Promise<void> => {
         const typed = client.actions.toUserId(words);
-        open(typed && (await client.actions.userExists(typed)) ? typed : null);
+        let exists = false;
+        const check = async (): Promise<void> => {
+            exists = typed !== null && (await client.actions.userExists(typed));
+        };
+        if (await action.run(check)) open(exists ? typed : null);
     };
     return (
         <Dialog
@@ -91,6 +102,16 @@ function NewMessage({ choice, onClose }: FormProps) {
     );
 }
 
+/** People of other servers are invited after the creation, so that the room can be used even if their server fails. */
+async function inviteRemote(client: AlphornClient, roomId: string, people: readonly string[]): Promise<void> {
+    const room = new RoomSettingsApi(client.sdk, roomId);
+    const results = await Promise.allSettled(people.map((id) => room.invite(id)));
+    const failed = results.filter((result) => result.status === "rejected");
+    if (!failed[0]) return;
+    const text = t(errorMessage(toFailure(failed[0].reason).kind));
+    toasts.show({ title: t("details.inviteSome", { count: failed.length }), text });
+}
+
 function NewRoom({ choice, onClose }: FormProps) {
     const t = useTranslation();
     const client = useClient();
@@ -106,10 +127,15 @@ function NewRoom({ choice, onClose }: FormProps) {
     const submit = (): void => {
         if (name.trim() === "") return action.fail("rooms.nameNeeded");
         const typed = words.trim() === "" ? null : client.actions.toUserId(words);
-        const invite = [...new Set([...chosen.map((one) => one.id), ...(typed ? [typed] : [])])];
+        const people = [...new Set([...chosen.map((one) => one.id), ...(typed ? [typed] : [])])];
+        const own = client.sites.getSnapshot()?.own.server;
+        const remote = people.filter((id) => own !== undefined && serverOf(id) !== own);
+        const invite = people.filter((id) => !remote.includes(id));
         void action.run(async () => {
             const options = { name: name.trim(), invite, encrypted, joinAccess, space: space?.id ?? null };
-            router.go({ page: "chats", room: await createRoom(client.sdk, options) });
+            const room = await createRoom(client.sdk, options);
+            void inviteRemote(client, room, remote);
+            router.go({ page: "chats", room });
             onClose();
         });
     };

@@ -15,6 +15,7 @@ import { router } from "../router.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { Trans } from "../Trans.tsx";
 import { PREVIEW_LABELS } from "./previewLabels.ts";
+import { SiteTag } from "../sites/SiteTag.tsx";
 
 export const RoomRow = memo(function RoomRow({
     room,
@@ -140,7 +141,10 @@ function Invitation({ room, picture }: { room: RoomSummary; picture: React.React
                 </span>
                 <span className="pv ell">
                     {room.inviter ? (
-                        <Trans of="rooms.invites" name={<Name of={room.inviter.name} />} />
+                        <>
+                            <SiteTag userId={room.inviter.id} />{" "}
+                            <Trans of="rooms.invites" name={<Name of={room.inviter.name} />} />
+                        </>
                     ) : (
                         t("rooms.invited")
                     )}

@@ -7,6 +7,7 @@ import type { TranslationKey } from "../../i18n/i18n.ts";
 import { useClient } from "../ClientContext.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { securityDialog } from "./securityStore.ts";
+import { serverOf, siteOf } from "../../model/sites.ts";
 
 const REASONS: Record<LockedReason, TranslationKey> = {
     waiting: "security.lockedWaiting",
@@ -20,9 +21,28 @@ const REASONS: Record<LockedReason, TranslationKey> = {
 /** Reasons that this user can resolve. */
 const RECOVERABLE: readonly LockedReason[] = ["waiting", "before-device", "withheld-unverified"];
 
-/** `count`: the number of messages, if there are several. */
-export default function DecryptionError({ reason, count = 1 }: { reason: LockedReason; count?: number }) {
+interface Props {
+    reason: LockedReason;
+    sender: string;
+    /** The number of messages, if there are several. */
+    count?: number;
+}
+
+/** Keys from another server are late during a cut. A sender who could not fetch this device's keys withholds them. */
+function useRemoteCause(reason: LockedReason, sender: string): string | null {
     const t = useTranslation();
+    const list = useStore(useClient().sites);
+    const site = list && siteOf(list, sender);
+    if (!list || site === list.own) return null;
+    const name = site?.name ?? serverOf(sender);
+    if (reason === "withheld") return t("security.lockedRemoteWithheld", { name });
+    if (reason !== "waiting") return null;
+    return t(site?.unreachable_since ? "security.lockedCutOff" : "security.lockedRemote", { name });
+}
+
+export default function DecryptionError({ reason, sender, count = 1 }: Props) {
+    const t = useTranslation();
+    const remoteCause = useRemoteCause(reason, sender);
     const { security } = useClient();
     const { state, restoring, backup, canDecryptBackup, otherDevices } = useStore(security);
     const mendable = RECOVERABLE.includes(reason);
@@ -35,7 +55,7 @@ export default function DecryptionError({ reason, count = 1 }: { reason: LockedR
             <div>
                 <p>
                     {count > 1 ? t("timeline.lockedCount", { count }) : t("timeline.locked")}{" "}
-                    <span className="dim">{t(lost ? "security.lockedLost" : why)}</span>
+                    <span className="dim">{remoteCause ?? t(lost ? "security.lockedLost" : why)}</span>
                     {reason === "before-device" && state !== "unverified" && (
                         <span className="dim"> {t("security.askSender")}</span>
                     )}

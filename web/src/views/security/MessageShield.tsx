@@ -16,3 +16,12 @@ export function MessageShield({ roomId, eventId }: { roomId: string; eventId: st
         </Suspense>
     );
 }
+
+/** The same warning for a message in an encrypted room that is known to be unencrypted. */
+export function UnencryptedShield() {
+    return (
+        <Suspense fallback={null}>
+            <ShieldLine shield="in-clear" />
+        </Suspense>
+    );
+}

@@ -22,7 +22,7 @@ export default function NewSignIns() {
     const client = useClient();
     const signIns = newSignInsOf(client);
     const [first] = useStore(signIns);
-    const [ended, setEnded] = useState<{ device: Device; password: string } | null>(null);
+    const [ended, setEnded] = useState<{ device: Device; password?: string } | null>(null);
     const action = useAsyncAction();
     const end = async (device: Device): Promise<void> => {
         await action.run(async () => {

@@ -13,6 +13,26 @@ export function PasswordPrompt() {
     const [password, setPassword] = useState("");
     const form = useId();
     if (!question) return null;
+    if (question.url) {
+        const open = (
+            <>
+                <Button onClick={question.cancel}>{t("shell.cancel")}</Button>
+                <a className="btn pri" href={question.url} target="_blank" rel="noreferrer">
+                    {t("security.openConfirmation")}
+                </a>
+            </>
+        );
+        return (
+            <Dialog
+                title={t("security.confirmItsYou")}
+                closeLabel={t("shell.close")}
+                onClose={question.cancel}
+                footer={open}
+            >
+                <p>{t("security.confirmOnPage")}</p>
+            </Dialog>
+        );
+    }
     const submit = (event: FormEvent): void => {
         event.preventDefault();
         if (password === "") return;

@@ -7,15 +7,21 @@ import { Switch } from "../../design/Switch.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { app } from "../app.ts";
 import { useClient } from "../ClientContext.ts";
+import MoveSection from "../move/MoveSection.tsx";
 import { SignOutDialog } from "../shell/SignOutDialog.tsx";
+import { useSignInOptions } from "../signin/useSignInOptions.ts";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useTranslation } from "../useTranslation.ts";
+import { EmailAddresses } from "./EmailAddresses.tsx";
 import { IgnoredUsers } from "./IgnoredUsers.tsx";
 import { PasswordForm } from "./PasswordForm.tsx";
+import { SignInSection } from "./SignInSection.tsx";
 
 export function AccountSection() {
     const t = useTranslation();
-    const { me } = useClient();
+    const { me, sdk, sites } = useClient();
+    const hasSites = useStore(sites) !== null;
+    const options = useSignInOptions(sdk.getAccessToken());
     const mine = useStore(me);
     const [leaving, setLeaving] = useState(false);
     const [ending, setEnding] = useState(false);
@@ -27,11 +33,16 @@ export function AccountSection() {
                     <Button onClick={() => setLeaving(true)}>{t("shell.signOut")}</Button>
                 </div>
             </section>
-            <section className="stack">
-                <h3>{t("settings.password")}</h3>
-                <PasswordForm />
-            </section>
+            {options?.has_password !== false && (
+                <section className="stack">
+                    <h3>{t("settings.password")}</h3>
+                    <PasswordForm />
+                </section>
+            )}
+            {options?.validates_addresses && <EmailAddresses />}
+            {options && <SignInSection options={options} />}
             <IgnoredUsers />
+            {hasSites && <MoveSection />}
             <section className="stack">
                 <h3>{t("settings.deactivate")}</h3>
                 <p>{t("settings.deactivateText")}</p>

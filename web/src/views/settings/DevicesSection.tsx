@@ -14,6 +14,7 @@ import { securityDialog } from "../security/securityStore.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
+import { LetDeviceIn } from "./LetDeviceIn.tsx";
 
 export function DevicesSection() {
     const t = useTranslation();
@@ -53,6 +54,7 @@ export function DevicesSection() {
                     </Button>
                 </div>
             )}
+            <LetDeviceIn />
             {renamed && <RenameDialog device={renamed} onClose={() => setRenamed(null)} />}
         </section>
     );

@@ -14,6 +14,7 @@ import { requestPermission, permission } from "../notifications/permission.ts";
 import { playTone } from "../notifications/sounds.ts";
 import { notificationPreferences } from "../notifications/preferences.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
+import { Link } from "../Link.tsx";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 
@@ -84,6 +85,7 @@ function ThisDevice() {
                     {t("notifications.tonePriority")}
                 </Button>
             </div>
+            <Link to={{ page: "settings", section: "ring" }}>{t("notifications.ringLink")}</Link>
         </section>
     );
 }

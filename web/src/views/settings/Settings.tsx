@@ -1,5 +1,5 @@
 /** The settings of this device and account. */
-import { Bell, Bookmark, ChevronLeft, CircleHelp, KeyRound, Palette, User, UserCog } from "lucide-react";
+import { Bell, BellRing, Bookmark, ChevronLeft, CircleHelp, KeyRound, Palette, User, UserCog } from "lucide-react";
 import type { ReactNode } from "react";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
@@ -13,6 +13,7 @@ import { KeysSection } from "./KeysSection.tsx";
 import { OwnStatus } from "./OwnStatus.tsx";
 import { NotificationSection } from "./NotificationSection.tsx";
 import { ProfileSection } from "./ProfileSection.tsx";
+import { RingSection } from "./RingSection.tsx";
 import "./settings.css";
 
 const ICON = { className: "i", "aria-hidden": true } as const;
@@ -25,6 +26,7 @@ const SECTIONS: { id: string; name: TranslationKey; icon: ReactNode; body: () =>
         icon: <Bell {...ICON} />,
         body: () => <NotificationSection />,
     },
+    { id: "ring", name: "notifications.ring", icon: <BellRing {...ICON} />, body: () => <RingSection /> },
     {
         id: "security",
         name: "settings.security",

@@ -1,9 +1,10 @@
 /** The banner at the top of the page: the most severe problem, if there is one. */
 import { Check, CloudOff, HardDrive, Phone, PlugZap, RefreshCw, Unplug } from "lucide-react";
-import { Suspense, type ReactNode } from "react";
+import { Suspense, useMemo, type ReactNode } from "react";
 import type { Notice } from "../../continuity/notice.ts";
 import { phoneUrl } from "../../model/organisation.ts";
 import { clockTime } from "../../model/time.ts";
+import { HasDeparture } from "../../client/session/departure.ts";
 import { Button } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { language } from "../../i18n/i18n.ts";
@@ -19,7 +20,11 @@ import { updateAvailable } from "./updateStore.ts";
 
 const NewSignIns = lazy(() => language.loadNamespace("keys").then(() => import("../security/NewSignIns.tsx")));
 
+const MovedBar = lazy(() => language.loadNamespace("keys").then(() => import("../move/MovedBar.tsx")));
+
 export function BannerSlot() {
+    const { sdk } = useClient();
+    const isMoving = useStore(useMemo(() => new HasDeparture(sdk), [sdk]));
     const other = useStore(banner);
     const { notice, hold } = useNotice();
     const words = useNoticeBanner(notice);
@@ -38,6 +43,7 @@ export function BannerSlot() {
             <div role="alert">
                 <ErrorBoundary of="layer">
                     <Suspense fallback={null}>{opened && <NewSignIns />}</Suspense>
+                    <Suspense fallback={null}>{isMoving && <MovedBar />}</Suspense>
                 </ErrorBoundary>
             </div>
             <div role={shown?.loud ? "alert" : "status"} tabIndex={-1} data-region={shown ? "banner" : undefined}>

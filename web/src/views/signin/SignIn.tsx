@@ -1,6 +1,8 @@
-/** Signs in with a password. */
+/** Signs in with a password, or leads to an identity provider or the sign-in page of the server. */
 import { useState, type FormEvent } from "react";
-import type { Session } from "../../client/session/session.ts";
+import { MovedFailure } from "../../client/failures.ts";
+import { goToSignInPage } from "../../client/session/oauth.ts";
+import { ensureFreeSpace, type Session } from "../../client/session/session.ts";
 import { Button } from "../../design/Button.tsx";
 import { Field } from "../../design/Field.tsx";
 import { Name } from "../../design/Name.tsx";
@@ -8,6 +10,8 @@ import { useStore } from "../../design/useStore.ts";
 import { parseInviteLink, type InviteLink } from "../../model/inviteLink.ts";
 import { phoneUrl, splitAtPhone } from "../../model/organisation.ts";
 import { app } from "../app.ts";
+import { ErrorLine } from "../ErrorLine.tsx";
+import { errorMessage } from "../errorMessage.ts";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { organisation } from "../shell/organisationStore.ts";
 import { Trans } from "../Trans.tsx";
@@ -16,6 +20,8 @@ import { useTranslation } from "../useTranslation.ts";
 import { deviceName } from "./deviceName.ts";
 import { SignInFrame, SharedChoice } from "./SignInFrame.tsx";
 import { Register } from "./Register.tsx";
+import { ResetPassword } from "./ResetPassword.tsx";
+import { useSignInOptions } from "./useSignInOptions.ts";
 
 type Page = { kind: "sign-in" } | { kind: "ask-code" } | InviteLink;
 
@@ -41,6 +47,20 @@ function PasswordForm({ ended, again, onCode }: { ended: boolean; again?: Sessio
     const t = useTranslation();
     const action = useAsyncAction();
     const { name } = useStore(organisation);
+    const options = useSignInOptions();
+    const leaving = useAsyncAction();
+    const [home, setHome] = useState<MovedFailure["home"] | null>(null);
+    const [resetting, setResetting] = useState(false);
+    const leave = (form: HTMLFormElement | null, provider?: number): void => {
+        const fields = new FormData(form ?? undefined);
+        const user = again?.userId ?? String(fields.get("user") ?? "");
+        const shared = again?.shared ?? fields.get("shared") === "on";
+        void leaving.run(async () => {
+            if (!again) await ensureFreeSpace();
+            await goToSignInPage({ user, shared, provider, deviceName: deviceName(), deviceId: again?.deviceId });
+        });
+    };
+    const hasPasswords = options?.passwords ?? true;
     const submit = (event: FormEvent<HTMLFormElement>): void => {
         event.preventDefault();
         const fields = new FormData(event.currentTarget);
@@ -48,8 +68,15 @@ function PasswordForm({ ended, again, onCode }: { ended: boolean; again?: Sessio
         const password = String(fields.get("password") ?? "");
         if (user.trim() === "" || password === "") return action.fail("signin.required");
         const shared = again?.shared ?? fields.get("shared") === "on";
-        void action.run(() => app.signIn({ user, password, shared, deviceName: deviceName(), previousSession: again }));
+        setHome(null);
+        void action.run(() =>
+            app.signIn({ user, password, shared, deviceName: deviceName(), previousSession: again }).catch((error) => {
+                if (!(error instanceof MovedFailure)) throw error;
+                setHome(error.home);
+            }),
+        );
     };
+    if (resetting) return <ResetPassword onBack={() => setResetting(false)} />;
     return (
         <SignInFrame onSubmit={submit}>
             <div>
@@ -57,11 +84,21 @@ function PasswordForm({ ended, again, onCode }: { ended: boolean; again?: Sessio
                 {!name && <p className="muted lead">{t("signin.lead")}</p>}
             </div>
             {ended && <p className="notice urgent">{t(again ? "signin.endedForNow" : "signin.ended")}</p>}
-            {again ? (
+            {home && (
+                <p className="notice urgent" role="alert">
+                    <span>
+                        {t("errors.moved")} <Trans of="signin.movedTo" address={<Name of={home.id} className="b" />} />{" "}
+                        {home.url && <a href={home.url}>{new URL(home.url).host}</a>}
+                    </span>
+                </p>
+            )}
+            <ErrorLine error={leaving.error ?? (app.signInFailure && errorMessage(app.signInFailure.kind))} />
+            {again && (
                 <p>
                     {t("signin.user")}: <b>{again.userId}</b>
                 </p>
-            ) : (
+            )}
+            {!again && hasPasswords && (
                 <Field
                     label={t("signin.user")}
                     name="user"
@@ -71,18 +108,34 @@ function PasswordForm({ ended, again, onCode }: { ended: boolean; again?: Sessio
                     autoFocus
                 />
             )}
-            <PasswordField
-                label={t("signin.password")}
-                name="password"
-                autoComplete="current-password"
-                autoFocus={again !== undefined}
-                error={action.error && t(action.error)}
-            />
-            <ForgottenPassword />
+            {hasPasswords && (
+                <PasswordField
+                    label={t("signin.password")}
+                    name="password"
+                    autoComplete="current-password"
+                    autoFocus={again !== undefined}
+                    error={action.error && t(action.error)}
+                />
+            )}
+            {hasPasswords && (
+                <ForgottenPassword onReset={options?.resets_passwords ? () => setResetting(true) : undefined} />
+            )}
             {!again && <SharedChoice />}
-            <Button variant="primary" size="big" wide type="submit" busy={action.busy} disabled={action.busy}>
-                {action.busy ? t("signin.busy") : t("signin.submit")}
-            </Button>
+            {hasPasswords && (
+                <Button variant="primary" size="big" wide type="submit" busy={action.busy} disabled={action.busy}>
+                    {action.busy ? t("signin.busy") : t("signin.submit")}
+                </Button>
+            )}
+            {options?.providers.map((provider, index) => (
+                <Button key={provider} size="big" wide onClick={(event) => leave(event.currentTarget.form, index)}>
+                    {t("signin.continueWith", { provider })}
+                </Button>
+            ))}
+            {options?.origins[0] && (
+                <Button variant="plain" onClick={(event) => leave(event.currentTarget.form)}>
+                    {t("signin.otherWays")}
+                </Button>
+            )}
             {again ? (
                 <Button variant="plain" onClick={() => void app.deleteLocalData()}>
                     {t("signin.another")}
@@ -97,7 +150,7 @@ function PasswordForm({ ended, again, onCode }: { ended: boolean; again?: Sessio
 }
 
 /** Who can set a new password. */
-function ForgottenPassword() {
+function ForgottenPassword({ onReset }: { onReset?: () => void }) {
     const t = useTranslation();
     const { supportContact } = useStore(organisation);
     const [open, setOpen] = useState(false);
@@ -117,6 +170,11 @@ function ForgottenPassword() {
                     </p>
                 )}
             </div>
+            {open && onReset && (
+                <Button size="small" onClick={onReset}>
+                    {t("signin.byMail")}
+                </Button>
+            )}
         </div>
     );
 }

@@ -18,6 +18,8 @@ import { useAsyncAction } from "../useAsyncAction.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { openRoomOrSpace, RoomPreviewRow } from "./RoomPreviewRow.tsx";
+import { matrixLinkRoute, parseMatrixLink } from "../../model/permalink.ts";
+import { router } from "../router.ts";
 import "../people/people.css";
 import "./spaces.css";
 import "../roomPanel/roomPanel.css";
@@ -70,7 +72,9 @@ export default function Explore() {
                 next: page.next,
             });
     };
+    const link = parseMatrixLink(words.trim());
     const byAddress = async (): Promise<void> => {
+        if (link?.room) return router.go(matrixLinkRoute(link));
         const address = words.trim();
         if (!ALIAS.test(address)) return;
         let id = "";
@@ -119,10 +123,10 @@ export default function Explore() {
                         { value: "spaces", label: t("spaces.spaces") },
                     ]}
                 />
-                {ALIAS.test(words.trim()) && (
+                {(link?.room || ALIAS.test(words.trim())) && (
                     <div>
                         <Button variant="primary" disabled={action.busy} onClick={() => void byAddress()}>
-                            {t("spaces.join")}
+                            {t(link ? "spaces.open" : "spaces.join")}
                         </Button>
                     </div>
                 )}

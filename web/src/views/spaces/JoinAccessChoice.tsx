@@ -2,6 +2,7 @@
 import { useId } from "react";
 import type { JoinAccess } from "../../client/rooms/createRoom.ts";
 import { useTranslation } from "../useTranslation.ts";
+import { useAllowsExternals } from "../sites/useAllowsExternals.ts";
 
 export function JoinAccessChoice({
     value,
@@ -14,6 +15,7 @@ export function JoinAccessChoice({
 }) {
     const t = useTranslation();
     const id = useId();
+    const allowsExternals = useAllowsExternals();
     return (
         <div className="field">
             <label htmlFor={id}>{t("spaces.who")}</label>
@@ -26,7 +28,7 @@ export function JoinAccessChoice({
             >
                 <option value="invited">{t("spaces.whoInvited")}</option>
                 {space && <option value="space">{t("spaces.whoSpace", { name: `\u2068${space}\u2069` })}</option>}
-                <option value="anybody">{t("spaces.whoAnybody")}</option>
+                <option value="anybody">{t(allowsExternals ? "sites.anybody" : "spaces.whoAnybody")}</option>
             </select>
         </div>
     );

@@ -12,6 +12,11 @@ import { router } from "../router.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { Trans } from "../Trans.tsx";
 import { RoomPreviewRow } from "./RoomPreviewRow.tsx";
+import { isRemoteFailure, toFailure, type FailureKind } from "../../client/failures.ts";
+import { viaIn } from "../../model/permalink.ts";
+import { errorMessage } from "../errorMessage.ts";
+import { ErrorLine } from "../ErrorLine.tsx";
+import { useAsyncAction } from "../useAsyncAction.ts";
 import "../people/people.css";
 import "../roomPanel/roomPanel.css";
 import "./spaces.css";
@@ -20,18 +25,28 @@ export default function NotJoined({ roomId, event }: { roomId: string; event?: s
     const t = useTranslation();
     const client = useClient();
     const rooms = useStore(client.rooms);
+    const isFederated = useStore(client.sites) !== null;
     const knocks = useStore(useMemo(() => new OwnKnocks(client.sdk), [client]));
     const [room, setRoom] = useState<RoomPreview | null | undefined>(undefined);
+    const [failure, setFailure] = useState<FailureKind | null>(null);
+    const [via] = useState(() => {
+        const route = router.getSnapshot();
+        return (route.page === "chats" && route.via) || viaIn(location.search);
+    });
     useEffect(() => {
         let here = true;
-        new Directory(client.sdk).summary(roomId).then(
+        new Directory(client.sdk).summary(roomId, via).then(
             (found) => here && setRoom(found),
-            () => here && setRoom(null),
+            (error: unknown) => {
+                if (!here) return;
+                setRoom(null);
+                if (isRemoteFailure(error)) setFailure(toFailure(error).kind);
+            },
         );
         return () => {
             here = false;
         };
-    }, [client, roomId]);
+    }, [client, roomId, via]);
     // An alias may refer to a joined room.
     const joined = room && rooms.some((one) => one.id === room.id && one.membership === "join");
     useEffect(() => {
@@ -48,12 +63,13 @@ export default function NotJoined({ roomId, event }: { roomId: string; event?: s
     if (joined || (room === undefined && !parted)) return null;
     if (!room) {
         if (parted) return <RemovalText parted={parted} />;
+        if (isFederated && via.length > 0 && !failure) return <RemoteRoom roomId={roomId} via={via} />;
         return (
             <EmptyState
                 title={t("timeline.noRoom")}
                 action={<Button onClick={() => router.go({ page: "chats" })}>{t("timeline.toList")}</Button>}
             >
-                {t("timeline.noRoomText")}
+                {t(failure ? errorMessage(failure) : "timeline.noRoomText")}
             </EmptyState>
         );
     }
@@ -63,6 +79,30 @@ export default function NotJoined({ roomId, event }: { roomId: string; event?: s
             <div className="card not-in">
                 <RoomPreviewRow room={room} knocked={knocks.some((one) => one.id === room.id)} />
             </div>
+        </div>
+    );
+}
+
+/** Other servers may let somebody join a room that they do not describe. If not, the attempt says why. */
+function RemoteRoom({ roomId, via }: { roomId: string; via: readonly string[] }) {
+    const t = useTranslation();
+    const client = useClient();
+    const action = useAsyncAction();
+    const join = async (): Promise<void> =>
+        router.go({ page: "chats", room: await new Directory(client.sdk).join(roomId, via) }, "replace");
+    return (
+        <div className="stack">
+            <EmptyState
+                title={t("sites.remoteRoom")}
+                action={
+                    <Button variant="primary" disabled={action.busy} onClick={() => void action.run(join)}>
+                        {t("spaces.join")}
+                    </Button>
+                }
+            >
+                {t("sites.remoteRoomText", { server: via.join(", ") })}
+            </EmptyState>
+            <ErrorLine error={action.error} />
         </div>
     );
 }

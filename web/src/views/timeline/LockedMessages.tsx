@@ -14,7 +14,7 @@ const DecryptionError = lazy(() =>
 export function LockedMessages({ items, timeline }: { items: readonly MessageItem[]; timeline: Timeline }) {
     const t = useTranslation();
     const [open, setOpen] = useState(false);
-    const { content } = items.at(-1)!;
+    const { content, sender } = items.at(-1)!;
     if (open) {
         return (
             <div>
@@ -27,7 +27,11 @@ export function LockedMessages({ items, timeline }: { items: readonly MessageIte
     return (
         <div className="locked-group">
             <Suspense fallback={<p className="locked">{t("timeline.lockedCount", { count: items.length })}</p>}>
-                <DecryptionError reason={content.type === "locked" ? content.reason : "waiting"} count={items.length} />
+                <DecryptionError
+                    reason={content.type === "locked" ? content.reason : "waiting"}
+                    sender={sender.id}
+                    count={items.length}
+                />
             </Suspense>
             <button type="button" className="unfold sm" onClick={() => setOpen(true)}>
                 {t("timeline.showEach")}

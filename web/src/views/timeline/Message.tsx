@@ -1,8 +1,8 @@
 /** A message with avatar, time and delivery status. */
 import { memo, useRef, useState, type KeyboardEvent, type PointerEvent } from "react";
 import type { Timeline } from "../../client/timeline/timeline.ts";
-import { isAlertService } from "../../model/names.ts";
-import { clockTime, exactTime } from "../../model/time.ts";
+import { isAlertService, isHook } from "../../model/names.ts";
+import { clockTime, exactTime, sameDay, shortDate } from "../../model/time.ts";
 import type { MessageItem } from "../../model/timeline.ts";
 import { Name } from "../../design/Name.tsx";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
@@ -11,7 +11,7 @@ import { UrgencyMark } from "../composer/ReplyPreview.tsx";
 import { showPerson } from "../people/personStore.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { preferences } from "../preferences.ts";
-import { MessageShield } from "../security/MessageShield.tsx";
+import { MessageShield, UnencryptedShield } from "../security/MessageShield.tsx";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { useLongPress } from "../useLongPress.ts";
 import { actionsFor } from "./actions.tsx";
@@ -24,6 +24,7 @@ import { Quote } from "./Quote.tsx";
 import { Reactions } from "./Reactions.tsx";
 import { ThreadLine } from "./ThreadLine.tsx";
 import { useSwipeToReply } from "./useSwipeToReply.ts";
+import { SiteTag } from "../sites/SiteTag.tsx";
 
 interface Props {
     item: MessageItem;
@@ -111,10 +112,24 @@ function useMessageEvents(item: MessageItem, timeline: Timeline) {
     };
 }
 
+function LateArrival({ sentAt, arrivedAt }: { sentAt: number; arrivedAt: number }) {
+    const t = useTranslation();
+    const language = useLanguage();
+    const times = { sent: clockTime(sentAt, language), time: clockTime(arrivedAt, language) };
+    return (
+        <div className="xs dim arrived-later">
+            {sameDay(sentAt, arrivedAt)
+                ? t("sites.arrivedLater", times)
+                : t("sites.arrivedDaysLater", { ...times, date: shortDate(sentAt, language) })}
+        </div>
+    );
+}
+
 export const Message = memo(function Message({ item, first, last, timeline, hit }: Props) {
     const t = useTranslation();
     const language = useLanguage();
     const phone = useMedia(PHONE);
+    const ownUserId = useClient().session.userId;
     const { active, actions, on } = useMessageEvents(item, timeline);
     const state = item.state === "waiting" ? "wait" : item.state === "refused" ? "fail" : "";
     const classes = [
@@ -161,6 +176,8 @@ export const Message = memo(function Message({ item, first, last, timeline, hit 
                                 <Name of={item.sender.name} />
                             </button>
                         )}
+                        <SiteTag userId={item.sender.id} />
+                        {isHook(item.sender.id, ownUserId) && <span className="tag">{t("timeline.app")}</span>}
                         <span>{time}</span>
                     </header>
                 )}
@@ -174,9 +191,11 @@ export const Message = memo(function Message({ item, first, last, timeline, hit 
                     <MessageBody item={item} timeline={timeline} />
                 )}
                 {item.edited && <span className="xs dim"> {t("timeline.edited")}</span>}
+                {item.arrivedAt && <LateArrival sentAt={item.at} arrivedAt={item.arrivedAt} />}
                 {item.encrypted && item.eventId && !item.own && (
                     <MessageShield roomId={timeline.roomId} eventId={item.eventId} />
                 )}
+                {item.bypassesEncryption && <UnencryptedShield />}
                 <Reactions item={item} timeline={timeline} />
                 {item.thread && item.eventId && (
                     <ThreadLine roomId={timeline.roomId} root={item.eventId} thread={item.thread} />

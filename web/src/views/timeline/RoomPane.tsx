@@ -27,12 +27,17 @@ import { Trans } from "../Trans.tsx";
 import { RoomIdContext } from "./RoomIdContext.ts";
 import { RoomSubtitle } from "./RoomSubtitle.tsx";
 import { TimelineScroll } from "./TimelineScroll.tsx";
+import { CutNotice } from "../sites/CutNotice.tsx";
+import { Residency } from "../sites/Residency.tsx";
+import { SiteTag } from "../sites/SiteTag.tsx";
 import "./timeline.css";
 
+const MovedNotice = lazy(() => import("../sites/MovedNotice.tsx"));
 const ReplacedBanner = lazy(() =>
     language.loadNamespace("rooms").then(() => import("../roomSettings/ReplacedBanner.tsx")),
 );
 const CallButtons = lazy(() => language.loadNamespace("calls").then(() => import("../calls/CallButtons.tsx")));
+const BridgeNotice = lazy(() => import("./BridgeNotice.tsx"));
 const KnockBanner = lazy(() => import("../roomPanel/KnockBanner.tsx"));
 const NotJoined = lazy(() => import("../spaces/NotJoined.tsx"));
 
@@ -97,6 +102,7 @@ function Back() {
 function JoinedRoom({ room, panel, details, event }: { room: RoomSummary; event?: string } & OpenPanels) {
     const t = useTranslation();
     const client = useClient();
+    const hasSites = useStore(client.sites) !== null;
     const timeline = client.timeline(room.id);
     useEffect(() => timeline.onRoomOpened(), [timeline]);
     // The route can contain a message.
@@ -113,11 +119,24 @@ function JoinedRoom({ room, panel, details, event }: { room: RoomSummary; event?
                 {...fileDropHandlers(room.id, client)}
             >
                 <Head room={room} panel={panel} details={details} />
+                <CutNotice roomId={room.id} />
+                {room.person && hasSites && (
+                    <ErrorBoundary of="line">
+                        <Suspense fallback={null}>
+                            <MovedNotice userId={room.person} roomId={room.id} />
+                        </Suspense>
+                    </ErrorBoundary>
+                )}
                 {room.successor && (
                     <Suspense fallback={null}>
                         <ReplacedBanner by={room.successor} />
                     </Suspense>
                 )}
+                <ErrorBoundary of="line">
+                    <Suspense fallback={null}>
+                        <BridgeNotice key={room.id} roomId={room.id} members={room.members} />
+                    </Suspense>
+                </ErrorBoundary>
                 {room.knocks > 0 && !details && (
                     <Suspense fallback={null}>
                         <KnockBanner roomId={room.id} count={room.knocks} />
@@ -168,6 +187,13 @@ function Head({ room, panel, details }: { room: RoomSummary } & OpenPanels) {
                     <Name of={room.name} />
                 </h2>
                 <div className="sm dim ell">
+                    {room.person && <SiteTag userId={room.person} />}{" "}
+                    {room.residency && (
+                        <>
+                            <Residency labels={room.residency} short />
+                            {" · "}
+                        </>
+                    )}
                     {phone && <Lifetime roomId={room.id} short />}
                     <RoomSubtitle room={room} phone={phone} />
                     {!phone && <Lifetime roomId={room.id} />}
@@ -249,6 +275,11 @@ function InvitedRoom({ room }: { room: RoomSummary }) {
                         <Trans of="rooms.invites" name={<Name of={room.inviter.name} />} />
                         <br />
                         <PersonLine userId={room.inviter.id} className="sm dim" />
+                    </p>
+                )}
+                {room.residency && (
+                    <p className="sm">
+                        <Residency labels={room.residency} />
                     </p>
                 )}
                 <span className="row">

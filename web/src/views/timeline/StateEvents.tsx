@@ -21,6 +21,7 @@ const WORDS: Record<StateEventItem["change"]["kind"], TranslationKey> = {
     upgraded: "timeline.upgraded",
     pinned: "timeline.pinnedChanged",
     powers: "timeline.powersChanged",
+    residency: "sites.residencyChanged",
     called: "timeline.called",
     invited: "timeline.invitedOne",
     removed: "timeline.removed",

@@ -1,6 +1,6 @@
 /** Opens links to rooms, users and messages within the client. */
 import type { MouseEvent, SyntheticEvent } from "react";
-import { parseMatrixLink, matrixLinkPath, type MatrixLink } from "../../model/permalink.ts";
+import { parseMatrixLink, matrixLinkPath, viaIn, type MatrixLink } from "../../model/permalink.ts";
 import { formatRoute, parseRoute } from "../../model/route.ts";
 import type { RoomList } from "../../client/rooms/roomList.ts";
 import { showPerson } from "../people/personStore.ts";
@@ -51,8 +51,9 @@ export function followLink(event: MouseEvent<HTMLElement>, roomId: string, rooms
     const anchor = (event.target as HTMLElement).closest("a");
     const { person, room, event: message, path } = anchor?.dataset ?? {};
     if (event.metaKey || event.ctrlKey || event.shiftKey) return;
+    const via = viaIn(anchor?.search ?? "");
     if (person) showPerson(person, roomId);
-    else if (room) router.go({ page: "chats", room: rooms.byIdOrAlias(room)?.id ?? room, event: message });
+    else if (room) router.go({ page: "chats", room: rooms.byIdOrAlias(room)?.id ?? room, event: message, via });
     else if (path) router.go(parseRoute(path));
     else return;
     event.preventDefault();

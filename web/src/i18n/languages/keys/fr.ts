@@ -1,5 +1,5 @@
 /** Texts of security, settings and notifications. */
 export const words = import.meta.glob<Record<string, unknown>>(
-    "../../{pictures,recovery,security,settings,notifications}.fr.json",
+    "../../{move,pictures,recovery,security,settings,notifications}.fr.json",
     { eager: true, import: "default" },
 );

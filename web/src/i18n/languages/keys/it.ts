@@ -1,5 +1,5 @@
 /** Texts of security, settings and notifications. */
 export const words = import.meta.glob<Record<string, unknown>>(
-    "../../{pictures,recovery,security,settings,notifications}.it.json",
+    "../../{move,pictures,recovery,security,settings,notifications}.it.json",
     { eager: true, import: "default" },
 );

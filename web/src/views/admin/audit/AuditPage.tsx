@@ -123,12 +123,15 @@ function EntryText({ entry }: { entry: AuditEntry }) {
 function Actor({ entry }: { entry: AuditEntry }) {
     const t = useTranslation();
     if (entry.actor) return <PersonCell id={entry.actor} />;
+    if (entry.via === "server") return <span className="row who">{t("audit.detailServer")}</span>;
     const script = entry.via === "script";
-    const Icon = script ? Bot : SquareTerminal;
+    const directory = entry.via === "directory";
+    const other = entry.via === "server" ? "adminUpgrade.auditServer" : "audit.commandLine";
+    const Icon = script || directory || entry.via === "server" ? Bot : SquareTerminal;
     return (
         <span className="row who">
             <Icon className="i" aria-hidden="true" />
-            {t(script ? "audit.script" : "audit.commandLine")}
+            {t(directory ? "adminDirectory.title" : script ? "audit.script" : other)}
         </span>
     );
 }

@@ -154,10 +154,7 @@ function AddRoom({ details: { group, rooms }, onChanged, onClose }: Props) {
     const admin = useAdminApi();
     const own = useStore(useClient().rooms).filter(
         (room) =>
-            room.kind === "room" &&
-            room.membership === "join" &&
-            !room.isSpace &&
-            !rooms.some((other) => other.room_id === room.id),
+            room.kind === "room" && room.membership === "join" && !rooms.some((other) => other.room_id === room.id),
     );
     const [room, setRoom] = useState("");
     return (

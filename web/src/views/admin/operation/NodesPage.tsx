@@ -14,6 +14,7 @@ import { StatusSummary } from "../parts/StatusSummary.tsx";
 import { Table } from "../parts/Table.tsx";
 import { useAdminResource } from "../parts/useAdminApi.ts";
 import { nodeNameOf, clusterSummary } from "./clusterSummary.ts";
+import { UpgradeSummary } from "./UpgradeSummary.tsx";
 
 /** Nodes announce themselves about this often. */
 export const NODES_EVERY_MS = 3000;
@@ -84,6 +85,7 @@ export function NodesPage() {
                 }
             />
             {failure && <ErrorLine error={errorMessage(failure)} />}
+            <UpgradeSummary />
             <SiteMap nodes={nodes} />
             <Table label={t("admin.nodes")} rows={nodes} columns={columns} keyOf={(node) => String(node.node)} />
         </Page>

@@ -22,6 +22,7 @@ import { StatusSummary } from "../parts/StatusSummary.tsx";
 import { useAdminResource } from "../parts/useAdminApi.ts";
 import { AUDIT_LABELS } from "../audit/auditLabels.ts";
 import { clusterSummary } from "./clusterSummary.ts";
+import { UpgradeSummary } from "./UpgradeSummary.tsx";
 
 interface OverviewData {
     nodes: ServerNode[];
@@ -109,6 +110,7 @@ export function OverviewPage() {
                     </Link>
                 }
             />
+            <UpgradeSummary />
             {failure && <ErrorLine error={errorMessage(failure)} />}
             <div className="figures">
                 <Figure section="nodes" name={t("admin.nodes")} figure={formatCount(nodes.length, language)} />

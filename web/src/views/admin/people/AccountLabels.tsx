@@ -9,7 +9,7 @@ const WORDS: Record<AccountLabel, { words: TranslationKey; tone: string }> = {
     locked: { words: "adminPeople.locked", tone: "urgent" },
     suspended: { words: "adminPeople.suspended", tone: "urgent" },
     invited: { words: "adminPeople.invited", tone: "info" },
-    shut: { words: "adminPeople.shut", tone: "urgent" },
+    shut: { words: "adminPeople.shut", tone: "" },
     administrator: { words: "adminPeople.administrator", tone: "" },
     guest: { words: "adminPeople.guest", tone: "info" },
     program: { words: "adminPeople.program", tone: "" },

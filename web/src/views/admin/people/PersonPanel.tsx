@@ -23,6 +23,7 @@ import { AccountLabels } from "./AccountLabels.tsx";
 import { HistoryFact } from "./HistoryFact.tsx";
 import type { PersonAction } from "./personAction.ts";
 import { PersonActions } from "./PersonActions.tsx";
+import { SignInWays } from "./SignInWays.tsx";
 
 interface Props {
     userId: string;
@@ -49,6 +50,7 @@ export function PersonPanel({ userId, onChange, onReload }: Props) {
                     <Head details={value} onAct={setAct} />
                     <RestrictionHint person={value.person} />
                     {!value.person.deactivated && <Devices details={value} onAct={setAct} />}
+                    {!value.person.deactivated && !value.person.guest && <SignInWays userId={userId} />}
                     <Facts details={value} />
                     <LockButton person={value.person} onAct={setAct} />
                     {act && (

@@ -1,0 +1,5 @@
+/** Texts of webhooks, slash commands and bots. */
+export const words = import.meta.glob<Record<string, unknown>>("../../hooks.de.json", {
+    eager: true,
+    import: "default",
+});

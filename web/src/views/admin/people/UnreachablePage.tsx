@@ -1,0 +1,56 @@
+/** The people of whom no device is connected to this server while their apps are closed. */
+import { pushApi, type UnreachablePerson } from "../../../client/notifications/pushDevices.ts";
+import { Button } from "../../../design/Button.tsx";
+import { EmptyState } from "../../../design/Empty.tsx";
+import type { TranslationKey } from "../../../i18n/i18n.ts";
+import { cleanName, localpart } from "../../../model/names.ts";
+import { dateAndTime } from "../../../model/time.ts";
+import { useClient } from "../../ClientContext.ts";
+import { router } from "../../router.ts";
+import { useLanguage, useTranslation } from "../../useTranslation.ts";
+import { List } from "../parts/List.tsx";
+import { Page } from "../parts/PageLayout.tsx";
+import { type Column, Table } from "../parts/Table.tsx";
+import { usePagedList } from "../parts/useAdminApi.ts";
+
+const REASONS: Record<UnreachablePerson["reason"], readonly [tone: string, text: TranslationKey]> = {
+    no_device: ["critical", "adminPush.noDevice"],
+    disconnected: ["urgent", "adminPush.disconnected"],
+    needs_internet: ["info", "adminPush.needsInternet"],
+};
+
+export function UnreachablePage() {
+    const t = useTranslation();
+    const language = useLanguage();
+    const { sdk } = useClient();
+    const { of, list } = usePagedList("", (_admin, from) => pushApi(sdk).unreachable(from));
+    const columns: Column<UnreachablePerson>[] = [
+        {
+            head: t("adminPush.person"),
+            cell: (one) => <b>{cleanName(one.display_name ?? "", localpart(one.user_id))}</b>,
+        },
+        {
+            head: t("adminPush.reason"),
+            cell: ({ reason }) => <span className={`tag ${REASONS[reason][0]}`}>{t(REASONS[reason][1])}</span>,
+        },
+        {
+            head: t("adminPush.connectedAt"),
+            cell: (one) => (one.connected_at ? dateAndTime(one.connected_at, language) : null),
+            named: true,
+        },
+    ];
+    const refresh = <Button onClick={() => void of.load()}>{t("adminPush.refresh")}</Button>;
+    return (
+        <Page title={t("adminPush.title")} state={t("adminPush.about")} step={refresh}>
+            <List list={list} of={of} empty={<EmptyState title={t("adminPush.none")} />}>
+                <Table
+                    label={t("adminPush.title")}
+                    rows={list.rows}
+                    columns={columns}
+                    keyOf={(one) => one.user_id}
+                    onOpen={(one) => router.go({ page: "admin", section: "people", item: one.user_id })}
+                />
+            </List>
+        </Page>
+    );
+}

@@ -1,0 +1,29 @@
+/** Leads to the account page of the server, and lets duty officers issue one-time codes. */
+import { useState } from "react";
+import { pageUrl, type SignInOptions } from "../../client/session/signInOptions.ts";
+import { Button } from "../../design/Button.tsx";
+import { OneTimeCodeDialog } from "../security/OneTimeCodeDialog.tsx";
+import { useLanguage, useTranslation } from "../useTranslation.ts";
+
+export function SignInSection({ options }: { options: SignInOptions }) {
+    const t = useTranslation();
+    const language = useLanguage();
+    const [issuing, setIssuing] = useState(false);
+    if (options.origins.length === 0) return null;
+    const url = pageUrl(options, `/account?ui_locales=${language}`);
+    return (
+        <section className="stack">
+            <h3>{t("security.waysTitle")}</h3>
+            <p>{t("security.waysText")}</p>
+            <div className="row wrap">
+                <a className="btn" href={url} target="_blank" rel="noreferrer">
+                    {t("security.openAccountPage")}
+                </a>
+                {options.issues_codes && (
+                    <Button onClick={() => setIssuing(true)}>{t("security.issueForSomebody")}</Button>
+                )}
+            </div>
+            {issuing && <OneTimeCodeDialog onClose={() => setIssuing(false)} />}
+        </section>
+    );
+}
