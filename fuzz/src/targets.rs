@@ -5,6 +5,7 @@ mod alert_source;
 mod alert_text;
 mod api;
 mod approval_proof;
+mod appservice_registration;
 mod call;
 mod canary;
 mod canonical_json;
@@ -15,8 +16,10 @@ mod link_preview;
 mod media_header;
 mod media_name;
 mod media_thumbnail;
+mod received_event;
 mod record;
 mod room;
+mod scim;
 mod search_term;
 mod sync_token;
 mod turn;
@@ -46,11 +49,14 @@ pub const ALL: &[Target] = &[
     media_thumbnail::TARGET,
     link_preview::TARGET,
     approval_proof::TARGET,
+    scim::TARGET,
+    appservice_registration::TARGET,
     search_term::TARGET,
     alert_phone::TARGET,
     cap::TARGET,
     alert_source::TARGET,
     alert_text::TARGET,
+    received_event::TARGET,
     room::TARGET,
     api::TARGET,
     call::TARGET,

@@ -19,7 +19,7 @@ async fn fetch(user: &User, path: &str, headers: &[(&str, &str)]) -> Response {
 }
 
 /// Creates a PNG image with a gradient.
-fn png_image(width: u32, height: u32) -> Vec<u8> {
+pub(crate) fn png_image(width: u32, height: u32) -> Vec<u8> {
     let image = image::RgbImage::from_fn(width, height, |x, y| {
         image::Rgb([u8::try_from(x % 256).unwrap(), u8::try_from(y % 256).unwrap(), 90])
     });

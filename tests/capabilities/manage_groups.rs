@@ -15,7 +15,7 @@ pub(crate) async fn create_group(root: &User, name: &str) -> (String, String) {
     (id, created["rooms"][0]["room_id"].as_str().unwrap().to_owned())
 }
 
-async fn change_members(root: &User, group: &str, add: &[&User], remove: &[&User]) {
+pub(crate) async fn change_members(root: &User, group: &str, add: &[&User], remove: &[&User]) {
     let ids = |users: &[&User]| users.iter().map(|user| user.user_id.clone()).collect::<Vec<_>>();
     let changes = json!({"add": ids(add), "remove": ids(remove)});
     root.post(&format!("{ADMIN}/groups/{group}/members"), changes).await.expect_ok();

@@ -67,6 +67,7 @@ async fn preview(user: &User, url: &str) -> Value {
 async fn canteen() -> Website {
     let (page, body) = html(
         "<title>Canteen</title><meta property='og:title' content='Menu &amp; prices'>\
+         <meta property=og:type content=article><meta property=og:url content='https://example.org/menu'>\
          <meta name=description content='Soup'><meta property=og:image content=/soup.png>",
     );
     let mut image = std::io::Cursor::new(Vec::new());
@@ -99,6 +100,7 @@ async fn a_preview_contains_what_the_page_says_about_itself() {
     let size = menu["matrix:image:size"].clone();
     let expected = json!({
         "og:title": "Menu & prices", "og:description": "Soup", "og:image": image, "og:image:type": "image/png",
+        "og:type": "article", "og:url": "https://example.org/menu",
         "og:image:width": 4, "og:image:height": 3, "matrix:image:size": size,
     });
     assert_eq!(menu, expected);

@@ -218,3 +218,15 @@ async fn a_ban_does_not_reveal_state_from_after_leaving() {
     alice.post(&room_path(&room, "ban"), json!({ "user_id": bob.user_id })).await.expect_ok();
     assert_eq!(bob.state(&room, "m.room.name", "").await["name"], "before");
 }
+
+#[tokio::test]
+async fn a_member_who_is_banned_cannot_read_the_state() {
+    let server = Server::start().await;
+    let (alice, bob) = (server.register("alice").await, server.register("bob").await);
+    let room = alice.create_room(json!({ "preset": "public_chat", "name": "before" })).await;
+    bob.join(&room).await;
+    alice.post(&room_path(&room, "ban"), json!({ "user_id": bob.user_id })).await.expect_ok();
+    for path in ["state", "state/m.room.name"] {
+        bob.get(&room_path(&room, path)).await.expect_error(403, "M_FORBIDDEN");
+    }
+}

@@ -6,30 +6,37 @@ use serde_json::{Value, json};
 
 const SLIDING: &str = "/_matrix/client/unstable/org.matrix.simplified_msc3575/sync";
 
+/// A backup, and the name of the cluster that it was made of.
+struct Backup {
+    folder: tempfile::TempDir,
+    cluster: Option<String>,
+}
+
 /// A restored server, and the backup.
 struct Restored {
     server: Server,
-    backup: tempfile::TempDir,
+    backup: Backup,
 }
 
 fn check_success(output: &std::process::Output) {
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
 }
 
-fn backup(server: &Server) -> tempfile::TempDir {
+fn backup(server: &Server) -> Backup {
     let folder = tempfile::tempdir().unwrap();
     check_success(&server.run(&["backup", folder.path().join("one").to_str().unwrap()]));
-    folder
+    Backup { folder, cluster: server.cluster_name() }
 }
 
 /// Restores the backup on a new server with the same address.
-async fn restore(mut server: Server, backup: tempfile::TempDir) -> Restored {
+async fn restore(mut server: Server, backup: Backup) -> Restored {
     let address = server.address();
     server.stop().await;
     drop(server);
     let mut server = Server::builder().address(address).prepare().unwrap();
-    check_success(&server.run(&["restore", backup.path().join("one").to_str().unwrap()]));
+    check_success(&server.run(&["restore", backup.folder.path().join("one").to_str().unwrap()]));
     check_success(&server.run(&["store", "check"]));
+    server.replace_lost_cluster(backup.cluster.clone()).await.unwrap();
     server.launch().await.unwrap();
     Restored { server, backup }
 }

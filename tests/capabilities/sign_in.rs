@@ -303,8 +303,8 @@ async fn clients_can_read_versions_and_capabilities() {
     assert_eq!(capabilities["capabilities"]["m.room_versions"]["available"]["1"], "stable");
     assert_eq!(alice.user_id, format!("@alice:{SERVER_NAME}"));
     server.get("/_matrix/client/v3/capabilities").await.expect_error(401, "M_MISSING_TOKEN");
-    // OAuth is not supported. Clients detect this by the error code.
-    server.get("/_matrix/client/v1/auth_metadata").await.expect_error(404, "M_UNRECOGNIZED");
+    let metadata = server.get("/_matrix/client/v1/auth_metadata").await.expect_ok();
+    assert_eq!(metadata["issuer"], "https://chat.example.org/");
 }
 
 #[tokio::test]

@@ -77,15 +77,18 @@ async fn participants_who_are_gone_leave_the_call_also_after_a_restart() {
     let (gone, stays) = (schedule(&anna, &room, 2_000).await, schedule(&ben, &room, 2_000).await);
     server.kill();
     server.launch().await.unwrap();
-    // Ben's client goes on; anna's does not.
-    for _ in 0..8 {
+    // Ben's client goes on; Anna's does not. In a cluster, the lease of the killed process has to end first.
+    for attempt in 0..60 {
         ben.post(&format!("{DELAYED}/{stays}/restart"), json!({})).await.expect_ok();
+        if attempt >= 8 && !is_in_call(&anna, &room).await {
+            break;
+        }
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
     assert!(!is_in_call(&anna, &room).await);
     assert!(is_in_call(&ben, &room).await);
     anna.post(&format!("{DELAYED}/{gone}/restart"), json!({})).await.expect_error(404, "M_NOT_FOUND");
-    // Nobody ends the call for others, and whoever hangs up has left at once.
+    // Users cannot end the call for others, and a user who hangs up leaves immediately.
     anna.post(&format!("{DELAYED}/{stays}/send"), json!({})).await.expect_error(404, "M_NOT_FOUND");
     ben.post(&format!("{DELAYED}/{stays}"), json!({"action": "send"})).await.expect_ok();
     assert!(!is_in_call(&ben, &room).await);

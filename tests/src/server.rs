@@ -367,6 +367,27 @@ impl Server {
         }
     }
 
+    /// Returns the name of the server's cluster, if it has one.
+    pub fn cluster_name(&self) -> Option<String> {
+        Some(self.overlay.get("cluster")?.get("name")?.as_str()?.to_owned())
+    }
+
+    /// If the restored data belonged to the cluster with the name `lost`, makes it the log of a new cluster.
+    ///
+    /// # Errors
+    /// If a command fails.
+    pub async fn replace_lost_cluster(&mut self, lost: Option<String>) -> Result<(), ServerError> {
+        if let Some(name) = lost {
+            let name = format!("cluster.name={name}");
+            let output = self.run(&["--set", &name, "cluster", "leave", "--without-files"]);
+            if !output.status.success() {
+                let log = String::from_utf8_lossy(&output.stderr).into_owned();
+                return Err(ServerError::Exited { status: output.status.to_string(), log });
+            }
+        }
+        self.choose_log().await
+    }
+
     /// Creates a cluster log for this server if the tests are run with JetStream.
     async fn choose_log(&mut self) -> Result<(), ServerError> {
         let Some(init) = log::init().filter(|_| !self.overlay.contains_key("cluster")) else { return Ok(()) };

@@ -2,7 +2,8 @@
 //! Data arrives late or never.
 
 use std::net::SocketAddr;
-use std::sync::OnceLock;
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+use std::sync::{Arc, OnceLock};
 
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::tcp::{OwnedReadHalf, OwnedWriteHalf};
@@ -21,6 +22,8 @@ const BUFFER_BYTES: usize = 64 << 10;
 pub struct TcpProxy {
     address: SocketAddr,
     forwarding: watch::Sender<bool>,
+    refusing: watch::Sender<bool>,
+    bytes: Arc<AtomicUsize>,
     task: JoinHandle<()>,
 }
 
@@ -34,12 +37,15 @@ impl TcpProxy {
         let listener = std::net::TcpListener::bind(address)?;
         listener.set_nonblocking(true)?;
         let (forwarding, state) = watch::channel(true);
+        let (refusing, refusals) = watch::channel(false);
+        let bytes = Arc::<AtomicUsize>::default();
+        let counter = Arc::clone(&bytes);
         let task = async move {
             if let Ok(listener) = TcpListener::from_std(listener) {
-                accept(listener, to, state).await;
+                accept(listener, to, state, refusals, counter).await;
             }
         };
-        Ok(Self { address, forwarding, task: proxy_runtime()?.spawn(task) })
+        Ok(Self { address, forwarding, refusing, bytes, task: proxy_runtime()?.spawn(task) })
     }
 
     /// Returns the address that accepts connections.
@@ -48,13 +54,26 @@ impl TcpProxy {
         self.address
     }
 
+    /// Returns the number of bytes that were forwarded in both directions.
+    #[must_use]
+    pub fn forwarded_bytes(&self) -> usize {
+        self.bytes.load(Relaxed)
+    }
+
     /// Stops forwarding. Connections stay open, and new ones are accepted, but no data arrives.
     pub fn block(&self) {
         self.forwarding.send_replace(false);
     }
 
-    /// Resumes forwarding, including data that was sent in the meantime.
+    /// Closes all connections, and new ones at once, so that clients notice the failure without a timeout.
+    pub fn disconnect(&self) {
+        self.block();
+        self.refusing.send_replace(true);
+    }
+
+    /// Resumes forwarding, including data that was sent in the meantime on connections that are still open.
     pub fn unblock(&self) {
+        self.refusing.send_if_modified(std::mem::take);
         self.forwarding.send_replace(true);
     }
 }
@@ -75,19 +94,39 @@ impl Drop for TcpProxy {
     }
 }
 
-async fn accept(listener: TcpListener, to: SocketAddr, forwarding: watch::Receiver<bool>) {
+async fn accept(
+    listener: TcpListener,
+    to: SocketAddr,
+    forwarding: watch::Receiver<bool>,
+    mut refusing: watch::Receiver<bool>,
+    bytes: Arc<AtomicUsize>,
+) {
     // Dropping this task closes the connections.
     let mut connections = tokio::task::JoinSet::new();
     loop {
         tokio::select! {
-            Ok((client, _)) = listener.accept() => drop(connections.spawn(connect(client, to, forwarding.clone()))),
+            Ok((client, _)) = listener.accept() => {
+                if !*refusing.borrow() {
+                    connections.spawn(connect(client, to, forwarding.clone(), Arc::clone(&bytes)));
+                }
+            }
+            Ok(()) = refusing.changed() => {
+                if *refusing.borrow() {
+                    connections.abort_all();
+                }
+            }
             Some(_) = connections.join_next() => {}
             else => return,
         }
     }
 }
 
-async fn connect(client: TcpStream, to: SocketAddr, mut forwarding: watch::Receiver<bool>) {
+async fn connect(
+    client: TcpStream,
+    to: SocketAddr,
+    mut forwarding: watch::Receiver<bool>,
+    bytes: Arc<AtomicUsize>,
+) {
     if forwarding.wait_for(|forwarding| *forwarding).await.is_err() {
         return;
     }
@@ -99,18 +138,24 @@ async fn connect(client: TcpStream, to: SocketAddr, mut forwarding: watch::Recei
     let ((from_client, to_client), (from_server, to_server)) = (client.into_split(), server.into_split());
     // When one direction ends, the other is closed, too.
     tokio::select! {
-        () = forward(from_client, to_server, forwarding.clone()) => {}
-        () = forward(from_server, to_client, forwarding) => {}
+        () = forward(from_client, to_server, forwarding.clone(), &bytes) => {}
+        () = forward(from_server, to_client, forwarding, &bytes) => {}
     }
 }
 
-async fn forward(mut from: OwnedReadHalf, mut to: OwnedWriteHalf, mut forwarding: watch::Receiver<bool>) {
+async fn forward(
+    mut from: OwnedReadHalf,
+    mut to: OwnedWriteHalf,
+    mut forwarding: watch::Receiver<bool>,
+    bytes: &AtomicUsize,
+) {
     let mut buffer = vec![0; BUFFER_BYTES];
     while let Ok(length @ 1..) = from.read(&mut buffer).await {
         if forwarding.wait_for(|forwarding| *forwarding).await.is_err() {
             return;
         }
         let Some(chunk) = buffer.get(..length) else { return };
+        bytes.fetch_add(length, Relaxed);
         if to.write_all(chunk).await.is_err() {
             return;
         }

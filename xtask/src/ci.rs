@@ -1,5 +1,6 @@
 //! `cargo xtask ci`: runs all checks that a change must pass, and prints their results and durations.
 
+mod failures;
 mod steps;
 
 use std::time::{Duration, Instant};
@@ -22,6 +23,9 @@ usage: cargo xtask ci [--quick] [--only STEP] [--list]
 
 /// The time limit of the whole run. Steps that exceed it are killed, so that the summary is always printed.
 const RUN_TIMEOUT: Duration = Duration::from_secs(80 * 60);
+
+/// How long to wait for the rest of the output of a step that has ended.
+const OUTPUT_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Default, PartialEq, Eq)]
 struct Options {
@@ -85,23 +89,33 @@ pub(crate) fn run(checkout: &Checkout, args: &[String]) -> Result<bool> {
         return Ok(true);
     }
     let deadline = Instant::now() + RUN_TIMEOUT;
-    let mut outcomes = Vec::new();
+    let (mut outcomes, mut panics) = (Vec::new(), Vec::new());
     for step in &steps {
         println!("\n=== {}: {}", step.name, step.describe());
         let started = Instant::now();
         let timeout = step.timeout.min(deadline.saturating_duration_since(started));
-        let failure = run_step(checkout, step, timeout).unwrap_or_else(|error| Some(format!("{error:#}")));
+        let failure =
+            run_step(checkout, step, timeout, &mut panics).unwrap_or_else(|error| Some(format!("{error:#}")));
         let duration = started.elapsed();
         let result = failure.as_deref().unwrap_or("passed");
         println!("=== {}: {result} after {:.1} s", step.name, duration.as_secs_f64());
         outcomes.push(Outcome { step: step.name, duration, failure });
     }
+    if !panics.is_empty() {
+        println!("\n=== messages of failed tests\n{}", panics.join("\n"));
+    }
     print_summary(&outcomes);
     Ok(outcomes.iter().all(|outcome| outcome.failure.is_none()))
 }
 
-/// Runs a step, and returns why it failed. Later steps run even if it fails.
-fn run_step(checkout: &Checkout, step: &Step, timeout: Duration) -> Result<Option<String>> {
+/// Runs a step, and returns why it failed. Later steps run even if it fails. The messages of its failed tests are
+/// added to `panics`.
+fn run_step(
+    checkout: &Checkout,
+    step: &Step,
+    timeout: Duration,
+    panics: &mut Vec<String>,
+) -> Result<Option<String>> {
     let mut command = match &step.work {
         Work::Tidy => return Ok((!tidy::run(checkout)?).then(|| "there are findings".to_owned())),
         Work::Nats => return Ok((!nats::run(&[])?).then(|| "there is no NATS server".to_owned())),
@@ -122,7 +136,16 @@ fn run_step(checkout: &Checkout, step: &Step, timeout: Duration) -> Result<Optio
             command
         }
     };
-    Ok(match run_with_timeout(&mut command, timeout)? {
+    let (reader, writer) = std::io::pipe()?;
+    let lines = failures::watch(reader, std::io::stdout());
+    let exit = run_with_timeout(command.stdout(writer), timeout)?;
+    drop(command);
+    // A process that a test has left behind may keep the pipe open.
+    let lines: Vec<_> = std::iter::from_fn(|| lines.recv_timeout(OUTPUT_TIMEOUT).ok()).collect();
+    if exit != Exit::Success {
+        panics.extend(lines);
+    }
+    Ok(match exit {
         Exit::Success => None,
         Exit::Failure(status) => Some(format!("failed ({status})")),
         Exit::TimedOut => Some(format!("timed out after {} s", timeout.as_secs())),

@@ -1,15 +1,33 @@
-//! The bodies that sources of alerts send, in all formats.
+//! The bodies that sources of alerts and the senders of incoming hooks send, in all formats.
 
 use alphorn_alerts::sources::{Update, parse_updates};
+use alphorn_hooks::{Payload, parse_request};
 use alphorn_model::integration::{Mapping, SourceFormat};
+use axum::http::{HeaderMap, HeaderValue};
 
 use super::Target;
 
 pub(super) const TARGET: Target = Target {
     name: "alert_source",
-    about: "webhooks of Alertmanager, messages for Slack, and JSON with a mapping",
+    about: "webhooks of Alertmanager, Slack, Teams, GitHub, GitLab and Jira, and other JSON",
     run,
-    tokens: &["\"text\"", "\"labels\"", "\"blocks\"", "payload=", "<http", "|", ">", "\\n", "\\u0007", "ü"],
+    tokens: &[
+        "\"text\"",
+        "\"labels\"",
+        "\"blocks\"",
+        "payload=",
+        "<http",
+        "|",
+        ">",
+        "\\n",
+        "\\u0007",
+        "ü",
+        "*",
+        "_",
+        "`",
+        "](",
+        "<!here>",
+    ],
 };
 
 fn run(input: &[u8]) -> String {
@@ -27,5 +45,41 @@ fn run(input: &[u8]) -> String {
         }
         Some(updates.len().min(3))
     });
-    format!("{counts:?}")
+    let senders =
+        [("accept", ""), ("accept", "{/text} {/a/0}"), ("x-github-event", ""), ("x-gitlab-event", "")];
+    format!("{counts:?} {:?}", senders.map(|(header, template)| check_hook(header, template, input)))
+}
+
+/// Returns the number of tags in the message, up to 3.
+fn check_hook(header: &'static str, template: &str, input: &[u8]) -> Option<usize> {
+    let mut headers = HeaderMap::new();
+    headers.insert(
+        header,
+        HeaderValue::from_static(if input.len().is_multiple_of(2) { "push" } else { "issues" }),
+    );
+    let (Payload::Message(text) | Payload::Group { text, .. }) =
+        parse_request(&headers, input, template).ok()?.1
+    else {
+        return None;
+    };
+    let content = text.content(true);
+    assert!(content.to_string().len() < 60_000);
+    let html = content["formatted_body"].as_str().unwrap_or_default();
+    let tags = [
+        "a href=\"http",
+        "a href=\"mailto:",
+        "a>",
+        "blockquote>",
+        "br>",
+        "code>",
+        "del>",
+        "em>",
+        "pre>",
+        "strong>",
+    ];
+    for tag in html.split('<').skip(1) {
+        assert!(tags.iter().any(|known| tag.trim_start_matches('/').starts_with(known)), "{html}");
+    }
+    assert_eq!(html.matches('"').count(), 2 * html.matches("<a ").count(), "{html}");
+    Some(html.matches('<').count().min(3))
 }

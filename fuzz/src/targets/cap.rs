@@ -1,4 +1,4 @@
-//! CAP messages, and the feeds that list them.
+//! CAP messages, and the feeds that list them. The responses of CAS servers are XML, too.
 
 use alphorn_alerts::cap::{parse_feed, parse_message};
 
@@ -6,7 +6,7 @@ use super::Target;
 
 pub(super) const TARGET: Target = Target {
     name: "cap",
-    about: "CAP messages, and Atom and RSS feeds",
+    about: "CAP messages, Atom and RSS feeds, and responses of CAS servers",
     run,
     tokens: &[
         "<info>",
@@ -23,6 +23,13 @@ pub(super) const TARGET: Target = Target {
 };
 
 fn run(input: &[u8]) -> String {
+    if let Some(person) = alphorn_signin::parse_cas_response(input) {
+        assert!(
+            (1..=255).contains(&person.user.len()) && !person.user.contains(char::is_control),
+            "{person:?}"
+        );
+        return "CAS".to_owned();
+    }
     let message = parse_message(input);
     for info in message.iter().flat_map(|message| &message.infos) {
         assert!(info.title.chars().count() <= 120 && info.text.chars().count() <= 600, "{info:?}");

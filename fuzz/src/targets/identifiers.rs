@@ -1,4 +1,4 @@
-//! Matrix identifiers of every kind.
+//! Matrix identifiers of every kind, and the scopes and redirect URIs of OAuth clients.
 
 use alphorn_model::ids::{
     EventId, MxcUri, RoomAliasId, RoomId, RoomVersionId, ServerName, UserId, is_valid_localpart,
@@ -8,7 +8,7 @@ use super::Target;
 
 pub(super) const TARGET: Target = Target {
     name: "identifiers",
-    about: "user, room, event, alias, server and media identifiers",
+    about: "user, room, event, alias, server and media identifiers; OAuth scopes and redirect URIs",
     run,
     tokens: &[
         "@",
@@ -17,6 +17,7 @@ pub(super) const TARGET: Target = Target {
         "#",
         ":",
         "mxc://",
+        "javascript:",
         "example.org",
         "[::1]",
         ":8448",
@@ -28,6 +29,10 @@ pub(super) const TARGET: Target = Target {
 
 fn run(input: &[u8]) -> String {
     let Ok(text) = str::from_utf8(input) else { return "not text".to_owned() };
+    for uri in alphorn_signin::check_untrusted(input) {
+        let is_script = uri.trim_start().to_ascii_lowercase().starts_with("javascript:");
+        assert!(!is_script, "a redirect must never run a script");
+    }
     let user = <&UserId>::try_from(text);
     let room = <&RoomId>::try_from(text);
     let event = <&EventId>::try_from(text);

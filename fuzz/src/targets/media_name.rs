@@ -1,5 +1,7 @@
-//! File names, content types and ids of uploads, which become part of headers and paths.
+//! File names, content types and ids of uploads, which become part of headers and paths, and the responses in
+//! which other servers send files.
 
+use alphorn_client_media::multipart::{Decoder, FileHeaders};
 use alphorn_media::{BlobKey, MediaId, content_type, file_name};
 
 use super::Target;
@@ -20,13 +22,37 @@ pub(super) const TARGET: Target = Target {
         "\\",
         "\u{202e}",
         "\u{2028}",
+        "multipart/mixed; boundary=b\n--b\r\n\r\n{}\r\n--b",
+        "\r\nContent-Disposition: inline; filename=",
+        "\r\n\r\n",
+        "\r\n--b--",
+        "%c3",
     ],
 };
+
+/// Returns the file of a multipart response that arrives in pieces.
+fn decode(content_type: &str, body: &[u8], piece_bytes: usize) -> Option<(FileHeaders, Vec<u8>)> {
+    let (mut decoder, mut headers, mut content) = (Decoder::new(content_type)?, None, Vec::new());
+    for piece in body.chunks(piece_bytes) {
+        decoder.push(piece);
+        if headers.is_none() {
+            headers = decoder.take_headers().ok()?;
+        }
+        if headers.is_some() {
+            content.extend(decoder.take_content());
+        }
+    }
+    headers.filter(|_| decoder.is_complete()).map(|headers| (headers, content))
+}
 
 fn run(input: &[u8]) -> String {
     let text = String::from_utf8_lossy(input);
     let (declared_type, name) = text.split_once('\n').unwrap_or(("", &text));
     let visible = |header: &str| header.bytes().all(|byte| byte == b' ' || byte.is_ascii_graphic());
+
+    let file = decode(declared_type, name.as_bytes(), name.len().max(1));
+    assert_eq!(file, decode(declared_type, name.as_bytes(), 7), "a file must not depend on how it arrives");
+    assert!(file.is_none_or(|(headers, _)| visible(&headers.content_type)), "a remote type must be valid");
 
     let accepted_type = content_type::sanitize(Some(declared_type));
     assert!(visible(&accepted_type), "a content type must be a valid header value");

@@ -7,12 +7,31 @@ use super::{Target, label};
 
 pub(super) const TARGET: Target = Target {
     name: "record",
-    about: "records read from the log",
+    about: "records read from the log, and segments and keys of backups",
     run,
-    tokens: &["room", "event", "event_id", "pdu", "placement", "aggregate", "facts", "prev", "$a", "server"],
+    tokens: &[
+        "room",
+        "event",
+        "event_id",
+        "pdu",
+        "placement",
+        "aggregate",
+        "facts",
+        "prev",
+        "$a",
+        "server",
+        "1 2 -\n{}\n",
+    ],
 };
 
 fn run(input: &[u8]) -> String {
+    drop(alphorn_backup::KeyFile::parse(&String::from_utf8_lossy(input)));
+    let segment = [format!("{{\"digest\":\"{:064}\"}}\n", 0).as_bytes(), input].concat();
+    if let Some(segment) = alphorn_backup::Segment::parse(&segment) {
+        let bytes: usize = segment.records.iter().map(|record| record.body.len()).sum();
+        assert!(bytes <= input.len(), "a segment must not contain more than its bytes");
+        return format!("segment of {}", segment.records.len().min(3));
+    }
     let record: Record = match serde_json::from_slice(input) {
         Ok(record) => record,
         Err(error) => return label(&error),

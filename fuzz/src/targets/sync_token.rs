@@ -1,14 +1,29 @@
-//! Sync and pagination tokens. Clients return them, and can invent others.
+//! Sync and pagination tokens, and what devices send to the push server. Clients return them, and can invent others.
 
+use alphorn_engine::push::{is_listed_service, topic_of_url};
 use alphorn_model::{Position, SyncToken};
+use alphorn_push_server::{BrowserCommand, MessageId, parse_topics};
 
 use super::Target;
 
 pub(super) const TARGET: Target = Target {
     name: "sync_token",
-    about: "tokens of /sync and of pagination",
+    about: "tokens of /sync and of pagination; topics, ids and commands of the push server",
     run,
-    tokens: &["v1.", "p", ".", "4294967295", "4294967296", "9223372036854775807", "1125899906842624", "+1"],
+    tokens: &[
+        "v1.",
+        "p",
+        ".",
+        "4294967295",
+        "4294967296",
+        "9223372036854775807",
+        "1125899906842624",
+        "+1",
+        ",",
+        "https://",
+        "upAbCdEfGh1234",
+        "\"messageType\":",
+    ],
 };
 
 fn run(input: &[u8]) -> String {
@@ -23,11 +38,22 @@ fn run(input: &[u8]) -> String {
     }
     let position = Position::from_token(text);
     if let Some(position) = position {
-        assert!(position >= Position::START, "a position must not be before the start of the log");
+        assert!(position >= Position::EARLIEST, "a position must not be before all backfilled events");
         assert_eq!(Position::from_token(&position.to_token()), Some(position));
     }
+    if let Some(id) = MessageId::parse(text) {
+        assert_eq!(id.to_string(), text, "a message must have only one id");
+    }
+    if let Some((_, topic)) = topic_of_url(text) {
+        assert_eq!(parse_topics(topic), Some(vec![topic.to_owned()]), "the topic of a pusher must be valid");
+    }
+    if is_listed_service(text, &["*.example.org".to_owned()]) {
+        assert!(text.split('/').nth(2).is_some_and(|host| !host.contains(['@', '?', '#', '\\'])));
+    }
     format!(
-        "token {}, position {}, dots {}",
+        "topics {}, command {}, token {}, position {}, dots {}",
+        parse_topics(text).is_some(),
+        BrowserCommand::parse(text).is_some(),
         token.is_some(),
         position.is_some(),
         text.matches('.').count().min(6)

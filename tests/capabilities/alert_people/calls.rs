@@ -11,9 +11,8 @@ use super::{answer, hospital, text_of};
 /// The preferred phone system does not exist.
 fn config(phones: &PhoneSystem, further: &str) -> String {
     let systems = ari::config("dead", ([127, 0, 0, 1], 1).into()) + &ari::config("second", phones.address);
-    format!(
-        "[alerts.voice]\nprefixes = ['+4179']\nring_seconds = 300\n{SPEECH_COMMAND}\n{further}\n{systems}"
-    )
+    let voice = "prefixes = ['+4179']\nring_seconds = 300\naudio_url = 'https://chat.example.org'";
+    format!("[alerts.voice]\n{voice}\n{SPEECH_COMMAND}\n{further}\n{systems}")
 }
 
 /// Waits for a playback of a call, and returns what it says.

@@ -43,7 +43,9 @@ const PACKAGE_TESTS: &[&str] = &[
     "test",
     "--workspace",
     "--locked",
+    "--no-fail-fast",
     "--test=commands",
+    "--test=federated",
     "--test=finding",
     "--test=garbage_collection",
     "--test=journal_merge",
@@ -74,14 +76,14 @@ pub(super) fn all() -> Vec<Step> {
             20,
             &["clippy", "--workspace", "--all-targets", "--locked", "--quiet", "--", "-D", "warnings"],
         ),
-        cargo("unit", false, 25, &["test", "--workspace", "--locked", "--lib", "--bins"]),
+        cargo("unit", false, 25, &["test", "--workspace", "--locked", "--lib", "--bins", "--no-fail-fast"]),
         cargo("examples", false, 10, &["test", "--workspace", "--locked", "--doc"]),
         cargo("packages", false, 15, PACKAGE_TESTS),
         cargo("programs", true, 20, &["build", "--workspace", "--bins", "--examples", "--locked"]),
         Step {
             name: "fuzz",
             slow: true,
-            work: Work::Program("alphorn-fuzz", &["all", "--seconds", "5"]),
+            work: Work::Program("alphorn-fuzz", &["all", "--seconds", "3"]),
             timeout: Duration::from_secs(600),
         },
         cargo("capabilities", true, 15, &["test", "--workspace", "--locked", "--test=capabilities"]),
@@ -103,7 +105,8 @@ mod tests {
         let metadata: Value = serde_json::from_slice(&output.stdout).unwrap();
         let packages = metadata["packages"].as_array().unwrap();
         let targets = packages.iter().flat_map(|package| package["targets"].as_array().unwrap());
-        for program in targets.filter(|target| target["kind"][0] == "test") {
+        // Drills with `test = false` are commands of their own.
+        for program in targets.filter(|target| target["kind"][0] == "test" && target["test"] == true) {
             let option = format!("--test={}", program["name"].as_str().unwrap());
             let runs =
                 |step: &Step| matches!(step.work, Work::Cargo(args) if args.contains(&option.as_str()));

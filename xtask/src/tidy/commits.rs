@@ -48,7 +48,7 @@ fn find_problem(summary: &str) -> Option<String> {
 /// Returns true for "Added", "Adding" and "Fixes", but not for "Embed", "Bring" or "Need".
 fn is_inflected(verb: &str) -> bool {
     const IMPERATIVES: &[&str] =
-        &["Bring", "Embed", "Feed", "Need", "Speed", "Seed", "Shed", "Wed", "Process", "Address"];
+        &["Bring", "Embed", "Feed", "Need", "Ring", "Speed", "Seed", "Shed", "Wed", "Process", "Address"];
     let ending = ["ed", "ing", "es"].iter().any(|ending| verb.ends_with(ending));
     ending && !IMPERATIVES.contains(&verb)
 }

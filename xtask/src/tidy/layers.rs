@@ -43,6 +43,19 @@ const ALL: &[&str] = &[
     "alphorn-client-keys",
     "alphorn-client-media",
     "alphorn-cluster",
+    "alphorn-push-server",
+    "alphorn-signin",
+    "alphorn-directory",
+    "alphorn-appservices",
+    "alphorn-hooks",
+    "alphorn-operation",
+    "alphorn-threepids",
+    "alphorn-migration",
+    "alphorn-moves",
+    "alphorn-federation",
+    "alphorn-federation-rooms",
+    "alphorn-federation-sender",
+    "alphorn-backup",
     "alphorn-web",
 ];
 
@@ -101,7 +114,7 @@ const LAYERS: &[Layer] = &[
     },
     Layer {
         package: "alphorn-mail",
-        may_use: &[&[MODEL, "alphorn-store", "alphorn-engine"]],
+        may_use: &[&[MODEL, "alphorn-store", "alphorn-egress", "alphorn-engine"]],
         never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
     },
     Layer {
@@ -115,6 +128,7 @@ const LAYERS: &[Layer] = &[
         never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
     },
     handlers("alphorn-approvals"),
+    handlers("alphorn-operation"),
     handlers("alphorn-client-account"),
     handlers("alphorn-client-rooms"),
     handlers("alphorn-client-sync"),
@@ -138,6 +152,55 @@ const LAYERS: &[Layer] = &[
         package: "alphorn-client-media",
         may_use: &[BELOW_HANDLERS, &["alphorn-media", "alphorn-egress"]],
         never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    Layer {
+        package: "alphorn-push-server",
+        may_use: &[BELOW_HANDLERS],
+        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    Layer {
+        package: "alphorn-signin",
+        may_use: &[BELOW_HANDLERS, &["alphorn-egress"]],
+        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    Layer {
+        package: "alphorn-directory",
+        may_use: &[BELOW_HANDLERS, &["alphorn-egress"]],
+        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    Layer {
+        package: "alphorn-appservices",
+        may_use: &[BELOW_HANDLERS, &["alphorn-egress"]],
+        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    Layer {
+        package: "alphorn-threepids",
+        may_use: &[BELOW_HANDLERS, &["alphorn-egress"]],
+        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    Layer {
+        package: "alphorn-hooks",
+        may_use: &[BELOW_HANDLERS, &["alphorn-egress"]],
+        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    Layer {
+        package: "alphorn-federation",
+        may_use: &[BELOW_HANDLERS, &["alphorn-egress"]],
+        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    handlers("alphorn-moves"),
+    handlers("alphorn-federation-rooms"),
+    handlers("alphorn-federation-sender"),
+    Layer {
+        package: "alphorn-backup",
+        may_use: &[BELOW_HANDLERS, &["alphorn-media", "alphorn-egress"]],
+        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    // It reads the databases of other homeservers.
+    Layer {
+        package: "alphorn-migration",
+        may_use: &[BELOW_HANDLERS, &["alphorn-media"]],
+        never: &[BROKER, CLIENT_API_TYPES, ANY_ERROR],
     },
     // Besides the log, this is the only package that uses NATS.
     Layer {
