@@ -21,6 +21,7 @@ mod connect_bridges;
 mod create_rooms;
 mod dehydrate_device;
 mod delete_messages;
+mod drill_failover;
 mod edit_profile;
 mod exchange_files;
 mod exchange_keys;

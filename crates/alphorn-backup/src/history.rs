@@ -47,6 +47,18 @@ pub fn lacks_recent_rehearsal(reader: &Reader<'_>, now: TimestampMs) -> Result<b
     Ok(!is_recent && has_plan(reader)?)
 }
 
+/// Returns true if the server makes continuous backups, and their last rehearsal has succeeded, within 48 hours.
+///
+/// # Errors
+/// If the store fails.
+pub fn has_proven_restore(reader: &Reader<'_>, now: TimestampMs) -> Result<bool, StoreError> {
+    let last = |action| Ok::<_, StoreError>(latest(reader, action, 1)?.pop().map(|found| found.entry));
+    Ok(has_plan(reader)?
+        && !is_paused(reader)?
+        && !lacks_recent_rehearsal(reader, now)?
+        && last(REHEARSAL_PASSED)? > last(REHEARSAL_FAILED)?)
+}
+
 /// Returns true if the server has a plan of continuous backups.
 ///
 /// # Errors

@@ -29,7 +29,7 @@ pub use alarm::Alarm;
 pub use api::routes;
 pub use archive::{Archive, Period, RestoredFiles, RestoredLog};
 pub use error::BackupError;
-pub use history::{has_plan, lacks_recent_rehearsal, restore_action};
+pub use history::{has_plan, has_proven_restore, lacks_recent_rehearsal, restore_action};
 pub use keys::{KeyFile, NewKeys};
 pub use plan::{PlanRequest, check_canary};
 pub use rehearsal::Rehearsal;

@@ -23,7 +23,7 @@ pub use ephemeral::replicate_ephemeral;
 pub use fencing::reject_when_fenced;
 pub use journal::exchange_journals;
 pub use machines::{AddMachineError, MACHINES, Machine, Machines, Stage, Step};
-pub use maintenance::{Maintenance, Obstacle, Turn};
+pub use maintenance::{DRILL_HOLDER, Maintenance, Obstacle, Turn};
 pub use manager::Manager;
 pub use media::{MediaHashes, SharedMedia};
 pub use members::{CallContact, CallLoad, Members, NodeRelease, NodeStatus, PendingRestart, StandbyStatus};

@@ -14,6 +14,9 @@ use crate::{Machines, Members, NodeRelease};
 const LEASE: &str = "maintenance";
 const ROSTER: &str = "roster";
 
+/// The holder of the turns of self-drills. Only the drill ends such a turn, and nobody takes it over.
+pub const DRILL_HOLDER: &str = "drill";
+
 /// The right to take one node and its log server out of service.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Turn {
@@ -133,6 +136,18 @@ impl Maintenance {
         Ok(self.read(LEASE).await?.0)
     }
 
+    /// Returns the log server that leads the log, and the number of replicas.
+    ///
+    /// # Errors
+    /// When the log servers do not respond.
+    pub async fn log_leader(&self) -> Result<(Option<String>, usize), Obstacle> {
+        let context = async_nats::jetstream::new(self.cluster.client().clone());
+        let stream = context.get_stream(self.cluster.names().stream()).await;
+        let stream = stream.map_err(|error| ClusterError::Refused(error.to_string()))?;
+        let info = stream.cached_info();
+        Ok((info.cluster.as_ref().and_then(|cluster| cluster.leader.clone()), info.config.num_replicas))
+    }
+
     /// Takes the turn, if all other nodes of this site and their log servers are up to date. With `takes_over`, it
     /// replaces the turn of another holder on this node.
     ///
@@ -202,7 +217,7 @@ fn check_turn(
     // The turn of a node that was removed has ended.
     if let Some(current) = current.filter(|turn| nodes.iter().any(|node| node.node == turn.node))
         && current != wanted
-        && !(takes_over && current.node == wanted.node)
+        && !(takes_over && current.node == wanted.node && current.holder != DRILL_HOLDER)
     {
         return Err(Obstacle::Turn(current.node));
     }
@@ -233,6 +248,7 @@ mod tests {
         assert_eq!(check(Some(turn(1, "a")), &nodes, false), Ok(()), "a repeated request");
         assert_eq!(check(Some(turn(1, "b")), &nodes, false), Err("node 1 has the turn".to_owned()));
         assert_eq!(check(Some(turn(1, "b")), &nodes, true), Ok(()));
+        assert!(check(Some(turn(1, DRILL_HOLDER)), &nodes, true).is_err(), "a drill keeps its turn");
         assert_eq!(check(Some(turn(2, "a")), &nodes, true), Err("node 2 has the turn".to_owned()));
         assert_eq!(check(Some(turn(4, "a")), &nodes, false), Ok(()), "a node that was removed");
         nodes[2].has_same_log = Some(false);

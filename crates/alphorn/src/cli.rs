@@ -3,6 +3,7 @@
 mod alert;
 mod approvals;
 mod backup;
+mod drill;
 mod federation;
 mod incident;
 mod migration;
@@ -21,6 +22,7 @@ use crate::log_server::token::Token;
 pub(crate) use alert::{AlertCommand, AlertRequest, Closing};
 pub(crate) use approvals::{ApprovalsCommand, VerifyOptions};
 pub(crate) use backup::{ArchiveAccess, BackupCommand, BackupOptions, PlanOptions, RestoreOptions};
+pub(crate) use drill::{DrillCommand, DrillPlanOptions, WEEKDAYS};
 pub(crate) use federation::FederationCommand;
 pub(crate) use incident::{CapRequest, IncidentCommand, IncidentRequest};
 pub(crate) use migration::{ArchiveOptions, ExportFormat, ExportOptions, ImportOptions, ImportSystem};
@@ -75,6 +77,9 @@ pub(crate) enum Command {
     /// Check, follow and finalise upgrades.
     #[command(subcommand)]
     Upgrade(UpgradeCommand),
+    /// Let the cluster prove that it survives the failure of a machine.
+    #[command(subcommand)]
+    Drill(DrillCommand),
     /// Inspect the configuration.
     #[command(subcommand)]
     Config(ConfigCommand),

@@ -8,6 +8,7 @@ mod backup;
 mod cluster;
 mod continuous;
 mod doctor;
+mod drill;
 mod epoch;
 mod federation;
 mod incident;
@@ -43,6 +44,7 @@ pub(crate) use approvals::{approval_token, verify_approval};
 pub(crate) use backup::IDENTITY_FILES;
 pub(crate) use cluster::cluster;
 pub(crate) use doctor::doctor;
+pub(crate) use drill::drill;
 pub(crate) use federation::{
     check_sites, create_authority, issue_certificate, print_entry, resume_writing, rotate_key,
 };

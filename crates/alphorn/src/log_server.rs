@@ -8,6 +8,7 @@ mod attempts;
 mod certificate;
 pub(crate) mod client;
 pub(crate) mod exchange;
+pub(crate) mod fault;
 pub(crate) mod files;
 pub(crate) mod marks;
 mod nats_config;

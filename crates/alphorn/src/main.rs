@@ -20,6 +20,7 @@ mod control_socket;
 mod cursors;
 mod data_dir;
 mod directory;
+mod drill;
 mod federation;
 mod federation_sender;
 mod health;
@@ -143,6 +144,7 @@ fn administer(cli: &Cli) -> anyhow::Result<()> {
         Command::Plan => commands::plan(&config, output),
         Command::Doctor => commands::doctor(&loaded, output),
         Command::Upgrade(command) => commands::upgrade(&loaded, output, command),
+        Command::Drill(command) => commands::drill(&config, output, command),
         Command::Setup(options) => commands::setup(&config, output, options),
         Command::User(command) => commands::user(&config, output, command),
         Command::Group(command) => commands::group(&config, output, command),

@@ -31,13 +31,14 @@ pub(crate) struct Subsystems {
     pub(crate) federation: Arc<Federation>,
     pub(crate) histories: alphorn_operation::HistorySource,
     pub(crate) backups: alphorn_backup::Backups,
+    pub(crate) drills: alphorn_drill::Drills,
 }
 
 /// Creates the router of the API.
 pub(crate) fn router(
     config: &Config,
     engine: Engine,
-    Subsystems { media, appservices, calls, alerts, federation, histories, backups }: Subsystems,
+    Subsystems { media, appservices, calls, alerts, federation, histories, backups, drills }: Subsystems,
     stopping: watch::Receiver<bool>,
     members: Option<&Members>,
     metrics: Arc<Metrics>,
@@ -79,7 +80,7 @@ pub(crate) fn router(
     let push_server = crate::push::start(config, &app, alerts.clone(), members);
     push_metrics.set_push_server(push_server.statistics());
     let routes = routes.merge(alphorn_push_server::routes(push_server));
-    let routes = routes.merge(alphorn_alerts::routes(alerts));
+    let routes = routes.merge(alphorn_alerts::routes(alerts)).merge(alphorn_drill::routes(drills));
     let routes = routes.merge(crate::remote_data::start(config, &app, media, members)?);
     let routes = routes.merge(alphorn_approvals::routes(alphorn_approvals::Settings {
         base_url: app.config().public_base_url.clone(),

@@ -33,7 +33,7 @@ use crate::metrics::{Metrics, with_metrics};
 use crate::monitor::Monitor;
 use crate::router;
 use crate::systemd::Systemd;
-use crate::{alerts, backup, calls, cluster, control_socket, journal, os, upgrade};
+use crate::{alerts, backup, calls, cluster, control_socket, drill, journal, os, upgrade};
 
 /// Threads for reads from the store, password hashes and files. More would only need memory, and wait for a connection
 /// to the store.
@@ -74,6 +74,8 @@ pub(crate) fn run(loaded: &Loaded, environment: &Environment) -> anyhow::Result<
     match exit {
         Exit::Stop => Ok(()),
         Exit::RebuildStore => reexec(environment),
+        // The service restarts only after a failure.
+        Exit::Drill => anyhow::bail!("a drill has drained this node: systemd starts it again"),
     }
 }
 
@@ -84,6 +86,8 @@ enum Exit {
     Stop,
     /// The store was quarantined and must be rebuilt.
     RebuildStore,
+    /// A self-drill drains this node.
+    Drill,
 }
 
 /// Replaces the process by another instance of the program. Under a service manager, the program exits instead, and the
@@ -118,12 +122,15 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
     let alerts = alerts::service(config, key, &engine, sender)?;
     background::start_alerts(alerts.clone(), &engine, cluster);
     let backups = backup::start(config, &backend, &media, &alerts, &metrics);
-    let backup_commands = backup::control_routes(backups.clone());
     let appservices = Appservices::start(config, &engine, cluster).await?;
     let calls = calls::start(config, key, clock);
     let call_server = share_calls(calls.clone(), members.clone(), &metrics);
+    let (drills, drain) =
+        drill::start(config, environment, &engine, &alerts, members.as_ref(), calls.as_ref());
+    let own_commands = backup::control_routes(backups.clone()).merge(drill::control_routes(drills.clone()));
     let (federation, histories) = (Arc::clone(federation), monitor.source());
-    let parts = router::Subsystems { media, appservices, calls, alerts, federation, histories, backups };
+    let parts =
+        router::Subsystems { media, appservices, calls, alerts, federation, histories, backups, drills };
     let api =
         router::router(config, engine, parts, stopping.clone(), members.as_ref(), Arc::clone(&metrics))?;
     let check = Arc::clone(&health.check);
@@ -133,7 +140,7 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
     let server = HttpServer::new(router, config, metrics, stopping.clone())?;
     server.share_with_calls(call_server.clone());
     // The control socket is opened first, so that a server that responds also accepts commands.
-    let commands = commands.merge(monitor.control_routes()).merge(backup_commands);
+    let commands = commands.merge(monitor.control_routes()).merge(own_commands);
     open_control_socket(config, &prepared, &backend.engine, commands, stopping)?;
     let addresses = open_listeners(config, &prepared, &server).await?;
     // Signals are handled before the server reports that it is ready, because it may be stopped immediately.
@@ -146,11 +153,12 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
         () = wait_for_stop(&mut signals, &prepared) => Exit::Stop,
         () = watchdog(&systemd, &check) => Exit::Stop,
         () = store_quarantined(backend.quarantine.take()) => Exit::RebuildStore,
+        () = drain.notified() => Exit::Drill,
     };
     systemd.notify("STOPPING=1");
     tracing::info!("stopping");
     // A node with a quarantined store serves no clients that would have to move to another node.
-    if members.is_some() && exit == Exit::Stop {
+    if members.is_some() && exit != Exit::RebuildStore {
         // The other nodes and load balancers direct clients elsewhere. Until then, requests are still served.
         leave.send_replace(true);
         leave_calls(call_server, Duration::from_secs(config.cluster.leave_seconds)).await;

@@ -12,7 +12,9 @@ use std::time::{Duration, Instant};
 
 use alphorn_admin::UpgradeStatus;
 use alphorn_backup::lacks_recent_rehearsal;
-use alphorn_cluster::{Machines, Maintenance, Members, NodeRelease, Obstacle, PendingRestart, Turn};
+use alphorn_cluster::{
+    DRILL_HOLDER, Machines, Maintenance, Members, NodeRelease, Obstacle, PendingRestart, Turn,
+};
 use alphorn_engine::{Engine, supervise};
 use alphorn_model::fact::{Actor, AdministrationFact, AuditAction};
 use alphorn_model::{Aggregate, Fact, release};
@@ -133,7 +135,7 @@ impl Upgrades {
         let (status, turn) = self.observe().await?;
         self.quiet_time.lock().advance(&status);
         if let (Some((_, maintenance)), Some(turn)) =
-            (&self.cluster, turn.filter(|turn| turn.node == self.node))
+            (&self.cluster, turn.filter(|turn| turn.node == self.node && turn.holder != DRILL_HOLDER))
         {
             let _changing = self.changing.lock().await;
             let expects_stop = self.expects_stop.load(Ordering::Relaxed);

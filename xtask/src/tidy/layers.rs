@@ -56,6 +56,7 @@ const ALL: &[&str] = &[
     "alphorn-federation-rooms",
     "alphorn-federation-sender",
     "alphorn-backup",
+    "alphorn-drill",
     "alphorn-web",
 ];
 
@@ -194,6 +195,11 @@ const LAYERS: &[Layer] = &[
     Layer {
         package: "alphorn-backup",
         may_use: &[BELOW_HANDLERS, &["alphorn-media", "alphorn-egress"]],
+        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    Layer {
+        package: "alphorn-drill",
+        may_use: &[BELOW_HANDLERS, &["alphorn-egress"]],
         never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
     },
     // It reads the databases of other homeservers.

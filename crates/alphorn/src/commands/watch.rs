@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use alphorn_alerts::{WatchSettings, WatchState, Watcher, parse_phone_number};
+use alphorn_drill::{Judge, JudgeSettings};
 use alphorn_egress::{Destinations, Egress};
 use alphorn_model::SystemClock;
 use anyhow::Context as _;
@@ -42,16 +43,42 @@ pub(crate) fn watch(config: &Config) -> anyhow::Result<()> {
         }
     };
     tracing::info!(nodes = ?settings.nodes, "watching");
+    if let Some(judge) = judge(config, &settings)? {
+        runtime.spawn(judge.run());
+    }
     runtime.block_on(Watcher::new(settings, state, save).run());
     Ok(())
+}
+
+fn egress(config: &Config) -> anyhow::Result<Egress> {
+    let authorities =
+        config.watch.ca_file.as_ref().map(std::fs::read).transpose().context("cannot read watch.ca_file")?;
+    Ok(Egress::new(Destinations::All, TIMEOUT, authorities.as_deref())?)
+}
+
+/// Returns the judge of self-drills, if the watcher has an account.
+fn judge(config: &Config, settings: &WatchSettings) -> anyhow::Result<Option<Judge>> {
+    let (Some(username), Some(password), Some(public_url)) =
+        (&config.watch.username, &config.watch.password, &config.public_base_url)
+    else {
+        return Ok(None);
+    };
+    let base = |url: &String| url.trim().trim_end_matches('/').to_owned();
+    Ok(Some(Judge(JudgeSettings {
+        public_url: base(public_url),
+        nodes: config.watch.nodes.iter().map(base).collect(),
+        source: settings.source.clone(),
+        token: settings.token.clone(),
+        username: username.clone(),
+        password: password.reveal().to_owned(),
+        egress: egress(config)?,
+    })))
 }
 
 fn settings(config: &Config) -> anyhow::Result<WatchSettings> {
     let watch = &config.watch;
     let token = watch.token.as_ref().context("`watch.token` is missing: see docs/watcher.md")?;
     let base_url = config.public_base_url.as_ref().context("`public_base_url` is missing")?;
-    let authorities =
-        watch.ca_file.as_ref().map(std::fs::read).transpose().context("cannot read watch.ca_file")?;
     let recipient = |to: &String| match to.contains('@') {
         true => Ok(to.clone()),
         false => parse_phone_number(to, config.alerts.country_code)
@@ -70,7 +97,7 @@ fn settings(config: &Config) -> anyhow::Result<WatchSettings> {
         email: email_route(config)?,
         sms: sms_route(config)?,
         sms_prefixes: config.alerts.sms_prefixes.clone(),
-        egress: Egress::new(Destinations::All, TIMEOUT, authorities.as_deref())?,
+        egress: egress(config)?,
         clock: Arc::new(SystemClock),
     };
     for to in &settings.recipients {

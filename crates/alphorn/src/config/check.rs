@@ -472,6 +472,9 @@ fn watch(check: &mut Check<'_>, Config { watch, .. }: &Config) {
     if watch.token.is_some() && watch.recipients.is_empty() {
         check.fail("watch.recipients", "is empty", "name a phone number or an e-mail address");
     }
+    if watch.username.is_some() != watch.password.is_some() {
+        check.fail("watch.password", "belongs together with `watch.username`", "set both, or neither");
+    }
     if let Some(path) = &watch.ca_file {
         check.file("watch.ca_file", path);
     }

@@ -17,6 +17,11 @@ pub(crate) struct Watch {
     pub(crate) source: String,
     /// The token of that source.
     pub(crate) token: Option<Secret>,
+    /// The username of an ordinary account, with which the watcher writes and reads during self-drills. Without it, this
+    /// watcher judges no drills.
+    pub(crate) username: Option<String>,
+    /// The password of the account that `username` names.
+    pub(crate) password: Option<Secret>,
     /// Phone numbers and e-mail addresses that are always alerted, even if the server has never responded. At least one is
     /// required.
     pub(crate) recipients: Vec<String>,
@@ -37,6 +42,8 @@ impl Default for Watch {
             nodes: Vec::new(),
             source: "watcher".to_owned(),
             token: None,
+            username: None,
+            password: None,
             recipients: Vec::new(),
             reference_urls: Vec::new(),
             ca_file: None,

@@ -79,6 +79,12 @@ pub(super) fn reload(data_dir: &Path) {
     signal(running(data_dir), Signal::HUP);
 }
 
+/// Kills the NATS server of this machine, from another process of the same user.
+pub(super) fn kill(data_dir: &Path) -> anyhow::Result<()> {
+    let pid = running(data_dir).and_then(|pid| i32::try_from(pid).ok()).and_then(Pid::from_raw);
+    Ok(kill_process(pid.context("its process is not visible")?, Signal::KILL)?)
+}
+
 /// The process id of a NATS server with this configuration.
 fn running(data_dir: &Path) -> Option<u32> {
     let pid: u32 = read_text(&path(data_dir, PID_FILE)).ok()??.trim().parse().ok()?;

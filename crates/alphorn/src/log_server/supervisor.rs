@@ -13,7 +13,7 @@ use super::exchange::{self, HELLO, Hello, HelloResponse};
 use super::files::{FOLDER, LocalCluster};
 use super::state::{State, bearer};
 use super::token::fingerprint;
-use super::{marks, nats_config, process, tls_files};
+use super::{fault, marks, nats_config, process, tls_files};
 use crate::certificates::Certificates;
 use crate::config::Config;
 use crate::data_dir::DataDir;
@@ -44,6 +44,7 @@ pub(crate) async fn run(
     let certificates = Arc::new(certificates);
     exchange::listen(&state, &certificates, stopping.clone()).await?;
     process::stop_remaining(data_dir).await;
+    fault::undo(data_dir);
     tokio::select! {
         outcome = keep_running(&state, program, quiet, stopping) => outcome,
         () = follow(&state) => Ok(()),
@@ -61,25 +62,31 @@ async fn keep_running(
     let data_dir = &state.config.data_dir;
     let mut cluster = state.cluster.subscribe();
     let waits = |cluster: &LocalCluster| cluster.own().is_some_and(|own| own.stage == Stage::Waiting);
+    // After a drill, the disk is the one that this process has just used, and the other machines may be unreachable.
+    let mut follows_drill = false;
     loop {
         tokio::select! {
             _ = stopping.wait_for(|stopping| *stopping) => return Ok(()),
             changed = cluster.wait_for(|cluster| !waits(cluster)) => drop(changed?),
         }
         let current = state.cluster();
-        tokio::select! {
-            _ = stopping.wait_for(|stopping| *stopping) => return Ok(()),
-            confirmed = confirm(&current, state) => confirmed?,
+        if !std::mem::take(&mut follows_drill) {
+            tokio::select! {
+                _ = stopping.wait_for(|stopping| *stopping) => return Ok(()),
+                confirmed = confirm(&current, state) => confirmed?,
+            }
         }
         nats_config::write(data_dir, &current)?;
         let mut child = process::start(&program, data_dir, quiet)?;
         let counting = tokio::spawn(count(Arc::clone(state)));
         let electing = tokio::spawn(help_to_elect(Arc::clone(state), program.clone()));
         let event = tokio::select! {
-            ended = child.wait() => {
+            ended = child.wait() => if fault::is_active(data_dir) {
+                Event::Drill
+            } else {
                 tracing::error!(?ended, "the NATS server ended; it is started again");
                 Event::Ended
-            }
+            },
             _ = stopping.wait_for(|stopping| *stopping) => Event::Stop,
             _ = cluster.wait_for(|cluster| cluster.own().is_none()) => Event::Removed,
         };
@@ -87,6 +94,10 @@ async fn keep_running(
         electing.abort();
         match event {
             Event::Ended => tokio::time::sleep(RESTART_DELAY).await,
+            Event::Drill => tokio::select! {
+                _ = stopping.wait_for(|stopping| *stopping) => return Ok(()),
+                () = fault::wait_for_end(data_dir) => follows_drill = true,
+            },
             Event::Removed => process::stop(child).await,
             Event::Stop => {
                 process::stop(child).await;
@@ -124,6 +135,8 @@ async fn has_leader(state: &State) -> bool {
 /// What ends a run of the NATS server.
 enum Event {
     Ended,
+    /// A self-drill has killed it.
+    Drill,
     Stop,
     /// Another machine has taken the place of this one.
     Removed,

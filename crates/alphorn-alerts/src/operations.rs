@@ -1,0 +1,183 @@
+//! What the server's own operations, such as self-drills, need from alerts: who is on duty, messages, and incidents.
+
+use alphorn_domain::{MemberDetails, NewRoom};
+use alphorn_engine::{ReadError, RoomCommand, member_details};
+use alphorn_model::{
+    Aggregate, Fact, OwnedRoomId, OwnedUserId, Refusal, TimestampMs,
+    alert::{Language, Severity},
+    fact::{Actor, AuditAction, IncidentFact},
+    incident::{Entry, IncidentChange, IncidentTemplate, Opening, RoleTemplate},
+    integration::SourceFormat,
+};
+use alphorn_store::Reader;
+use serde_json::json;
+
+use crate::{
+    access::{officers, require},
+    commands::audit,
+    duty::on_call,
+    link::token_hash,
+    people::{is_active, is_member},
+    rooms,
+    service::Alerts,
+    sources::intake,
+    texts::Texts,
+};
+
+/// The time until the first update of an incident is due.
+const UPDATE_SECONDS: u32 = 3_600;
+
+/// Returns who is on duty in a rota, or else the officers.
+///
+/// # Errors
+/// If the store fails.
+pub fn duty_officers(
+    reader: &Reader<'_>,
+    rota: Option<&str>,
+    at: TimestampMs,
+) -> Result<Vec<String>, ReadError> {
+    rota.map_or_else(|| officers(reader), |rota| on_call(reader, rota, at))
+}
+
+/// Checks that a token belongs to a source with the format `watcher`.
+///
+/// # Errors
+/// If it does not.
+pub fn check_watcher(reader: &Reader<'_>, source: &str, token: &str) -> Result<(), ReadError> {
+    let stored = intake::authenticate(reader, source, &token_hash(token))?;
+    Ok(require(stored.source.format == SourceFormat::Watcher)?)
+}
+
+impl Alerts {
+    /// Sends a message to the alert room of a person, once for each key.
+    ///
+    /// # Errors
+    /// If nothing can be written.
+    pub async fn tell(&self, user: &str, key: &str, text: &str) -> Result<(), Refusal> {
+        let (service, name) = (self.user.clone(), user.to_owned());
+        let found = self.read(move |reader| rooms::find(reader, &service, &name)).await?;
+        let room = rooms::open(self, user, found).await?;
+        let content = json!({ "msgtype": "m.text", "body": text, "m.mentions": { "user_ids": [user] } });
+        rooms::send(self, &room, "m.room.message", key.to_owned(), &content).await.map(drop)
+    }
+
+    /// Returns `known` if the service can still write there, and otherwise a new room with this name.
+    ///
+    /// # Errors
+    /// If nothing can be written.
+    pub async fn open_room(&self, known: Option<OwnedRoomId>, name: &str) -> Result<OwnedRoomId, Refusal> {
+        let service = self.user.clone();
+        let usable = self.read(move |reader| {
+            let Some(id) = known else { return Ok(None) };
+            let is_open = reader.room(id.as_str())?.is_some_and(|room| !room.closed);
+            Ok((is_open && is_member(reader, id.as_str(), service.as_str())?).then_some(id))
+        });
+        if let Some(id) = usable.await? {
+            return Ok(id);
+        }
+        let mut room = NewRoom::new(self.user.clone(), self.settings.room_version.clone());
+        let displayname = Some(Texts::of(self.settings.language).service.to_owned());
+        room.creator_profile = MemberDetails { displayname, ..MemberDetails::default() };
+        room.name = Some(name.to_owned());
+        room.creation_content.insert("m.federate".to_owned(), false.into());
+        room.power_level_content_override.insert("invite".to_owned(), json!(0));
+        self.engine.create_room(room).await
+    }
+
+    /// Sends a message to such a room, once for each key. Those of `people` who were never in it join first.
+    ///
+    /// # Errors
+    /// If nothing can be written.
+    pub async fn publish(
+        &self,
+        room: &OwnedRoomId,
+        people: &[String],
+        key: &str,
+        text: &str,
+    ) -> Result<(), Refusal> {
+        for user in people {
+            match self.admit_once(room, user).await {
+                Err(error) if error.code.status() >= 429 => return Err(error),
+                Err(error) => tracing::warn!(%error, "could not add a person to a room of the server"),
+                Ok(()) => {}
+            }
+        }
+        let content = json!({ "msgtype": "m.text", "body": text, "m.mentions": {} });
+        rooms::send(self, room, "m.room.message", key.to_owned(), &content).await.map(drop)
+    }
+
+    async fn admit_once(&self, room: &OwnedRoomId, user: &str) -> Result<(), Refusal> {
+        let (id, name) = (room.clone(), user.to_owned());
+        let details = self.read(move |reader| {
+            let room = reader.room(id.as_str())?.ok_or_else(Refusal::node_behind)?;
+            let is_new = reader.member(room.nid, &name)?.is_none() && is_active(reader, &name)?;
+            is_new.then(|| member_details(reader, &name)).transpose()
+        });
+        let (Some(details), Ok(user)) = (details.await?, OwnedUserId::try_from(user)) else { return Ok(()) };
+        let handle = self.engine.room(room);
+        handle.execute(RoomCommand::Admit { user: user.clone(), details: details.clone() }).await?;
+        handle.execute(RoomCommand::Join { user, details }).await.map(drop)
+    }
+
+    /// Opens an incident in the name of the duty officer, once for each id. It calls the rota; without one, the
+    /// administrators are alerted.
+    ///
+    /// # Errors
+    /// If nothing can be written.
+    pub async fn open_incident(
+        &self,
+        id: &str,
+        title: &str,
+        text: &str,
+        rota: Option<&str>,
+    ) -> Result<(), Refusal> {
+        let (language, now) = (self.settings.language, self.engine.now_ms());
+        let role = RoleTemplate { name: lead_name(language).to_owned(), rota: rota.map(str::to_owned) };
+        let template = IncidentTemplate {
+            name: title.to_owned(),
+            severity: Severity::Urgent,
+            language,
+            roles: vec![role.clone()],
+            checklist: Vec::new(),
+            update_seconds: UPDATE_SECONDS,
+        };
+        let note = Entry {
+            change: IncidentChange::Note { text: text.to_owned() },
+            by: None,
+            at: now,
+            original: None,
+        };
+        let incident = id.to_owned();
+        let decision = self.engine.decide(Aggregate::Incident(incident.clone()), move |reader| {
+            let mut people = duty_officers(reader, role.rota.as_deref(), now)?;
+            if people.is_empty() {
+                people.extend(reader.administrator()?);
+            }
+            let (Some(by), None) = (people.first().cloned(), reader.incident(&incident)?) else {
+                return Ok((Vec::new(), ()));
+            };
+            let opening =
+                Opening { title: template.name.clone(), template: template.clone(), by, drill: false };
+            let facts = vec![
+                Fact::Incident(IncidentFact::Opened(Box::new(opening), people)),
+                Fact::Incident(IncidentFact::Changed(Box::new(note.clone()), incident.clone())),
+                audit(AuditAction::new(Actor::server(), "alerts.open_incident").on_target(&incident)),
+            ];
+            Ok((facts, ()))
+        });
+        decision.await?;
+        if rota.is_none() {
+            self.alert_administrators(id, title, text).await?;
+        }
+        Ok(())
+    }
+}
+
+const fn lead_name(language: Language) -> &'static str {
+    match language {
+        Language::En => "Lead",
+        Language::De => "Leitung",
+        Language::Fr => "Direction",
+        Language::It => "Direzione",
+    }
+}

@@ -1,0 +1,281 @@
+//! The preconditions of a drill.
+
+use alphorn_engine::ReadError;
+use alphorn_model::{Position, TimestampMs, integration::SourceFormat};
+use alphorn_store::{Reader, StoredSource};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    drill::Drill,
+    host::Host,
+    plan::{Kind, Plan},
+    state::{APPROVALS_NEEDED, State},
+};
+
+/// With fewer nodes, or fewer replicas for a drill of the leader, a cluster cannot spare a machine.
+const MACHINES_MIN: usize = 3;
+
+/// Most incidents that are examined. Closed ones stay in the list only until their calls have ended.
+const INCIDENTS_MAX: usize = 200;
+
+/// Something that has to hold before a drill starts.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Condition {
+    /// Two people have approved this kind.
+    Approval,
+    /// There are three nodes, and all are ready, with the same version and the same log.
+    Nodes,
+    /// All replicas of the log are up to date.
+    Replicas,
+    /// No machine has the lease `maintenance`.
+    Maintenance,
+    /// The machine undoes the fault by itself.
+    Restart,
+    /// Few people are in calls.
+    Calls,
+    /// The last rehearsal of a restore has worked, within 48 hours.
+    Rehearsal,
+    /// No alert is open.
+    Alerts,
+    /// No incident is open.
+    Incidents,
+    /// A watcher measures from outside.
+    Judge,
+    /// The duty officer was told in time.
+    DutyOfficer,
+}
+
+/// A precondition that does not hold.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Unmet {
+    /// Which one.
+    pub condition: Condition,
+    /// What was found, in English.
+    pub detail: String,
+}
+
+impl Unmet {
+    pub(crate) fn new(condition: Condition, detail: impl Into<String>) -> Self {
+        Self { condition, detail: detail.into() }
+    }
+}
+
+/// A node, as another one sees it.
+#[derive(Debug, Clone)]
+pub struct NodeView {
+    /// Its number.
+    pub node: u32,
+    /// Whether it belongs to the active site.
+    pub is_active: bool,
+    /// Whether it is up and follows the log.
+    pub is_current: bool,
+    /// Whether it has applied other records than the observer.
+    pub has_other_log: bool,
+    /// The version that it runs.
+    pub version: String,
+}
+
+/// The cluster, as one node sees it.
+#[derive(Debug, Clone, Default)]
+pub struct ClusterView {
+    /// All nodes, including those that are down.
+    pub nodes: Vec<NodeView>,
+    /// The number of replicas of the log.
+    pub replicas: usize,
+    /// Why not all replicas are up to date.
+    pub replica_problem: Option<String>,
+    /// The node on the machine whose log server leads, if Alphorn manages the log servers.
+    pub leader: Option<u32>,
+    /// The node with the lease `maintenance`.
+    pub turn: Option<u32>,
+    /// Whether a service manager starts the observer again when it ends.
+    pub is_supervised: bool,
+    /// The people in calls, on all nodes.
+    pub call_participants: usize,
+}
+
+impl ClusterView {
+    fn active_nodes(&self) -> Vec<u32> {
+        self.nodes.iter().filter(|node| node.is_active).map(|node| node.node).collect()
+    }
+
+    /// The node that a drill hits. `count` is the number of earlier drills of this kind.
+    pub(crate) fn target(&self, kind: Kind, count: usize) -> Option<u32> {
+        if kind == Kind::KillLeader {
+            return self.leader;
+        }
+        let nodes = self.active_nodes();
+        nodes.get(count.checked_rem(nodes.len())?).copied()
+    }
+
+    fn node_problem(&self) -> Option<String> {
+        let count = self.active_nodes().len();
+        if count < MACHINES_MIN {
+            return Some(format!("expected {MACHINES_MIN} nodes, found {count}"));
+        }
+        let first = self.nodes.first()?;
+        let down = self.nodes.iter().find(|node| !node.is_current);
+        let other_log = self.nodes.iter().find(|node| node.has_other_log);
+        let other_version = self.nodes.iter().find(|node| node.version != first.version);
+        down.map(|node| format!("node {} is not ready", node.node))
+            .or(other_log.map(|node| format!("the log of node {} differs", node.node)))
+            .or(other_version
+                .map(|node| format!("nodes {} and {} run different versions", first.node, node.node)))
+    }
+
+    fn unmet(&self, kind: Kind, plan: &Plan) -> Vec<Unmet> {
+        let kills_leader = kind == Kind::KillLeader;
+        let too_few = (kills_leader && self.replicas < MACHINES_MIN)
+            .then(|| format!("expected {MACHINES_MIN} replicas of the log, found {}", self.replicas));
+        let restart = if self.is_supervised {
+            (kills_leader && self.leader.is_none())
+                .then_some("Alphorn does not manage the leading log server")
+        } else {
+            Some("systemd does not run the node, so nothing would start it again")
+        };
+        let (people, people_max) = (self.call_participants, plan.call_participants_max);
+        collect([
+            (Condition::Nodes, self.node_problem()),
+            (Condition::Replicas, self.replica_problem.clone().or(too_few)),
+            (Condition::Maintenance, self.turn.map(|node| format!("node {node} has the turn"))),
+            (Condition::Restart, restart.map(str::to_owned)),
+            (
+                Condition::Calls,
+                (people > people_max)
+                    .then(|| format!("expected at most {people_max} people in calls, found {people}")),
+            ),
+        ])
+    }
+}
+
+fn collect(problems: impl IntoIterator<Item = (Condition, Option<String>)>) -> Vec<Unmet> {
+    problems.into_iter().filter_map(|(condition, detail)| Some(Unmet::new(condition, detail?))).collect()
+}
+
+/// The cluster, or why it cannot be observed.
+pub(crate) type Observation = Result<ClusterView, String>;
+
+/// Everything from which the preconditions follow.
+pub(crate) struct Situation<'a> {
+    pub(crate) host: &'a dyn Host,
+    pub(crate) cluster: &'a Observation,
+    pub(crate) now: TimestampMs,
+}
+
+impl Situation<'_> {
+    /// The unmet preconditions of a drill that is yet to be announced.
+    pub(crate) fn unmet(
+        &self,
+        reader: &Reader<'_>,
+        state: &State,
+        kind: Kind,
+    ) -> Result<Vec<Unmet>, ReadError> {
+        let mut unmet = Vec::from_iter(missing_approval(reader, state, kind)?);
+        match self.cluster {
+            Ok(cluster) => unmet.extend(cluster.unmet(kind, &state.plan)),
+            Err(why) => unmet.push(Unmet::new(Condition::Nodes, why)),
+        }
+        let incidents = reader.incidents(false, Position::END, INCIDENTS_MAX)?;
+        let has_incident = incidents.iter().any(|incident| incident.closed_at.is_none());
+        let has_watcher = reader.alert_sources()?.iter().any(|source| is_live_watcher(source, self.now));
+        let on_duty = self.host.duty_officers(reader, state.plan.rota.as_deref(), self.now)?;
+        let problems = [
+            (
+                Condition::Rehearsal,
+                !self.host.has_proven_restore(reader, self.now)?,
+                "the last rehearsal of a restore has failed, or none has worked within 48 hours",
+            ),
+            (Condition::Alerts, !reader.alert_timers(1)?.is_empty(), "an alert is open"),
+            (Condition::Incidents, has_incident, "an incident is open"),
+            (Condition::Judge, !has_watcher, "no watcher has called recently"),
+            (Condition::DutyOfficer, on_duty.is_empty(), "there is no duty officer who could be told"),
+        ];
+        let problems = problems.into_iter().filter(|(_, is_unmet, _)| *is_unmet);
+        unmet.extend(problems.map(|(condition, _, detail)| Unmet::new(condition, detail)));
+        Ok(unmet)
+    }
+
+    /// The unmet preconditions of a drill whose time has come.
+    pub(crate) fn unmet_at_start(
+        &self,
+        reader: &Reader<'_>,
+        state: &State,
+        drill: &Drill,
+    ) -> Result<Vec<Unmet>, ReadError> {
+        let mut unmet = self.unmet(reader, state, drill.kind)?;
+        let on_duty = self.host.duty_officers(reader, state.plan.rota.as_deref(), self.now)?;
+        // The start was decided by the clock of another node, so the notice counts up to the time that it chose.
+        let notice_ms = drill.told_at_ms.map(|at| drill.due_ms.saturating_sub(at));
+        if notice_ms < Some(state.plan.notice_ms()) || on_duty.iter().any(|user| !drill.told.contains(user)) {
+            unmet.push(Unmet::new(Condition::DutyOfficer, "somebody who is on duty was not told in time"));
+        }
+        Ok(unmet)
+    }
+}
+
+pub(crate) fn missing_approval(
+    reader: &Reader<'_>,
+    state: &State,
+    kind: Kind,
+) -> Result<Option<Unmet>, ReadError> {
+    let count = state.approvers(reader, kind)?.len();
+    let detail = format!("expected the approval of {APPROVALS_NEEDED} people, found {count}");
+    Ok((count < APPROVALS_NEEDED).then(|| Unmet::new(Condition::Approval, detail)))
+}
+
+/// Calls are recorded up to a quarter of the heartbeat's interval late.
+fn is_live_watcher(stored: &StoredSource, now: TimestampMs) -> bool {
+    let timeout_ms = u64::from(stored.source.heartbeat_seconds.unwrap_or(0)) * 1_250;
+    stored.source.format == SourceFormat::Watcher
+        && stored.called_at.is_some_and(|at| now.saturating_sub(at) <= timeout_ms)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn healthy() -> ClusterView {
+        let node = |node| NodeView {
+            node,
+            is_active: true,
+            is_current: true,
+            has_other_log: false,
+            version: "1".into(),
+        };
+        let nodes = [1, 2, 3].map(node).into();
+        ClusterView { nodes, replicas: 3, leader: Some(2), is_supervised: true, ..ClusterView::default() }
+    }
+
+    #[test]
+    fn each_problem_of_the_cluster_is_named() {
+        type Damage = fn(&mut ClusterView);
+        let cases: [(Damage, Condition); 10] = [
+            (|cluster| cluster.nodes[0].is_active = false, Condition::Nodes),
+            (|cluster| cluster.nodes[1].is_current = false, Condition::Nodes),
+            (|cluster| cluster.nodes[2].has_other_log = true, Condition::Nodes),
+            (|cluster| cluster.nodes[2].version = "2".into(), Condition::Nodes),
+            (|cluster| cluster.replicas = 1, Condition::Replicas),
+            (|cluster| cluster.replica_problem = Some("behind".into()), Condition::Replicas),
+            (|cluster| cluster.turn = Some(1), Condition::Maintenance),
+            (|cluster| cluster.is_supervised = false, Condition::Restart),
+            (|cluster| cluster.leader = None, Condition::Restart),
+            (|cluster| cluster.call_participants = 5, Condition::Calls),
+        ];
+        assert_eq!(healthy().unmet(Kind::KillLeader, &Plan::default()), []);
+        for (damage, expected) in cases {
+            let mut cluster = healthy();
+            damage(&mut cluster);
+            let unmet = cluster.unmet(Kind::KillLeader, &Plan::default());
+            assert_eq!(unmet.iter().map(|unmet| unmet.condition).collect::<Vec<_>>(), [expected]);
+        }
+    }
+
+    #[test]
+    fn drills_hit_one_node_after_the_other() {
+        assert_eq!([0, 1, 2, 3].map(|count| healthy().target(Kind::KillNode, count).unwrap()), [1, 2, 3, 1]);
+        assert_eq!(healthy().target(Kind::KillLeader, 0), Some(2));
+        assert_eq!(ClusterView::default().target(Kind::DrainNode, 0), None);
+    }
+}

@@ -1,0 +1,29 @@
+//! Layer 4: self-drills. A production cluster drains or kills one of its own machines, and a watcher on another machine
+//! measures what clients notice. `docs/self-drill.md` describes what operators see, and decision 0086 the design.
+//!
+//! The *coordinator* runs on one node, and announces, checks and publishes. The *executor* runs on every node, and injects
+//! the fault into its own machine. The *judge* runs in `alphorn watch`. Each step is a record of the log.
+
+mod api;
+mod conditions;
+mod coordinator;
+mod drill;
+mod executor;
+mod host;
+mod judge;
+mod plan;
+mod protocol;
+mod service;
+mod state;
+mod status;
+mod texts;
+
+pub use api::routes;
+pub use conditions::{ClusterView, Condition, NodeView, Unmet};
+pub use drill::{DrillResult, Outcome, Stage};
+pub use host::{Host, Machine};
+pub use judge::{Judge, JudgeSettings};
+pub use plan::{Kind, LIMIT_MS_MAX, Plan, PlanChange, Slot};
+pub use service::Drills;
+pub use status::{CurrentDrill, KindStatus, NextDrill, Readiness, Status};
+pub use texts::result_sentence;
