@@ -206,7 +206,7 @@ async fn delete(call: AdminRequest<String, Empty, Reason>) -> Result<Json<Empty>
     Err(media_not_found().into())
 }
 
-/// Deletes a file. If its content cannot be deleted now, garbage collection deletes it later.
+/// Deletes a file, or hides it if a hold or class protects it. If its content cannot be deleted now, garbage collection deletes it later.
 pub(crate) async fn remove(
     admin: &Admin,
     services: &Services,
@@ -215,11 +215,14 @@ pub(crate) async fn remove(
 ) -> Result<bool> {
     let media_id = id.to_owned();
     let deleted = admin.execute(Aggregate::Media(id.to_owned()), action, move |reader| {
-        let Some(media_row) = reader.media_row(&media_id)? else { return Ok((Vec::new(), None)) };
-        Ok((vec![Fact::Media(MediaFact::Removed {})], Some(media_row)))
+        if reader.media_row(&media_id)?.is_none() {
+            return Ok((Vec::new(), None));
+        }
+        let removal = reader.media_removal(&media_id)?;
+        Ok((removal.facts, Some(removal.object)))
     });
-    let Some(media_row) = deleted.await? else { return Ok(false) };
-    if let Some(key) = media_row.object.and_then(|object| BlobKey::parse(&object).ok())
+    let Some(object) = deleted.await? else { return Ok(false) };
+    if let Some(key) = object.and_then(|object| BlobKey::parse(&object).ok())
         && let Err(error) = services.media.delete(&key).await
     {
         tracing::warn!(%error, media = id, "could not delete the media file; garbage collection will retry");

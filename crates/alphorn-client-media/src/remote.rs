@@ -239,13 +239,27 @@ impl RemoteMedia {
     async fn add(&self, app: &App, name: String, key: &BlobKey, fact: MediaFact) -> Result<(), Refusal> {
         let own = key.to_string();
         let unused = app.engine().decide(Aggregate::Media(name.clone()), move |reader| {
-            Ok(match reader.media_row(&name)? {
+            Ok(match reader.media_row_even_if_hidden(&name)? {
                 Some(copy) if copy.quarantined || !copy.deleted => (Vec::new(), Some(own.clone())),
-                replaced => (vec![Fact::Media(fact.clone())], replaced.and_then(|copy| copy.object)),
+                // A hold may protect the deleted copy, so it is used again instead of being replaced.
+                Some(copy) => (vec![Fact::Media(cached_again(copy)?)], Some(own.clone())),
+                None => (vec![Fact::Media(fact.clone())], None),
             })
         });
         // After an error, garbage collection deletes the file if necessary.
         eviction::delete_content(&self.media, unused.await?).await;
         Ok(())
     }
+}
+
+/// Returns the fact that makes a deleted copy accessible again.
+fn cached_again(copy: alphorn_store::MediaRow) -> Result<MediaFact, Refusal> {
+    Ok(MediaFact::Cached {
+        server: copy.user.as_str().try_into().map_err(|_| Refusal::internal())?,
+        content_type: copy.content_type.unwrap_or_default(),
+        file_name: copy.file_name,
+        size_bytes: copy.size_bytes.unwrap_or(0),
+        sha256: copy.sha256.unwrap_or_default(),
+        object: copy.object.ok_or_else(Refusal::internal)?,
+    })
 }

@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use alphorn_domain::{MemberDetails, NewRoom, Preset};
-use alphorn_engine::{budget::Subject, member_details};
+use alphorn_engine::{budget::Subject, direct_room_class, member_details};
 use alphorn_http::{App, Client, JoinResponse, JsonBody, JsonResponse, Result, ThirdPartyInvite};
 use alphorn_model::{
     ErrorCode, OwnedRoomAliasId, OwnedUserId, RawJson, Refusal, RoomAliasId, RoomVersionId, UserId,
@@ -52,6 +52,8 @@ struct Body {
     is_direct: Option<bool>,
     #[serde(default)]
     power_level_content_override: Option<Map<String, Value>>,
+    #[serde(default, rename = "io.alphorn.class")]
+    class: Option<String>,
 }
 
 #[derive(Deserialize)]
@@ -105,6 +107,7 @@ async fn create_room(
     room.alias = body.room_alias_name.as_deref().map(|name| alias(&app, &client, name)).transpose()?;
     room.invite = invite;
     room.is_direct = body.is_direct.unwrap_or(false);
+    room.class = class_of(&app, &room, body.class).await?;
     let direct_to = match room.invite.as_slice() {
         [invited] if direct::is_direct_chat(&room) => Some(invited.clone()),
         _ => None,
@@ -127,6 +130,16 @@ async fn create_room(
         }
     }
     Ok((Extension(pending), JsonResponse::from_value(&json!({ "room_id": room_id }))?))
+}
+
+/// Returns the id of the class for a new room. A direct room gets at least the default of its members' departments.
+async fn class_of(app: &App, room: &NewRoom, chosen: Option<String>) -> Result<Option<String>, Refusal> {
+    if !room.is_direct {
+        return Ok(chosen);
+    }
+    let members = room.invite.iter().map(|(user, _)| user).chain([&room.creator]);
+    let members: Vec<String> = members.map(ToString::to_string).collect();
+    app.engine().read(move |reader| direct_room_class(reader, chosen.as_deref(), &members)).await
 }
 
 fn check_third_party_invites(app: &App, invites: &[ThirdPartyInvite]) -> Result<()> {

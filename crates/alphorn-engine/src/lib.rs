@@ -86,7 +86,7 @@ pub use recovery::{
 pub use retention::{DeleteBlob, OtherClocks};
 pub use rooms::{
     CommandResult, RemoteMembership, RemoteRooms, RoomCommand, RoomHandle, check_invite_permission,
-    guests_can_join, is_allowed_by_rooms,
+    direct_room_class, guests_can_join, is_allowed_by_rooms,
 };
 pub use sessions::{Requester, Session, Sessions, token_hash};
 pub use sign_out::{session_end_facts, sign_out_facts};

@@ -1,19 +1,21 @@
 //! Message retention (MSC1763) and room purging. One node at a time deletes expired content in bounded steps; readers hide
-//! it immediately.
+//! it immediately. What a legal hold covers takes the same steps, and the store keeps it (`docs/decisions/0083`).
 
+mod brake;
 mod trusted_clock;
 
 use std::{sync::Arc, time::Duration};
 
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, OwnedRoomAliasId, OwnedRoomId, Position, Refusal, TimestampMs,
-    fact::{DirectoryFact, MediaFact},
+    fact::{ComplianceFact, DirectoryFact},
 };
 use alphorn_store::{Lifetimes, Reader, RoomLifetime};
 use futures_util::future::BoxFuture;
 use tokio::time::Instant;
 
 use crate::{Engine, ReadError, RoomCommand, view::EventHead};
+use brake::Brake;
 pub use trusted_clock::OtherClocks;
 use trusted_clock::TrustedClock;
 
@@ -32,6 +34,9 @@ const EVENTS_PER_STEP_MAX: usize = 200;
 /// Files of deleted messages that are removed in one round.
 const FILES_PER_ROUND_MAX: usize = 200;
 
+/// How long one round examines hidden files. A file can have many events.
+const HIDDEN_FILES_TIME_MAX: Duration = Duration::from_millis(100);
+
 /// Steps in one room before the next room.
 const STEPS_PER_ROOM_MAX: usize = 20;
 
@@ -42,6 +47,16 @@ const LIFETIMES_PER_DELAY: TimestampMs = 20;
 
 /// Deletes a media file by its key in the storage.
 pub type DeleteBlob = Arc<dyn Fn(String) -> BoxFuture<'static, ()> + Send + Sync>;
+
+/// What the rounds share.
+struct Sweep {
+    delete_blob: DeleteBlob,
+    /// A time that has certainly passed.
+    now: TimestampMs,
+    brake: Brake,
+    /// The id of the last hidden file that was examined.
+    hidden_after: String,
+}
 
 /// A room with content to delete.
 struct ExpiringRoom {
@@ -73,9 +88,10 @@ impl Engine {
     /// the clocks of the other nodes have reached.
     pub async fn run_retention(self, delete_blob: DeleteBlob, other_clocks: OtherClocks) {
         let mut clock: Option<TrustedClock> = None;
+        let mut sweep = Sweep { delete_blob, now: 0, brake: Brake::default(), hidden_after: String::new() };
         loop {
             let started = Instant::now();
-            let round = self.delete_expired(&delete_blob, &mut clock, &other_clocks);
+            let round = self.delete_expired(&mut sweep, &mut clock, &other_clocks);
             let more = round.await.unwrap_or_else(|error| {
                 tracing::warn!(%error, "retention run failed");
                 false
@@ -95,7 +111,7 @@ impl Engine {
     /// Deletes expired content of all rooms. Returns true if there is more.
     async fn delete_expired(
         &self,
-        delete_blob: &DeleteBlob,
+        sweep: &mut Sweep,
         clock: &mut Option<TrustedClock>,
         other_clocks: &OtherClocks,
     ) -> Result<bool, Refusal> {
@@ -104,17 +120,21 @@ impl Engine {
             None => clock.insert(TrustedClock::new(self.last_record_time().await?, Instant::now())),
         };
         let now = clock.now(self.now_ms(), Instant::now(), other_clocks());
-        let mut more = self.remove_files_of_deleted_messages(delete_blob).await?;
+        sweep.now = now;
+        let mut more = self.remove_files_of_deleted_messages(&sweep.delete_blob).await?;
+        more |= self.destroy_released_events().await?;
+        more |= self.remove_released_files(sweep).await?;
+        more |= self.expire_classes(sweep).await?;
         let purged = self.read(|reader| Ok(reader.rooms_to_purge(ROOMS_PER_READ_MAX)?)).await?;
         for room in purged.iter().filter_map(|room| ExpiringRoom::new(room, TimestampMs::MAX >> 1, true)) {
-            more |= self.expire_room(&room, delete_blob).await?;
+            more |= self.expire_room(&room, sweep).await?;
         }
         let lifetimes = self.read(|reader| Ok(reader.lifetimes()?)).await?;
         let mut after = 0;
         loop {
             let rooms =
                 self.read(move |reader| Ok(reader.rooms_with_lifetime(after, ROOMS_PER_READ_MAX)?)).await?;
-            more |= self.expire_rooms(&rooms, &lifetimes, now, delete_blob).await?;
+            more |= self.expire_rooms(&rooms, &lifetimes, sweep).await?;
             match rooms.last() {
                 Some(last) if rooms.len() == ROOMS_PER_READ_MAX => after = last.nid,
                 _ => break,
@@ -126,7 +146,7 @@ impl Engine {
             let rooms = self
                 .read(move |reader| Ok(reader.rooms_with_old_messages(time, after, ROOMS_PER_READ_MAX)?));
             let rooms = rooms.await?;
-            more |= self.expire_rooms(&rooms, &lifetimes, now, delete_blob).await?;
+            more |= self.expire_rooms(&rooms, &lifetimes, sweep).await?;
             match rooms.last() {
                 Some(last) if rooms.len() == ROOMS_PER_READ_MAX => {
                     after = (last.oldest.unwrap_or(0), last.nid);
@@ -140,36 +160,97 @@ impl Engine {
     async fn remove_files_of_deleted_messages(&self, delete_blob: &DeleteBlob) -> Result<bool, Refusal> {
         let files = self.read(|reader| Ok(reader.media_deleted(FILES_PER_ROUND_MAX)?)).await?;
         for id in &files {
-            let media_id = id.clone();
-            let removed = self.decide(Aggregate::Media(id.clone()), move |reader| {
-                let media = reader.media_row(&media_id)?.filter(|media| media.deleted);
-                let fact = media.as_ref().map(|_| Fact::Media(MediaFact::Removed {}));
-                Ok((fact.into_iter().collect(), media.and_then(|media| media.object)))
-            });
-            if let Some(object) = removed.await? {
-                delete_blob(object).await;
-            }
+            self.remove_deleted_file(id.clone(), delete_blob).await?;
         }
         Ok(files.len() == FILES_PER_ROUND_MAX)
+    }
+
+    /// Examines the next hidden files, and removes those that nothing protects any more. Returns true if it removed one.
+    async fn remove_released_files(&self, sweep: &mut Sweep) -> Result<bool, Refusal> {
+        let after = std::mem::take(&mut sweep.hidden_after);
+        let found = self.read(move |reader| {
+            let (started, mut released) = (Instant::now(), Vec::new());
+            for (index, file) in reader.media_hidden(&after, FILES_PER_ROUND_MAX)?.into_iter().enumerate() {
+                if reader.media_removal(&file.id)?.object.is_some() {
+                    released.push(file.id.clone());
+                }
+                if index + 1 == FILES_PER_ROUND_MAX || started.elapsed() > HIDDEN_FILES_TIME_MAX {
+                    return Ok((released, file.id));
+                }
+            }
+            Ok((released, String::new()))
+        });
+        let (released, last) = found.await?;
+        sweep.hidden_after = last;
+        for id in &released {
+            self.remove_deleted_file(id.clone(), &sweep.delete_blob).await?;
+        }
+        Ok(!released.is_empty())
+    }
+
+    /// Removes a file if it is marked as deleted, or hides it if it is protected.
+    async fn remove_deleted_file(&self, id: String, delete_blob: &DeleteBlob) -> Result<(), Refusal> {
+        let removed = self.decide(Aggregate::Media(id.clone()), move |reader| {
+            if reader.media_row_even_if_hidden(&id)?.is_none_or(|media| !media.deleted) {
+                return Ok((Vec::new(), None));
+            }
+            let removal = reader.media_removal(&id)?;
+            Ok((removal.facts, removal.object))
+        });
+        if let Some(object) = removed.await? {
+            delete_blob(object).await;
+        }
+        Ok(())
+    }
+
+    /// Destroys some of the events that only released holds have kept. Returns true if there may be more.
+    async fn destroy_released_events(&self) -> Result<bool, Refusal> {
+        let rooms = self.read(|reader| Ok(reader.released_rooms(ROOMS_PER_READ_MAX)?)).await?;
+        let more = !rooms.is_empty();
+        for room in rooms {
+            let destroyed = Fact::Compliance(ComplianceFact::KeptEventsDestroyed { room });
+            self.append_facts(Aggregate::Server, vec![destroyed]).await?;
+        }
+        Ok(more)
+    }
+
+    /// Deletes expired content of the rooms whose class has a lifetime. Returns true if there is more.
+    async fn expire_classes(&self, sweep: &mut Sweep) -> Result<bool, Refusal> {
+        let mut more = false;
+        for stored in self.read(|reader| Ok(reader.classes()?)).await? {
+            let lifetime = stored.class.lifetime_ms.filter(|_| stored.destroy_from <= sweep.now);
+            let Some(time) = lifetime.map(|lifetime| sweep.now.saturating_sub(lifetime)) else { continue };
+            let lifetimes = Lifetimes { default: lifetime, min: lifetime, max: lifetime };
+            let mut after = Some((0, 0));
+            while let Some(start) = after {
+                let id = stored.id.clone();
+                let rooms = self
+                    .read(move |reader| Ok(reader.rooms_of_class(&id, time, start, ROOMS_PER_READ_MAX)?));
+                let rooms = rooms.await?;
+                more |= self.expire_rooms(&rooms, &lifetimes, sweep).await?;
+                let last = rooms.last().filter(|_| rooms.len() == ROOMS_PER_READ_MAX);
+                after = last.map(|last| (last.oldest.unwrap_or(0), last.nid));
+            }
+        }
+        Ok(more)
     }
 
     async fn expire_rooms(
         &self,
         rooms: &[RoomLifetime],
         lifetimes: &Lifetimes,
-        now: TimestampMs,
-        delete_blob: &DeleteBlob,
+        sweep: &mut Sweep,
     ) -> Result<bool, Refusal> {
-        let mut more = false;
+        let (mut more, now) = (false, sweep.now);
         for room in rooms.iter().filter_map(|room| ExpiringRoom::if_expired(room, lifetimes, now)) {
-            more |= self.expire_room(&room, delete_blob).await?;
+            more |= self.expire_room(&room, sweep).await?;
         }
         Ok(more)
     }
 
     /// Deletes expired content of a room. A refusal by the room is only logged, so that the other rooms follow.
-    async fn expire_room(&self, room: &ExpiringRoom, delete_blob: &DeleteBlob) -> Result<bool, Refusal> {
-        match self.expire_steps(room, delete_blob).await {
+    async fn expire_room(&self, room: &ExpiringRoom, sweep: &mut Sweep) -> Result<bool, Refusal> {
+        match self.expire_steps(room, sweep).await {
             Err(refusal) if !matches!(refusal.code, ErrorCode::WritesUnavailable | ErrorCode::NodeBehind) => {
                 tracing::info!(room = %room.room, %refusal, "retention failed for a room");
                 Ok(false)
@@ -179,11 +260,18 @@ impl Engine {
     }
 
     /// Deletes some expired content of a room. Returns true if there is more.
-    async fn expire_steps(&self, room: &ExpiringRoom, delete_blob: &DeleteBlob) -> Result<bool, Refusal> {
-        let (nid, time, purge) = (room.nid, room.time, room.purge);
+    async fn expire_steps(&self, room: &ExpiringRoom, sweep: &mut Sweep) -> Result<bool, Refusal> {
+        let (nid, time, purge, now) = (room.nid, room.time, room.purge, sweep.now);
         for _ in 0..STEPS_PER_ROOM_MAX {
-            let up_to =
-                self.read(move |reader| Ok(reader.expired_until(nid, time, EVENTS_PER_STEP_MAX)?)).await?;
+            let step = self.read(move |reader| {
+                let limit = reader.destroyable_until(nid, now)?;
+                let time = limit.map_or(time, |limit| limit.min(time));
+                Ok((reader.expired_until(nid, time, EVENTS_PER_STEP_MAX)?, limit.is_some()))
+            });
+            let (up_to, has_class) = step.await?;
+            if has_class && up_to.is_some() && !sweep.brake.allows(self).await? {
+                return Ok(false);
+            }
             let Some(up_to) = up_to else {
                 if purge {
                     self.end_purge(room).await?;
@@ -191,7 +279,7 @@ impl Engine {
                 return Ok(false);
             };
             // Files come first: after an interruption, the events still lead to them.
-            self.remove_files(room, up_to, delete_blob).await?;
+            self.remove_files(room, up_to, &sweep.delete_blob).await?;
             self.room(&room.room).execute(RoomCommand::Expire { up_to, with_state: purge }).await?;
         }
         Ok(true)
@@ -224,14 +312,14 @@ impl Engine {
             let media_id = id.clone();
             let removed = self.decide(Aggregate::Media(id), move |reader| {
                 let media = reader.media_row(&media_id)?;
-                let media = media.filter(|media| media.user == sender && media.object.is_some());
-                let Some(media) = media else { return Ok((Vec::new(), None)) };
-                if reader.is_media_used_elsewhere(&name, nid, up_to, purge)?
+                if media.is_none_or(|media| media.user != sender || media.object.is_none())
+                    || reader.is_media_used_elsewhere(&name, nid, up_to, purge)?
                     || is_avatar(reader, &sender, &name)?
                 {
                     return Ok((Vec::new(), None));
                 }
-                Ok((vec![Fact::Media(MediaFact::Removed {})], media.object))
+                let removal = reader.media_removal(&media_id)?;
+                Ok((removal.facts, removal.object))
             });
             if let Some(object) = removed.await? {
                 delete_blob(object).await;

@@ -5,6 +5,7 @@ mod accept;
 mod admission;
 mod batch;
 mod canonical_alias;
+pub(crate) mod classes;
 mod closure;
 mod decide;
 mod expiry;
@@ -29,7 +30,7 @@ use alphorn_log::Outcome;
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, OwnedEventId, OwnedRoomAliasId, OwnedRoomId, OwnedServerName, OwnedUserId,
     Position, Refusal, TimestampMs,
-    fact::{AuditAction, DirectoryFact, EventFact, Transaction},
+    fact::{AuditAction, ComplianceFact, DirectoryFact, EventFact, Transaction},
 };
 use alphorn_store::{Membership, Reader};
 use lru::LruCache;
@@ -39,6 +40,7 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::{Engine, ReadError, budget::Caller, writes::refusal_for};
 
+pub use classes::direct_room_class;
 pub use invite_permission::check as check_invite_permission;
 pub use join_rules::{guests_can_join, is_allowed_by_rooms};
 pub use remote::{RemoteMembership, RemoteRooms};
@@ -363,7 +365,14 @@ impl Engine {
         Ok(room_id)
     }
 
-    async fn append_room(&self, room: NewRoom) -> Result<OwnedRoomId, Refusal> {
+    async fn append_room(&self, mut room: NewRoom) -> Result<OwnedRoomId, Refusal> {
+        if room.class.is_some() || room.predecessor.is_some() {
+            let own = self.server_name().clone();
+            let prepare =
+                move |reader: &Reader<'_>| classes::prepare_creation(reader, &own, &mut room).map(|()| room);
+            room = Box::pin(self.read(prepare)).await?;
+        }
+        let class = room.class.take();
         let (alias, creator) = (room.alias.clone(), room.creator.clone());
         let invited: Vec<_> = room.invite.iter().map(|(user, _)| user.clone()).collect();
         if !invited.is_empty() {
@@ -373,7 +382,11 @@ impl Engine {
             self.read(check).await?;
         }
         let context = Context { now_ms: self.unique_room_time(), ..self.context() };
-        let (room_id, facts) = decide_creation(room, &context)?;
+        let (room_id, mut facts) = decide_creation(room, &context)?;
+        if class.is_some() {
+            let room = room_id.to_string();
+            facts.push(Fact::Compliance(ComplianceFact::RoomClassified { room, class, destroy_from: 0 }));
+        }
         if facts.len() >= alphorn_model::position::FACTS_PER_RECORD_MAX {
             return Err(Refusal::new(ErrorCode::TooLarge, "too many events for a new room"));
         }

@@ -5,6 +5,7 @@
 pub mod alert;
 pub mod approval;
 pub mod cap;
+pub mod compliance;
 pub mod error;
 pub mod fact;
 pub mod feature_level;

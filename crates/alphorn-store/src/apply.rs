@@ -3,7 +3,7 @@
 use alphorn_model::{Aggregate, Record, Seq};
 use rusqlite::{Connection, OptionalExtension as _};
 
-use crate::{Result, index};
+use crate::{Reader, Result, index};
 
 /// Returns the last accepted record of an aggregate.
 pub(crate) fn head(connection: &Connection, aggregate: &Aggregate) -> Result<Seq> {
@@ -14,9 +14,14 @@ pub(crate) fn head(connection: &Connection, aggregate: &Aggregate) -> Result<Seq
     Ok(last.unwrap_or(0))
 }
 
-/// Returns true if the precondition of a record is met.
+/// Returns true if the precondition of a record is met, and no hold or class has overtaken it.
 pub(crate) fn precondition_holds(connection: &Connection, record: &Record) -> Result<bool> {
-    record.prev.map_or(Ok(true), |expected| Ok(head(connection, &record.aggregate)? == expected))
+    if let Some(expected) = record.prev
+        && head(connection, &record.aggregate)? != expected
+    {
+        return Ok(false);
+    }
+    Reader::new(connection, None).respects_protection(record)
 }
 
 /// Updates the derived tables with an accepted record.

@@ -9,6 +9,8 @@ pub mod appservices;
 pub mod audit;
 pub mod backups;
 mod bindings;
+pub mod classes;
+pub mod compliance;
 pub mod delayed_events;
 pub mod device_lists;
 pub mod devices;
@@ -20,6 +22,7 @@ mod filters;
 pub mod follow_ups;
 pub mod graph;
 pub mod groups;
+pub mod holds;
 pub mod holes;
 pub mod hooks;
 pub mod identities;
@@ -187,6 +190,7 @@ pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Resul
             Fact::Hook(fact) => hooks::apply(&write, fact)?,
             Fact::Webhook(fact) => alerts::apply_webhook(&write, fact)?,
             Fact::Identity(fact) => identities::apply(&write, fact)?,
+            Fact::Compliance(fact) => compliance::apply(&write, fact)?,
             Fact::Mail(fact) => invitation_mails::apply(&write, fact)?,
             Fact::Administration(AdministrationFact::Acted(act)) => audit::append(&write, act)?,
             Fact::Administration(AdministrationFact::SettingsChanged { changes }) => {

@@ -130,7 +130,7 @@ pub fn hash_of_object_at(path: &Path, object: &str) -> Result<Option<String>> {
 /// # Errors
 /// If the database fails.
 pub fn media_at_hash(path: &Path, id: &str) -> Result<Option<MediaRow>> {
-    Reader::new(&open_reader(path)?, None).media_row(id)
+    Reader::new(&open_reader(path)?, None).media_row_even_if_hidden(id)
 }
 
 /// The result of a check.

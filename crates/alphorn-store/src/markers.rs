@@ -41,7 +41,7 @@ pub(crate) enum Kind {
     DeviceLists,
     /// All pushers.
     Pushers,
-    /// The settings of the server.
+    /// The settings of the server, and the classes of rooms.
     Settings,
 }
 
@@ -68,6 +68,7 @@ const WATCHED: &[(Kind, &str, Option<&str>)] = &[
     (Kind::DeviceLists, "key_signatures", None),
     (Kind::Pushers, "pushers", None),
     (Kind::Settings, "settings", None),
+    (Kind::Settings, "classes", None),
 ];
 
 /// Identifies a marker.

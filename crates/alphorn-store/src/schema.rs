@@ -570,6 +570,42 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
          quarantined INTEGER NOT NULL DEFAULT 0, let_go INTEGER NOT NULL DEFAULT 0, \
          deleted INTEGER NOT NULL DEFAULT 0",
     ),
+    // --- legal holds and classes
+    (
+        "compliance_roles",
+        "user TEXT PRIMARY KEY, records_manager INTEGER NOT NULL, privacy_officer INTEGER NOT NULL",
+    ),
+    (
+        "change_proposals",
+        "subject TEXT PRIMARY KEY, id TEXT NOT NULL, change TEXT NOT NULL, user TEXT NOT NULL, time INTEGER NOT NULL",
+    ),
+    (
+        "holds",
+        "id TEXT PRIMARY KEY, pos INTEGER NOT NULL, hold TEXT NOT NULL, from_ms INTEGER NOT NULL, \
+         until_ms INTEGER NOT NULL, placed_by TEXT, placed_at INTEGER NOT NULL, released INTEGER NOT NULL, \
+         released_at INTEGER, rooms INTEGER NOT NULL",
+    ),
+    // What the holds in force cover.
+    ("held_people", "user TEXT NOT NULL, hold TEXT NOT NULL, PRIMARY KEY (user, hold)"),
+    ("held_rooms", "room INTEGER NOT NULL, hold TEXT NOT NULL, PRIMARY KEY (room, hold)"),
+    // Events that expired under a hold. Their records still contain the original.
+    (
+        "kept_events",
+        "room INTEGER NOT NULL, pos INTEGER NOT NULL, time INTEGER NOT NULL, PRIMARY KEY (room, pos)",
+    ),
+    // Rooms whose kept events after `pos` must be examined, because a hold was released.
+    ("released_rooms", "room INTEGER PRIMARY KEY, pos INTEGER NOT NULL"),
+    // The files of redacted and kept events, as `server/id`.
+    ("former_media_uses", "pos INTEGER NOT NULL, media TEXT NOT NULL, PRIMARY KEY (pos, media)"),
+    // One row: the last record that extended what holds and classes protect.
+    ("protection", "id INTEGER PRIMARY KEY, seq INTEGER NOT NULL"),
+    ("classes", "id TEXT PRIMARY KEY, class TEXT NOT NULL, destroy_from INTEGER NOT NULL"),
+    // One row: what the lifetimes of classes have destroyed recently.
+    (
+        "disposal",
+        "id INTEGER PRIMARY KEY, since INTEGER NOT NULL, destroyed INTEGER NOT NULL, stopped_of INTEGER, \
+         confirmed_until INTEGER NOT NULL",
+    ),
 ];
 
 /// Tables with a row id, in which the primary key is a separate index. In other tables, SQLite reads the complete rows that
@@ -588,6 +624,7 @@ const WITH_ROW_ID: &[&str] = &[
     "delayed_events",
     "device_keys",
     "filters",
+    "holds",
     "profiles",
     "reports",
     "search_pending",
@@ -602,7 +639,7 @@ CREATE TABLE IF NOT EXISTS rooms (
   bumped INTEGER NOT NULL DEFAULT 0, joined INTEGER NOT NULL DEFAULT 0, invited INTEGER NOT NULL DEFAULT 0, public INTEGER NOT NULL DEFAULT 0,
   open INTEGER NOT NULL DEFAULT 0, created_at INTEGER NOT NULL, closed INTEGER NOT NULL DEFAULT 0,
   lifetime INTEGER, oldest INTEGER, expired INTEGER NOT NULL DEFAULT 0, purge INTEGER NOT NULL DEFAULT 0,
-  sticky_until INTEGER NOT NULL DEFAULT 0
+  sticky_until INTEGER NOT NULL DEFAULT 0, class TEXT, destroy_from INTEGER NOT NULL DEFAULT 0
 );
 ";
 

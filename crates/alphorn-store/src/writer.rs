@@ -9,7 +9,8 @@ use std::{
 
 use alphorn_model::{
     Aggregate, AppendOutcome, ApplyOutcome, Digest, Fact, LogEntry, Record, RecordId, RecordSink, Seq,
-    SinkError, fact::RoomFact,
+    SinkError,
+    fact::{ComplianceFact, RoomFact},
 };
 use rusqlite::{Connection, ErrorCode};
 
@@ -262,8 +263,14 @@ impl Writer {
                     self.caches.records.put(seq, Arc::clone(&record), bytes);
                 }
                 for fact in &record.facts {
-                    if let Fact::Room(RoomFact::Expired { up_to, .. }) = fact {
-                        self.caches.records.remove_up_to(&record.aggregate, up_to.seq());
+                    match fact {
+                        Fact::Room(RoomFact::Expired { up_to, .. }) => {
+                            self.caches.records.remove_up_to(&record.aggregate, up_to.seq());
+                        }
+                        Fact::Compliance(ComplianceFact::KeptEventsDestroyed { room }) => {
+                            self.caches.records.remove_up_to(&Aggregate::Room(room.clone()), seq);
+                        }
+                        _ => {}
                     }
                 }
                 (seq, record)

@@ -24,7 +24,7 @@ pub use headers::origin;
 
 /// The first segments of the client's own paths, the same as `CLIENT_PATHS` in `web/src/model/route.ts`.
 const CLIENT_PATHS: &[&str] =
-    &["chats", "alerts", "approvals", "calls", "people", "settings", "admin", "help", "invite"];
+    &["chats", "alerts", "approvals", "calls", "people", "records", "settings", "admin", "help", "invite"];
 
 /// The page of the first start, which also explains how to trust the server's certificate.
 const SETUP_PAGE: &str = "/setup.html";

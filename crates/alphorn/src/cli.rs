@@ -3,6 +3,7 @@
 mod alert;
 mod approvals;
 mod backup;
+mod compliance;
 mod drill;
 mod federation;
 mod incident;
@@ -22,6 +23,7 @@ use crate::log_server::token::Token;
 pub(crate) use alert::{AlertCommand, AlertRequest, Closing};
 pub(crate) use approvals::{ApprovalsCommand, VerifyOptions};
 pub(crate) use backup::{ArchiveAccess, BackupCommand, BackupOptions, PlanOptions, RestoreOptions};
+pub(crate) use compliance::{ClassRequest, HoldRequest, RoleRequest};
 pub(crate) use drill::{DrillCommand, DrillPlanOptions, WEEKDAYS};
 pub(crate) use federation::FederationCommand;
 pub(crate) use incident::{CapRequest, IncidentCommand, IncidentRequest};
@@ -112,6 +114,15 @@ pub(crate) enum Command {
     /// Verify proofs of approvals.
     #[command(subcommand)]
     Approvals(ApprovalsCommand),
+    /// Appoint records managers and privacy officers.
+    #[command(subcommand)]
+    Role(RoleRequest),
+    /// Place, list and export legal holds.
+    #[command(subcommand)]
+    Hold(HoldRequest),
+    /// Manage the classes of rooms, which say how long messages are kept.
+    #[command(subcommand)]
+    Class(ClassRequest),
     /// Manage registration tokens.
     #[command(subcommand)]
     Token(TokenCommand),

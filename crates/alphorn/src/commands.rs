@@ -6,6 +6,7 @@ mod approvals;
 mod archive;
 mod backup;
 mod cluster;
+mod compliance;
 mod continuous;
 mod doctor;
 mod drill;
@@ -43,6 +44,7 @@ pub(crate) use alert::alert;
 pub(crate) use approvals::{approval_token, verify_approval};
 pub(crate) use backup::IDENTITY_FILES;
 pub(crate) use cluster::cluster;
+pub(crate) use compliance::{class, hold, role};
 pub(crate) use doctor::doctor;
 pub(crate) use drill::drill;
 pub(crate) use federation::{

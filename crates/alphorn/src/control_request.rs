@@ -7,7 +7,10 @@ mod handle;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::cli::{AlertRequest, CapRequest, IncidentRequest, RotaRequest, SourceRequest, WebhookRequest};
+use crate::cli::{
+    AlertRequest, CapRequest, ClassRequest, HoldRequest, IncidentRequest, RoleRequest, RotaRequest,
+    SourceRequest, WebhookRequest,
+};
 use crate::setup::answers::Answers;
 pub(crate) use handle::{check_account, handle};
 
@@ -104,6 +107,21 @@ pub(crate) enum ControlRequest {
     Webhook {
         /// What is requested.
         request: WebhookRequest,
+    },
+    /// Shows or changes the roles of records managers and privacy officers.
+    Role {
+        /// What is requested.
+        request: RoleRequest,
+    },
+    /// Shows or changes legal holds.
+    Hold {
+        /// What is requested.
+        request: HoldRequest,
+    },
+    /// Shows or changes classes of rooms.
+    Class {
+        /// What is requested.
+        request: ClassRequest,
     },
     /// Creates a registration token.
     TokenAdd {

@@ -154,6 +154,9 @@ fn administer(cli: &Cli) -> anyhow::Result<()> {
         Command::Cap(request) => commands::cap(&config, output, request),
         Command::Source(request) => commands::source(&config, output, request),
         Command::Webhook(request) => commands::webhook(&config, output, request),
+        Command::Role(request) => commands::role(&config, output, request),
+        Command::Hold(request) => commands::hold(&config, output, request),
+        Command::Class(request) => commands::class(&config, output, request),
         Command::Watch => commands::watch(&config),
         Command::Token(command) => commands::token(&config, output, command),
         Command::Approvals(ApprovalsCommand::ResetOfficers { yes: true }) => {

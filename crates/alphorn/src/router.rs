@@ -81,6 +81,7 @@ pub(crate) fn router(
     push_metrics.set_push_server(push_server.statistics());
     let routes = routes.merge(alphorn_push_server::routes(push_server));
     let routes = routes.merge(alphorn_alerts::routes(alerts)).merge(alphorn_drill::routes(drills));
+    let routes = routes.merge(alphorn_compliance::routes(Arc::clone(&media)));
     let routes = routes.merge(crate::remote_data::start(config, &app, media, members)?);
     let routes = routes.merge(alphorn_approvals::routes(alphorn_approvals::Settings {
         base_url: app.config().public_base_url.clone(),
@@ -205,6 +206,8 @@ fn rates(config: &Config, clock: Arc<dyn Clock>) -> RateLimits {
         ("appservice query", Rate { per_second: 1.0, burst: 30.0 }),
         ("room bridges", Rate { per_second: 5.0, burst: 200.0 }),
         ("unknown delay", Rate { per_second: 10.0, burst: 1_000.0 }),
+        ("compliance query", Rate { per_second: 10.0, burst: 300.0 }),
+        ("compliance change", Rate { per_second: 0.2, burst: 100.0 }),
         ("approval query", Rate { per_second: 10.0, burst: 300.0 }),
         ("approval change", Rate { per_second: 0.2, burst: 200.0 }),
         ("link preview", Rate { per_second: 0.2, burst: 30.0 }),

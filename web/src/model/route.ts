@@ -27,7 +27,7 @@ export type Route =
 export type Page = Route["page"];
 
 /** The first path segments of the client. `crates/alphorn-web` contains the same list. */
-export const CLIENT_PATHS = ["chats", "alerts", "approvals", "calls", "people", "settings", "admin", "help", "invite"];
+export const CLIENT_PATHS = ["chats", "alerts", "approvals", "calls", "people", "records", "settings", "admin", "help", "invite"];
 
 function decode(segment: string | undefined): string | undefined {
     if (!segment) return undefined;

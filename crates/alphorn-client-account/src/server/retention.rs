@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use alphorn_http::{App, Client, JsonResponse, Result};
+use alphorn_store::Membership;
 use axum::extract::State;
 use serde::Serialize;
 
@@ -12,12 +13,14 @@ const ALL_ROOMS: &str = "*";
 
 #[derive(Serialize)]
 struct RetentionResponse {
-    policies: BTreeMap<&'static str, Policy>,
+    policies: BTreeMap<String, Policy>,
     limits: Limits,
 }
 
 #[derive(Serialize)]
 struct Policy {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    min_lifetime: Option<u64>,
     max_lifetime: u64,
 }
 
@@ -37,11 +40,27 @@ struct Bounds {
     max: Option<u64>,
 }
 
-/// Returns the current settings of the server.
-pub(super) async fn get(State(app): State<App>, _: Client) -> Result {
-    let lifetimes = app.engine().read(|reader| Ok(reader.lifetimes()?)).await?;
-    let policies =
-        lifetimes.default.map(|max_lifetime| (ALL_ROOMS, Policy { max_lifetime })).into_iter().collect();
+/// Returns the current settings of the server, and a policy for each of the user's rooms whose class has a lifetime.
+pub(super) async fn get(State(app): State<App>, client: Client) -> Result {
+    let found = app.engine().read(move |reader| {
+        let mut policies = BTreeMap::new();
+        if reader.classes()?.iter().any(|stored| stored.class.lifetime_ms.is_some()) {
+            for member in reader.rooms_with_membership(client.user.as_str(), Membership::Join)? {
+                let Some(room) = reader.room_by_nid(member.room)? else { continue };
+                if let Some(lifetime) = reader.class_lifetime(&room)? {
+                    policies.insert(
+                        room.room_id,
+                        Policy { min_lifetime: Some(lifetime), max_lifetime: lifetime },
+                    );
+                }
+            }
+        }
+        Ok((reader.lifetimes()?, policies))
+    });
+    let (lifetimes, mut policies) = found.await?;
+    if let Some(max_lifetime) = lifetimes.default {
+        policies.insert(ALL_ROOMS.to_owned(), Policy { min_lifetime: None, max_lifetime });
+    }
     let bounded = lifetimes.min.is_some() || lifetimes.max.is_some();
     let max_lifetime = bounded.then_some(Bounds { min: lifetimes.min, max: lifetimes.max });
     JsonResponse::from_value(&RetentionResponse { policies, limits: Limits { max_lifetime } })

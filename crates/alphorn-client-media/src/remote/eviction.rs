@@ -3,7 +3,7 @@
 use alphorn_engine::ReadError;
 use alphorn_http::{App, federation::Site};
 use alphorn_media::{BlobKey, MediaRepository};
-use alphorn_model::{Aggregate, Fact, Refusal, fact::MediaFact};
+use alphorn_model::{Aggregate, Refusal};
 use alphorn_store::Reader;
 
 /// The maximum number of copies that are deleted for one new file. Later files continue the work.
@@ -29,10 +29,11 @@ async fn evict_one(app: &App, media: &MediaRepository, bytes_max: u64) -> Result
     let chosen = app.engine().read(move |reader| choose(reader, federation.sites(), bytes_max)).await?;
     let Some(name) = chosen else { return Ok(false) };
     let object = app.engine().decide(Aggregate::Media(name.clone()), move |reader| {
-        let Some(copy) = reader.media_row(&name)?.filter(|copy| !copy.quarantined) else {
+        if reader.media_row(&name)?.is_none_or(|copy| copy.quarantined) {
             return Ok((Vec::new(), None));
-        };
-        Ok((vec![Fact::Media(MediaFact::Removed {})], copy.object))
+        }
+        let removal = reader.media_removal(&name)?;
+        Ok((removal.facts, removal.object))
     });
     delete_content(media, object.await?).await;
     Ok(true)

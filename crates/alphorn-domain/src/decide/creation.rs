@@ -60,6 +60,8 @@ pub struct NewRoom {
     pub final_power_levels: Option<RawJson>,
     /// Whether the caller invites the users of other servers afterwards, because their servers sign the invites.
     pub skips_remote_invites: bool,
+    /// The id of its class, which the engine applies.
+    pub class: Option<String>,
 }
 
 impl NewRoom {
@@ -84,6 +86,7 @@ impl NewRoom {
             room_id: None,
             final_power_levels: None,
             skips_remote_invites: false,
+            class: None,
         }
     }
 

@@ -12,7 +12,7 @@ use super::{
     accept::accept,
     admission,
     canonical_alias::{self, CANONICAL_ALIAS},
-    closure, expiry, invite_permission,
+    classes, closure, expiry, invite_permission,
     join_rules::prepare_join,
     loaded_room::{LoadedRoom, parse_event, parse_event_id},
     promotion,
@@ -53,6 +53,8 @@ pub(super) fn decide(
     for _ in 0..MEMBERSHIP_ROUNDS_MAX {
         match decide_with_members(engine, reader, room, command)? {
             Decision::Accept(facts, event_id) => {
+                // This comes after the rules of the room, so that strangers do not learn its class.
+                classes::check(reader, engine.server_name(), room.nid, command)?;
                 if let RoomCommand::Event(event) = command {
                     check_references(reader, room, event, pending_relations)?;
                 }

@@ -38,7 +38,9 @@ impl Target<'_> {
             }
             return Ok(true);
         }
-        if MediaId::parse(&file.id).is_err() || self.read(|reader| reader.media_row(&file.id))?.is_some() {
+        if MediaId::parse(&file.id).is_err()
+            || self.read(|reader| reader.media_row_even_if_hidden(&file.id))?.is_some()
+        {
             self.report.note("Not imported: files whose id is invalid or already taken", &file.id);
             return Ok(false);
         }

@@ -169,6 +169,7 @@ impl RoomWriter {
             resolved,
             original_time,
             graph: None,
+            kept_pdu: None,
         };
         facts.push(Fact::Room(RoomFact::Event(fact)));
         self.add(target, facts, None).await?;

@@ -55,6 +55,8 @@ pub enum MediaFact {
         /// Whether the file is quarantined now.
         quarantined: bool,
     },
+    /// The file was deleted for everybody, but a legal hold or a class keeps its content until it is removed.
+    Hidden {},
     /// The file was deleted.
     Removed {},
 }

@@ -72,6 +72,10 @@ pub struct EventFact {
     /// Its place in the room's graph, if another server took part in creating or delivering it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub graph: Option<Box<GraphDetails>>,
+    /// The original event, if its content was removed from `pdu` while a legal hold covered it. Stores add and remove
+    /// this field in their copy of the record. Only the export of a hold may read it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kept_pdu: Option<RawJson>,
 }
 
 impl EventFact {
@@ -86,6 +90,7 @@ impl EventFact {
             resolved: Vec::new(),
             original_time: None,
             graph: None,
+            kept_pdu: None,
         }
     }
 

@@ -383,6 +383,7 @@ fn deactivate(write: &Write<'_>, erase: bool) -> Result<()> {
         "account_data_totals",
         "alert_contacts",
         "alert_roles",
+        "compliance_roles",
         "rota_feeds",
         "invitation_mails",
     ] {

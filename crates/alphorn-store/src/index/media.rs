@@ -33,6 +33,8 @@ pub struct MediaRow {
     pub quarantined: bool,
     /// Whether all messages with it were deleted. It can no longer be downloaded, and its content will be removed.
     pub deleted: bool,
+    /// Whether it was deleted, and a hold or class keeps its content. It then counts as removed everywhere else.
+    pub hidden: bool,
 }
 
 impl MediaRow {
@@ -45,6 +47,9 @@ impl MediaRow {
 
 /// The name under which the totals of all other servers' files are stored.
 const REMOTE: &str = "/";
+
+/// The value of `deleted` for a hidden file.
+const HIDDEN: i64 = 2;
 
 const COLUMNS: &str = "id, user, created_at, expires_at, content_type, file_name, size_bytes, sha256, object, quarantined, deleted";
 
@@ -61,16 +66,22 @@ fn row(row: &rusqlite::Row<'_>) -> rusqlite::Result<MediaRow> {
         object: row.get(8)?,
         quarantined: row.get(9)?,
         deleted: row.get(10)?,
+        hidden: row.get::<_, i64>(10)? == HIDDEN,
     })
 }
 
 impl Reader<'_> {
     /// Returns a file by its id.
     pub fn media_row(&self, id: &str) -> Result<Option<MediaRow>> {
+        Ok(self.media_row_even_if_hidden(id)?.filter(|file| !file.hidden))
+    }
+
+    /// Like [`Reader::media_row`], including files that only a hold or class keeps.
+    pub fn media_row_even_if_hidden(&self, id: &str) -> Result<Option<MediaRow>> {
         self.one(&format!("SELECT {COLUMNS} FROM media WHERE id = ?1"), [id], row)
     }
 
-    /// Returns at most `limit` files after `id`, in alphabetical order.
+    /// Returns at most `limit` files after `id`, including hidden ones, in alphabetical order.
     pub fn media_after(&self, id: &str, limit: usize) -> Result<Vec<MediaRow>> {
         self.all(&format!("SELECT {COLUMNS} FROM media WHERE id > ?1 ORDER BY id LIMIT ?2"), (id, limit), row)
     }
@@ -144,7 +155,7 @@ impl Reader<'_> {
     /// Returns the id of the oldest copy of a server's files that is not quarantined.
     pub fn oldest_remote_media(&self, server: &str) -> Result<Option<String>> {
         self.one(
-            "SELECT id FROM media INDEXED BY media_by_user WHERE user = ?1 AND quarantined = 0 \
+            "SELECT id FROM media INDEXED BY media_by_user WHERE user = ?1 AND quarantined = 0 AND deleted < 2 \
              ORDER BY created_at, id LIMIT 1",
             [server],
             |row| row.get(0),
@@ -167,7 +178,7 @@ impl Reader<'_> {
         let (at, id) = before.unwrap_or((i64::MAX as u64, ""));
         self.all(
             &format!(
-                "SELECT {COLUMNS} FROM media INDEXED BY media_by_user WHERE user = ?1 \
+                "SELECT {COLUMNS} FROM media INDEXED BY media_by_user WHERE user = ?1 AND deleted < 2 \
                  AND (created_at, id) < (?2, ?3) ORDER BY created_at DESC, id DESC LIMIT ?4"
             ),
             (user, at, id, limit),
@@ -184,12 +195,29 @@ impl Reader<'_> {
         )
     }
 
+    /// Returns at most `limit` hidden files after `id`, in alphabetical order.
+    pub fn media_hidden(&self, id: &str, limit: usize) -> Result<Vec<MediaRow>> {
+        let sql = format!(
+            "SELECT {COLUMNS} FROM media INDEXED BY media_hidden WHERE deleted = 2 AND id > ?1 ORDER BY id LIMIT ?2"
+        );
+        self.all(&sql, (id, limit), row)
+    }
+
+    /// Returns at most `limit` files of a user after `(created_at, id)`, including hidden ones, oldest first.
+    pub fn media_uploaded_by(&self, user: &str, after: (u64, &str), limit: usize) -> Result<Vec<MediaRow>> {
+        let sql = format!(
+            "SELECT {COLUMNS} FROM media INDEXED BY media_by_user WHERE user = ?1 AND (created_at, id) > (?2, ?3) \
+             ORDER BY created_at, id LIMIT ?4"
+        );
+        self.all(&sql, (user, after.0, after.1, limit), row)
+    }
+
     /// Returns at most `limit` quarantined files after `id`, in alphabetical order.
     pub fn media_quarantined(&self, id: &str, limit: usize) -> Result<Vec<MediaRow>> {
         self.all(
             &format!(
                 "SELECT {COLUMNS} FROM media INDEXED BY media_quarantined WHERE quarantined = 1 AND id > ?1 \
-                 ORDER BY id LIMIT ?2"
+                 AND deleted < 2 ORDER BY id LIMIT ?2"
             ),
             (id, limit),
             row,
@@ -266,6 +294,10 @@ pub(super) fn apply(write: &Write<'_>, fact: &MediaFact) -> Result<()> {
         MediaFact::QuarantineChanged { quarantined } => {
             write.run("UPDATE media SET quarantined = ?2 WHERE id = ?1", (write.subject, quarantined))
         }
+        MediaFact::Hidden {} => {
+            uncount(write)?;
+            write.run("UPDATE media SET deleted = ?2 WHERE id = ?1", (write.subject, HIDDEN))
+        }
         MediaFact::Removed {} => {
             uncount(write)?;
             write.run("DELETE FROM media_rooms WHERE id = ?1", [write.subject])?;
@@ -277,7 +309,7 @@ pub(super) fn apply(write: &Write<'_>, fact: &MediaFact) -> Result<()> {
 
 /// Returns the files to which an event refers. Membership events are left out, because most of them contain the avatar
 /// of the user's profile.
-fn files(kind: &str, content: &str) -> BTreeSet<String> {
+pub(super) fn files(kind: &str, content: &str) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     // A URI may be escaped. So if there is a backslash, the JSON is parsed, too.
     if kind != "m.room.member"
@@ -357,10 +389,15 @@ pub(super) fn remove_uses(write: &Write<'_>, position: Position) -> Result<()> {
 /// Removes the references of a deleted message, and counts the deletion for its attachments.
 pub(super) fn delete_uses(write: &Write<'_>, event_id: &str, position: Position) -> Result<()> {
     count_deleted_message(write, event_id, 1)?;
+    // The log still has the message, so a hold or class can protect its files.
+    write.run(
+        "INSERT OR IGNORE INTO former_media_uses SELECT pos, media FROM media_uses WHERE pos = ?1",
+        [position.0],
+    )?;
     // The copy of another server's file is deleted with the last event that refers to it.
     write.run(
         "UPDATE media SET deleted = 1 WHERE id IN (SELECT media FROM media_uses WHERE pos = ?1) AND quarantined = 0 \
-         AND NOT EXISTS (SELECT 1 FROM media_uses u WHERE u.media = media.id AND u.pos != ?1)",
+         AND deleted = 0 AND NOT EXISTS (SELECT 1 FROM media_uses u WHERE u.media = media.id AND u.pos != ?1)",
         [position.0],
     )?;
     remove_uses(write, position)

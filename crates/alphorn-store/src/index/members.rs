@@ -300,6 +300,9 @@ fn change(
          membership = excluded.membership",
         (nid, user, membership.number(), write.pos.0, put_out, position.0),
     )?;
+    if before.is_none() {
+        super::holds::add_member(write, nid, user)?;
+    }
     let step = |kind: Membership| i64::from(membership == kind) - i64::from(before == Some(kind));
     let (joined, invited) = (step(Membership::Join), step(Membership::Invite));
     if joined != 0 || invited != 0 {

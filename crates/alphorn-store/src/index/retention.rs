@@ -13,7 +13,7 @@ mod lifetimes;
 
 pub use self::lifetimes::Lifetimes;
 use super::{
-    Write, media, relations, search, sticky_events,
+    Write, classes, holds, media, relations, search, sticky_events,
     timeline::{WITHDRAWN, mark},
 };
 use crate::{Reader, Result, StoreError, markers::Kind, query_cache::QueryKey};
@@ -45,7 +45,7 @@ pub struct RoomLifetime {
     pub oldest: Option<TimestampMs>,
 }
 
-fn aging(row: &rusqlite::Row<'_>) -> rusqlite::Result<RoomLifetime> {
+pub(super) fn aging(row: &rusqlite::Row<'_>) -> rusqlite::Result<RoomLifetime> {
     Ok(RoomLifetime { nid: row.get(0)?, room_id: row.get(1)?, lifetime: row.get(2)?, oldest: row.get(3)? })
 }
 
@@ -82,8 +82,8 @@ impl Reader<'_> {
         if let Some(known) = self.cutoffs.borrow().get(&room) {
             return Ok(*known);
         }
-        let own = self.room_by_nid(room)?.and_then(|room| room.lifetime);
-        let cutoff = self.lifetimes()?.effective(own).map_or(NEVER, |lifetime| before(now, lifetime));
+        let lifetime = self.room_by_nid(room)?.map_or(Ok(None), |row| self.message_lifetime(&row))?;
+        let cutoff = lifetime.map_or(NEVER, |lifetime| before(now, lifetime));
         self.cutoffs.borrow_mut().insert(room, cutoff);
         Ok(cutoff)
     }
@@ -213,15 +213,15 @@ pub(super) fn message_added(write: &Write<'_>, nid: i64) -> Result<()> {
 
 /// Removes the contents of expired messages, and with `state` those of state events.
 pub(super) fn expire(write: &Write<'_>, nid: i64, up_to: Position, state: bool) -> Result<()> {
+    let up_to = classes::limit_expiry(write, nid, up_to)?;
     let rows = write.reader().all(
         "SELECT pos, event_id, state, redacted > 0 FROM timeline WHERE room = ?1 AND pos > (SELECT expired FROM rooms WHERE nid = ?1) \
          AND pos <= ?2 AND (state = 0 OR ?3) ORDER BY pos",
         (nid, up_to.0, state),
         |row| Ok((Position(row.get(0)?), row.get::<_, String>(1)?, row.get::<_, bool>(2)?, row.get::<_, bool>(3)?)),
     )?;
-    let mut records: BTreeMap<Seq, Vec<usize>> = BTreeMap::new();
+    let positions: Vec<Position> = rows.iter().map(|row| row.0).collect();
     for (pos, event_id, is_state, redacted) in rows {
-        records.entry(pos.seq()).or_default().push(pos.index());
         search::forget(write, pos)?;
         sticky_events::forget(write, nid, pos)?;
         super::self_destructs::forget(write, pos)?;
@@ -241,9 +241,8 @@ pub(super) fn expire(write: &Write<'_>, nid: i64, up_to: Position, state: bool) 
             write.run("DELETE FROM timeline WHERE room = ?1 AND pos = ?2", (nid, pos.0))?;
         }
     }
-    for (seq, facts) in records {
-        remove_contents(write.connection, seq, &facts)?;
-    }
+    remove_contents(write, nid, &positions)?;
+    classes::count_disposal(write, nid, positions.len() as u64)?;
     expire_unlisted(write, nid, up_to, state)?;
     if state {
         write.run("DELETE FROM room_words WHERE room = ?1", [nid])?;
@@ -268,9 +267,8 @@ fn expire_unlisted(write: &Write<'_>, nid: i64, up_to: Position, state: bool) ->
             Ok((Position(row.get(0)?), row.get::<_, Option<i64>>(1)?.map(Position), row.get::<_, bool>(2)?))
         },
     )?;
-    let mut records: BTreeMap<Seq, Vec<usize>> = BTreeMap::new();
+    let positions: Vec<Position> = rows.iter().map(|(pos, past, _)| past.unwrap_or(*pos)).collect();
     for (pos, past, is_state) in rows {
-        records.entry(pos.seq()).or_default().push(pos.index());
         let (Some(past), Some(event_id)) = (past, reader.event_id_at(pos)?) else { continue };
         search::forget(write, past)?;
         media::remove_uses(write, past)?;
@@ -279,12 +277,15 @@ fn expire_unlisted(write: &Write<'_>, nid: i64, up_to: Position, state: bool) ->
             mark(write, nid, &event_id, past, WITHDRAWN)?;
         }
     }
-    records.into_iter().try_for_each(|(seq, facts)| remove_contents(write.connection, seq, &facts))
+    remove_contents(write, nid, &positions)
 }
 
 /// Starts purging a room, from its first event.
 pub(super) fn begin_purge(write: &Write<'_>, nid: i64) -> Result<()> {
-    write.run("UPDATE rooms SET purge = 1, expired = 0 WHERE nid = ?1", [nid])?;
+    write.run(
+        "UPDATE rooms SET purge = 1, expired = 0, class = NULL, destroy_from = 0 WHERE nid = ?1",
+        [nid],
+    )?;
     Ok(())
 }
 
@@ -296,18 +297,42 @@ pub(super) fn end_purge(write: &Write<'_>, nid: i64) -> Result<()> {
     Ok(())
 }
 
-/// Removes the contents of events from a record of the log.
-fn remove_contents(connection: &Connection, seq: Seq, facts: &[usize]) -> Result<()> {
-    rewrite_record(connection, seq, |record| {
-        let mut changed = false;
-        for fact in facts {
-            let pdu = record.pointer_mut(&format!("/facts/{fact}/room/event/pdu"));
-            if let Some(pdu) = pdu.and_then(Value::as_object_mut) {
-                changed |= strip(pdu);
+/// Removes the contents of events of a room from the log. A record keeps the original of an event that a hold covers.
+pub(super) fn remove_contents(write: &Write<'_>, nid: i64, positions: &[Position]) -> Result<()> {
+    let reader = write.reader();
+    let is_held = reader.is_room_held(nid)?;
+    let mut records: BTreeMap<Seq, Vec<(usize, bool)>> = BTreeMap::new();
+    for position in positions {
+        write.run(
+            "DELETE FROM former_media_uses WHERE pos = ?2 \
+             AND NOT EXISTS (SELECT 1 FROM kept_events WHERE room = ?1 AND pos = ?2)",
+            (nid, position.0),
+        )?;
+        let is_kept = is_held && holds::keep(write, &reader, nid, *position)?;
+        let fact = reader.log_position(*position)?.unwrap_or(*position);
+        records.entry(fact.seq()).or_default().push((fact.index(), is_kept));
+    }
+    for (seq, facts) in records {
+        rewrite_record(write.connection, seq, |record| {
+            let mut changed = false;
+            for (index, is_kept) in facts {
+                let fact = record.pointer_mut(&format!("/facts/{index}/room/event"));
+                changed |= fact.and_then(Value::as_object_mut).is_some_and(|fact| strip_fact(fact, is_kept));
             }
-        }
-        changed
-    })
+            changed
+        })?;
+    }
+    Ok(())
+}
+
+/// Strips the event of a fact. Returns true if that changed it.
+fn strip_fact(fact: &mut Map<String, Value>, keeps_original: bool) -> bool {
+    let original = fact.get("pdu").filter(|_| keeps_original).cloned();
+    let changed = fact.get_mut("pdu").and_then(Value::as_object_mut).is_some_and(strip);
+    if let Some(original) = original.filter(|_| changed) {
+        fact.insert(holds::KEPT_FIELD.to_owned(), original);
+    }
+    changed
 }
 
 /// Changes a record of the log, and stores its original hash. `change` returns false if it has changed nothing.

@@ -34,6 +34,10 @@ pub struct RoomRow {
     pub purge: Purge,
     /// The time from which none of its events is sticky.
     pub sticky_until: u64,
+    /// The id of its class.
+    pub class: Option<String>,
+    /// Until this time, its expired messages are only hidden, because its class has changed.
+    pub destroy_from: u64,
 }
 
 /// The state of purging a room.
@@ -56,7 +60,8 @@ pub enum RoomMark {
     Closed,
 }
 
-const COLUMNS: &str = "nid, room_id, version, head, joined, invited, public, created_at, closed, lifetime, expired, purge, sticky_until";
+const COLUMNS: &str = "nid, room_id, version, head, joined, invited, public, created_at, closed, lifetime, expired, purge, \
+                       sticky_until, class, destroy_from";
 
 fn row(row: &rusqlite::Row<'_>) -> rusqlite::Result<RoomRow> {
     Ok(RoomRow {
@@ -77,6 +82,8 @@ fn row(row: &rusqlite::Row<'_>) -> rusqlite::Result<RoomRow> {
             _ => Purge::Done,
         },
         sticky_until: row.get(12)?,
+        class: row.get(13)?,
+        destroy_from: row.get(14)?,
     })
 }
 

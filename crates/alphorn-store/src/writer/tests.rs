@@ -149,6 +149,7 @@ fn one_invalid_record_does_not_affect_the_others() {
                 resolved: Vec::new(),
                 original_time: None,
                 graph: None,
+                kept_pdu: None,
             })),
         ],
     };

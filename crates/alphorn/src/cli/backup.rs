@@ -114,7 +114,7 @@ pub(crate) struct RestoreOptions {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct RestoreTime(pub(crate) Option<TimestampMs>);
 
-fn time(text: &str) -> Result<TimestampMs, &'static str> {
+pub(super) fn time(text: &str) -> Result<TimestampMs, &'static str> {
     alphorn_backup::parse_time(text)
         .ok_or("expected a time with its offset from UTC, such as 2027-01-14T09:30:00+01:00")
 }

@@ -1,6 +1,7 @@
 //! Executes control requests with the engine.
 
 mod alert;
+mod compliance;
 mod incident;
 mod on_call;
 
@@ -48,6 +49,9 @@ pub(crate) async fn handle(engine: &Engine, passwords: &Passwords, request: Cont
         ControlRequest::Cap { request } => incident::cap(engine, request).await,
         ControlRequest::Source { request } => on_call::source(engine, request).await,
         ControlRequest::Webhook { request } => on_call::webhook(engine, request).await,
+        ControlRequest::Role { request } => compliance::role(engine, request).await,
+        ControlRequest::Hold { request } => compliance::hold(engine, request).await,
+        ControlRequest::Class { request } => compliance::class(engine, request).await,
         ControlRequest::TokenAdd { token, uses, expires_in_ms } => {
             add_token(engine, token, uses, expires_in_ms).await
         }

@@ -37,6 +37,7 @@ fn event(name: &str, kind: &str, key: Option<&str>, content: &Value) -> Fact {
         resolved: Vec::new(),
         original_time: None,
         graph: None,
+        kept_pdu: None,
     }))
 }
 

@@ -1,0 +1,202 @@
+//! The API under `/_alphorn/v1/compliance`. Routes and the OpenAPI document are built from the same table.
+
+mod downloads;
+
+use std::sync::Arc;
+
+use alphorn_engine::budget::Subject;
+use alphorn_http::{ApiBuilder, ApiError, App, NonGuestClient, Path, Result, openapi::Empty};
+use alphorn_media::MediaRepository;
+use alphorn_model::{
+    compliance::{ComplianceChange, ComplianceRoles, Hold},
+    fact::Actor,
+};
+use axum::{Extension, Router, extract::FromRequestParts};
+use http::{Method, request::Parts};
+use schemars::JsonSchema;
+use serde::{Deserialize, de::DeserializeOwned};
+
+use crate::{
+    ChangeResult, ClassList, DisposalStatus, HoldList, HoldStatus, Preview, Principal, ProposalList,
+    RoleList, RoomClass,
+};
+
+const BASE: &str = "/_alphorn/v1/compliance";
+
+const BODY_BYTES_MAX: usize = 64 << 10;
+
+/// Returns the routes of this package.
+pub fn routes(media: Arc<MediaRepository>) -> Router<App> {
+    let api = ApiBuilder::new(BASE).with_body_limit(BODY_BYTES_MAX);
+    let description = "Legal holds, classes of rooms, and the roles that manage them. Calls are for records managers unless \
+                       they say otherwise. Every call can be repeated safely.";
+    downloads::add(add_changes(add_lists(api)))
+        .finish("Alphorn compliance API", description)
+        .layer(Extension(media))
+}
+
+fn add_lists(api: ApiBuilder) -> ApiBuilder {
+    api.on(
+        Method::GET,
+        "/me",
+        ("roles.getOwnRoles", "Returns the roles of the caller, who can be anybody."),
+        own_roles,
+    )
+    .on(
+        Method::GET,
+        "/roles",
+        ("roles.listRoles", "Lists the people with a role, also for administrators."),
+        roles,
+    )
+    .on(Method::GET, "/holds", ("holds.listHolds", "Lists the holds in force, or released ones."), holds)
+    .on(Method::GET, "/classes", ("classes.listClasses", "Lists the classes, for everybody."), classes)
+    .on(
+        Method::GET,
+        "/rooms/{room_id}/class",
+        ("classes.getRoomClass", "Returns the class of a room, also to its members."),
+        room_class,
+    )
+    .on(
+        Method::GET,
+        "/disposal",
+        ("classes.getDisposal", "Returns what the lifetimes of classes have destroyed recently."),
+        disposal,
+    )
+    .on(
+        Method::GET,
+        "/proposals",
+        ("changes.listProposals", "Lists the changes that wait for a second person."),
+        proposals,
+    )
+}
+
+fn add_changes(api: ApiBuilder) -> ApiBuilder {
+    let about_change = "Releases a hold, saves a class, or changes the class of a room, which its administrators can do, \
+                        too. A change that removes a protection becomes a proposal.";
+    api.on(
+        Method::PUT,
+        "/roles/{user_id}",
+        ("roles.setRoles", "Sets the roles of a person. For administrators, who cannot extend their own."),
+        set_roles,
+    )
+    .on(
+        Method::PUT,
+        "/holds/{hold_id}",
+        (
+            "holds.placeHold",
+            "Places a hold, which is in force at once. Administrators see its id, so choose a random one.",
+        ),
+        place_hold,
+    )
+    .on(Method::POST, "/changes", ("changes.makeChange", about_change), change)
+    .on(
+        Method::POST,
+        "/changes/preview",
+        ("changes.previewChange", "Counts what a change would hide or destroy."),
+        preview,
+    )
+    .on(
+        Method::POST,
+        "/proposals/{proposal_id}/confirm",
+        ("changes.confirmProposal", "Makes the change that another person has proposed."),
+        confirm,
+    )
+    .on(
+        Method::DELETE,
+        "/proposals/{proposal_id}",
+        ("changes.rejectProposal", "Rejects a proposal. Its author can withdraw it in the same way."),
+        reject,
+    )
+    .on(
+        Method::POST,
+        "/disposal/resume",
+        ("classes.resumeDisposal", "Lets a stopped disposal continue, without a limit for a day."),
+        resume_disposal,
+    )
+}
+
+/// A person who is signed in, and the parameters of the path.
+struct Person<P = ()>(Principal, P);
+
+impl<P: DeserializeOwned + Send> FromRequestParts<App> for Person<P> {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
+        let NonGuestClient(client) = NonGuestClient::from_request_parts(parts, app).await?;
+        let Path(path) = Path::from_request_parts(parts, app).await?;
+        let is_query = parts.method == Method::GET;
+        if !is_query {
+            client.require_not_suspended()?;
+        }
+        let action = if is_query { "compliance query" } else { "compliance change" };
+        app.limits().check(action, Subject::User(client.user.to_string()))?;
+        Ok(Self(
+            Principal::new(app.engine().clone(), Actor::person(client.user.clone(), &client.device)),
+            path,
+        ))
+    }
+}
+
+/// Selects holds.
+#[derive(Deserialize, JsonSchema)]
+struct HoldFilter {
+    /// Whether released holds are listed instead of those in force.
+    #[serde(default)]
+    released: bool,
+}
+
+async fn own_roles(Person(caller, ()): Person, _: Empty, _: Empty) -> Result<ComplianceRoles> {
+    Ok(caller.own_roles().await?)
+}
+
+async fn roles(Person(caller, ()): Person, _: Empty, _: Empty) -> Result<RoleList> {
+    Ok(caller.roles().await?)
+}
+
+async fn set_roles(Person(caller, user): Person<String>, _: Empty, roles: ComplianceRoles) -> Result<Empty> {
+    Ok(caller.set_roles(user, roles).await.map(|()| Empty {})?)
+}
+
+async fn holds(Person(caller, ()): Person, filter: HoldFilter, _: Empty) -> Result<HoldList> {
+    Ok(caller.holds(filter.released).await?)
+}
+
+async fn place_hold(Person(caller, id): Person<String>, _: Empty, hold: Hold) -> Result<HoldStatus> {
+    Ok(caller.place_hold(id, hold).await?)
+}
+
+async fn classes(Person(caller, ()): Person, _: Empty, _: Empty) -> Result<ClassList> {
+    Ok(caller.classes().await?)
+}
+
+async fn room_class(Person(caller, room): Person<String>, _: Empty, _: Empty) -> Result<RoomClass> {
+    Ok(caller.room_class(room).await?)
+}
+
+async fn disposal(Person(caller, ()): Person, _: Empty, _: Empty) -> Result<DisposalStatus> {
+    Ok(caller.disposal().await?)
+}
+
+async fn resume_disposal(Person(caller, ()): Person, _: Empty, _: Empty) -> Result<Empty> {
+    Ok(caller.resume_disposal().await.map(|()| Empty {})?)
+}
+
+async fn change(Person(caller, ()): Person, _: Empty, change: ComplianceChange) -> Result<ChangeResult> {
+    Ok(caller.change(change).await?)
+}
+
+async fn preview(Person(caller, ()): Person, _: Empty, change: ComplianceChange) -> Result<Preview> {
+    Ok(caller.preview(change).await?)
+}
+
+async fn proposals(Person(caller, ()): Person, _: Empty, _: Empty) -> Result<ProposalList> {
+    Ok(caller.proposals().await?)
+}
+
+async fn confirm(Person(caller, id): Person<String>, _: Empty, _: Empty) -> Result<Empty> {
+    Ok(caller.confirm(id).await.map(|()| Empty {})?)
+}
+
+async fn reject(Person(caller, id): Person<String>, _: Empty, _: Empty) -> Result<Empty> {
+    Ok(caller.reject(id).await.map(|()| Empty {})?)
+}

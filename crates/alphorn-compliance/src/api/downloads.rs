@@ -1,0 +1,75 @@
+//! The endpoints whose responses are streamed: the export of a hold, and its files.
+
+use std::sync::Arc;
+
+use alphorn_http::{
+    ApiBuilder, Result,
+    openapi::{Empty, OperationInfo, OperationTypes},
+};
+use alphorn_media::{BlobKey, MediaRepository};
+use alphorn_model::Refusal;
+use axum::{
+    Extension,
+    body::Body,
+    response::{IntoResponse as _, Response},
+    routing::get,
+};
+use futures_util::{StreamExt as _, stream};
+use http::{Method, header};
+
+use super::{BASE, Person};
+use crate::{ExportCursor, ExportPage};
+
+pub(super) fn add(mut api: ApiBuilder) -> ApiBuilder {
+    let about_export = "Streams everything that a hold covers as JSON Lines (`application/x-ndjson`, not one JSON value), and \
+                        records that in the audit log. docs/holds.md defines the lines.";
+    let about_file = "Streams a file that a hold covers (`application/octet-stream`, not JSON), even if it was deleted, and \
+                      records that in the audit log.";
+    for (path, id, summary, handler) in [
+        ("/holds/{hold_id}/export", "holds.exportHold", about_export, get(export)),
+        ("/holds/{hold_id}/files/{media_id}", "holds.exportFile", about_file, get(file)),
+    ] {
+        let (path, types) = (format!("{BASE}{path}"), OperationTypes::of::<Empty, Empty, String>(true));
+        api.document.add(&Method::GET, &path, OperationInfo { id, summary }, &types);
+        api.router = api.router.route(&path, handler);
+    }
+    api
+}
+
+fn download(content_type: &'static str, body: Body) -> Response {
+    let headers = [
+        (header::CONTENT_TYPE, content_type),
+        (header::CONTENT_DISPOSITION, "attachment"),
+        (header::CACHE_CONTROL, "no-store"),
+        (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
+    ];
+    (headers, body).into_response()
+}
+
+/// Each page is read when the client has taken the previous one. An error aborts the response.
+async fn export(Person(caller, id): Person<String>) -> Result<Response> {
+    let ExportPage { lines, next } = caller.export(id.clone(), None).await?;
+    let rest = stream::try_unfold(next, move |cursor: Option<ExportCursor>| {
+        let (caller, id) = (caller.clone(), id.clone());
+        async move {
+            let Some(cursor) = cursor else { return Ok(None) };
+            let page = caller.export(id, Some(cursor)).await;
+            page.map(|page| Some((page.lines, page.next)))
+                .map_err(|refusal| std::io::Error::other(refusal.message))
+        }
+    });
+    Ok(download("application/x-ndjson", Body::from_stream(stream::iter([Ok(lines)]).chain(rest))))
+}
+
+async fn file(
+    Person(caller, (hold_id, media_id)): Person<(String, String)>,
+    Extension(media): Extension<Arc<MediaRepository>>,
+) -> Result<Response> {
+    let key =
+        BlobKey::parse(&caller.export_file(hold_id, media_id).await?).map_err(|_| Refusal::internal())?;
+    let content = media.read(&key, None).await.map_err(|error| {
+        tracing::error!(%error, blob = %key, "could not read a held file");
+        Refusal::internal()
+    })?;
+    Ok(download("application/octet-stream", Body::from_stream(content.stream)))
+}

@@ -1,0 +1,20 @@
+//! Layer 4: legal holds (`docs/holds.md`), classes of rooms (`docs/classes.md`), and the roles that manage them. This
+//! package decides who may change them. The store and the engine enforce them.
+
+mod api;
+mod changes;
+mod classes;
+mod export;
+mod holds;
+mod preview;
+mod principal;
+mod roles;
+
+pub use api::routes;
+pub use changes::{ChangeResult, ProposalList};
+pub use classes::{ClassList, DisposalStatus, RoomClass};
+pub use export::{ExportCursor, ExportPage};
+pub use holds::{HoldList, HoldStatus};
+pub use preview::Preview;
+pub use principal::Principal;
+pub use roles::RoleList;

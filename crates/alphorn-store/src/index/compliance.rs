@@ -1,0 +1,155 @@
+//! Applies the facts about holds and classes, and stores their roles and proposals.
+
+use alphorn_model::{
+    Aggregate, Fact, Record, Seq, TimestampMs,
+    compliance::{ComplianceChange, ComplianceRoles},
+    fact::{ComplianceFact, MediaFact, RoomFact},
+};
+use serde::{Serialize, de::DeserializeOwned};
+
+use super::{Write, classes, holds};
+use crate::{Reader, Result, StoreError};
+
+/// A change that waits for a second person.
+#[derive(Debug, Clone)]
+pub struct ChangeProposal {
+    /// The id.
+    pub id: String,
+    /// The change.
+    pub change: ComplianceChange,
+    /// The user who proposed it.
+    pub by: String,
+    /// When it was proposed.
+    pub proposed_at: TimestampMs,
+}
+
+/// Reads a column with JSON.
+pub(super) fn json_column<T: DeserializeOwned>(row: &rusqlite::Row<'_>, index: usize) -> rusqlite::Result<T> {
+    serde_json::from_str(row.get_ref(index)?.as_str()?).map_err(|error| {
+        rusqlite::Error::FromSqlConversionFailure(index, rusqlite::types::Type::Text, error.into())
+    })
+}
+
+/// Serialises the value of a column with JSON.
+pub(super) fn to_json(value: &impl Serialize) -> Result<String> {
+    serde_json::to_string(value).map_err(|error| StoreError::Inconsistent(error.to_string()))
+}
+
+fn roles(row: &rusqlite::Row<'_>) -> rusqlite::Result<ComplianceRoles> {
+    Ok(ComplianceRoles { records_manager: row.get(0)?, privacy_officer: row.get(1)? })
+}
+
+fn proposal(row: &rusqlite::Row<'_>) -> rusqlite::Result<ChangeProposal> {
+    let change = json_column(row, 1)?;
+    Ok(ChangeProposal { id: row.get(0)?, change, by: row.get(2)?, proposed_at: row.get(3)? })
+}
+
+impl Reader<'_> {
+    /// Returns the roles of a person that apply now. None do while the account is locked or suspended.
+    pub fn compliance_roles(&self, user: &str) -> Result<ComplianceRoles> {
+        let sql = "SELECT r.records_manager, r.privacy_officer FROM compliance_roles r JOIN accounts a USING (user) \
+                   WHERE r.user = ?1 AND a.locked = 0 AND a.suspended = 0";
+        Ok(self.one(sql, [user], roles)?.unwrap_or_default())
+    }
+
+    /// Returns at most `limit` people from `user` on with their assigned roles, in alphabetical order.
+    pub fn compliance_role_holders(
+        &self,
+        user: &str,
+        limit: usize,
+    ) -> Result<Vec<(String, ComplianceRoles)>> {
+        self.all(
+            "SELECT records_manager, privacy_officer, user FROM compliance_roles WHERE user >= ?1 \
+             ORDER BY user LIMIT ?2",
+            (user, limit),
+            |row| Ok((row.get(2)?, roles(row)?)),
+        )
+    }
+
+    /// Returns a proposal by its id.
+    pub fn change_proposal(&self, id: &str) -> Result<Option<ChangeProposal>> {
+        self.one("SELECT id, change, user, time FROM change_proposals WHERE id = ?1", [id], proposal)
+    }
+
+    /// Returns the proposal that has the same subject as a change.
+    pub fn change_proposal_like(&self, change: &ComplianceChange) -> Result<Option<ChangeProposal>> {
+        let sql = "SELECT id, change, user, time FROM change_proposals WHERE subject = ?1";
+        self.one(sql, [change.subject()], proposal)
+    }
+
+    /// Returns at most `limit` proposals. Those about rooms come last.
+    pub fn change_proposals(&self, limit: usize) -> Result<Vec<ChangeProposal>> {
+        self.all(
+            "SELECT id, change, user, time FROM change_proposals ORDER BY subject LIMIT ?1",
+            [limit],
+            proposal,
+        )
+    }
+
+    /// Returns the number of a user's proposals.
+    pub fn change_proposals_by(&self, user: &str) -> Result<usize> {
+        let sql = "SELECT count(*) FROM change_proposals WHERE user = ?1";
+        Ok(self.one(sql, [user], |row| row.get(0))?.unwrap_or(0))
+    }
+
+    /// Returns the last record that extended what holds and classes protect, or 0.
+    pub(super) fn protection_seq(&self) -> Result<Seq> {
+        Ok(self.one("SELECT seq FROM protection", [], |row| row.get(0))?.unwrap_or(0))
+    }
+
+    /// Returns false if a record destroys something, and was decided before a hold or class that may protect it. The
+    /// result depends on no message content, because a rebuild no longer has what expired.
+    pub(crate) fn respects_protection(&self, record: &Record) -> Result<bool> {
+        let has = |is_match: fn(&Fact) -> bool| record.facts.iter().any(is_match);
+        match &record.aggregate {
+            Aggregate::Media(_) if has(|fact| matches!(fact, Fact::Media(MediaFact::Removed {}))) => {
+                let checked = record.facts.iter().find_map(|fact| match fact {
+                    Fact::Compliance(ComplianceFact::ProtectionChecked { seq }) => Some(*seq),
+                    _ => None,
+                });
+                Ok(checked.unwrap_or(0) == self.protection_seq()?)
+            }
+            Aggregate::Room(id) if has(|fact| matches!(fact, Fact::Room(RoomFact::PurgeBegan {}))) => {
+                let Some(room) = self.room(id)? else { return Ok(true) };
+                Ok(self.class_lifetime(&room)?.is_none())
+            }
+            _ => Ok(true),
+        }
+    }
+}
+
+/// Records that holds or classes protect more from this record on.
+pub(super) fn extend_protection(write: &Write<'_>) -> Result<()> {
+    write.run("INSERT OR REPLACE INTO protection VALUES (0, ?1)", [write.seq]).map(drop)
+}
+
+pub(super) fn apply(write: &Write<'_>, fact: &ComplianceFact) -> Result<()> {
+    match fact {
+        ComplianceFact::RolesChanged { roles } if *roles == ComplianceRoles::default() => {
+            write.run("DELETE FROM compliance_roles WHERE user = ?1", [write.subject]).map(drop)
+        }
+        ComplianceFact::RolesChanged { roles } => {
+            let row = (write.subject, roles.records_manager, roles.privacy_officer);
+            write.run("INSERT OR REPLACE INTO compliance_roles VALUES (?1, ?2, ?3)", row).map(drop)
+        }
+        ComplianceFact::HoldPlaced { id, hold, by } => holds::place(write, id, hold, by.as_deref()),
+        ComplianceFact::HoldReleased { id } => holds::release(write, id),
+        ComplianceFact::KeptEventsDestroyed { room } => holds::destroy_kept_events(write, room),
+        ComplianceFact::ProtectionChecked { .. } => Ok(()),
+        ComplianceFact::ClassSaved { id, class, destroy_from } => {
+            classes::save(write, id, class, *destroy_from)
+        }
+        ComplianceFact::RoomClassified { room, class, destroy_from } => {
+            classes::classify(write, room, class.as_deref(), *destroy_from)
+        }
+        ComplianceFact::ChangeProposed { id, change, by } => {
+            let row = (change.subject(), id, to_json(change)?, by, write.time);
+            write.run("INSERT OR REPLACE INTO change_proposals VALUES (?1, ?2, ?3, ?4, ?5)", row).map(drop)
+        }
+        ComplianceFact::ProposalEnded { id } => {
+            write.run("DELETE FROM change_proposals WHERE id = ?1", [id]).map(drop)
+        }
+        ComplianceFact::DisposalStopped { messages } => classes::stop_disposal(write, *messages),
+        ComplianceFact::DisposalResumed {} => classes::resume_disposal(write),
+    }
+}

@@ -1,0 +1,106 @@
+//! `alphorn role`, `alphorn hold` and `alphorn class`.
+
+use serde_json::Value;
+
+use super::show::{items, table, text, timestamp};
+use super::{Output, execute};
+use crate::cli::{ClassRequest, HoldRequest, RoleRequest};
+use crate::config::Config;
+use crate::control_request::ControlRequest;
+
+/// `alphorn role`
+pub(crate) fn role(config: &Config, output: Output, request: &RoleRequest) -> anyhow::Result<()> {
+    output.print(&execute(config, ControlRequest::Role { request: request.clone() })?, |result| {
+        let row = |holder: &Value| {
+            let has = |role: &str| if holder["roles"][role] == true { "yes" } else { "no" }.to_owned();
+            [text(holder, "user_id"), has("records_manager"), has("privacy_officer")]
+        };
+        table(["USER", "RECORDS MANAGER", "PRIVACY OFFICER"], items(result, "holders").map(row).collect())
+    })
+}
+
+/// `alphorn hold`
+pub(crate) fn hold(config: &Config, output: Output, request: &HoldRequest) -> anyhow::Result<()> {
+    if let HoldRequest::Export { id, .. } = request {
+        return export(config, id);
+    }
+    output.print(&execute(config, ControlRequest::Hold { request: request.clone() })?, |result| match request
+    {
+        HoldRequest::List { .. } => {
+            let row = |hold: &Value| {
+                let (placed, released) = (timestamp(hold, "placed_at_ms"), timestamp(hold, "released_at_ms"));
+                [text(hold, "hold_id"), text(&hold["hold"], "name"), text(hold, "rooms"), placed, released]
+            };
+            table(["ID", "NAME", "ROOMS", "PLACED", "RELEASED"], items(result, "holds").map(row).collect())
+        }
+        HoldRequest::Place { .. } => format!(
+            "The hold {} is in force in {} rooms since {}.\n",
+            text(result, "hold_id"),
+            result["rooms"],
+            timestamp(result, "placed_at_ms")
+        ),
+        _ => format!("A release would destroy {}, and {} files.\n", amount(result), result["files"]),
+    })
+}
+
+/// Prints each page when it arrives.
+fn export(config: &Config, id: &str) -> anyhow::Result<()> {
+    let mut cursor = None;
+    loop {
+        let page = execute(
+            config,
+            ControlRequest::Hold { request: HoldRequest::Export { id: id.to_owned(), cursor } },
+        )?;
+        crate::print(page["lines"].as_str().unwrap_or_default())?;
+        cursor = serde_json::from_value(page["next"].clone())?;
+        if cursor.is_none() {
+            return Ok(());
+        }
+    }
+}
+
+/// `alphorn class`
+pub(crate) fn class(config: &Config, output: Output, request: &ClassRequest) -> anyhow::Result<()> {
+    output.print(
+        &execute(config, ControlRequest::Class { request: request.clone() })?,
+        |result| match request {
+            ClassRequest::List => {
+                let headings = ["ID", "NAME", "DAYS", "INVITEES", "RESIDENCY", "DEPARTMENTS", "ROOMS"];
+                table(headings, items(result, "classes").map(class_row).collect())
+            }
+            ClassRequest::Disposal { .. } if result["stopped_of"].is_null() => {
+                format!("The lifetimes of classes have destroyed {} messages today.\n", result["destroyed"])
+            }
+            ClassRequest::Disposal { .. } => format!(
+                "The disposal has stopped after {} of {} messages in a day. Add --resume to continue.\n",
+                result["destroyed"], result["stopped_of"]
+            ),
+            ClassRequest::Save { dry_run: true, .. } | ClassRequest::Assign { dry_run: true, .. } => {
+                format!("The change would hide {} at once, and destroy them after 7 days.\n", amount(result))
+            }
+            _ if result["messages"] == 0 => "Saved.\n".to_owned(),
+            _ => format!("Saved. The server hides {} now, and destroys them in 7 days.\n", amount(result)),
+        },
+    )
+}
+
+fn class_row(listed: &Value) -> [String; 7] {
+    let class = &listed["class"];
+    let list = |field| items(class, field).filter_map(Value::as_str).collect::<Vec<_>>().join(", ");
+    let days = class["lifetime_ms"].as_u64().map(|ms| (ms / 86_400_000).to_string());
+    [
+        text(listed, "class_id"),
+        text(class, "name"),
+        days.unwrap_or_default(),
+        text(class, "invitees"),
+        list("residency"),
+        list("departments"),
+        listed["rooms"].to_string(),
+    ]
+}
+
+/// Describes the messages of a preview.
+fn amount(preview: &Value) -> String {
+    let bound = if preview["is_partial"] == true { "at least " } else { "" };
+    format!("{bound}{} messages in {} rooms", preview["messages"], preview["rooms"])
+}

@@ -1,0 +1,71 @@
+//! Executes `alphorn role`, `alphorn hold` and `alphorn class`.
+
+use alphorn_compliance::Principal;
+use alphorn_engine::Engine;
+use alphorn_model::compliance::{Class, ComplianceChange, ComplianceRoles, Hold, Invitees};
+use alphorn_model::{Refusal, fact::Actor, secret};
+use serde_json::{Value, json};
+
+use super::user_id;
+use crate::cli::{ClassRequest, HoldRequest, RoleRequest};
+
+const DAY_MS: u64 = 24 * 3_600_000;
+
+fn principal(engine: &Engine) -> Principal {
+    Principal::new(engine.clone(), Actor::command_line())
+}
+
+pub(super) async fn role(engine: &Engine, request: RoleRequest) -> Result<Value, Refusal> {
+    let caller = principal(engine);
+    if let RoleRequest::Set { name, records_manager, privacy_officer } = request {
+        let user = user_id(engine.server_name(), &name)?.to_string();
+        caller.set_roles(user, ComplianceRoles { records_manager, privacy_officer }).await?;
+    }
+    Ok(json!(caller.roles().await?))
+}
+
+pub(super) async fn hold(engine: &Engine, request: HoldRequest) -> Result<Value, Refusal> {
+    let caller = principal(engine);
+    Ok(match request {
+        HoldRequest::List { released } => json!(caller.holds(released).await?),
+        HoldRequest::Place { name, people, rooms, from, until } => {
+            let server = engine.server_name();
+            let complete =
+                |name: String| if name.starts_with('@') { name } else { format!("@{name}:{server}") };
+            let people = people.into_iter().map(complete).collect();
+            let hold = Hold { name, people, rooms, from_ms: from, until_ms: until };
+            json!(caller.place_hold(secret::alphanumeric(engine.entropy(), 16), hold).await?)
+        }
+        HoldRequest::Preview { id } => {
+            json!(caller.preview(ComplianceChange::ReleaseHold { hold_id: id }).await?)
+        }
+        HoldRequest::Export { id, cursor } => json!(caller.export(id, cursor).await?),
+    })
+}
+
+pub(super) async fn class(engine: &Engine, request: ClassRequest) -> Result<Value, Refusal> {
+    let caller = principal(engine);
+    let (change, dry_run) = match request {
+        ClassRequest::List => return Ok(json!(caller.classes().await?)),
+        ClassRequest::Disposal { resume } => {
+            if resume {
+                caller.resume_disposal().await?;
+            }
+            return Ok(json!(caller.disposal().await?));
+        }
+        ClassRequest::Save { id, name, days, local, residency, departments, dry_run } => {
+            let lifetime_ms = days.map(|days| u64::from(days) * DAY_MS);
+            let invitees = if local { Invitees::Local } else { Invitees::Anyone };
+            let class = Class { name, lifetime_ms, invitees, residency, departments };
+            (ComplianceChange::SaveClass { class_id: id, class }, dry_run)
+        }
+        ClassRequest::Assign { id, room, dry_run } => {
+            (ComplianceChange::ClassifyRoom { room_id: room, class_id: Some(id) }, dry_run)
+        }
+    };
+    let preview = caller.preview(change.clone()).await?;
+    if !dry_run {
+        caller.change(change).await?;
+    }
+    Ok(json!(preview))
+}
