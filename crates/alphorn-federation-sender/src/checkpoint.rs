@@ -60,6 +60,9 @@ pub(crate) struct Checkpoint {
     /// Servers that are not listed have everything up to here.
     pub(crate) dispatched: Position,
     pub(crate) behind: BTreeMap<OwnedServerName, Progress>,
+    /// Entries up to here are repeated because there was no checkpoint. Most of them have arrived, so later events go first.
+    #[serde(default)]
+    pub(crate) repeated: Position,
 }
 
 impl Checkpoint {
@@ -85,7 +88,12 @@ impl Checkpoint {
             let first =
                 engine.read(move |reader| Ok(reader.first_outgoing_since(oldest, START_ENTRIES_MAX)?));
             let dispatched = first.await?.map_or(Position::end_of(applied), |first| Position(first.0 - 1));
-            return Ok(Self { epoch, dispatched, behind: BTreeMap::new() });
+            return Ok(Self {
+                epoch,
+                dispatched,
+                behind: BTreeMap::new(),
+                repeated: Position::end_of(applied),
+            });
         };
         let token =
             SyncToken { epoch: saved.epoch, seq: Seq::MAX, node: 0, ephemeral: 0, inbox: None, sticky: None };
@@ -96,6 +104,7 @@ impl Checkpoint {
     /// Moves positions back to the last one that the log still has.
     fn rewind(&mut self, last: Position) {
         self.dispatched = self.dispatched.min(last);
+        self.repeated = self.repeated.min(last);
         for Progress { cursor, .. } in self.behind.values_mut() {
             for position in [&mut cursor.urgent, &mut cursor.keys, &mut cursor.events, &mut cursor.receipts] {
                 *position = last.min(*position);

@@ -18,7 +18,7 @@ use tokio::{
 
 use crate::{
     access::Access,
-    checkpoint::Progress,
+    checkpoint::{Cursor, Progress},
     queues::{Ephemeral, Queues},
     transaction::{self, EDUS_MAX, Plan, Transaction},
 };
@@ -59,6 +59,8 @@ pub(crate) async fn serve(queues: &Queues, server: &OwnedServerName) {
         is_backlogged: false,
         newest: Vec::new(),
         has_examined_backlog: false,
+        ahead: queues.repeated,
+        was_ahead: false,
         entries_max: EDUS_MAX,
         bytes_max: if site.is_some_and(|site| site.is_slow) { BYTES_MIN } else { BYTES_MAX },
         retry_delay: RETRY_MIN,
@@ -94,6 +96,9 @@ struct Destination<'a> {
     /// See [`Plan::newest`].
     newest: Vec<Position>,
     has_examined_backlog: bool,
+    /// The position up to which new events have gone ahead of repeated ones, and whether the last transaction did so.
+    ahead: Position,
+    was_ahead: bool,
     entries_max: usize,
     bytes_max: usize,
     retry_delay: Duration,
@@ -106,6 +111,7 @@ impl Destination<'_> {
         let queues = self.queues;
         let permits = if progress.failing_since.is_some() { &queues.retries } else { &queues.transactions };
         let mut permit = if self.is_site { None } else { permits.acquire().await.ok() };
+        self.put_new_events_ahead(progress.cursor).await?;
         let plan = self.plan(progress, last);
         let (sender, server, presence) =
             (Arc::clone(&queues.sender), self.server.clone(), plan.ephemeral.presence.clone());
@@ -150,6 +156,25 @@ impl Destination<'_> {
         }
         queues.update(self.server, Progress { cursor, failing_since: Some(failing_since) });
         Ok(Next::BackOff(failing_since))
+    }
+
+    /// Lets new events take turns with those that are repeated after a restore. They follow their keys, and are sent again
+    /// in their order.
+    async fn put_new_events_ahead(&mut self, cursor: Cursor) -> Result<(), Refusal> {
+        let (after, up_to) = (self.ahead, cursor.keys);
+        if cursor.events >= self.queues.repeated
+            || after >= up_to
+            || self.was_ahead
+            || !self.newest.is_empty()
+        {
+            return Ok(());
+        }
+        let (sender, server) = (Arc::clone(&self.queues.sender), self.server.clone());
+        let read = self.queues.read(move |reader| {
+            transaction::events_between(&Access::new(reader, &*sender.federation, &server), after, up_to)
+        });
+        (self.newest, self.ahead) = read.await?;
+        Ok(())
     }
 
     fn plan(&mut self, progress: Progress, last: Position) -> Plan {
@@ -240,6 +265,7 @@ impl Destination<'_> {
     /// Moves the cursor past a transaction.
     fn advance(&mut self, transaction: &Transaction, failing_since: Option<TimestampMs>) {
         self.newest.drain(..transaction.newest);
+        self.was_ahead = transaction.newest > 0;
         self.is_backlogged |= transaction.is_full;
         self.previous_lane = transaction.lane.or(self.previous_lane);
         self.queues.update(self.server, Progress { cursor: transaction.end, failing_since });
@@ -268,7 +294,11 @@ impl Destination<'_> {
             }
             Ok(reader.newest_outgoing_events(&server, after, NEWEST_EVENTS_MAX)?)
         });
-        self.newest = newest.await?;
+        for position in newest.await? {
+            if !self.newest.contains(&position) {
+                self.newest.push(position);
+            }
+        }
         Ok(())
     }
 

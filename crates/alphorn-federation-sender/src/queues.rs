@@ -90,6 +90,8 @@ pub(crate) struct Queues {
     pub(crate) transactions: Semaphore,
     pub(crate) retries: Semaphore,
     pub(crate) slow_transactions: Semaphore,
+    /// See [`Checkpoint::repeated`].
+    pub(crate) repeated: Position,
     reads: Semaphore,
     epoch: u32,
     state: Mutex<State>,
@@ -97,7 +99,7 @@ pub(crate) struct Queues {
 
 impl Queues {
     pub(crate) fn new(sender: Arc<Sender>, checkpoint: Checkpoint) -> Self {
-        let Checkpoint { epoch, dispatched, behind } = checkpoint;
+        let Checkpoint { epoch, dispatched, behind, repeated } = checkpoint;
         let mut state = State { dispatched, queues: HashMap::new(), new: Vec::new() };
         for (server, progress) in behind {
             state.queue(&server).progress = progress;
@@ -109,6 +111,7 @@ impl Queues {
             transactions: Semaphore::new(TRANSACTIONS_MAX),
             retries: Semaphore::new(RETRIES_MAX),
             slow_transactions: Semaphore::new(SLOW_TRANSACTIONS_MAX),
+            repeated,
             reads: Semaphore::new(READS_MAX),
             epoch,
             state: Mutex::new(state),
@@ -127,7 +130,7 @@ impl Queues {
         let state = self.state.lock();
         let behind = state.queues.iter().filter(|(_, queue)| queue.is_behind());
         let behind = behind.map(|(server, queue)| (server.clone(), queue.progress)).collect();
-        Checkpoint { epoch: self.epoch, dispatched: state.dispatched, behind }
+        Checkpoint { epoch: self.epoch, dispatched: state.dispatched, behind, repeated: self.repeated }
     }
 
     pub(crate) fn dispatched(&self) -> Position {

@@ -27,7 +27,7 @@ pub(crate) struct Plan {
     pub(crate) keys_up_to: Position,
     /// The position up to which urgent events may overtake others.
     pub(crate) urgent_up_to: Position,
-    /// Events that are sent ahead of a large backlog.
+    /// Events that are sent ahead of a large backlog, or of what is repeated after a restore.
     pub(crate) newest: Vec<Position>,
     pub(crate) ephemeral: Ephemeral,
     /// The limits. One entry is always sent.
@@ -162,6 +162,24 @@ impl Builder<'_, '_> {
             _ => edus::of_entry(self.sender, self.access, entry),
         }
     }
+}
+
+/// Returns the first events for the server in `(after, up_to]`, and the position up to which the list is complete.
+pub(crate) fn events_between(
+    access: &Access<'_>,
+    after: Position,
+    up_to: Position,
+) -> Result<(Vec<Position>, Position), ReadError> {
+    let entries = access.reader.outgoing(Some(Lane::Events), after, up_to, ENTRIES_MAX)?;
+    let mut positions = Vec::new();
+    for entry in &entries {
+        if matches!(entry.item, OutgoingItem::Event | OutgoingItem::UrgentEvent)
+            && is_addressed(access, entry)?
+        {
+            positions.push(entry.position);
+        }
+    }
+    Ok((positions, entries.get(ENTRIES_MAX - 1).map_or(up_to, |last| last.position)))
 }
 
 fn is_addressed(access: &Access<'_>, entry: &Outgoing) -> Result<bool, ReadError> {

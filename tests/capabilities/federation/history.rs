@@ -6,7 +6,7 @@ use alphorn_tests::alerts::until;
 use alphorn_tests::{Server, sites::Sites, user::room_path};
 use serde_json::json;
 
-use super::outages::shared_room;
+use super::outages::{has_event, position, shared_room};
 use super::rooms::{SHOW_AFTER, has_membership, has_same_state, join_via, receives, texts};
 
 pub(super) async fn run(server: &Server, arguments: &[&str]) -> String {
@@ -140,4 +140,31 @@ async fn after_a_restore_people_write_when_a_site_has_said_what_it_has() {
     send("alone").await.expect_status(503);
     run(&sites[0], &["federation", "resume"]).await;
     send("alone").await.expect_ok();
+}
+
+#[tokio::test]
+async fn after_a_restore_new_messages_go_ahead_of_those_that_are_sent_again() {
+    let mut sites = Sites::start(2).await;
+    let (anna, ben) = (sites[0].register("anna").await, sites[1].register("ben").await);
+    let (busy, quiet) =
+        (shared_room(&anna, &ben, json!([])).await, shared_room(&anna, &ben, json!([])).await);
+    sites.cut(0, 1);
+    let old: Vec<_> = (0..220).map(|number| number.to_string()).collect();
+    let mut last = String::new();
+    for text in &old {
+        last = anna.send_text(&busy, text).await;
+    }
+    let Some(backup) = Backup::of(&sites[0]).await else { return };
+    backup.restore(&mut sites[0]).await;
+    run(&sites[0], &["federation", "resume"]).await;
+    let new = anna.send_text(&quiet, "new").await;
+
+    // The other site cannot fetch anything itself.
+    sites.link(0, 1).unblock();
+    until("the old messages arrive", async || has_event(&ben, &busy, &last).await).await;
+    until("the new message arrives", async || has_event(&ben, &quiet, &new).await).await;
+    assert!(position(&ben, &quiet, &new).await < position(&ben, &busy, &last).await);
+    sites.heal(0, 1);
+    assert_eq!(texts(&ben, &busy).await, old);
+    assert_eq!(texts(&ben, &quiet).await, ["new"]);
 }

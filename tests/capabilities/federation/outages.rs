@@ -35,7 +35,15 @@ async fn ephemeral(user: &User, room: &str) -> String {
     user.sync(None).await["rooms"]["join"][room]["ephemeral"].to_string()
 }
 
-async fn has_event(user: &User, room: &str, event: &str) -> bool {
+/// Returns the position of an event in the log of the user's site, from its token.
+pub(super) async fn position(user: &User, room: &str, event: &str) -> u64 {
+    let context =
+        user.get(&room_path(room, &format!("context/{}?limit=0", segment(event)))).await.expect_ok();
+    let token = context["end"].as_str().unwrap();
+    token[1..].split(|c: char| !c.is_ascii_digit()).next().unwrap().parse().unwrap()
+}
+
+pub(super) async fn has_event(user: &User, room: &str, event: &str) -> bool {
     user.get(&room_path(room, &format!("event/{}", segment(event)))).await.status == 200
 }
 
@@ -104,14 +112,7 @@ async fn urgent_rooms_go_first_on_a_slow_link() {
     sites.heal(0, 1);
 
     until("the chat arrives", async || has_event(&ben, &chat, &last).await).await;
-    // The token of an event contains its position in the log of the site that received it.
-    let position = async |room: &str, event: &str| {
-        let context =
-            ben.get(&room_path(room, &format!("context/{}?limit=0", segment(event)))).await.expect_ok();
-        let token = context["end"].as_str().unwrap();
-        token[1..].split(|c: char| !c.is_ascii_digit()).next().unwrap().parse::<u64>().unwrap()
-    };
-    assert!(position(&control, &alert).await < position(&chat, &last).await);
+    assert!(position(&ben, &control, &alert).await < position(&ben, &chat, &last).await);
 }
 
 #[tokio::test]
