@@ -1,11 +1,12 @@
 //! Free ports that the system does not assign to other processes while a server is stopped.
 
-use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::ops::Range;
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU16, Ordering};
 
 use rand::Rng as _;
+use tokio::net::TcpSocket;
 
 /// Below the range of ports for outgoing connections. Otherwise, a client that repeatedly connects to a
 /// stopped server could be assigned the server's port and connect to itself.
@@ -23,17 +24,25 @@ pub(crate) fn find_free<const COUNT: usize>() -> std::io::Result<[SocketAddr; CO
         }
         let port = NEXT.fetch_update(Ordering::Relaxed, Ordering::Relaxed, next_port).unwrap_or_default();
         let address = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), port);
-        if TcpListener::bind(address).is_ok() {
+        if is_free(address)? {
             found.push(address);
         }
     }
     found.try_into().map_err(|_| std::io::Error::other("too few free ports"))
 }
 
+/// Binds without listening. A process that another test starts at this moment holds a copy of the socket for a while,
+/// and a listening one would keep the caller from using the port.
+fn is_free(address: SocketAddr) -> std::io::Result<bool> {
+    let socket = TcpSocket::new_v4()?;
+    socket.set_reuseaddr(true)?;
+    Ok(socket.bind(address).is_ok())
+}
+
 #[cfg(test)]
 mod tests {
     use std::collections::HashSet;
-    use std::time::{Duration, Instant};
+    use std::net::TcpListener;
 
     use super::*;
 
@@ -43,12 +52,8 @@ mod tests {
         assert_eq!(ports.iter().collect::<HashSet<_>>().len(), 30);
         for port in ports {
             assert!(RANGE.contains(&port.port()));
-            // A process that another test starts at the same time may hold the listener briefly.
-            let deadline = Instant::now() + Duration::from_secs(10);
-            while let Err(error) = TcpListener::bind(port) {
-                assert!(Instant::now() < deadline, "{port}: {error}");
-                std::thread::sleep(Duration::from_millis(5));
-            }
+            let _listener = TcpListener::bind(port).unwrap();
+            assert!(!is_free(port).unwrap());
         }
     }
 }
