@@ -3,7 +3,7 @@
 use alphorn_tests::{User, alerts::until, sites::Sites};
 use serde_json::{Value, json};
 
-use super::outages::{inbox, send_to_device, shared_room};
+use super::outages::{ephemeral, mark_read, shared_room};
 
 const KEYS: &str = "/_matrix/client/v3/keys";
 
@@ -97,10 +97,11 @@ async fn a_forged_or_missed_update_does_not_stay_in_a_device_list() {
     let sites = Sites::builder(2).with_peer().start().await;
     let (anna, ben) = (sites[0].register("anna").await, sites[1].register("ben").await);
     upload_keys(&ben).await;
-    shared_room(&anna, &ben, json!([])).await;
-    // This message follows the update that the join causes.
-    send_to_device(&ben, &anna.user_id, json!({})).await;
-    until("the link is idle", async || !inbox(&anna).await.is_empty()).await;
+    let room = shared_room(&anna, &ben, json!([])).await;
+    // A receipt follows the update that the join causes. A to-device message could overtake it.
+    let message = ben.send_text(&room, "hello").await;
+    mark_read(&ben, &room, "m.read", &message).await;
+    until("the link is idle", async || ephemeral(&anna, &room).await.contains(&message)).await;
     let list = format!("/_matrix/federation/v1/user/devices/{}", ben.user_id);
     let stream_id = sites.peer(1).get(&list).await.expect_ok()["stream_id"].as_u64().unwrap();
     sites.peer(0).get(&list).await.expect_error(400, "M_INVALID_PARAM");

@@ -26,7 +26,8 @@ async fn wait_for_site(user: &User, list: &str, condition: impl Fn(&Value) -> bo
 async fn a_cut_is_noticed_without_traffic() {
     let sites = Sites::builder(2).labels(1, &["ch"]).config("metrics.enabled = true").start().await;
     let (alice, admin) = (sites[0].register("alice").await, administrator(&sites[0]).await);
-    let status = wait_for_site(&admin, "status", |site| site["last_response_at"].is_u64()).await;
+    let is_up = |site: &Value| site["last_response_at"].is_u64() && site["unreachable_since"].is_null();
+    let status = wait_for_site(&admin, "status", is_up).await;
     assert_eq!(status["clock_skew_ms"].as_i64().map(|skew| skew / 10_000), Some(0));
     alice.get(&format!("{API}/status")).await.expect_error(403, "M_FORBIDDEN");
     let expected = json!({

@@ -22,7 +22,7 @@ pub(super) async fn send_to_device(sender: &User, recipient: &str, content: Valu
 }
 
 /// Returns the contents of the to-device messages that wait for a user.
-pub(super) async fn inbox(user: &User) -> Vec<Value> {
+async fn inbox(user: &User) -> Vec<Value> {
     items(&user.sync(None).await["to_device"]["events"]).map(|event| event["content"].clone()).collect()
 }
 
@@ -31,7 +31,7 @@ fn items(list: &Value) -> impl Iterator<Item = &Value> {
 }
 
 /// Returns the ephemeral events of a room as text.
-async fn ephemeral(user: &User, room: &str) -> String {
+pub(super) async fn ephemeral(user: &User, room: &str) -> String {
     user.sync(None).await["rooms"]["join"][room]["ephemeral"].to_string()
 }
 
@@ -47,7 +47,7 @@ pub(super) async fn has_event(user: &User, room: &str, event: &str) -> bool {
     user.get(&room_path(room, &format!("event/{}", segment(event)))).await.status == 200
 }
 
-async fn mark_read(user: &User, room: &str, kind: &str, event: &str) {
+pub(super) async fn mark_read(user: &User, room: &str, kind: &str, event: &str) {
     user.post(&room_path(room, &format!("receipt/{kind}/{}", segment(event))), json!({})).await.expect_ok();
 }
 
@@ -88,7 +88,8 @@ async fn messages_keys_and_receipts_survive_a_cut_and_a_kill() {
         assert_eq!(inbox(user).await, [json!({"key": 1}), json!({"key": 2})]);
     }
     assert!(!ephemeral(&ben, &room).await.contains(&mistake), "a private receipt was sent");
-    let wal = ["alphorn.db", "alphorn.db-wal"].map(|name| std::fs::read(sites[1].data_dir().join(name)));
+    // A checkpoint moves pages from the first file to the second, so this order misses none.
+    let wal = ["alphorn.db-wal", "alphorn.db"].map(|name| std::fs::read(sites[1].data_dir().join(name)));
     let stored = wal.into_iter().flatten().flatten().collect::<Vec<u8>>();
     let is_stored = |text: &str| stored.windows(text.len()).any(|part| part == text.as_bytes());
     assert_eq!((is_stored("\"a59\""), is_stored("a mistake")), (true, false));
