@@ -11,7 +11,7 @@ use alphorn_model::{
 use alphorn_store::{Membership, PushRoute, Reader, StoredEvent};
 use lru::LruCache;
 use parking_lot::Mutex;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{notification::Notification, pusher::Pusher};
 use crate::{Engine, ReadError, view::EventHead};
@@ -26,8 +26,8 @@ const REDACTED_MAX: usize = 8;
 pub struct Badges {
     route: PushRoute,
     last_counts: Mutex<LruCache<String, u64>>,
-    /// The record after which this follower started. It knows all notifications that were sent to pushers of later
-    /// records.
+    /// The record after which this follower started. It knows all notifications that were sent to gateways for pushers
+    /// of later records.
     started_after: Seq,
 }
 
@@ -124,7 +124,9 @@ impl Badges {
         let head = EventHead::parse(&stored)?;
         match (&*head.event_type, head.state_key) {
             ("m.room.member", Some(user)) => {
-                let member = reader.member(stored.room, &user)?;
+                // An invite reduces no count.
+                let content: Value = serde_json::from_str(head.content.get()).unwrap_or_default();
+                let member = reader.member(stored.room, &user)?.filter(|_| content["membership"] != "invite");
                 if member.is_some_and(|member| member.membership != Membership::Join) {
                     users.insert(user.into_owned());
                 }
@@ -150,8 +152,10 @@ impl Badges {
         let unread = engine.unread().rooms_with_unread(reader, &id)?;
         let last_count = self.last_counts.lock().get(user).copied();
         // Users whose pushers are all new, and who have not received a notification yet, have no count on their icon.
-        let last_count = last_count
-            .or_else(|| pushers.iter().all(|pusher| pusher.position.seq() > self.started_after).then_some(0));
+        // That is only known for gateways: connected devices also read notifications from the store.
+        let is_blank = self.route != PushRoute::Local
+            && pushers.iter().all(|pusher| pusher.position.seq() > self.started_after);
+        let last_count = last_count.or_else(|| is_blank.then_some(0));
         Ok((last_count != Some(unread)).then_some(unread))
     }
 }
