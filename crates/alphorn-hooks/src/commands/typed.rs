@@ -4,7 +4,7 @@
 use std::{
     sync::{
         Arc,
-        atomic::{AtomicBool, Ordering::Relaxed},
+        atomic::{AtomicU8, Ordering::Relaxed},
     },
     time::Duration,
 };
@@ -22,6 +22,10 @@ use crate::service::{Hooks, content_of};
 
 /// The number of messages that can wait. Each needs one short read.
 const WAITING_MAX: usize = 1_024;
+
+/// The reasons to look at messages, as bits of a flag: a command exists, or the store has not been read yet.
+const HAS_COMMANDS: u8 = 1;
+const IS_STARTING: u8 = 2;
 
 /// A message that may be a command.
 struct Candidate {
@@ -48,13 +52,14 @@ fn candidates(record: &Record) -> impl Iterator<Item = Candidate> + '_ {
 /// Calls the commands in the messages that this node stores. Every node runs this.
 pub async fn run_typed_commands(hooks: Hooks) {
     let (queue, mut waiting) = mpsc::channel(WAITING_MAX);
-    let (engine, has_commands) = (hooks.engine(), Arc::new(AtomicBool::new(false)));
-    let (flag, own_prefix) = (Arc::clone(&has_commands), engine.record_prefix().to_owned());
+    let (engine, reasons) = (hooks.engine(), Arc::new(AtomicU8::new(IS_STARTING)));
+    let (flag, own_prefix) = (Arc::clone(&reasons), engine.record_prefix().to_owned());
     engine.notifier().add_record_hook(move |record| match &record.aggregate {
         Aggregate::Hooks(room) if room.is_empty() => {
-            flag.fetch_or(matches!(record.facts.first(), Some(Fact::Hook(HookFact::Saved { .. }))), Relaxed);
+            let is_saved = matches!(record.facts.first(), Some(Fact::Hook(HookFact::Saved { .. })));
+            flag.fetch_or(if is_saved { HAS_COMMANDS } else { 0 }, Relaxed);
         }
-        Aggregate::Room(_) if flag.load(Relaxed) && record.id.0.starts_with(&own_prefix) => {
+        Aggregate::Room(_) if flag.load(Relaxed) != 0 && record.id.0.starts_with(&own_prefix) => {
             let is_queued = candidates(record).all(|candidate| queue.try_send(candidate).is_ok());
             if !is_queued {
                 tracing::warn!("too many commands are waiting, dropping some");
@@ -64,7 +69,8 @@ pub async fn run_typed_commands(hooks: Hooks) {
     });
     loop {
         if let Ok(found) = engine.read(|reader| Ok(reader.hook_versions(HookKind::Command, 1)?)).await {
-            has_commands.fetch_or(!found.is_empty(), Relaxed);
+            reasons.fetch_or(if found.is_empty() { 0 } else { HAS_COMMANDS }, Relaxed);
+            reasons.fetch_and(!IS_STARTING, Relaxed);
             break;
         }
         tokio::time::sleep(Duration::from_secs(1)).await;
