@@ -13,7 +13,8 @@ async fn server() -> Server {
 async fn users_with_push(server: &Server, gateway: &Gateway) -> (User, User, String) {
     let alice = server.register("alice").await;
     let bob = server.register("bob").await;
-    let room = alice.create_room(json!({"preset": "private_chat", "invite": [bob.user_id]})).await;
+    // If the follower is behind, it would send an invite to the pusher that is set afterwards.
+    let room = alice.create_room(json!({"preset": "public_chat"})).await;
     bob.join(&room).await;
     bob.post("/_matrix/client/v3/pushers/set", gateway.pusher("phone")).await.expect_ok();
     (alice, bob, room)

@@ -14,8 +14,9 @@ const TOPIC: &str = "upAbCdEfGh1234";
 const OTHER_TOPIC: &str = "upOtherApp5678";
 const PUSH: &str = "/_alphorn/v1/push";
 
+/// The room needs no invite, which a follower that is behind would send to a pusher that was set later.
 async fn room_of(alice: &User, bob: &User) -> String {
-    let room = alice.create_room(json!({"preset": "private_chat", "invite": [bob.user_id]})).await;
+    let room = alice.create_room(json!({"preset": "public_chat"})).await;
     bob.join(&room).await;
     room
 }

@@ -73,6 +73,9 @@ async fn a_browser_activates_its_subscription_and_receives_whole_events() {
     set(&bob, web_pusher(&endpoint)).await.expect_status(201);
     let token = receive(&mut browser).await;
     alice.send_text(&room, "before the activation").await;
+    // A later notification shows that the follower has passed the message.
+    set(&alice, foreign).await.expect_status(201);
+    assert_eq!(browser.next().await["channelID"], "bad");
     browser.expect_nothing().await;
     activate(&alice, token.clone()).await.expect_error(404, "M_NOT_FOUND");
     activate(&bob, json!({"app_id": "web", "ack_token": "guess"}))
