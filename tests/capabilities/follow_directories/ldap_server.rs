@@ -174,7 +174,8 @@ fn matches(entry: &Attributes, (kind, content): (u8, &[u8])) -> bool {
 fn attribute(entry: &Attributes, request: &str) -> Option<Vec<u8>> {
     let (name, range) = request.split_once(";range=").unwrap_or((request, "0-*"));
     let first: usize = range.trim_end_matches("-*").parse().unwrap();
-    let values = &entry.get(name)?[first..];
+    // A test can remove members between the requests for two ranges.
+    let values = entry.get(name)?.get(first..)?;
     let name = match (values.len() > MEMBERS_PER_RANGE, first) {
         (true, _) => format!("{name};range={first}-{}", first + MEMBERS_PER_RANGE - 1),
         (false, 0) => name.to_owned(),
