@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use alphorn_model::{Clock as _, SystemClock};
-use alphorn_tests::server::PASSWORD;
-use alphorn_tests::{User, segment};
+use alphorn_tests::server::{PASSWORD, SERVER_NAME};
+use alphorn_tests::{Server, User, segment};
 use hmac::{Hmac, Mac as _};
 use http::Method;
 use serde_json::{Value, json};
@@ -148,11 +148,19 @@ async fn policies_apply_to_sessions_wherever_they_come_from() {
 
 #[tokio::test]
 async fn tokens_expire_and_sessions_end_by_age_and_by_silence() {
-    // 1.8 s and 0.36 s.
-    let config = "[signin]\naccess_token_seconds = 1\n\
-                  [[signin.policies]]\nexcept = ['@idle:test.local', '@free:test.local']\nmax_session_hours = 0.0005\n\
-                  [[signin.policies]]\nexcept = ['@aged:test.local', '@free:test.local']\nmax_idle_hours = 0.0001";
-    let server = start(&config.replace("test.local", alphorn_tests::server::SERVER_NAME)).await;
+    let home = tempfile::tempdir().unwrap();
+    let with_limits = |session_hours: &str, idle_hours: &str| {
+        let config = format!(
+            "public_base_url = '{PUBLIC}'\n[signin]\naccess_token_seconds = 1\n\
+             [[signin.policies]]\nexcept = ['@idle:{SERVER_NAME}', '@free:{SERVER_NAME}']\n\
+             max_session_hours = {session_hours}\n\
+             [[signin.policies]]\nexcept = ['@aged:{SERVER_NAME}', '@free:{SERVER_NAME}']\n\
+             max_idle_hours = {idle_hours}"
+        );
+        Server::builder().home(home.path()).config(&config)
+    };
+    // What must work within the limits is done while they are too long for a slow machine to reach.
+    let mut server = with_limits("1.0", "1.0").start().await;
     let app = OAuthApp::register(server.client()).await;
     let legacy = server.register("aged").await;
     legacy.get(WHOAMI).await.expect_ok();
@@ -162,6 +170,9 @@ async fn tokens_expire_and_sessions_end_by_age_and_by_silence() {
     for name in ["aged", "idle", "free"] {
         sessions.push(app.refresh(&app.sign_in(name, "PHONE").await).await.expect_ok());
     }
+    server.stop().await;
+    // 1.8 s and 0.36 s.
+    let _server = with_limits("0.0005", "0.0001").address(server.address()).start().await;
     tokio::time::sleep(Duration::from_millis(1_900)).await;
     legacy.get(WHOAMI).await.expect_error(401, "M_UNKNOWN_TOKEN");
     expect_oauth_error(&app.refresh(&sessions[0]).await, "invalid_grant");
