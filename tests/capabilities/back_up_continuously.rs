@@ -23,7 +23,7 @@ async fn run(server: &Server, command: &str) -> Output {
     server.run_async(&command.split(' ').chain(["--json"]).collect::<Vec<_>>()).await
 }
 
-async fn result_of(server: &Server, command: &str) -> Value {
+pub(crate) async fn result_of(server: &Server, command: &str) -> Value {
     serde_json::from_slice(succeeded(&run(server, command).await)).unwrap()
 }
 
@@ -34,14 +34,14 @@ async fn error_of(server: &Server, command: &str) -> String {
 }
 
 /// Returns a time that is after all earlier requests, and before all later ones.
-async fn now() -> String {
+pub(crate) async fn now() -> String {
     let output = Command::new("date").args(["--utc", "+%FT%T.%3NZ"]).output().unwrap();
     tokio::time::sleep(Duration::from_millis(3)).await;
     String::from_utf8_lossy(succeeded(&output)).trim().to_owned()
 }
 
 /// Starts backups to `target` in a new folder, with the keys next to it.
-async fn start_backups(server: &Server) -> (TempDir, String) {
+pub(crate) async fn start_backups(server: &Server) -> (TempDir, String) {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().to_str().unwrap().to_owned();
     std::fs::create_dir(folder.path().join("target")).unwrap();
@@ -50,7 +50,7 @@ async fn start_backups(server: &Server) -> (TempDir, String) {
     (folder, path)
 }
 
-fn files_below(folder: &Path) -> Vec<PathBuf> {
+pub(crate) fn files_below(folder: &Path) -> Vec<PathBuf> {
     let paths = std::fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
     let mut files: Vec<_> =
         paths.flat_map(|path| if path.is_dir() { files_below(&path) } else { vec![path] }).collect();

@@ -31,6 +31,7 @@ mod find_rooms;
 mod find_users;
 mod follow_directories;
 mod handle_incidents;
+mod handle_personal_data;
 mod ignore_users;
 mod import_people;
 mod invite_by_mail;

@@ -118,7 +118,7 @@ impl Archive {
         &self.key
     }
 
-    async fn read(&self, name: String) -> Result<Vec<u8>> {
+    pub(crate) async fn read(&self, name: String) -> Result<Vec<u8>> {
         let mut found = self.target.get(&name).await;
         for seconds in RETRY_PAUSES {
             if found.is_err() {

@@ -6,6 +6,7 @@
 mod alarm;
 mod api;
 mod archive;
+mod erasures;
 mod error;
 mod follower;
 mod hash;

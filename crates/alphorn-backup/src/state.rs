@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use alphorn_engine::Cursors;
-use alphorn_model::{Seq, TimestampMs};
+use alphorn_model::{Position, Seq, TimestampMs};
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -39,6 +39,8 @@ pub(crate) struct State {
     /// The end of the last segment; `None` until the first snapshot is copied.
     pub(crate) log: Option<Checkpoint>,
     pub(crate) segment_at_ms: Option<TimestampMs>,
+    /// The erasures that were requested or completed up to this position are stored.
+    pub(crate) erasures: Position,
     /// The hash of the identity files that the segments have.
     pub(crate) identity: Hex,
     /// The ends of the latest complete snapshots.

@@ -22,6 +22,7 @@ mod log;
 mod mail;
 mod media;
 mod on_call;
+mod privacy;
 mod provisioning;
 mod recovery;
 mod remote_keys;
@@ -51,6 +52,7 @@ pub use log::LogFact;
 pub use mail::MailFact;
 pub use media::MediaFact;
 pub use on_call::{RotaFact, SourceFact, WebhookFact};
+pub use privacy::PrivacyFact;
 pub use provisioning::ProvisioningFact;
 pub use recovery::{CONSENTS_NEEDED, REQUEST_LIFETIME_MS, RecoveryFact, RecoveryRequest, SealedKeys};
 pub use remote_keys::RemoteKeysFact;
@@ -133,6 +135,8 @@ pub enum Fact {
     /// About imports from other systems. These facts are written only by imports, because older versions of this program
     /// cannot read them.
     Import(ImportFact),
+    /// About the erasure of a person (aggregate: the user).
+    Privacy(PrivacyFact),
     /// About external identities (aggregate: the user). This and the following kinds of facts are written only when their
     /// feature is used, because older versions of this program cannot read them.
     Identity(IdentityFact),

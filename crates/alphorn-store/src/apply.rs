@@ -32,12 +32,14 @@ pub(crate) fn derive(connection: &Connection, seq: Seq, record: &Record) -> Resu
         )?
         .execute((record.aggregate.key(), seq))?;
     index::apply(connection, seq, record)?;
+    index::privacy::add_record(connection, seq, record, true)?;
     index::search::index_pending(connection, seq)
 }
 
 /// Marks a record as rejected.
-pub(crate) fn mark_rejected(connection: &Connection, seq: Seq) -> Result<()> {
+pub(crate) fn mark_rejected(connection: &Connection, seq: Seq, record: &Record) -> Result<()> {
     connection.prepare_cached("INSERT INTO voids VALUES (?1)")?.execute([seq])?;
+    index::privacy::add_record(connection, seq, record, false)?;
     index::search::index_pending(connection, seq)
 }
 
@@ -46,6 +48,6 @@ pub(crate) fn replay(connection: &Connection, seq: Seq, record: &Record) -> Resu
     if precondition_holds(connection, record)? {
         derive(connection, seq, record)
     } else {
-        mark_rejected(connection, seq)
+        mark_rejected(connection, seq, record)
     }
 }

@@ -65,6 +65,14 @@ impl RecordCache {
         }
     }
 
+    /// Removes a record, because content was erased from it.
+    pub(crate) fn remove(&self, seq: Seq) {
+        let mut inner = self.0.lock();
+        if let Some((_, bytes)) = inner.records.pop(&seq) {
+            inner.bytes = inner.bytes.saturating_sub(bytes);
+        }
+    }
+
     /// Removes the records of an aggregate up to and including `up_to`, because their contents expired.
     pub(crate) fn remove_up_to(&self, aggregate: &Aggregate, up_to: Seq) {
         let mut inner = self.0.lock();

@@ -72,6 +72,15 @@ pub(crate) fn execute_cached(connection: &Connection, sql: &str) -> Result<()> {
     Ok(())
 }
 
+/// Empties the write-ahead log, which has earlier versions of pages. Returns false if readers still use it: writes must
+/// not wait for them for long.
+pub(crate) fn truncate_wal(connection: &Connection) -> Result<bool> {
+    connection.busy_timeout(std::time::Duration::from_millis(100))?;
+    let is_busy = connection.query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |row| row.get::<_, bool>(0));
+    connection.busy_timeout(std::time::Duration::from_secs(10))?;
+    Ok(!is_busy?)
+}
+
 /// Checks that this program can read the log, and rebuilds the tables if they have another layout.
 fn check_version(connection: &Connection) -> Result<()> {
     let found: Option<String> = connection

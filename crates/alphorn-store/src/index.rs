@@ -35,6 +35,7 @@ mod membership;
 pub mod migration;
 pub mod outgoing;
 mod peeks;
+pub mod privacy;
 pub mod provisioning;
 pub mod pushers;
 pub mod receipts;
@@ -182,6 +183,7 @@ pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Resul
             Fact::AlertProgress(fact) => alerts::apply_progress(&write, fact)?,
             Fact::AlertSetup(fact) => alerts::apply_setup(&write, fact)?,
             Fact::Journal(_) => {}
+            Fact::Privacy(fact) => privacy::apply(&write, fact)?,
             Fact::Import(fact) => migration::apply(&write, &record.aggregate, fact)?,
             Fact::Incident(fact) => alerts::apply_incident(&write, fact)?,
             Fact::Cap(fact) => alerts::apply_cap(&write, fact)?,

@@ -52,6 +52,7 @@ pub use index::{
     media::{MediaRow, MediaTotal},
     members::{ListedRoom, Member, Membership},
     outgoing::{Lane, Outgoing, OutgoingItem},
+    privacy::{Erasure, KeepRules, PersonEntry},
     provisioning::{DirectoryState, LinkedGroup, LinkedPerson, ScimToken},
     pushers::{PushRoute, StoredPusher},
     receipts::StoredReceipt,

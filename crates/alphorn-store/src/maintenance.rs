@@ -274,6 +274,26 @@ pub fn backup(from: &Path, to: &Path) -> Result<()> {
     Ok(())
 }
 
+/// Replaces the database at `path` by a copy without unused space, in which SQLite can leave parts of deleted rows. No
+/// server may be using it.
+///
+/// # Errors
+/// If the database or the disk fails.
+pub fn vacuum_at(path: &Path) -> Result<()> {
+    use std::os::unix::fs::OpenOptionsExt as _;
+    let copy = path.with_extension("vacuum");
+    remove_database(&copy)?;
+    let file = std::fs::File::options().write(true).create_new(true).mode(0o600).open(&copy)?;
+    let connection = open_for_maintenance(path)?;
+    connection.execute("VACUUM INTO ?1", [copy.to_string_lossy()])?;
+    // This fails if another connection is open, whose write-ahead log would be applied to the copy.
+    connection.execute_batch("PRAGMA journal_mode = DELETE")?;
+    drop(connection);
+    file.sync_all()?;
+    std::fs::rename(&copy, path)?;
+    Ok(std::fs::File::open(path.parent().unwrap_or(path))?.sync_all()?)
+}
+
 fn remove_database(path: &Path) -> Result<()> {
     // The marker file is removed last. While it exists, the remaining files are not used.
     for suffix in ["", "-wal", "-shm", "-journal", initial_load::SUFFIX] {

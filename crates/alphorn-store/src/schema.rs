@@ -359,6 +359,18 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
         "invitations",
         "user TEXT PRIMARY KEY, code_hash TEXT NOT NULL, expires_at INTEGER NOT NULL, log_out INTEGER NOT NULL",
     ),
+    // --- personal data
+    // The facts about each person. `number` counts those of a category. `erasable`: an erasure would remove something.
+    (
+        "person_facts",
+        "user TEXT NOT NULL, category INTEGER NOT NULL, pos INTEGER NOT NULL, number INTEGER NOT NULL, room INTEGER, \
+         time INTEGER NOT NULL, erasable INTEGER NOT NULL, PRIMARY KEY (user, category, pos)",
+    ),
+    (
+        "erasures",
+        "user TEXT PRIMARY KEY, pos INTEGER NOT NULL, requested_at INTEGER NOT NULL, due INTEGER, \
+         deferred INTEGER NOT NULL, completed_at INTEGER",
+    ),
     // --- approvals
     (
         "approval_documents",
@@ -707,5 +719,10 @@ pub(crate) fn fingerprint() -> String {
     }
     WITH_ROW_ID.iter().for_each(|name| hash.update(name));
     hash.update(SEARCH);
+    // The data map decides the rows of `person_facts`.
+    for one in alphorn_model::data_map::DECLARATIONS.iter().filter(|one| !one.people.is_empty()) {
+        let category = one.category.map_or(0, |category| category as u8);
+        hash.update(format!("{} {category} {} {}", one.kind, one.people, one.erased.is_empty()));
+    }
     hash.finalize().iter().take(8).map(|byte| format!("{byte:02x}")).collect()
 }

@@ -10,7 +10,7 @@ use std::{
 use alphorn_model::{
     Aggregate, AppendOutcome, ApplyOutcome, Digest, Fact, LogEntry, Record, RecordId, RecordSink, Seq,
     SinkError,
-    fact::{ComplianceFact, RoomFact},
+    fact::{ComplianceFact, PrivacyFact, RoomFact},
 };
 use rusqlite::{Connection, ErrorCode};
 
@@ -18,7 +18,7 @@ use crate::{
     Reader, Result, StoreError,
     apply::{derive, head, mark_rejected, precondition_holds},
     cache::Caches,
-    connection::execute_cached,
+    connection::{execute_cached, truncate_wal},
     digest::{DIGEST, chain, encode_hex, stored_digest},
     initial_load::InitialLoad,
     rebuild::rebuild,
@@ -57,6 +57,8 @@ pub struct Writer {
     initial_load: Option<InitialLoad>,
     /// Whether the complete log was read.
     caught_up: bool,
+    /// From which record on the write-ahead log is emptied, because it has pages with erased content.
+    truncate_at: Option<Seq>,
     broken: Option<String>,
 }
 
@@ -82,6 +84,9 @@ const BULK_RECORDS: usize = 300;
 /// Bytes of records in one transaction of a bulk load. Large transactions write each page only once.
 const OPEN_BYTES_MAX: usize = 32 << 20;
 
+/// After how many records the writer tries again to empty the write-ahead log, if readers have prevented it.
+const TRUNCATE_RETRY_RECORDS: Seq = 256;
+
 impl Writer {
     pub(crate) fn new(
         connection: Connection,
@@ -101,6 +106,7 @@ impl Writer {
             mode: WriteMode::Steady,
             initial_load,
             caught_up: false,
+            truncate_at: None,
             broken: None,
         })
     }
@@ -270,6 +276,7 @@ impl Writer {
                         Fact::Compliance(ComplianceFact::KeptEventsDestroyed { room }) => {
                             self.caches.records.remove_up_to(&Aggregate::Room(room.clone()), seq);
                         }
+                        Fact::Privacy(fact) => self.forget_erased(seq, fact),
                         _ => {}
                     }
                 }
@@ -280,6 +287,21 @@ impl Writer {
         let notified = catch_unwind(AssertUnwindSafe(|| self.observer.applied(&records, self.applied)));
         if notified.is_err() {
             tracing::error!("the store's observer panicked");
+        }
+        if self.truncate_at.is_some_and(|seq| seq <= self.applied) {
+            let is_empty = truncate_wal(&self.connection).unwrap_or(false);
+            self.truncate_at = (!is_empty).then_some(self.applied + TRUNCATE_RETRY_RECORDS);
+        }
+    }
+
+    /// Removes erased content from the cache, and plans to remove it from the write-ahead log.
+    fn forget_erased(&mut self, seq: Seq, fact: &PrivacyFact) {
+        match fact {
+            PrivacyFact::ContentErased { positions } => {
+                positions.iter().for_each(|position| self.caches.records.remove(position.seq()));
+            }
+            PrivacyFact::ErasureEnded { .. } => self.truncate_at = Some(seq),
+            PrivacyFact::ErasureRequested {} | PrivacyFact::SearchCompacted {} => {}
         }
     }
 
@@ -323,7 +345,7 @@ impl OpenTransaction {
             derive(connection, seq, record)?;
             self.records.push((seq, Arc::clone(record), body.len()));
         } else {
-            mark_rejected(connection, seq)?;
+            mark_rejected(connection, seq, record)?;
         }
         self.bytes += body.len();
         Ok(Some(ApplyOutcome { seq, accepted, digest: self.digest }))

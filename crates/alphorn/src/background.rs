@@ -23,6 +23,7 @@ const PUSH: &str = "push";
 const RETENTION: &str = "retention";
 const DELAYED_EVENTS: &str = "delayed-events";
 const GROUP_ROOMS: &str = "group-rooms";
+const ERASURES: &str = "erasures";
 const MAIL: &str = "mail";
 const ALERTS: &str = "alerts";
 
@@ -45,6 +46,7 @@ pub(crate) fn start(
     });
     let mailer = crate::mail::mailer(config)?;
     let delete_blob = delete_blob(media);
+    start_erasures(engine, link, Arc::clone(&delete_blob));
     let members = members.cloned();
     let others: OtherClocks = Arc::new(move || members.as_ref().and_then(Members::slowest_clock));
     let (engine, egress) = (engine.clone(), Arc::new(egress));
@@ -118,6 +120,12 @@ fn delete_blob(media: &Arc<MediaRepository>) -> DeleteBlob {
 fn start_engine_tasks(engine: &Engine, leases: Option<&Leases>) {
     start_on_one_node(DELAYED_EVENTS, engine, leases, Engine::run_delayed_events);
     start_on_one_node(GROUP_ROOMS, engine, leases, Engine::run_group_rooms);
+}
+
+/// Starts to erase the people for whom that was requested.
+fn start_erasures(engine: &Engine, link: Option<&ClusterHandle>, delete_blob: DeleteBlob) {
+    let erase = move |engine| alphorn_privacy::run_erasures(engine, Arc::clone(&delete_blob));
+    start_on_one_node(ERASURES, engine, link.cloned().map(Leases::new).as_ref(), erase);
 }
 
 /// Starts to send e-mail, if a mail server is configured.

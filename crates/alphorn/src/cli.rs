@@ -9,6 +9,7 @@ mod federation;
 mod incident;
 mod migration;
 mod on_call;
+mod person;
 mod support;
 mod upgrade;
 
@@ -29,6 +30,7 @@ pub(crate) use federation::FederationCommand;
 pub(crate) use incident::{CapRequest, IncidentCommand, IncidentRequest};
 pub(crate) use migration::{ArchiveOptions, ExportFormat, ExportOptions, ImportOptions, ImportSystem};
 pub(crate) use on_call::{ChangeOptions, RotaRequest, SourceRequest, WebhookRequest};
+pub(crate) use person::PersonCommand;
 pub(crate) use support::{BundleOptions, SupportCommand};
 pub(crate) use upgrade::{RestartOptions, UpgradeCommand};
 
@@ -88,6 +90,9 @@ pub(crate) enum Command {
     /// Manage accounts.
     #[command(subcommand)]
     User(UserCommand),
+    /// Export or erase the data of a person.
+    #[command(subcommand)]
+    Person(PersonCommand),
     /// Manage groups of people, who are in the rooms of their groups.
     #[command(subcommand)]
     Group(GroupCommand),

@@ -18,6 +18,7 @@ mod media;
 mod migration;
 mod on_call;
 mod password;
+mod person;
 mod plan;
 mod progress;
 mod restore;
@@ -54,6 +55,7 @@ pub(crate) use incident::{cap, incident, verify_report};
 pub(crate) use log::log;
 pub(crate) use migration::{export, import};
 pub(crate) use on_call::{oncall, source, webhook};
+pub(crate) use person::{person, register};
 pub(crate) use plan::plan;
 pub(crate) use setup::setup;
 pub(crate) use store::{check, new_epoch, rebuild};
@@ -99,11 +101,16 @@ pub(crate) fn backup(config: &Config, output: Output, options: &BackupOptions) -
 
 /// `alphorn restore`
 pub(crate) fn restore(config: &Config, output: Output, options: &RestoreOptions) -> anyhow::Result<()> {
+    let erasures = person::replay::read_list(options.erasures.as_deref())?;
     match (&options.dir, options.at, options.key.clone()) {
-        (Some(dir), ..) => restore::restore(config, output, dir, options.mute),
-        (None, Some(at), Some(key)) => {
-            continuous::restore_at(config, output, &ArchiveAccess { key, from: options.from.clone() }, at.0)
-        }
+        (Some(dir), ..) => restore::restore(config, output, dir, options.mute, erasures),
+        (None, Some(at), Some(key)) => continuous::restore_at(
+            config,
+            output,
+            &ArchiveAccess { key, from: options.from.clone() },
+            at.0,
+            erasures,
+        ),
         _ => anyhow::bail!("expected a directory, or --at and --key"),
     }
 }

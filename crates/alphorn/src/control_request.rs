@@ -3,6 +3,7 @@
 
 pub(crate) mod backup;
 mod handle;
+pub(crate) mod person;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -62,6 +63,11 @@ pub(crate) enum ControlRequest {
     },
     /// Removes the key officers of approvals.
     ResetOfficers,
+    /// Shows, exports or erases the data of a person.
+    Person {
+        /// What is requested.
+        request: person::PersonRequest,
+    },
     /// Lists groups of people.
     GroupList {
         /// The last group of the previous page.

@@ -69,6 +69,11 @@ impl DataDir {
         if root.join(RESTORING).exists() {
             return Err(DataDirError::Restoring(root.to_path_buf()));
         }
+        Self::lock(root)
+    }
+
+    /// Opens a data directory, even if it is being restored.
+    pub(crate) fn lock(root: &Path) -> Result<Self, DataDirError> {
         let path = root.join("lock");
         let mut options = OpenOptions::new();
         let lock = options.create(true).write(true).truncate(false).mode(0o600).open(&path);

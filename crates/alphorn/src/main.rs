@@ -95,6 +95,7 @@ fn run(cli: &Cli) -> anyhow::Result<()> {
             commands::verify_report(Output { json: cli.common.json }, file, key)
         }
         Command::Support(command) => support(cli, command),
+        Command::Person(cli::PersonCommand::Register) => commands::register(Output { json: cli.common.json }),
         Command::Man { dir } => man_pages(dir),
         Command::Config(ConfigCommand::Reference) => print(&config::reference_page()),
         Command::Config(ConfigCommand::Check) => check_config(cli),
@@ -147,6 +148,7 @@ fn administer(cli: &Cli) -> anyhow::Result<()> {
         Command::Drill(command) => commands::drill(&config, output, command),
         Command::Setup(options) => commands::setup(&config, output, options),
         Command::User(command) => commands::user(&config, output, command),
+        Command::Person(command) => commands::person(&config, output, command),
         Command::Group(command) => commands::group(&config, output, command),
         Command::Alert(command) => commands::alert(&config, output, command),
         Command::Oncall(request) => commands::oncall(&config, output, request),
@@ -213,6 +215,7 @@ fn uses_other_files(command: &Command) -> bool {
             | Command::Restore { .. }
             | Command::Import(_)
             | Command::Export(_)
+            | Command::Person(cli::PersonCommand::Export { .. })
             | Command::Log(_)
             | Command::Upgrade(cli::UpgradeCommand::Restart(_))
             | Command::Cluster(ClusterCommand::Lost { .. })

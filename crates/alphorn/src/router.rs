@@ -114,6 +114,7 @@ fn routes(
         .merge(alphorn_client_keys::routes())
         .merge(alphorn_client_media::link_preview_routes(media, link_previews))
         .merge(alphorn_client_rooms::routes())
+        .merge(alphorn_privacy::routes())
         .merge(alphorn_client_sync::routes(connections))
 }
 

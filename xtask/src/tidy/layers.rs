@@ -56,6 +56,7 @@ const ALL: &[&str] = &[
     "alphorn-federation",
     "alphorn-federation-rooms",
     "alphorn-federation-sender",
+    "alphorn-privacy",
     "alphorn-backup",
     "alphorn-drill",
     "alphorn-web",

@@ -362,6 +362,12 @@ fn set_threepid(write: &Write<'_>, medium: &str, address: &str, validated_at: Op
 
 /// Deactivates an account, and deletes its credentials and everything that others can see of it.
 fn deactivate(write: &Write<'_>, erase: bool) -> Result<()> {
+    delete_data(write, erase)?;
+    follow_ups::add(write, FollowUp::LeaveRooms)
+}
+
+/// Deletes the data of an account from the tables. The account's records keep it until it is erased.
+pub(super) fn delete_data(write: &Write<'_>, erase: bool) -> Result<()> {
     write.run(
         "UPDATE accounts SET deactivated = 1, password_hash = NULL, admin = 0, erased = ?2 WHERE user = ?1",
         (write.subject, erase),
@@ -396,6 +402,5 @@ fn deactivate(write: &Write<'_>, erase: bool) -> Result<()> {
     recovery::delete_user(write)?;
     groups::remove_user(write)?;
     super::provisioning::remove_user(write)?;
-    user_directory::refresh(write)?;
-    follow_ups::add(write, FollowUp::LeaveRooms)
+    user_directory::refresh(write)
 }

@@ -347,9 +347,7 @@ pub(super) fn rewrite_record(
         .optional()?;
     let Some(body) = body else { return Ok(()) };
     let broken = |error: serde_json::Error| StoreError::Record { seq, why: error.to_string() };
-    // Contents that were stored before there was a limit may be nested deeper than a `Value` can be.
-    let text = String::from_utf8_lossy(&body);
-    let mut record: Value = serde_json::from_str(&json::repair(&text, RECORD_DEPTH_MAX)).map_err(broken)?;
+    let mut record = parse_record(seq, &body)?;
     // If the log is applied again, the contents are already removed.
     if !change(&mut record) {
         return Ok(());
@@ -359,6 +357,12 @@ pub(super) fn rewrite_record(
     let body = serde_json::to_vec(&record).map_err(broken)?;
     connection.prepare_cached("UPDATE log SET body = ?2 WHERE seq = ?1")?.execute((seq, body))?;
     Ok(())
+}
+
+/// Parses a record. Contents that were stored before there was a limit may be nested deeper than a `Value` can be.
+pub(super) fn parse_record(seq: Seq, body: &[u8]) -> Result<Value> {
+    serde_json::from_str(&json::repair(&String::from_utf8_lossy(body), RECORD_DEPTH_MAX))
+        .map_err(|error| StoreError::Record { seq, why: error.to_string() })
 }
 
 /// The fields that determine an event's id and its place in the room's history. They include all fields that redactions
@@ -385,7 +389,7 @@ const PRESERVED_FIELDS: [&str; 17] = [
 ];
 
 /// Removes all other fields of an event. Returns true if there were any.
-fn strip(pdu: &mut Map<String, Value>) -> bool {
+pub(super) fn strip(pdu: &mut Map<String, Value>) -> bool {
     let fields = pdu.len();
     pdu.retain(|key, _| PRESERVED_FIELDS.contains(&key.as_str()));
     let preserved: Option<&[&str]> = match pdu.get("type").and_then(Value::as_str).unwrap_or_default() {

@@ -36,6 +36,10 @@ const RECORDS_PER_SEGMENT: Seq = 256;
 const PENDING_PER_RECORD_MAX: usize = 8;
 const PENDING_BYTES_MAX: usize = 1_024;
 
+/// The key in the `meta` table with the phase of a compaction, and the pages that one step writes.
+const COMPACTION: &str = "search_compaction";
+const COMPACTION_PAGES: i64 = 250;
+
 /// The part of an event that is searched.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SearchKey {
@@ -197,6 +201,11 @@ fn tokens(room: i64, text: &str) -> String {
 }
 
 impl Reader<'_> {
+    /// Returns true if the index of this node may still have words of erased messages.
+    pub fn needs_search_compaction(&self) -> Result<bool> {
+        Ok(self.meta(COMPACTION)?.is_some())
+    }
+
     /// Returns the positions of at most `limit` matching events in these rooms before `before`, newest first.
     pub fn search(
         &self,
@@ -281,6 +290,36 @@ pub(crate) fn index_pending(connection: &Connection, seq: Seq) -> Result<()> {
             "INSERT INTO search (rowid, body) SELECT pos, tokens FROM search_pending ORDER BY pos; \
              DELETE FROM search_pending",
         )?;
+        // The index of this node can need more steps than that of the node which has erased a person.
+        compact(connection)?;
+    }
+    Ok(())
+}
+
+/// Notes that the index has words that must not remain on the disk. It only marks deleted entries, until it is merged.
+pub(super) fn request_compaction(connection: &Connection) -> Result<()> {
+    connection.execute("INSERT OR REPLACE INTO meta VALUES (?1, 'requested')", [COMPACTION])?;
+    Ok(())
+}
+
+/// Takes one step of a requested compaction. It changes the layout of the index, which differs between nodes anyway.
+pub(super) fn compact(connection: &Connection) -> Result<()> {
+    let Some(phase) = Reader::new(connection, None).meta(COMPACTION)? else { return Ok(()) };
+    let merge = |pages: i64| -> Result<bool> {
+        let before = connection.total_changes();
+        connection.execute("INSERT INTO search (search, rank) VALUES ('merge', ?1)", [pages])?;
+        Ok(connection.total_changes() - before > 1)
+    };
+    // A merge that began earlier may have copied the words already, so it is completed first.
+    if merge(COMPACTION_PAGES)? {
+        return Ok(());
+    }
+    if phase == "requested" {
+        // A negative number starts to merge all segments.
+        merge(-COMPACTION_PAGES)?;
+        connection.execute("UPDATE meta SET value = 'running' WHERE key = ?1", [COMPACTION])?;
+    } else {
+        connection.execute("DELETE FROM meta WHERE key = ?1", [COMPACTION])?;
     }
     Ok(())
 }

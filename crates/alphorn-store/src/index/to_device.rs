@@ -300,5 +300,13 @@ pub(super) fn receive(write: &Write<'_>, device: &str, up_to: Seq) -> Result<()>
     remove(write, inbox, "pos <= ?3", (inbox.0, inbox.1, Position::end_of(up_to).0))
 }
 
+/// Deletes those messages of the fact at a position that still wait for their devices.
+pub(super) fn withdraw(write: &Write<'_>, position: Position, messages: &[ToDeviceMessage]) -> Result<()> {
+    messages.iter().try_for_each(|message| {
+        let inbox = (message.user.as_str(), message.device.as_str());
+        remove(write, inbox, "pos = ?3", (inbox.0, inbox.1, position.0))
+    })
+}
+
 #[cfg(test)]
 mod tests;

@@ -84,6 +84,8 @@ CREATE INDEX IF NOT EXISTS audit_by_area ON audit (area, entry);
 CREATE INDEX IF NOT EXISTS audit_by_time ON audit (time, entry);
 CREATE INDEX IF NOT EXISTS invitation_mails_waiting ON invitation_mails (pos) WHERE failure IS NULL;
 CREATE INDEX IF NOT EXISTS invitation_mails_failed ON invitation_mails (pos) WHERE failure IS NOT NULL;
+CREATE INDEX IF NOT EXISTS erasures_by_pos ON erasures (pos);
+CREATE INDEX IF NOT EXISTS erasures_open ON erasures (user) WHERE due IS NOT NULL OR deferred > 0;
 CREATE INDEX IF NOT EXISTS invitations_by_code ON invitations (code_hash);
 CREATE INDEX IF NOT EXISTS reports_by_id ON reports (id);
 CREATE INDEX IF NOT EXISTS reports_open ON reports (pos) WHERE resolved_at IS NULL;

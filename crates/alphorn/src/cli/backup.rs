@@ -105,6 +105,9 @@ pub(crate) struct RestoreOptions {
     /// The directory or bucket, if it is not the one that the key file names.
     #[arg(long, value_name = "TARGET", requires = "at")]
     pub(crate) from: Option<String>,
+    /// Repeat these erasures, from `alphorn person erasures --json`. Continuous backups have such a list themselves.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) erasures: Option<PathBuf>,
     /// Keep the server mute until `alphorn backup unmute`, as with --at, or if it has a plan of backups.
     #[arg(long)]
     pub(crate) mute: bool,

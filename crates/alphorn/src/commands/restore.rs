@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use alphorn_model::data_map::KnownErasure;
 use alphorn_model::fact::AdministrationFact;
 use alphorn_model::record::RECORD_VERSION;
 use alphorn_model::{
@@ -14,6 +15,7 @@ use anyhow::Context as _;
 use serde_json::json;
 
 use super::archive::{self, FORMAT, MANIFEST, Manifest};
+use super::person::replay;
 use super::progress::Progress;
 use super::{Output, epoch, media, store};
 use crate::backend::DATABASE;
@@ -22,12 +24,18 @@ use crate::config::Config;
 use crate::data_dir::{DataDir, LAST_BACKUP, RESTORING, make_private_folder, write_file};
 
 /// `alphorn restore`
-pub(crate) fn restore(config: &Config, output: Output, dir: &Path, is_mute: bool) -> anyhow::Result<()> {
+pub(crate) fn restore(
+    config: &Config,
+    output: Output,
+    dir: &Path,
+    is_mute: bool,
+    erasures: Vec<KnownErasure>,
+) -> anyhow::Result<()> {
     let manifest = read_manifest(dir)?;
     verify(dir, &manifest, output)?;
     anyhow::ensure!(
-        !is_mute || maintenance::cluster_at(&dir.join(DATABASE))?.is_none(),
-        "--mute is not possible with the copy of a cluster's node, whose log is elsewhere"
+        (!is_mute && erasures.is_empty()) || maintenance::cluster_at(&dir.join(DATABASE))?.is_none(),
+        "--mute and --erasures are not possible with the copy of a cluster's node, whose log is elsewhere"
     );
     let root = &config.data_dir;
     archive::create_or_check_empty(root)?;
@@ -46,6 +54,9 @@ pub(crate) fn restore(config: &Config, output: Output, dir: &Path, is_mute: bool
         // Otherwise the copy would write to the real server's backups, and delete from them.
         is_mute |= Store::open(&database, true, Arc::new(()))?.0.read(alphorn_backup::has_plan)?;
     }
+    let has_list = !erasures.is_empty();
+    let replayed = replay::replay(root, erasures)?;
+    is_mute |= !replayed.waiting.is_empty();
     if is_mute {
         mute(&database, cluster::number(config), manifest.made_at_ms)?;
     }
@@ -55,16 +66,18 @@ pub(crate) fn restore(config: &Config, output: Output, dir: &Path, is_mute: bool
     drop(DataDir::open(root)?);
     let result = json!({
         "data_dir": root, "server_name": manifest.server_name, "records": manifest.records, "files": manifest.files.len(),
-        "media_problems": media_problems, "mute": is_mute,
+        "media_problems": media_problems, "mute": is_mute, "erasures": replayed,
     });
     output.print(&result, |_| {
         let (records, files) = (manifest.records, manifest.files.len());
         let problems: String = media_problems.iter().map(|problem| format!("{problem}\n")).collect();
         format!(
-            "Restored {} to {}: {records} records and {files} files, all verified.\n{problems}{}",
+            "Restored {} to {}: {records} records and {files} files, all verified.\n{problems}{}{}{}",
             manifest.server_name,
             root.display(),
+            replay::describe(&replayed),
             next_steps(config, is_mute),
+            if has_list { "" } else { "- Erase again the people who were erased after the backup.\n" },
         )
     })
 }

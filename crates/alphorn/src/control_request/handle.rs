@@ -4,6 +4,7 @@ mod alert;
 mod compliance;
 mod incident;
 mod on_call;
+mod person;
 
 use alphorn_engine::{Admin, DeviceSignOut, Engine, NewAccount, NewGroupRooms};
 use alphorn_model::fact::{Actor, AdministrationFact};
@@ -39,6 +40,7 @@ pub(crate) async fn handle(engine: &Engine, passwords: &Passwords, request: Cont
         ControlRequest::UserList { after } => list_users(engine, after).await,
         ControlRequest::UserAdmin { name, admin } => change_rights(engine, &name, admin).await,
         ControlRequest::ResetOfficers => alphorn_approvals::reset_officers(engine).await.map(|()| json!({})),
+        ControlRequest::Person { request } => Box::pin(person::handle(engine, request)).await,
         ControlRequest::GroupList { after } => list_groups(engine, after).await,
         ControlRequest::GroupMembers { group, add, remove, create } => {
             change_group(engine, group, &add, &remove, create).await

@@ -7,6 +7,7 @@ use alphorn_backup::{
     Archive, KeyFile, Rehearsal, RestoredFiles, RestoredLog, Target, check_canary, format_time,
 };
 use alphorn_media::storage::Storage;
+use alphorn_model::data_map::KnownErasure;
 use alphorn_model::{Clock as _, SystemClock, SystemEntropy, TimestampMs, secret};
 use alphorn_store::maintenance;
 use anyhow::Context as _;
@@ -17,6 +18,7 @@ use zeroize::Zeroizing;
 use super::location::{absolute, s3_access};
 use crate::backend::{self, DATABASE, MEDIA};
 use crate::cli::ArchiveAccess;
+use crate::commands::person::replay;
 use crate::commands::progress::Progress;
 use crate::commands::{Output, archive, epoch, restore};
 use crate::config::Config;
@@ -73,15 +75,20 @@ pub(crate) fn restore_at(
     output: Output,
     access: &ArchiveAccess,
     at_ms: Option<TimestampMs>,
+    mut erasures: Vec<KnownErasure>,
 ) -> anyhow::Result<()> {
     let (start, root) = (Instant::now(), &config.data_dir);
     let (runtime, archive) = open(access)?;
+    let (known, warnings) = runtime.block_on(archive.erasures())?;
+    erasures.extend(known);
     archive::create_or_check_empty(root)?;
     // No server starts while this marker file exists, so an incomplete restore is never used.
     write_file(&root.join(RESTORING), b"", 0o600)?;
     let restored = runtime.block_on(Box::pin(fill(config, output, &archive, at_ms)));
+    let restored = restored.and_then(|(log, files)| Ok((log, files, replay::replay(root, erasures)?)));
     // The directory was empty, and the next attempt needs that again.
-    let (log, files) = restored.inspect_err(|_| empty(root))?;
+    let (mut log, files, replayed) = restored.inspect_err(|_| empty(root))?;
+    log.warnings.extend(warnings);
     std::fs::remove_file(root.join(RESTORING))
         .context("cannot remove the marker file of an incomplete restore")?;
     archive::sync_folder(root).context("cannot flush the data directory to disk")?;
@@ -91,7 +98,7 @@ pub(crate) fn restore_at(
     let result = json!({
         "data_dir": root, "server_name": name, "restored_to_ms": log.at_ms, "records": log.records, "digest": log.digest(),
         "files": files.restored, "files_gone": files.gone, "media_problems": problems, "warnings": log.warnings,
-        "duration_ms": start.elapsed().as_millis(),
+        "erasures": replayed, "duration_ms": start.elapsed().as_millis(),
     });
     output.print(&result, |_| {
         let gone = (files.gone > 0).then(|| format!("{} files were deleted before the backup had them", files.gone));
@@ -106,7 +113,7 @@ pub(crate) fn restore_at(
             root.display(),
             log.records,
             files.restored,
-            problems.collect::<String>(),
+            problems.collect::<String>() + &replay::describe(&replayed),
         )
     })
 }

@@ -1,0 +1,200 @@
+//! The API under `/_alphorn/v1/privacy`. Administrators have no rights here: only the person and privacy officers do.
+
+use alphorn_engine::Engine;
+use alphorn_http::{ApiBuilder, ApiError, App, Client, Path, Result, openapi::Empty};
+use alphorn_model::{Refusal, fact::Actor, text::fold};
+use axum::{Router, extract::FromRequestParts};
+use http::{Method, request::Parts};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    erasure::{self, ErasureList, Preview},
+    file::{self, FilePage},
+    register::Register,
+    summary::{self, Summary, display_name},
+};
+
+const BODY_BYTES_MAX: usize = 8 << 10;
+
+/// Most people that a search finds by their names, and by their user ids.
+const FOUND_MAX: usize = 10;
+
+/// Returns the routes of this package.
+pub fn routes() -> Router<App> {
+    let description = "Person files and erasure: see docs/privacy.md. Lists are paginated: pass `next` of a response as \
+                       `from` in the next request.";
+    let (person, erasure) = ("/people/{user_id}", "/people/{user_id}/erasure");
+    ApiBuilder::new("/_alphorn/v1/privacy")
+        .with_body_limit(BODY_BYTES_MAX)
+        .on(
+            Method::GET,
+            "/register",
+            ("privacy.register", "Returns the register of processing activities."),
+            register,
+        )
+        .on(
+            Method::GET,
+            "/people",
+            ("privacy.find", "Finds people, including deactivated ones. For officers."),
+            find,
+        )
+        .on(
+            Method::GET,
+            person,
+            ("privacy.summary", "Counts what the server has about a person."),
+            show_summary,
+        )
+        .on(
+            Method::GET,
+            "/people/{user_id}/file",
+            ("privacy.file", "Returns a page of a person's file. The audit log records that."),
+            read_file,
+        )
+        .on(
+            Method::GET,
+            erasure,
+            ("privacy.preview", "Returns what an erasure would do. For officers."),
+            preview,
+        )
+        .on(Method::POST, erasure, ("privacy.erase", "Erases a person. For officers."), erase)
+        .on(
+            Method::GET,
+            "/erasures",
+            ("privacy.erasures", "Lists all erasures. For officers."),
+            list_erasures,
+        )
+        .finish("Alphorn privacy API", description)
+}
+
+/// A request of somebody who is signed in.
+struct Call {
+    engine: Engine,
+    client: Client,
+}
+
+impl FromRequestParts<App> for Call {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
+        Ok(Self { engine: app.engine().clone(), client: Client::from_request_parts(parts, app).await? })
+    }
+}
+
+impl Call {
+    fn actor(&self) -> Actor {
+        Actor::person(self.client.user.clone(), &self.client.device)
+    }
+
+    async fn require_officer(&self) -> Result<()> {
+        let user = self.client.user.to_string();
+        let roles = self.engine.read(move |reader| Ok(reader.compliance_roles(&user)?)).await?;
+        if roles.privacy_officer {
+            Ok(())
+        } else {
+            Err(Refusal::forbidden("only privacy officers can do this").into())
+        }
+    }
+
+    async fn require_person_or_officer(&self, user: &str) -> Result<()> {
+        if self.client.user == user { Ok(()) } else { self.require_officer().await }
+    }
+}
+
+/// A request about the person in its path.
+type PersonCall = (Call, Path<String>);
+
+#[derive(Deserialize, JsonSchema)]
+struct Search {
+    /// The start of a name or username.
+    search: String,
+}
+
+/// The people that a search has found.
+#[derive(Serialize, JsonSchema)]
+struct FoundPeople {
+    /// At most 20 people.
+    people: Vec<FoundPerson>,
+}
+
+/// A person with an account.
+#[derive(Serialize, JsonSchema)]
+struct FoundPerson {
+    /// The user id.
+    user_id: String,
+    /// The name in the profile.
+    display_name: Option<String>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+struct FileQuery {
+    /// The `next` of the previous page.
+    from: Option<String>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+struct ListQuery {
+    /// The `next` of the previous page.
+    from: Option<i64>,
+}
+
+/// The request to erase a person.
+#[derive(Deserialize, JsonSchema)]
+struct ErasureRequest {
+    /// Why, such as the number of the person's request. The audit log keeps it, so it should name nobody.
+    reason: String,
+}
+
+async fn register(_: Call, _: Empty, _: Empty) -> Result<Register> {
+    Ok(Register::of_program())
+}
+
+async fn find(call: Call, Search { search }: Search, _: Empty) -> Result<FoundPeople> {
+    call.require_officer().await?;
+    let found = call.engine.read(move |reader| {
+        let prefix = format!("@{}", search.trim().trim_start_matches('@').to_lowercase());
+        let mut users: Vec<_> = reader
+            .accounts_with_prefix(&prefix, "", FOUND_MAX)?
+            .into_iter()
+            .map(|account| account.user)
+            .collect();
+        let folded = fold(&search);
+        users.extend(reader.people(folded.split_whitespace().last().unwrap_or_default(), FOUND_MAX)?);
+        users.sort();
+        users.dedup();
+        let person =
+            |user_id: String| Ok(FoundPerson { display_name: display_name(reader, &user_id)?, user_id });
+        users.into_iter().map(person).collect()
+    });
+    Ok(FoundPeople { people: found.await? })
+}
+
+async fn show_summary((call, Path(user)): PersonCall, _: Empty, _: Empty) -> Result<Summary> {
+    call.require_person_or_officer(&user).await?;
+    Ok(summary::summary(&call.engine, user).await?)
+}
+
+async fn read_file((call, Path(user)): PersonCall, query: FileQuery, _: Empty) -> Result<FilePage> {
+    call.require_person_or_officer(&user).await?;
+    Ok(file::read_file(&call.engine, call.actor(), user, query.from.as_deref()).await?)
+}
+
+async fn preview((call, Path(user)): PersonCall, _: Empty, _: Empty) -> Result<Preview> {
+    call.require_officer().await?;
+    // An officer who is under a hold must not learn of it either.
+    if call.client.user == user {
+        return Err(Refusal::forbidden("another privacy officer must do this for your own account").into());
+    }
+    Ok(erasure::preview(&call.engine, user).await?)
+}
+
+async fn erase((call, Path(user)): PersonCall, _: Empty, body: ErasureRequest) -> Result<Preview> {
+    call.require_officer().await?;
+    erasure::request_erasure(&call.engine, call.actor(), user.clone(), &body.reason).await?;
+    Ok(erasure::preview(&call.engine, user).await?)
+}
+
+async fn list_erasures(call: Call, query: ListQuery, _: Empty) -> Result<ErasureList> {
+    call.require_officer().await?;
+    Ok(erasure::list_erasures(&call.engine, query.from).await?)
+}
