@@ -367,6 +367,10 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
          time INTEGER NOT NULL, erasable INTEGER NOT NULL, PRIMARY KEY (user, category, pos)",
     ),
     (
+        "person_pending",
+        "pos INTEGER NOT NULL, user TEXT NOT NULL, room_id TEXT, time INTEGER NOT NULL, PRIMARY KEY (pos, user)",
+    ),
+    (
         "erasures",
         "user TEXT PRIMARY KEY, pos INTEGER NOT NULL, requested_at INTEGER NOT NULL, due INTEGER, \
          deferred INTEGER NOT NULL, completed_at INTEGER",

@@ -1,6 +1,7 @@
 //! Which facts are about which person, according to the [data map](alphorn_model::data_map), and the state of erasures.
 
 mod erase;
+mod pending;
 
 use std::collections::HashMap;
 
@@ -120,14 +121,23 @@ impl Reader<'_> {
         let sql = format!(
             "{ENTRIES} AND (category, pos) > (?2, ?3) AND erasable >= ?4 ORDER BY category, pos LIMIT ?5"
         );
-        self.all(&sql, (user, category, position, only_erasable, limit), entry)
+        let mut entries = self.all(&sql, (user, category, position, only_erasable, limit), entry)?;
+        let place = |entry: &PersonEntry| (entry.category as u8, entry.position.0);
+        entries.extend(
+            pending::of_person(self, user)?.into_iter().filter(|entry| place(entry) > (category, position)),
+        );
+        entries.sort_by_key(place);
+        entries.truncate(limit);
+        Ok(entries)
     }
 
     /// Returns the number of a person's facts in a category.
     pub fn person_count(&self, user: &str, category: Category) -> Result<u64> {
         let sql =
             "SELECT number FROM person_facts WHERE user = ?1 AND category = ?2 ORDER BY pos DESC LIMIT 1";
-        Ok(self.one(sql, (user, category as u8), |row| row.get(0))?.unwrap_or(0))
+        let count: u64 = self.one(sql, (user, category as u8), |row| row.get(0))?.unwrap_or(0);
+        let pending = if category == Category::Messages { pending::of_person(self, user)?.len() } else { 0 };
+        Ok(count + pending as u64)
     }
 
     /// Returns the numeric ids of at most `limit` rooms in which a person has or had any membership.
@@ -181,13 +191,17 @@ pub(crate) fn add_record(
         };
         for subject in subjects_of(&record.aggregate, fact) {
             let category = if is_accepted { subject.category } else { Category::Discarded };
-            connection
+            if category == Category::Messages && subject.is_erasable {
+                pending::add(connection, pos, &subject.user, room.map(String::as_str), time)?;
+            } else {
+                connection
                 .prepare_cached(
                     "INSERT OR IGNORE INTO person_facts SELECT user, ?2, ?3, 1 + coalesce((SELECT number FROM \
                      person_facts WHERE user = ?1 AND category = ?2 ORDER BY pos DESC LIMIT 1), 0), \
                      (SELECT nid FROM rooms WHERE room_id = ?4), ?5, ?6 FROM accounts WHERE user = ?1",
                 )?
                 .execute((&subject.user, category as u8, pos, room, time, subject.is_erasable))?;
+            }
             // Imports and other sites can bring data back. Invites do not count, because anybody can send them.
             if subject.is_erasable && subject.category != Category::Rooms {
                 let sql = "UPDATE erasures SET due = ?2 WHERE user = ?1";
@@ -195,10 +209,11 @@ pub(crate) fn add_record(
             }
         }
     }
-    Ok(())
+    pending::file_if_due(connection, seq, record)
 }
 
 pub(super) fn apply(write: &Write<'_>, fact: &PrivacyFact) -> Result<()> {
+    pending::file(write.connection)?;
     match fact {
         PrivacyFact::ErasureRequested {} => write.run(
             "INSERT INTO erasures VALUES (?1, ?2, ?3, ?2, 0, NULL) ON CONFLICT (user) DO UPDATE SET due = ?2",
