@@ -319,7 +319,13 @@ async fn holds_and_classes_defer_an_erasure_and_the_person_does_not_see_them() {
     }
     let own = json!([ward.file_page(anna, &Value::Null).await, anna.get(&ward.path("")).await.expect_ok()])
         .to_string();
-    assert!(own.contains("held words") && !own.contains("Lawsuit") && !own.contains("hold"), "{own}");
+    assert!(
+        own.contains("held words")
+            && !own.contains("Lawsuit")
+            && !own.contains("legal")
+            && !own.contains("holds."),
+        "{own}"
+    );
 
     let preview = result_of(server, "person erase anna --yes --reason 17").await;
     assert_eq!((&preview["is_held"], &preview["classes"][0]["rooms"]), (&json!(true), &json!(1)));

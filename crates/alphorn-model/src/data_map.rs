@@ -24,8 +24,10 @@ const OWNER: &str = "@";
 /// The path that names the whole value of a fact.
 const WHOLE: &str = ".";
 
-/// The areas of the audit log whose entries belong to the person file of their target. Legal holds are not among them.
-const AREAS_OF_TARGETS: [&str; 5] = ["alerts", "directory", "people", "privacy", "recovery"];
+/// The areas of the audit log whose entries belong to the files of the people whom they name. Those of legal holds
+/// and their proposals are not among them.
+const AREAS_OF_TARGETS: [&str; 8] =
+    ["alerts", "directory", "groups", "media", "people", "privacy", "recovery", "rooms"];
 
 /// What one kind of fact holds. Each list contains paths in the fact's JSON, separated by spaces. The parts of a path
 /// are separated by `/`, and `*` stands for all elements of an array.
@@ -225,7 +227,16 @@ fn subjects_of_event(event: &EventFact) -> Vec<DataSubject> {
 }
 
 fn subjects_of_action(action: &AuditAction) -> Vec<DataSubject> {
-    let target = action.target.clone().filter(|_| AREAS_OF_TARGETS.contains(&action.area()));
-    let users = action.actor.user.iter().map(ToString::to_string).chain(target);
-    users.map(|user| DataSubject { user, category: Category::Administration, is_erasable: false }).collect()
+    let mut users: Vec<&str> = action.actor.user.iter().map(|user| user.as_str()).collect();
+    if AREAS_OF_TARGETS.contains(&action.area()) {
+        let details =
+            action.details.values().flat_map(|detail| select(detail, "*").into_iter().chain([detail]));
+        let named = action.target.as_deref().into_iter().chain(details.filter_map(Value::as_str));
+        users.extend(named.filter(|name| name.starts_with('@')));
+    }
+    let category = Category::Administration;
+    users
+        .into_iter()
+        .map(|user| DataSubject { user: user.to_owned(), category, is_erasable: false })
+        .collect()
 }

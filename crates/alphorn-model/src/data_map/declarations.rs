@@ -165,8 +165,9 @@ pub const DECLARATIONS: &[Declaration] = &[
     about("reporter", "directory.reported", Reports).shows("room event reason score").erases("reason"),
     unfiled("directory.report_resolved", Reports),
     impersonal("directory.report_reopened"),
-    // The area of an action decides whether it is in the file of its target: see `subjects_of_action`.
-    about("actor/user target", "administration.acted", Administration).shows("action actor/via refused"),
+    // The area of an action decides whether it is in the files of those whom it names: see `subjects_of_action`.
+    about("actor/user target details", "administration.acted", Administration)
+        .shows("action actor/via refused"),
     impersonal("administration.settings_changed"),
     // --- groups and directories
     impersonal("group.created"),
