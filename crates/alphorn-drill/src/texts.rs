@@ -195,10 +195,10 @@ const fn reason(condition: Condition) -> Text {
             "Un incidente è in corso.",
         ],
         Condition::Judge => [
-            "No watcher can write without pauses.",
-            "Kein Wächter kann ohne Unterbrechung schreiben.",
-            "Aucune sentinelle ne peut écrire sans interruption.",
-            "Nessuna sentinella riesce a scrivere senza interruzioni.",
+            "No watcher is ready to measure.",
+            "Kein Wächter ist zum Messen bereit.",
+            "Aucune sentinelle n’est prête à mesurer.",
+            "Nessuna sentinella è pronta a misurare.",
         ],
         Condition::DutyOfficer => [
             "The duty officer was not told in time.",
