@@ -12,6 +12,7 @@ const SLOWEST = [
     "axe finds no serious problems in rooms, people",
     "blur and noise suppression",
     "calls pass firewalls",
+    "failover drills: ",
     "members get roles",
     "sites: ",
     "pinned and forwarded messages",

@@ -10,6 +10,7 @@ for (const api of [
     "appservices",
     "backups",
     "directory",
+    "drills",
     "federation",
     "integrations",
     "operation",

@@ -27,6 +27,7 @@ import type audit from "./audit.en.json";
 import type calls from "./calls.en.json";
 import type composer from "./composer.en.json";
 import type details from "./details.en.json";
+import type drills from "./drills.en.json";
 import type incidents from "./incidents.en.json";
 import type onCall from "./onCall.en.json";
 import type people from "./people.en.json";
@@ -82,6 +83,7 @@ export interface Catalogue {
     calls: typeof calls;
     composer: typeof composer;
     details: typeof details;
+    drills: typeof drills;
     incidents: typeof incidents;
     onCall: typeof onCall;
     people: typeof people;

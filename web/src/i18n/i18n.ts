@@ -56,6 +56,12 @@ const LAZY_LOADERS = {
         fr: () => import("./languages/hooks/fr.ts"),
         it: () => import("./languages/hooks/it.ts"),
     },
+    drills: {
+        en: () => import("./languages/drills/en.ts"),
+        de: () => import("./languages/drills/de.ts"),
+        fr: () => import("./languages/drills/fr.ts"),
+        it: () => import("./languages/drills/it.ts"),
+    },
     incidents: {
         en: () => import("./languages/incidents/en.ts"),
         de: () => import("./languages/incidents/de.ts"),

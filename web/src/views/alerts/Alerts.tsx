@@ -4,8 +4,10 @@ import { EmptyState } from "../../design/Empty.tsx";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
 import { useStore } from "../../design/useStore.ts";
 import { language } from "../../i18n/i18n.ts";
+import { LazyDrills } from "../drills/LazyDrills.ts";
 import { lazy } from "../lazy.tsx";
 import { useTranslation } from "../useTranslation.ts";
+import { AlertPage } from "./AlertPage.tsx";
 import { AlertsNav } from "./AlertsNav.tsx";
 import { HistoryPage } from "./HistoryPage.tsx";
 import { InboxPage } from "./InboxPage.tsx";
@@ -55,6 +57,15 @@ export default function Alerts({ section, item }: { section?: string; item?: str
     );
 }
 
+function DrillsPage() {
+    const t = useTranslation();
+    return (
+        <AlertPage title={t("alerts.failoverDrills")}>
+            <LazyDrills />
+        </AlertPage>
+    );
+}
+
 function Section({ section, item }: { section?: string; item?: string }) {
     switch (section) {
         case "new":
@@ -73,6 +84,8 @@ function Section({ section, item }: { section?: string; item?: string }) {
             return <WarningsPage />;
         case "integrations":
             return <IntegrationsPage />;
+        case "drills":
+            return <DrillsPage />;
         case "roles":
             return <RolesPage />;
         case "channels":

@@ -10,6 +10,7 @@ import {
     Monitor,
     Plug,
     RadioTower,
+    ServerCrash,
     Smartphone,
     Users,
     type LucideIcon,
@@ -60,6 +61,7 @@ export function AlertsNav({ inbox, section, item }: { inbox: Schemas["Inbox"]; s
                 {inbox.can_see_setup && link("roles", "alerts.roles", Users)}
                 {inbox.can_see_setup && link("channels", "alerts.channels", RadioTower)}
                 {inbox.can_see_setup && link("integrations", "alerts.integrations", Plug)}
+                {(hasBoards || inbox.can_see_setup) && link("drills", "alerts.failoverDrills", ServerCrash)}
             </div>
         </nav>
     );
