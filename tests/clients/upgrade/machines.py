@@ -70,7 +70,8 @@ def link(source, target):
 
 
 class Machine:
-    def __init__(self, folder, number, older):
+    def __init__(self, folder, number, older, backups=None):
+        """`backups` is a folder that all machines share."""
         self.number, self.address, root = number, f"{NETWORK}.{number}", folder / f"machine{number}"
         root.mkdir()
         host("tar", "--extract", "--numeric-owner", "--file", os.environ["DEBIAN_SYSTEM"], "--directory", root)
@@ -85,6 +86,9 @@ class Machine:
         self.cgroup = Path(mount) / f"{BRIDGE}-{number}"
         self.cgroup.mkdir()
         boot = (ROOT / "xtask/src/package/installation/boot.sh").read_text()
+        if backups:
+            (root / "mnt/alphorn-backup").mkdir()
+            boot = boot.replace("pivot_root", f"mount --bind {backups} mnt/alphorn-backup\npivot_root")
         namespaces = "--mount --pid --fork --kill-child --net --uts --ipc --cgroup"
         start = f'echo $$ >{self.cgroup}/cgroup.procs && exec unshare {namespaces} sh -c "$0" boot {root}'
         self.process = subprocess.Popen(["sh", "-c", start, boot], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)

@@ -1,0 +1,358 @@
+"""Self-drills of three machines with the packaged services, judged by a real watcher."""
+
+import json
+import re
+import signal
+import socket
+import sys
+import tempfile
+import time
+import urllib.parse
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack, contextmanager
+from pathlib import Path
+
+import machines as harness
+from machines import BRIDGE, Machine, build_packages, host, wait_for
+from outside import PASSWORD, PUBLIC_ADDRESS, PUBLIC_URL, Capture, LoadBalancer, Watcher
+from people import CLIENT, request
+
+DRILLS = "/_alphorn/v1/drills"
+KINDS = ["drain_node", "kill_node", "kill_leader"]
+TOLERANCE_SECONDS = 0.3
+# Six processes share the test machine, so the limits are higher than the reference values.
+PLAN = "--notice 1s --call-participants 0 --usual-pause drain-node=10 --usual-pause kill-node=10 --usual-pause kill-leader=15"
+# The watcher has to work with the default rate limits.
+harness.CONFIGURATION = f"""data_dir = "/var/lib/alphorn"
+public_base_url = "{PUBLIC_URL}"
+listeners = [{{ address = "0.0.0.0:8008", tls = false }}]
+registration.mode = "open"
+passwords = {{ memory_kib = 64, iterations = 1 }}
+cluster.leave_seconds = 2
+"""
+
+
+def passed(text):
+    print(f"ok - {text}")
+
+
+def on_all(machines, action):
+    with ThreadPoolExecutor() as pool:
+        return list(pool.map(action, machines))
+
+
+def process_of(machine, service):
+    return machine.run(f"systemctl show --value --property MainPID {service}").strip()
+
+
+def has_log_server(machine):
+    return machine.attempt("grep --quiet --no-messages --line-regexp nats-server /proc/[0-9]*/comm")[0]
+
+
+class Site:
+    address = PUBLIC_ADDRESS
+
+    def __init__(self, machines, watcher):
+        self.machines, self.first, self.watcher, self.tokens = machines, machines[0], watcher, {}
+        self.first.run("echo 'alphorn alphorn/server-name string example.org' | debconf-set-selections")
+        self.first.install("this")
+        for machine, token in zip(machines[1:], self.first.json(f"cluster create --address {self.first.address}")["tokens"]):
+            machine.install("this")
+            machine.run(f"alphorn cluster join {self.first.address} --token {token}")
+        wait_for("all replicas", lambda: self.first.json("cluster status").get("any_machine_can_fail"))
+        self.balancer = LoadBalancer(machines)
+        for name in ["anna", "mirjam", "ben", "judge"]:
+            account = {"username": name, "password": PASSWORD, "auth": {"type": "m.login.dummy"}}
+            self.tokens[name] = self.call(None, "POST", f"{CLIENT}/register", account)["access_token"]
+        self.first.run("alphorn user admin anna && alphorn alert roles ben --sender information")
+        self.first.run("alphorn alert roles mirjam --sender critical --officer --planner")
+        step = {"audience": [{"kind": "person", "id": "@mirjam:example.org"}], "wait_seconds": 3600}
+        template = {"severity": "urgent", "title": "Outage", "answers": ["Seen"], "lifetime_seconds": 86400, "steps": [step]}
+        self.call("mirjam", "PUT", "/_alphorn/v1/alerts/templates/it", template)
+        self.create_watcher()
+        self.plan(PLAN)
+        self.first.run("alphorn backup plan --to /mnt/alphorn-backup --keys /srv/keys && alphorn backup status --wait")
+        self.is_refused("rehearsal", "rehearsal of a restore")
+        self.first.run("alphorn backup rehearse --key /srv/keys/rehearsal.key")
+        on_all(machines, lambda machine: machine.attempt("alphorn backup status --wait"))
+
+    def call(self, name, method, path, body=None):
+        """Repeats the request while the cluster cannot serve it."""
+
+        def attempt():
+            status, response = request(self, method, path, self.tokens.get(name), body, timeout=30)
+            assert status in (0, 200, 429, 503), f"{method} {path}: {status} {response}"
+            return status == 200 and [response]
+
+        return wait_for(path, attempt)[0]
+
+    def create_watcher(self):
+        self.token = self.first.json("source save watcher --template it --format watcher --heartbeat 3600 --from mirjam")["token"]
+        self.watcher.start(self.token)
+
+    def status(self):
+        return self.call("ben", "GET", f"{DRILLS}/status")
+
+    def plan(self, options):
+        terms = json.loads(self.first.run(f"alphorn --json drill plan {options}"))["plan"]["terms"]
+        for name in ["anna", "mirjam"]:
+            for kind in KINDS:
+                self.call(name, "POST", f"{DRILLS}/approve", {"kind": kind, "terms": terms})
+
+    def wait_until_unmet(self, expected):
+        def unmet():
+            kinds = request(self.first, "GET", f"{DRILLS}/readiness", self.tokens["anna"], timeout=30)[1]
+            time.sleep(0.5)
+            self.unmet = kinds and "kinds" in kinds and kinds["kinds"][2]["unmet"]
+            return isinstance(self.unmet, list) and [one["condition"] for one in self.unmet] == expected
+
+        wait_for(f"unmet preconditions {expected}", unmet)
+
+    def is_refused(self, condition, reason):
+        self.wait_until_unmet([condition])
+        refusal = self.first.refusal("alphorn drill now kill-leader")
+        assert reason in refusal and not self.status()["current"], refusal
+        passed(f"{condition}: {refusal.strip()}")
+
+    def begin(self, kind):
+        self.wait_until_unmet([])
+        return json.loads(self.first.run(f"alphorn --json drill now {kind}"))["id"]
+
+    def result(self, drill):
+        return wait_for("the result", lambda: [one for one in self.status()["results"] if one["id"] == drill], 480)[0]
+
+    def wait_for_target(self):
+        """Returns the machine that the drill will hit."""
+        return self.machines[wait_for("a target", lambda: (self.status()["current"] or {}).get("node")) - 1]
+
+    def messages(self, name):
+        """The texts of the server in the rooms of a person, newest first."""
+        events = []
+        for room in self.call(name, "GET", f"{CLIENT}/joined_rooms")["joined_rooms"]:
+            events += self.call(name, "GET", f"{CLIENT}/rooms/{urllib.parse.quote(room)}/messages?dir=b&limit=50")["chunk"]
+        events.sort(key=lambda event: -event["origin_server_ts"])
+        return [event["content"]["body"] for event in events if "body" in event["content"]]
+
+    def published(self, name="anna"):
+        return next(text for text in self.messages(name) if re.match(r"\w+day \d\d:\d\d: ", text) and "will be" not in text)
+
+    def end_alerts(self):
+        for alert in self.call("mirjam", "GET", "/_alphorn/v1/alerts")["alerts"]:
+            self.first.attempt(f"alphorn alert end {alert['id']} --from mirjam")
+
+    def close_incident(self, drill):
+        self.wait_until_unmet(["alerts", "incidents"])
+        self.first.run(f"alphorn incident close drill-{drill} Understood --from mirjam")
+        assert "without sending" in self.first.run(f"alphorn incident report drill-{drill} --format csv")
+        self.end_alerts()
+
+
+@contextmanager
+def in_a_call(site):
+    """The participant is on another node than the command."""
+    room = site.call("anna", "POST", f"{CLIENT}/createRoom", {})["room_id"]
+    member = {"room_id": room, "slot_id": "m.call#ROOM", "member": {"id": "x", "claimed_device_id": "PHONE"}}
+    token = site.call("anna", "POST", "/_matrix/client/v1/rtc/livekit/get_token", member)["jwt"]
+    with socket.create_connection((site.machines[1].address, 8008)) as connection:
+        headers = "Connection: Upgrade\r\nUpgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Key: " + "A" * 22 + "=="
+        connection.sendall(f"GET /_alphorn/v1/calls/rtc?access_token={token} HTTP/1.1\r\nHost: x\r\n{headers}\r\n\r\n".encode())
+        assert (response := connection.recv(4096)).startswith(b"HTTP/1.1 101"), response
+        yield
+
+
+def preconditions(site):
+    first, second, third = site.machines
+    site.call("anna", "POST", f"{DRILLS}/withdraw", {"kind": "kill_leader"})
+    site.is_refused("approval", "approval of 2 people, found 1")
+    site.plan("")
+    for service, condition, reason in [("alphorn", "nodes", "node 3 is not ready"), ("alphorn-log", "replicas", "")]:
+        third.run(f"systemctl stop {service}")
+        site.is_refused(condition, reason)
+        third.run(f"systemctl start {service}")
+    site.wait_until_unmet([])
+    with ThreadPoolExecutor() as pool:
+        wait = "until [ -e /srv/go ]; do sleep 0.5; done; systemctl restart alphorn"
+        upgrade = pool.submit(second.run, f"alphorn upgrade restart --with '{wait}'")
+        try:
+            site.is_refused("maintenance", "node 2 has the turn")
+        finally:
+            second.run("touch /srv/go")
+        upgrade.result()
+    override, restart = "/run/systemd/system/alphorn.service.d", "systemctl daemon-reload && systemctl restart alphorn"
+    first.run(f"mkdir {override} && printf '[Service]\\nType=exec\\nWatchdogSec=0\\n' >{override}/plain.conf && {restart}")
+    site.is_refused("restart", "nothing would start it again")
+    first.run(f"rm -r {override} && {restart}")
+    with in_a_call(site):
+        site.is_refused("calls", "at most 0 people in calls, found 1")
+    first.run("alphorn alert send it --from mirjam")
+    site.is_refused("alerts", "an alert is open")
+    site.end_alerts()
+    template = {"name": "Power", "severity": "urgent", "update_seconds": 3600, "roles": [{"name": "Lead"}], "checklist": []}
+    first.run(f"echo '{json.dumps(template)}' >/tmp/power && alphorn incident save-template power /tmp/power --from mirjam")
+    first.run("alphorn incident open power Power --template power --from mirjam")
+    site.is_refused("incidents", "an incident is open")
+    first.run("alphorn incident close power Repaired --from mirjam && alphorn source delete watcher --from mirjam")
+    site.is_refused("judge", "no watcher")
+    site.create_watcher()
+    first.run("alphorn user admin mirjam && alphorn alert roles mirjam --planner")
+    site.is_refused("duty_officer", "no duty officer")
+    first.run("alphorn alert roles mirjam --sender critical --officer --planner")
+    after_the_announcement(site)
+
+
+def after_the_announcement(site):
+    first, before = site.first, on_all(site.machines, lambda machine: process_of(machine, "alphorn"))
+    site.plan("--notice 10s")
+    for condition, damage, repair in [
+        ("alerts", lambda: first.run("alphorn alert send it --from mirjam"), site.end_alerts),
+        ("duty_officer", lambda: first.run("alphorn alert roles anna --officer"), lambda: first.run("alphorn alert roles anna --none")),
+        ("judge", site.watcher.kill, lambda: site.watcher.start(site.token)),
+    ]:
+        drill = site.begin("kill-node")
+        wait_for("the announcement", lambda: (site.status()["current"] or {}).get("stage") == "announced")
+        damage()
+        result = site.result(drill)
+        assert result["outcome"] == "skipped" and [one["condition"] for one in result["unmet"]] == [condition], result
+        passed(f"{condition}, after the announcement: {site.published()}")
+        repair()
+    drill = site.begin("kill-node")
+    first.run("alphorn drill stop")
+    assert site.result(drill)["outcome"] == "cancelled"
+    assert before == on_all(site.machines, lambda machine: process_of(machine, "alphorn"))
+    passed(f"no node was stopped: {site.published()}")
+    site.plan(PLAN)
+
+
+def compare(site, result, capture):
+    sentence, captured = site.published(), capture.longest_pause()
+    published = float(re.search(r"([\d.]+) s without sending", sentence)[1])
+    assert max(abs(published - captured), abs(result["pause_ms"] / 1000 - captured)) <= TOLERANCE_SECONDS, (result, captured)
+    assert result["acknowledged"] == len(capture.acknowledged), (result, len(capture.acknowledged))
+    assert {writer for writer, _ in capture.acknowledged} == {"public", "direct"}
+    passed(f"{sentence} (reported {result['pause_ms']} ms, captured {captured * 1000:.0f} ms, {result['acknowledged']} messages)")
+
+
+def faults(site):
+    for kind, ending in zip(KINDS, ["status=1/FAILURE", "status=9/KILL", "status=9/KILL"]):
+        site.wait_until_unmet([])
+        before, start = on_all(site.machines, lambda machine: process_of(machine, "alphorn")), int(time.time())
+        with Capture() as capture:
+            result = json.loads(site.first.run(f"alphorn --json drill now {kind} --wait"))
+        assert (result["outcome"], result["lost"]) == ("passed", 0), result
+        restarted = [machine for machine, old in zip(site.machines, before) if process_of(machine, "alphorn") != old]
+        assert [machine.number for machine in restarted] == [result["node"]]
+        log = restarted[0].run(f"journalctl --since @{start}")
+        assert ending in log and ("a drill has killed the NATS server" in log) == (kind == "kill_leader"), log
+        # Only an election takes seconds.
+        assert kind != "kill_leader" or result["pause_ms"] > 2000, result
+        assert "will be" in site.messages("mirjam")[1]
+        compare(site, result, capture)
+
+
+def stop(site):
+    site.plan("--usual-pause kill-leader=60")
+    drill = site.begin("kill-leader")
+    target = site.wait_for_target()
+    wait_for("the fault", lambda: not has_log_server(target))
+    start = time.monotonic()
+    wait_for("the node", lambda: request(target, "GET", "/ready")[0] == 200)
+    assert f"node {target.number} has the turn" in target.refusal("alphorn upgrade restart --wait 20s")
+    assert not has_log_server(target)
+    assert site.call("ben", "POST", f"{DRILLS}/stop", {})["stopped"]
+    wait_for("the log server", lambda: has_log_server(target))
+    seconds = time.monotonic() - start
+    assert seconds < 110 and site.result(drill)["outcome"] == "stopped"
+    passed(f"an upgrade waits for the drill; a sender ends a fault of 120 s after {seconds:.0f} s: {site.published()}")
+    site.plan(PLAN)
+
+
+def loss(site):
+    site.balancer.swallowed = "public-5"
+    drill = site.begin("drain-node")
+    result, site.balancer.swallowed = site.result(drill), None
+    assert (result["outcome"], result["lost"]) == ("failed", 1), result
+    passed(f"a proxy acknowledges a message and drops it: {site.published()}")
+    site.close_incident(drill)
+
+
+def unreachable(site):
+    """As soon as the leader is dead, all machines lose their network, so that nothing can tell it to end the fault."""
+    site.plan("--usual-pause kill-leader=8")
+    links = lambda state: [host("ip", "link", "set", f"{BRIDGE}n{machine.number}", state) for machine in site.machines]
+    with Capture() as capture:
+        drill = site.begin("kill-leader")
+        target = site.wait_for_target()
+        node = process_of(target, "alphorn")
+        wait_for("the fault", lambda: not has_log_server(target))
+        start = time.monotonic()
+        links("down")
+        wait_for("the log server", lambda: has_log_server(target))
+        seconds = time.monotonic() - start
+        assert 10 < seconds < 26 and process_of(target, "alphorn") not in (node, "0"), seconds
+        assert all(request(machine, "GET", "/health", timeout=1)[0] == 0 for machine in site.machines)
+        passed(f"a fault of 16 s is undone after {seconds:.0f} s, while no machine can be reached")
+        links("up")
+        result = site.result(drill)
+    assert (result["outcome"], result["exceeded_limit"], result["lost"]) == ("failed", True, 0), result
+    compare(site, result, capture)
+    site.close_incident(drill)
+    site.plan(PLAN)
+
+
+def unjudged(site):
+    drill = site.begin("kill-node")
+    wait_for("the fault", lambda: (site.status()["current"] or {}).get("stage") == "running")
+    site.watcher.start(site.token)
+    result = site.result(drill)
+    assert (result["outcome"], result["pause_ms"]) == ("unknown", None), result
+    passed(f"the watcher is restarted during the drill: {site.published()}")
+
+
+def schedule(site):
+    site.wait_until_unmet([])
+    slot = (int(time.time()) + 75) // 60 * 60
+    site.plan(time.strftime("--day %A --at %H:%M", time.gmtime(slot)))
+    assert site.status()["next"]["at_ms"] == slot * 1000
+    result = site.result(wait_for("the slot", lambda: site.status()["current"])["id"])
+    assert result["outcome"] == "passed" and result["at_ms"] >= slot * 1000, result
+    assert site.status()["next"]["at_ms"] == (slot + 7 * 86400) * 1000
+    passed(f"on schedule: {site.published()}")
+
+
+def main():
+    parts = {part.__name__: part for part in [preconditions, faults, stop, loss, unreachable, unjudged, schedule]}
+    chosen = [parts[name] for name in sys.argv[1:] or parts]
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    with ExitStack() as cleanup:
+        folder = Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="alphorn-self-drill-")))
+        build_packages(folder)
+        (folder / "backups").mkdir()
+        (folder / "backups").chmod(0o777)
+        host("ip", "link", "add", BRIDGE, "type", "bridge")
+        cleanup.callback(host, "ip", "link", "del", BRIDGE)
+        host("ip", "addr", "add", f"{PUBLIC_ADDRESS}/24", "dev", BRIDGE)
+        host("ip", "link", "set", BRIDGE, "up")
+        machines = []
+        for number in (1, 2, 3):
+            machines.append(Machine(folder, number, older=None, backups=folder / "backups"))
+            cleanup.callback(machines[-1].end)
+        on_all(machines, Machine.connect)
+        watcher = Watcher(folder, machines)
+        cleanup.callback(watcher.end)
+        site = None
+        try:
+            site = Site(machines, watcher)
+            for part in chosen:
+                part(site)
+            site.wait_until_unmet([])
+            passed("the cluster is ready for the next drill")
+        except AssertionError:
+            for machine in machines:
+                print(f"--- machine {machine.number}\n{machine.attempt('journalctl --lines 25 --unit alphorn')[1]}")
+            print(f"--- unmet: {getattr(site, 'unmet', None)}")
+            host("sh", "-c", f"tail {folder}/watcher.log >&2 || true")
+            raise
+
+
+if __name__ == "__main__":
+    main()
