@@ -10,9 +10,9 @@ use alphorn_model::{
 use serde_json::{Value, json};
 
 use crate::{
-    conditions::{Situation, missing_approval},
     drill::{Drill, Outcome, Stage},
     service::{Drills, IDLE_INTERVAL, STEP_INTERVAL, wait},
+    situation::{Situation, missing_approval},
     state::{RESULT, State},
     texts,
 };

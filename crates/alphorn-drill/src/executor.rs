@@ -9,11 +9,12 @@ use alphorn_model::{
 };
 
 use crate::{
-    conditions::{Condition, Situation, Unmet},
+    conditions::{Condition, Unmet},
     drill::{Drill, Stage},
     host::Machine,
     plan::Kind,
     service::{Drills, IDLE_INTERVAL, STEP_INTERVAL, wait},
+    situation::Situation,
 };
 
 async fn end_turn(machine: &dyn Machine) -> Result<(), Refusal> {

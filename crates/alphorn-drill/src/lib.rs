@@ -14,6 +14,7 @@ mod judge;
 mod plan;
 mod protocol;
 mod service;
+mod situation;
 mod state;
 mod status;
 mod texts;

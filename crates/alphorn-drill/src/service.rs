@@ -12,11 +12,11 @@ use serde_json::json;
 use tokio::sync::watch;
 
 use crate::{
-    conditions::{Observation, Situation},
     drill::Drill,
     host::{Host, Machine},
     plan::{Kind, PlanChange},
     protocol::{Assignment, Report, Task},
+    situation::{Observation, Situation},
     state::{Right, SETTING, State},
     status::{Readiness, Status},
 };

@@ -1,3 +1,5 @@
+//! Tests of the stages and verdicts of a drill.
+
 use alphorn_model::alert::Language;
 
 use super::*;
