@@ -267,12 +267,19 @@ def stop(site):
 
 
 def loss(site):
+    """Unlike `unreachable`, this failure calls a rota."""
+    rota = {"name": "IT", "zone": "UTC", "layers": [], "fallback": "@ben:example.org"}
+    site.first.run(f"echo '{json.dumps(rota)}' >/tmp/rota && alphorn oncall save it /tmp/rota --from mirjam")
+    site.plan("--rota it")
     site.balancer.swallowed = "public-5"
     drill = site.begin("drain-node")
     result, site.balancer.swallowed = site.result(drill), None
     assert (result["outcome"], result["lost"]) == ("failed", 1), result
     passed(f"a proxy acknowledges a message and drops it: {site.published()}")
+    assert any("will be drained" in text for text in site.messages("ben"))
+    wait_for("the call of the rota", lambda: any("A failover drill has failed" in text for text in site.messages("ben")))
     site.close_incident(drill)
+    site.plan("--rota ''")
 
 
 def unreachable(site):
