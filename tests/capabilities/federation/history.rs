@@ -150,9 +150,9 @@ async fn after_a_restore_new_messages_go_ahead_of_those_that_are_sent_again() {
         (shared_room(&anna, &ben, json!([])).await, shared_room(&anna, &ben, json!([])).await);
     sites.cut(0, 1);
     let old: Vec<_> = (0..220).map(|number| number.to_string()).collect();
-    let mut last = String::new();
+    let mut ids = Vec::new();
     for text in &old {
-        last = anna.send_text(&busy, text).await;
+        ids.push(anna.send_text(&busy, text).await);
     }
     let Some(backup) = Backup::of(&sites[0]).await else { return };
     backup.restore(&mut sites[0]).await;
@@ -161,9 +161,10 @@ async fn after_a_restore_new_messages_go_ahead_of_those_that_are_sent_again() {
 
     // The other site cannot fetch anything itself.
     sites.link(0, 1).unblock();
-    until("the old messages arrive", async || has_event(&ben, &busy, &last).await).await;
+    until("the old messages arrive", async || has_event(&ben, &busy, &ids[219]).await).await;
     until("the new message arrives", async || has_event(&ben, &quiet, &new).await).await;
-    assert!(position(&ben, &quiet, &new).await < position(&ben, &busy, &last).await);
+    // The last 50 can share a transaction with it, whose rooms are processed at the same time.
+    assert!(position(&ben, &quiet, &new).await < position(&ben, &busy, &ids[169]).await);
     sites.heal(0, 1);
     assert_eq!(texts(&ben, &busy).await, old);
     assert_eq!(texts(&ben, &quiet).await, ["new"]);
