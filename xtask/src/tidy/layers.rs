@@ -137,6 +137,7 @@ const LAYERS: &[Layer] = &[
         never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
     },
     handlers("alphorn-operation"),
+    handlers("alphorn-privacy"),
     handlers("alphorn-client-account"),
     handlers("alphorn-client-rooms"),
     handlers("alphorn-client-sync"),
