@@ -49,8 +49,8 @@ async fn a_class_keeps_messages_until_two_people_lower_it() {
     );
     assert_eq!(anna.state(&room, "io.alphorn.residency", "").await, json!({ "labels": ["ch"] }));
     for refused in [
-        anna.post(&room_path(&room, "/invite"), json!({ "user_id": "@eve:elsewhere.test" })).await,
-        anna.put(&room_path(&room, "/state/io.alphorn.residency/"), json!({ "labels": [] })).await,
+        anna.post(&room_path(&room, "invite"), json!({ "user_id": "@eve:elsewhere.test" })).await,
+        anna.put(&room_path(&room, "state/io.alphorn.residency/"), json!({ "labels": [] })).await,
         office.purge(&room).await,
     ] {
         assert_eq!(refused.expect_error(403, "M_FORBIDDEN")["io.alphorn.class"], "Patient care");
@@ -72,8 +72,7 @@ async fn a_class_keeps_messages_until_two_people_lower_it() {
     assert!(shows(&ben, &room, "kept").await && office.stored_files().contains(&regretted.media));
     assert_eq!(kept.download(&ben).await.bytes, "kept");
 
-    let successor =
-        anna.post(&room_path(&room, "/upgrade"), json!({ "new_version": "11" })).await.expect_ok();
+    let successor = anna.post(&room_path(&room, "upgrade"), json!({ "new_version": "11" })).await.expect_ok();
     let successor = successor["replacement_room"].as_str().unwrap();
     assert_eq!(class_of(&anna, successor).await, "care");
     change(&ben, &classify(&room, None)).await.expect_error(403, "M_FORBIDDEN");

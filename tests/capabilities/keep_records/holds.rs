@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use alphorn_tests::{Server, user::room_path};
+use alphorn_tests::{Server, User, user::room_path};
 use serde_json::{Value, json};
 
 use super::{
@@ -103,6 +103,9 @@ async fn under_a_hold_deleting_hides_and_the_release_destroys() {
             let (listed, log) = (office.listed(), office.log());
             files.iter().all(|file| !listed.contains(&file.media))
                 && office.query("SELECT event_id FROM timeline WHERE state = 0 AND redacted = 0").is_empty()
+                && office
+                    .query("SELECT user FROM members WHERE user LIKE '@anna:%' AND membership = 0")
+                    .is_empty()
                 && log.contains("purge_ended")
                 && !log.contains("unrelated-word")
         })
@@ -113,33 +116,45 @@ async fn under_a_hold_deleting_hides_and_the_release_destroys() {
     office.check_store().await;
     assert!(office.server.run(&["store", "rebuild"]).status.success());
     office.server.start_again().await;
+    for room in [&expiring, &purged] {
+        let seen = ben.get(&room_path(room, "messages?dir=b&limit=100")).await.json().to_string();
+        assert_eq!(seen.matches("word-").count(), usize::from(*room == expiring), "{seen}");
+    }
+    assert_only_the_export_has(&office, &ben, &files).await;
+    assert_the_release_destroys(&mut office, &files).await;
+}
+
+async fn assert_only_the_export_has(office: &Office, member: &User, files: &[Attachment]) {
     let export = office.export("a").await;
-    for file in &files {
-        file.download(&ben).await.expect_error(404, "M_NOT_FOUND");
+    for file in files {
+        file.download(member).await.expect_error(404, "M_NOT_FOUND");
         assert_eq!(office.held_file("a", file).await.bytes, file.word);
         assert!(has_message(&export, &file.word) && export.iter().any(|line| line["media_id"] == file.media));
     }
     assert!(has_message(&export, "word-timed"));
-    for room in [&expiring, &purged] {
-        let seen = ben.get(&room_path(room, "/messages?dir=b&limit=100")).await.json().to_string();
-        assert_eq!(seen.matches("word-").count(), usize::from(*room == expiring), "{seen}");
-    }
     let printed = String::from_utf8(office.server.run(&["hold", "export", "a"]).stdout).unwrap();
     let printed: Vec<Value> = printed.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
     assert_eq!(printed[1..], export[1..]);
+}
 
+/// Only the name of the room that was not purged remains.
+async fn assert_the_release_destroys(office: &mut Office, files: &[Attachment]) {
     let going = preview(&office.rita, &json!({ "release_hold": { "hold_id": "a" } })).await;
     assert_eq!((&going["rooms"], &going["files"]), (&json!(2), &json!(4)), "{going}");
+    let (folder, pid) = (office.server.data_dir(), office.server.pid());
+    assert!(files.iter().all(|file| folder_contains(&folder.join("media"), &file.word)));
     office.release("a").await;
-    let (folder, words) = (office.server.data_dir(), files.map(|file| file.word));
-    let is_gone = |word: &String| !folder_contains(&folder.join("media"), word);
-    office
-        .wait_for("everything is destroyed", |office| {
-            office.log().matches("word-").count() == 1 && words.iter().all(is_gone)
-        })
-        .await;
+    let is_destroyed =
+        |office: &Office| office.log().matches("word-").count() == 1 && office.stored_files().is_empty();
+    office.wait_for("everything is destroyed", is_destroyed).await;
+    // A restart between the record and the deletion leaves the content to garbage collection.
+    if office.server.pid() == pid {
+        let is_deleted = |file: &Attachment| !folder_contains(&folder.join("media"), &file.word);
+        office.wait_for("the contents are deleted", |_| files.iter().all(is_deleted)).await;
+    }
     office.check_store().await;
-    assert!(words.iter().all(|word| !folder_contains(&folder, word)));
+    let database = std::fs::read(folder.join("alphorn.db")).unwrap();
+    assert!(files.iter().all(|file| !String::from_utf8_lossy(&database).contains(&file.word)));
 }
 
 #[tokio::test]
