@@ -16,6 +16,7 @@ const SLOWEST = [
     "members get roles",
     "sites: ",
     "pinned and forwarded messages",
+    "records: ",
     "recovery: two officers restore",
     "security: a device is verified with a QR code",
     "security: a session continues after signing in again",

@@ -9,6 +9,7 @@ for (const api of [
     "approvals",
     "appservices",
     "backups",
+    "compliance",
     "directory",
     "drills",
     "federation",

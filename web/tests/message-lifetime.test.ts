@@ -3,6 +3,8 @@ import {
     effectiveLifetime,
     lifetimeOf,
     formatLifetime,
+    CLASS_LIFETIMES_MS,
+    formatClassLifetime,
     NO_LIFETIMES,
     parseServerLifetimes,
 } from "../src/model/messageLifetime.ts";
@@ -51,4 +53,13 @@ test("the server's lifetime applies to rooms without a setting, and limits the o
         { policies: { "*": 3 }, limits: { max_lifetime: { min: "1" } } },
     ])
         expect(parseServerLifetimes(bad)).toEqual(NO_LIFETIMES);
+});
+
+test("the years of a class include their leap days, and rooms with a class have a policy of their own", () => {
+    const tenYears = (Date.UTC(2034, 0, 1) - Date.UTC(2024, 0, 1)) / 86_400_000;
+    expect(CLASS_LIFETIMES_MS).toContain(tenYears * 86_400_000);
+    const texts = [tenYears, 3_660, 90].map((days) => formatClassLifetime(days * 86_400_000, "en"));
+    expect(texts).toEqual(["10 years", "122 months", "3 months"]);
+    const policies = { "*": { max_lifetime: 5_000 }, "!ward:here": { min_lifetime: 9_000, max_lifetime: 9_000 } };
+    expect(parseServerLifetimes({ policies }).byClass).toEqual({ "!ward:here": 9_000 });
 });

@@ -14,6 +14,7 @@ export type FailureKind =
     | "server-unreachable"
     | "server-refused"
     | "missing-label"
+    | "class-rule"
     | "policy-server"
     | "moved"
     | "move-not-offered"
@@ -101,6 +102,8 @@ interface ErrorBody {
     "io.alphorn.reason"?: unknown;
     /** The label of a room's residency that a site lacks. */
     "io.alphorn.missing_label"?: unknown;
+    /** The name of the class that does not allow something. */
+    "io.alphorn.class"?: unknown;
 }
 
 export function failureOf(errcode: unknown, retryAfterMs?: unknown, reason?: unknown): Failure {
@@ -125,6 +128,7 @@ export function toFailure(error: unknown): Failure {
         httpStatus?: number;
     };
     if (data?.["io.alphorn.missing_label"]) return new Failure("missing-label");
+    if (data?.["io.alphorn.class"]) return new Failure("class-rule");
     if (errcode) return failureOf(errcode, data?.retry_after_ms, data?.["io.alphorn.reason"]);
     if (name === "ConnectionError" || name === "TypeError" || name === "AbortError") return new Failure("offline");
     if (httpStatus === 502 || httpStatus === 503 || httpStatus === 504) return new Failure("offline");

@@ -38,6 +38,12 @@ const LAZY_LOADERS = {
         fr: () => import("./languages/approvals/fr.ts"),
         it: () => import("./languages/approvals/it.ts"),
     },
+    records: {
+        en: () => import("./languages/records/en.ts"),
+        de: () => import("./languages/records/de.ts"),
+        fr: () => import("./languages/records/fr.ts"),
+        it: () => import("./languages/records/it.ts"),
+    },
     alerts: {
         en: () => import("./languages/alerts/en.ts"),
         fr: () => import("./languages/alerts/fr.ts"),

@@ -21,6 +21,8 @@ export interface ServerLifetimes {
     default: number | null;
     min: number | null;
     max: number | null;
+    /** By room id, the lifetimes that classes set. They replace all other settings. */
+    byClass?: Record<string, number>;
 }
 
 export const NO_LIFETIMES: ServerLifetimes = { default: null, min: null, max: null };
@@ -33,7 +35,12 @@ export function parseServerLifetimes(answer: unknown): ServerLifetimes {
     };
     const bound = (value: unknown): number | null => lifetimeOf({ max_lifetime: value });
     const { min, max } = limits?.max_lifetime ?? {};
-    return { default: lifetimeOf(policies?.["*"]), min: bound(min), max: bound(max) };
+    const lifetimes = { default: lifetimeOf(policies?.["*"]), min: bound(min), max: bound(max) };
+    const byClass = Object.entries(policies ?? {}).flatMap(([room, policy]) => {
+        const lifetime = room.startsWith("!") && lifetimeOf(policy);
+        return lifetime ? [[room, lifetime] as const] : [];
+    });
+    return byClass.length > 0 ? { ...lifetimes, byClass: Object.fromEntries(byClass) } : lifetimes;
 }
 
 /** The effective lifetime for the setting of a room, calculated like on the server. */
@@ -62,4 +69,19 @@ export function formatLifetime(ms: number, language: string): string {
         unitDisplay: "long",
         maximumFractionDigits: 0,
     }).format(Math.round(ms / length));
+}
+
+/** Years with as many leap days as they can contain, so that nothing goes before its anniversary. */
+const yearsMs = (years: number): number => (years * 365 + Math.ceil(years / 4)) * DAY_MS;
+
+/** The options for a class. */
+export const CLASS_LIFETIMES_MS: readonly number[] = [
+    ...[7, 30, 90, 180].map((days) => days * DAY_MS),
+    ...[1, 2, 3, 5, 6, 7, 10, 15, 20, 30].map(yearsMs),
+];
+
+/** Like `formatLifetime`, but leap days count as part of their years. */
+export function formatClassLifetime(ms: number, language: string): string {
+    const years = Math.floor(ms / (365 * DAY_MS));
+    return formatLifetime(ms <= yearsMs(years) ? years * 365 * DAY_MS : ms, language);
 }

@@ -32,6 +32,7 @@ export type RoomAction =
     | "pin"
     | "history"
     | "lifetime"
+    | "class"
     | "access"
     | "residency"
     | "encryption"
@@ -49,6 +50,7 @@ const EVENT_TYPES: Partial<Record<RoomAction, string>> = {
     pin: "m.room.pinned_events",
     history: "m.room.history_visibility",
     lifetime: "m.room.retention",
+    class: "io.alphorn.class",
     access: "m.room.join_rules",
     encryption: "m.room.encryption",
     aliases: "m.room.canonical_alias",

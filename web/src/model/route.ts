@@ -16,6 +16,7 @@ export type Route =
       }
     | { page: "alerts"; section?: string; item?: string }
     | { page: "approvals"; section?: string; item?: string }
+    | { page: "records"; section?: string }
     | { page: "calls"; test?: true }
     | { page: "people"; user?: string }
     | { page: "settings"; section?: SettingsSection }
@@ -27,7 +28,18 @@ export type Route =
 export type Page = Route["page"];
 
 /** The first path segments of the client. `crates/alphorn-web` contains the same list. */
-export const CLIENT_PATHS = ["chats", "alerts", "approvals", "calls", "people", "records", "settings", "admin", "help", "invite"];
+export const CLIENT_PATHS = [
+    "chats",
+    "alerts",
+    "approvals",
+    "calls",
+    "people",
+    "records",
+    "settings",
+    "admin",
+    "help",
+    "invite",
+];
 
 function decode(segment: string | undefined): string | undefined {
     if (!segment) return undefined;
@@ -50,6 +62,7 @@ export function parseRoute(pathname: string): Route {
             return one === "test" ? { page: place, test: true } : { page: place };
         case "people":
             return one ? { page: place, user: one } : { page: place };
+        case "records":
         case "settings":
             return one ? { page: place, section: one } : { page: place };
         case "alerts":
@@ -98,8 +111,9 @@ export function formatRoute(route: Route): string {
             return path("calls", route.test && "test");
         case "people":
             return path("people", route.user);
+        case "records":
         case "settings":
-            return path("settings", route.section);
+            return path(route.page, route.section);
         case "alerts":
         case "approvals":
         case "admin":

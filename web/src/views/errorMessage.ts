@@ -16,6 +16,7 @@ export const ERROR_MESSAGES: Record<FailureKind, TranslationKey> = {
     "server-unreachable": "errors.serverUnreachable",
     "server-refused": "errors.serverRefused",
     "missing-label": "errors.missingLabel",
+    "class-rule": "classes.refused",
     "policy-server": "errors.policyServer",
     moved: "errors.moved",
     "move-not-offered": "move.notOffered",

@@ -15,6 +15,8 @@ export interface RoomOptions {
     /** The space to which the room is added. */
     space: string | null;
     isSpace?: boolean;
+    /** The id of its class. */
+    classId?: string;
 }
 
 export async function createRoom(client: MatrixClient, room: RoomOptions): Promise<string> {
@@ -44,6 +46,7 @@ export async function createRoom(client: MatrixClient, room: RoomOptions): Promi
             // In a space only its administrators may send events.
             power_level_content_override: room.isSpace ? { events_default: 100 } : undefined,
             initial_state: state as never,
+            ...(room.classId ? { "io.alphorn.class": room.classId } : {}),
         }),
     );
     if (room.space) await new SpaceActions(client).addChild(room.space, id);

@@ -35,5 +35,10 @@ export function ownLifetime(room: Room): number | null {
 
 /** The effective lifetime of messages in a room. */
 export function roomLifetime(room: Room): number | null {
-    return effectiveLifetime(ownLifetime(room), serverLifetimes.getSnapshot());
+    return classLifetime(room) ?? effectiveLifetime(ownLifetime(room), serverLifetimes.getSnapshot());
+}
+
+/** The lifetime that the class of a room sets. */
+export function classLifetime(room: Room): number | null {
+    return serverLifetimes.getSnapshot().byClass?.[room.roomId] ?? null;
 }

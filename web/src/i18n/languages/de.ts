@@ -5,6 +5,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../admin*.de.json",
         "!../{governance,exporting,jump,help}.de.json",
         "!../hooks.de.json",
+        "!../records.de.json",
         "!../{move,pictures,recovery,security,settings,notifications}.de.json",
         "!../{alerts,approvals,audit,onCall}.de.json",
         "!../{setup,trust}.de.json",

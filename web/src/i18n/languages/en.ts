@@ -5,6 +5,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../admin*.en.json",
         "!../{governance,exporting,jump,help}.en.json",
         "!../hooks.en.json",
+        "!../records.en.json",
         "!../{move,pictures,recovery,security,settings,notifications}.en.json",
         "!../{alerts,approvals,audit,onCall}.en.json",
         "!../{setup,trust}.en.json",

@@ -5,6 +5,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../admin*.it.json",
         "!../{governance,exporting,jump,help}.it.json",
         "!../hooks.it.json",
+        "!../records.it.json",
         "!../{move,pictures,recovery,security,settings,notifications}.it.json",
         "!../{alerts,approvals,audit,onCall}.it.json",
         "!../{setup,trust}.it.json",

@@ -1,5 +1,6 @@
 import {
     Activity,
+    Archive,
     BellOff,
     Cable,
     CalendarCheck,
@@ -22,6 +23,7 @@ import {
     type LucideIcon,
 } from "lucide-react";
 import type { TranslationKey } from "../../i18n/i18n.ts";
+import type { Route } from "../../model/route.ts";
 import { Link } from "../Link.tsx";
 import { useTranslation } from "../useTranslation.ts";
 
@@ -29,6 +31,8 @@ interface Entry {
     section: string;
     words: TranslationKey;
     icon: LucideIcon;
+    /** A page outside the administration. */
+    to?: Route;
 }
 
 const GROUPS: readonly { words: TranslationKey; entries: readonly Entry[] }[] = [
@@ -64,6 +68,7 @@ const GROUPS: readonly { words: TranslationKey; entries: readonly Entry[] }[] = 
         entries: [
             { section: "continuity", words: "adminContinuity.title", icon: CalendarCheck },
             { section: "audit", words: "admin.audit", icon: ScrollText },
+            { section: "records", words: "shell.records", icon: Archive, to: { page: "records", section: "roles" } },
             { section: "reports", words: "admin.reports", icon: Flag },
         ],
     },
@@ -85,10 +90,10 @@ export function AdminNav({ current }: { current?: string }) {
                 <div key={group.words}>
                     <h3 className="sec">{t(group.words)}</h3>
                     <div className="nav">
-                        {group.entries.map(({ section, words, icon: Icon }) => (
+                        {group.entries.map(({ section, words, icon: Icon, to }) => (
                             <Link
                                 key={section}
-                                to={{ page: "admin", section }}
+                                to={to ?? { page: "admin", section }}
                                 aria-current={
                                     section === (PARENT_SECTIONS[current ?? ""] ?? current) ? "page" : undefined
                                 }

@@ -6,7 +6,7 @@ import { useTranslation } from "../useTranslation.ts";
 
 interface Props {
     /** Where the Back button of phones leads. */
-    back?: "alerts" | "approvals";
+    back?: "alerts" | "approvals" | "records";
     title: ReactNode;
     icon?: ReactNode;
     subtitle?: ReactNode;

@@ -1,5 +1,6 @@
 /** Who can join and read the room, encryption, guests, and the public directory. */
 import { useEffect, useState } from "react";
+import { roomClasses } from "../../client/compliance/status.ts";
 import type { HistoryVisibility, JoinRule } from "../../model/roomDetails.ts";
 import { isAllowed } from "../../model/powerLevels.ts";
 import { Button } from "../../design/Button.tsx";
@@ -9,6 +10,7 @@ import type { TranslationKey } from "../../i18n/i18n.ts";
 import { useClient } from "../ClientContext.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { SettingChoice, SettingSwitch } from "./SettingChoice.tsx";
+import { ClassChoice } from "./ClassChoice.tsx";
 import { LifetimeChoice } from "./LifetimeChoice.tsx";
 import type { PageProps } from "./pageProps.ts";
 import { PermissionHint } from "./PermissionHint.tsx";
@@ -46,6 +48,7 @@ function supportsJoinRule(version: string, rule: JoinRule): boolean {
 export function AccessPage(props: PageProps) {
     const t = useTranslation();
     const { room, settings, action, denialHint } = props;
+    const hasClassLifetime = !!useStore(roomClasses)[room.id]?.class?.lifetime_ms;
     return (
         <div className="gov-page">
             <JoinRuleSetting {...props} />
@@ -62,8 +65,9 @@ export function AccessPage(props: PageProps) {
                 busy={action.busy}
                 onChange={(value) => void action.run(() => settings.setHistoryVisibility(value), t("governance.saved"))}
             />
+            {!room.isSpace && <ClassChoice {...props} />}
             <ResidencyChoice {...props} />
-            {!room.isSpace && <LifetimeChoice {...props} />}
+            {!room.isSpace && !hasClassLifetime && <LifetimeChoice {...props} />}
             {!room.isSpace && <EncryptionSetting {...props} />}
             <DirectorySetting {...props} />
             <SettingSwitch

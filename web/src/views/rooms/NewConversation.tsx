@@ -11,6 +11,7 @@ import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { PeoplePicker } from "../people/PeoplePicker.tsx";
 import { PersonSelect } from "../people/PersonSelect.tsx";
+import { ClassSelect } from "../records/ClassSelect.tsx";
 import { router } from "../router.ts";
 import { spaceFilter } from "../spaces/spaceFilter.ts";
 import { useSpaces } from "../spaces/useSpaces.ts";
@@ -123,6 +124,7 @@ function NewRoom({ choice, onClose }: FormProps) {
     const space = useSpaces().find((one) => one.id === chosenSpace) ?? null;
     const [joinAccess, setJoinAccess] = useState<JoinAccess>(space ? "space" : "invited");
     const [encrypted, setEncrypted] = useState(true);
+    const [classId, setClassId] = useState("");
     const fields = useRef<HTMLDivElement>(null);
     const submit = (): void => {
         if (name.trim() === "") return action.fail("rooms.nameNeeded");
@@ -132,7 +134,7 @@ function NewRoom({ choice, onClose }: FormProps) {
         const remote = people.filter((id) => own !== undefined && serverOf(id) !== own);
         const invite = people.filter((id) => !remote.includes(id));
         void action.run(async () => {
-            const options = { name: name.trim(), invite, encrypted, joinAccess, space: space?.id ?? null };
+            const options = { name: name.trim(), invite, encrypted, joinAccess, classId, space: space?.id ?? null };
             const room = await createRoom(client.sdk, options);
             void inviteRemote(client, room, remote);
             router.go({ page: "chats", room });
@@ -181,6 +183,7 @@ function NewRoom({ choice, onClose }: FormProps) {
                 />
             </div>
             <JoinAccessChoice value={joinAccess} onChange={setJoinAccess} space={space?.name ?? null} />
+            <ClassSelect value={classId} onChange={setClassId} />
             <label className="row">
                 <input
                     type="checkbox"

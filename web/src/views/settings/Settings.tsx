@@ -1,6 +1,19 @@
 /** The settings of this device and account. */
-import { Bell, BellRing, Bookmark, ChevronLeft, CircleHelp, KeyRound, Palette, User, UserCog } from "lucide-react";
+import {
+    Archive,
+    Bell,
+    BellRing,
+    Bookmark,
+    ChevronLeft,
+    CircleHelp,
+    KeyRound,
+    Palette,
+    User,
+    UserCog,
+} from "lucide-react";
 import type { ReactNode } from "react";
+import { complianceRoles } from "../../client/compliance/status.ts";
+import { useStore } from "../../design/useStore.ts";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { Link } from "../Link.tsx";
@@ -45,6 +58,7 @@ const SECTIONS: { id: string; name: TranslationKey; icon: ReactNode; body: () =>
 export default function Settings({ section }: { section?: string }) {
     const t = useTranslation();
     const phone = useMedia(PHONE);
+    const managesRecords = useStore(complianceRoles)?.records_manager;
     const known = SECTIONS.find((one) => one.id === (section === "devices" ? "security" : section));
     // On phones the list of sections is a separate page.
     const shown = known ?? (phone ? undefined : SECTIONS[0]);
@@ -69,6 +83,12 @@ export default function Settings({ section }: { section?: string }) {
                         <Link to={{ page: "chats", view: "saved" }}>
                             <Bookmark {...ICON} />
                             {t("saved.title")}
+                        </Link>
+                    )}
+                    {phone && managesRecords && (
+                        <Link to={{ page: "records" }}>
+                            <Archive {...ICON} />
+                            {t("shell.records")}
                         </Link>
                     )}
                     {phone && (

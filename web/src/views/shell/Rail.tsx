@@ -1,7 +1,16 @@
 /** The main navigation: on the left, on phones at the bottom. */
-import { CircleHelp, MessageSquare, Settings as Gear, SlidersHorizontal, Users, type LucideIcon } from "lucide-react";
+import {
+    Archive,
+    CircleHelp,
+    MessageSquare,
+    Settings as Gear,
+    SlidersHorizontal,
+    Users,
+    type LucideIcon,
+} from "lucide-react";
 import { Suspense } from "react";
 import { callsAvailable } from "../../client/calls/availability.ts";
+import { complianceRoles } from "../../client/compliance/status.ts";
 import type { Page, Route } from "../../model/route.ts";
 import { unreadConversations } from "../../model/roomSummary.ts";
 import { Logo } from "../../design/Logo.tsx";
@@ -38,6 +47,8 @@ function useEntries(wide: boolean): Entry[] {
     const setsUp = wide && administrator;
     const calls = useStore(callsAvailable);
     const missed = useStore(missedBadge);
+    const managesRecords = useStore(complianceRoles)?.records_manager;
+    const records: Entry = { to: { page: "records" }, page: "records", words: "shell.records", icon: Archive };
     const all: Entry[] = [
         {
             to: { page: "chats" },
@@ -56,6 +67,7 @@ function useEntries(wide: boolean): Entry[] {
         },
         { to: { page: "calls" }, page: "calls", words: "shell.calls", icon: PAGE_ICONS.calls, badge: missed },
         { to: { page: "people" }, page: "people", words: "shell.people", icon: Users },
+        ...(wide && managesRecords ? [records] : []),
         ...(administrator
             ? [
                   {

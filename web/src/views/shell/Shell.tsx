@@ -58,6 +58,12 @@ const Approvals = lazy(() =>
         .then(() => language.loadNamespace("approvals"))
         .then(() => import("../approvals/Approvals.tsx")),
 );
+const Records = lazy(() =>
+    language
+        .loadNamespace("alerts")
+        .then(() => language.loadNamespace("records"))
+        .then(() => import("../records/Records.tsx")),
+);
 const ApprovalLayer = lazy(() => import("../approvals/ApprovalLayer.tsx"));
 const CallsPage = lazy(() => language.loadNamespace("calls").then(() => import("../calls/CallsPage.tsx")));
 const CallLayer = lazy(() => language.loadNamespace("calls").then(() => import("../calls/CallLayer.tsx")));
@@ -83,6 +89,8 @@ function pageOf(route: Route) {
             return <Alerts section={route.section} item={route.item} />;
         case "approvals":
             return <Approvals section={route.section} item={route.item} />;
+        case "records":
+            return <Records section={route.section} />;
         case "calls":
             return <CallsPage test={route.test} />;
         case "people":

@@ -1,5 +1,6 @@
 /** Whether this user is an administrator of the server. Null until the server has answered. */
 import { useEffect } from "react";
+import { fetchClasses, fetchComplianceRoles } from "../../client/compliance/status.ts";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 
@@ -12,9 +13,9 @@ export function useAdministrator(): boolean | null {
     return useStore(actions.isAdministrator);
 }
 
-/** Asks at startup, and again when the page becomes visible, because the role can change. */
+/** Asks at startup, and again when the page becomes visible, because roles and classes can change. */
 export function useAdministratorCheck(): void {
-    const { actions, synced } = useClient();
+    const { actions, sdk, synced } = useClient();
     const ready = useStore(synced);
     useEffect(() => {
         let asked = -Infinity;
@@ -22,6 +23,8 @@ export function useAdministratorCheck(): void {
             if (document.visibilityState === "hidden" || performance.now() - asked < PAUSE_MS) return;
             asked = performance.now();
             void actions.checkAdministrator();
+            void fetchComplianceRoles(sdk);
+            void fetchClasses(sdk);
         };
         ask();
         const timer = setInterval(ask, REFRESH_INTERVAL_MS);
@@ -32,5 +35,5 @@ export function useAdministratorCheck(): void {
             removeEventListener("focus", ask);
             document.removeEventListener("visibilitychange", ask);
         };
-    }, [actions, ready]);
+    }, [actions, sdk, ready]);
 }

@@ -1,10 +1,11 @@
 /** A room: header, timeline, and message field. */
-import { ChevronLeft, PanelRight, Pin, Search, Timer } from "lucide-react";
+import { Archive, ChevronLeft, PanelRight, Pin, Search, Timer } from "lucide-react";
 import { Suspense, useEffect, type DragEvent } from "react";
 import { lazy } from "../lazy.tsx";
 import type { AlphornClient } from "../../client/client.ts";
+import { classes, fetchRoomClass, roomClasses } from "../../client/compliance/status.ts";
 import type { RoomSummary } from "../../model/roomSummary.ts";
-import { formatLifetime } from "../../model/messageLifetime.ts";
+import { formatClassLifetime, formatLifetime } from "../../model/messageLifetime.ts";
 import { Button, IconButton } from "../../design/Button.tsx";
 import { Name } from "../../design/Name.tsx";
 import { toasts } from "../../design/Toasts.tsx";
@@ -234,19 +235,26 @@ function Head({ room, panel, details }: { room: RoomSummary } & OpenPanels) {
     );
 }
 
-/** The lifetime of messages in the header, abbreviated on phones. */
+/** The class of the room, or else the lifetime of messages, in the header. Abbreviated on phones. */
 function Lifetime({ roomId, short = false }: { roomId: string; short?: boolean }) {
     const t = useTranslation();
     const language = useLanguage();
-    const { lifetime } = useStore(useClient().timeline(roomId));
-    if (lifetime === null) return null;
-    const time = formatLifetime(lifetime, language);
-    const words = t("timeline.disappear", { time });
+    const client = useClient();
+    const { lifetime } = useStore(client.timeline(roomId));
+    const all = useStore(classes);
+    useEffect(() => void (all.length > 0 && fetchRoomClass(client.sdk, roomId)), [client, roomId, all]);
+    const rules = useStore(roomClasses)[roomId]?.class;
+    if (lifetime === null && !rules) return null;
+    const ofClass = rules?.lifetime_ms ? formatClassLifetime(rules.lifetime_ms, language) : null;
+    const time = ofClass ?? (lifetime === null ? null : formatLifetime(lifetime, language));
+    const meaning = time && t(ofClass ? "classes.lifetime" : "timeline.disappear", { time });
+    const words = [rules && `\u2068${rules.name}\u2069`, meaning].filter(Boolean).join(" · ");
+    const Icon = rules ? Archive : Timer;
     if (short) {
         return (
             <>
                 <span role="img" aria-label={words} title={words}>
-                    <Timer className="i s" aria-hidden="true" /> {time}
+                    <Icon className="i s" aria-hidden="true" /> {time ?? words}
                 </span>
                 {" · "}
             </>
@@ -255,7 +263,7 @@ function Lifetime({ roomId, short = false }: { roomId: string; short?: boolean }
     return (
         <>
             {" · "}
-            <Timer className="i s" aria-hidden="true" /> {words}
+            <Icon className="i s" aria-hidden="true" /> {words}
         </>
     );
 }

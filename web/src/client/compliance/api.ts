@@ -1,0 +1,53 @@
+/** The API for legal holds, classes of rooms, and the roles that manage them. */
+import type { MatrixClient } from "matrix-js-sdk";
+import { Rejection } from "../alerts/api.ts";
+import { Failure, failureOf, toFailure } from "../failures.ts";
+import { networkFetch } from "../network.ts";
+import { apiPath } from "../request.ts";
+import { PREFIX, type Schemas } from "./status.ts";
+
+export type Change = Schemas["ComplianceChange"];
+
+export class ComplianceApi {
+    constructor(private readonly client: MatrixClient) {}
+
+    roles = () => this.#call<"RoleList">("GET", "/roles");
+    setRoles = (user: string, roles: Schemas["ComplianceRoles"]) => this.#call("PUT", apiPath`/roles/${user}`, roles);
+
+    holds = (released: boolean) => this.#call<"HoldList">("GET", `/holds?released=${released}`);
+    placeHold = (id: string, hold: Schemas["Hold"]) => this.#call<"HoldStatus">("PUT", apiPath`/holds/${id}`, hold);
+    exportHold = async (id: string) => (await this.#send("GET", apiPath`/holds/${id}/export`)).blob();
+    heldFile = async (id: string, file: string) =>
+        (await this.#send("GET", apiPath`/holds/${id}/files/${file}`)).blob();
+
+    classes = () => this.#call<"ClassList">("GET", "/classes");
+    disposal = () => this.#call<"DisposalStatus">("GET", "/disposal");
+    resumeDisposal = () => this.#call("POST", "/disposal/resume");
+
+    preview = (change: Change) => this.#call<"Preview">("POST", "/changes/preview", change);
+    change = (change: Change) => this.#call<"ChangeResult">("POST", "/changes", change);
+    proposals = () => this.#call<"ProposalList">("GET", "/proposals");
+    confirm = (id: string) => this.#call("POST", apiPath`/proposals/${id}/confirm`);
+    reject = (id: string) => this.#call("DELETE", apiPath`/proposals/${id}`);
+
+    async #call<Name extends keyof Schemas = "Empty">(
+        method: string,
+        path: string,
+        body?: unknown,
+    ): Promise<Schemas[Name]> {
+        return (await this.#send(method, path, body)).json();
+    }
+
+    async #send(method: string, path: string, body?: unknown): Promise<Response> {
+        const response = await networkFetch(`${this.client.baseUrl}${PREFIX}${path}`, {
+            method,
+            headers: { Authorization: `Bearer ${this.client.getAccessToken()}`, "Content-Type": "application/json" },
+            body: method === "GET" ? undefined : JSON.stringify(body ?? {}),
+        }).catch((error) => Promise.reject(toFailure(error)));
+        if (response.ok) return response;
+        if (response.status >= 502 && response.status <= 504) throw new Failure("offline");
+        const refusal = (await response.json().catch(() => ({}))) as Partial<Schemas["Refusal"]>;
+        if (response.status === 400 || response.status === 409) throw new Rejection(refusal.error);
+        throw failureOf(refusal.errcode, refusal.retry_after_ms);
+    }
+}

@@ -1,0 +1,44 @@
+/** What every user needs to know about records: their own roles, and the classes of rooms. */
+import type { MatrixClient } from "matrix-js-sdk";
+import { WritableStore } from "../../model/store.ts";
+import { apiPath, request } from "../request.ts";
+import { fetchServerLifetimes, serverLifetimes } from "../rooms/messageLifetime.ts";
+import type { components } from "./api.gen.ts";
+
+export type Schemas = components["schemas"];
+
+export const PREFIX = "/_alphorn/v1/compliance";
+
+/** Null until the server has answered. */
+export const complianceRoles = new WritableStore<Schemas["ComplianceRoles"] | null>(null);
+
+/** From the least strict to the strictest. */
+export const classes = new WritableStore<readonly Schemas["ListedClass"][]>([]);
+
+/** The classes of the rooms that were opened, by room id. */
+export const roomClasses = new WritableStore<Readonly<Record<string, Schemas["RoomClass"]>>>({});
+
+/** Returns null if the server does not answer. */
+function get<T>(client: MatrixClient, path: string): Promise<T | null> {
+    return request<T>(client, "GET", path, undefined, undefined, PREFIX).catch(() => null);
+}
+
+function update<T>(store: WritableStore<T>, value: T | null | undefined): void {
+    if (value && JSON.stringify(value) !== JSON.stringify(store.getSnapshot())) store.set(value);
+}
+
+export async function fetchComplianceRoles(client: MatrixClient): Promise<void> {
+    update(complianceRoles, await get<Schemas["ComplianceRoles"]>(client, "/me"));
+}
+
+export async function fetchClasses(client: MatrixClient): Promise<void> {
+    update(classes, (await get<Schemas["ClassList"]>(client, "/classes"))?.classes);
+}
+
+export async function fetchRoomClass(client: MatrixClient, roomId: string): Promise<void> {
+    const found = await get<Schemas["RoomClass"]>(client, apiPath`/rooms/${roomId}/class`);
+    if (!found) return;
+    update(roomClasses, { ...roomClasses.getSnapshot(), [roomId]: found });
+    const known = serverLifetimes.getSnapshot().byClass?.[roomId] ?? null;
+    if ((found.class?.lifetime_ms ?? null) !== known) await fetchServerLifetimes(client);
+}

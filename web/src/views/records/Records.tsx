@@ -1,0 +1,73 @@
+/** Records: legal holds, classes of rooms, changes that wait for a second person, and who manages them. */
+import { Archive, Gavel, UserCheck, Users, type LucideIcon } from "lucide-react";
+import { useEffect } from "react";
+import { complianceRoles, fetchComplianceRoles } from "../../client/compliance/status.ts";
+import { EmptyState } from "../../design/Empty.tsx";
+import { PHONE, useMedia } from "../../design/useMedia.ts";
+import { useStore } from "../../design/useStore.ts";
+import type { TranslationKey } from "../../i18n/i18n.ts";
+import { useResource } from "../alerts/useAlerts.ts";
+import { useClient } from "../ClientContext.ts";
+import { Link } from "../Link.tsx";
+import { useAdministrator } from "../shell/useAdministrator.ts";
+import { useTranslation } from "../useTranslation.ts";
+import { ClassesPage } from "./ClassesPage.tsx";
+import { HoldsPage } from "./HoldsPage.tsx";
+import { ProposalsPage } from "./ProposalsPage.tsx";
+import { RolesPage } from "./RolesPage.tsx";
+import { REFRESH_MS, useRecords } from "./useRecords.ts";
+import "../alerts/alertCard.css";
+import "../alerts/alerts.css";
+
+export default function Records({ section }: { section?: string }) {
+    const t = useTranslation();
+    const { sdk } = useClient();
+    const roles = useStore(complianceRoles);
+    const administrator = useAdministrator();
+    useEffect(() => void fetchComplianceRoles(sdk), [sdk]);
+    if (roles?.records_manager || (roles && administrator))
+        return <Sections section={section} isManager={roles.records_manager === true} />;
+    if (!roles || administrator === null) return null;
+    return (
+        <div className="page">
+            <EmptyState title={t("shell.records")}>{t("records.onlyManagers")}</EmptyState>
+        </div>
+    );
+}
+
+function Sections({ section, isManager }: { section?: string; isManager: boolean }) {
+    const t = useTranslation();
+    const phone = useMedia(PHONE);
+    const api = useRecords();
+    const load = async () => (isManager ? (await api.proposals()).proposals : []);
+    const { value: proposals, error } = useResource(`proposals ${isManager}`, load, REFRESH_MS);
+    const current = phone && !section ? "" : isManager ? (section ?? "holds") : "roles";
+    const link = (to: string, label: TranslationKey, Icon: LucideIcon, badge = 0) => (
+        <Link to={{ page: "records", section: to }} aria-current={to === current ? "page" : undefined}>
+            <Icon className="i" aria-hidden="true" />
+            {t(label)}
+            {badge > 0 && <span className="badge end">{badge}</span>}
+        </Link>
+    );
+    return (
+        <div className="al">
+            {(!phone || !section) && (
+                <nav className="side" aria-label={t("shell.records")} tabIndex={-1} data-region="list">
+                    <header>
+                        <h2>{t("shell.records")}</h2>
+                    </header>
+                    <div className="nav">
+                        {isManager && link("holds", "records.holds", Gavel)}
+                        {isManager && link("classes", "records.classes", Archive)}
+                        {isManager && link("proposals", "records.proposals", UserCheck, proposals?.length)}
+                        {link("roles", "alerts.roles", Users)}
+                    </div>
+                </nav>
+            )}
+            {current === "holds" && <HoldsPage proposals={proposals ?? []} />}
+            {current === "classes" && <ClassesPage proposals={proposals ?? []} />}
+            {current === "proposals" && <ProposalsPage proposals={proposals} error={error} />}
+            {current === "roles" && <RolesPage />}
+        </div>
+    );
+}
