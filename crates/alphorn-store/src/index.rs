@@ -36,6 +36,7 @@ pub mod migration;
 pub mod outgoing;
 mod peeks;
 pub mod privacy;
+mod protection;
 pub mod provisioning;
 pub mod pushers;
 pub mod receipts;

@@ -4,10 +4,9 @@ use alphorn_model::{Position, TimestampMs, compliance::Class};
 
 use super::{
     Write,
-    compliance::{extend_protection, json_column, to_json},
-    retention::{RoomLifetime, aging},
+    protection::{extend_protection, json_column, to_json},
 };
-use crate::{Reader, Result, RoomRow, markers::Kind, query_cache::QueryKey};
+use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// Most classes of a server.
 pub const CLASSES_MAX: usize = 50;
@@ -72,17 +71,6 @@ impl Reader<'_> {
         self.room_by_nid(nid)?.and_then(|room| room.class).map_or(Ok(None), |id| self.class(&id))
     }
 
-    /// Returns the lifetime that the class of a room gives its messages.
-    pub fn class_lifetime(&self, room: &RoomRow) -> Result<Option<TimestampMs>> {
-        let Some(id) = &room.class else { return Ok(None) };
-        Ok(self.class(id)?.and_then(|stored| stored.class.lifetime_ms))
-    }
-
-    /// Returns the lifetime of messages in a room: that of its class, or else that of its own and the server's settings.
-    pub fn message_lifetime(&self, room: &RoomRow) -> Result<Option<TimestampMs>> {
-        Ok(self.class_lifetime(room)?.or(self.lifetimes()?.effective(room.lifetime)))
-    }
-
     /// Returns the time of the latest messages of a room that classes allow to be destroyed at `now`: 0 in the days after
     /// a change, and `None` if classes set no limit.
     pub fn destroyable_until(&self, nid: i64, now: TimestampMs) -> Result<Option<TimestampMs>> {
@@ -92,22 +80,6 @@ impl Reader<'_> {
             return Ok(Some(0));
         }
         Ok(class.and_then(|stored| stored.class.lifetime_ms).map(|lifetime| now.saturating_sub(lifetime)))
-    }
-
-    /// Returns at most `limit` rooms of a class after `(oldest, nid)` whose oldest message is from `time` or earlier.
-    pub fn rooms_of_class(
-        &self,
-        class: &str,
-        time: TimestampMs,
-        after: (TimestampMs, i64),
-        limit: usize,
-    ) -> Result<Vec<RoomLifetime>> {
-        self.all(
-            "SELECT nid, room_id, lifetime, oldest FROM rooms INDEXED BY rooms_by_class \
-             WHERE class = ?1 AND oldest <= ?2 AND (oldest, nid) > (?3, ?4) ORDER BY oldest, nid LIMIT ?5",
-            (class, time, after.0, after.1, limit),
-            aging,
-        )
     }
 
     /// Returns the number of rooms of a class, counted up to `limit`.

@@ -5,10 +5,13 @@ use alphorn_model::{
     compliance::{ComplianceChange, ComplianceRoles},
     fact::{ComplianceFact, MediaFact, RoomFact},
 };
-use serde::{Serialize, de::DeserializeOwned};
 
-use super::{Write, classes, holds};
-use crate::{Reader, Result, StoreError};
+use super::{
+    Write, classes, holds,
+    protection::{json_column, to_json},
+    retention,
+};
+use crate::{Reader, Result};
 
 /// A change that waits for a second person.
 #[derive(Debug, Clone)]
@@ -21,18 +24,6 @@ pub struct ChangeProposal {
     pub by: String,
     /// When it was proposed.
     pub proposed_at: TimestampMs,
-}
-
-/// Reads a column with JSON.
-pub(super) fn json_column<T: DeserializeOwned>(row: &rusqlite::Row<'_>, index: usize) -> rusqlite::Result<T> {
-    serde_json::from_str(row.get_ref(index)?.as_str()?).map_err(|error| {
-        rusqlite::Error::FromSqlConversionFailure(index, rusqlite::types::Type::Text, error.into())
-    })
-}
-
-/// Serialises the value of a column with JSON.
-pub(super) fn to_json(value: &impl Serialize) -> Result<String> {
-    serde_json::to_string(value).map_err(|error| StoreError::Inconsistent(error.to_string()))
 }
 
 fn roles(row: &rusqlite::Row<'_>) -> rusqlite::Result<ComplianceRoles> {
@@ -118,11 +109,6 @@ impl Reader<'_> {
     }
 }
 
-/// Records that holds or classes protect more from this record on.
-pub(super) fn extend_protection(write: &Write<'_>) -> Result<()> {
-    write.run("INSERT OR REPLACE INTO protection VALUES (0, ?1)", [write.seq]).map(drop)
-}
-
 pub(super) fn apply(write: &Write<'_>, fact: &ComplianceFact) -> Result<()> {
     match fact {
         ComplianceFact::RolesChanged { roles } if *roles == ComplianceRoles::default() => {
@@ -134,7 +120,9 @@ pub(super) fn apply(write: &Write<'_>, fact: &ComplianceFact) -> Result<()> {
         }
         ComplianceFact::HoldPlaced { id, hold, by } => holds::place(write, id, hold, by.as_deref()),
         ComplianceFact::HoldReleased { id } => holds::release(write, id),
-        ComplianceFact::KeptEventsDestroyed { room } => holds::destroy_kept_events(write, room),
+        ComplianceFact::KeptEventsDestroyed { room } => {
+            retention::remove_originals(write, &holds::take_released_events(write, room)?)
+        }
         ComplianceFact::ProtectionChecked { .. } => Ok(()),
         ComplianceFact::ClassSaved { id, class, destroy_from } => {
             classes::save(write, id, class, *destroy_from)

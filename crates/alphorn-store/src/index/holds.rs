@@ -5,26 +5,19 @@ mod files;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeMap;
-
 use alphorn_model::{
-    Position, RawJson, Seq, TimestampMs,
+    Position, RawJson, TimestampMs,
     compliance::Hold,
     fact::{EventFact, Placement},
 };
-use serde_json::Value;
 
 pub use self::files::MediaRemoval;
 use super::{
-    Write,
-    compliance::{extend_protection, json_column, to_json},
-    media, retention,
+    Write, media,
+    protection::{extend_protection, json_column, to_json},
     timeline::Head,
 };
 use crate::{Reader, Result};
-
-/// The field of an event's fact with the original that a hold keeps.
-pub(super) const KEPT_FIELD: &str = "kept_pdu";
 
 /// Kept events that one fact examines after a release.
 const EVENTS_PER_STEP_MAX: usize = 200;
@@ -237,10 +230,10 @@ pub(super) fn keep(write: &Write<'_>, reader: &Reader<'_>, nid: i64, position: P
     Ok(true)
 }
 
-/// Examines the next kept events of a queued room, and destroys those that no hold covers now.
-pub(super) fn destroy_kept_events(write: &Write<'_>, room: &str) -> Result<()> {
+/// Examines the next kept events of a queued room, and takes those off the list that no hold covers now.
+pub(super) fn take_released_events(write: &Write<'_>, room: &str) -> Result<Vec<Position>> {
     let reader = write.reader();
-    let Some(nid) = reader.room(room)?.map(|room| room.nid) else { return Ok(()) };
+    let Some(nid) = reader.room(room)?.map(|room| room.nid) else { return Ok(Vec::new()) };
     let sql = format!(
         "SELECT k.pos, EXISTS ({COVERING}) FROM kept_events k WHERE k.room = ?1 \
          AND k.pos > (SELECT pos FROM released_rooms WHERE room = ?1) ORDER BY k.pos LIMIT ?2"
@@ -251,23 +244,10 @@ pub(super) fn destroy_kept_events(write: &Write<'_>, room: &str) -> Result<()> {
         Some((last, _)) => write.run("UPDATE released_rooms SET pos = ?2 WHERE room = ?1", (nid, last.0))?,
         None => write.run("DELETE FROM released_rooms WHERE room = ?1", [nid])?,
     };
-    let mut records: BTreeMap<Seq, Vec<usize>> = BTreeMap::new();
-    for (position, _) in rows.into_iter().filter(|(_, is_held)| !is_held) {
+    let released: Vec<Position> = rows.into_iter().filter(|(_, is_held)| !is_held).map(|row| row.0).collect();
+    for position in &released {
         write.run("DELETE FROM kept_events WHERE room = ?1 AND pos = ?2", (nid, position.0))?;
         write.run("DELETE FROM former_media_uses WHERE pos = ?1", [position.0])?;
-        let fact = reader.log_position(position)?.unwrap_or(position);
-        records.entry(fact.seq()).or_default().push(fact.index());
     }
-    for (seq, facts) in records {
-        retention::rewrite_record(write.connection, seq, |record| {
-            let mut changed = false;
-            for index in facts {
-                let fact = record.pointer_mut(&format!("/facts/{index}/room/event"));
-                changed |=
-                    fact.and_then(Value::as_object_mut).and_then(|fact| fact.remove(KEPT_FIELD)).is_some();
-            }
-            changed
-        })?;
-    }
-    Ok(())
+    Ok(released)
 }

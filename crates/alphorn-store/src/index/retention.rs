@@ -1,7 +1,7 @@
 //! Message retention (MSC1763, `m.room.retention`): the lifetime of messages in each room, and removing the contents of
 //! expired events. The fields that determine an event's id and its place in the room's history remain.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use alphorn_model::{Position, Seq, TimestampMs, json};
 use rusqlite::{Connection, OptionalExtension as _};
@@ -24,6 +24,9 @@ const EVENT_TYPES: [&str; 2] = ["m.room.retention", "org.matrix.msc1763.retentio
 /// The deepest nesting of a record: that of an event, plus the fields around it.
 const RECORD_DEPTH_MAX: usize = json::RAW_DEPTH_MAX + 10;
 
+/// The field of an event's fact with the original that a hold keeps.
+const KEPT_FIELD: &str = "kept_pdu";
+
 /// A time before all events.
 const NEVER: i64 = -1;
 
@@ -45,7 +48,7 @@ pub struct RoomLifetime {
     pub oldest: Option<TimestampMs>,
 }
 
-pub(super) fn aging(row: &rusqlite::Row<'_>) -> rusqlite::Result<RoomLifetime> {
+fn aging(row: &rusqlite::Row<'_>) -> rusqlite::Result<RoomLifetime> {
     Ok(RoomLifetime { nid: row.get(0)?, room_id: row.get(1)?, lifetime: row.get(2)?, oldest: row.get(3)? })
 }
 
@@ -111,6 +114,22 @@ impl Reader<'_> {
              WHERE oldest IS NOT NULL AND lifetime IS NULL AND oldest <= ?1 AND (oldest, nid) > (?2, ?3) \
              ORDER BY oldest, nid LIMIT ?4",
             (time, after.0, after.1, limit),
+            aging,
+        )
+    }
+
+    /// Returns at most `limit` rooms of a class after `(oldest, nid)` whose oldest message is from `time` or earlier.
+    pub fn rooms_of_class(
+        &self,
+        class: &str,
+        time: TimestampMs,
+        after: (TimestampMs, i64),
+        limit: usize,
+    ) -> Result<Vec<RoomLifetime>> {
+        self.all(
+            "SELECT nid, room_id, lifetime, oldest FROM rooms INDEXED BY rooms_by_class \
+             WHERE class = ?1 AND oldest <= ?2 AND (oldest, nid) > (?3, ?4) ORDER BY oldest, nid LIMIT ?5",
+            (class, time, after.0, after.1, limit),
             aging,
         )
     }
@@ -301,23 +320,42 @@ pub(super) fn end_purge(write: &Write<'_>, nid: i64) -> Result<()> {
 pub(super) fn remove_contents(write: &Write<'_>, nid: i64, positions: &[Position]) -> Result<()> {
     let reader = write.reader();
     let is_held = reader.is_room_held(nid)?;
-    let mut records: BTreeMap<Seq, Vec<(usize, bool)>> = BTreeMap::new();
+    let mut kept = BTreeSet::new();
     for position in positions {
         write.run(
             "DELETE FROM former_media_uses WHERE pos = ?2 \
              AND NOT EXISTS (SELECT 1 FROM kept_events WHERE room = ?1 AND pos = ?2)",
             (nid, position.0),
         )?;
-        let is_kept = is_held && holds::keep(write, &reader, nid, *position)?;
-        let fact = reader.log_position(*position)?.unwrap_or(*position);
-        records.entry(fact.seq()).or_default().push((fact.index(), is_kept));
+        if is_held && holds::keep(write, &reader, nid, *position)? {
+            kept.insert(*position);
+        }
+    }
+    rewrite_events(write, positions, |position, fact| strip_fact(fact, kept.contains(&position)))
+}
+
+/// Removes the originals of events from the log, after their holds were released.
+pub(super) fn remove_originals(write: &Write<'_>, positions: &[Position]) -> Result<()> {
+    rewrite_events(write, positions, |_, fact| fact.remove(KEPT_FIELD).is_some())
+}
+
+/// Changes the facts of events, and writes each record once. `change` returns false if it has changed nothing.
+fn rewrite_events(
+    write: &Write<'_>,
+    positions: &[Position],
+    change: impl Fn(Position, &mut Map<String, Value>) -> bool,
+) -> Result<()> {
+    let mut records: BTreeMap<Seq, Vec<(usize, Position)>> = BTreeMap::new();
+    for position in positions {
+        let fact = write.reader().log_position(*position)?.unwrap_or(*position);
+        records.entry(fact.seq()).or_default().push((fact.index(), *position));
     }
     for (seq, facts) in records {
         rewrite_record(write.connection, seq, |record| {
             let mut changed = false;
-            for (index, is_kept) in facts {
+            for (index, position) in facts {
                 let fact = record.pointer_mut(&format!("/facts/{index}/room/event"));
-                changed |= fact.and_then(Value::as_object_mut).is_some_and(|fact| strip_fact(fact, is_kept));
+                changed |= fact.and_then(Value::as_object_mut).is_some_and(|fact| change(position, fact));
             }
             changed
         })?;
@@ -330,7 +368,7 @@ fn strip_fact(fact: &mut Map<String, Value>, keeps_original: bool) -> bool {
     let original = fact.get("pdu").filter(|_| keeps_original).cloned();
     let changed = fact.get_mut("pdu").and_then(Value::as_object_mut).is_some_and(strip);
     if let Some(original) = original.filter(|_| changed) {
-        fact.insert(holds::KEPT_FIELD.to_owned(), original);
+        fact.insert(KEPT_FIELD.to_owned(), original);
     }
     changed
 }

@@ -1,6 +1,6 @@
 //! Rooms. This module applies all facts of rooms, and passes some of them on.
 
-use alphorn_model::{Position, fact::RoomFact};
+use alphorn_model::{Position, TimestampMs, fact::RoomFact};
 
 use super::{Write, entered_rooms, events, holes, retention, state};
 use crate::{Reader, Result, StoreError, markers::Kind, query_cache::QueryKey};
@@ -98,6 +98,17 @@ impl Reader<'_> {
         self.cached_one(QueryKey::new("room", nid, "", ""), Kind::Room.of_room(nid), || {
             self.one(&format!("SELECT {COLUMNS} FROM rooms WHERE nid = ?1"), [nid], row)
         })
+    }
+
+    /// Returns the lifetime that the class of a room gives its messages.
+    pub fn class_lifetime(&self, room: &RoomRow) -> Result<Option<TimestampMs>> {
+        let Some(id) = &room.class else { return Ok(None) };
+        Ok(self.class(id)?.and_then(|stored| stored.class.lifetime_ms))
+    }
+
+    /// Returns the lifetime of messages in a room: that of its class, or else that of its own and the server's settings.
+    pub fn message_lifetime(&self, room: &RoomRow) -> Result<Option<TimestampMs>> {
+        Ok(self.class_lifetime(room)?.or(self.lifetimes()?.effective(room.lifetime)))
     }
 
     /// Returns at most `limit` rooms of the public directory after `(joined, nid)`, largest first.

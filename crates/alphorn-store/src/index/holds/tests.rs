@@ -8,7 +8,7 @@ use alphorn_model::{
     fact::{ComplianceFact, MediaFact, RoomFact},
     record::RECORD_VERSION,
 };
-use serde_json::json;
+use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use super::*;
