@@ -13,6 +13,9 @@ processors and countries behind the services that it has connected, and its secu
 **Data subjects** are the people with an account, people at other sites who share rooms with them, and whoever is mentioned in a
 message or file. Backups contain all categories until they expire. Last IP addresses, typing and presence are only in memory.
 
+**Recipients** of every category also include privacy officers, through person files, and the operators of the server. Records managers
+can export the messages and files that a legal hold covers.
+
 Each table lists the kinds of facts in the log, the fields that a person file shows of them, and the fields that an erasure removes.
 ";
 
