@@ -174,7 +174,8 @@ function threadPeople(room: Room, events: readonly MatrixEvent[]): Person[] {
 }
 
 function contentOf(room: Room, event: MatrixEvent, type: string): MessageContent | null {
-    if (event.isRedacted()) {
+    // The messages of an erased person have neither content nor a redaction.
+    if (event.isRedacted() || Object.keys(event.getWireContent()).length === 0) {
         const because = event.getUnsigned().redacted_because as { sender?: string } | undefined;
         const by = because?.sender && because.sender !== event.getSender() ? personOf(room, because.sender) : null;
         return type === "m.room.message" || event.isEncrypted() || type === "m.sticker"
