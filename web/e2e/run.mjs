@@ -17,6 +17,7 @@ const SLOWEST = [
     "sites: ",
     "pinned and forwarded messages",
     "records: ",
+    "privacy: ",
     "recovery: two officers restore",
     "security: a device is verified with a QR code",
     "security: a session continues after signing in again",

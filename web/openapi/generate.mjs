@@ -15,6 +15,7 @@ for (const api of [
     "federation",
     "integrations",
     "operation",
+    "privacy",
 ]) {
     const from = new URL(`../../docs/${api}-api.openapi.json`, import.meta.url);
     const to = new URL(`../src/client/${api}/api.gen.ts`, import.meta.url);

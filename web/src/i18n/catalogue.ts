@@ -42,6 +42,7 @@ import type hooks from "./hooks.en.json";
 import type link from "./link.en.json";
 import type move from "./move.en.json";
 import type notifications from "./notifications.en.json";
+import type privacy from "./privacy.en.json";
 import type panel from "./panel.en.json";
 import type pictures from "./pictures.en.json";
 import type records from "./records.en.json";
@@ -100,6 +101,7 @@ export interface Catalogue {
     link: typeof link;
     move: typeof move;
     notifications: typeof notifications;
+    privacy: typeof privacy;
     panel: typeof panel;
     pictures: typeof pictures;
     records: typeof records;

@@ -74,6 +74,12 @@ const LAZY_LOADERS = {
         fr: () => import("./languages/incidents/fr.ts"),
         it: () => import("./languages/incidents/it.ts"),
     },
+    privacy: {
+        en: () => import("./languages/privacy/en.ts"),
+        de: () => import("./languages/privacy/de.ts"),
+        fr: () => import("./languages/privacy/fr.ts"),
+        it: () => import("./languages/privacy/it.ts"),
+    },
     keys: {
         en: () => import("./languages/keys/en.ts"),
         fr: () => import("./languages/keys/fr.ts"),

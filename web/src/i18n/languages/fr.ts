@@ -6,6 +6,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{governance,exporting,jump,help}.fr.json",
         "!../hooks.fr.json",
         "!../records.fr.json",
+        "!../privacy.fr.json",
         "!../{move,pictures,recovery,security,settings,notifications}.fr.json",
         "!../{alerts,approvals,audit,onCall}.fr.json",
         "!../{setup,trust}.fr.json",

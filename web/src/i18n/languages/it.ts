@@ -6,6 +6,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{governance,exporting,jump,help}.it.json",
         "!../hooks.it.json",
         "!../records.it.json",
+        "!../privacy.it.json",
         "!../{move,pictures,recovery,security,settings,notifications}.it.json",
         "!../{alerts,approvals,audit,onCall}.it.json",
         "!../{setup,trust}.it.json",

@@ -6,16 +6,20 @@ import {
     Bookmark,
     ChevronLeft,
     CircleHelp,
+    FileUser,
+    FolderSearch,
     KeyRound,
     Palette,
     User,
     UserCog,
 } from "lucide-react";
-import type { ReactNode } from "react";
+import { Suspense, type ReactNode } from "react";
 import { complianceRoles } from "../../client/compliance/status.ts";
 import { useStore } from "../../design/useStore.ts";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
-import type { TranslationKey } from "../../i18n/i18n.ts";
+import { language, type TranslationKey } from "../../i18n/i18n.ts";
+import { ErrorBoundary } from "../ErrorBoundary.tsx";
+import { lazy } from "../lazy.tsx";
 import { Link } from "../Link.tsx";
 import { RecoverySection } from "../recovery/RecoverySection.tsx";
 import { useTranslation } from "../useTranslation.ts";
@@ -28,6 +32,11 @@ import { NotificationSection } from "./NotificationSection.tsx";
 import { ProfileSection } from "./ProfileSection.tsx";
 import { RingSection } from "./RingSection.tsx";
 import "./settings.css";
+
+const MyDataSection = lazy(() => language.loadNamespace("privacy").then(() => import("../privacy/MyDataSection.tsx")));
+const OfficerSection = lazy(() =>
+    language.loadNamespace("privacy").then(() => import("../privacy/OfficerSection.tsx")),
+);
 
 const ICON = { className: "i", "aria-hidden": true } as const;
 const SECTIONS: { id: string; name: TranslationKey; icon: ReactNode; body: () => ReactNode }[] = [
@@ -53,13 +62,17 @@ const SECTIONS: { id: string; name: TranslationKey; icon: ReactNode; body: () =>
         ),
     },
     { id: "account", name: "settings.account", icon: <UserCog {...ICON} />, body: () => <AccountSection /> },
+    { id: "my-data", name: "settings.myData", icon: <FileUser {...ICON} />, body: () => <MyDataSection /> },
+    { id: "privacy", name: "settings.personFiles", icon: <FolderSearch {...ICON} />, body: () => <OfficerSection /> },
 ];
 
 export default function Settings({ section }: { section?: string }) {
     const t = useTranslation();
     const phone = useMedia(PHONE);
-    const managesRecords = useStore(complianceRoles)?.records_manager;
-    const known = SECTIONS.find((one) => one.id === (section === "devices" ? "security" : section));
+    const roles = useStore(complianceRoles);
+    const managesRecords = roles?.records_manager;
+    const sections = SECTIONS.filter(({ id }) => id !== "privacy" || roles?.privacy_officer);
+    const known = sections.find((one) => one.id === (section === "devices" ? "security" : section));
     // On phones the list of sections is a separate page.
     const shown = known ?? (phone ? undefined : SECTIONS[0]);
     return (
@@ -68,7 +81,7 @@ export default function Settings({ section }: { section?: string }) {
                 <h1>{t("settings.title")}</h1>
                 {phone && <OwnStatus />}
                 <div className="nav">
-                    {SECTIONS.map(({ id, name, icon }) => (
+                    {sections.map(({ id, name, icon }) => (
                         <Link
                             key={id}
                             to={{ page: "settings", section: id }}
@@ -109,7 +122,9 @@ export default function Settings({ section }: { section?: string }) {
                         )}
                         <h2 className="title">{t(shown.name)}</h2>
                     </div>
-                    {shown.body()}
+                    <ErrorBoundary key={shown.id} of="part">
+                        <Suspense fallback={null}>{shown.body()}</Suspense>
+                    </ErrorBoundary>
                 </div>
             )}
         </div>
