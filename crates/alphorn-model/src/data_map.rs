@@ -111,7 +111,7 @@ impl Declaration {
             "account.account_data_set" if is_secret_storage(&shown) => drop(shown.remove("content")),
             // Somebody else may have written the message that was copied.
             "incident.changed" if shown.get("kind").is_some_and(|kind| kind == "message") => {
-                drop(shown.remove("text"))
+                shown.remove("text");
             }
             "group.members_changed" => {
                 let is_added = select(fields, "added/*").into_iter().any(|added| added == user);

@@ -147,7 +147,7 @@ impl Machine for OwnMachine {
                 return Ok(());
             }
             Kind::KillLeader => {
-                fault::inject(&self.data_dir, duration).map_err(|error| format!("{error:#}"))?
+                fault::inject(&self.data_dir, duration).map_err(|error| format!("{error:#}"))?;
             }
             Kind::KillNode => {}
         }
