@@ -39,7 +39,7 @@ test("the server's lifetime applies to rooms without a setting, and limits the o
         policies: { "*": { max_lifetime: 30_000 }, "!a": { max_lifetime: 1 } },
         limits: { max_lifetime: { min: 10_000, max: 60_000 } },
     });
-    expect(server).toEqual({ default: 30_000, min: 10_000, max: 60_000 });
+    expect(server).toEqual({ default: 30_000, min: 10_000, max: 60_000, byClass: { "!a": 1_000 } });
     expect([null, 5_000, 20_000, 90_000].map((own) => effectiveLifetime(own, server))).toEqual([
         30_000, 10_000, 20_000, 60_000,
     ]);

@@ -97,7 +97,7 @@ export function HoldDialog({ onClose }: { onClose: () => void }) {
                 />
             )}
             <Field label={t("records.otherIds")} hint={t("records.otherIdsHint")} {...input("others")} />
-            <div className="al-columns">
+            <div className="row wrap">
                 <Field label={t("records.from")} type="date" {...input("from")} />
                 <Field label={t("records.until")} type="date" min={form.from} {...input("until")} />
             </div>

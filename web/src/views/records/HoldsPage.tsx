@@ -6,6 +6,7 @@ import { EmptyState } from "../../design/Empty.tsx";
 import { Field } from "../../design/Field.tsx";
 import { Name } from "../../design/Name.tsx";
 import { Segmented } from "../../design/Segmented.tsx";
+import type { TranslationKey } from "../../i18n/i18n.ts";
 import { dateAndTime } from "../../model/time.ts";
 import { AlertPage } from "../alerts/AlertPage.tsx";
 import { FormDialog } from "../alerts/controls.tsx";
@@ -53,6 +54,11 @@ export function HoldsPage({ proposals }: { proposals: readonly Schemas["Proposal
     );
 }
 
+function periodLabel({ from_ms, until_ms }: Schemas["Hold"]): TranslationKey {
+    if (from_ms) return until_ms ? "records.period" : "records.periodFrom";
+    return until_ms ? "records.periodUntil" : "records.noPeriod";
+}
+
 function HoldCard({ status, isWaiting }: { status: Schemas["HoldStatus"]; isWaiting: boolean }) {
     const t = useTranslation();
     const language = useLanguage();
@@ -75,12 +81,7 @@ function HoldCard({ status, isWaiting }: { status: Schemas["HoldStatus"]; isWait
             </p>
             <Subjects people={hold.people ?? []} rooms={hold.rooms ?? []} />
             <p className="sm muted">
-                {hold.from_ms || hold.until_ms
-                    ? t("records.period", {
-                          from: hold.from_ms ? time(hold.from_ms) : "…",
-                          until: hold.until_ms ? time(hold.until_ms) : "…",
-                      })
-                    : t("records.noPeriod")}
+                {t(periodLabel(hold), { from: time(hold.from_ms ?? 0), until: time(hold.until_ms ?? 0) })}
             </p>
             {isWaiting && <p className="al-note urgent">{t("records.releaseWaiting")}</p>}
             {!released_at_ms && (

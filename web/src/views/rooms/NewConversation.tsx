@@ -173,6 +173,7 @@ function NewRoom({ choice, onClose }: FormProps) {
                 onChange={(event) => setName(event.target.value)}
                 onKeyDown={next}
             />
+            <ClassSelect value={classId} onChange={setClassId} />
             <div className="contents" ref={fields}>
                 <PeoplePicker
                     label={t("rooms.invitePeople")}
@@ -183,7 +184,6 @@ function NewRoom({ choice, onClose }: FormProps) {
                 />
             </div>
             <JoinAccessChoice value={joinAccess} onChange={setJoinAccess} space={space?.name ?? null} />
-            <ClassSelect value={classId} onChange={setClassId} />
             <label className="row">
                 <input
                     type="checkbox"
