@@ -8,6 +8,7 @@ use alphorn_engine::budget::Subject;
 use alphorn_http::{ApiBuilder, ApiError, App, NonGuestClient, Path, Result, openapi::Empty};
 use alphorn_media::MediaRepository;
 use alphorn_model::{
+    Refusal,
     compliance::{ComplianceChange, ComplianceRoles, Hold},
     fact::Actor,
 };
@@ -123,6 +124,9 @@ impl<P: DeserializeOwned + Send> FromRequestParts<App> for Person<P> {
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
         let NonGuestClient(client) = NonGuestClient::from_request_parts(parts, app).await?;
+        if client.appservice.is_some() {
+            return Err(Refusal::forbidden("application services do not have the roles of people").into());
+        }
         let Path(path) = Path::from_request_parts(parts, app).await?;
         let is_query = parts.method == Method::GET;
         if !is_query {

@@ -61,6 +61,9 @@ impl FromRequestParts<App> for Call {
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
         let NonGuestClient(client) = NonGuestClient::from_request_parts(parts, app).await?;
+        if client.appservice.is_some() {
+            return Err(Refusal::forbidden("application services do not have the roles of people").into());
+        }
         let user = client.user.to_string();
         app.engine().read(move |reader| Right::Stop.require(reader, &user)).await?;
         let actor = Actor::person(client.user.clone(), &client.device);

@@ -77,7 +77,11 @@ impl FromRequestParts<App> for Call {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
-        Ok(Self { engine: app.engine().clone(), client: Client::from_request_parts(parts, app).await? })
+        let client = Client::from_request_parts(parts, app).await?;
+        if client.appservice.is_some() {
+            return Err(Refusal::forbidden("application services do not have the roles of people").into());
+        }
+        Ok(Self { engine: app.engine().clone(), client })
     }
 }
 

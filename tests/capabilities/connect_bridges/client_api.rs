@@ -188,3 +188,20 @@ async fn people_find_the_networks_locations_and_rooms_of_a_bridge() {
     service.put(&entry, json!({"visibility": "private"})).await.expect_ok();
     assert_eq!(list(json!({"include_all_networks": true})).await, json!([own]));
 }
+
+#[tokio::test]
+async fn a_bridge_does_not_have_the_roles_of_the_people_for_whom_it_acts() {
+    let bridge = Bridge::start().await;
+    let everybody = "  - regex: '@.*'\n    exclusive: false\n  aliases:";
+    let registration = bridge.registration("").replace("  aliases:", everybody);
+    let server = Server::builder().config(&bridge.config(&registration)).start().await;
+    let (service, rita) = (service(server.client()), server.register("rita").await);
+    assert!(server.run_async(&["role", "set", "rita", "--records-manager"]).await.status.success());
+    let as_rita = async |path: &str| service.get(&format!("{path}?user_id={}", rita.user_id)).await;
+    as_rita(&format!("{V3}/account/whoami")).await.expect_ok();
+    let file = format!("/_alphorn/v1/privacy/people/{}/file", rita.user_id);
+    for path in ["/_alphorn/v1/compliance/holds", &file] {
+        rita.get(path).await.expect_ok();
+        as_rita(path).await.expect_error(403, "M_FORBIDDEN");
+    }
+}
