@@ -189,7 +189,9 @@ async fn preview((call, Path(user)): PersonCall, _: Empty, _: Empty) -> Result<P
     if call.client.user == user {
         return Err(Refusal::forbidden("another privacy officer must do this for your own account").into());
     }
-    Ok(erasure::preview(&call.engine, user).await?)
+    let preview = erasure::preview(&call.engine, user).await?;
+    // Nor from the previews of their colleagues.
+    Ok(if preview.has_left { preview } else { Preview { is_held: false, held_rooms: 0, ..preview } })
 }
 
 async fn erase((call, Path(user)): PersonCall, _: Empty, body: ErasureRequest) -> Result<Preview> {
