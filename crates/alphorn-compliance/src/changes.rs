@@ -117,7 +117,7 @@ impl Principal {
             }),
             ComplianceChange::SaveClass { class_id, class } => self.plan_class(reader, class_id, class),
             ComplianceChange::ClassifyRoom { room_id, class_id } => {
-                self.plan_room(reader, room_id, class_id.as_deref())
+                self.plan_room(reader, room_id, class_id.as_deref(), administers_room)
             }
         }
     }
@@ -136,6 +136,10 @@ impl Principal {
         let old = old.map(|old| old.class);
         let loses_department =
             |old: &Class| old.departments.iter().any(|name| !class.departments.contains(name));
+        // Without a lifetime of the class, its rooms may keep their messages without a limit.
+        let adds_lifetime = old.as_ref().is_some_and(|old| old.lifetime_ms.is_none())
+            && class.lifetime_ms.is_some()
+            && reader.class_rooms_count(id, 1)? > 0;
         Ok(Plan {
             fact: (old.as_ref() != Some(class)).then(|| ComplianceFact::ClassSaved {
                 id: id.to_owned(),
@@ -143,12 +147,18 @@ impl Principal {
                 destroy_from,
             }),
             action: self.action("classes.save").on_target(id).with("class", json!(class)),
-            needs_second_person: old
-                .is_some_and(|old| old.is_lowered_by(Some(class)) || loses_department(&old)),
+            needs_second_person: adds_lifetime
+                || old.is_some_and(|old| old.is_lowered_by(Some(class)) || loses_department(&old)),
         })
     }
 
-    fn plan_room(&self, reader: &Reader<'_>, room_id: &str, id: Option<&str>) -> Result<Plan, ReadError> {
+    fn plan_room(
+        &self,
+        reader: &Reader<'_>,
+        room_id: &str,
+        id: Option<&str>,
+        administers_room: bool,
+    ) -> Result<Plan, ReadError> {
         let room = reader.room(room_id)?.filter(|room| room.purge == Purge::None).ok_or_else(unknown_room)?;
         let new = match id {
             Some(id) => Some(reader.class(id)?.ok_or_else(|| Refusal::not_found("class not found"))?.class),
@@ -164,6 +174,10 @@ impl Principal {
         }
         let changes_lifetime = reader.class_lifetime(&room)? != new.as_ref().and_then(|new| new.lifetime_ms);
         let old = reader.room_class(room.nid)?;
+        // The administrators of a room can shorten its own lifetime anyway.
+        let current = reader.message_lifetime(&room)?.unwrap_or(TimestampMs::MAX);
+        let shortens = !administers_room
+            && new.as_ref().and_then(|new| new.lifetime_ms).is_some_and(|new| new < current);
         // A room that leaves a class keeps the rest of its delay.
         let before = room.destroy_from.max(old.as_ref().map_or(0, |old| old.destroy_from));
         let fact = ComplianceFact::RoomClassified {
@@ -174,7 +188,7 @@ impl Principal {
         Ok(Plan {
             fact: (room.class.as_deref() != id).then_some(fact),
             action: self.action("classes.classify_room").on_target(room_id).with("class", id),
-            needs_second_person: old.is_some_and(|old| old.class.is_lowered_by(new.as_ref())),
+            needs_second_person: shortens || old.is_some_and(|old| old.class.is_lowered_by(new.as_ref())),
         })
     }
 

@@ -78,6 +78,9 @@ pub(crate) fn check_class(
         let message = format!("`lifetime_ms` must be between {LIFETIME_MS_MIN} and {LIFETIME_MS_MAX}");
         return Err(Refusal::invalid_param(message).into());
     }
+    if let Some(min) = reader.lifetimes()?.min.filter(|min| class.lifetime_ms.is_some_and(|ms| ms < *min)) {
+        return Err(conflict(format!("this server keeps messages for at least {min} ms")).into());
+    }
     let (old, others): (Vec<_>, Vec<_>) = reader.classes()?.into_iter().partition(|stored| stored.id == id);
     if others.len() == CLASSES_MAX {
         return Err(conflict(format!("there are {CLASSES_MAX} classes already")).into());

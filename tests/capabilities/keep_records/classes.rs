@@ -162,3 +162,18 @@ async fn the_disposal_stops_after_a_twentieth_of_all_messages_and_asks() {
     office.rita.post(&resume, json!({})).await.expect_ok();
     office.wait_for("the disposal has continued", |office| !office.log().contains("one too many")).await;
 }
+
+#[tokio::test]
+async fn one_records_manager_cannot_end_messages_that_had_no_lifetime() {
+    let office = Office::open().await;
+    let anna = office.server.register("anna").await;
+    let brief = json!({ "name": "Brief", "lifetime_ms": 1_000 });
+    change(&office.rita, &save("brief", &brief)).await.expect_ok();
+    change(&office.rita, &save("notes", &json!({ "name": "Notes" }))).await.expect_ok();
+    let room = anna.create_room(json!({ "io.alphorn.class": "notes" })).await;
+    let limited = json!({ "name": "Notes", "lifetime_ms": YEAR });
+    for request in [save("notes", &limited), classify(&room, Some("brief"))] {
+        assert!(change(&office.rita, &request).await.expect_ok()["proposal_id"].is_string(), "{request}");
+    }
+    assert_eq!(class_of(&anna, &room).await, "notes");
+}
