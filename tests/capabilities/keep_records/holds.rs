@@ -177,6 +177,12 @@ async fn a_hold_covers_its_period_and_the_unknown_files_of_encrypted_rooms() {
     office.root.delete(&format!("{ADMIN}/media/{media}")).await.expect_ok();
     office.root.get(&format!("{ADMIN}/media/{media}")).await.expect_error(404, "M_NOT_FOUND");
     assert_eq!(office.rita.get(&format!("{API}/holds/a/files/{media}")).await.bytes, "ciphertext");
+    // A readable message without a hold does not take the protection away.
+    let elsewhere = ben.create_room(json!({})).await;
+    let shown = Attachment::send(&ben, &elsewhere, "also readable").await;
+    office.root.delete(&format!("{ADMIN}/media/{}", shown.media)).await.expect_ok();
+    assert_eq!(office.held_file("a", &shown).await.bytes, "also readable");
+    expire(&ben, &elsewhere).await;
     expire(&ben, &room).await;
     office
         .wait_for("the messages have expired", |office| {

@@ -10,7 +10,7 @@ use alphorn_model::{
 use super::sent_at;
 use crate::{MediaRow, Reader, Result, server_of};
 
-/// Most events with a file that are examined. A file with more counts as protected by every hold.
+/// Most events with a file that are examined. A file with more counts as protected by every hold and class.
 const USES_MAX: usize = 500;
 
 /// How to remove a file.
@@ -72,17 +72,17 @@ impl Reader<'_> {
             (name, USES_MAX),
             |row| row.get(0).map(Position),
         )?;
-        if uses.is_empty() {
-            // The server cannot see which files encrypted messages refer to.
-            protection.holds.extend(holds(
-                "SELECT DISTINCT h.id FROM members m INDEXED BY members_by_user CROSS JOIN held_rooms r ON r.room = m.room \
-                 CROSS JOIN holds h ON h.id = r.hold WHERE m.user = ?1 AND ?2 <= h.until_ms AND EXISTS \
-                 (SELECT 1 FROM current_state s WHERE s.room = m.room AND s.kind = 'm.room.encryption')",
-            )?);
-        } else if uses.len() == USES_MAX {
+        // The server cannot see which files encrypted messages refer to. Readable messages prove nothing about that.
+        protection.holds.extend(holds(
+            "SELECT DISTINCT h.id FROM members m INDEXED BY members_by_user CROSS JOIN held_rooms r ON r.room = m.room \
+             CROSS JOIN holds h ON h.id = r.hold WHERE m.user = ?1 AND ?2 <= h.until_ms AND EXISTS \
+             (SELECT 1 FROM current_state s WHERE s.room = m.room AND s.kind = 'm.room.encryption')",
+        )?);
+        if uses.len() == USES_MAX {
             let all =
                 self.all("SELECT id FROM holds WHERE released = 0", [], |row| row.get::<_, String>(0))?;
             protection.holds.extend(all);
+            protection.has_class = self.classes()?.iter().any(|stored| stored.class.lifetime_ms.is_some());
         }
         for position in uses {
             let Some((nid, time)) = self.room_and_time_at(position)? else { continue };
