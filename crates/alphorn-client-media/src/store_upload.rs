@@ -95,8 +95,12 @@ pub(crate) async fn check_may_upload(
     if let Some(quota) = app.media_bytes_per_user_max() {
         let user = client.user.to_string();
         let uploads_in_progress = app.uploads_in_progress().held_by(&user);
-        let total = app.engine().read(move |reader| Ok(reader.media_total(&user)?)).await?;
-        if total.map_or(0, |total| total.bytes).saturating_add(uploads_in_progress) > quota {
+        let used = app.engine().read(move |reader| {
+            // Hidden files count only beyond a quota of their own, so that deleting one does not reveal a legal hold.
+            let hidden = reader.hidden_media_bytes(&user)?.saturating_sub(quota);
+            Ok(reader.media_total(&user)?.map_or(0, |total| total.bytes).saturating_add(hidden))
+        });
+        if used.await?.saturating_add(uploads_in_progress) > quota {
             let message = format!("your files exceed the limit of {quota} bytes");
             return Err(Refusal::new(ErrorCode::ResourceLimitExceeded, message).into());
         }

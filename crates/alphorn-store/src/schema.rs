@@ -347,6 +347,7 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
     ("media_uses", "pos INTEGER NOT NULL, media TEXT NOT NULL, PRIMARY KEY (pos, media)"),
     ("media_rooms", "id TEXT PRIMARY KEY, room TEXT NOT NULL"),
     // The number and size of each user's files.
+    ("hidden_media_totals", "user TEXT PRIMARY KEY, bytes INTEGER NOT NULL"),
     ("media_totals", "user TEXT PRIMARY KEY, files INTEGER NOT NULL, bytes INTEGER NOT NULL"),
     // --- administration
     (

@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use alphorn_tests::{User, user::room_path};
+use alphorn_tests::{Server, User, user::room_path};
+use http::Method;
 use serde_json::{Value, json};
 
-use super::{API, Attachment, Office, change, confirm, expire, preview, segment};
+use super::{ADMIN, API, Attachment, Office, change, confirm, expire, preview, segment};
 
 const YEAR: u64 = 365 * 24 * 3_600_000;
 
@@ -176,4 +177,20 @@ async fn one_records_manager_cannot_end_messages_that_had_no_lifetime() {
         assert!(change(&office.rita, &request).await.expect_ok()["proposal_id"].is_string(), "{request}");
     }
     assert_eq!(class_of(&anna, &room).await, "notes");
+}
+
+#[tokio::test]
+async fn hidden_files_cannot_fill_the_disk() {
+    let limits = "[limits]\nmax_media_bytes_per_user = 1000";
+    let mut office = Office::on(Server::builder().config(limits).start().await).await;
+    change(&office.rita, &save("care", &json!({ "name": "Care", "lifetime_ms": YEAR }))).await.expect_ok();
+    let anna = office.server.register("anna").await;
+    let room = anna.create_room(json!({ "io.alphorn.class": "care" })).await;
+    for letter in ["a", "b"] {
+        let file = Attachment::send(&anna, &room, &letter.repeat(900)).await;
+        office.root.delete(&format!("{ADMIN}/media/{}", file.media)).await.expect_ok();
+    }
+    let refused = anna.raw(Method::POST, "/_matrix/media/v3/upload", &[], "c".repeat(900).into()).await;
+    assert_eq!(refused.json()["errcode"], "M_RESOURCE_LIMIT_EXCEEDED");
+    office.check_store().await;
 }

@@ -76,6 +76,12 @@ impl Reader<'_> {
         Ok(self.media_row_even_if_hidden(id)?.filter(|file| !file.hidden))
     }
 
+    /// Returns the size of a user's files that only a hold or class keeps.
+    pub fn hidden_media_bytes(&self, user: &str) -> Result<u64> {
+        let sql = "SELECT bytes FROM hidden_media_totals WHERE user = ?1";
+        Ok(self.one(sql, [user], |row| row.get(0))?.unwrap_or(0))
+    }
+
     /// Like [`Reader::media_row`], including files that only a hold or class keeps.
     pub fn media_row_even_if_hidden(&self, id: &str) -> Result<Option<MediaRow>> {
         self.one(&format!("SELECT {COLUMNS} FROM media WHERE id = ?1"), [id], row)
@@ -237,8 +243,17 @@ fn count(write: &Write<'_>, user: &str, files: i64, bytes: i64) -> Result<()> {
     Ok(())
 }
 
+/// Adds the file with the subject's id to its user's hidden files, or subtracts it, if it is hidden.
+fn count_hidden(write: &Write<'_>, sign: i64) -> Result<()> {
+    let sql = "INSERT INTO hidden_media_totals SELECT user, max(?2 * coalesce(size_bytes, 0), 0) FROM media \
+               WHERE id = ?1 AND deleted = ?3 ON CONFLICT (user) DO UPDATE SET \
+               bytes = max(bytes + ?2 * coalesce((SELECT size_bytes FROM media WHERE id = ?1), 0), 0)";
+    write.run(sql, (write.subject, sign, HIDDEN)).map(drop)
+}
+
 /// Subtracts the file with the subject's id from the totals, if there is one.
 fn uncount(write: &Write<'_>) -> Result<()> {
+    count_hidden(write, -1)?;
     let Some(file) = write.reader().media_row(write.subject)? else { return Ok(()) };
     if file.object.is_some() {
         let bytes = i64::try_from(file.size_bytes.unwrap_or(0)).unwrap_or(i64::MAX);
@@ -296,7 +311,8 @@ pub(super) fn apply(write: &Write<'_>, fact: &MediaFact) -> Result<()> {
         }
         MediaFact::Hidden {} => {
             uncount(write)?;
-            write.run("UPDATE media SET deleted = ?2 WHERE id = ?1", (write.subject, HIDDEN))
+            write.run("UPDATE media SET deleted = ?2 WHERE id = ?1", (write.subject, HIDDEN))?;
+            return count_hidden(write, 1);
         }
         MediaFact::Removed {} => {
             uncount(write)?;
