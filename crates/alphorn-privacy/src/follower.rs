@@ -8,13 +8,14 @@ use alphorn_model::{
     data_map::Category,
     fact::{Actor, AdministrationFact, AuditAction, PrivacyFact},
 };
-use alphorn_store::{Erasure, KeepRules, PersonEntry, Reader};
+use alphorn_store::{AuditFilter, Erasure, KeepRules, PersonEntry, Reader};
 use tokio::time::Instant;
 
 /// The pause between two rounds.
 const ROUND_INTERVAL: Duration = Duration::from_secs(2);
 
-/// Deferred erasures are examined again after this many times as long as that took, and at least once a day.
+/// Deferred erasures are examined again when a hold is released. Otherwise that happens after this many times as long as
+/// it took, and at least once a day.
 const PAUSE_FACTOR: u32 = 200;
 const PAUSE_MAX: Duration = Duration::from_secs(24 * 3_600);
 
@@ -34,9 +35,12 @@ const UPLOAD_LEAD_MS: TimestampMs = 24 * 3_600_000;
 /// Erases until the future is dropped. Only one node of a cluster may run this.
 pub async fn run_erasures(engine: Engine, delete_blob: DeleteBlob) {
     let (eraser, mut examine_at) = (Eraser { engine: &engine, delete_blob: &delete_blob }, Instant::now());
+    let mut known_release = None;
     loop {
         let started = Instant::now();
-        let with_deferred = started >= examine_at;
+        let release = engine.read(last_release).await.unwrap_or(known_release);
+        let with_deferred = started >= examine_at || release != known_release;
+        known_release = release;
         if let Err(error) = Box::pin(eraser.round(with_deferred)).await {
             tracing::warn!(%error, "erasure failed, retrying");
         }
@@ -45,6 +49,12 @@ pub async fn run_erasures(engine: Engine, delete_blob: DeleteBlob) {
         }
         tokio::time::sleep(ROUND_INTERVAL).await;
     }
+}
+
+/// Returns the entry of the audit log with the last release of a hold.
+fn last_release(reader: &Reader<'_>) -> Result<Option<u64>, ReadError> {
+    let filter = AuditFilter { action: Some("holds.release".to_owned()), ..AuditFilter::default() };
+    Ok(reader.audit_before(&filter, None, 1, 1)?.0.first().map(|found| found.entry))
 }
 
 /// Erases people.
