@@ -174,9 +174,10 @@ impl Principal {
         }
         let changes_lifetime = reader.class_lifetime(&room)? != new.as_ref().and_then(|new| new.lifetime_ms);
         let old = reader.room_class(room.nid)?;
-        // The administrators of a room can shorten its own lifetime anyway.
+        // The administrators of a room can shorten its own lifetime anyway, and the command line that of the server.
         let current = reader.message_lifetime(&room)?.unwrap_or(TimestampMs::MAX);
         let shortens = !administers_room
+            && self.user().is_some()
             && new.as_ref().and_then(|new| new.lifetime_ms).is_some_and(|new| new < current);
         // A room that leaves a class keeps the rest of its delay.
         let before = room.destroy_from.max(old.as_ref().map_or(0, |old| old.destroy_from));
