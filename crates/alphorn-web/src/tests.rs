@@ -98,7 +98,7 @@ async fn pages_can_access_only_the_nodes() {
 #[test]
 fn the_client_paths_match_the_web_clients_routes() {
     let routes = include_str!("../../../web/src/model/route.ts");
-    let line = routes.lines().find(|line| line.starts_with("export const CLIENT_PATHS")).unwrap();
-    let listed: Vec<&str> = line.split('"').skip(1).step_by(2).collect();
+    let list = routes.split_once("export const CLIENT_PATHS").unwrap().1.split_once(';').unwrap().0;
+    let listed: Vec<&str> = list.split('"').skip(1).step_by(2).collect();
     assert_eq!(listed, CLIENT_PATHS);
 }

@@ -9,6 +9,7 @@ const ROOM: i64 = 5;
 /// Creates pending messages with these texts at positions 1, 2, ...
 fn index(texts: &[(i64, &str)]) -> Connection {
     let connection = Connection::open_in_memory().unwrap();
+    connection.execute_batch("CREATE TABLE meta (key TEXT PRIMARY KEY, value TEXT NOT NULL)").unwrap();
     crate::schema::create_derived(&connection).unwrap();
     for ((room, text), at) in texts.iter().zip(1..) {
         connection
