@@ -88,7 +88,7 @@ pub(crate) fn routes(engine: Engine, passwords: Passwords, federation: Arc<Feder
         .with_state(control_socket)
 }
 
-/// Serves the socket until the server stops.
+/// Serves the socket until the server stops. Each connection keeps a copy of `stopping`, so its sender can wait for them.
 pub(crate) async fn serve(listener: UnixListener, router: Router, mut stopping: watch::Receiver<bool>) {
     loop {
         let accepted = tokio::select! {
@@ -97,7 +97,7 @@ pub(crate) async fn serve(listener: UnixListener, router: Router, mut stopping: 
         };
         match accepted {
             Ok((stream, _)) => {
-                tokio::spawn(serve_connection(stream, router.clone()));
+                tokio::spawn(serve_connection(stream, router.clone(), stopping.clone()));
             }
             Err(error) => {
                 tracing::warn!(%error, "control socket: could not accept a connection");
@@ -107,7 +107,7 @@ pub(crate) async fn serve(listener: UnixListener, router: Router, mut stopping: 
     }
 }
 
-async fn serve_connection(stream: UnixStream, router: Router) {
+async fn serve_connection(stream: UnixStream, router: Router, _open: watch::Receiver<bool>) {
     let mut builder = http1::Builder::new();
     builder.timer(TokioTimer::new()).header_read_timeout(HEADER_TIMEOUT);
     let service = service_fn(move |request| router.clone().oneshot(request));

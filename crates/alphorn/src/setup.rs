@@ -71,9 +71,10 @@ async fn serve(config: &Config, environment: &Environment, folder: &Arc<DataDir>
     }
     let urls = urls(&sockets)?;
     let (page, mut finished) = Page::new(config, Arc::clone(folder), urls);
-    let edge = HttpServer::new(page.router(), config, Arc::new(Metrics::new()), stopping.clone())?;
+    let edge = HttpServer::new(page.router(), config, Arc::new(Metrics::new()), stopping)?;
     let control = control_socket::bind(folder).context("cannot open the socket for local commands")?;
-    tokio::spawn(control_socket::serve(control, page.control_router(), stopping));
+    let (stop_control, control_stopping) = watch::channel(false);
+    tokio::spawn(control_socket::serve(control, page.control_router(), control_stopping));
     let tls = TlsAcceptor::from(Arc::new(temporary_certificate()?));
     for (socket, encrypted) in sockets {
         tokio::spawn(Arc::clone(&edge).accept(socket, encrypted.then(|| tls.clone())));
@@ -92,6 +93,11 @@ async fn serve(config: &Config, environment: &Environment, folder: &Arc<DataDir>
         }
     };
     stop.send_replace(true);
+    stop_control.send_replace(true);
+    // `alphorn setup` prints a generated password only after it has received its response.
+    if tokio::time::timeout(DRAIN_TIME, stop_control.closed()).await.is_err() {
+        tracing::debug!("a command still had a connection to the setup");
+    }
     if !edge.drain(DRAIN_TIME).await {
         tracing::debug!("a browser still had a connection to the setup page");
     }
