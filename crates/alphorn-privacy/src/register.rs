@@ -10,7 +10,7 @@ const INTRODUCTION: &str = "# Register of processing activities
 the program can know. Your organisation adds the controller and its data protection officer, the legal basis of each purpose, the
 processors and countries behind the services that it has connected, and its security measures.
 
-**Data subjects** are the people with an account, people at other sites who share rooms with them, and whoever is mentioned in a
+**Data subjects** are the people with an account, people at other sites who share rooms with them, and anybody mentioned in a
 message or file. Backups contain all categories until they expire. Last IP addresses, typing and presence are only in memory.
 
 **Recipients** of every category also include privacy officers, through person files, and the operators of the server. Records managers
