@@ -305,7 +305,7 @@ impl<'a> Placer<'a> {
         if is_linear || (continues_branch && event.state_key.is_none()) {
             return Ok(StateChanges::new());
         }
-        // Joining and leaving take no rights from others, so many of them can be resolved at once.
+        // Changes of a sender's own membership are not power events, so one resolution can cover many of them.
         if continues_branch && event.is_state("m.room.member", event.sender.as_str()) {
             self.is_unresolved = true;
             return Ok(StateChanges::new());
