@@ -54,6 +54,25 @@ pub enum Invitees {
     Local,
 }
 
+/// Whether the rooms of a class are archived. Later variants are stricter.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Archiving {
+    /// The rooms are not archived.
+    #[default]
+    None,
+    /// The journal keeps every event, and only several officers together can decrypt them.
+    Sealed,
+}
+
+impl Archiving {
+    /// Returns true if the rooms are not archived.
+    #[must_use]
+    pub fn is_none(&self) -> bool {
+        *self == Self::None
+    }
+}
+
 /// The rules of a class of rooms.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Class {
@@ -72,21 +91,27 @@ pub struct Class {
     /// The departments whose direct rooms get this class.
     #[serde(default)]
     pub departments: Vec<String>,
+    /// Whether the rooms are archived.
+    #[serde(default, skip_serializing_if = "Archiving::is_none")]
+    pub archive: Archiving,
 }
 
 impl Class {
     /// Returns true if a room loses a protection when `other` replaces this class.
     #[must_use]
     pub fn is_lowered_by(&self, other: Option<&Self>) -> bool {
-        let (lifetime, invitees, _) = other.map_or((None, Invitees::Anyone, 0), Self::strictness);
+        let (archive, lifetime, invitees, _) = other.map_or_else(Default::default, Self::strictness);
         let has_label = |label| other.is_some_and(|other| other.residency.contains(label));
-        lifetime < self.lifetime_ms || invitees < self.invitees || !self.residency.iter().all(has_label)
+        archive < self.archive
+            || lifetime < self.lifetime_ms
+            || invitees < self.invitees
+            || !self.residency.iter().all(has_label)
     }
 
-    /// A key by which stricter classes are sorted last: by lifetime, then by who can be invited, then by residency.
+    /// A key by which stricter classes are sorted last: by archive, lifetime, who can be invited, and residency.
     #[must_use]
-    pub fn strictness(&self) -> (Option<TimestampMs>, Invitees, usize) {
-        (self.lifetime_ms, self.invitees, self.residency.len())
+    pub fn strictness(&self) -> (Archiving, Option<TimestampMs>, Invitees, usize) {
+        (self.archive, self.lifetime_ms, self.invitees, self.residency.len())
     }
 }
 
@@ -133,7 +158,14 @@ mod tests {
 
     fn class(lifetime_ms: Option<u64>, invitees: Invitees, residency: &[&str]) -> Class {
         let residency = residency.iter().map(|label| (*label).to_owned()).collect();
-        Class { name: String::new(), lifetime_ms, invitees, residency, departments: Vec::new() }
+        Class {
+            name: String::new(),
+            lifetime_ms,
+            invitees,
+            residency,
+            departments: Vec::new(),
+            archive: Archiving::None,
+        }
     }
 
     #[test]

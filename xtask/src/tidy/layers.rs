@@ -59,6 +59,13 @@ const ALL: &[&str] = &[
     "alphorn-privacy",
     "alphorn-backup",
     "alphorn-drill",
+    "alphorn-journal-format",
+    "alphorn-archive-keys",
+    "alphorn-journal",
+    "alphorn-archive",
+    "alphorn-archiver",
+    "alphorn-cases",
+    "alphorn-evidence",
     "alphorn-web",
 ];
 
@@ -207,6 +214,46 @@ const LAYERS: &[Layer] = &[
     },
     Layer {
         package: "alphorn-drill",
+        may_use: &[BELOW_HANDLERS, &["alphorn-egress"]],
+        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    Layer {
+        package: "alphorn-journal-format",
+        may_use: &[&[MODEL]],
+        never: &[RUNTIME, HTTP, DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    Layer {
+        package: "alphorn-archive-keys",
+        may_use: &[&[MODEL]],
+        never: &[RUNTIME, HTTP, DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    Layer {
+        package: "alphorn-journal",
+        may_use: &[BELOW_HANDLERS, &["alphorn-media", "alphorn-egress", "alphorn-journal-format"]],
+        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    Layer {
+        package: "alphorn-archive",
+        may_use: &[BELOW_HANDLERS, &["alphorn-archive-keys"]],
+        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    // A client on another machine, without access to engine or store.
+    Layer {
+        package: "alphorn-archiver",
+        may_use: &[&[MODEL, "alphorn-egress", "alphorn-archive-keys"]],
+        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    // A case file is a database of its own.
+    Layer {
+        package: "alphorn-cases",
+        may_use: &[
+            BELOW_HANDLERS,
+            &["alphorn-media", "alphorn-egress", "alphorn-journal-format", "alphorn-archive-keys"],
+        ],
+        never: &[BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    Layer {
+        package: "alphorn-evidence",
         may_use: &[BELOW_HANDLERS, &["alphorn-egress"]],
         never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
     },

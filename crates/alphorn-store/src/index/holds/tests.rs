@@ -161,6 +161,7 @@ fn the_removal_of_a_file_is_void_if_a_held_person_joined_since_it_was_decided() 
 fn a_class_limits_expiries_and_purges_that_were_decided_before_it() {
     let mut site = Site::new();
     let class = Class {
+        archive: alphorn_model::compliance::Archiving::None,
         name: "Trading".to_owned(),
         lifetime_ms: Some(2 * DAY),
         invitees: Invitees::Anyone,

@@ -56,7 +56,8 @@ pub(super) async fn class(engine: &Engine, request: ClassRequest) -> Result<Valu
         ClassRequest::Save { id, name, days, local, residency, departments, dry_run } => {
             let lifetime_ms = days.map(|days| u64::from(days) * DAY_MS);
             let invitees = if local { Invitees::Local } else { Invitees::Anyone };
-            let class = Class { name, lifetime_ms, invitees, residency, departments };
+            let class =
+                Class { name, lifetime_ms, invitees, residency, departments, archive: Default::default() };
             (ComplianceChange::SaveClass { class_id: id, class }, dry_run)
         }
         ClassRequest::Assign { id, room, dry_run } => {

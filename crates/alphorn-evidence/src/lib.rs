@@ -1,0 +1,1 @@
+//! Layer 4: evidence for auditors, the security log, access reviews and deadlines of incidents.

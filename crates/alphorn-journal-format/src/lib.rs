@@ -1,0 +1,1 @@
+//! Layer 1: the format of the journal, and its verification.
