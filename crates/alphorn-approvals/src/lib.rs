@@ -6,7 +6,6 @@ mod access;
 mod api;
 mod context;
 mod documents;
-mod jws;
 mod keys;
 mod notices;
 mod policy;
@@ -14,8 +13,9 @@ mod proof;
 mod requests;
 mod tally;
 
+use alphorn_domain::jws;
+pub use alphorn_domain::jws::{Flaw, sha256};
 pub use api::routes;
 pub use documents::reset_officers;
-pub use jws::{Flaw, sha256};
 pub use notices::Settings;
 pub use proof::{Approval, PROOF_BYTES_MAX, Trust, verify};

@@ -3,13 +3,11 @@
 use std::collections::HashSet;
 
 use alphorn_model::approval::{Jws, Signature};
-use icu_properties::{
-    CodePointMapData, CodePointSetData,
-    props::{DefaultIgnorableCodePoint, GeneralCategory},
-};
 use serde::{Deserialize, Serialize};
 
-use crate::jws::{Flaw, Purpose, check_signature, decode, ensure, is_hash, only_signature, sha256};
+use crate::jws::{
+    Flaw, Purpose, check_signature, decode, ensure, is_hash, is_id, is_visible, only_signature, sha256,
+};
 
 /// The id of the document that lists the officers.
 pub(crate) const OFFICERS: &str = "officers";
@@ -64,26 +62,6 @@ pub(crate) struct System {
 fn are_distinct<'a>(mut values: impl Iterator<Item = &'a String>) -> bool {
     let mut seen = HashSet::new();
     values.all(|value| seen.insert(value))
-}
-
-/// Returns true for 1 to 64 letters, digits, hyphens and underscores.
-pub(crate) fn is_id(id: &str) -> bool {
-    (1..=64).contains(&id.len())
-        && id.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
-}
-
-/// Returns true if a text has no characters that are invisible, or that change the order of others.
-pub(crate) fn is_visible(text: &str, chars_max: usize) -> bool {
-    use GeneralCategory::{Control, Format, LineSeparator, ParagraphSeparator};
-    let is_hidden = |c| {
-        matches!(
-            CodePointMapData::<GeneralCategory>::new().get(c),
-            Control | Format | LineSeparator | ParagraphSeparator
-        ) || CodePointSetData::new::<DefaultIgnorableCodePoint>().contains(c)
-    };
-    !text.trim().is_empty()
-        && text.chars().count() <= chars_max
-        && !text.chars().any(|c| c != '\n' && is_hidden(c))
 }
 
 /// Two accounts with one key are one person.

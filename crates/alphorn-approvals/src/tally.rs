@@ -7,8 +7,8 @@ use alphorn_model::{
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    jws::{Flaw, Purpose, decode, ensure, is_hash, only_signature, sha256},
-    policy::{TrustedPolicy, is_id, is_visible},
+    jws::{Flaw, Purpose, decode, ensure, is_hash, is_id, is_visible, only_signature, sha256},
+    policy::TrustedPolicy,
 };
 
 /// The payload of a request.

@@ -4,6 +4,7 @@
 
 pub mod decide;
 pub mod graph;
+pub mod jws;
 pub mod pdu;
 pub mod read;
 pub mod room;

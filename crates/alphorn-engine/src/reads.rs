@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use alphorn_domain::jws::Flaw;
 use alphorn_model::{ErrorCode, Refusal};
 use alphorn_store::{Reader, StoreError};
 
@@ -191,6 +192,12 @@ impl ReadError {
 impl From<Refusal> for ReadError {
     fn from(refusal: Refusal) -> Self {
         Self::Refused(refusal)
+    }
+}
+
+impl From<Flaw> for ReadError {
+    fn from(flaw: Flaw) -> Self {
+        Refusal::invalid_param(flaw.0).into()
     }
 }
 

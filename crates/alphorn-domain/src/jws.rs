@@ -1,10 +1,9 @@
-//! JSON Web Signatures with Ed25519 (RFC 7515, RFC 9864), and the chain from an identity key to a device key.
+//! JSON Web Signatures with Ed25519 (RFC 7515, RFC 9864), and the chain from an identity key to a device key. People sign
+//! approvals and cases in this way. `docs/approval-proofs.md` defines the format.
 
 use std::collections::BTreeMap;
 
-use alphorn_engine::ReadError;
 use alphorn_model::{
-    Refusal,
     approval::{Jws, KeyChain, Signature, SignedKey},
     json,
 };
@@ -16,6 +15,10 @@ use base64::{
     },
 };
 use ed25519_dalek::VerifyingKey;
+use icu_properties::{
+    CodePointMapData, CodePointSetData,
+    props::{DefaultIgnorableCodePoint, GeneralCategory},
+};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
@@ -26,17 +29,12 @@ const HEADER_BYTES_MAX: usize = 512;
 /// Why a proof, or a part of it, is not valid.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
-pub struct Flaw(pub(crate) &'static str);
-
-impl From<Flaw> for ReadError {
-    fn from(flaw: Flaw) -> Self {
-        Refusal::invalid_param(flaw.0).into()
-    }
-}
+pub struct Flaw(pub &'static str);
 
 const MALFORMED: Flaw = Flaw("the data does not have the expected format");
 
-pub(crate) const fn ensure(holds: bool, otherwise: &'static str) -> Result<(), Flaw> {
+/// Returns a flaw unless a condition holds.
+pub const fn ensure(holds: bool, otherwise: &'static str) -> Result<(), Flaw> {
     if holds { Ok(()) } else { Err(Flaw(otherwise)) }
 }
 
@@ -46,33 +44,63 @@ pub fn sha256(text: &str) -> String {
     format!("{:x}", Sha256::digest(text))
 }
 
-pub(crate) fn is_hash(text: &str) -> bool {
+/// Returns true for 64 lower-case hexadecimal digits.
+#[must_use]
+pub fn is_hash(text: &str) -> bool {
     text.len() == 64 && text.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
 }
 
+/// Returns true for 1 to 64 letters, digits, hyphens and underscores.
+#[must_use]
+pub fn is_id(id: &str) -> bool {
+    (1..=64).contains(&id.len())
+        && id.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
+}
+
+/// Returns true if a text has no characters that are invisible, or that change the order of others.
+#[must_use]
+pub fn is_visible(text: &str, chars_max: usize) -> bool {
+    use GeneralCategory::{Control, Format, LineSeparator, ParagraphSeparator};
+    let is_hidden = |c| {
+        matches!(
+            CodePointMapData::<GeneralCategory>::new().get(c),
+            Control | Format | LineSeparator | ParagraphSeparator
+        ) || CodePointSetData::new::<DefaultIgnorableCodePoint>().contains(c)
+    };
+    !text.trim().is_empty()
+        && text.chars().count() <= chars_max
+        && !text.chars().any(|c| c != '\n' && is_hidden(c))
+}
+
 /// Parses JSON that has exactly the fields of `T`, each of them once, so that all programs read the same values.
-pub(crate) fn parse<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<T, Flaw> {
+pub fn parse<T: Serialize + DeserializeOwned>(bytes: &[u8]) -> Result<T, Flaw> {
     let value: T = json::parse(bytes).or(Err(MALFORMED))?;
     let original: Value = json::parse(bytes).or(Err(MALFORMED))?;
     if serde_json::to_value(&value).is_ok_and(|known| known == original) { Ok(value) } else { Err(MALFORMED) }
 }
 
 /// Reads a payload or header, without checking a signature.
-pub(crate) fn decode<T: Serialize + DeserializeOwned>(encoded: &str) -> Result<T, Flaw> {
+pub fn decode<T: Serialize + DeserializeOwned>(encoded: &str) -> Result<T, Flaw> {
     parse(&URL_SAFE_NO_PAD.decode(encoded).or(Err(MALFORMED))?)
 }
 
-pub(crate) fn encode(value: &impl Serialize) -> Result<String, Flaw> {
+/// Writes a payload or header.
+pub fn encode(value: &impl Serialize) -> Result<String, Flaw> {
     Ok(URL_SAFE_NO_PAD.encode(serde_json::to_vec(value).or(Err(MALFORMED))?))
 }
 
 /// What a signature is for. It is signed, too, so that no signature can be used for something else.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Purpose {
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Purpose {
+    /// The list of key officers.
     Officers,
+    /// A policy.
     Policy,
+    /// The confirmation of a person's key.
     Key,
+    /// A request for approval.
     Request,
+    /// A decision about such a request.
     Decision,
 }
 
@@ -86,6 +114,10 @@ impl Purpose {
             Self::Decision => "alphorn-decision",
         }
     }
+
+    const fn is_signed_by_device(self) -> bool {
+        !matches!(self, Self::Officers | Self::Policy | Self::Key)
+    }
 }
 
 #[derive(Serialize, Deserialize)]
@@ -96,11 +128,12 @@ struct Header {
 }
 
 /// Returns the person whom a signature names, without checking it.
-pub(crate) fn signer(signature: &Signature) -> Result<String, Flaw> {
+pub fn signer(signature: &Signature) -> Result<String, Flaw> {
     Ok(decode::<Header>(&signature.protected)?.kid)
 }
 
-pub(crate) fn only_signature(jws: &Jws) -> Result<&Signature, Flaw> {
+/// Returns the signature of a statement that must have exactly one.
+pub fn only_signature(jws: &Jws) -> Result<&Signature, Flaw> {
     match jws.signatures.as_slice() {
         [signature] => Ok(signature),
         _ => Err(Flaw("expected exactly one signature")),
@@ -109,14 +142,14 @@ pub(crate) fn only_signature(jws: &Jws) -> Result<&Signature, Flaw> {
 
 /// Leaves only who has signed what. Whoever gets the signatures of an unfinished request or proposal can add the missing
 /// one elsewhere and with any time, also after the request was declined or the proposal was discarded.
-pub(crate) fn withhold_signatures(jws: &mut Jws) {
+pub fn withhold_signatures(jws: &mut Jws) {
     for signature in &mut jws.signatures {
         (signature.signature, signature.header) = (String::new(), None);
     }
 }
 
 /// Checks a signature, and returns who made it. Devices sign requests and decisions, and identity keys sign the rest.
-pub(crate) fn check_signature<'a>(
+pub fn check_signature<'a>(
     payload: &str,
     signature: &Signature,
     purpose: Purpose,
@@ -130,7 +163,7 @@ pub(crate) fn check_signature<'a>(
     let Header { alg, typ, kid } = decode(&signature.protected)?;
     ensure(alg == "Ed25519" && typ == purpose.as_str(), "a signature was made for another purpose")?;
     let identity = identity_key(&kid)?;
-    let key = match (&signature.header, matches!(purpose, Purpose::Request | Purpose::Decision)) {
+    let key = match (&signature.header, purpose.is_signed_by_device()) {
         (Some(chain), true) => device_key(chain, &kid, identity)
             .ok_or(Flaw("the device does not belong to the identity key in the policy"))?,
         (None, false) => identity.to_owned(),
@@ -149,8 +182,8 @@ fn check_ed25519(key: &str, text: &str, signature: &str, encoding: &GeneralPurpo
 }
 
 /// A cross-signing key or the keys of a device (Client-Server API, "Key management API").
-#[derive(Deserialize)]
-pub(crate) struct KeyObject {
+#[derive(Debug, Deserialize)]
+pub struct KeyObject {
     user_id: String,
     device_id: Option<String>,
     #[serde(default)]
@@ -160,7 +193,8 @@ pub(crate) struct KeyObject {
 
 impl KeyObject {
     /// Returns the public key, if this is a cross-signing key with that usage.
-    pub(crate) fn cross_signing_key(self, usage: &str) -> Option<String> {
+    #[must_use]
+    pub fn cross_signing_key(self, usage: &str) -> Option<String> {
         if self.usage == [usage] && self.keys.len() == 1 { self.keys.into_values().next() } else { None }
     }
 }
