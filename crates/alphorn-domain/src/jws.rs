@@ -102,6 +102,10 @@ pub enum Purpose {
     Request,
     /// A decision about such a request.
     Decision,
+    /// A request to open a part of the archive.
+    CaseRequest,
+    /// A decision about a case.
+    CaseDecision,
 }
 
 impl Purpose {
@@ -112,6 +116,8 @@ impl Purpose {
             Self::Key => "alphorn-key",
             Self::Request => "alphorn-request",
             Self::Decision => "alphorn-decision",
+            Self::CaseRequest => "alphorn-case-request",
+            Self::CaseDecision => "alphorn-case-decision",
         }
     }
 
@@ -165,7 +171,7 @@ pub fn check_signature<'a>(
     let identity = identity_key(&kid)?;
     let key = match (&signature.header, purpose.is_signed_by_device()) {
         (Some(chain), true) => device_key(chain, &kid, identity)
-            .ok_or(Flaw("the device does not belong to the identity key in the policy"))?,
+            .ok_or(Flaw("the device does not belong to the identity key that is listed for its owner"))?,
         (None, false) => identity.to_owned(),
         _ => return Err(MALFORMED),
     };

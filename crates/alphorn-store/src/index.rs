@@ -9,6 +9,7 @@ pub mod appservices;
 pub mod audit;
 pub mod backups;
 mod bindings;
+pub mod cases;
 pub mod classes;
 pub mod compliance;
 pub mod delayed_events;

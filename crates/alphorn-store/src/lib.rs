@@ -33,6 +33,7 @@ pub use index::{
     appservices::{StoredAppservice, instance_id},
     audit::{AuditCheck, AuditEntry, AuditFilter},
     backups::{Backup, BackupSession},
+    cases::StoredCase,
     classes::{CLASSES_MAX, Disposal, StoredClass},
     compliance::ChangeProposal,
     delayed_events::{DelayedEventStatus, ScheduledEvent},

@@ -602,6 +602,11 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
          until_ms INTEGER NOT NULL, placed_by TEXT, placed_at INTEGER NOT NULL, released INTEGER NOT NULL, \
          released_at INTEGER, rooms INTEGER NOT NULL",
     ),
+    (
+        "cases",
+        "id TEXT PRIMARY KEY, pos INTEGER NOT NULL, requester TEXT NOT NULL, expires_at INTEGER NOT NULL, \
+         state TEXT NOT NULL, request TEXT NOT NULL, decisions TEXT NOT NULL",
+    ),
     // What the holds in force cover.
     ("held_people", "user TEXT NOT NULL, hold TEXT NOT NULL, PRIMARY KEY (user, hold)"),
     ("held_rooms", "room INTEGER NOT NULL, hold TEXT NOT NULL, PRIMARY KEY (room, hold)"),
@@ -637,6 +642,7 @@ const WITH_ROW_ID: &[&str] = &[
     "audit",
     "backup_sessions",
     "backups",
+    "cases",
     "dehydrated_devices",
     "delayed_events",
     "device_keys",

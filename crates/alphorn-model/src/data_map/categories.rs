@@ -313,10 +313,11 @@ const OTHER_SITES: Description = Description {
 
 const LEGAL_HOLDS: Description = Description {
     name: "Legal holds",
-    data: "The people and rooms that a legal hold names, with its reason.",
+    data: "The people and rooms that a legal hold or a case names, with its reason.",
     purpose: "Keeping evidence for legal proceedings.",
     retention: "As long as the server exists.",
-    recipients: "Records managers. Privacy officers see that a hold applies. It is in nobody's person file.",
+    recipients: "Records managers, and reviewers for cases. Privacy officers see that a hold applies. It is in \
+                 nobody's person file.",
     is_erased: false,
     erasure: "They remain.",
 };

@@ -200,6 +200,8 @@ pub const DECLARATIONS: &[Declaration] = &[
     impersonal("compliance.room_classified"),
     unfiled("compliance.change_proposed", LegalHolds),
     impersonal("compliance.proposal_ended"),
+    unfiled("compliance.case_requested", LegalHolds),
+    unfiled("compliance.case_advanced", LegalHolds),
     impersonal("compliance.disposal_stopped"),
     impersonal("compliance.disposal_resumed"),
     // --- approvals

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Seq, TimestampMs,
+    approval::{Jws, State},
     compliance::{Class, ComplianceChange, ComplianceRoles, Hold},
 };
 
@@ -72,6 +73,26 @@ pub enum ComplianceFact {
     ProposalEnded {
         /// Its id.
         id: String,
+    },
+    /// A reviewer asked to open a part of the archive.
+    CaseRequested {
+        /// The id of the case.
+        id: String,
+        /// The reviewer.
+        by: String,
+        /// From this time on, nobody can approve the case or download its bundle.
+        expires_at: TimestampMs,
+        /// The signed rooms, period and reason.
+        request: Jws,
+    },
+    /// Somebody approved, rejected or closed a case.
+    CaseAdvanced {
+        /// The id of the case.
+        id: String,
+        /// The signed decision; `None` if the case was closed.
+        decision: Option<Jws>,
+        /// The new state.
+        state: State,
     },
     /// The lifetimes of classes destroyed an unusual share of all messages, and destroy no more until somebody confirms.
     DisposalStopped {

@@ -7,7 +7,7 @@ use alphorn_model::{
 };
 
 use super::{
-    Write, classes, holds,
+    Write, cases, classes, holds,
     protection::{json_column, to_json},
     retention,
 };
@@ -136,6 +136,12 @@ pub(super) fn apply(write: &Write<'_>, fact: &ComplianceFact) -> Result<()> {
         }
         ComplianceFact::ProposalEnded { id } => {
             write.run("DELETE FROM change_proposals WHERE id = ?1", [id]).map(drop)
+        }
+        ComplianceFact::CaseRequested { id, by, expires_at, request } => {
+            cases::request(write, id, by, *expires_at, request)
+        }
+        ComplianceFact::CaseAdvanced { id, decision, state } => {
+            cases::advance(write, id, decision.as_ref(), *state)
         }
         ComplianceFact::DisposalStopped { messages } => classes::stop_disposal(write, *messages),
         ComplianceFact::DisposalResumed {} => classes::resume_disposal(write),

@@ -107,6 +107,8 @@ CREATE INDEX IF NOT EXISTS rooms_by_class ON rooms (class, oldest) WHERE class I
 CREATE INDEX IF NOT EXISTS holds_by_pos ON holds (released, pos);
 CREATE INDEX IF NOT EXISTS held_people_by_hold ON held_people (hold);
 CREATE INDEX IF NOT EXISTS held_rooms_by_hold ON held_rooms (hold, room);
+CREATE INDEX IF NOT EXISTS cases_by_position ON cases (pos);
+CREATE INDEX IF NOT EXISTS cases_by_requester ON cases (requester, expires_at);
 CREATE INDEX IF NOT EXISTS change_proposals_by_id ON change_proposals (id);
 CREATE INDEX IF NOT EXISTS change_proposals_by_user ON change_proposals (user);
 CREATE INDEX IF NOT EXISTS relations_in_threads ON relations (room, pos) WHERE rel_type = 'm.thread';
