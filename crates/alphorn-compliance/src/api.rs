@@ -1,5 +1,6 @@
 //! The API under `/_alphorn/v1/compliance`. Routes and the OpenAPI document are built from the same table.
 
+mod content;
 mod downloads;
 
 use std::sync::Arc;
@@ -31,7 +32,7 @@ pub fn routes(media: Arc<MediaRepository>) -> Router<App> {
     let api = ApiBuilder::new(BASE).with_body_limit(BODY_BYTES_MAX);
     let description = "Legal holds, classes of rooms, and the roles that manage them. Calls are for records managers unless \
                        they say otherwise. Every call can be repeated safely.";
-    downloads::add(add_changes(add_lists(api)))
+    downloads::add(content::add(add_changes(add_lists(api))))
         .finish("Alphorn compliance API", description)
         .layer(Extension(media))
 }
@@ -72,8 +73,8 @@ fn add_lists(api: ApiBuilder) -> ApiBuilder {
 }
 
 fn add_changes(api: ApiBuilder) -> ApiBuilder {
-    let about_change = "Releases a hold, saves a class, or changes the class of a room, which its administrators can do, \
-                        too. A change that removes a protection becomes a proposal.";
+    let about_change = "Releases a hold, saves a class or a content rule, or changes the class of a room, which its \
+                        administrators can do, too. A change that removes a protection becomes a proposal.";
     api.on(
         Method::PUT,
         "/roles/{user_id}",

@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 
 use crate::{
     classes::{check_class, residency_content},
+    content_rules::escapes_rule,
     principal::{Principal, audit, conflict},
 };
 
@@ -44,7 +45,7 @@ struct Proposal {
     proposal_id: String,
     /// The change.
     change: ComplianceChange,
-    /// The current name of the hold, class or room, if it has one.
+    /// The current name of the hold, class, rule or room, if it has one.
     name: Option<String>,
     /// For a room, the id of its current class.
     current_class_id: Option<String>,
@@ -64,8 +65,8 @@ pub struct ProposalList {
 /// What a permitted change does.
 pub(crate) struct Plan {
     /// `None` if everything is as requested already.
-    fact: Option<ComplianceFact>,
-    action: AuditAction,
+    pub(crate) fact: Option<ComplianceFact>,
+    pub(crate) action: AuditAction,
     pub(crate) needs_second_person: bool,
 }
 
@@ -118,6 +119,9 @@ impl Principal {
             ComplianceChange::SaveClass { class_id, class } => self.plan_class(reader, class_id, class),
             ComplianceChange::ClassifyRoom { room_id, class_id } => {
                 self.plan_room(reader, room_id, class_id.as_deref(), administers_room)
+            }
+            ComplianceChange::SaveContentRule { rule_id, rule } => {
+                self.plan_content_rule(reader, rule_id, rule.as_ref())
             }
         }
     }
@@ -179,6 +183,7 @@ impl Principal {
         let shortens = !administers_room
             && self.user().is_some()
             && new.as_ref().and_then(|new| new.lifetime_ms).is_some_and(|new| new < current);
+        let loses_rule = old.as_ref().map_or(Ok(false), |old| escapes_rule(reader, old, id, new.as_ref()))?;
         // A room that leaves a class keeps the rest of its delay.
         let before = room.destroy_from.max(old.as_ref().map_or(0, |old| old.destroy_from));
         let fact = ComplianceFact::RoomClassified {
@@ -189,7 +194,9 @@ impl Principal {
         Ok(Plan {
             fact: (room.class.as_deref() != id).then_some(fact),
             action: self.action("classes.classify_room").on_target(room_id).with("class", id),
-            needs_second_person: shortens || old.is_some_and(|old| old.class.is_lowered_by(new.as_ref())),
+            needs_second_person: shortens
+                || loses_rule
+                || old.is_some_and(|old| old.class.is_lowered_by(new.as_ref())),
         })
     }
 
@@ -286,6 +293,13 @@ impl Principal {
     }
 }
 
+/// Returns the current name of a room.
+pub(crate) fn room_name(reader: &Reader<'_>, nid: i64) -> Result<Option<String>, ReadError> {
+    let event = reader.state_event(nid, "m.room.name", "")?;
+    let event: Value = event.and_then(|event| serde_json::from_str(event.pdu.get()).ok()).unwrap_or_default();
+    Ok(event["content"]["name"].as_str().map(|name| alphorn_model::text::shorten(name, 200)))
+}
+
 fn describe(reader: &Reader<'_>, stored: ChangeProposal) -> Result<Proposal, ReadError> {
     let (name, current_class_id) = match &stored.change {
         ComplianceChange::ReleaseHold { hold_id } => (reader.hold(hold_id)?.map(|old| old.hold.name), None),
@@ -294,13 +308,10 @@ fn describe(reader: &Reader<'_>, stored: ChangeProposal) -> Result<Proposal, Rea
         }
         ComplianceChange::ClassifyRoom { room_id, .. } => {
             let room = reader.room(room_id)?.ok_or_else(unknown_room)?;
-            let event = reader.state_event(room.nid, "m.room.name", "")?;
-            let event: Value =
-                event.and_then(|event| serde_json::from_str(event.pdu.get()).ok()).unwrap_or_default();
-            (
-                event["content"]["name"].as_str().map(|name| alphorn_model::text::shorten(name, 200)),
-                room.class,
-            )
+            (room_name(reader, room.nid)?, room.class)
+        }
+        ComplianceChange::SaveContentRule { rule_id, .. } => {
+            (reader.content_rule(rule_id)?.map(|old| old.name), None)
         }
     };
     Ok(Proposal {

@@ -1,9 +1,12 @@
 //! Layer 4: legal holds (`docs/holds.md`), classes of rooms (`docs/classes.md`), and the roles that manage them. This
-//! package decides who may change them. The store and the engine enforce them.
+//! package decides who may change them. The store and the engine enforce them. It also has the rules that the
+//! web client checks before it sends (`docs/content-checks.md`).
 
 mod api;
 mod changes;
 mod classes;
+mod content_checks;
+mod content_rules;
 mod export;
 mod holds;
 mod preview;
@@ -13,6 +16,8 @@ mod roles;
 pub use api::routes;
 pub use changes::{ChangeResult, ProposalList};
 pub use classes::{ClassList, DisposalStatus, RoomClass};
+pub use content_checks::ContentCheckPage;
+pub use content_rules::ContentRuleSet;
 pub use export::{ExportCursor, ExportPage};
 pub use holds::{HoldList, HoldStatus};
 pub use preview::Preview;

@@ -45,6 +45,7 @@ impl Principal {
             let now = this.engine.now_ms();
             let preview = match &change {
                 ComplianceChange::ReleaseHold { hold_id } => of_release(reader, hold_id)?,
+                ComplianceChange::SaveContentRule { .. } => Preview::default(),
                 ComplianceChange::SaveClass { class_id, class } => {
                     let time = now.saturating_sub(class.lifetime_ms.unwrap_or(0));
                     let rooms = reader.rooms_of_class(class_id, time, (0, 0), ROOMS_MAX)?;

@@ -100,6 +100,16 @@ pub(crate) fn check_name(field: &str, name: &str) -> Result<(), Refusal> {
     Err(Refusal::invalid_param(message))
 }
 
+/// Checks a text of one line that can be empty.
+pub(crate) fn check_text(field: &str, text: &str, chars_max: usize) -> Result<(), Refusal> {
+    if text.chars().count() <= chars_max && text.trim() == text && !text.contains(char::is_control) {
+        return Ok(());
+    }
+    let message =
+        format!("`{field}` must be one line of at most {chars_max} characters, without spaces around them");
+    Err(Refusal::invalid_param(message))
+}
+
 /// Checks the length of a list.
 pub(crate) fn check_count(field: &str, list: &[String], max: usize) -> Result<(), Refusal> {
     if list.len() > max {

@@ -4,7 +4,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::TimestampMs;
+use crate::{TimestampMs, content_checks::ContentRule};
 
 /// The roles of a person.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -138,6 +138,13 @@ pub enum ComplianceChange {
         /// The id of the new class, or null for none.
         class_id: Option<String>,
     },
+    /// Creates, changes or removes a rule that the web client checks before it sends.
+    SaveContentRule {
+        /// The id of the rule.
+        rule_id: String,
+        /// The new rule, or null to remove it.
+        rule: Option<ContentRule>,
+    },
 }
 
 impl ComplianceChange {
@@ -148,6 +155,7 @@ impl ComplianceChange {
             Self::ReleaseHold { hold_id } => format!("hold {hold_id}"),
             Self::SaveClass { class_id, .. } => format!("class {class_id}"),
             Self::ClassifyRoom { room_id, .. } => format!("room {room_id}"),
+            Self::SaveContentRule { rule_id, .. } => format!("content rule {rule_id}"),
         }
     }
 }

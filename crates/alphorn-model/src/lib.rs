@@ -6,6 +6,7 @@ pub mod alert;
 pub mod approval;
 pub mod cap;
 pub mod compliance;
+pub mod content_checks;
 pub mod data_map;
 pub mod error;
 pub mod fact;

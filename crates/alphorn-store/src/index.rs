@@ -12,6 +12,7 @@ mod bindings;
 pub mod cases;
 pub mod classes;
 pub mod compliance;
+pub mod content_checks;
 pub mod delayed_events;
 pub mod device_lists;
 pub mod devices;

@@ -36,6 +36,7 @@ pub use index::{
     cases::StoredCase,
     classes::{CLASSES_MAX, Disposal, StoredClass},
     compliance::ChangeProposal,
+    content_checks::{CONTENT_RULES_MAX, RoomAudience, StoredContentCheck},
     delayed_events::{DelayedEventStatus, ScheduledEvent},
     device_lists::DeviceLists,
     devices::{Device, OpenIdToken, TokenOwner},

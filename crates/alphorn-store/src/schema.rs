@@ -596,6 +596,14 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
         "change_proposals",
         "subject TEXT PRIMARY KEY, id TEXT NOT NULL, change TEXT NOT NULL, user TEXT NOT NULL, time INTEGER NOT NULL",
     ),
+    // Those who were guests when they were invited or joined.
+    ("room_guests", "room INTEGER NOT NULL, user TEXT NOT NULL, PRIMARY KEY (room, user)"),
+    ("content_rules", "id TEXT PRIMARY KEY, rule TEXT NOT NULL"),
+    (
+        "content_checks",
+        "pos INTEGER PRIMARY KEY, user TEXT NOT NULL, id TEXT NOT NULL, time INTEGER NOT NULL, rule_name TEXT, \
+         report TEXT NOT NULL, reason TEXT NOT NULL",
+    ),
     (
         "holds",
         "id TEXT PRIMARY KEY, pos INTEGER NOT NULL, hold TEXT NOT NULL, from_ms INTEGER NOT NULL, \

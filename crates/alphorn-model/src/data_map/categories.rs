@@ -23,6 +23,8 @@ pub enum Category {
     Keys,
     /// Reports.
     Reports,
+    /// Checks before sending.
+    ContentChecks,
     /// Account.
     Account,
     /// Read receipts.
@@ -66,7 +68,7 @@ pub struct Description {
 
 impl Category {
     /// All categories, in order.
-    pub const ALL: [Self; 18] = [
+    pub const ALL: [Self; 19] = [
         Self::Messages,
         Self::Rooms,
         Self::Files,
@@ -75,6 +77,7 @@ impl Category {
         Self::Devices,
         Self::Keys,
         Self::Reports,
+        Self::ContentChecks,
         Self::Account,
         Self::Activity,
         Self::RoomSettings,
@@ -105,6 +108,7 @@ impl Category {
             Self::Devices => DEVICES,
             Self::Keys => KEYS,
             Self::Reports => REPORTS,
+            Self::ContentChecks => CONTENT_CHECKS,
             Self::Account => ACCOUNT,
             Self::Activity => ACTIVITY,
             Self::RoomSettings => ROOM_SETTINGS,
@@ -210,6 +214,18 @@ const REPORTS: Description = Description {
     recipients: "Administrators.",
     is_erased: true,
     erasure: "The reasons that the person gave are removed. Reports of other people remain.",
+};
+
+const CONTENT_CHECKS: Description = Description {
+    name: "Checks before sending",
+    data: "The rule, room and time of each message that the web client has blocked or sent with a reason, and \
+           that reason. Never the text of the message.",
+    purpose: "Preventing confidential data from being sent by mistake, and reviewing exceptions.",
+    retention: "As long as the server exists.",
+    recipients: "Records managers.",
+    is_erased: true,
+    erasure: "The reasons are removed. The user id, rule, room and time remain, as evidence that the rules were \
+              applied.",
 };
 
 const ACCOUNT: Description = Description {

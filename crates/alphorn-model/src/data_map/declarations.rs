@@ -198,6 +198,10 @@ pub const DECLARATIONS: &[Declaration] = &[
     impersonal("compliance.protection_checked"),
     impersonal("compliance.class_saved"),
     impersonal("compliance.room_classified"),
+    impersonal("compliance.content_rule_saved"),
+    own("compliance.content_check_recorded", Category::ContentChecks)
+        .shows("rule_name check/room_id check/outcome check/reason check/checked_at_ms")
+        .erases("check/reason"),
     unfiled("compliance.change_proposed", LegalHolds),
     impersonal("compliance.proposal_ended"),
     unfiled("compliance.case_requested", LegalHolds),

@@ -6,6 +6,7 @@ use crate::{
     Seq, TimestampMs,
     approval::{Jws, State},
     compliance::{Class, ComplianceChange, ComplianceRoles, Hold},
+    content_checks::{ContentCheck, ContentRule},
 };
 
 /// A fact about holds or classes. The aggregate is the server, unless a variant names another.
@@ -59,6 +60,22 @@ pub enum ComplianceFact {
         class: Option<String>,
         /// Until this time, expired messages of the room are only hidden.
         destroy_from: TimestampMs,
+    },
+    /// A content rule was created, changed or removed.
+    ContentRuleSaved {
+        /// Its id.
+        id: String,
+        /// The rule; `None` if it was removed.
+        rule: Option<ContentRule>,
+    },
+    /// A client reported a block or a reason (aggregate: the user).
+    ContentCheckRecorded {
+        /// The id that the client chose, so that it can repeat the report.
+        id: String,
+        /// The name of the rule, unless the rule had been removed.
+        rule_name: Option<String>,
+        /// The report.
+        check: ContentCheck,
     },
     /// A change waits for a second person. It replaces an earlier proposal with the same subject.
     ChangeProposed {

@@ -7,7 +7,7 @@ use alphorn_model::{
 };
 
 use super::{
-    Write, cases, classes, holds,
+    Write, cases, classes, content_checks, holds,
     protection::{json_column, to_json},
     retention,
 };
@@ -129,6 +129,10 @@ pub(super) fn apply(write: &Write<'_>, fact: &ComplianceFact) -> Result<()> {
         }
         ComplianceFact::RoomClassified { room, class, destroy_from } => {
             classes::classify(write, room, class.as_deref(), *destroy_from)
+        }
+        ComplianceFact::ContentRuleSaved { id, rule } => content_checks::save_rule(write, id, rule.as_ref()),
+        ComplianceFact::ContentCheckRecorded { id, rule_name, check } => {
+            content_checks::record(write, id, rule_name.as_deref(), check)
         }
         ComplianceFact::ChangeProposed { id, change, by } => {
             let row = (change.subject(), id, to_json(change)?, by, write.time);

@@ -109,6 +109,8 @@ CREATE INDEX IF NOT EXISTS held_people_by_hold ON held_people (hold);
 CREATE INDEX IF NOT EXISTS held_rooms_by_hold ON held_rooms (hold, room);
 CREATE INDEX IF NOT EXISTS cases_by_position ON cases (pos);
 CREATE INDEX IF NOT EXISTS cases_by_requester ON cases (requester, expires_at);
+CREATE INDEX IF NOT EXISTS content_checks_by_id ON content_checks (user, id);
+CREATE INDEX IF NOT EXISTS content_checks_by_user ON content_checks (user, pos);
 CREATE INDEX IF NOT EXISTS change_proposals_by_id ON change_proposals (id);
 CREATE INDEX IF NOT EXISTS change_proposals_by_user ON change_proposals (user);
 CREATE INDEX IF NOT EXISTS relations_in_threads ON relations (room, pos) WHERE rel_type = 'm.thread';

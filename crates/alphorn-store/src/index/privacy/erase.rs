@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use alphorn_model::{
     Aggregate, Fact, Position, Seq,
     data_map::{Category, Declaration},
-    fact::{DirectoryFact, KeysFact, RoomFact},
+    fact::{ComplianceFact, DirectoryFact, KeysFact, RoomFact},
 };
 use serde_json::Value;
 
@@ -88,6 +88,9 @@ fn remove_derived(write: &Write<'_>, entry: &PersonEntry) -> Result<bool> {
                 "UPDATE reports SET reason = '' WHERE pos = ?1 AND reason IS NOT NULL",
                 [entry.position.0],
             )?;
+        }
+        (Some(Fact::Compliance(ComplianceFact::ContentCheckRecorded { .. })), _) => {
+            write.run("UPDATE content_checks SET reason = '' WHERE pos = ?1", [entry.position.0])?;
         }
         _ => {}
     }

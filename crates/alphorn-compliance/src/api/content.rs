@@ -1,0 +1,53 @@
+//! The endpoints of content checks. Rules are changed like classes, with `POST /changes`.
+
+use alphorn_http::{ApiBuilder, Result, openapi::Empty};
+use alphorn_model::content_checks::ContentCheck;
+use http::Method;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::Person;
+use crate::{ContentCheckPage, ContentRuleSet};
+
+/// Selects a page of checks.
+#[derive(Deserialize, JsonSchema)]
+struct CheckFilter {
+    /// The `next` of the previous page.
+    before: Option<i64>,
+}
+
+pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
+    api.on(
+        Method::GET,
+        "/content-rules",
+        ("content.listContentRules", "Returns the rules that clients check before they send, for everybody."),
+        rules,
+    )
+    .on(
+        Method::PUT,
+        "/content-checks/{check_id}",
+        (
+            "content.recordContentCheck",
+            "Records a block or a reason of the caller, who can be anybody. At most 100 within a day.",
+        ),
+        record,
+    )
+    .on(
+        Method::GET,
+        "/content-checks",
+        ("content.listContentChecks", "Lists the blocks and reasons that clients have reported."),
+        checks,
+    )
+}
+
+async fn rules(Person(caller, ()): Person, _: Empty, _: Empty) -> Result<ContentRuleSet> {
+    Ok(caller.content_rules().await?)
+}
+
+async fn record(Person(caller, id): Person<String>, _: Empty, check: ContentCheck) -> Result<Empty> {
+    Ok(caller.record_content_check(id, check).await.map(|()| Empty {})?)
+}
+
+async fn checks(Person(caller, ()): Person, filter: CheckFilter, _: Empty) -> Result<ContentCheckPage> {
+    Ok(caller.content_checks(filter.before).await?)
+}

@@ -1,0 +1,129 @@
+//! The rules that the web client checks before it sends, and the checks that clients have reported.
+
+use alphorn_model::{
+    Position, TimestampMs,
+    content_checks::{ContentCheck, ContentRule},
+};
+
+use super::{
+    Write,
+    protection::{json_column, to_json},
+    room_servers,
+};
+use crate::{Reader, Result};
+
+/// Most content rules of a server.
+pub const CONTENT_RULES_MAX: usize = 30;
+
+/// A check that a client has reported.
+#[derive(Debug, Clone)]
+pub struct StoredContentCheck {
+    /// The position of its fact.
+    pub position: Position,
+    /// The person who wanted to send.
+    pub user: String,
+    /// When the server recorded it.
+    pub recorded_at: TimestampMs,
+    /// The name of the rule at that time, unless the rule had been removed.
+    pub rule_name: Option<String>,
+    /// What the client reported.
+    pub check: ContentCheck,
+}
+
+/// What decides which content rules apply in a room.
+#[derive(Debug, Clone)]
+pub struct RoomAudience {
+    /// The room id.
+    pub room_id: String,
+    /// The id of its class.
+    pub class: Option<String>,
+    /// Whether guests or people of other servers have joined or are invited.
+    pub has_outsiders: bool,
+}
+
+impl Reader<'_> {
+    /// Returns all content rules with their ids.
+    pub fn content_rules(&self) -> Result<Vec<(String, ContentRule)>> {
+        self.all("SELECT id, rule FROM content_rules ORDER BY id LIMIT ?1", [CONTENT_RULES_MAX], |row| {
+            Ok((row.get(0)?, json_column(row, 1)?))
+        })
+    }
+
+    /// Returns a content rule by its id.
+    pub fn content_rule(&self, id: &str) -> Result<Option<ContentRule>> {
+        self.one("SELECT rule FROM content_rules WHERE id = ?1", [id], |row| json_column(row, 0))
+    }
+
+    /// Returns at most `limit` rooms that a user has joined. `server` is the name of this server.
+    pub fn room_audiences(&self, user: &str, server: &str, limit: usize) -> Result<Vec<RoomAudience>> {
+        self.all(
+            "SELECT r.room_id, r.class, \
+             EXISTS (SELECT 1 FROM room_servers s WHERE s.room = r.nid AND s.until = ?3 AND s.server <> ?2) \
+             OR EXISTS (SELECT 1 FROM room_guests g CROSS JOIN accounts a \
+             WHERE g.room = r.nid AND a.user = g.user AND a.guest = 1) \
+             FROM members m INDEXED BY members_by_user CROSS JOIN rooms r \
+             WHERE m.user = ?1 AND m.membership = 0 AND r.nid = m.room LIMIT ?4",
+            (user, server, room_servers::OPEN, limit),
+            |row| Ok(RoomAudience { room_id: row.get(0)?, class: row.get(1)?, has_outsiders: row.get(2)? }),
+        )
+    }
+
+    /// Returns true if a user has reported a check with this id.
+    pub fn has_content_check(&self, user: &str, id: &str) -> Result<bool> {
+        let sql = "SELECT 1 FROM content_checks INDEXED BY content_checks_by_id WHERE user = ?1 AND id = ?2";
+        Ok(self.one(sql, (user, id), |_| Ok(()))?.is_some())
+    }
+
+    /// Returns when the check of a user was recorded that has `later` checks after it.
+    pub fn content_check_time(&self, user: &str, later: usize) -> Result<Option<TimestampMs>> {
+        let sql = "SELECT time FROM content_checks INDEXED BY content_checks_by_user WHERE user = ?1 \
+                   ORDER BY pos DESC LIMIT 1 OFFSET ?2";
+        self.one(sql, (user, later), |row| row.get(0))
+    }
+
+    /// Returns at most `limit` checks before a position, the latest first.
+    pub fn content_checks_before(&self, before: Position, limit: usize) -> Result<Vec<StoredContentCheck>> {
+        let sql = "SELECT pos, user, time, rule_name, report, reason FROM content_checks WHERE pos < ?1 \
+                   ORDER BY pos DESC LIMIT ?2";
+        self.all(sql, (before.0, limit), |row| {
+            let report: ContentCheck = json_column(row, 4)?;
+            Ok(StoredContentCheck {
+                position: Position(row.get(0)?),
+                user: row.get(1)?,
+                recorded_at: row.get(2)?,
+                rule_name: row.get(3)?,
+                check: ContentCheck { reason: row.get(5)?, ..report },
+            })
+        })
+    }
+}
+
+pub(super) fn save_rule(write: &Write<'_>, id: &str, rule: Option<&ContentRule>) -> Result<()> {
+    match rule {
+        Some(rule) => write.run("INSERT OR REPLACE INTO content_rules VALUES (?1, ?2)", (id, to_json(rule)?)),
+        None => write.run("DELETE FROM content_rules WHERE id = ?1", [id]),
+    }
+    .map(drop)
+}
+
+/// The reason has a column of its own, so that an erasure can remove it.
+pub(super) fn record(
+    write: &Write<'_>,
+    id: &str,
+    rule_name: Option<&str>,
+    check: &ContentCheck,
+) -> Result<()> {
+    let report = to_json(&ContentCheck { reason: String::new(), ..check.clone() })?;
+    let row = (write.pos.0, write.subject, id, write.time, rule_name, report, &check.reason);
+    write.run("INSERT OR REPLACE INTO content_checks VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)", row).map(drop)
+}
+
+/// Notes a guest who enters (`step` is 1) or leaves (-1) a room, so that nobody has to examine all members to find one.
+pub(super) fn track_guest(write: &Write<'_>, nid: i64, user: &str, step: i64) -> Result<()> {
+    let sql = match step {
+        1 => "INSERT OR IGNORE INTO room_guests SELECT ?1, user FROM accounts WHERE user = ?2 AND guest = 1",
+        -1 => "DELETE FROM room_guests WHERE room = ?1 AND user = ?2",
+        _ => return Ok(()),
+    };
+    write.run(sql, (nid, user)).map(drop)
+}
