@@ -1,4 +1,4 @@
-//! Assigning the roles of records managers and privacy officers.
+//! Assigning the roles of records managers, privacy officers, auditors and reviewers.
 
 use alphorn_engine::ReadError;
 use alphorn_model::{Aggregate, Fact, Refusal, compliance::ComplianceRoles, fact::ComplianceFact};
@@ -42,10 +42,10 @@ impl Principal {
     /// Lists the people with a role.
     ///
     /// # Errors
-    /// `M_FORBIDDEN` unless the caller is an administrator or a records manager.
+    /// `M_FORBIDDEN` unless the caller is an administrator, an auditor or a records manager.
     pub async fn roles(&self) -> Result<RoleList, Refusal> {
         self.read(|this, reader| {
-            if !this.is_admin(reader)? {
+            if !this.is_admin(reader)? && !reader.compliance_roles(this.person()?)?.auditor {
                 this.require_manager(reader)?;
             }
             let holders = reader.compliance_role_holders("", HOLDERS_MAX)?.into_iter();
@@ -74,7 +74,9 @@ impl Principal {
             }
             let old = old.unwrap_or_default();
             let adds = (roles.records_manager && !old.records_manager)
-                || (roles.privacy_officer && !old.privacy_officer);
+                || (roles.privacy_officer && !old.privacy_officer)
+                || (roles.auditor && !old.auditor)
+                || (roles.reviewer && !old.reviewer);
             if adds && this.user() == Some(user.as_str()) {
                 return Err(Refusal::forbidden("another administrator must give you this role").into());
             }

@@ -12,6 +12,7 @@ use crate::{
     appservice::AppServices,
     client::Client,
     config::HandlerConfig,
+    failed_sign_ins::FailedSignIns,
     federation::Federation,
     last_seen::LastSeenCache,
     limit::RateLimits,
@@ -40,6 +41,7 @@ struct Inner {
     federation: OnceLock<Arc<dyn Federation>>,
     pending_joins: PendingJoins,
     last_seen: LastSeenCache,
+    failed_sign_ins: FailedSignIns,
     settings: Settings,
     body_memory: BodyMemory,
     password_checks: Arc<Pool<IpAddr>>,
@@ -78,6 +80,7 @@ impl App {
             federation: OnceLock::new(),
             pending_joins: PendingJoins::default(),
             last_seen: LastSeenCache::default(),
+            failed_sign_ins: FailedSignIns::default(),
         }))
     }
 
@@ -97,6 +100,12 @@ impl App {
     #[must_use]
     pub fn settings(&self) -> &Settings {
         &self.0.settings
+    }
+
+    /// The failed attempts to sign in that the security log has not taken yet.
+    #[must_use]
+    pub fn failed_sign_ins(&self) -> &FailedSignIns {
+        &self.0.failed_sign_ins
     }
 
     /// The rate limits.

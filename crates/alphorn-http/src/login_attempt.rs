@@ -20,18 +20,39 @@ const RETRY_MS: u64 = 1_000;
 /// The rate limit of failed attempts from one network, for all accounts together.
 const NETWORK_LIMIT: &str = "login of network";
 
+/// No account has a longer id. Specification: Appendices, "User Identifiers".
+const USER_ID_BYTES_MAX: usize = 255;
+
 /// A sign-in attempt. It counts as failed unless [`LoginAttempt::record_success`] is called.
 #[must_use]
 pub struct LoginAttempt {
     app: App,
     address: IpAddr,
+    user: Option<String>,
+    is_successful: bool,
     counted: Vec<(&'static str, Subject)>,
     _queue_share: Option<PoolShare<IpAddr>>,
 }
 
+impl Drop for LoginAttempt {
+    fn drop(&mut self) {
+        if !self.is_successful {
+            let (now, is_limited) = (self.app.engine().now_ms(), self.counted.is_empty());
+            self.app.failed_sign_ins().add(now, self.address, self.user.take(), is_limited);
+        }
+    }
+}
+
 impl LoginAttempt {
+    /// Names the account for the security log, without counting the attempt against its limits.
+    pub fn for_account(mut self, user: &str) -> Self {
+        self.user = Some(user.to_owned());
+        self
+    }
+
     /// Refunds the attempt, because the secret was correct.
-    pub fn record_success(self, user: &str) {
+    pub fn record_success(mut self, user: &str) {
+        self.is_successful = true;
         self.refund();
         self.app.last_seen().record_network(user, self.address);
     }
@@ -122,8 +143,14 @@ impl App {
     /// `M_LIMIT_EXCEEDED` after too many failed attempts.
     pub fn start_login_attempt(&self, address: IpAddr, user: Option<&str>) -> Result<LoginAttempt, ApiError> {
         let is_known_network = user.is_some_and(|user| self.last_seen().knows_network(user, address));
-        let mut login_attempt =
-            LoginAttempt { app: self.clone(), address, counted: Vec::new(), _queue_share: None };
+        let mut login_attempt = LoginAttempt {
+            app: self.clone(),
+            address,
+            user: user.filter(|user| user.len() <= USER_ID_BYTES_MAX).map(str::to_owned),
+            is_successful: false,
+            counted: Vec::new(),
+            _queue_share: None,
+        };
         match user {
             Some(user) => {
                 // Each attempt is counted when it is the network's turn. If the limit is already reached, it need not

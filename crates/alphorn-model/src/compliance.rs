@@ -14,6 +14,10 @@ pub struct ComplianceRoles {
     pub records_manager: bool,
     /// Exports and erases the data of people.
     pub privacy_officer: bool,
+    /// Reads the audit log, the security log, the evidence and the settings. Reads no messages, and changes nothing.
+    pub auditor: bool,
+    /// Requests cases, and works on them.
+    pub reviewer: bool,
 }
 
 /// What a legal hold keeps.

@@ -10,6 +10,7 @@ mod appservice;
 mod compliance;
 mod delayed_event;
 mod directory;
+mod evidence;
 mod graph;
 mod group;
 mod hook;
@@ -40,6 +41,7 @@ pub use appservice::AppserviceFact;
 pub use compliance::ComplianceFact;
 pub use delayed_event::{DelayedEvent, DelayedEventFact};
 pub use directory::{DirectoryFact, PeopleChanges};
+pub use evidence::EvidenceFact;
 pub use graph::{GraphDetails, StateBefore, StateChange};
 pub use group::GroupFact;
 pub use hook::HookFact;
@@ -135,6 +137,8 @@ pub enum Fact {
     /// About imports from other systems. These facts are written only by imports, because older versions of this program
     /// cannot read them.
     Import(ImportFact),
+    /// About what auditors get as evidence: probes, failed sign-ins, declarations, access reviews and deadlines.
+    Evidence(EvidenceFact),
     /// About the erasure of a person (aggregate: the user).
     Privacy(PrivacyFact),
     /// About external identities (aggregate: the user). This and the following kinds of facts are written only when their

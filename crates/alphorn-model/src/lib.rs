@@ -9,6 +9,7 @@ pub mod compliance;
 pub mod content_checks;
 pub mod data_map;
 pub mod error;
+pub mod evidence;
 pub mod fact;
 pub mod feature_level;
 pub mod hook;

@@ -20,6 +20,7 @@ pub mod directory;
 pub mod entered_rooms;
 pub mod epochs;
 mod events;
+pub mod evidence;
 mod filters;
 pub mod follow_ups;
 pub mod graph;
@@ -51,6 +52,7 @@ pub mod retention;
 pub mod room_servers;
 pub mod rooms;
 pub mod search;
+pub mod security_log;
 mod self_destructs;
 mod server_keys;
 pub mod settings;
@@ -186,6 +188,7 @@ pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Resul
             Fact::AlertProgress(fact) => alerts::apply_progress(&write, fact)?,
             Fact::AlertSetup(fact) => alerts::apply_setup(&write, fact)?,
             Fact::Journal(_) => {}
+            Fact::Evidence(fact) => evidence::apply(&write, fact)?,
             Fact::Privacy(fact) => privacy::apply(&write, fact)?,
             Fact::Import(fact) => migration::apply(&write, &record.aggregate, fact)?,
             Fact::Incident(fact) => alerts::apply_incident(&write, fact)?,
@@ -202,6 +205,7 @@ pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Resul
                 settings::change(&write, changes)?;
             }
         }
+        security_log::add(&write, record, fact)?;
     }
     if let Some(nid) = room.filter(|_| told) {
         let end = Position::end_of(seq).0;

@@ -27,7 +27,10 @@ async fn only_records_managers_know_of_holds_and_two_of_them_release_one() {
     rita.put(&role_path(&anna), manager.clone()).await.expect_error(403, "M_FORBIDDEN");
     office.run(&["role", "set", "anna", "--privacy-officer"]);
     let roles = anna.get(&format!("{API}/me")).await.expect_ok();
-    assert_eq!(roles, json!({ "records_manager": false, "privacy_officer": true }));
+    assert_eq!(
+        roles,
+        json!({ "records_manager": false, "privacy_officer": true, "auditor": false, "reviewer": false })
+    );
 
     let mistyped = json!({ "name": "Case", "people": ["@ana:test.localhost"] });
     rita.put(&format!("{API}/holds/a"), mistyped).await.expect_error(404, "M_NOT_FOUND");

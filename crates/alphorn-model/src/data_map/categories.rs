@@ -185,15 +185,15 @@ const SETTINGS: Description = Description {
 
 const DEVICES: Description = Description {
     name: "Devices and sign-ins",
-    data: "Devices with their names, times of signing in, second factors, and addresses for push \
-           notifications.",
+    data: "Devices with their names, times of signing in and of failed attempts, second factors, and \
+           addresses for push notifications.",
     purpose: "Signing people in, protecting their accounts, and notifying them.",
-    retention: "Until the person is erased.",
-    recipients: "Administrators, and the push service of each device. Other people see which devices a person \
-                 has.",
+    retention: "Until the person is erased. The security log shows them for 400 days.",
+    recipients: "Administrators, auditors, the system that collects the security log, and the push service of \
+                 each device. Other people see which devices a person has.",
     is_erased: true,
-    erasure: "Names, second factors and push addresses are removed. Device ids, times and the hashes of \
-              revoked tokens remain.",
+    erasure: "Names, second factors and push addresses are removed, and the security log no longer names the \
+              person. Device ids, times and the hashes of revoked tokens remain.",
 };
 
 const KEYS: Description = Description {
@@ -300,7 +300,7 @@ const ADMINISTRATION: Description = Description {
            their account.",
     purpose: "Holding people with special rights accountable.",
     retention: "As long as the server exists.",
-    recipients: "Administrators.",
+    recipients: "Administrators, auditors, and the system that collects the security log.",
     is_erased: false,
     erasure: "It remains, because a changed audit log proves nothing.",
 };

@@ -208,6 +208,15 @@ pub const DECLARATIONS: &[Declaration] = &[
     unfiled("compliance.case_advanced", LegalHolds),
     impersonal("compliance.disposal_stopped"),
     impersonal("compliance.disposal_resumed"),
+    // --- evidence
+    impersonal("evidence.probes_reported"),
+    about("accounts/*/user", "evidence.sign_ins_failed", Devices).shows("since"),
+    about("by", "evidence.declared", Administration).shows("quarter statement text"),
+    own("evidence.access_decided", Administration).shows("quarter role is_kept"),
+    about("by", "evidence.access_review_completed", Administration).shows("quarter"),
+    about("by", "evidence.incident_assessed", Alerts).shows("assessment"),
+    about("by", "evidence.report_sent", Alerts).shows("report"),
+    impersonal("evidence.deadline_reminded"),
     // --- approvals
     unfiled("approval.proposal_changed", Approvals),
     unfiled("approval.enacted", Approvals),

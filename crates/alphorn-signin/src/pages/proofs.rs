@@ -235,7 +235,7 @@ pub(super) async fn second_factor(
         return by_passkey(context, flow, form).await.map(|()| Outcome::Next);
     }
     let (service, code) = (&context.service, form.text("code").trim());
-    let attempt = context.app.start_login_attempt(context.address, None)?;
+    let attempt = context.app.start_login_attempt(context.address, None)?.for_account(proof.user.as_str());
     let is_correct = if code.chars().filter(char::is_ascii_alphanumeric).count() == 6 {
         service.use_totp(proof.user.as_str(), code).await?
     } else {

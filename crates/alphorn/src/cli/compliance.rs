@@ -10,7 +10,7 @@ use super::backup::time;
 #[derive(Clone, Debug, Subcommand, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum RoleRequest {
-    /// List the records managers and privacy officers.
+    /// List the people with a role.
     List,
     /// Replace the roles of a person. Without options, they are removed.
     Set {
@@ -22,6 +22,12 @@ pub(crate) enum RoleRequest {
         /// Let the person export and erase the data of people.
         #[arg(long)]
         privacy_officer: bool,
+        /// Let the person read the audit log, the security log, the evidence and the settings.
+        #[arg(long)]
+        auditor: bool,
+        /// Let the person request cases, and work on them.
+        #[arg(long)]
+        reviewer: bool,
     },
 }
 

@@ -13,9 +13,18 @@ pub(crate) fn role(config: &Config, output: Output, request: &RoleRequest) -> an
     output.print(&execute(config, ControlRequest::Role { request: request.clone() })?, |result| {
         let row = |holder: &Value| {
             let has = |role: &str| if holder["roles"][role] == true { "yes" } else { "no" }.to_owned();
-            [text(holder, "user_id"), has("records_manager"), has("privacy_officer")]
+            [
+                text(holder, "user_id"),
+                has("records_manager"),
+                has("privacy_officer"),
+                has("auditor"),
+                has("reviewer"),
+            ]
         };
-        table(["USER", "RECORDS MANAGER", "PRIVACY OFFICER"], items(result, "holders").map(row).collect())
+        table(
+            ["USER", "RECORDS MANAGER", "PRIVACY OFFICER", "AUDITOR", "REVIEWER"],
+            items(result, "holders").map(row).collect(),
+        )
     })
 }
 

@@ -16,7 +16,7 @@ use super::{ENTRIES, KeepRules, PersonEntry, entry};
 use crate::{
     Result,
     index::{
-        Write, accounts, media, relations, retention, search, self_destructs, sticky_events,
+        Write, accounts, media, relations, retention, search, security_log, self_destructs, sticky_events,
         timeline::{REDACTED, WITHHELD},
         to_device,
     },
@@ -129,6 +129,7 @@ fn remove_event(write: &Write<'_>, event_id: &str) -> Result<bool> {
 /// Deletes what a deactivation leaves in the tables, and what was written since.
 fn clear_account(write: &Write<'_>) -> Result<()> {
     accounts::delete_data(write, true)?;
+    security_log::erase(write)?;
     write.run("DELETE FROM bindings WHERE user = ?1", [write.subject])?;
     write.run("UPDATE backups SET auth_data = '{}', etag = 0, count = 0 WHERE user = ?1", [write.subject])?;
     let aggregate = Aggregate::User(write.subject.to_owned()).key();

@@ -1,0 +1,218 @@
+//! Sums of probes, declarations, access reviews and the deadlines of incidents.
+
+use alphorn_model::{
+    TimestampMs,
+    evidence::{DeadlineReminder, IncidentAssessment, ProbeSum, Regime, ReviewedRole, SentReport},
+    fact::EvidenceFact,
+};
+use serde::{Deserialize, Serialize};
+
+use super::{
+    Write,
+    protection::{json_column, to_json},
+};
+use crate::{Reader, Result};
+
+/// What a person has declared for a quarter.
+#[derive(Debug, Clone)]
+pub struct StoredDeclaration {
+    /// The text.
+    pub text: String,
+    /// The user id.
+    pub by: String,
+    /// When it was declared.
+    pub time: TimestampMs,
+}
+
+/// The last decision about a role in an access review.
+#[derive(Debug, Clone)]
+pub struct AccessDecision {
+    /// The holder of the role.
+    pub user: String,
+    /// The role.
+    pub role: ReviewedRole,
+    /// Whether the person kept it.
+    pub is_kept: bool,
+    /// The administrator who decided.
+    pub by: String,
+    /// When they did.
+    pub time: TimestampMs,
+}
+
+/// A report that was sent, with the person who recorded that.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct RecordedReport {
+    /// The report.
+    pub report: SentReport,
+    /// The user id.
+    pub by: String,
+    /// When it was recorded.
+    pub recorded_at: TimestampMs,
+}
+
+/// What is known about the reporting of an incident.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct IncidentReporting {
+    /// The id of the incident.
+    pub incident: String,
+    /// The current assessment.
+    pub assessment: IncidentAssessment,
+    /// Who made it.
+    pub by: String,
+    /// The number of assessments so far.
+    pub assessments: u32,
+    /// The reports, in the order in which they were recorded.
+    pub sent: Vec<RecordedReport>,
+    /// The last reminder of each report.
+    pub reminders: Vec<DeadlineReminder>,
+}
+
+impl IncidentReporting {
+    /// Returns true while the last report of a regime has not been sent.
+    fn is_open(&self) -> bool {
+        let is_complete = |regime: &Regime| {
+            let mut reports = self.sent.iter().map(|sent| &sent.report);
+            reports.any(|report| report.regime == *regime && regime.stages().last() == Some(&report.stage))
+        };
+        !self.assessment.regimes.iter().all(is_complete)
+    }
+}
+
+const SUMS: &str =
+    "SELECT hour, until, probes, available, unavailable, outages FROM probe_sums WHERE watcher = ?1";
+
+fn probe_sum(row: &rusqlite::Row<'_>) -> rusqlite::Result<ProbeSum> {
+    let (hour_ms, until_ms, probes, available_ms, unavailable_ms, outages) = row.try_into()?;
+    Ok(ProbeSum { hour_ms, until_ms, probes, available_ms, unavailable_ms, outages })
+}
+
+impl Reader<'_> {
+    /// Returns the first watcher after `watcher`, in alphabetical order, that has reported probes.
+    pub fn next_watcher(&self, watcher: &str) -> Result<Option<String>> {
+        let sql = "SELECT watcher FROM probe_sums WHERE watcher > ?1 ORDER BY watcher LIMIT 1";
+        self.one(sql, [watcher], |row| row.get(0))
+    }
+
+    /// Returns the sums of the hours that start in `from..until`, oldest first. The caller limits the period.
+    pub fn probe_sums(&self, watcher: &str, from: TimestampMs, until: TimestampMs) -> Result<Vec<ProbeSum>> {
+        self.all(
+            &format!("{SUMS} AND hour >= ?2 AND hour < ?3 ORDER BY hour"),
+            (watcher, from, until),
+            probe_sum,
+        )
+    }
+
+    /// Returns the newest sum of a watcher.
+    pub fn last_probe_sum(&self, watcher: &str) -> Result<Option<ProbeSum>> {
+        self.one(&format!("{SUMS} ORDER BY hour DESC LIMIT 1"), [watcher], probe_sum)
+    }
+
+    /// Returns what was declared about a statement for a quarter.
+    pub fn declaration(&self, quarter: &str, statement: &str) -> Result<Option<StoredDeclaration>> {
+        let sql = "SELECT text, user, time FROM declarations WHERE quarter = ?1 AND statement = ?2";
+        self.one(sql, (quarter, statement), |row| {
+            Ok(StoredDeclaration { text: row.get(0)?, by: row.get(1)?, time: row.get(2)? })
+        })
+    }
+
+    /// Returns at most `limit` decisions of an access review, by the holders of the roles.
+    pub fn access_decisions(&self, quarter: &str, limit: usize) -> Result<Vec<AccessDecision>> {
+        let sql = "SELECT user, role, kept, decided_by, time FROM access_decisions WHERE quarter = ?1 \
+                   ORDER BY user, role LIMIT ?2";
+        self.all(sql, (quarter, limit), |row| {
+            let (user, role) = (row.get(0)?, json_column(row, 1)?);
+            Ok(AccessDecision { user, role, is_kept: row.get(2)?, by: row.get(3)?, time: row.get(4)? })
+        })
+    }
+
+    /// Returns who last completed the access review of a quarter, and when.
+    pub fn access_review(&self, quarter: &str) -> Result<Option<(String, TimestampMs)>> {
+        self.one("SELECT user, time FROM access_reviews WHERE quarter = ?1", [quarter], |row| row.try_into())
+    }
+
+    /// Returns the areas of the audit log in which a person has acted, each with the time of the last action.
+    pub fn audit_areas(&self, user: &str) -> Result<Vec<(String, TimestampMs)>> {
+        self.all("SELECT area, time FROM audit_areas WHERE user = ?1", [user], |row| row.try_into())
+    }
+
+    /// Returns what is known about the reporting of an incident, if it was assessed.
+    pub fn incident_reporting(&self, incident: &str) -> Result<Option<IncidentReporting>> {
+        let sql = "SELECT content FROM incident_reporting WHERE incident = ?1";
+        self.one(sql, [incident], |row| json_column(row, 0))
+    }
+
+    /// Returns at most `limit` incidents after `incident`, in alphabetical order, for which a report has not been sent.
+    pub fn open_incident_reporting(&self, incident: &str, limit: usize) -> Result<Vec<IncidentReporting>> {
+        let sql = "SELECT content FROM incident_reporting INDEXED BY incident_reporting_open \
+                   WHERE open = 1 AND incident > ?1 ORDER BY incident LIMIT ?2";
+        self.all(sql, (incident, limit), |row| json_column(row, 0))
+    }
+}
+
+pub(super) fn apply(write: &Write<'_>, fact: &EvidenceFact) -> Result<()> {
+    match fact {
+        EvidenceFact::ProbesReported { watcher, sums } => {
+            for sum in sums {
+                let ProbeSum { hour_ms, until_ms, probes, available_ms, unavailable_ms, outages } = *sum;
+                write.run(
+                    "INSERT OR REPLACE INTO probe_sums VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)",
+                    (watcher, hour_ms, until_ms, probes, available_ms, unavailable_ms, outages),
+                )?;
+            }
+            Ok(())
+        }
+        // The security log reads whole records.
+        EvidenceFact::SignInsFailed { .. } => Ok(()),
+        EvidenceFact::Declared { quarter, statement, text, .. } if text.is_empty() => {
+            let sql = "DELETE FROM declarations WHERE quarter = ?1 AND statement = ?2";
+            write.run(sql, (quarter, statement)).map(drop)
+        }
+        EvidenceFact::Declared { quarter, statement, text, by } => {
+            let row = (quarter, statement, text, by, write.time);
+            write.run("INSERT OR REPLACE INTO declarations VALUES (?1, ?2, ?3, ?4, ?5)", row).map(drop)
+        }
+        EvidenceFact::AccessDecided { quarter, role, is_kept, by } => {
+            let row = (quarter, write.subject, to_json(role)?, is_kept, by, write.time);
+            write
+                .run("INSERT OR REPLACE INTO access_decisions VALUES (?1, ?2, ?3, ?4, ?5, ?6)", row)
+                .map(drop)
+        }
+        EvidenceFact::AccessReviewCompleted { quarter, by } => {
+            let row = (quarter, by, write.time);
+            write.run("INSERT OR REPLACE INTO access_reviews VALUES (?1, ?2, ?3)", row).map(drop)
+        }
+        EvidenceFact::IncidentAssessed { assessment, by } => {
+            let old = write.reader().incident_reporting(write.subject)?;
+            let (assessments, sent, reminders) =
+                old.map(|old| (old.assessments, old.sent, old.reminders)).unwrap_or_default();
+            let (incident, assessment, by) = (write.subject.to_owned(), assessment.clone(), by.clone());
+            let assessments = assessments.saturating_add(1);
+            save_reporting(
+                write,
+                &IncidentReporting { incident, assessment, by, assessments, sent, reminders },
+            )
+        }
+        EvidenceFact::ReportSent { report, by } => change_reporting(write, |reporting| {
+            reporting.sent.push(RecordedReport {
+                report: report.clone(),
+                by: by.clone(),
+                recorded_at: write.time,
+            });
+        }),
+        EvidenceFact::DeadlineReminded { reminder } => change_reporting(write, |reporting| {
+            reporting.reminders.retain(|old| (old.regime, old.stage) != (reminder.regime, reminder.stage));
+            reporting.reminders.push(*reminder);
+        }),
+    }
+}
+
+fn change_reporting(write: &Write<'_>, change: impl FnOnce(&mut IncidentReporting)) -> Result<()> {
+    let Some(mut reporting) = write.reader().incident_reporting(write.subject)? else { return Ok(()) };
+    change(&mut reporting);
+    save_reporting(write, &reporting)
+}
+
+fn save_reporting(write: &Write<'_>, reporting: &IncidentReporting) -> Result<()> {
+    let row = (write.subject, reporting.is_open(), to_json(reporting)?);
+    write.run("INSERT OR REPLACE INTO incident_reporting VALUES (?1, ?2, ?3)", row).map(drop)
+}
