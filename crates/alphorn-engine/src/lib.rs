@@ -85,7 +85,7 @@ pub use reads::ReadError;
 pub use recovery::{
     OFFICERS_MAX, RECOVERY_OFFICERS, RECOVERY_REQUIRED, RecoveryHandle, RecoveryPolicy, recovery_policy,
 };
-pub use retention::{DeleteBlob, OtherClocks};
+pub use retention::{DeleteBlob, OtherClocks, TrustedClock};
 pub use rooms::{
     CommandResult, RemoteMembership, RemoteRooms, RoomCommand, RoomHandle, check_invite_permission,
     direct_room_class, guests_can_join, is_allowed_by_rooms,

@@ -16,8 +16,7 @@ use tokio::time::Instant;
 
 use crate::{Engine, ReadError, RoomCommand, view::EventHead};
 use brake::Brake;
-pub use trusted_clock::OtherClocks;
-use trusted_clock::TrustedClock;
+pub use trusted_clock::{OtherClocks, TrustedClock};
 
 /// The least pause between two rounds.
 const ROUND_INTERVAL: Duration = Duration::from_secs(5);

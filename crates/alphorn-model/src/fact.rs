@@ -28,6 +28,7 @@ mod provisioning;
 mod recovery;
 mod remote_keys;
 mod room;
+mod room_journal;
 mod server_keys;
 mod sign_in;
 
@@ -59,6 +60,7 @@ pub use provisioning::ProvisioningFact;
 pub use recovery::{CONSENTS_NEEDED, REQUEST_LIFETIME_MS, RecoveryFact, RecoveryRequest, SealedKeys};
 pub use remote_keys::RemoteKeysFact;
 pub use room::{EventFact, Placement, RoomFact, Transaction};
+pub use room_journal::{JOURNAL_SETTING, JournalPart, JournalSegment};
 pub use server_keys::{OwnKey, ServerKey, ServerKeysFact};
 pub use sign_in::{Authentication, Factor, FactorKind, GrantedSession, ProviderSession, SignInFact};
 

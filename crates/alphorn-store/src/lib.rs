@@ -64,6 +64,7 @@ pub use index::{
     remote_devices::RemoteDeviceList,
     remote_people::{RemoteName, SitePerson},
     retention::{Lifetimes, RoomLifetime},
+    room_journal::{JournalChain, JournalItem, JournalTotals, StoredSegment},
     room_servers::server_of,
     rooms::{Purge, RoomMark, RoomRow},
     search::{SearchKey, SearchTerm},

@@ -656,6 +656,37 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
     ("released_rooms", "room INTEGER PRIMARY KEY, pos INTEGER NOT NULL"),
     // The files of redacted and kept events, as `server/id`.
     ("former_media_uses", "pos INTEGER NOT NULL, media TEXT NOT NULL, PRIMARY KEY (pos, media)"),
+    // The journal of archived rooms. `state` is 1 once the disposal of a segment was decided, and 2 after its deletion.
+    (
+        "journal_segments",
+        "number INTEGER PRIMARY KEY, head TEXT NOT NULL, class TEXT NOT NULL, written_at INTEGER NOT NULL, \
+         until INTEGER NOT NULL, keep_until INTEGER NOT NULL, entries_total INTEGER NOT NULL, \
+         stamped INTEGER NOT NULL, state INTEGER NOT NULL",
+    ),
+    // Chains are named by text, because a restore can lose a room that the journal has.
+    (
+        "journal_chains",
+        "chain TEXT PRIMARY KEY, entries INTEGER NOT NULL, last_hash TEXT NOT NULL, time INTEGER NOT NULL, \
+         confirmed INTEGER NOT NULL",
+    ),
+    (
+        "journal_parts",
+        "chain TEXT NOT NULL, first INTEGER NOT NULL, last INTEGER NOT NULL, segment INTEGER NOT NULL, \
+         time INTEGER NOT NULL, PRIMARY KEY (chain, first)",
+    ),
+    // The entries of segments that were disposed of.
+    (
+        "journal_gaps",
+        "chain TEXT NOT NULL, first INTEGER NOT NULL, last INTEGER NOT NULL, PRIMARY KEY (chain, first)",
+    ),
+    ("journal_files", "id TEXT PRIMARY KEY, segment INTEGER NOT NULL"),
+    // What the journal must still copy: uploads, receipts, and rooms up to the end of their archiving.
+    (
+        "journal_uploads",
+        "id TEXT PRIMARY KEY, class TEXT NOT NULL, pos INTEGER NOT NULL, user TEXT NOT NULL, time INTEGER NOT NULL",
+    ),
+    ("journal_receipts", "room INTEGER NOT NULL, pos INTEGER NOT NULL, PRIMARY KEY (room, pos)"),
+    ("journal_ends", "room INTEGER PRIMARY KEY, class TEXT NOT NULL, pos INTEGER NOT NULL"),
     // One row: the last record that extended what holds and classes protect.
     ("protection", "id INTEGER PRIMARY KEY, seq INTEGER NOT NULL"),
     ("classes", "id TEXT PRIMARY KEY, class TEXT NOT NULL, destroy_from INTEGER NOT NULL"),

@@ -16,7 +16,7 @@ const TRUSTED_JUMP_MS: TimestampMs = 3_600_000;
 const DISTRUST_TIMEOUT: Duration = Duration::from_secs(24 * 3_600);
 
 /// The last trusted time of the system clock.
-pub(super) struct TrustedClock {
+pub struct TrustedClock {
     time: TimestampMs,
     at: Instant,
     /// When the clock was found to have jumped.
@@ -25,17 +25,13 @@ pub(super) struct TrustedClock {
 
 impl TrustedClock {
     /// Starts with a time that has certainly passed.
-    pub(super) const fn new(time: TimestampMs, at: Instant) -> Self {
+    #[must_use]
+    pub const fn new(time: TimestampMs, at: Instant) -> Self {
         Self { time, at, distrusted_since: None }
     }
 
     /// A time that has certainly passed, while the system clock shows `system_time`.
-    pub(super) fn now(
-        &mut self,
-        system_time: TimestampMs,
-        at: Instant,
-        others: Option<TimestampMs>,
-    ) -> TimestampMs {
+    pub fn now(&mut self, system_time: TimestampMs, at: Instant, others: Option<TimestampMs>) -> TimestampMs {
         let passed = u64::try_from(at.duration_since(self.at).as_millis()).unwrap_or(u64::MAX);
         let expected = self.time.saturating_add(passed);
         let mut own = system_time;

@@ -42,6 +42,13 @@ pub(super) fn check(
     {
         return Ok(());
     }
+    if matches!(command, RoomCommand::Purge { .. })
+        && let Some(room) = reader.room_by_nid(nid)?
+        && reader.is_room_journalled(&room)?
+    {
+        let why = "this room is archived, or the journal still lacks some of its messages";
+        return Err(Refusal::forbidden(why).into());
+    }
     let Some(StoredClass { class, .. }) = reader.room_class(nid)? else { return Ok(()) };
     let entering = match command {
         RoomCommand::Join { user, .. }

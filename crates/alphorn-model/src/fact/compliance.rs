@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::JournalSegment;
 use crate::{
     Seq, TimestampMs,
     approval::{Jws, State},
@@ -42,6 +43,23 @@ pub enum ComplianceFact {
     ProtectionChecked {
         /// The last record that extended what holds and classes protect.
         seq: Seq,
+    },
+    /// The journal's target has a segment. Its events may now expire.
+    SegmentWritten {
+        /// The segment.
+        segment: JournalSegment,
+    },
+    /// The journal's target has a timestamp for the head of a segment.
+    SegmentStamped {
+        /// The number of the segment.
+        number: u64,
+    },
+    /// Nothing keeps a segment of the journal any more. The fact is written before the deletion, and again after it.
+    SegmentDisposed {
+        /// The number of the segment.
+        number: u64,
+        /// Whether the target has deleted it.
+        is_deleted: bool,
     },
     /// A class was created or changed.
     ClassSaved {

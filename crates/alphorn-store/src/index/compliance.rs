@@ -9,7 +9,7 @@ use alphorn_model::{
 use super::{
     Write, cases, classes, content_checks, holds,
     protection::{json_column, to_json},
-    retention,
+    retention, room_journal,
 };
 use crate::{Reader, Result};
 
@@ -107,7 +107,7 @@ impl Reader<'_> {
             }
             Aggregate::Room(id) if has(|fact| matches!(fact, Fact::Room(RoomFact::PurgeBegan {}))) => {
                 let Some(room) = self.room(id)? else { return Ok(true) };
-                Ok(self.class_lifetime(&room)?.is_none())
+                Ok(self.class_lifetime(&room)?.is_none() && !self.is_room_journalled(&room)?)
             }
             _ => Ok(true),
         }
@@ -130,10 +130,17 @@ pub(super) fn apply(write: &Write<'_>, fact: &ComplianceFact) -> Result<()> {
             retention::remove_originals(write, &holds::take_released_events(write, room)?)
         }
         ComplianceFact::ProtectionChecked { .. } => Ok(()),
+        ComplianceFact::SegmentWritten { segment } => room_journal::confirm(write, segment),
+        ComplianceFact::SegmentStamped { number } => room_journal::stamp(write, *number),
+        ComplianceFact::SegmentDisposed { number, is_deleted } => {
+            room_journal::dispose(write, *number, *is_deleted)
+        }
         ComplianceFact::ClassSaved { id, class, destroy_from } => {
+            room_journal::end_class(write, id, !class.archive.is_none())?;
             classes::save(write, id, class, *destroy_from)
         }
         ComplianceFact::RoomClassified { room, class, destroy_from } => {
+            room_journal::end_room(write, room, class.as_deref())?;
             classes::classify(write, room, class.as_deref(), *destroy_from)
         }
         ComplianceFact::ContentRuleSaved { id, rule } => content_checks::save_rule(write, id, rule.as_ref()),

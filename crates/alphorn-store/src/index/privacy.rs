@@ -48,11 +48,11 @@ pub struct Erasure {
     pub changed: Position,
 }
 
-/// Says which facts of one person must be kept because of legal holds and classes.
+/// Says which facts of one person must be kept because of legal holds, classes and the journal.
 pub struct KeepRules {
     is_person_held: bool,
-    /// The time from which on the events of each room must be kept.
-    kept_from: HashMap<i64, TimestampMs>,
+    /// The time from which on the events of each room must be kept, and the first position that the journal lacks.
+    kept_from: HashMap<i64, (TimestampMs, Position)>,
 }
 
 impl KeepRules {
@@ -70,13 +70,16 @@ impl KeepRules {
     /// If the store fails.
     pub fn keeps(&mut self, reader: &Reader<'_>, entry: &PersonEntry, now: TimestampMs) -> Result<bool> {
         let Some(room) = entry.room.filter(|_| !self.is_person_held) else { return Ok(self.is_person_held) };
-        let kept_from = match self.kept_from.get(&room) {
+        let (kept_from, pending_from) = match self.kept_from.get(&room) {
             Some(known) => *known,
-            None if reader.is_room_held(room)? => 0,
-            None => reader.destroyable_until(room, now)?.unwrap_or(TimestampMs::MAX),
+            None if reader.is_room_held(room)? => (0, Position::END),
+            None => (
+                reader.destroyable_until(room, now)?.unwrap_or(TimestampMs::MAX),
+                reader.journal_pending(room, Position::START, 1)?.pop().unwrap_or(Position::END),
+            ),
         };
-        self.kept_from.insert(room, kept_from);
-        Ok(entry.time >= kept_from)
+        self.kept_from.insert(room, (kept_from, pending_from));
+        Ok(entry.time >= kept_from || entry.position >= pending_from)
     }
 }
 

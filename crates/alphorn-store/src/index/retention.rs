@@ -145,12 +145,12 @@ impl Reader<'_> {
     }
 
     /// Returns the last position of the next events that have expired at `time`. At most `limit` events are examined,
-    /// up to the first that is more recent.
+    /// up to the first that is more recent, or that the journal still lacks.
     pub fn expired_until(&self, room: i64, time: TimestampMs, limit: usize) -> Result<Option<Position>> {
         let rows = self.all(
             "SELECT pos, time FROM timeline WHERE room = ?1 AND pos > (SELECT expired FROM rooms WHERE nid = ?1) \
-             ORDER BY pos LIMIT ?2",
-            (room, limit),
+             AND pos <= ?3 ORDER BY pos LIMIT ?2",
+            (room, limit, self.journal_expiry_limit(room)?.0),
             |row| Ok((row.get::<_, i64>(0)?, row.get::<_, TimestampMs>(1)?)),
         )?;
         Ok(rows.into_iter().take_while(|(_, at)| *at <= time).last().map(|(pos, _)| Position(pos)))
@@ -232,7 +232,7 @@ pub(super) fn message_added(write: &Write<'_>, nid: i64) -> Result<()> {
 
 /// Removes the contents of expired messages, and with `state` those of state events.
 pub(super) fn expire(write: &Write<'_>, nid: i64, up_to: Position, state: bool) -> Result<()> {
-    let up_to = classes::limit_expiry(write, nid, up_to)?;
+    let up_to = classes::limit_expiry(write, nid, up_to.min(write.reader().journal_expiry_limit(nid)?))?;
     let rows = write.reader().all(
         "SELECT pos, event_id, state, redacted > 0 FROM timeline WHERE room = ?1 AND pos > (SELECT expired FROM rooms WHERE nid = ?1) \
          AND pos <= ?2 AND (state = 0 OR ?3) ORDER BY pos",

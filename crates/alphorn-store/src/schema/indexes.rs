@@ -106,6 +106,14 @@ CREATE INDEX IF NOT EXISTS former_media_uses_by_media ON former_media_uses (medi
 CREATE INDEX IF NOT EXISTS rooms_by_class ON rooms (class, oldest) WHERE class IS NOT NULL;
 CREATE INDEX IF NOT EXISTS holds_by_pos ON holds (released, pos);
 CREATE INDEX IF NOT EXISTS held_people_by_hold ON held_people (hold);
+CREATE INDEX IF NOT EXISTS rooms_by_class_and_nid ON rooms (class, nid) WHERE class IS NOT NULL;
+CREATE INDEX IF NOT EXISTS journal_segments_unstamped ON journal_segments (number) WHERE stamped = 0;
+CREATE INDEX IF NOT EXISTS journal_segments_by_age ON journal_segments (keep_until, number) WHERE state < 2;
+CREATE INDEX IF NOT EXISTS journal_parts_by_time ON journal_parts (chain, time, first);
+CREATE INDEX IF NOT EXISTS journal_parts_by_segment ON journal_parts (segment);
+CREATE INDEX IF NOT EXISTS journal_files_by_segment ON journal_files (segment);
+CREATE INDEX IF NOT EXISTS journal_uploads_by_class ON journal_uploads (class, pos);
+CREATE INDEX IF NOT EXISTS journal_uploads_by_user ON journal_uploads (user, time);
 CREATE INDEX IF NOT EXISTS held_rooms_by_hold ON held_rooms (hold, room);
 CREATE INDEX IF NOT EXISTS cases_by_position ON cases (pos);
 CREATE INDEX IF NOT EXISTS cases_by_requester ON cases (requester, expires_at);

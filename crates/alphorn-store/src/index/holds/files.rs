@@ -82,14 +82,19 @@ impl Reader<'_> {
             let all =
                 self.all("SELECT id FROM holds WHERE released = 0", [], |row| row.get::<_, String>(0))?;
             protection.holds.extend(all);
-            protection.has_class = self.classes()?.iter().any(|stored| stored.class.lifetime_ms.is_some());
+            let mut classes = self.classes()?.into_iter().map(|stored| stored.class);
+            protection.has_class =
+                classes.any(|class| class.lifetime_ms.is_some() || !class.archive.is_none());
         }
+        let mut events = Vec::new();
         for position in uses {
             let Some((nid, time)) = self.room_and_time_at(position)? else { continue };
+            events.push((nid, position));
             protection.holds.extend(self.holds_of_room_at(nid, time)?);
             let until = self.destroyable_until(nid, self.now.unwrap_or(0))?;
             protection.has_class |= until.is_some_and(|until| time > until);
         }
+        protection.has_class |= self.is_file_awaited(&file.id, &events)?;
         Ok(protection)
     }
 
