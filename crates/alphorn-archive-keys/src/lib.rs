@@ -1,1 +1,62 @@
-//! Layer 1: the key of the sealed archive, its shares, and the room keys that it protects.
+//! Layer 1: the key of the sealed archive, its shares, and the room keys that it protects (`docs/archive.md`).
+//!
+//! A [`Ceremony`] creates the key and splits it into [`Share`]s. The archiver turns each [`RoomKey`] into a [`SealedKey`],
+//! which only the [`ArchiveKey`] opens. This package has no input or output, but its libraries take randomness from the
+//! operating system. Keys and signatures are unpadded base64, as in Matrix.
+
+mod archiver_key;
+mod ceremony;
+mod manifest;
+pub mod protocol;
+mod room_key;
+mod sealed;
+mod share;
+#[cfg(test)]
+mod tests;
+
+use sha2::{Digest as _, Sha256};
+use vodozemac::{Ed25519PublicKey, Ed25519Signature};
+
+pub use archiver_key::ArchiverKey;
+pub use ceremony::{ArchiveKey, Ceremony, Officer, ShareFile};
+pub use manifest::{Manifest, ShareEntry};
+pub use room_key::{DecryptedEvent, MEGOLM, RoomKey, message_index};
+pub use sealed::{BACKUP_ALGORITHM, KeyOrigin, Receipt, SealedKey, SessionData, SignedReceipt};
+pub use share::{Share, ShareProof};
+pub use vodozemac;
+
+/// Why a key, a share or a message cannot be used. It never contains a secret.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct KeyError(String);
+
+impl KeyError {
+    fn new(message: impl Into<String>) -> Self {
+        Self(message.into())
+    }
+}
+
+/// The result of an operation of this package.
+pub type Result<T> = std::result::Result<T, KeyError>;
+
+fn sha256_hex(bytes: &[u8]) -> String {
+    format!("{:x}", Sha256::digest(bytes))
+}
+
+/// Derives a key for one purpose from a secret with at least 256 random bits.
+fn derive_key(purpose: &str, secret: &[u8]) -> vodozemac::Ed25519SecretKey {
+    let hash = Sha256::new().chain_update(purpose).chain_update("\n").chain_update(secret).finalize();
+    vodozemac::Ed25519SecretKey::from_slice(&zeroize::Zeroizing::new(<[u8; 32]>::from(hash)))
+}
+
+/// The bytes that are signed. The purpose keeps a signature from being used for anything else.
+fn signed_bytes(purpose: &str, message: &[u8]) -> Vec<u8> {
+    [purpose.as_bytes(), b"\n", message].concat()
+}
+
+fn is_signed(key: &str, purpose: &str, message: &[u8], signature: &str) -> bool {
+    match (Ed25519PublicKey::from_base64(key), Ed25519Signature::from_base64(signature)) {
+        (Ok(key), Ok(signature)) => key.verify(&signed_bytes(purpose, message), &signature).is_ok(),
+        _ => false,
+    }
+}
