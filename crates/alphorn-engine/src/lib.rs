@@ -6,6 +6,7 @@ mod account_follow_ups;
 mod accounts;
 mod admin;
 mod alert_sender;
+mod archive;
 mod audit;
 mod background;
 pub mod budget;
@@ -63,6 +64,7 @@ use alphorn_store::{Reader, Store};
 pub use accounts::{AccountHandle, NewAccount, NewSession};
 pub use admin::{Admin, ImportEffect, ImportedPerson, InvitationHandle, NewGroupRooms};
 pub use alert_sender::{AlertSender, SenderGuard};
+pub use archive::{ARCHIVE_FIELD, is_room_creator};
 pub use cursors::{CursorError, Cursors, FileCursors};
 pub use delayed_events::{DELAY_MS_MAX, DELAYED_EVENTS_MAX, DelayedEventAction};
 pub use ephemeral::{EphemeralState, EphemeralUpdate, Presence, PresenceState};
@@ -85,7 +87,9 @@ pub use reads::ReadError;
 pub use recovery::{
     OFFICERS_MAX, RECOVERY_OFFICERS, RECOVERY_REQUIRED, RecoveryHandle, RecoveryPolicy, recovery_policy,
 };
+pub use retention::{DeleteBlob, OtherClocks};
 pub use retention::{DeleteBlob, OtherClocks, TrustedClock};
+pub use rooms::archive::archived_class;
 pub use rooms::{
     CommandResult, RemoteMembership, RemoteRooms, RoomCommand, RoomHandle, check_invite_permission,
     direct_room_class, guests_can_join, is_allowed_by_rooms,

@@ -3,6 +3,7 @@
 
 mod accept;
 mod admission;
+pub(crate) mod archive;
 mod batch;
 mod canonical_alias;
 pub(crate) mod classes;
@@ -349,7 +350,12 @@ impl Engine {
             room.skips_remote_invites = true;
         }
         let (creator, mut is_alone) = (room.creator.clone(), invites.len() == room.invite.len());
+        let may_be_archived = room.class.is_some() || room.predecessor.is_some();
         let room_id = self.append_room(room).await?;
+        // If this fails, the room accepts no messages until the follower of the archive has repeated it.
+        if may_be_archived && let Err(refusal) = Box::pin(self.place_archive(&room_id)).await {
+            tracing::warn!(room = %room_id, %refusal, "the archive could not enter a new room");
+        }
         for invite in invites {
             if let Err(refusal) = Box::pin(self.room(&room_id).execute(RoomCommand::Membership(invite))).await
             {

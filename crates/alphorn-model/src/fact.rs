@@ -7,6 +7,7 @@ mod administration;
 mod alert;
 mod approval;
 mod appservice;
+mod archive;
 mod compliance;
 mod delayed_event;
 mod directory;
@@ -39,6 +40,7 @@ pub use administration::{Actor, AdministrationFact, AuditAction};
 pub use alert::{AlertFact, AlertProgressFact, AlertSetupFact, DeliveryKey, NewRecipient};
 pub use approval::ApprovalFact;
 pub use appservice::AppserviceFact;
+pub use archive::{ArchiveFact, KeyGap};
 pub use compliance::ComplianceFact;
 pub use delayed_event::{DelayedEvent, DelayedEventFact};
 pub use directory::{DirectoryFact, PeopleChanges};
@@ -146,6 +148,8 @@ pub enum Fact {
     /// About external identities (aggregate: the user). This and the following kinds of facts are written only when their
     /// feature is used, because older versions of this program cannot read them.
     Identity(IdentityFact),
+    /// About the sealed archive.
+    Archive(ArchiveFact),
     /// About legal holds, classes of rooms, and the roles that manage them.
     Compliance(ComplianceFact),
 }

@@ -6,6 +6,7 @@ pub mod accounts;
 pub mod alerts;
 pub mod approvals;
 pub mod appservices;
+pub mod archive;
 pub mod audit;
 pub mod backups;
 mod bindings;
@@ -200,6 +201,7 @@ pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Resul
             Fact::Webhook(fact) => alerts::apply_webhook(&write, fact)?,
             Fact::Identity(fact) => identities::apply(&write, fact)?,
             Fact::Compliance(fact) => compliance::apply(&write, fact)?,
+            Fact::Archive(fact) => archive::apply(&write, fact)?,
             Fact::Mail(fact) => invitation_mails::apply(&write, fact)?,
             Fact::Administration(AdministrationFact::Acted(act)) => audit::append(&write, act)?,
             Fact::Administration(AdministrationFact::SettingsChanged { changes }) => {

@@ -31,6 +31,7 @@ pub use index::{
         StoredWebhook, WebhookDelivery, recipient_handle,
     },
     appservices::{StoredAppservice, instance_id},
+    archive::{ARCHIVE_BACKUP_VERSION, ArchiveCount, ArchiveSetup, StoredArchiver},
     audit::{AuditCheck, AuditEntry, AuditFilter},
     backups::{Backup, BackupSession},
     cases::StoredCase,

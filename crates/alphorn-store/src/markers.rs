@@ -69,6 +69,7 @@ const WATCHED: &[(Kind, &str, Option<&str>)] = &[
     (Kind::Pushers, "pushers", None),
     (Kind::Settings, "settings", None),
     (Kind::Settings, "classes", None),
+    (Kind::Settings, "archive", None),
 ];
 
 /// Identifies a marker.

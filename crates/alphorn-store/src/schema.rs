@@ -689,6 +689,22 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
     ("journal_ends", "room INTEGER PRIMARY KEY, class TEXT NOT NULL, pos INTEGER NOT NULL"),
     // One row: the last record that extended what holds and classes protect.
     ("protection", "id INTEGER PRIMARY KEY, seq INTEGER NOT NULL"),
+    // One row: the sealed archive.
+    (
+        "archive",
+        "id INTEGER PRIMARY KEY, user TEXT NOT NULL, manifest TEXT NOT NULL, grace_ms INTEGER NOT NULL, \
+         language TEXT NOT NULL, notice TEXT NOT NULL",
+    ),
+    ("archivers", "device TEXT PRIMARY KEY, seen_at INTEGER NOT NULL, upload INTEGER NOT NULL"),
+    ("archive_shares", "number INTEGER PRIMARY KEY, proved_at INTEGER NOT NULL"),
+    // One row: the last record whose messages were compared with the keys in the archive.
+    ("archive_checks", "id INTEGER PRIMARY KEY, seq INTEGER NOT NULL"),
+    ("archive_counts", "class TEXT PRIMARY KEY, messages INTEGER NOT NULL, missing INTEGER NOT NULL"),
+    (
+        "archive_gaps",
+        "pos INTEGER PRIMARY KEY, room TEXT NOT NULL, session TEXT NOT NULL, message_index INTEGER NOT NULL, \
+         class TEXT NOT NULL",
+    ),
     ("classes", "id TEXT PRIMARY KEY, class TEXT NOT NULL, destroy_from INTEGER NOT NULL"),
     // One row: what the lifetimes of classes have destroyed recently.
     (

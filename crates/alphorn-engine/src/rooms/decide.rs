@@ -10,7 +10,7 @@ use alphorn_store::{Membership, Reader};
 use super::{
     RoomCommand,
     accept::accept,
-    admission,
+    admission, archive,
     canonical_alias::{self, CANONICAL_ALIAS},
     classes, closure, expiry, invite_permission,
     join_rules::prepare_join,
@@ -55,6 +55,7 @@ pub(super) fn decide(
             Decision::Accept(facts, event_id) => {
                 // This comes after the rules of the room, so that strangers do not learn its class.
                 classes::check(reader, engine.server_name(), room.nid, command)?;
+                archive::check(reader, room, command)?;
                 if let RoomCommand::Event(event) = command {
                     check_references(reader, room, event, pending_relations)?;
                 }
@@ -133,7 +134,9 @@ fn decide_with_members(
         Ok(reader.room_by_nid(room.nid)?.ok_or_else(|| Refusal::not_found("unknown room"))?)
     };
     Ok(match command {
-        RoomCommand::Event(event) => decide_event(state, event.clone(), &context),
+        RoomCommand::Event(event) => {
+            decide_event(state, archive::adjust(reader, room.nid, event.clone())?, &context)
+        }
         RoomCommand::Join { user, details } => {
             decide_membership(state, prepare_join(reader, state, user, details)?, &context)
         }

@@ -220,6 +220,11 @@ pub const DECLARATIONS: &[Declaration] = &[
     about("by", "evidence.incident_assessed", Alerts).shows("assessment"),
     about("by", "evidence.report_sent", Alerts).shows("report"),
     impersonal("evidence.deadline_reminded"),
+    // --- sealed archive
+    unfiled("archive.installed", LegalHolds),
+    impersonal("archive.archiver_seen"),
+    impersonal("archive.share_proved"),
+    impersonal("archive.checked"),
     // --- approvals
     unfiled("approval.proposal_changed", Approvals),
     unfiled("approval.enacted", Approvals),

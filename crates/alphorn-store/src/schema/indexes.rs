@@ -103,6 +103,7 @@ CREATE INDEX IF NOT EXISTS media_quarantined ON media (id) WHERE quarantined = 1
 CREATE INDEX IF NOT EXISTS media_deleted ON media (id) WHERE deleted = 1;
 CREATE INDEX IF NOT EXISTS media_hidden ON media (id) WHERE deleted = 2;
 CREATE INDEX IF NOT EXISTS former_media_uses_by_media ON former_media_uses (media, pos);
+CREATE INDEX IF NOT EXISTS archive_gaps_by_session ON archive_gaps (room, session, message_index);
 CREATE INDEX IF NOT EXISTS rooms_by_class ON rooms (class, oldest) WHERE class IS NOT NULL;
 CREATE INDEX IF NOT EXISTS holds_by_pos ON holds (released, pos);
 CREATE INDEX IF NOT EXISTS held_people_by_hold ON held_people (hold);

@@ -1,0 +1,149 @@
+//! What the sealed archive requires of rooms (`docs/archive.md`).
+
+use alphorn_domain::{MembershipChange, NewEvent, NewRoom};
+use alphorn_model::{RawJson, Refusal, compliance::Archiving};
+use alphorn_store::{Membership, Reader, StoredClass};
+use serde_json::{Map, Value, json};
+
+use super::{RoomCommand, classes::refusal, loaded_room::LoadedRoom};
+use crate::ReadError;
+
+/// The state event that keeps members out of the names of rooms. Specification: MSC4171.
+pub(crate) const FUNCTIONAL_MEMBERS: &str = "io.element.functional_members";
+
+pub(crate) const ENCRYPTION: &str = "m.room.encryption";
+
+/// The longest use of a Megolm session in an archived room, so that the keys for one day open no other.
+const ROTATION_PERIOD_MS_MAX: u64 = 24 * 3_600_000;
+
+/// Returns the class of a room if it is archived.
+///
+/// # Errors
+/// If the store fails.
+pub fn archived_class(reader: &Reader<'_>, nid: i64) -> Result<Option<StoredClass>, ReadError> {
+    Ok(reader.room_class(nid)?.filter(|stored| stored.class.archive == Archiving::Sealed))
+}
+
+/// Returns the content that a state event must have in an archived room, or `None` if it needs no change.
+pub(crate) fn required_content(archive: &str, event_type: &str, content: &str) -> Option<RawJson> {
+    let mut content: Map<String, Value> = serde_json::from_str(content).ok()?;
+    match event_type {
+        ENCRYPTION => {
+            let period = content.get("rotation_period_ms").and_then(Value::as_u64);
+            if period.is_some_and(|period| period <= ROTATION_PERIOD_MS_MAX) {
+                return None;
+            }
+            content.insert("rotation_period_ms".to_owned(), ROTATION_PERIOD_MS_MAX.into());
+        }
+        FUNCTIONAL_MEMBERS => {
+            let members = content.get("service_members").and_then(Value::as_array);
+            let mut members = members.cloned().unwrap_or_default();
+            if members.iter().any(|member| member == archive) {
+                return None;
+            }
+            members.push(archive.into());
+            content.insert("service_members".to_owned(), members.into());
+        }
+        _ => return None,
+    }
+    RawJson::of(&content).ok()
+}
+
+/// Returns an event with the content that the room requires, if it is archived.
+pub(super) fn adjust(reader: &Reader<'_>, nid: i64, mut event: NewEvent) -> Result<NewEvent, ReadError> {
+    if event.state_key.as_deref() == Some("")
+        && let Some(archive) = reader.archive_user()?
+        && let Some(content) = required_content(&archive, &event.event_type, event.content.get())
+        && archived_class(reader, nid)?.is_some()
+    {
+        event.content = content;
+    }
+    Ok(event)
+}
+
+/// Gives a new archived room the state that it requires.
+pub(super) fn prepare_creation(reader: &Reader<'_>, room: &mut NewRoom) -> Result<(), ReadError> {
+    let Some(archive) = reader.archive_user()? else { return Ok(()) };
+    if !room.initial_state.iter().any(|(kind, key, _)| kind == FUNCTIONAL_MEMBERS && key.is_empty()) {
+        let content = RawJson::of(&json!({})).map_err(|_| Refusal::internal())?;
+        room.initial_state.push((FUNCTIONAL_MEMBERS.to_owned(), String::new(), content));
+    }
+    for (kind, _, content) in room.initial_state.iter_mut().filter(|(_, key, _)| key.is_empty()) {
+        if let Some(required) = required_content(&archive, kind, content.get()) {
+            *content = required;
+        }
+    }
+    Ok(())
+}
+
+/// The user whose membership a command changes, and whether they are in the room afterwards or on their way into it.
+fn membership_change(command: &RoomCommand) -> Option<(&str, bool)> {
+    match command {
+        RoomCommand::Join { user, .. }
+        | RoomCommand::Admit { user, .. }
+        | RoomCommand::Membership(
+            MembershipChange::Join { user, .. }
+            | MembershipChange::Knock { user, .. }
+            | MembershipChange::Invite { target: user, .. },
+        ) => Some((user.as_str(), true)),
+        RoomCommand::Membership(
+            MembershipChange::Leave { user, .. }
+            | MembershipChange::Kick { target: user, .. }
+            | MembershipChange::Ban { target: user, .. },
+        ) => Some((user.as_str(), false)),
+        RoomCommand::Event(event) if event.event_type == "m.room.member" => {
+            let content: Value = serde_json::from_str(event.content.get()).unwrap_or_default();
+            let enters = matches!(content["membership"].as_str(), Some("join" | "invite" | "knock"));
+            Some((event.state_key.as_deref()?, enters))
+        }
+        _ => None,
+    }
+}
+
+/// The id of the event that a command redacts.
+fn redacted_event(command: &RoomCommand) -> Option<String> {
+    match command {
+        RoomCommand::Redact { target, .. } => Some(target.to_string()),
+        RoomCommand::Event(event) if event.event_type == "m.room.redaction" => {
+            event.redacts.as_ref().map(ToString::to_string).or_else(|| {
+                let content: Value = serde_json::from_str(event.content.get()).ok()?;
+                content["redacts"].as_str().map(str::to_owned)
+            })
+        }
+        _ => None,
+    }
+}
+
+/// Returns true if an event shows members that the room is archived, or makes clients change their keys.
+fn is_protected(reader: &Reader<'_>, archive: &str, event_id: &str) -> Result<bool, ReadError> {
+    let Some(event) = reader.event(event_id)? else { return Ok(false) };
+    let event: Value = serde_json::from_str(event.pdu.get()).unwrap_or_default();
+    let is_required = matches!(event["type"].as_str(), Some(ENCRYPTION | FUNCTIONAL_MEMBERS));
+    Ok(event["sender"] == archive || (is_required && event["state_key"] == ""))
+}
+
+/// Refuses to remove the archive from an archived room, to bring it into another one, and to send messages without it.
+pub(super) fn check(reader: &Reader<'_>, room: &LoadedRoom, command: &RoomCommand) -> Result<(), ReadError> {
+    let Some(archive) = reader.archive_user()? else { return Ok(()) };
+    let enters = membership_change(command).filter(|(user, _)| *user == archive).map(|(_, enters)| enters);
+    let Some(StoredClass { class, .. }) = archived_class(reader, room.nid)? else {
+        if enters == Some(true) {
+            return Err(Refusal::forbidden("the archive joins only rooms whose class is archived").into());
+        }
+        return Ok(());
+    };
+    if enters == Some(false) && !room.state.is_closed() {
+        return Err(refusal(&class, "keeps the archive in this room").into());
+    }
+    if let Some(target) = redacted_event(command)
+        && is_protected(reader, &archive, &target)?
+    {
+        return Err(refusal(&class, "keeps this event, because the room is archived").into());
+    }
+    if matches!(command, RoomCommand::Event(event) if event.state_key.is_none())
+        && reader.member(room.nid, &archive)?.is_none_or(|member| member.membership != Membership::Join)
+    {
+        return Err(refusal(&class, "accepts no messages until the archive has joined this room").into());
+    }
+    Ok(())
+}

@@ -1,0 +1,216 @@
+//! The sealed archive: its account, its archivers, and which messages lack a key (`docs/archive.md`).
+
+use alphorn_model::{
+    Position, RawJson, Seq, TimestampMs,
+    alert::Language,
+    fact::{ArchiveFact, KeyGap},
+};
+use serde::Deserialize;
+
+use super::{
+    Write,
+    protection::{json_column, to_json},
+};
+use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
+
+/// The version of the key backup of the archive's account, which has no other.
+pub const ARCHIVE_BACKUP_VERSION: u64 = 1;
+
+/// The sealed archive of the server.
+#[derive(Debug, Clone)]
+pub struct ArchiveSetup {
+    /// The archive's account.
+    pub user_id: String,
+    /// The public result of the key ceremony.
+    pub manifest: serde_json::Value,
+    /// How long after a message its key must have arrived.
+    pub grace_ms: TimestampMs,
+    /// The language of the archive's messages.
+    pub language: Language,
+    /// The text that the archive sends to each room that it joins.
+    pub notice: String,
+}
+
+/// A device of the archive's account.
+#[derive(Debug, Clone)]
+pub struct StoredArchiver {
+    /// The device id.
+    pub device: String,
+    /// The last recorded request.
+    pub seen_at: TimestampMs,
+    /// The number of its latest upload of one-time keys.
+    pub upload: u64,
+}
+
+/// The encrypted messages that were sent in the rooms of a class while it was archived.
+#[derive(Debug, Clone)]
+pub struct ArchiveCount {
+    /// The id of the class.
+    pub class: String,
+    /// The number of messages that were checked.
+    pub messages: u64,
+    /// The number of those whose key is not in the archive.
+    pub missing: u64,
+}
+
+/// Returns the index of the first message that an entry of a key backup opens.
+fn first_index(entry: &RawJson) -> Option<u32> {
+    #[derive(Deserialize)]
+    struct Entry {
+        first_message_index: u32,
+    }
+    serde_json::from_str::<Entry>(entry.get()).ok().map(|entry| entry.first_message_index)
+}
+
+impl Reader<'_> {
+    /// Returns the archive, if one is installed.
+    pub fn archive(&self) -> Result<Option<ArchiveSetup>> {
+        self.one("SELECT user, manifest, grace_ms, language, notice FROM archive", [], |row| {
+            Ok(ArchiveSetup {
+                user_id: row.get(0)?,
+                manifest: json_column(row, 1)?,
+                grace_ms: row.get(2)?,
+                language: json_column(row, 3)?,
+                notice: row.get(4)?,
+            })
+        })
+    }
+
+    /// Returns the archive's account, if an archive is installed.
+    pub fn archive_user(&self) -> Result<Option<String>> {
+        self.cached_one(QueryKey::new("archive", 0, "", ""), Kind::Settings.of_server(), || {
+            self.one("SELECT user FROM archive", [], |row| row.get(0))
+        })
+    }
+
+    /// Returns the archivers, starting with the one that was seen last.
+    pub fn archivers(&self) -> Result<Vec<StoredArchiver>> {
+        self.all(
+            "SELECT a.device, a.seen_at, a.upload FROM archivers a WHERE EXISTS (SELECT 1 FROM devices d \
+             WHERE d.user = (SELECT user FROM archive) AND d.device = a.device) ORDER BY a.seen_at DESC, a.device",
+            [],
+            |row| Ok(StoredArchiver { device: row.get(0)?, seen_at: row.get(1)?, upload: row.get(2)? }),
+        )
+    }
+
+    /// Returns the sealed key of a Megolm session, as an entry of a key backup.
+    pub fn sealed_key(&self, room_id: &str, session_id: &str) -> Result<Option<RawJson>> {
+        let Some(user) = self.archive_user()? else { return Ok(None) };
+        self.backup_session(&user, ARCHIVE_BACKUP_VERSION, room_id, session_id)
+    }
+
+    /// Returns true if the archive has the key of a message.
+    pub fn has_sealed_key(&self, room_id: &str, session_id: &str, index: u32) -> Result<bool> {
+        let first = self.sealed_key(room_id, session_id)?.as_ref().and_then(first_index);
+        Ok(first.is_some_and(|first| first <= index))
+    }
+
+    /// Returns the last record whose messages were compared with the keys in the archive.
+    pub fn archive_checked_up_to(&self) -> Result<Seq> {
+        Ok(self.one("SELECT seq FROM archive_checks", [], |row| row.get(0))?.unwrap_or(0))
+    }
+
+    /// Returns the numbers of checked messages of each class that has any.
+    pub fn archive_counts(&self) -> Result<Vec<ArchiveCount>> {
+        self.all("SELECT class, messages, missing FROM archive_counts ORDER BY class", [], |row| {
+            Ok(ArchiveCount { class: row.get(0)?, messages: row.get(1)?, missing: row.get(2)? })
+        })
+    }
+
+    /// Returns at most `limit` messages before a position that lack a key, newest first.
+    pub fn key_gaps(&self, before: Position, limit: usize) -> Result<Vec<KeyGap>> {
+        self.all(
+            "SELECT pos, room, session, message_index, class FROM archive_gaps WHERE pos < ?1 \
+             ORDER BY pos DESC LIMIT ?2",
+            (before.0, limit),
+            |row| {
+                Ok(KeyGap {
+                    position: Position(row.get(0)?),
+                    room: row.get(1)?,
+                    session: row.get(2)?,
+                    index: row.get(3)?,
+                    class: row.get(4)?,
+                })
+            },
+        )
+    }
+
+    /// Returns the numbers of the shares that were ever proved, with the time of the latest proof.
+    pub fn share_proofs(&self) -> Result<Vec<(u8, TimestampMs)>> {
+        self.all("SELECT number, proved_at FROM archive_shares ORDER BY number", [], |row| {
+            Ok((row.get(0)?, row.get(1)?))
+        })
+    }
+
+    /// Returns the number of open rooms of a class that have members but not the archive, among its first `limit` rooms.
+    pub fn rooms_without_archive(&self, class: &str, limit: u64) -> Result<u64> {
+        let sql = "SELECT count(*) FROM (SELECT nid, closed, joined FROM rooms INDEXED BY rooms_by_class \
+                   WHERE class = ?1 LIMIT ?2) r WHERE r.closed = 0 AND r.joined > 0 AND NOT EXISTS (SELECT 1 \
+                   FROM members m WHERE m.room = r.nid AND m.user = (SELECT user FROM archive) AND m.membership = 0)";
+        Ok(self.one(sql, (class, limit), |row| row.get(0))?.unwrap_or(0))
+    }
+}
+
+pub(super) fn apply(write: &Write<'_>, fact: &ArchiveFact) -> Result<()> {
+    match fact {
+        ArchiveFact::Installed { manifest, grace_ms, language, notice } => {
+            let row = (write.subject, manifest.get(), grace_ms, to_json(language)?, notice);
+            write.run("INSERT INTO archive VALUES (0, ?1, ?2, ?3, ?4, ?5) ON CONFLICT DO NOTHING", row)?;
+            write.run("INSERT INTO archive_checks VALUES (0, ?1) ON CONFLICT DO NOTHING", [write.seq])?;
+        }
+        ArchiveFact::ArchiverSeen { device, upload } => {
+            write
+                .run("INSERT OR REPLACE INTO archivers VALUES (?1, ?2, ?3)", (device, write.time, upload))?;
+        }
+        ArchiveFact::ShareProved { number, proved_at } => {
+            write.run("INSERT OR REPLACE INTO archive_shares VALUES (?1, ?2)", (number, proved_at))?;
+        }
+        ArchiveFact::Checked { up_to, messages, gaps } => {
+            write.run("INSERT OR REPLACE INTO archive_checks VALUES (0, ?1)", [up_to])?;
+            for (class, count) in messages {
+                write.run(
+                    "INSERT INTO archive_counts VALUES (?1, ?2, 0) \
+                     ON CONFLICT (class) DO UPDATE SET messages = messages + ?2",
+                    (class, count),
+                )?;
+            }
+            gaps.iter().try_for_each(|gap| open_gap(write, gap))?;
+        }
+    }
+    Ok(())
+}
+
+/// Notes a message without a key, unless the key has arrived since the check.
+fn open_gap(write: &Write<'_>, gap: &KeyGap) -> Result<()> {
+    if write.reader().has_sealed_key(&gap.room, &gap.session, gap.index)? {
+        return Ok(());
+    }
+    let row = (gap.position.0, &gap.room, &gap.session, gap.index, &gap.class);
+    let added =
+        write.run("INSERT INTO archive_gaps VALUES (?1, ?2, ?3, ?4, ?5) ON CONFLICT DO NOTHING", row)?;
+    write.run("UPDATE archive_counts SET missing = missing + ?2 WHERE class = ?1", (&gap.class, added))?;
+    Ok(())
+}
+
+/// Removes the gaps that new entries of a key backup close, if it is the archive's.
+pub(super) fn close_gaps(write: &Write<'_>, sessions: &[(String, String, RawJson)]) -> Result<()> {
+    const GAPS: &str = "FROM archive_gaps WHERE room = ?1 AND session = ?2 AND message_index >= ?3";
+    let reader = write.reader();
+    if reader.archive_user()?.as_deref() != Some(write.subject) {
+        return Ok(());
+    }
+    for (room, session, entry) in sessions {
+        super::room_journal::add_receipt(write, room)?;
+        let Some(first) = first_index(entry) else { continue };
+        let closed: Vec<(String, u64)> = reader.all(
+            &format!("SELECT class, count(*) {GAPS} GROUP BY class"),
+            (room, session, first),
+            |row| Ok((row.get(0)?, row.get(1)?)),
+        )?;
+        for row in closed {
+            write.run("UPDATE archive_counts SET missing = missing - ?2 WHERE class = ?1", row)?;
+        }
+        write.run(&format!("DELETE {GAPS}"), (room, session, first))?;
+    }
+    Ok(())
+}
