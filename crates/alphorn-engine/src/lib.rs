@@ -87,7 +87,6 @@ pub use reads::ReadError;
 pub use recovery::{
     OFFICERS_MAX, RECOVERY_OFFICERS, RECOVERY_REQUIRED, RecoveryHandle, RecoveryPolicy, recovery_policy,
 };
-pub use retention::{DeleteBlob, OtherClocks};
 pub use retention::{DeleteBlob, OtherClocks, TrustedClock};
 pub use rooms::archive::archived_class;
 pub use rooms::{
