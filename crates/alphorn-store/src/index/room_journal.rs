@@ -185,6 +185,11 @@ impl Reader<'_> {
         )
     }
 
+    /// Returns true if a file is an upload that the journal must still copy.
+    pub fn is_journal_upload_pending(&self, id: &str) -> Result<bool> {
+        Ok(self.one("SELECT 1 FROM journal_uploads WHERE id = ?1", [id], |_| Ok(()))?.is_some())
+    }
+
     /// Returns when the oldest pending upload of a user was stored.
     pub fn journal_upload_pending_since(&self, user: &str) -> Result<Option<TimestampMs>> {
         let sql = "SELECT min(time) FROM journal_uploads INDEXED BY journal_uploads_by_user WHERE user = ?1";
@@ -194,7 +199,7 @@ impl Reader<'_> {
     /// Returns true if the journal must still copy a file: it is a pending upload, or a pending event refers to it. `uses`
     /// has the numeric id of the room and the position of each event with the file.
     pub(super) fn is_file_awaited(&self, id: &str, uses: &[(i64, Position)]) -> Result<bool> {
-        if self.one("SELECT 1 FROM journal_uploads WHERE id = ?1", [id], |_| Ok(()))?.is_some() {
+        if self.is_journal_upload_pending(id)? {
             return Ok(true);
         }
         for (nid, position) in uses {
