@@ -2,6 +2,7 @@
 
 use alphorn_model::Refusal;
 use alphorn_store::StoreError;
+use alphorn_target::TargetError;
 
 /// Why a backup, restore or rehearsal failed. Messages contain no secrets.
 #[derive(Debug, thiserror::Error)]
@@ -44,6 +45,15 @@ impl BackupError {
 
     pub(crate) fn impossible(why: impl ToString) -> Self {
         Self::Impossible(why.to_string())
+    }
+}
+
+impl From<TargetError> for BackupError {
+    fn from(error: TargetError) -> Self {
+        match error {
+            TargetError::Invalid(why) => Self::Impossible(why),
+            TargetError::Failed(why) => Self::Target(why),
+        }
     }
 }
 

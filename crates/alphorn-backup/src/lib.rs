@@ -1,7 +1,7 @@
 //! Layer 4: continuous encrypted backups, restores to a point in time, and their rehearsal. `docs/backups.md` describes
 //! what operators see, and decision 0080 the format.
 //!
-//! The modules `target`, `seal` and `segment` store signed and encrypted records, and know nothing of backups.
+//! The modules `seal` and `segment` sign and encrypt records, and know nothing of backups.
 
 mod alarm;
 mod api;

@@ -129,9 +129,9 @@ impl<'a> Rehearsal<'a> {
         let send = async {
             let (path, json) = (result_path(&self.report), serde_json::to_string(&self.report)?);
             let signed = signature_line(&self.archive.key.reporter(), &path, json.as_bytes()) + &json;
-            self.archive.target.put(&path, signed.into(), None).await
+            Ok(self.archive.target.put(&path, signed.into(), None).await?)
         };
-        let sent = send.await;
+        let sent: Result<()> = send.await;
         (self.report, sent)
     }
 }

@@ -7,6 +7,7 @@
 use std::io::{Read as _, Write as _};
 
 use age::pq::{Identity, Recipient};
+use alphorn_target::OBJECT_BYTES_MAX;
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use ed25519_dalek::{Signature, Signer as _, SigningKey, VerifyingKey};
 use flate2::{Compression, read::GzDecoder, write::GzEncoder};
@@ -18,9 +19,6 @@ use crate::{
 
 /// The start of the first line, with the version of the format.
 const FORMAT: &str = "alphorn-signed-1";
-
-/// The largest object, before and after decompression.
-pub(crate) const OBJECT_BYTES_MAX: usize = 64 << 20;
 
 fn signed_text(name: &str, content: &[u8]) -> String {
     format!("{FORMAT}\n{name}\n{}\n", Hex::sha256(content))

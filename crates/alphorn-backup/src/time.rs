@@ -1,29 +1,10 @@
 //! Times as operators read and write them.
 
 use alphorn_model::TimestampMs;
-use jiff::{Timestamp, fmt::rfc2822::DateTimeParser};
+pub use alphorn_target::{format_time, parse_time};
 
 pub(crate) const HOUR_MS: TimestampMs = 3_600_000;
 pub(crate) const DAY_MS: TimestampMs = 24 * HOUR_MS;
 
 /// Clocks that differ by more than this are not just inexact: one of them is wrong.
 pub(crate) const CLOCK_ERROR_MS: TimestampMs = HOUR_MS;
-
-/// Formats a time in UTC, to the second.
-#[must_use]
-pub fn format_time(time: TimestampMs) -> String {
-    let time = i64::try_from(time / 1_000).ok().and_then(|seconds| Timestamp::from_second(seconds).ok());
-    time.unwrap_or(Timestamp::MAX).to_string()
-}
-
-/// Parses the header `Date` of HTTP.
-pub(crate) fn parse_http_date(text: &str) -> Option<TimestampMs> {
-    u64::try_from(DateTimeParser::new().parse_timestamp(text).ok()?.as_millisecond()).ok()
-}
-
-/// Parses a time with its offset from UTC (RFC 3339). A time without one would mean different things on different
-/// machines.
-#[must_use]
-pub fn parse_time(text: &str) -> Option<TimestampMs> {
-    u64::try_from(text.parse::<Timestamp>().ok()?.as_millisecond()).ok()
-}

@@ -29,6 +29,7 @@ const ALL: &[&str] = &[
     "alphorn-egress",
     "alphorn-sfu",
     "alphorn-turn",
+    "alphorn-target",
     "alphorn-engine",
     "alphorn-http",
     "alphorn-mail",
@@ -208,8 +209,13 @@ const LAYERS: &[Layer] = &[
     handlers("alphorn-federation-rooms"),
     handlers("alphorn-federation-sender"),
     Layer {
+        package: "alphorn-target",
+        may_use: &[&[MODEL, "alphorn-egress"]],
+        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    Layer {
         package: "alphorn-backup",
-        may_use: &[BELOW_HANDLERS, &["alphorn-media", "alphorn-egress"]],
+        may_use: &[BELOW_HANDLERS, &["alphorn-media", "alphorn-egress", "alphorn-target"]],
         never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
     },
     Layer {
@@ -229,7 +235,10 @@ const LAYERS: &[Layer] = &[
     },
     Layer {
         package: "alphorn-journal",
-        may_use: &[BELOW_HANDLERS, &["alphorn-media", "alphorn-egress", "alphorn-journal-format"]],
+        may_use: &[
+            BELOW_HANDLERS,
+            &["alphorn-media", "alphorn-egress", "alphorn-target", "alphorn-journal-format"],
+        ],
         never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
     },
     Layer {

@@ -154,6 +154,6 @@ impl Follower {
     async fn write_part(&self, name: &str, content: Vec<u8>) -> Result<()> {
         // Most files are compressed or encrypted already.
         let object = self.seal(name, content, Compression::none()).await?;
-        self.target.put(name, object, self.lock().await?).await
+        Ok(self.target.put(name, object, self.lock().await?).await?)
     }
 }

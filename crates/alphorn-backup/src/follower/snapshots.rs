@@ -114,7 +114,7 @@ impl Follower {
         loop {
             // The server needs the space more than the copy does.
             self.check_space(0)?;
-            match self.target.put(name, object.clone(), lock).await {
+            match self.target.put(name, object.clone(), lock).await.map_err(BackupError::from) {
                 Err(error) if start.elapsed() < PATIENCE => self.note("snapshot", Some(&error)),
                 result => return result.inspect(|()| self.note("snapshot", None)),
             }

@@ -11,10 +11,8 @@ use md5::{Digest as _, Md5};
 use parking_lot::Mutex;
 use rusty_s3::{Credentials, S3Action, UrlStyle, actions::ListObjectsV2};
 
-use super::{MARKER, S3Access};
 use crate::{
-    error::{BackupError, Result},
-    seal::OBJECT_BYTES_MAX,
+    OBJECT_BYTES_MAX, Result, S3Access, TargetError,
     time::{format_time, parse_http_date, parse_time},
 };
 
@@ -34,6 +32,7 @@ type Headers = Vec<(&'static str, String)>;
 
 pub(super) struct Bucket {
     bucket: rusty_s3::Bucket,
+    pub(super) marker: &'static str,
     /// Empty, or with `/` at its end.
     prefix: String,
     credentials: Credentials,
@@ -61,6 +60,12 @@ fn sign<'a, A: S3Action<'a>>(mut action: A, mut headers: Headers, body: Bytes) -
     SignedRequest { method: A::METHOD.to_str(), url: action.sign(SIGNATURE_LIFETIME).into(), headers, body }
 }
 
+fn lock_headers(locked_until: Option<TimestampMs>) -> Headers {
+    let lock =
+        |time| vec![("x-amz-object-lock-mode", "COMPLIANCE".to_owned()), (LOCKED_UNTIL, format_time(time))];
+    locked_until.map(lock).unwrap_or_default()
+}
+
 fn header<'a>(response: &'a Response<Bytes>, name: &str) -> Option<&'a str> {
     response.headers().get(name)?.to_str().ok()
 }
@@ -77,13 +82,12 @@ fn check_status(what: &str, response: Response<Bytes>) -> Result<Response<Bytes>
     }
     // The rest of the response can repeat the request's signature.
     let (status, code) = (response.status().as_u16(), element(&response, "Code").unwrap_or_default());
-    Err(BackupError::Target(format!("cannot {what}: status {status} {code}").trim_end().to_owned()))
+    Err(TargetError::Failed(format!("cannot {what}: status {status} {code}").trim_end().to_owned()))
 }
 
 impl Bucket {
-    pub(super) fn new(location: &str, access: &S3Access) -> Result<Self> {
-        let invalid =
-            || BackupError::impossible("expected https://HOST/BUCKET or https://HOST/BUCKET/PREFIX");
+    pub(super) fn new(location: &str, access: &S3Access, marker: &'static str) -> Result<Self> {
+        let invalid = || TargetError::invalid("expected https://HOST/BUCKET or https://HOST/BUCKET/PREFIX");
         let origin = alphorn_egress::origin(location).ok_or_else(invalid)?;
         let path = location.strip_prefix(&origin).ok_or_else(invalid)?.trim_matches('/');
         let (name, prefix) = path.split_once('/').unwrap_or((path, ""));
@@ -96,9 +100,10 @@ impl Bucket {
         let egress = Egress::new(Destinations::All, TIMEOUT, access.ca_pem.as_deref().map(str::as_bytes));
         Ok(Self {
             bucket: bucket.map_err(|_| invalid())?,
+            marker,
             prefix: if prefix.is_empty() { String::new() } else { format!("{prefix}/") },
             credentials: Credentials::new(&access.key_id, &access.secret),
-            egress: egress.map_err(BackupError::impossible)?,
+            egress: egress.map_err(TargetError::invalid)?,
             date: Mutex::new(None),
         })
     }
@@ -114,7 +119,7 @@ impl Bucket {
             for (name, value) in &signed.headers {
                 request = request.header(*name, value);
             }
-            let request = request.body(signed.body.clone()).map_err(BackupError::impossible)?;
+            let request = request.body(signed.body.clone()).map_err(TargetError::invalid)?;
             let result = Box::pin(self.egress.exchange_up_to(request, OBJECT_BYTES_MAX)).await;
             if let Ok(response) = &result {
                 *self.date.lock() =
@@ -123,7 +128,7 @@ impl Bucket {
             let is_final = result.as_ref().is_ok_and(|response| !response.status().is_server_error());
             match pauses.next().filter(|_| !is_final) {
                 Some(pause) => tokio::time::sleep(pause).await,
-                None => return result.map_err(|error| BackupError::Target(error.to_string())),
+                None => return result.map_err(|error| TargetError::Failed(error.to_string())),
             }
         }
     }
@@ -131,7 +136,7 @@ impl Bucket {
     pub(super) async fn time(&self) -> Result<Option<TimestampMs>> {
         if self.date.lock().is_none_or(|(_, at)| at.elapsed() > TIMEOUT) {
             // A refusal states the time, too.
-            let key = self.key(MARKER);
+            let key = self.key(self.marker);
             self.send(sign(self.bucket.head_object(Some(&self.credentials), &key), Vec::new(), Bytes::new()))
                 .await?;
         }
@@ -144,12 +149,32 @@ impl Bucket {
         content: Bytes,
         locked_until: Option<TimestampMs>,
     ) -> Result<()> {
-        let lock = |time| {
-            vec![("x-amz-object-lock-mode", "COMPLIANCE".to_owned()), (LOCKED_UNTIL, format_time(time))]
-        };
-        let (key, headers) = (self.key(name), locked_until.map(lock).unwrap_or_default());
+        let (key, headers) = (self.key(name), lock_headers(locked_until));
         let request = sign(self.bucket.put_object(Some(&self.credentials), &key), headers, content);
         check_status("store an object", self.send(request).await?).map(drop)
+    }
+
+    pub(super) async fn create(
+        &self,
+        name: &str,
+        content: Bytes,
+        locked_until: Option<TimestampMs>,
+    ) -> Result<bool> {
+        let (key, mut headers) = (self.key(name), lock_headers(locked_until));
+        headers.push(("if-none-match", "*".to_owned()));
+        let request = sign(self.bucket.put_object(Some(&self.credentials), &key), headers, content);
+        let response = self.send(request).await?;
+        if response.status() == StatusCode::PRECONDITION_FAILED {
+            return Ok(false);
+        }
+        check_status("store an object", response).map(|_| true)
+    }
+
+    pub(super) async fn locked_until(&self, name: &str) -> Result<Option<TimestampMs>> {
+        Ok(self
+            .head(&self.key(name))
+            .await?
+            .and_then(|found| header(&found, LOCKED_UNTIL).and_then(parse_time)))
     }
 
     pub(super) async fn get(&self, name: &str) -> Result<Option<Bytes>> {
@@ -198,7 +223,7 @@ impl Bucket {
             let response = self.send(sign(action, Vec::new(), Bytes::new())).await?;
             let body = check_status("list objects", response)?.into_body();
             let page = ListObjectsV2::parse_response(&String::from_utf8_lossy(&body))
-                .map_err(|_| BackupError::Target("its list of objects is invalid".to_owned()))?;
+                .map_err(|_| TargetError::Failed("its list of objects is invalid".to_owned()))?;
             let folders = page.common_prefixes.iter().map(|folder| folder.prefix.trim_end_matches('/'));
             let keys = page.contents.iter().map(|object| object.key.as_str()).chain(folders);
             names.extend(keys.filter_map(|key| key.strip_prefix(&prefix)).map(str::to_owned));
@@ -210,7 +235,7 @@ impl Bucket {
                 break;
             }
         }
-        Err(BackupError::Target(format!("{folder} has too many objects")))
+        Err(TargetError::Failed(format!("{folder} has too many objects")))
     }
 
     /// Without a version, a bucket with versions would only hide the object.

@@ -1,4 +1,4 @@
-//! A folder, usually on another machine. Objects are encrypted, so the rehearsal machine's user may read them.
+//! A folder, usually on another machine.
 
 use std::{
     fs::{self, File, Permissions},
@@ -12,12 +12,7 @@ use alphorn_model::{SystemEntropy, TimestampMs, secret};
 use bytes::Bytes;
 use tokio::sync::{Semaphore, oneshot};
 
-use super::MARKER;
-use crate::{
-    error::{BackupError, Result},
-    names::RESULTS,
-    seal::OBJECT_BYTES_MAX,
-};
+use crate::{Layout, OBJECT_BYTES_MAX, Result, TargetError};
 
 /// A network file system can block permanently. It gets threads of its own, instead of those that read from the store.
 static THREADS: Semaphore = Semaphore::const_new(16);
@@ -27,15 +22,18 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 /// The start of the names of files that are being written.
 const UNFINISHED: &str = ".unfinished-";
 
-pub(super) struct Folder(PathBuf);
+pub(super) struct Folder(PathBuf, Layout);
+
+/// Gives a complete file its name. Returns false if another file keeps that name.
+type Publish = fn(&Path, &Path) -> io::Result<bool>;
 
 impl Folder {
-    pub(super) fn new(location: &str) -> Result<Self> {
+    pub(super) fn new(location: &str, layout: Layout) -> Result<Self> {
         let path = PathBuf::from(location);
         if !path.is_absolute() {
-            return Err(BackupError::impossible("expected an absolute path, or https://HOST/BUCKET"));
+            return Err(TargetError::invalid("expected an absolute path, or https://HOST/BUCKET"));
         }
-        Ok(Self(path))
+        Ok(Self(path, layout))
     }
 
     async fn run<T: Send + 'static>(
@@ -46,42 +44,42 @@ impl Folder {
         let work = async {
             let permit = THREADS.acquire().await.map_err(io::Error::other)?;
             let (sender, receiver) = oneshot::channel();
-            let thread = std::thread::Builder::new().name("backup".to_owned());
+            let thread = std::thread::Builder::new().name("target".to_owned());
             thread.spawn(move || drop((sender.send(operation(&root)), permit)))?;
             receiver.await.map_err(io::Error::other)?
         };
         let result =
             tokio::time::timeout(TIMEOUT, work).await.unwrap_or_else(|_| Err(ErrorKind::TimedOut.into()));
-        result.map_err(|error| BackupError::Target(format!("{}: {error}", self.0.display())))
+        result.map_err(|error| TargetError::Failed(format!("{}: {error}", self.0.display())))
     }
 
-    /// The folder must exist: below a mount point without its disk, backups would fill the server's own disk.
+    /// The folder must exist: below a mount point without its disk, objects would fill the server's own disk.
     pub(super) async fn claim(&self, marker: Bytes) -> Result<()> {
+        let layout = self.1;
         self.run(move |root| {
             if !root.try_exists()? {
                 return Err(io::Error::other("it does not exist: create it, or mount its disk"));
             }
-            write(root, &root.join(MARKER), &marker)?;
-            // The rehearsal machine writes here, as any user. Only signed results count.
-            create_folder(&root.join(RESULTS), 0o777)
+            write(root, &root.join(layout.marker), &marker, layout.file_mode, rename)?;
+            layout.open_folder.map_or(Ok(()), |name| create_folder(&root.join(name), 0o777))
         })
         .await
     }
 
-    pub(super) async fn put(&self, name: &str, content: Bytes) -> Result<()> {
-        let name = PathBuf::from(name);
+    pub(super) async fn store(&self, name: &str, content: Bytes, publish: Publish) -> Result<bool> {
+        let (name, Layout { marker, file_mode, folder_mode, .. }) = (PathBuf::from(name), self.1);
         self.run(move |root| {
-            if !root.join(MARKER).try_exists()? {
-                return Err(io::Error::other(format!("it lacks {MARKER}: is its disk mounted?")));
+            if !root.join(marker).try_exists()? {
+                return Err(io::Error::other(format!("it lacks {marker}: is its disk mounted?")));
             }
             let mut folder = root.to_owned();
             let mut top = None;
             for part in name.parent().into_iter().flatten() {
                 folder.push(part);
-                create_folder(&folder, 0o755)?;
+                create_folder(&folder, folder_mode)?;
                 top.get_or_insert_with(|| folder.clone());
             }
-            write(top.as_deref().unwrap_or(root), &root.join(&name), &content)
+            write(top.as_deref().unwrap_or(root), &root.join(&name), &content, file_mode, publish)
         })
         .await
     }
@@ -167,17 +165,28 @@ fn sync_parent(path: &Path) -> io::Result<()> {
     path.parent().map_or(Ok(()), |folder| File::open(folder)?.sync_all())
 }
 
+/// Replaces another file with that name.
+pub(super) fn rename(temporary: &Path, path: &Path) -> io::Result<bool> {
+    fs::rename(temporary, path).map(|()| true)
+}
+
+/// Never replaces a file, also if another machine writes at the same time.
+pub(super) fn link(temporary: &Path, path: &Path) -> io::Result<bool> {
+    match fs::hard_link(temporary, path) {
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(false),
+        linked => linked.map(|()| true),
+    }
+}
+
 /// Writes a file in `scratch`, and moves it to its path.
-fn write(scratch: &Path, path: &Path, content: &[u8]) -> io::Result<()> {
+fn write(scratch: &Path, path: &Path, content: &[u8], mode: u32, publish: Publish) -> io::Result<bool> {
     let temporary = scratch.join(format!("{UNFINISHED}{}", secret::alphanumeric(&SystemEntropy, 12)));
     let written = File::create_new(&temporary).and_then(|mut file| {
-        drop(file.set_permissions(Permissions::from_mode(0o644)));
+        drop(file.set_permissions(Permissions::from_mode(mode)));
         file.write_all(content)?;
         file.sync_all()?;
-        fs::rename(&temporary, path)
+        publish(&temporary, path)
     });
-    if written.is_err() {
-        drop(fs::remove_file(&temporary));
-    }
-    written.and_then(|()| sync_parent(path))
+    drop(fs::remove_file(&temporary));
+    written.and_then(|is_new| sync_parent(path).map(|()| is_new))
 }
