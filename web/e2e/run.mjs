@@ -6,8 +6,32 @@ import { Browser, Server } from "./harness.mjs";
 
 const folder = fileURLToPath(new URL("./tests/", import.meta.url));
 const words = process.argv.slice(2).filter((word) => word !== "--all");
-// These tests take 15 seconds or more each. With them, `./test` would exceed its 45 minutes on two cores.
+// These tests take 10 seconds or more each. With them, `./test` would exceed its 45 minutes on two cores.
 const SLOWEST = [
+    "a device whose clock is an hour fast",
+    "a full device loses neither",
+    "a large account scrolls",
+    "a link preview is sent",
+    "a location is shared",
+    "a message is sent later",
+    "a poll is created",
+    "a room has its own stickers",
+    "a second window offers",
+    "a space is created",
+    "a user who cannot talk declines",
+    "a voice message is recorded",
+    "an administrator imports 300 people",
+    "an incident ends with a signed report",
+    "locked, suspended and promoted",
+    "members of a closed room",
+    "nothing offers calls",
+    "older messages are loaded while scrolling",
+    "people raise hands",
+    "rooms are tagged in the list",
+    "security: a passphrase works",
+    "security: a restored server receives",
+    "the calendar of backups",
+    "the longest single message",
     "an e-mail address is added",
     "axe finds no serious problems in rooms, people",
     "blur and noise suppression",
