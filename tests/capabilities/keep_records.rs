@@ -1,6 +1,7 @@
 //! Records managers keep what must be kept: with legal holds, and with classes of rooms.
 
 mod classes;
+mod content_checks;
 mod holds;
 mod random_orders;
 
