@@ -1,1 +1,172 @@
-//! Layer 4: the Matrix client that receives room keys and seals them.
+//! Layer 4: the archiver, which receives room keys as a device of the archive's account, seals them and forgets them
+//! (`docs/archive.md`). It runs on another machine than the server, and has no access to engine or store.
+//!
+//! Each round has this order, so that a kill at any moment loses no key:
+//!
+//! 1. The archiver fetches to-device messages, and decrypts them in memory.
+//! 2. The server stores the sealed keys.
+//! 3. The archiver saves its Olm state, which can no longer decrypt these messages.
+//! 4. The next request lets the server delete them.
+
+mod device;
+mod files;
+mod room_key;
+mod server;
+
+use std::{path::PathBuf, sync::Arc, time::Duration};
+
+use alphorn_archive_keys::{
+    ArchiverKey, KeyError, Manifest, SealedKey,
+    protocol::{Fetch, Message, Request, Response, WAIT_MS_MAX},
+};
+use alphorn_egress::{Egress, EgressError};
+use alphorn_model::{Clock, TimestampMs};
+
+use device::Device;
+pub use room_key::{Recipient, parse_olm_content, parse_room_key};
+
+/// The timeout that [`Settings::egress`] needs.
+pub const TIMEOUT: Duration = Duration::from_millis(2 * WAIT_MS_MAX);
+
+/// The pause after a failure.
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The pause between rounds when no messages are waiting, so that keys are stored in batches.
+const ROUND_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Sealed keys in one request, which stays below the server's limit for bodies.
+const KEYS_PER_REQUEST: usize = 50;
+
+/// What the archiver needs.
+pub struct Settings {
+    /// The URL of the server, without trailing slash.
+    pub server_url: String,
+    /// The manifest from the ceremony. The archiver never takes the archive's key from the server.
+    pub manifest: Manifest,
+    /// The archiver's key from the ceremony.
+    pub key: ArchiverKey,
+    /// The folder for the Olm state. No other process may use it.
+    pub folder: PathBuf,
+    /// The client for requests.
+    pub egress: Egress,
+    /// The clock.
+    pub clock: Arc<dyn Clock>,
+}
+
+/// Why a round failed.
+#[derive(Debug, thiserror::Error)]
+enum ArchiverError {
+    #[error("cannot use the state folder: {0}")]
+    Files(#[from] std::io::Error),
+    #[error("cannot reach the server: {0}")]
+    Connection(#[from] EgressError),
+    #[error("{0}")]
+    Server(String),
+    #[error(transparent)]
+    Key(#[from] KeyError),
+}
+
+/// Runs the archiver until the future is dropped.
+pub async fn run(settings: Settings) {
+    let mut last_error = String::new();
+    loop {
+        // After a failure, the state in memory may have decrypted keys that the server lacks. The state on the disk
+        // decrypts them again.
+        let Err(error) = Box::pin(receive_keys(&settings, &mut last_error)).await;
+        let error = error.to_string();
+        if error != last_error {
+            tracing::warn!(%error, "could not archive keys, retrying");
+            last_error = error;
+        }
+        tokio::time::sleep(RETRY_INTERVAL).await;
+    }
+}
+
+async fn receive_keys(
+    settings: &Settings,
+    last_error: &mut String,
+) -> Result<std::convert::Infallible, ArchiverError> {
+    let mut device = Device::open(&settings.folder)?;
+    let recipient = enrol(settings, &device).await?;
+    // This is not saved. After a restore of the server, it would delete messages that were never read.
+    let mut processed_up_to = 0;
+    let mut published_at = None;
+    loop {
+        // The first round does not wait, so that a new device soon has keys.
+        let wait_ms = if published_at.is_some() { WAIT_MS_MAX } else { 0 };
+        let fetch = Some(Fetch { processed_up_to, wait_ms });
+        let response = exchange(settings, &device, Request { fetch, ..Request::default() }).await?;
+        let mut keys = Vec::new();
+        for message in &response.messages {
+            keys.extend(seal_key(settings, &mut device, &recipient, message)?);
+        }
+        for keys in keys.chunks(KEYS_PER_REQUEST) {
+            exchange(settings, &device, Request { keys: keys.to_vec(), ..Request::default() }).await?;
+        }
+        device.save_sessions()?;
+        processed_up_to = response.up_to;
+        last_error.clear();
+        // Waiting messages may need keys that new ones would replace.
+        if !response.has_more {
+            renew_keys(settings, &mut device, &recipient, response.one_time_keys, &mut published_at).await?;
+            tokio::time::sleep(ROUND_INTERVAL).await;
+        }
+    }
+}
+
+/// Creates the device on the server, unless it exists.
+async fn enrol(settings: &Settings, device: &Device) -> Result<Recipient, ArchiverError> {
+    let Response { user_id, has_device, .. } =
+        server::send(settings, device.id(), Request::default()).await?;
+    if !has_device {
+        let identity = Some(device.identity(&settings.key, &user_id));
+        exchange(settings, device, Request { identity, ..Request::default() }).await?;
+    }
+    tracing::info!(user = user_id, device = device.id(), "connected to the server");
+    Ok(device.recipient(user_id))
+}
+
+async fn exchange(settings: &Settings, device: &Device, request: Request) -> Result<Response, ArchiverError> {
+    let response = server::send(settings, device.id(), request).await?;
+    if !response.has_device {
+        return Err(ArchiverError::Server("the server does not know this device".to_owned()));
+    }
+    Ok(response)
+}
+
+/// Returns the sealed room key of a message. Anybody can send messages, so one without a valid key is no error.
+fn seal_key(
+    settings: &Settings,
+    device: &mut Device,
+    recipient: &Recipient,
+    message: &Message,
+) -> Result<Option<SealedKey>, ArchiverError> {
+    let Some((sender_key, olm)) = parse_olm_content(&message.content, recipient) else { return Ok(None) };
+    let Some(plaintext) = device.decrypt(&message.sender, sender_key, &olm)? else {
+        tracing::debug!(sender = message.sender, "could not decrypt a message");
+        return Ok(None);
+    };
+    let now = settings.clock.now_ms();
+    let Some((key, origin)) = parse_room_key(&plaintext, &message.sender, sender_key, recipient, now) else {
+        return Ok(None);
+    };
+    Ok(Some(SealedKey::seal(&settings.manifest, &settings.key, &key, origin)?))
+}
+
+/// Publishes one-time keys and the fallback key when that is due, and forgets the previous fallback key.
+async fn renew_keys(
+    settings: &Settings,
+    device: &mut Device,
+    recipient: &Recipient,
+    keys_left: u32,
+    published_at: &mut Option<TimestampMs>,
+) -> Result<(), ArchiverError> {
+    let now = settings.clock.now_ms();
+    device.forget_old_fallback_key(now)?;
+    let Some(upload) = device.prepare_upload(&recipient.user_id, keys_left, *published_at, now)? else {
+        return Ok(());
+    };
+    exchange(settings, device, Request { upload: Some(upload), ..Request::default() }).await?;
+    *published_at = Some(now);
+    Ok(device.confirm_upload(now)?)
+}

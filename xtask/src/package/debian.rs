@@ -57,7 +57,7 @@ fn installed_files(contents: &Contents<'_>, release: &Release) -> Result<Tree> {
     for unit in ["alphorn.service", "alphorn-log.service", "alphorn-upgrade.service"] {
         tree.add(&format!("lib/systemd/system/{unit}"), contents.source(unit)?);
     }
-    for unit in ["alphorn-rehearsal.service", "alphorn-rehearsal.timer"] {
+    for unit in ["alphorn-archiver.service", "alphorn-rehearsal.service", "alphorn-rehearsal.timer"] {
         tree.add(&format!("lib/systemd/system/{unit}"), contents.source(unit)?);
     }
     contents.add_completions(&mut tree, "usr/share");
