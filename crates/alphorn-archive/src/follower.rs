@@ -1,0 +1,216 @@
+//! The background work of the archive, which one node at a time does.
+
+use std::{sync::Arc, time::Duration};
+
+use alphorn_archive_keys::Manifest;
+use alphorn_engine::{Engine, ReadError, archived_class};
+use alphorn_model::{
+    Aggregate, ErrorCode, Fact, OwnedRoomId, Refusal, RoomVersionId, Seq,
+    fact::{ArchiveFact, ComplianceFact},
+};
+use alphorn_store::{ArchiveSetup, Membership, Reader};
+use tokio::{sync::Notify, time::sleep};
+
+use crate::{
+    completeness::{Findings, examine},
+    find_archive,
+    notices::Notices,
+    shares::share_status,
+    status::is_archiver_silent,
+};
+
+const RETRY_INTERVAL: Duration = Duration::from_secs(5);
+
+/// How often all rooms are examined without a change of a class.
+const SWEEP_INTERVAL: Duration = Duration::from_secs(3_600);
+
+/// Rooms that are examined in one read.
+const ROOMS_PER_READ: usize = 500;
+
+/// Without messages in archived rooms, the follower records its position after so many records.
+const RECORDS_PER_CHECKPOINT: Seq = 10_000;
+
+/// How often the follower looks for a silent archiver and for old proofs of shares.
+const ALARM_INTERVAL_MS: u64 = 60_000;
+
+/// Keeps the archive in its rooms, counts the messages that lack a key, and tells people about them.
+#[derive(Clone)]
+pub struct Follower {
+    /// Notified when the archive is installed, or a class changes.
+    changed: Arc<Notify>,
+    room_version: RoomVersionId,
+}
+
+impl Follower {
+    /// Creates the follower. `room_version` is that of the rooms for notices.
+    #[must_use]
+    pub fn new(engine: &Engine, room_version: RoomVersionId) -> Self {
+        let changed = Arc::new(Notify::new());
+        let notify = Arc::clone(&changed);
+        engine.notifier().add_record_hook(move |record| {
+            let is_change = |fact: &Fact| {
+                matches!(
+                    fact,
+                    Fact::Archive(ArchiveFact::Installed { .. })
+                        | Fact::Compliance(ComplianceFact::ClassSaved { .. })
+                )
+            };
+            if record.facts.iter().any(is_change) {
+                notify.notify_one();
+            }
+        });
+        Self { changed, room_version }
+    }
+
+    /// Runs until the future is dropped.
+    pub async fn run(self, engine: Engine) {
+        let (setup, manifest) = loop {
+            match engine.read(find_archive).await {
+                Ok(Some(archive)) => break archive,
+                Ok(None) => self.changed.notified().await,
+                Err(_) => sleep(RETRY_INTERVAL).await,
+            }
+        };
+        let notices = Notices::new(engine.clone(), setup.clone(), self.room_version.clone());
+        tokio::join!(
+            Box::pin(self.sweep_rooms(&engine, &setup.user_id)),
+            Box::pin(check_messages(&engine, &setup, &manifest, notices)),
+        );
+    }
+
+    async fn sweep_rooms(&self, engine: &Engine, archive: &str) {
+        loop {
+            match sweep(engine, archive).await {
+                Ok(()) => drop(tokio::time::timeout(SWEEP_INTERVAL, self.changed.notified()).await),
+                Err(error) => {
+                    tracing::warn!(%error, "could not place the archive in its rooms, retrying");
+                    sleep(RETRY_INTERVAL).await;
+                }
+            }
+        }
+    }
+}
+
+/// Lets the archive join the archived rooms that it is not in, and leave the others.
+async fn sweep(engine: &Engine, archive: &str) -> Result<(), Refusal> {
+    let mut next = Some(0);
+    while let Some(after) = next {
+        let archive = archive.to_owned();
+        let (rooms, last) = engine.read(move |reader| misplaced_rooms(reader, &archive, after)).await?;
+        for room in &rooms {
+            place(engine, room).await?;
+        }
+        next = last;
+    }
+    Ok(())
+}
+
+/// Returns some rooms in which the archive's membership does not fit the class, and the last room that was examined.
+fn misplaced_rooms(
+    reader: &Reader<'_>,
+    archive: &str,
+    after: i64,
+) -> Result<(Vec<String>, Option<i64>), ReadError> {
+    let (mut misplaced, mut last) = (Vec::new(), None);
+    for room in reader.rooms_after(after, ROOMS_PER_READ)? {
+        let is_archived = room.class.is_some() && archived_class(reader, room.nid)?.is_some();
+        let membership = reader.member(room.nid, archive)?.map(|member| member.membership);
+        if is_archived != (membership == Some(Membership::Join)) || membership == Some(Membership::Invite) {
+            misplaced.push(room.room_id);
+        }
+        last = Some(room.nid);
+    }
+    Ok((misplaced, last))
+}
+
+/// Fails only if a retry can help.
+async fn place(engine: &Engine, room: &str) -> Result<(), Refusal> {
+    let Ok(room) = OwnedRoomId::try_from(room) else { return Ok(()) };
+    match Box::pin(engine.place_archive(&room)).await {
+        Err(refusal) if refusal.code != ErrorCode::WritesUnavailable => {
+            tracing::warn!(%room, %refusal, "the archive could not enter or leave a room");
+            Ok(())
+        }
+        result => result,
+    }
+}
+
+async fn check_messages(engine: &Engine, setup: &ArchiveSetup, manifest: &Manifest, mut notices: Notices) {
+    let pause = Duration::from_millis((setup.grace_ms / 9).clamp(100, 5_000));
+    let (mut examined, mut alarms_at) = (0, 0);
+    loop {
+        if engine.now_ms().abs_diff(alarms_at) >= ALARM_INTERVAL_MS {
+            alarms_at = engine.now_ms();
+            if let Err(error) = raise_alarms(engine, manifest, &mut notices).await {
+                tracing::warn!(%error, "could not check the archiver and the shares");
+            }
+        }
+        match check_next(engine, setup, &mut notices, examined).await {
+            Ok((up_to, true)) => examined = up_to,
+            Ok((up_to, false)) => {
+                examined = up_to;
+                sleep(pause).await;
+            }
+            Err(error) => {
+                tracing::warn!(%error, "could not check the keys of archived messages, retrying");
+                sleep(RETRY_INTERVAL).await;
+            }
+        }
+    }
+}
+
+/// Checks the next records. Returns the last one that is done, and whether more are due.
+async fn check_next(
+    engine: &Engine,
+    setup: &ArchiveSetup,
+    notices: &mut Notices,
+    examined: Seq,
+) -> Result<(Seq, bool), Refusal> {
+    let (archive, now) = (setup.clone(), engine.now_ms());
+    let found = engine.read(move |reader| {
+        let recorded = reader.archive_checked_up_to()?;
+        Ok((recorded, examine(reader, &archive, examined.max(recorded), now)?))
+    });
+    let (recorded, findings) = found.await?;
+    // All this can be repeated, so it precedes the record of the check.
+    for origin in &findings.withholding {
+        notices.key_missing(origin).await?;
+    }
+    if findings.is_archiver_behind {
+        notices.archiver_silent().await?;
+    }
+    for room in &findings.rooms_to_place {
+        place(engine, room).await?;
+    }
+    let Findings { up_to, has_more, messages, gaps, .. } = findings;
+    if messages.is_empty() && up_to < recorded + RECORDS_PER_CHECKPOINT {
+        return Ok((up_to, has_more));
+    }
+    let checked =
+        Fact::Archive(ArchiveFact::Checked { up_to, messages: messages.into_iter().collect(), gaps });
+    let decision = engine.decide(Aggregate::User(setup.user_id.clone()), move |reader| {
+        // The previous holder of the lease may have counted the same messages.
+        Ok(match reader.archive_checked_up_to()? == recorded {
+            true => (vec![checked.clone()], (up_to, has_more)),
+            false => (Vec::new(), (examined, true)),
+        })
+    });
+    decision.await
+}
+
+async fn raise_alarms(engine: &Engine, manifest: &Manifest, notices: &mut Notices) -> Result<(), Refusal> {
+    let (copy, now) = (manifest.clone(), engine.now_ms());
+    let state = engine.read(move |reader| {
+        let is_needed = reader.classes()?.iter().any(|stored| !stored.class.archive.is_none());
+        let proved = share_status(reader, &copy, now)?.iter().filter(|share| share.is_current).count();
+        Ok((is_needed && is_archiver_silent(reader, now)?, proved))
+    });
+    let (is_silent, proved) = state.await?;
+    if is_silent {
+        notices.archiver_silent().await?;
+    }
+    if proved <= usize::from(manifest.threshold) {
+        notices.shares_unproved(proved, manifest.threshold).await?;
+    }
+    Ok(())
+}

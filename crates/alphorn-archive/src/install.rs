@@ -1,0 +1,81 @@
+//! Gives the server the public result of a key ceremony, and creates the archive's account.
+
+use alphorn_archive_keys::{BACKUP_ALGORITHM, Manifest};
+use alphorn_engine::Engine;
+use alphorn_model::{
+    Aggregate, Fact, OwnedUserId, Refusal, TimestampMs,
+    alert::{Language, is_service},
+    fact::{AccountFact, Actor, ArchiveFact, KeysFact},
+};
+use alphorn_store::ARCHIVE_BACKUP_VERSION;
+use serde_json::json;
+
+use crate::{conflict, find_archive, raw_json, texts::Texts};
+
+/// Marks the account as that of a program, which lists of people leave out.
+const OWNER: &str = "io.alphorn.archive";
+
+/// The choices of an installation. None of them can be changed afterwards.
+#[derive(Debug, Clone)]
+pub struct Installation {
+    /// The content of `archive.json`.
+    pub manifest: String,
+    /// The archive's account, which must not exist.
+    pub user: OwnedUserId,
+    /// The language of its name and messages.
+    pub language: Language,
+    /// How long after a message its key must have arrived.
+    pub grace_ms: TimestampMs,
+}
+
+/// Installs the archive. Repeating it with the same manifest changes nothing.
+///
+/// # Errors
+/// `M_INVALID_PARAM` if the manifest is invalid, another one is installed, or somebody has the account's name.
+pub async fn install(engine: &Engine, installation: Installation) -> Result<(), Refusal> {
+    let manifest = Manifest::parse(installation.manifest.as_bytes())
+        .map_err(|error| Refusal::invalid_param(error.to_string()))?;
+    let (facts, user) = (facts(&installation, &manifest)?, installation.user.to_string());
+    let admin = engine.admin(Actor::command_line());
+    let action = admin.action("archive.install").on_target(&user).with("fingerprint", manifest.fingerprint());
+    engine.read_barrier().await?;
+    let decision =
+        admin.execute(Aggregate::User(user.clone()), action, move |reader| match find_archive(reader)? {
+            Some((_, installed)) if installed == manifest => Ok((Vec::new(), ())),
+            Some(_) => Err(conflict("another archive is installed, and its key cannot be replaced").into()),
+            None if reader.account(&user)?.is_some() || is_service(&user, &user) => Err(conflict(format!(
+                "{user} exists already and is not the archive: choose another with --username"
+            ))
+            .into()),
+            None => Ok((facts.clone(), ())),
+        });
+    decision.await
+}
+
+fn facts(installation: &Installation, manifest: &Manifest) -> Result<Vec<Fact>, Refusal> {
+    let texts = Texts::of(installation.language);
+    let appservice = Some(OWNER.to_owned());
+    Ok(vec![
+        Fact::Account(AccountFact::Registered {
+            password_hash: None,
+            admin: false,
+            guest: false,
+            appservice,
+        }),
+        Fact::Account(AccountFact::ProfileChanged {
+            key: "displayname".to_owned(),
+            value: Some(raw_json(&texts.name)?),
+        }),
+        Fact::Keys(KeysFact::BackupCreated {
+            version: ARCHIVE_BACKUP_VERSION,
+            algorithm: BACKUP_ALGORITHM.to_owned(),
+            auth_data: raw_json(&json!({ "public_key": manifest.public_key }))?,
+        }),
+        Fact::Archive(ArchiveFact::Installed {
+            manifest: raw_json(manifest)?,
+            grace_ms: installation.grace_ms,
+            language: installation.language,
+            notice: texts.joined.replace("{officers}", &manifest.threshold.to_string()),
+        }),
+    ])
+}
