@@ -241,6 +241,7 @@ impl Principal {
         if let (None, Some(user)) = (&proposal_id, self.user()) {
             announce_residency(&self.engine, &requested, user).await;
         }
+        place_archive(&self.engine, &requested).await;
         Ok(ChangeResult { proposal_id })
     }
 
@@ -263,6 +264,7 @@ impl Principal {
         });
         let proposal = decision.await?;
         announce_residency(&self.engine, &proposal.change, &proposal.by).await;
+        place_archive(&self.engine, &proposal.change).await;
         Ok(())
     }
 
@@ -322,6 +324,16 @@ fn describe(reader: &Reader<'_>, stored: ChangeProposal) -> Result<Proposal, Rea
         proposed_by: stored.by,
         proposed_at_ms: stored.proposed_at,
     })
+}
+
+/// Lets the archive join or leave a room whose class has changed. If that fails, its follower repeats it.
+async fn place_archive(engine: &Engine, change: &ComplianceChange) {
+    if let ComplianceChange::ClassifyRoom { room_id, .. } = change
+        && let Ok(room) = OwnedRoomId::try_from(room_id.as_str())
+        && let Err(refusal) = Box::pin(engine.place_archive(&room)).await
+    {
+        tracing::warn!(%room, %refusal, "the archive could not enter or leave a room");
+    }
 }
 
 /// Writes the residency of a room's new class to its state, from which other sites and clients learn it. This server

@@ -34,11 +34,29 @@ struct ListedClass {
     destroy_from_ms: Option<TimestampMs>,
 }
 
+/// The sealed archive of the server.
+#[derive(Debug, Serialize, JsonSchema)]
+struct ArchiveSummary {
+    /// The archive's account, which is a member of every archived room.
+    user_id: String,
+    /// The number of officers who can open the archive together.
+    officers_needed: u64,
+}
+
+fn archive_summary(reader: &Reader<'_>) -> Result<Option<ArchiveSummary>, ReadError> {
+    Ok(reader.archive()?.map(|setup| ArchiveSummary {
+        officers_needed: setup.manifest["threshold"].as_u64().unwrap_or(0),
+        user_id: setup.user_id,
+    }))
+}
+
 /// The classes of the server.
 #[derive(Debug, Serialize, JsonSchema)]
 pub struct ClassList {
     /// From the least strict to the strictest.
     classes: Vec<ListedClass>,
+    /// The archive, or null if none is installed.
+    archive: Option<ArchiveSummary>,
 }
 
 /// The class of a room.
@@ -50,6 +68,8 @@ pub struct RoomClass {
     class: Option<Class>,
     /// The id of a proposal to lower the class, if one waits for a records manager.
     proposal_id: Option<String>,
+    /// The archive, or null if none is installed.
+    archive: Option<ArchiveSummary>,
 }
 
 /// What the lifetimes of classes have destroyed recently.
@@ -94,10 +114,30 @@ pub(crate) fn check_class(
         )
         .into());
     }
+    if !class.archive.is_none() {
+        check_archiving(reader, class)?;
+    }
     if let Some(remote) = engine.remote_rooms().filter(|_| old.is_empty()) {
         remote.check_residency(&residency_content(&class.residency)?)?;
     }
     Ok(())
+}
+
+/// Refuses to archive a class while its messages or their keys would not be kept.
+fn check_archiving(reader: &Reader<'_>, class: &Class) -> Result<(), ReadError> {
+    if class.lifetime_ms.is_none() {
+        return Err(Refusal::invalid_param("an archived class needs a lifetime").into());
+    }
+    let missing = if reader.archive_user()?.is_none() {
+        "this server has no archive key: see `alphorn archive install`"
+    } else if reader.archivers()?.is_empty() {
+        "no archiver has connected yet: see `alphorn archive run`"
+    } else if !reader.has_room_journal()? {
+        "this server has no journal: see `alphorn journal plan`"
+    } else {
+        return Ok(());
+    };
+    Err(conflict(missing).into())
 }
 
 /// The content of a residency event.
@@ -126,7 +166,7 @@ impl Principal {
                 });
             }
             classes.sort_by_key(|listed| listed.class.strictness());
-            Ok(ClassList { classes })
+            Ok(ClassList { classes, archive: archive_summary(reader)? })
         })
         .await
     }
@@ -146,7 +186,12 @@ impl Principal {
                 reader.change_proposal_like(&ComplianceChange::ClassifyRoom { room_id, class_id: None })?;
             let (class_id, class) =
                 reader.room_class(room.nid)?.map(|stored| (stored.id, stored.class)).unzip();
-            Ok(RoomClass { class_id, class, proposal_id: proposal.map(|proposal| proposal.id) })
+            Ok(RoomClass {
+                class_id,
+                class,
+                proposal_id: proposal.map(|proposal| proposal.id),
+                archive: archive_summary(reader)?,
+            })
         })
         .await
     }

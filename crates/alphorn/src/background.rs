@@ -26,6 +26,7 @@ const GROUP_ROOMS: &str = "group-rooms";
 const ERASURES: &str = "erasures";
 const MAIL: &str = "mail";
 const ALERTS: &str = "alerts";
+const ARCHIVE: &str = "archive";
 
 /// Starts all background tasks. They end with the runtime.
 pub(crate) fn start(
@@ -47,6 +48,7 @@ pub(crate) fn start(
     let mailer = crate::mail::mailer(config)?;
     let delete_blob = delete_blob(media);
     start_erasures(engine, link, Arc::clone(&delete_blob));
+    start_archive(config, engine, link)?;
     let members = members.cloned();
     let others: OtherClocks = Arc::new(move || members.as_ref().and_then(Members::slowest_clock));
     let (engine, egress) = (engine.clone(), Arc::new(egress));
@@ -126,6 +128,14 @@ fn start_engine_tasks(engine: &Engine, leases: Option<&Leases>) {
 fn start_erasures(engine: &Engine, link: Option<&ClusterHandle>, delete_blob: DeleteBlob) {
     let erase = move |engine| alphorn_privacy::run_erasures(engine, Arc::clone(&delete_blob));
     start_on_one_node(ERASURES, engine, link.cloned().map(Leases::new).as_ref(), erase);
+}
+
+/// Starts the follower of the sealed archive.
+fn start_archive(config: &Config, engine: &Engine, link: Option<&ClusterHandle>) -> anyhow::Result<()> {
+    let follower = alphorn_archive::Follower::new(engine, config.rooms.default_version.as_str().try_into()?);
+    let leases = link.cloned().map(Leases::new);
+    start_on_one_node(ARCHIVE, engine, leases.as_ref(), move |engine| follower.clone().run(engine));
+    Ok(())
 }
 
 /// Starts to send e-mail, if a mail server is configured.

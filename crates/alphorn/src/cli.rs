@@ -10,6 +10,7 @@ mod incident;
 mod migration;
 mod on_call;
 mod person;
+mod sealed_archive;
 mod support;
 mod upgrade;
 
@@ -31,6 +32,7 @@ pub(crate) use incident::{CapRequest, IncidentCommand, IncidentRequest};
 pub(crate) use migration::{ArchiveOptions, ExportFormat, ExportOptions, ImportOptions, ImportSystem};
 pub(crate) use on_call::{ChangeOptions, RotaRequest, SourceRequest, WebhookRequest};
 pub(crate) use person::PersonCommand;
+pub(crate) use sealed_archive::{ArchiveCommand, ArchiveRequest, ArchiverOptions};
 pub(crate) use support::{BundleOptions, SupportCommand};
 pub(crate) use upgrade::{RestartOptions, UpgradeCommand};
 
@@ -128,6 +130,9 @@ pub(crate) enum Command {
     /// Manage the classes of rooms, which say how long messages are kept.
     #[command(subcommand)]
     Class(ClassRequest),
+    /// Set up and run the sealed archive of encrypted rooms.
+    #[command(subcommand)]
+    Archive(ArchiveCommand),
     /// Manage registration tokens.
     #[command(subcommand)]
     Token(TokenCommand),

@@ -129,6 +129,11 @@ pub(crate) enum ControlRequest {
         /// What is requested.
         request: ClassRequest,
     },
+    /// Installs the sealed archive, or shows it.
+    Archive {
+        /// What is requested.
+        request: crate::cli::ArchiveRequest,
+    },
     /// Creates a registration token.
     TokenAdd {
         /// The token; generated if `None`.

@@ -115,6 +115,9 @@ fn run(cli: &Cli) -> anyhow::Result<()> {
         Command::Backup(options) if options.needs_only_key() => {
             commands::backup(&config::Config::default(), Output { json: cli.common.json }, options)
         }
+        Command::Archive(command) if command.is_standalone() => {
+            commands::sealed_archive(&config::Config::default(), Output { json: cli.common.json }, command)
+        }
         Command::Serve(_) => {
             os::configure_allocator();
             let mut loaded = load(cli)?;
@@ -159,6 +162,7 @@ fn administer(cli: &Cli) -> anyhow::Result<()> {
         Command::Role(request) => commands::role(&config, output, request),
         Command::Hold(request) => commands::hold(&config, output, request),
         Command::Class(request) => commands::class(&config, output, request),
+        Command::Archive(command) => commands::sealed_archive(&config, output, command),
         Command::Watch => commands::watch(&config),
         Command::Token(command) => commands::token(&config, output, command),
         Command::Approvals(ApprovalsCommand::ResetOfficers { yes: true }) => {
@@ -217,6 +221,7 @@ fn uses_other_files(command: &Command) -> bool {
             | Command::Export(_)
             | Command::Person(cli::PersonCommand::Export { .. })
             | Command::Log(_)
+            | Command::Archive(cli::ArchiveCommand::Install { .. })
             | Command::Upgrade(cli::UpgradeCommand::Restart(_))
             | Command::Cluster(ClusterCommand::Lost { .. })
     )

@@ -92,6 +92,9 @@ pub(crate) enum ClassRequest {
         /// Admit only people with an account on this server.
         #[arg(long)]
         local: bool,
+        /// Archive the rooms, so that several officers together can open them.
+        #[arg(long, requires = "days")]
+        archive: bool,
         /// Label that a site needs to hold the rooms; can be repeated.
         #[arg(long, value_name = "LABEL")]
         residency: Vec<String>,

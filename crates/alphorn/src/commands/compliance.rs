@@ -74,7 +74,8 @@ pub(crate) fn class(config: &Config, output: Output, request: &ClassRequest) -> 
         &execute(config, ControlRequest::Class { request: request.clone() })?,
         |result| match request {
             ClassRequest::List => {
-                let headings = ["ID", "NAME", "DAYS", "INVITEES", "RESIDENCY", "DEPARTMENTS", "ROOMS"];
+                let headings =
+                    ["ID", "NAME", "DAYS", "ARCHIVE", "INVITEES", "RESIDENCY", "DEPARTMENTS", "ROOMS"];
                 table(headings, items(result, "classes").map(class_row).collect())
             }
             ClassRequest::Disposal { .. } if result["stopped_of"].is_null() => {
@@ -93,7 +94,7 @@ pub(crate) fn class(config: &Config, output: Output, request: &ClassRequest) -> 
     )
 }
 
-fn class_row(listed: &Value) -> [String; 7] {
+fn class_row(listed: &Value) -> [String; 8] {
     let class = &listed["class"];
     let list = |field| items(class, field).filter_map(Value::as_str).collect::<Vec<_>>().join(", ");
     let days = class["lifetime_ms"].as_u64().map(|ms| (ms / 86_400_000).to_string());
@@ -101,6 +102,7 @@ fn class_row(listed: &Value) -> [String; 7] {
         text(listed, "class_id"),
         text(class, "name"),
         days.unwrap_or_default(),
+        class["archive"].as_str().unwrap_or("none").to_owned(),
         text(class, "invitees"),
         list("residency"),
         list("departments"),

@@ -5,6 +5,7 @@ mod compliance;
 mod incident;
 mod on_call;
 mod person;
+mod sealed_archive;
 
 use alphorn_engine::{Admin, DeviceSignOut, Engine, NewAccount, NewGroupRooms};
 use alphorn_model::fact::{Actor, AdministrationFact};
@@ -54,6 +55,7 @@ pub(crate) async fn handle(engine: &Engine, passwords: &Passwords, request: Cont
         ControlRequest::Role { request } => compliance::role(engine, request).await,
         ControlRequest::Hold { request } => compliance::hold(engine, request).await,
         ControlRequest::Class { request } => compliance::class(engine, request).await,
+        ControlRequest::Archive { request } => Box::pin(sealed_archive::handle(engine, request)).await,
         ControlRequest::TokenAdd { token, uses, expires_in_ms } => {
             add_token(engine, token, uses, expires_in_ms).await
         }

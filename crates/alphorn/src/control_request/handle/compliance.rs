@@ -2,7 +2,7 @@
 
 use alphorn_compliance::Principal;
 use alphorn_engine::Engine;
-use alphorn_model::compliance::{Class, ComplianceChange, ComplianceRoles, Hold, Invitees};
+use alphorn_model::compliance::{Archiving, Class, ComplianceChange, ComplianceRoles, Hold, Invitees};
 use alphorn_model::{Refusal, fact::Actor, secret};
 use serde_json::{Value, json};
 
@@ -55,11 +55,11 @@ pub(super) async fn class(engine: &Engine, request: ClassRequest) -> Result<Valu
             }
             return Ok(json!(caller.disposal().await?));
         }
-        ClassRequest::Save { id, name, days, local, residency, departments, dry_run } => {
+        ClassRequest::Save { id, name, days, local, archive, residency, departments, dry_run } => {
             let lifetime_ms = days.map(|days| u64::from(days) * DAY_MS);
             let invitees = if local { Invitees::Local } else { Invitees::Anyone };
-            let class =
-                Class { name, lifetime_ms, invitees, residency, departments, archive: Default::default() };
+            let archive = if archive { Archiving::Sealed } else { Archiving::None };
+            let class = Class { name, lifetime_ms, invitees, residency, departments, archive };
             (ComplianceChange::SaveClass { class_id: id, class }, dry_run)
         }
         ClassRequest::Assign { id, room, dry_run } => {

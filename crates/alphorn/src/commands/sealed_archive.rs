@@ -1,0 +1,171 @@
+//! `alphorn archive`.
+
+use std::os::unix::fs::DirBuilderExt as _;
+use std::path::Path;
+use std::sync::Arc;
+
+use alphorn_archive_keys::{ArchiverKey, Ceremony, Manifest, Officer, Share};
+use alphorn_egress::{Destinations, Egress};
+use alphorn_model::{Clock as _, SystemClock};
+use anyhow::Context as _;
+use serde_json::{Value, json};
+use zeroize::Zeroizing;
+
+use super::show::{is, items, table, text, timestamp};
+use super::{Output, execute};
+use crate::cli::{ArchiveCommand, ArchiveRequest, ArchiverOptions};
+use crate::config::Config;
+use crate::control_request::ControlRequest;
+use crate::data_dir::{DataDir, write_file};
+use crate::logging;
+
+/// `alphorn archive`
+pub(crate) fn sealed_archive(
+    config: &Config,
+    output: Output,
+    command: &ArchiveCommand,
+) -> anyhow::Result<()> {
+    let request = match command {
+        ArchiveCommand::Ceremony { out, officers, threshold } => {
+            return ceremony(output, out, officers, *threshold);
+        }
+        ArchiveCommand::Run(options) => return run(config, options),
+        ArchiveCommand::CheckShare { share, manifest, identity } => {
+            return check_share(output, share, manifest, identity.as_deref());
+        }
+        ArchiveCommand::Install { manifest, username, grace_seconds } => ArchiveRequest::Install {
+            manifest: json!(read_manifest(manifest)?).to_string(),
+            username: username.clone(),
+            language: config.alerts.language,
+            grace_ms: u64::from(*grace_seconds) * 1_000,
+        },
+        ArchiveCommand::RecordProof { proof } => ArchiveRequest::RecordProof { proof: proof.clone() },
+        ArchiveCommand::Status => ArchiveRequest::Status,
+    };
+    output.print(&execute(config, ControlRequest::Archive { request })?, describe)
+}
+
+fn read_secret(path: &Path) -> anyhow::Result<Zeroizing<Vec<u8>>> {
+    std::fs::read(path).map(Zeroizing::new).with_context(|| format!("cannot read {}", path.display()))
+}
+
+fn read_manifest(path: &Path) -> anyhow::Result<Manifest> {
+    Ok(Manifest::parse(&read_secret(path)?)?)
+}
+
+fn ceremony(output: Output, out: &Path, officers: &[String], threshold: u8) -> anyhow::Result<()> {
+    let officer = |text: &String| match text.split_once('=') {
+        Some((name, recipient)) => {
+            Officer { name: name.to_owned(), recipient: Some(recipient.trim().to_owned()) }
+        }
+        None => Officer { name: text.clone(), recipient: None },
+    };
+    let officers: Vec<Officer> = officers.iter().map(officer).collect();
+    let Ceremony { manifest, archiver_key, shares } =
+        Ceremony::hold(&officers, threshold, SystemClock.now_ms())?;
+    // An existing directory could contain the shares of an earlier ceremony.
+    let created = std::fs::DirBuilder::new().mode(0o700).create(out);
+    created.with_context(|| format!("cannot create the directory {}", out.display()))?;
+    for share in &shares {
+        write_file(&out.join(&share.name), &share.content, 0o600)?;
+    }
+    write_file(&out.join("archiver.key"), archiver_key.text().as_bytes(), 0o600)?;
+    write_file(&out.join("archive.json"), format!("{:#}\n", json!(manifest)).as_bytes(), 0o644)?;
+    let rows: Vec<_> =
+        shares.iter().zip(officers).map(|(share, officer)| [share.name.clone(), officer.name]).collect();
+    let result = json!({ "fingerprint": manifest.fingerprint(), "threshold": threshold, "shares": rows });
+    output.print(&result, |result| {
+        format!(
+            "The fingerprint of the archive is {}. Any {threshold} shares open it.\n\n{}\n\
+             Give each officer their share, and delete it here.\n\
+             The archiver needs archiver.key and archive.json. The server needs only archive.json.\n",
+            text(result, "fingerprint"),
+            table(["FILE", "OFFICER"], rows)
+        )
+    })
+}
+
+fn check_share(output: Output, share: &Path, manifest: &Path, identity: Option<&Path>) -> anyhow::Result<()> {
+    let (manifest, identity) = (read_manifest(manifest)?, identity.map(read_secret).transpose()?);
+    let identity = identity
+        .as_ref()
+        .map(|bytes| str::from_utf8(bytes))
+        .transpose()
+        .context("the identity is not text")?;
+    let share = Share::read(&read_secret(share)?, identity)?;
+    let (entry, proof) = (manifest.check_share(&share)?, share.prove(&manifest, SystemClock.now_ms())?);
+    output.print(
+        &json!({ "number": entry.number, "officer": entry.officer, "proof": proof.to_string() }),
+        |_| {
+            format!(
+                "Share {} of {} is intact. Give this proof to a records manager:\n{proof}\n",
+                entry.number, entry.officer
+            )
+        },
+    )
+}
+
+/// Runs the archiver until the process is ended, which is safe at any moment.
+fn run(config: &Config, options: &ArchiverOptions) -> anyhow::Result<()> {
+    logging::start(&config.log)?;
+    let manifest = read_manifest(&options.manifest)?;
+    let key = ArchiverKey::parse(str::from_utf8(&read_secret(&options.key)?).unwrap_or_default())?;
+    anyhow::ensure!(
+        key.public_key() == manifest.archiver_key,
+        "the key and the manifest are from different ceremonies"
+    );
+    let authorities =
+        options.ca_file.as_ref().map(std::fs::read).transpose().context("cannot read --ca-file")?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let folder = DataDir::open_or_create(&options.state_dir)?;
+    tracing::info!(fingerprint = manifest.fingerprint(), "sealing room keys for the archive");
+    runtime.block_on(alphorn_archiver::run(alphorn_archiver::Settings {
+        server_url: options.server.trim_end_matches('/').to_owned(),
+        manifest,
+        key,
+        folder: folder.root().to_owned(),
+        egress: Egress::new(Destinations::All, alphorn_archiver::TIMEOUT, authorities.as_deref())?,
+        clock: Arc::new(SystemClock),
+    }));
+    Ok(())
+}
+
+fn describe(status: &Value) -> String {
+    let archive = &status["archive"];
+    if archive.is_null() {
+        return "This server has no archive. See `alphorn archive ceremony`.\n".to_owned();
+    }
+    let mut parts = vec![format!(
+        "The archive {} has the fingerprint {} and {} room keys. {} officers together can open it.\n",
+        text(archive, "user_id"),
+        text(archive, "fingerprint"),
+        archive["keys"],
+        archive["officers_needed"]
+    )];
+    if is(archive, "is_archiver_silent") {
+        parts.push("No archiver is running. See `alphorn archive run`.\n".to_owned());
+    }
+    if !is(archive, "has_spare_share") {
+        parts.push(
+            "Too few shares were proved in the last year. See `alphorn archive check-share`.\n".to_owned(),
+        );
+    }
+    let share =
+        |share: &Value| [text(share, "number"), text(share, "officer"), timestamp(share, "proved_at_ms")];
+    parts.push(table(["SHARE", "OFFICER", "PROVED"], items(archive, "shares").map(share).collect()));
+    let archiver = |archiver: &Value| [text(archiver, "device_id"), timestamp(archiver, "seen_at_ms")];
+    parts.push(table(["ARCHIVER", "SEEN"], items(archive, "archivers").map(archiver).collect()));
+    let class = |class: &Value| {
+        ["name", "messages", "missing", "rooms_without_archive"].map(|field| text(class, field))
+    };
+    let headings = ["CLASS", "MESSAGES", "WITHOUT KEY", "ROOMS WITHOUT ARCHIVE"];
+    parts.push(table(headings, items(status, "classes").map(class).collect()));
+    let gap = |gap: &Value| ["sender", "device_id", "room_id", "messages"].map(|field| text(gap, field));
+    if items(status, "gaps").next().is_some() {
+        parts.push(table(
+            ["SENDER", "DEVICE", "ROOM", "WITHOUT KEY"],
+            items(status, "gaps").map(gap).collect(),
+        ));
+    }
+    parts.join("\n")
+}
