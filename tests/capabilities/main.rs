@@ -11,6 +11,7 @@ mod administer_rooms;
 mod administer_server;
 mod alert_people;
 mod approve_requests;
+mod archive_rooms;
 mod audit_log;
 mod back_up_continuously;
 mod back_up_keys;

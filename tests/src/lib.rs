@@ -23,6 +23,7 @@
 //! [`http::HttpError`] instead.
 
 pub mod alerts;
+pub mod archive;
 pub mod binary;
 pub mod caller;
 pub mod drill;
