@@ -6,6 +6,7 @@ mod alert_text;
 mod api;
 mod approval_proof;
 mod appservice_registration;
+mod archive_keys;
 mod call;
 mod canary;
 mod canonical_json;
@@ -49,6 +50,7 @@ pub const ALL: &[Target] = &[
     media_thumbnail::TARGET,
     link_preview::TARGET,
     approval_proof::TARGET,
+    archive_keys::TARGET,
     scim::TARGET,
     appservice_registration::TARGET,
     search_term::TARGET,
