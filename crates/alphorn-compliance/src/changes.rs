@@ -5,6 +5,7 @@ use alphorn_engine::{Engine, ReadError, RoomCommand};
 use alphorn_model::{
     Aggregate, Fact, OwnedRoomId, OwnedUserId, Refusal, TimestampMs,
     compliance::{Class, ComplianceChange, Invitees},
+    content_checks::ContentRule,
     fact::{AuditAction, ComplianceFact},
     secret,
 };
@@ -15,8 +16,8 @@ use serde_json::{Value, json};
 
 use crate::{
     classes::{check_class, residency_content},
-    content_rules::escapes_rule,
-    principal::{Principal, audit, conflict},
+    content_rules::{check_rule, escapes_rule},
+    principal::{Principal, audit, check_id, conflict},
 };
 
 /// For how long expired messages are only hidden after their lifetime has changed.
@@ -65,8 +66,8 @@ pub struct ProposalList {
 /// What a permitted change does.
 pub(crate) struct Plan {
     /// `None` if everything is as requested already.
-    pub(crate) fact: Option<ComplianceFact>,
-    pub(crate) action: AuditAction,
+    fact: Option<ComplianceFact>,
+    action: AuditAction,
     pub(crate) needs_second_person: bool,
 }
 
@@ -153,6 +154,27 @@ impl Principal {
             action: self.action("classes.save").on_target(id).with("class", json!(class)),
             needs_second_person: adds_lifetime
                 || old.is_some_and(|old| old.is_lowered_by(Some(class)) || loses_department(&old)),
+        })
+    }
+
+    fn plan_content_rule(
+        &self,
+        reader: &Reader<'_>,
+        id: &str,
+        rule: Option<&ContentRule>,
+    ) -> Result<Plan, ReadError> {
+        check_id(id)?;
+        rule.map_or(Ok(()), |rule| check_rule(reader, id, rule))?;
+        let old = reader.content_rule(id)?;
+        let action = match rule {
+            Some(rule) => self.action("content_rules.save").with("rule", json!(rule)),
+            None => self.action("content_rules.remove"),
+        };
+        Ok(Plan {
+            fact: (old.as_ref() != rule)
+                .then(|| ComplianceFact::ContentRuleSaved { id: id.to_owned(), rule: rule.cloned() }),
+            action: action.on_target(id),
+            needs_second_person: old.is_some_and(|old| old.is_weakened_by(rule)),
         })
     }
 

@@ -7,17 +7,12 @@ use alphorn_model::{
     Refusal,
     compliance::Class,
     content_checks::{ContentDetector, ContentRule},
-    fact::ComplianceFact,
 };
 use alphorn_store::{CLASSES_MAX, CONTENT_RULES_MAX, Reader, StoredClass};
 use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::json;
 
-use crate::{
-    changes::Plan,
-    principal::{Principal, check_count, check_id, check_name, check_text, conflict},
-};
+use crate::principal::{Principal, check_count, check_name, check_text, conflict};
 
 const WORDS_MAX: usize = 200;
 const FORMATS_MAX: usize = 10;
@@ -111,7 +106,8 @@ fn check_terms(rule: &ContentRule) -> Result<(), Refusal> {
     rule.terms.iter().try_for_each(|term| if is_format { check_format(term) } else { check_word(term) })
 }
 
-fn check_rule(reader: &Reader<'_>, id: &str, rule: &ContentRule) -> Result<(), ReadError> {
+/// Checks a rule that is saved.
+pub(crate) fn check_rule(reader: &Reader<'_>, id: &str, rule: &ContentRule) -> Result<(), ReadError> {
     check_name("name", &rule.name)?;
     check_text("advice", &rule.advice, ADVICE_CHARS_MAX)?;
     check_terms(rule)?;
@@ -130,28 +126,6 @@ fn check_rule(reader: &Reader<'_>, id: &str, rule: &ContentRule) -> Result<(), R
 }
 
 impl Principal {
-    /// Checks a new rule, a change of one, or its removal.
-    pub(crate) fn plan_content_rule(
-        &self,
-        reader: &Reader<'_>,
-        id: &str,
-        rule: Option<&ContentRule>,
-    ) -> Result<Plan, ReadError> {
-        check_id(id)?;
-        rule.map_or(Ok(()), |rule| check_rule(reader, id, rule))?;
-        let old = reader.content_rule(id)?;
-        let action = match rule {
-            Some(rule) => self.action("content_rules.save").with("rule", json!(rule)),
-            None => self.action("content_rules.remove"),
-        };
-        Ok(Plan {
-            fact: (old.as_ref() != rule)
-                .then(|| ComplianceFact::ContentRuleSaved { id: id.to_owned(), rule: rule.cloned() }),
-            action: action.on_target(id),
-            needs_second_person: old.is_some_and(|old| old.is_weakened_by(rule)),
-        })
-    }
-
     /// Returns the rules, and what decides where they apply for the caller.
     pub(crate) async fn content_rules(&self) -> Result<ContentRuleSet, Refusal> {
         self.read(|this, reader| {
