@@ -1,1 +1,25 @@
-//! Layer 4: the journal of archived rooms.
+//! Layer 4: the journal of archived rooms. It copies their events, receipts and files to a target that is written once.
+//! `docs/journal.md` describes what operators see, and decision 0087 the design. The emergency journal of alerts is
+//! unrelated.
+
+mod alarm;
+mod api;
+mod error;
+mod leader;
+mod objects;
+mod plan;
+mod service;
+mod session;
+mod source;
+mod status;
+mod verify;
+
+pub use alarm::Alarm;
+pub use api::routes;
+pub use error::JournalError;
+pub use plan::PlanRequest;
+pub use service::{Host, Journal};
+pub use status::{PlanSummary, Status};
+pub use verify::{Verification, verify};
+
+const DAY_MS: alphorn_model::TimestampMs = 24 * 3_600_000;

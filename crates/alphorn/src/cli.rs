@@ -10,6 +10,7 @@ mod incident;
 mod migration;
 mod on_call;
 mod person;
+mod room_journal;
 mod sealed_archive;
 mod support;
 mod upgrade;
@@ -32,6 +33,7 @@ pub(crate) use incident::{CapRequest, IncidentCommand, IncidentRequest};
 pub(crate) use migration::{ArchiveOptions, ExportFormat, ExportOptions, ImportOptions, ImportSystem};
 pub(crate) use on_call::{ChangeOptions, RotaRequest, SourceRequest, WebhookRequest};
 pub(crate) use person::PersonCommand;
+pub(crate) use room_journal::JournalCommand;
 pub(crate) use sealed_archive::{ArchiveCommand, ArchiveRequest, ArchiverOptions};
 pub(crate) use support::{BundleOptions, SupportCommand};
 pub(crate) use upgrade::{RestartOptions, UpgradeCommand};
@@ -154,6 +156,9 @@ pub(crate) enum Command {
     /// Connect this server to other sites.
     #[command(subcommand)]
     Federation(FederationCommand),
+    /// Copy the events of archived rooms to storage that is written once, and verify them.
+    #[command(subcommand)]
+    Journal(JournalCommand),
     /// Make continuous backups and rehearse restores, or copy the data directory once.
     Backup(BackupOptions),
     /// Verify and restore a backup, into an empty data directory.

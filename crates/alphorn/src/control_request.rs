@@ -4,6 +4,7 @@
 pub(crate) mod backup;
 mod handle;
 pub(crate) mod person;
+pub(crate) mod room_journal;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;

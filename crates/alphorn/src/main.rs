@@ -42,6 +42,7 @@ mod proxy_probe;
 mod push;
 mod reach;
 mod remote_data;
+mod room_journal;
 mod router;
 mod sealing;
 mod serve;
@@ -118,6 +119,9 @@ fn run(cli: &Cli) -> anyhow::Result<()> {
         Command::Archive(command) if command.is_standalone() => {
             commands::sealed_archive(&config::Config::default(), Output { json: cli.common.json }, command)
         }
+        Command::Journal(command @ cli::JournalCommand::Verify { from: Some(_), .. }) => {
+            commands::journal(&config::Config::default(), Output { json: cli.common.json }, command)
+        }
         Command::Serve(_) => {
             os::configure_allocator();
             let mut loaded = load(cli)?;
@@ -186,6 +190,7 @@ fn administer(cli: &Cli) -> anyhow::Result<()> {
         Command::Log(command) => commands::log(&config, output, command),
         Command::Cluster(command) => commands::cluster(&config, &Environment::of_process(), output, command),
         Command::Backup(options) => commands::backup(&config, output, options),
+        Command::Journal(command) => commands::journal(&config, output, command),
         Command::Restore(options) => commands::restore(&config, output, options),
         Command::Import(options) => commands::import(&config, output, options),
         Command::Export(options) => commands::export(&config, output, options),

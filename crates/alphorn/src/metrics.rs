@@ -11,6 +11,7 @@ mod log;
 mod node;
 mod objectives;
 mod process;
+mod room_journal;
 mod upgrade;
 
 use std::sync::atomic::AtomicU64;
@@ -46,6 +47,8 @@ pub(crate) struct Metrics {
     connections_total: Counter,
     /// The last known status of backups.
     pub(crate) backup: parking_lot::Mutex<alphorn_backup::Status>,
+    /// The last known status of the journal of archived rooms.
+    pub(crate) room_journal: parking_lot::Mutex<alphorn_journal::Status>,
     /// The state of LDAP and SCIM.
     pub(crate) directory: Arc<alphorn_directory::Health>,
     /// The state of an upgrade, as it was last read.
@@ -95,6 +98,7 @@ impl Metrics {
             connections,
             connections_total,
             backup: parking_lot::Mutex::default(),
+            room_journal: parking_lot::Mutex::default(),
             directory: Arc::default(),
             upgrade: parking_lot::Mutex::default(),
             calls: OnceLock::new(),
@@ -164,6 +168,7 @@ impl Metrics {
             node::register(&mut current, state);
         }
         backup::register(&mut current, &self.backup.lock());
+        room_journal::register(&mut current, &self.room_journal.lock());
         directory::register(&mut current, &self.directory);
         cluster::register(&mut current, nodes);
         upgrade::register(&mut current, &self.upgrade.lock());

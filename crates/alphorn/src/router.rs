@@ -31,6 +31,7 @@ pub(crate) struct Subsystems {
     pub(crate) federation: Arc<Federation>,
     pub(crate) histories: alphorn_operation::HistorySource,
     pub(crate) backups: alphorn_backup::Backups,
+    pub(crate) room_journal: alphorn_journal::Journal,
     pub(crate) drills: alphorn_drill::Drills,
 }
 
@@ -38,7 +39,7 @@ pub(crate) struct Subsystems {
 pub(crate) fn router(
     config: &Config,
     engine: Engine,
-    Subsystems { media, appservices, calls, alerts, federation, histories, backups, drills }: Subsystems,
+    Subsystems { media, appservices, calls, alerts, federation, histories, backups, room_journal, drills }: Subsystems,
     stopping: watch::Receiver<bool>,
     members: Option<&Members>,
     metrics: Arc<Metrics>,
@@ -77,6 +78,7 @@ pub(crate) fn router(
     let federation_routes = crate::backup::refuse_servers_when_muted(federation_routes);
     let routes = routes.merge(appservices.routes()).merge(federation_routes);
     let routes = routes.merge(alphorn_operation::routes(histories)).merge(alphorn_backup::routes(backups));
+    let routes = routes.merge(alphorn_journal::routes(room_journal.clone()));
     let push_server = crate::push::start(config, &app, alerts.clone(), members);
     push_metrics.set_push_server(push_server.statistics());
     let routes = routes.merge(alphorn_push_server::routes(push_server));

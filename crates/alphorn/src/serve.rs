@@ -33,7 +33,7 @@ use crate::metrics::{Metrics, with_metrics};
 use crate::monitor::Monitor;
 use crate::router;
 use crate::systemd::Systemd;
-use crate::{alerts, backup, calls, cluster, control_socket, drill, journal, os, upgrade};
+use crate::{alerts, backup, calls, cluster, control_socket, drill, journal, os, room_journal, upgrade};
 
 /// Threads for reads from the store, password hashes and files. More would only need memory, and wait for a connection
 /// to the store.
@@ -122,15 +122,26 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
     let alerts = alerts::service(config, key, &engine, sender)?;
     background::start_alerts(alerts.clone(), &engine, cluster);
     let backups = backup::start(config, &backend, &media, &alerts, &metrics);
+    let room_journal = room_journal::start(config, &backend, &media, &alerts, members.as_ref(), &metrics);
     let appservices = Appservices::start(config, &engine, cluster).await?;
     let calls = calls::start(config, key, clock);
     let call_server = share_calls(calls.clone(), members.clone(), &metrics);
     let (drills, drain) =
         drill::start(config, environment, &engine, &alerts, members.as_ref(), calls.as_ref());
     let own_commands = backup::control_routes(backups.clone()).merge(drill::control_routes(drills.clone()));
+    let own_commands = own_commands.merge(room_journal::control_routes(room_journal.clone()));
     let (federation, histories) = (Arc::clone(federation), monitor.source());
-    let parts =
-        router::Subsystems { media, appservices, calls, alerts, federation, histories, backups, drills };
+    let parts = router::Subsystems {
+        media,
+        appservices,
+        calls,
+        alerts,
+        federation,
+        histories,
+        backups,
+        room_journal,
+        drills,
+    };
     let api =
         router::router(config, engine, parts, stopping.clone(), members.as_ref(), Arc::clone(&metrics))?;
     let check = Arc::clone(&health.check);

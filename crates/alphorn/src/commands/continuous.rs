@@ -1,6 +1,6 @@
 //! `alphorn backup plan|status|stop|unmute`: the commands of continuous backups that the running server executes.
 
-mod location;
+pub(super) mod location;
 mod restore;
 
 use std::io::Write as _;

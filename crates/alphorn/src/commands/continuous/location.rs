@@ -1,4 +1,4 @@
-//! The target of backups, as the command line names it.
+//! The target of backups or of the journal, as the command line names it.
 
 use alphorn_backup::{S3Access, Target};
 use anyhow::Context as _;
@@ -6,7 +6,7 @@ use anyhow::Context as _;
 use crate::config::Environment;
 
 /// Reads the access to a bucket from the variables that other programs for S3 use, too.
-pub(super) fn s3_access(location: &str) -> anyhow::Result<Option<S3Access>> {
+pub(in crate::commands) fn s3_access(location: &str) -> anyhow::Result<Option<S3Access>> {
     let environment = Environment::of_process();
     let key = environment.get("AWS_ACCESS_KEY_ID").zip(environment.get("AWS_SECRET_ACCESS_KEY"));
     let Some((key_id, secret)) = key.filter(|_| Target::is_bucket(location)) else { return Ok(None) };
@@ -20,7 +20,7 @@ pub(super) fn s3_access(location: &str) -> anyhow::Result<Option<S3Access>> {
 }
 
 /// The server has another working directory.
-pub(super) fn absolute(location: &str) -> anyhow::Result<String> {
+pub(in crate::commands) fn absolute(location: &str) -> anyhow::Result<String> {
     if Target::is_bucket(location) {
         return Ok(location.to_owned());
     }

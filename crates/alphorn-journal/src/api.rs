@@ -1,0 +1,46 @@
+//! The API under `/_alphorn/v1/journal`. The plan is not part of it: a stolen session must not be able to send the journal
+//! elsewhere.
+
+use alphorn_http::{ApiBuilder, ApiError, App, Client, Result, openapi::Empty};
+use alphorn_model::Refusal;
+use axum::{Extension, Router, extract::FromRequestParts};
+use http::{Method, request::Parts};
+
+use crate::{service::Journal, status::Status};
+
+/// Returns the routes of the journal.
+pub fn routes(journal: Journal) -> Router<App> {
+    ApiBuilder::new("/_alphorn/v1/journal")
+        .on(Method::GET, "/status", ("journal.status", "Returns the status of the journal."), status)
+        .finish(
+            "Alphorn journal API",
+            "For administrators, records managers and auditors: see docs/journal.md.",
+        )
+        .layer(Extension(journal))
+}
+
+/// A request of somebody who may see the status.
+struct Call(Journal);
+
+impl FromRequestParts<App> for Call {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
+        let client = Client::from_request_parts(parts, app).await?;
+        // `routes` adds a layer that sets it.
+        let journal: Journal = parts.extensions.get().cloned().ok_or_else(Refusal::internal)?;
+        let user = client.user.clone();
+        let roles = journal.engine.read(move |reader| Ok(reader.compliance_roles(user.as_str())?)).await?;
+        if !(roles.records_manager || roles.auditor) {
+            client.require_admin()?;
+        }
+        Ok(Self(journal))
+    }
+}
+
+async fn status(Call(journal): Call, _: Empty, _: Empty) -> Result<Status> {
+    Ok(journal.status().await.map_err(|error| {
+        tracing::warn!(%error, "could not read the status of the journal");
+        Refusal::node_behind()
+    })?)
+}

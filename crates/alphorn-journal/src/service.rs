@@ -1,0 +1,166 @@
+//! The journal service: what every node does.
+
+use std::{sync::Arc, time::Duration};
+
+use alphorn_engine::{Cursors, Engine};
+use alphorn_journal_format::SigningKey;
+use alphorn_media::storage::Storage;
+use alphorn_model::{
+    Aggregate, Fact, Refusal, TimestampMs,
+    alert::Language,
+    fact::{Actor, AdministrationFact, AuditAction, JOURNAL_SETTING},
+};
+use futures_util::future::BoxFuture;
+use serde_json::Map;
+use tokio::sync::Notify;
+
+use crate::{
+    error::{JournalError, Result},
+    plan::{self, PLAN, Plan, PlanRequest},
+    session::Session,
+    status::{Progress, Status},
+};
+
+/// How often a node looks for a plan that another node has stored.
+const POLL_INTERVAL: Duration = Duration::from_secs(5);
+
+/// The most rounds of a flush. Another one follows only if a room or the uploads have more than a round copies.
+const FLUSH_ROUNDS_MAX: usize = 100;
+
+/// What the journal needs from the program.
+pub trait Host: Send + Sync + 'static {
+    /// The language of alerts.
+    fn language(&self) -> Language;
+
+    /// The time of the slowest clock of the other nodes, if one is reachable.
+    fn slowest_clock(&self) -> Option<TimestampMs>;
+
+    /// Alerts the administrators, once for each key.
+    fn alert<'a>(
+        &'a self,
+        key: &'a str,
+        title: &'a str,
+        text: &'a str,
+    ) -> BoxFuture<'a, std::result::Result<(), Refusal>>;
+}
+
+/// The journal of archived rooms. Cheap to clone.
+#[derive(Clone)]
+pub struct Journal {
+    pub(crate) engine: Engine,
+    pub(crate) cursors: Arc<dyn Cursors>,
+    pub(crate) host: Arc<dyn Host>,
+    storage: Storage,
+    /// The session of the latest plan. Preparing a client for HTTPS takes long.
+    session: Arc<parking_lot::Mutex<Option<Arc<Session>>>>,
+    plan_changed: Arc<Notify>,
+}
+
+impl Journal {
+    /// Creates the service.
+    #[must_use]
+    pub fn new(engine: Engine, storage: Storage, cursors: Arc<dyn Cursors>, host: Arc<dyn Host>) -> Self {
+        Self { engine, cursors, host, storage, session: Arc::default(), plan_changed: Arc::default() }
+    }
+
+    /// The key is derived, so that every restored copy of the server has it.
+    fn key(&self) -> SigningKey {
+        SigningKey::from_seed(&self.engine.signer().secrets().derive("journal signing key"))
+    }
+
+    /// Returns the plan, and whether a restore has paused it.
+    pub(crate) async fn plan(&self) -> Result<Option<(Plan, bool)>> {
+        let read = self.engine.read(|reader| {
+            let Some(plan) = Plan::read(reader)? else { return Ok(None) };
+            Ok(Some((plan, plan::is_paused(reader)?)))
+        });
+        Ok(read.await?)
+    }
+
+    /// Returns the access to the target of the current plan, and whether that is paused.
+    pub(crate) async fn session(&self) -> Result<(Arc<Session>, bool)> {
+        let none =
+            || JournalError::impossible("there is no journal: `alphorn journal plan --to TARGET` starts it");
+        let (plan, is_paused) = self.plan().await?.ok_or_else(none)?;
+        let known = self.session.lock().clone().filter(|session| session.plan == plan);
+        let session = match known {
+            Some(session) => session,
+            None => Arc::new(self.open(plan)?),
+        };
+        *self.session.lock() = Some(Arc::clone(&session));
+        Ok((session, is_paused))
+    }
+
+    fn open(&self, plan: Plan) -> Result<Session> {
+        Session::new(self.engine.clone(), self.storage.clone(), plan, self.key())
+    }
+
+    /// Waits until the plan may have changed.
+    pub(crate) async fn wait(&self) {
+        drop(tokio::time::timeout(POLL_INTERVAL, self.plan_changed.notified()).await);
+    }
+
+    /// Starts the journal, or changes or confirms its plan.
+    ///
+    /// # Errors
+    /// If the request is incomplete, the target does not work or lacks earlier segments, or nothing can be written.
+    pub async fn set_plan(&self, request: PlanRequest) -> Result<()> {
+        self.engine.read_barrier().await?;
+        let current = self.plan().await?.map(|(plan, _)| plan);
+        let mut plan = request.merge(&self.engine, current.as_ref())?;
+        plan.object_lock = Box::pin(self.open(plan.clone())?.claim()).await?;
+        let action = AuditAction::new(Actor::command_line(), PLAN).on_target(plan.target.as_str());
+        let action = action.with("object_lock", plan.object_lock).with("authority", plan.authority.clone());
+        let changes = Map::from_iter([(JOURNAL_SETTING.to_owned(), serde_json::to_value(plan)?)]);
+        let fact = Fact::Administration(AdministrationFact::SettingsChanged { changes });
+        let admin = self.engine.admin(Actor::command_line());
+        admin.execute(Aggregate::Server, action, move |_| Ok((vec![fact.clone()], ()))).await?;
+        self.plan_changed.notify_waiters();
+        Ok(())
+    }
+
+    /// Writes what the journal lacks, without waiting for the interval. Any node may do so.
+    ///
+    /// # Errors
+    /// If the journal is paused, or the target or the log fails.
+    pub async fn write_now(&self) -> Result<()> {
+        self.engine.read_barrier().await?;
+        let (session, is_paused) = self.session().await?;
+        if is_paused || alphorn_egress::check_unmuted().is_err() {
+            return Err(JournalError::impossible(
+                "this server was restored: unmute it, and confirm the journal with `alphorn journal plan --to TARGET`",
+            ));
+        }
+        for _ in 0..FLUSH_ROUNDS_MAX {
+            if !Box::pin(session.write_round()).await? {
+                // The node with the lease reports a failure, and tries again.
+                drop(Box::pin(session.fetch_timestamps()).await);
+                return Ok(());
+            }
+        }
+        Err(JournalError::impossible("the journal still lacks many entries: try again later"))
+    }
+
+    /// Returns the status.
+    ///
+    /// # Errors
+    /// If the store or the progress of the follower cannot be read.
+    pub async fn status(&self) -> Result<Status> {
+        let Some((plan, is_paused)) = self.plan().await? else { return Ok(Status::default()) };
+        let progress = Progress::load(&*self.cursors).await?;
+        let (key, now) = (self.key().public(), self.engine.now_ms());
+        let read =
+            self.engine.read(move |reader| Ok(Status::read(reader, plan, is_paused, &key, &progress, now)?));
+        Ok(read.await?)
+    }
+
+    /// Passes the status to a function every few seconds, until the future is dropped.
+    pub async fn observe<F: Future<Output = ()>>(&self, mut observer: impl FnMut(Status) -> F) {
+        loop {
+            if let Ok(status) = self.status().await {
+                observer(status).await;
+            }
+            self.wait().await;
+        }
+    }
+}
