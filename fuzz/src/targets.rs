@@ -12,6 +12,7 @@ mod canary;
 mod canonical_json;
 mod cap;
 mod identifiers;
+mod journal;
 mod json;
 mod link_preview;
 mod media_header;
@@ -51,6 +52,7 @@ pub const ALL: &[Target] = &[
     link_preview::TARGET,
     approval_proof::TARGET,
     archive_keys::TARGET,
+    journal::TARGET,
     scim::TARGET,
     appservice_registration::TARGET,
     search_term::TARGET,

@@ -5,6 +5,7 @@ mod encryption;
 mod files;
 mod forged_events;
 mod history;
+mod journal;
 mod links;
 mod moves;
 mod other_software;

@@ -3,6 +3,7 @@
 mod classes;
 mod content_checks;
 mod holds;
+mod journal;
 mod random_orders;
 
 use std::time::{Duration, Instant};

@@ -1,0 +1,152 @@
+"""Runs the named scenarios, or all. The folder of one that fails remains, with the logs."""
+
+import json
+import os
+import random
+import shutil
+import signal
+import sys
+import tempfile
+import threading
+import time
+import traceback
+from pathlib import Path
+
+from buckets import Seaweed
+from cluster import nodes_of, start
+from harness import Server, Writer, free_port, kill, passed, processes, spawn, until
+from verify import verify
+
+
+def archive(server, target, rooms):
+    """Sets up an archive with a journal, and gives the rooms an archived class. Returns the journal's key."""
+    ceremony = server.data.with_name("ceremony")
+    server.run("archive", "ceremony", "--out", ceremony, *(f"--officer={name}" for name in "ABCDE"))
+    server.run("archive", "install", ceremony / "archive.json")
+    keys = ["--manifest", ceremony / "archive.json", "--key", ceremony / "archiver.key"]
+    options = ["--server", f"http://127.0.0.1:{server.port}", "--state-dir", ceremony.with_name("archiver"), *keys]
+    spawn([os.environ["ALPHORN_BIN"], "archive", "run", *options], ceremony.with_name("archiver.log"))
+    key = server.run("journal", "plan", "--to", target, "--interval-seconds", 1)["plan"]["public_key"]
+    until("the archiver", lambda: server.run("archive", "status")["archive"]["archivers"])
+    server.run("class", "save", "trading", "--name", "Trading", "--days", 2, "--archive")
+    for room in rooms:
+        server.run("class", "assign", "trading", room)
+    return key
+
+
+def judge(entries, writers):
+    """The journal has what the senders have recorded, once and in their order."""
+    for writer in writers:
+        own = [entry for entry in entries if entry["chain"] == writer.room and entry["kind"] == "event"]
+        assert [entry["id"] for entry in own if entry["content"]["content"].get("msgtype") == "m.text"] == writer.messages
+    files = [entry["id"] for entry in entries if entry["kind"] == "file"]
+    assert len(files) == len(set(files))
+    return set(files)
+
+
+def status(server):
+    return server.call("GET", "/_alphorn/v1/journal/status")
+
+
+def bucket(folder):
+    """An attacker who has the server's access key deletes all that they can."""
+    seaweed, live = Seaweed(folder), Server(folder, "live").start().sign_in()
+    target, writer = seaweed.locked_bucket(), Writer([live])
+    key = archive(live, target, [writer.room])
+    large = live.upload(random.randbytes(9 << 20))
+    until("the probe", lambda: status(live)["lock_verified"])
+    kill(seaweed.process)
+    until("the error", lambda: status(live)["errors"])
+    seaweed.start()
+    for _ in range(8):
+        time.sleep(random.uniform(0, 1.2))
+        live.kill()
+        live.start()
+    writer.stop()
+    until("the flush", lambda: live.attempt("journal", "flush").returncode == 0)
+    found = live.run("journal", "verify")
+    live.kill()
+    seaweed.rclone("delete", "--s3-versions", ":s3:locked")
+    assert seaweed.rclone("copy", ":s3:locked/site", folder / "rescued").returncode == 0
+    assert large.rsplit("/")[-1] in judge(verify(folder / "rescued", key), [writer])
+    passed(f"SeaweedFS: after 8 kills and an attack, {found['segments']} segments have all {len(writer.messages)} messages")
+
+
+def locks(folder):
+    """A hold extends the locks, and a wrong clock sets none."""
+    seaweed, live = Seaweed(folder), Server(folder, "live").start().sign_in()
+    archive(live, seaweed.locked_bucket(), [])
+    live.run("role", "set", "anna", "--records-manager")
+    rooms = {}
+    for name in ["held", "free"]:
+        rules = {"name": name, "lifetime_ms": 1000, "archive": "sealed"}
+        live.call("POST", "/_alphorn/v1/compliance/changes", {"save_class": {"class_id": name, "class": rules}})
+        rooms[name] = live.room(**{"io.alphorn.class": name})
+    live.run("hold", "place", "Meier", "--room", rooms["held"])
+    for name, room in rooms.items():
+        live.say(room, f"a {name} message")
+    live.run("journal", "flush")
+    segments = lambda: seaweed.rclone("cat", ":s3:locked/site/segments").stdout
+    assert "a free message" in segments()
+    until("the disposal", lambda: '"class":"free"' not in segments(), seconds=200, pause=3)
+    assert live.run("journal", "verify")["disposed"] > 0
+    live.kill()
+    seaweed.rclone("delete", "--s3-versions", ":s3:locked/site/segments")
+    assert "a held message" in segments()
+    passed("a segment is deleted when its lock ends, and the lock of a held one is extended")
+    live.prefix, before = ["faketime", "--exclude-monotonic", "-f", "+3650d"], segments()
+    live.start().say(rooms["free"], "from the future")
+    assert "clock" in live.refusal("journal", "flush") and segments() == before
+    passed("a server whose clock is ten years ahead locks nothing")
+
+
+def cluster(folder):
+    """Nodes are killed, and all of them write at the same time."""
+    port, target = free_port(), folder / "target"
+    jetstream = {"store_dir": str(folder), "sync_interval": "always", "max_file_store": 1 << 40}
+    config = {"listen": f"127.0.0.1:{port}", "max_payload": 8 << 20, "jetstream": jetstream}
+    (folder / "nats.conf").write_text(json.dumps(config, indent=1))
+    spawn([os.environ["ALPHORN_NATS_SERVER"], "-c", folder / "nats.conf"], folder / "nats.log")
+    target.mkdir()
+    start(nodes := nodes_of(folder, "node", port))
+    nodes[0].sign_in()
+    writers = [Writer([node.use(nodes[0]) for node in nodes]) for _ in range(3)]
+    key = archive(nodes[0], target, [writer.room for writer in writers])
+    early = {uri for writer in writers for uri in list(writer.files)}
+    for _ in range(10):
+        flushes = [threading.Thread(target=node.attempt, args=("journal", "flush")) for node in nodes]
+        [thread.start() for thread in flushes]
+        [thread.join() for thread in flushes]
+    pauses = []
+    for index, victim in enumerate(nodes):
+        victim.kill()
+        killed = time.time()
+        until("a round", lambda: (status(nodes[index - 1])["complete_until_ms"] or 0) > killed * 1000)
+        pauses.append(time.time() - killed)
+        victim.start()
+    for writer in writers:
+        writer.stop()
+    nodes[1].run("journal", "flush")
+    files = judge(verify(target, key), writers)
+    assert files >= {uri.rsplit("/")[-1] for writer in writers for uri in writer.files if uri not in early} != set()
+    count, found = sum(len(writer.messages) for writer in writers), nodes[2].run("journal", "verify")
+    passed(f"{found['segments']} segments have {count} messages once; a kill paused the journal for at most {max(pauses):.1f} s")
+
+
+def passes(scenario):
+    folder = Path(tempfile.mkdtemp(prefix="journal-"))
+    try:
+        scenario(folder)
+    except (Exception, SystemExit):
+        print(f"not ok - {scenario.__name__}: see {folder}\n{traceback.format_exc()}")
+        return False
+    finally:
+        while processes:
+            kill(processes.pop())
+    shutil.rmtree(folder)
+    return True
+
+
+SCENARIOS = {one.__name__: one for one in [bucket, locks, cluster]}
+signal.signal(signal.SIGTERM, signal.default_int_handler)
+sys.exit(not all([passes(SCENARIOS[name]) for name in sys.argv[1:] or SCENARIOS]))
