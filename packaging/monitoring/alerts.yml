@@ -264,6 +264,14 @@ groups:
           summary: "{{ $labels.job }} could delete its own backups"
           runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornbackupnotlocked
 
+      - alert: AlphornJournalAtRisk
+        expr: max by (job) (alphorn_room_journal_stalled + alphorn_room_journal_lock_broken) > 0
+        for: 10m
+        labels: { severity: critical }
+        annotations:
+          summary: "The journal of {{ $labels.job }} has stalled, or can be deleted"
+          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornjournalatrisk
+
       - alert: AlphornAlertsNotOnLog
         expr: alphorn_alert_journal_entries > 0
         for: 15m

@@ -331,6 +331,16 @@ tests:
     promql_expr_test:
       - { expr: *firing, eval_time: 65m, exp_samples: [] }
       - { expr: *firing, eval_time: 75m, exp_samples: [{ labels: '{alertname="AlphornBackupNotLocked"}', value: 1 }] }
+  - name: the journal of archived rooms stalls
+    interval: 1m
+    input_series:
+      - { series: 'alphorn_room_journal_stalled{job="alphorn",instance="n1"}', values: 0x9 1x90 }
+      - { series: 'alphorn_room_journal_lock_broken{job="alphorn",instance="n1"}', values: 0x99 }
+      - { series: 'up{job="alphorn",instance="n1"}', values: 1x99 }
+      - { series: 'alphorn_readable{job="alphorn",instance="n1"}', values: 1x99 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 15m, exp_samples: [] }
+      - { expr: *firing, eval_time: 25m, exp_samples: [{ labels: '{alertname="AlphornJournalAtRisk"}', value: 1 }] }
   - name: the journal is not transferred
     interval: 1m
     input_series:
