@@ -3,7 +3,7 @@
 use vodozemac::Ed25519SecretKey;
 use zeroize::Zeroizing;
 
-use crate::{KeyError, Result, ceremony::take_secret, derive_key, signed_bytes};
+use crate::{KeyError, Result, derive_key, signed_bytes, take_secret};
 
 const PREFIX: &str = "ALPHORN-ARCHIVER-KEY-1 ";
 

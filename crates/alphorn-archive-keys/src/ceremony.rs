@@ -9,7 +9,9 @@ use vodozemac::{
 };
 use zeroize::Zeroizing;
 
-use crate::{ArchiverKey, KeyError, Manifest, Result, Share, ShareEntry, manifest::check_numbers, share};
+use crate::{
+    ArchiverKey, KeyError, Manifest, Result, Share, ShareEntry, manifest::check_numbers, share, take_secret,
+};
 
 /// A person who receives a share.
 #[derive(Debug, Clone)]
@@ -74,13 +76,6 @@ impl Ceremony {
         let shares = files.collect::<Result<_>>()?;
         Ok(Self { manifest, archiver_key, shares })
     }
-}
-
-/// Copies a secret into a value that erases itself, and erases the original.
-pub(crate) fn take_secret(mut secret: Box<[u8; 32]>) -> Zeroizing<[u8; 32]> {
-    let copy = Zeroizing::new(*secret);
-    zeroize::Zeroize::zeroize(&mut *secret);
-    copy
 }
 
 fn share_file(manifest: &Manifest, share: &Share, officer: &Officer) -> Result<ShareFile> {

@@ -49,6 +49,13 @@ fn derive_key(purpose: &str, secret: &[u8]) -> vodozemac::Ed25519SecretKey {
     vodozemac::Ed25519SecretKey::from_slice(&zeroize::Zeroizing::new(<[u8; 32]>::from(hash)))
 }
 
+/// Copies a secret into a value that erases itself, and erases the original.
+fn take_secret(mut secret: Box<[u8; 32]>) -> zeroize::Zeroizing<[u8; 32]> {
+    let copy = zeroize::Zeroizing::new(*secret);
+    zeroize::Zeroize::zeroize(&mut *secret);
+    copy
+}
+
 /// The bytes that are signed. The purpose keeps a signature from being used for anything else.
 fn signed_bytes(purpose: &str, message: &[u8]) -> Vec<u8> {
     [purpose.as_bytes(), b"\n", message].concat()

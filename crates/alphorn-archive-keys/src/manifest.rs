@@ -6,7 +6,7 @@ use vodozemac::{
     pk_encryption::{Message, PkEncryption},
 };
 
-use crate::{KeyError, Result, Share, sha256_hex};
+use crate::{KeyError, Result, sha256_hex};
 
 /// Most shares of a key.
 const SHARES_MAX: usize = 20;
@@ -94,17 +94,6 @@ impl Manifest {
         let hash = sha256_hex(&serde_json::to_vec(self).unwrap_or_default());
         let groups: Vec<&str> = (0..8).filter_map(|group| hash.get(group * 4..group * 4 + 4)).collect();
         groups.join(" ")
-    }
-
-    /// Returns the entry of a share.
-    ///
-    /// # Errors
-    /// If the share is damaged, or belongs to another key.
-    pub fn check_share(&self, share: &Share) -> Result<&ShareEntry> {
-        let (number, hash) = (share.number(), share.sha256());
-        let entry = self.shares.iter().find(|entry| entry.number == number && entry.sha256 == hash);
-        entry
-            .ok_or_else(|| KeyError::new(format!("share {number} is damaged, or belongs to another archive")))
     }
 
     /// Encrypts a secret that only [`ArchiveKey::open_secret`](crate::ArchiveKey::open_secret) opens. Anybody can create or

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use vodozemac::Ed25519SecretKey;
 use zeroize::Zeroizing;
 
-use crate::{KeyError, Manifest, Result, derive_key, is_signed, sha256_hex, signed_bytes};
+use crate::{KeyError, Manifest, Result, ShareEntry, derive_key, is_signed, sha256_hex, signed_bytes};
 
 /// The start of the line with the share. The number is the version of the format.
 const PREFIX: &str = "ALPHORN-SHARE-1";
@@ -129,6 +129,19 @@ impl Share {
         let number = manifest.check_share(self)?.number;
         let message = signed_bytes(PROOF_PURPOSE, proof_message(manifest, number, now_ms).as_bytes());
         Ok(ShareProof { number, proved_ms: now_ms, signature: self.proof_key().sign(&message).to_base64() })
+    }
+}
+
+impl Manifest {
+    /// Returns the entry of a share.
+    ///
+    /// # Errors
+    /// If the share is damaged, or belongs to another key.
+    pub fn check_share(&self, share: &Share) -> Result<&ShareEntry> {
+        let (number, hash) = (share.number(), share.sha256());
+        let entry = self.shares.iter().find(|entry| entry.number == number && entry.sha256 == hash);
+        entry
+            .ok_or_else(|| KeyError::new(format!("share {number} is damaged, or belongs to another archive")))
     }
 }
 

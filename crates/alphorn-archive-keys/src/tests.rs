@@ -1,3 +1,5 @@
+//! Shares open the archive only together, and receipts and proofs hold only for what they name.
+
 use age::secrecy::ExposeSecret as _;
 use serde_json::json;
 use vodozemac::megolm::{GroupSession, SessionConfig};

@@ -1,10 +1,7 @@
-//! The account of the sealed archive: what protects it, and how it enters and leaves rooms (`docs/archive.md`).
+//! How the sealed archive enters and leaves rooms (`docs/archive.md`).
 
 use alphorn_domain::{MemberDetails, MembershipChange, NewEvent};
-use alphorn_model::{
-    Fact, OwnedRoomId, OwnedUserId, RawJson, Refusal, TimestampMs,
-    fact::{KeysFact, Transaction},
-};
+use alphorn_model::{OwnedRoomId, OwnedUserId, RawJson, Refusal, TimestampMs, fact::Transaction};
 use alphorn_store::{Membership, Reader};
 use serde_json::{Value, json};
 
@@ -21,25 +18,6 @@ const NOTICE_PERIOD_MS: TimestampMs = 24 * 3_600_000;
 
 /// Members that are examined to find one who can send a state event.
 const SENDERS_MAX: usize = 50;
-
-/// Refuses to act as the archive's account.
-pub(crate) fn check_is_not_archive(reader: &Reader<'_>, user: &str) -> Result<(), ReadError> {
-    if reader.archive_user()?.as_deref() == Some(user) {
-        return Err(Refusal::forbidden("nobody can use or change the account of the archive").into());
-    }
-    Ok(())
-}
-
-/// Refuses every change of the archive's account, except those of the archive itself and claims of its one-time keys.
-pub(crate) fn check_account_facts(reader: &Reader<'_>, user: &str, facts: &[Fact]) -> Result<(), ReadError> {
-    let is_claim = |fact: &Fact| {
-        matches!(fact, Fact::Keys(KeysFact::OneTimeKeyClaimed { .. } | KeysFact::FallbackKeyUsed { .. }))
-    };
-    if facts.iter().all(is_claim) || facts.iter().any(|fact| matches!(fact, Fact::Archive(_))) {
-        return Ok(());
-    }
-    check_is_not_archive(reader, user)
-}
 
 /// What the archive has to do in a room.
 enum Task {

@@ -7,6 +7,7 @@ mod accounts;
 mod admin;
 mod alert_sender;
 mod archive;
+mod archive_account;
 mod audit;
 mod background;
 pub mod budget;

@@ -374,8 +374,10 @@ impl Engine {
     async fn append_room(&self, mut room: NewRoom) -> Result<OwnedRoomId, Refusal> {
         if room.class.is_some() || room.predecessor.is_some() {
             let own = self.server_name().clone();
-            let prepare =
-                move |reader: &Reader<'_>| classes::prepare_creation(reader, &own, &mut room).map(|()| room);
+            let prepare = move |reader: &Reader<'_>| {
+                classes::prepare_creation(reader, &own, &mut room)?;
+                archive::prepare_creation(reader, &mut room).map(|()| room)
+            };
             room = Box::pin(self.read(prepare)).await?;
         }
         let class = room.class.take();

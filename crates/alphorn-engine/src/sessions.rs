@@ -340,7 +340,7 @@ impl<'a> Sessions<'a> {
     ) -> Result<Requester, Refusal> {
         let (name, device_id) = (user.to_string(), device.clone());
         let find = move |reader: &Reader<'_>| -> Result<Account, ReadError> {
-            crate::archive::check_is_not_archive(reader, &name)?;
+            crate::archive_account::check_is_not_archive(reader, &name)?;
             let account = reader.account(&name)?.filter(|account| !account.deactivated);
             let account = account
                 .ok_or_else(|| Refusal::forbidden("the application service has not registered this user"))?;

@@ -47,7 +47,7 @@ impl Engine {
                 .read_locked(&key, move |reader| {
                     let (facts, value) = decide(reader)?;
                     if let Aggregate::User(user) = &owner {
-                        crate::archive::check_account_facts(reader, user, &facts)?;
+                        crate::archive_account::check_account_facts(reader, user, &facts)?;
                         budget.check_account_data(reader, user, &facts)?;
                     }
                     Ok((reader.aggregate_seq(&locked)?, (facts, value)))

@@ -61,9 +61,12 @@ pub(super) fn adjust(reader: &Reader<'_>, nid: i64, mut event: NewEvent) -> Resu
     Ok(event)
 }
 
-/// Gives a new archived room the state that it requires.
+/// Gives a new room the state that it requires if its class is archived.
 pub(super) fn prepare_creation(reader: &Reader<'_>, room: &mut NewRoom) -> Result<(), ReadError> {
-    let Some(archive) = reader.archive_user()? else { return Ok(()) };
+    let (Some(archive), Some(class)) = (reader.archive_user()?, &room.class) else { return Ok(()) };
+    if reader.class(class)?.is_none_or(|stored| stored.class.archive.is_none()) {
+        return Ok(());
+    }
     if !room.initial_state.iter().any(|(kind, key, _)| kind == FUNCTIONAL_MEMBERS && key.is_empty()) {
         let content = RawJson::of(&json!({})).map_err(|_| Refusal::internal())?;
         room.initial_state.push((FUNCTIONAL_MEMBERS.to_owned(), String::new(), content));

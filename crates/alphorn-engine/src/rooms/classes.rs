@@ -135,9 +135,6 @@ pub(super) fn prepare_creation(
     let Some(id) = &room.class else { return Ok(()) };
     let class = reader.class(id)?.ok_or_else(|| Refusal::invalid_param("unknown class"))?.class;
     room.invite.iter().try_for_each(|(user, _)| check_invitee(reader, own, &class, user.as_str()))?;
-    if !class.archive.is_none() {
-        super::archive::prepare_creation(reader, room)?;
-    }
     if class.residency.is_empty() {
         return Ok(());
     }
