@@ -1,3 +1,5 @@
+//! Segments and periods are refused after any change.
+
 use super::*;
 
 const ROOM: &str = "!a:here.test";
