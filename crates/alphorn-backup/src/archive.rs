@@ -8,6 +8,7 @@ use alphorn_store::{
     MediaRow,
     maintenance::{self, RawRecord},
 };
+use alphorn_target::format_time;
 use bytes::Bytes;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use serde::{Deserialize, Serialize};
@@ -22,7 +23,7 @@ use crate::{
     segment::{IdentityFiles, Segment},
     snapshot::{Manifest, parts_of},
     target::Target,
-    time::{CLOCK_ERROR_MS, format_time},
+    time::CLOCK_ERROR_MS,
 };
 
 const DOWNLOADS_AT_ONCE: usize = 12;

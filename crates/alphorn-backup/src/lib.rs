@@ -38,5 +38,4 @@ pub use report::Report;
 pub use segment::{IdentityFiles, Segment};
 pub use service::{Backups, Host};
 pub use status::{PlanSummary, Status};
-pub use target::{S3Access, Target};
-pub use time::{format_time, parse_time};
+pub use target::Target;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use alphorn_engine::Engine;
 use alphorn_model::{TimestampMs, secret};
 use alphorn_store::{Reader, StoreError};
+use alphorn_target::S3Access;
 use ed25519_dalek::SigningKey;
 use serde::{Deserialize, Serialize};
 
@@ -14,7 +15,7 @@ use crate::{
     hash::Hex,
     history::PLAN_SETTING,
     keys::{KeyFile, NewKeys, public_key},
-    target::{S3Access, Target},
+    target::Target,
     time::DAY_MS,
 };
 

@@ -6,6 +6,7 @@ use std::{path::Path, time::Instant};
 use alphorn_media::storage::Storage;
 use alphorn_model::{Clock, Entropy, TimestampMs};
 use alphorn_store::maintenance;
+use alphorn_target::format_time;
 
 use crate::{
     archive::{Archive, Period, RestoredFiles, RestoredLog},
@@ -13,7 +14,7 @@ use crate::{
     names::RESULTS,
     report::Report,
     seal::signature_line,
-    time::{DAY_MS, HOUR_MS, format_time},
+    time::{DAY_MS, HOUR_MS},
 };
 
 /// The number of files that are restored.

@@ -2,8 +2,7 @@
 
 use std::ops::Deref;
 
-use alphorn_target::Layout;
-pub use alphorn_target::S3Access;
+use alphorn_target::{Layout, S3Access};
 
 use crate::{
     error::{BackupError, Result},

@@ -1,7 +1,6 @@
-//! Times as operators read and write them.
+//! Lengths of time.
 
 use alphorn_model::TimestampMs;
-pub use alphorn_target::{format_time, parse_time};
 
 pub(crate) const HOUR_MS: TimestampMs = 3_600_000;
 pub(crate) const DAY_MS: TimestampMs = 24 * HOUR_MS;

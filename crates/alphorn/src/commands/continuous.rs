@@ -8,8 +8,9 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use alphorn_backup::{Alarm, KeyFile, NewKeys, PlanRequest, Status, format_time};
+use alphorn_backup::{Alarm, KeyFile, NewKeys, PlanRequest, Status};
 use alphorn_model::{ErrorCode, SystemEntropy, alert::Language};
+use alphorn_target::format_time;
 use anyhow::Context as _;
 
 use self::location::{absolute, s3_access};

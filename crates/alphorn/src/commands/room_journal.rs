@@ -1,9 +1,9 @@
 //! `alphorn journal`: the commands of the journal of archived rooms.
 
-use alphorn_backup::format_time;
 use alphorn_journal::{PlanRequest, Status, Verification};
 use alphorn_journal_format::{Hash, PublicKey};
 use alphorn_model::alert::Language;
+use alphorn_target::format_time;
 use anyhow::Context as _;
 
 use super::Output;

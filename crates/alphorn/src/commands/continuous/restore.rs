@@ -3,13 +3,12 @@
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use alphorn_backup::{
-    Archive, KeyFile, Rehearsal, RestoredFiles, RestoredLog, Target, check_canary, format_time,
-};
+use alphorn_backup::{Archive, KeyFile, Rehearsal, RestoredFiles, RestoredLog, Target, check_canary};
 use alphorn_media::storage::Storage;
 use alphorn_model::data_map::KnownErasure;
 use alphorn_model::{Clock as _, SystemClock, SystemEntropy, TimestampMs, secret};
 use alphorn_store::maintenance;
+use alphorn_target::format_time;
 use anyhow::Context as _;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;

@@ -1,7 +1,8 @@
 //! Continuous backups, and whether the server is still mute after a restore.
 
-use alphorn_backup::{Alarm, format_time};
+use alphorn_backup::Alarm;
 use alphorn_model::alert::Language;
+use alphorn_target::format_time;
 
 use super::{Finding, machine};
 use crate::commands::continuous::request;
