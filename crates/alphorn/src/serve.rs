@@ -167,22 +167,34 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
         () = drain.notified() => Exit::Drill,
     };
     systemd.notify("STOPPING=1");
-    tracing::info!("stopping");
     // A node with a quarantined store serves no clients that would have to move to another node.
-    if members.is_some() && exit != Exit::RebuildStore {
+    let leave = (members.is_some() && exit != Exit::RebuildStore).then_some(&leave);
+    stop_serving(config, &server, call_server, leave, &stop).await;
+    monitor.stop().await;
+    control_socket::unbind(folder);
+    tracing::info!("stopped");
+    Ok((backend.into_writer(), exit))
+}
+
+/// Ends calls and requests. With `leave`, it first tells the cluster.
+async fn stop_serving(
+    config: &Config,
+    server: &HttpServer,
+    calls: Option<Calls>,
+    leave: Option<&watch::Sender<bool>>,
+    stop: &watch::Sender<bool>,
+) {
+    tracing::info!("stopping");
+    if let Some(leave) = leave {
         // The other nodes and load balancers direct clients elsewhere. Until then, requests are still served.
         leave.send_replace(true);
-        leave_calls(call_server, Duration::from_secs(config.cluster.leave_seconds)).await;
+        leave_calls(calls, Duration::from_secs(config.cluster.leave_seconds)).await;
     }
     stop.send_replace(true);
     let within = Duration::from_secs(config.limits.drain_seconds);
     if !server.drain(within).await {
         tracing::warn!(?within, "some requests did not finish in time");
     }
-    monitor.stop().await;
-    control_socket::unbind(folder);
-    tracing::info!("stopped");
-    Ok((backend.into_writer(), exit))
 }
 
 /// Serves the commands, and `further` routes, at the control socket.
