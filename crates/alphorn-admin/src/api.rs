@@ -13,7 +13,7 @@ use axum::{
     extract::{FromRequest, FromRequestParts, Request},
     routing::{MethodFilter, get, on},
 };
-use http::Method;
+use http::{Method, request::Parts};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::Value;
@@ -28,6 +28,9 @@ const PUBLIC_BASE: &str = "/_alphorn/v1";
 
 /// The path of the OpenAPI document.
 const DOCUMENT_PATH: &str = "/_alphorn/admin/v1/openapi.json";
+
+/// The endpoints that auditors can read, too.
+const AUDITOR_PATHS: [&str; 3] = ["/audit", "/audit/verification", "/settings"];
 
 /// The maximum length of a reason in bytes.
 const REASON_BYTES_MAX: usize = 1_000;
@@ -99,6 +102,17 @@ pub(crate) struct PublicRequest<Q = Empty, B = Empty> {
     pub(crate) body: B,
 }
 
+/// Returns true if an auditor reads what auditors can read.
+async fn is_for_auditor(app: &App, client: &Client, parts: &Parts) -> Result<bool> {
+    let is_listed =
+        parts.uri.path().strip_prefix(ADMIN_BASE).is_some_and(|path| AUDITOR_PATHS.contains(&path));
+    if parts.method != Method::GET || !is_listed || client.appservice.is_some() {
+        return Ok(false);
+    }
+    let user = client.user.to_string();
+    Ok(app.engine().read(move |reader| Ok(reader.compliance_roles(&user)?.auditor)).await?)
+}
+
 /// The client is authenticated before anything else of the request is parsed.
 impl<P, Q, B> FromRequest<App> for AdminRequest<P, Q, B>
 where
@@ -111,7 +125,9 @@ where
     async fn from_request(request: Request, app: &App) -> Result<Self> {
         let (mut parts, body) = request.into_parts();
         let client = Client::from_request_parts(&mut parts, app).await?;
-        client.require_admin()?;
+        if !is_for_auditor(app, &client, &parts).await? {
+            client.require_admin()?;
+        }
         // `routes` adds a layer that sets it.
         let services = parts.extensions.get::<Services>().cloned().ok_or_else(Refusal::internal)?;
         let alphorn_http::Path(path) = alphorn_http::Path::<P>::from_request_parts(&mut parts, app).await?;

@@ -58,7 +58,10 @@ pub(crate) fn unknown_alert() -> Refusal {
 }
 
 /// Returns the officers whose role applies.
-pub(crate) fn officers(reader: &Reader<'_>) -> Result<Vec<String>, ReadError> {
+///
+/// # Errors
+/// If the store fails.
+pub fn officers(reader: &Reader<'_>) -> Result<Vec<String>, ReadError> {
     let mut officers = Vec::new();
     for holder in reader.alert_role_holders("", ROLE_HOLDERS_MAX)? {
         if holder.roles.officer && Access::of(reader, &holder.user)?.roles.officer {

@@ -8,8 +8,9 @@ mod signature;
 mod templates;
 mod views;
 
-use alphorn_model::incident::Opening;
-use alphorn_store::Incident;
+use alphorn_engine::ReadError;
+use alphorn_model::{Refusal, incident::Opening};
+use alphorn_store::{Incident, Reader};
 
 pub use changes::{NewIncident, change, open};
 pub use report::{ReportFormat, report};
@@ -18,7 +19,9 @@ pub use templates::{IncidentTemplateList, save_template, templates};
 pub use views::{IncidentDetails, IncidentList, details, list};
 
 use crate::{
+    access::{Access, IncidentRight},
     link::{ID_CHARS, short_hash},
+    service::Alerts,
     texts::Texts,
 };
 
@@ -34,6 +37,24 @@ const ENTRIES_MAX: u32 = 3_000;
 const AUTHOR_ENTRIES_MAX: u32 = 1_000;
 
 const UPDATE_SECONDS_MAX: u32 = 7 * 24 * 3_600;
+
+/// Returns whether a person can lead an incident, or `None` if they must not know of it.
+///
+/// # Errors
+/// If the store fails.
+pub fn leads(reader: &Reader<'_>, user: &str, incident: &Incident) -> Result<Option<bool>, ReadError> {
+    Ok(Access::of(reader, user)?.incident_right(reader, incident)?.map(|right| right == IncidentRight::Lead))
+}
+
+impl Alerts {
+    /// Returns the key that signs reports.
+    ///
+    /// # Errors
+    /// Those of [`ReportKey::new`].
+    pub fn report_key(&self) -> Result<ReportKey, Refusal> {
+        ReportKey::new(&self.settings.link_key)
+    }
+}
 
 /// The id of the alert that calls a role.
 fn call_id(incident: &Incident, role: usize) -> String {

@@ -48,6 +48,7 @@ pub mod webhooks;
 use alphorn_engine::supervise;
 use alphorn_model::alert::Channel;
 
+pub use access::officers;
 pub use answers::{answer_for, parse_choice};
 pub use api::{document, routes};
 pub use board::{Board, Summary, board};
@@ -65,7 +66,7 @@ pub use schedule::{Shift, Zone, final_shifts};
 pub use service::{Alerts, Settings};
 pub use sms::{BodyFormat, SmsGateway};
 pub use sms_report::{SmsCallback, SmsReport};
-pub use watcher::{WatchSettings, WatchState, Watcher};
+pub use watcher::{CheckResult, OnCheck, WatchSettings, WatchState, Watcher};
 
 use follower::{Trigger, follow};
 use rotas::handover;

@@ -37,6 +37,20 @@ const DOUBLINGS_MAX: u32 = 6;
 /// The message that an outage is over is given up after this many failures.
 const ALL_CLEAR_FAILURES_MAX: u32 = 10;
 
+/// What a check of all nodes proves.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum CheckResult {
+    /// A node works.
+    Working,
+    /// No node works, or none responds.
+    Failing,
+    /// The server refuses the watcher.
+    Refused,
+}
+
+/// Receives the start, the duration and the result of each check.
+pub type OnCheck = Box<dyn Fn(TimestampMs, Duration, CheckResult) + Send + Sync>;
+
 /// The configuration of a watcher.
 pub struct WatchSettings {
     /// What messages call the server.
@@ -143,10 +157,17 @@ impl<F: FnMut(&WatchState)> Watcher<F> {
     }
 
     /// Watches until the future is dropped.
-    pub async fn run(mut self) {
+    pub async fn run(mut self, on_check: OnCheck) {
         loop {
-            let start = Instant::now();
-            match probe::find_node(&self.settings).await.map(str::to_owned) {
+            let (start, time) = (Instant::now(), self.settings.clock.now_ms());
+            let found = probe::find_node(&self.settings).await.map(str::to_owned);
+            let result = match &found {
+                Ok(_) => CheckResult::Working,
+                Err(Problem::Refused) => CheckResult::Refused,
+                Err(Problem::NotWorking | Problem::NoContact) => CheckResult::Failing,
+            };
+            on_check(time, start.elapsed(), result);
+            match found {
                 Ok(node) => Box::pin(self.on_success(&node)).await,
                 Err(problem) => Box::pin(self.on_failure(problem, start)).await,
             }

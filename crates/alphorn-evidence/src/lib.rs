@@ -1,1 +1,21 @@
-//! Layer 4: evidence for auditors, the security log, access reviews and deadlines of incidents.
+//! Layer 4: evidence for auditors, the security log, access reviews and deadlines of incidents. `docs/evidence.md`
+//! describes what people see, and decision 0090 the design.
+//!
+//! The *recorder* runs in `alphorn watch` on another machine. Everything else runs in the server.
+
+mod access_review;
+mod api;
+mod availability;
+mod deadlines;
+mod probes;
+mod quarter;
+mod report;
+mod security_log;
+mod service;
+
+pub use api::routes;
+pub use probes::{Probe, ProbeResult, Recorder, RecorderSettings};
+pub use quarter::Quarter;
+pub use report::{Format, Framework};
+pub use security_log::{Collector, Forwarder, record_failures, run_failures};
+pub use service::{Evidence, Host, IncidentAccess, Principal};

@@ -5,6 +5,7 @@ mod approvals;
 mod backup;
 mod compliance;
 mod drill;
+mod evidence;
 mod federation;
 mod incident;
 mod migration;
@@ -28,6 +29,7 @@ pub(crate) use approvals::{ApprovalsCommand, VerifyOptions};
 pub(crate) use backup::{ArchiveAccess, BackupCommand, BackupOptions, PlanOptions, RestoreOptions};
 pub(crate) use compliance::{ClassRequest, HoldRequest, RoleRequest};
 pub(crate) use drill::{DrillCommand, DrillPlanOptions, WEEKDAYS};
+pub(crate) use evidence::{EvidenceCommand, EvidenceOptions};
 pub(crate) use federation::FederationCommand;
 pub(crate) use incident::{CapRequest, IncidentCommand, IncidentRequest};
 pub(crate) use migration::{ArchiveOptions, ExportFormat, ExportOptions, ImportOptions, ImportSystem};
@@ -123,7 +125,9 @@ pub(crate) enum Command {
     /// Verify proofs of approvals.
     #[command(subcommand)]
     Approvals(ApprovalsCommand),
-    /// Appoint records managers and privacy officers.
+    /// Print the signed evidence of a quarter for auditors, as HTML or with --json as JSON.
+    Evidence(EvidenceOptions),
+    /// Appoint records managers, privacy officers, auditors and reviewers.
     #[command(subcommand)]
     Role(RoleRequest),
     /// Place, list and export legal holds.

@@ -11,6 +11,7 @@ mod continuous;
 mod doctor;
 mod drill;
 mod epoch;
+mod evidence;
 mod federation;
 mod incident;
 mod log;
@@ -50,6 +51,7 @@ pub(crate) use cluster::cluster;
 pub(crate) use compliance::{class, hold, role};
 pub(crate) use doctor::doctor;
 pub(crate) use drill::drill;
+pub(crate) use evidence::evidence;
 pub(crate) use federation::{
     check_sites, create_authority, issue_certificate, print_entry, resume_writing, rotate_key,
 };

@@ -10,6 +10,7 @@ mod problem;
 mod push;
 mod reference;
 mod sections;
+mod security_log;
 pub(crate) mod sign_in;
 mod sources;
 pub(crate) mod third_parties;
@@ -108,6 +109,8 @@ pub(crate) struct Config {
     pub(crate) link_previews: LinkPreviews,
     /// Logging to standard error.
     pub(crate) log: Log,
+    /// The system that collects the audit log and the security log: see docs/evidence.md.
+    pub(crate) security_log: security_log::SecurityLog,
     /// Prometheus metrics at `/metrics`.
     pub(crate) metrics: Metrics,
 }
@@ -155,6 +158,7 @@ impl Default for Config {
             egress: Egress::default(),
             link_previews: LinkPreviews::default(),
             log: Log::default(),
+            security_log: security_log::SecurityLog::default(),
             metrics: Metrics::default(),
         }
     }

@@ -21,6 +21,7 @@ mod cursors;
 mod data_dir;
 mod directory;
 mod drill;
+mod evidence;
 mod federation;
 mod federation_sender;
 mod health;
@@ -92,9 +93,11 @@ fn main() -> ExitCode {
 fn run(cli: &Cli) -> anyhow::Result<()> {
     match &cli.command {
         Command::Completions { shell } => completions(*shell),
-        Command::Incident(cli::IncidentCommand::Verify { file, key }) => {
-            commands::verify_report(Output { json: cli.common.json }, file, key)
-        }
+        Command::Incident(cli::IncidentCommand::Verify { file, key })
+        | Command::Evidence(cli::EvidenceOptions {
+            command: Some(cli::EvidenceCommand::Verify { file, key }),
+            ..
+        }) => commands::verify_report(Output { json: cli.common.json }, file, key),
         Command::Support(command) => support(cli, command),
         Command::Person(cli::PersonCommand::Register) => commands::register(Output { json: cli.common.json }),
         Command::Man { dir } => man_pages(dir),
@@ -167,6 +170,7 @@ fn administer(cli: &Cli) -> anyhow::Result<()> {
         Command::Hold(request) => commands::hold(&config, output, request),
         Command::Class(request) => commands::class(&config, output, request),
         Command::Archive(command) => commands::sealed_archive(&config, output, command),
+        Command::Evidence(options) => commands::evidence(&config, output, options),
         Command::Watch => commands::watch(&config),
         Command::Token(command) => commands::token(&config, output, command),
         Command::Approvals(ApprovalsCommand::ResetOfficers { yes: true }) => {

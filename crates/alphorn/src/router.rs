@@ -25,6 +25,7 @@ use crate::{outgoing, proxy_probe};
 /// What endpoints use in addition to the engine.
 pub(crate) struct Subsystems {
     pub(crate) media: Arc<MediaRepository>,
+    pub(crate) evidence: crate::evidence::EvidenceHandle,
     pub(crate) appservices: Appservices,
     pub(crate) calls: Option<Calls>,
     pub(crate) alerts: Alerts,
@@ -39,7 +40,18 @@ pub(crate) struct Subsystems {
 pub(crate) fn router(
     config: &Config,
     engine: Engine,
-    Subsystems { media, appservices, calls, alerts, federation, histories, backups, room_journal, drills }: Subsystems,
+    Subsystems {
+        media,
+        evidence,
+        appservices,
+        calls,
+        alerts,
+        federation,
+        histories,
+        backups,
+        room_journal,
+        drills,
+    }: Subsystems,
     stopping: watch::Receiver<bool>,
     members: Option<&Members>,
     metrics: Arc<Metrics>,
@@ -83,7 +95,7 @@ pub(crate) fn router(
     push_metrics.set_push_server(push_server.statistics());
     let routes = routes.merge(alphorn_push_server::routes(push_server));
     let routes = routes.merge(alphorn_alerts::routes(alerts)).merge(alphorn_drill::routes(drills));
-    let routes = routes.merge(alphorn_compliance::routes(Arc::clone(&media)));
+    let routes = routes.merge(alphorn_compliance::routes(Arc::clone(&media))).merge(evidence.routes(&app));
     let routes = routes.merge(crate::remote_data::start(config, &app, media, members)?);
     let routes = routes.merge(alphorn_approvals::routes(alphorn_approvals::Settings {
         base_url: app.config().public_base_url.clone(),

@@ -33,7 +33,9 @@ use crate::metrics::{Metrics, with_metrics};
 use crate::monitor::Monitor;
 use crate::router;
 use crate::systemd::Systemd;
-use crate::{alerts, backup, calls, cluster, control_socket, drill, journal, os, room_journal, upgrade};
+use crate::{
+    alerts, backup, calls, cluster, control_socket, drill, evidence, journal, os, room_journal, upgrade,
+};
 
 /// Threads for reads from the store, password hashes and files. More would only need memory, and wait for a connection
 /// to the store.
@@ -128,11 +130,13 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
     let call_server = share_calls(calls.clone(), members.clone(), &metrics);
     let (drills, drain) =
         drill::start(config, environment, &engine, &alerts, members.as_ref(), calls.as_ref());
+    let evidence = evidence::start(config, &engine, &alerts, cluster)?;
     let own_commands = backup::control_routes(backups.clone()).merge(drill::control_routes(drills.clone()));
     let own_commands = own_commands.merge(room_journal::control_routes(room_journal.clone()));
     let (federation, histories) = (Arc::clone(federation), monitor.source());
     let parts = router::Subsystems {
         media,
+        evidence: evidence.clone(),
         appservices,
         calls,
         alerts,
@@ -151,7 +155,8 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
     let server = HttpServer::new(router, config, metrics, stopping.clone())?;
     server.share_with_calls(call_server.clone());
     // The control socket is opened first, so that a server that responds also accepts commands.
-    let commands = commands.merge(monitor.control_routes()).merge(own_commands);
+    let commands =
+        commands.merge(monitor.control_routes()).merge(own_commands).merge(evidence.control_routes());
     open_control_socket(config, &prepared, &backend.engine, commands, stopping)?;
     let addresses = open_listeners(config, &prepared, &server).await?;
     // Signals are handled before the server reports that it is ready, because it may be stopped immediately.
@@ -170,7 +175,7 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
     // A node with a quarantined store serves no clients that would have to move to another node.
     let leave = (members.is_some() && exit != Exit::RebuildStore).then_some(&leave);
     stop_serving(config, &server, call_server, leave, &stop).await;
-    monitor.stop().await;
+    tokio::join!(monitor.stop(), evidence.stop());
     control_socket::unbind(folder);
     tracing::info!("stopped");
     Ok((backend.into_writer(), exit))

@@ -3,10 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use alphorn_alerts::{WatchSettings, WatchState, Watcher, parse_phone_number};
+use alphorn_alerts::{CheckResult, OnCheck, WatchSettings, WatchState, Watcher, parse_phone_number};
 use alphorn_drill::{Judge, JudgeSettings};
 use alphorn_egress::{Destinations, Egress};
-use alphorn_model::SystemClock;
+use alphorn_evidence::{Probe, ProbeResult, Recorder, RecorderSettings};
+use alphorn_model::{Clock as _, SystemClock};
 use anyhow::Context as _;
 
 use crate::alerts::{email_route, sms_route};
@@ -16,6 +17,9 @@ use crate::logging;
 
 /// The timeout of requests to nodes and references.
 const TIMEOUT: Duration = Duration::from_secs(5);
+
+/// A probe counts until the next one, if that begins within this many intervals after it has ended.
+const VALID_INTERVALS: u32 = 3;
 
 /// Runs the watcher until the process is ended. Its state is written atomically, so that any moment is safe.
 pub(crate) fn watch(config: &Config) -> anyhow::Result<()> {
@@ -46,8 +50,31 @@ pub(crate) fn watch(config: &Config) -> anyhow::Result<()> {
     if let Some(judge) = judge(config, &settings)? {
         runtime.spawn(judge.run());
     }
-    runtime.block_on(Watcher::new(settings, state, save).run());
+    let on_check = start_recorder(config, &settings, &data_dir)?;
+    runtime.block_on(Watcher::new(settings, state, save).run(on_check));
     Ok(())
+}
+
+/// Starts to report availability for the evidence, and returns what keeps the probes.
+fn start_recorder(config: &Config, settings: &WatchSettings, data_dir: &DataDir) -> anyhow::Result<OnCheck> {
+    let recorder = Arc::new(Recorder::new(RecorderSettings {
+        folder: data_dir.path("probes"),
+        nodes: settings.nodes.clone(),
+        source: settings.source.clone(),
+        token: settings.token.clone(),
+        egress: egress(config)?,
+    }));
+    let (reporter, interval) = (Arc::clone(&recorder), settings.interval);
+    tokio::spawn(async move { reporter.run(|| SystemClock.now_ms()).await });
+    Ok(Box::new(move |time, duration, result| {
+        let result = match result {
+            CheckResult::Working => ProbeResult::Up,
+            CheckResult::Failing => ProbeResult::Down,
+            CheckResult::Refused => ProbeResult::Refused,
+        };
+        let valid_ms = u64::try_from((duration + interval * VALID_INTERVALS).as_millis()).unwrap_or(0);
+        recorder.record(Probe { time, valid_ms, result });
+    }))
 }
 
 fn egress(config: &Config) -> anyhow::Result<Egress> {

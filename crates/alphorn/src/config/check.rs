@@ -89,6 +89,7 @@ pub(super) fn check(
     alerts(&mut check, config);
     voice::check(&mut check, config);
     watch(&mut check, config);
+    security_log(&mut check, config);
     rest(&mut check, config, warnings);
 }
 
@@ -460,6 +461,17 @@ fn alerts(check: &mut Check<'_>, config: &Config) {
         if gateway.headers.iter().any(|header| parse_header(header).is_none()) {
             check.fail(GATEWAYS, format!("`{name}` has an invalid header"), "write it like `Name: value`");
         }
+    }
+}
+
+fn security_log(check: &mut Check<'_>, Config { security_log, .. }: &Config) {
+    if let Some(Err(why)) =
+        security_log.url.as_ref().map(|url| alphorn_evidence::Collector::new(url.reveal(), None))
+    {
+        check.fail("security_log.url", why, "write it like syslog+tls://siem.example.org:6514, or use https");
+    }
+    if let Some(path) = &security_log.ca_file {
+        check.file("security_log.ca_file", path);
     }
 }
 
