@@ -1,1 +1,28 @@
-//! Layer 4: cases that open a part of the archive, and their export.
+//! Layer 4: cases that open a part of the archive, and their export (`docs/cases.md`).
+//!
+//! The server collects the signatures of a case, and streams its sealed bundle ([`routes`]). Everything else needs no server:
+//! officers [`inspect`] and [`open`] the bundle, which results in a [`CaseFile`]. Anybody can [`verify`] its export.
+
+mod attachment;
+mod case_file;
+mod checker;
+mod error;
+mod export;
+mod lines;
+mod megolm;
+mod message;
+mod open;
+mod seal;
+mod server;
+mod statements;
+mod text;
+mod verify;
+
+pub use case_file::{CaseFile, Contents, Match, Summary};
+pub use checker::{Coverage, RoomCoverage};
+pub use error::CaseError;
+pub use open::{Inspection, inspect, open};
+pub use server::routes;
+pub use statements::{Approval, Request, Room, Trust};
+pub use text::{one_line, utc_time};
+pub use verify::{Views, verify};

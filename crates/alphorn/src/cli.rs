@@ -3,6 +3,7 @@
 mod alert;
 mod approvals;
 mod backup;
+mod case;
 mod compliance;
 mod drill;
 mod evidence;
@@ -27,6 +28,7 @@ use crate::log_server::token::Token;
 pub(crate) use alert::{AlertCommand, AlertRequest, Closing};
 pub(crate) use approvals::{ApprovalsCommand, VerifyOptions};
 pub(crate) use backup::{ArchiveAccess, BackupCommand, BackupOptions, PlanOptions, RestoreOptions};
+pub(crate) use case::{CaseCommand, OpenOptions};
 pub(crate) use compliance::{ClassRequest, HoldRequest, RoleRequest};
 pub(crate) use drill::{DrillCommand, DrillPlanOptions, WEEKDAYS};
 pub(crate) use evidence::{EvidenceCommand, EvidenceOptions};
@@ -139,6 +141,9 @@ pub(crate) enum Command {
     /// Set up and run the sealed archive of encrypted rooms.
     #[command(subcommand)]
     Archive(ArchiveCommand),
+    /// Open, search, export and verify cases from the archive, without a server.
+    #[command(subcommand)]
+    Case(CaseCommand),
     /// Manage registration tokens.
     #[command(subcommand)]
     Token(TokenCommand),

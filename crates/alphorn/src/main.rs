@@ -98,6 +98,7 @@ fn run(cli: &Cli) -> anyhow::Result<()> {
             command: Some(cli::EvidenceCommand::Verify { file, key }),
             ..
         }) => commands::verify_report(Output { json: cli.common.json }, file, key),
+        Command::Case(command) => commands::case(Output { json: cli.common.json }, command),
         Command::Support(command) => support(cli, command),
         Command::Person(cli::PersonCommand::Register) => commands::register(Output { json: cli.common.json }),
         Command::Man { dir } => man_pages(dir),

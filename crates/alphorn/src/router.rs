@@ -91,6 +91,7 @@ pub(crate) fn router(
     let routes = routes.merge(appservices.routes()).merge(federation_routes);
     let routes = routes.merge(alphorn_operation::routes(histories)).merge(alphorn_backup::routes(backups));
     let routes = routes.merge(alphorn_journal::routes(room_journal.clone()));
+    let routes = routes.merge(alphorn_cases::routes(Arc::new(room_journal)));
     let push_server = crate::push::start(config, &app, alerts.clone(), members);
     push_metrics.set_push_server(push_server.statistics());
     let routes = routes.merge(alphorn_push_server::routes(push_server));

@@ -1,0 +1,138 @@
+//! The API under `/_alphorn/v1/cases`. Routes and the OpenAPI document are built from the same table.
+
+mod bundle;
+mod changes;
+mod principal;
+mod queries;
+
+use std::sync::Arc;
+
+use alphorn_engine::budget::Subject;
+use alphorn_http::{
+    ApiBuilder, ApiError, App, NonGuestClient, Path, Result,
+    openapi::{Empty, OperationInfo, OperationTypes},
+};
+use alphorn_journal_format::Source;
+use alphorn_model::{Refusal, approval::Jws, fact::Actor};
+use axum::{
+    Extension, Router,
+    body::Body,
+    extract::FromRequestParts,
+    response::{IntoResponse as _, Response},
+    routing::get,
+};
+use futures_util::stream;
+use http::{Method, header, request::Parts};
+use schemars::JsonSchema;
+use serde::{Deserialize, de::DeserializeOwned};
+use tokio::sync::Semaphore;
+
+use crate::statements::Trust;
+use principal::{Principal, Services};
+use queries::{CaseList, RoomList};
+
+const BASE: &str = "/_alphorn/v1/cases";
+
+const BODY_BYTES_MAX: usize = 64 << 10;
+
+/// Returns the routes of this package.
+pub fn routes(journal: Arc<dyn Source>) -> Router<App> {
+    let about_request = "Requests a case. For reviewers. Administrators see its id, so choose a random one.";
+    let about_trust =
+        "Returns the public keys of the journal, the reviewers and the records managers, as a trust file.";
+    let about_close = "Closes a case. Afterwards, nobody can approve it or download its bundle.";
+    let mut api = ApiBuilder::new(BASE)
+        .with_body_limit(BODY_BYTES_MAX)
+        .on(Method::GET, "/rooms", ("cases.listRooms", "Lists archived rooms. For reviewers."), rooms)
+        .on(Method::GET, "/trust", ("cases.getTrust", about_trust), trust)
+        .on(Method::GET, "/requests", ("cases.listCases", "Lists the cases, the latest first."), list)
+        .on(Method::PUT, "/requests/{case_id}", ("cases.requestCase", about_request), request)
+        .on(Method::DELETE, "/requests/{case_id}", ("cases.closeCase", about_close), close)
+        .on(
+            Method::PUT,
+            "/requests/{case_id}/decision",
+            ("cases.decideCase", "Approves or rejects the case of another person."),
+            decide,
+        );
+    let summary = "Streams the sealed bundle of an approved case to its requester (`application/x-ndjson`, not one JSON \
+                   value), and records that in the audit log.";
+    let path = format!("{BASE}/requests/{{case_id}}/bundle");
+    let types = OperationTypes::of::<Empty, Empty, String>(true);
+    api.document.add(&Method::GET, &path, OperationInfo { id: "cases.downloadBundle", summary }, &types);
+    api.router = api.router.route(&path, get(download));
+    let description = "Cases that open a part of the archive. Calls are for reviewers and records managers unless they say \
+                       otherwise, and can be repeated safely. docs/case-proofs.md defines what people sign.";
+    let services = Services { journal, downloads: Arc::new(Semaphore::new(1)) };
+    api.finish("Alphorn cases API", description).layer(Extension(services))
+}
+
+/// A person who is signed in, and the parameters of the path.
+struct Person<P = ()>(Principal, P);
+
+impl<P: DeserializeOwned + Send> FromRequestParts<App> for Person<P> {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
+        let NonGuestClient(client) = NonGuestClient::from_request_parts(parts, app).await?;
+        if client.appservice.is_some() {
+            return Err(Refusal::forbidden("application services do not have the roles of people").into());
+        }
+        let Path(path) = Path::from_request_parts(parts, app).await?;
+        // A download writes to the audit log.
+        let is_query = parts.method == Method::GET && !parts.uri.path().ends_with("/bundle");
+        let action = if is_query { "compliance query" } else { "compliance change" };
+        app.limits().check(action, Subject::User(client.user.to_string()))?;
+        let principal = Principal {
+            engine: app.engine().clone(),
+            services: parts.extensions.get::<Services>().cloned().ok_or_else(Refusal::internal)?,
+            user: client.user.to_string(),
+            actor: Actor::person(client.user.clone(), &client.device),
+        };
+        Ok(Self(principal, path))
+    }
+}
+
+/// Selects a page of cases.
+#[derive(Deserialize, JsonSchema)]
+struct Paging {
+    /// The `next` of the previous page.
+    from: Option<u64>,
+}
+
+async fn rooms(Person(caller, ()): Person, _: Empty, _: Empty) -> Result<RoomList> {
+    Ok(caller.rooms().await?)
+}
+
+async fn trust(Person(caller, ()): Person, _: Empty, _: Empty) -> Result<Trust> {
+    Ok(caller.trust().await?)
+}
+
+async fn list(Person(caller, ()): Person, paging: Paging, _: Empty) -> Result<CaseList> {
+    Ok(caller.list(paging.from).await?)
+}
+
+async fn request(Person(caller, id): Person<String>, _: Empty, request: Jws) -> Result<Empty> {
+    Ok(caller.request(id, request).await.map(|()| Empty {})?)
+}
+
+async fn decide(Person(caller, id): Person<String>, _: Empty, decision: Jws) -> Result<Empty> {
+    Ok(caller.decide(id, decision).await.map(|()| Empty {})?)
+}
+
+async fn close(Person(caller, id): Person<String>, _: Empty, _: Empty) -> Result<Empty> {
+    Ok(caller.close(id).await.map(|()| Empty {})?)
+}
+
+/// An error aborts the response.
+async fn download(Person(caller, id): Person<String>) -> Result<Response> {
+    let parts = stream::unfold(Box::pin(caller.download(id)).await?, |mut parts| async move {
+        parts.recv().await.map(|part| (part, parts))
+    });
+    let headers = [
+        (header::CONTENT_TYPE, "application/x-ndjson"),
+        (header::CONTENT_DISPOSITION, "attachment"),
+        (header::CACHE_CONTROL, "no-store"),
+        (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
+    ];
+    Ok((headers, Body::from_stream(parts)).into_response())
+}

@@ -1,0 +1,68 @@
+//! The commands for cases. None of them needs a server or a configuration.
+
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
+
+/// Commands
+#[derive(Debug, Subcommand)]
+pub(crate) enum CaseCommand {
+    /// Show the scope of a sealed bundle, and decrypt it with the shares of the archive officers.
+    ///
+    /// Use a computer without a network and without swap. The case file contains plain text.
+    Open(OpenOptions),
+    /// Find the events of a case file that contain all terms.
+    Search {
+        /// The case file.
+        case: PathBuf,
+        /// Words or phrases. With * at its end, a term also matches longer words.
+        #[arg(required = true)]
+        terms: Vec<String>,
+        /// Print at most this many events.
+        #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=100_000))]
+        limit: u32,
+    },
+    /// Write events, pages, e-mails, files and proofs into a folder.
+    Export {
+        /// The case file.
+        case: PathBuf,
+        /// The folder, which must not exist.
+        dir: PathBuf,
+    },
+    /// Verify an export. It fails unless every file is what the proofs result in.
+    Verify {
+        /// The folder of the export.
+        dir: PathBuf,
+        /// The trust file, with the keys of the journal and of the people who approve cases.
+        #[arg(long, value_name = "FILE")]
+        trust: PathBuf,
+        /// Verify only proofs, events and files. Use it if another version of this program wrote the pages and e-mails.
+        #[arg(long)]
+        records_only: bool,
+    },
+}
+
+/// A bundle, and what opens it.
+#[derive(Debug, Args)]
+pub(crate) struct OpenOptions {
+    /// The sealed bundle.
+    pub(crate) bundle: PathBuf,
+    /// The trust file, with the keys of the journal and of the people who approve cases.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) trust: PathBuf,
+    /// The file archive.json of the key ceremony.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) archive: PathBuf,
+    /// The case file, which must not exist.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) out: PathBuf,
+    /// The file of a share; can be repeated. Without it, the command asks each officer in turn.
+    #[arg(long = "share", value_name = "FILE")]
+    pub(crate) shares: Vec<PathBuf>,
+    /// An identity file of age that opens an encrypted share; can be repeated.
+    #[arg(long = "identity", value_name = "FILE")]
+    pub(crate) identities: Vec<PathBuf>,
+    /// Do not ask whether to open the case.
+    #[arg(long, requires = "shares")]
+    pub(crate) yes: bool,
+}

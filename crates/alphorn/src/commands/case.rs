@@ -1,0 +1,206 @@
+//! The commands for cases. None of them needs a server or a configuration.
+
+use std::fs::File;
+use std::io::{self, BufReader, Read as _, Write as _};
+use std::path::Path;
+
+use alphorn_archive_keys::{ArchiveKey, Manifest, Share};
+use alphorn_cases::{CaseFile, Coverage, Inspection, Summary, Trust, Views, one_line, utc_time};
+use alphorn_model::{Clock as _, SystemClock};
+use anyhow::{Context as _, ensure};
+use rustix::process::{DumpableBehavior, set_dumpable_behavior};
+use serde_json::json;
+use zeroize::Zeroizing;
+
+use super::Output;
+use crate::cli::{CaseCommand, OpenOptions};
+
+/// The largest trust file, manifest, share or identity file.
+const FILE_BYTES_MAX: usize = 1 << 20;
+
+/// `alphorn case`
+pub(crate) fn case(output: Output, command: &CaseCommand) -> anyhow::Result<()> {
+    match command {
+        CaseCommand::Open(options) => open(output, options),
+        CaseCommand::Search { case, terms, limit } => search(output, &read_case(case)?, terms, *limit),
+        CaseCommand::Export { case, dir } => {
+            let case = read_case(case)?;
+            case.export(dir).with_context(|| format!("cannot write the export to {}", dir.display()))?;
+            output.print(&json!(case.summary()), |_| {
+                format!("The export is in {}.\n{}", dir.display(), describe_contents(case.summary()))
+            })
+        }
+        CaseCommand::Verify { dir, trust, records_only } => verify(output, dir, trust, *records_only),
+    }
+}
+
+/// Reads a small file into a buffer that does not move, and that is overwritten afterwards.
+fn read(path: &Path) -> anyhow::Result<Zeroizing<Vec<u8>>> {
+    let mut bytes = Zeroizing::new(Vec::with_capacity(2 * FILE_BYTES_MAX));
+    let result = File::open(path).and_then(|file| file.take(FILE_BYTES_MAX as u64).read_to_end(&mut bytes));
+    result.with_context(|| format!("cannot read {}", path.display()))?;
+    Ok(bytes)
+}
+
+fn read_trust(path: &Path) -> anyhow::Result<Trust> {
+    Trust::parse(&read(path)?).context("the trust file is not valid")
+}
+
+fn read_case(path: &Path) -> anyhow::Result<CaseFile> {
+    CaseFile::read(path).with_context(|| format!("cannot read the case file {}", path.display()))
+}
+
+fn describe_scope(Coverage { approval, rooms, .. }: &Coverage) -> String {
+    let request = &approval.request;
+    let mut lines = vec![
+        format!("Case:         {} of {}", request.id, request.server),
+        format!("Requested by: {} at {}", request.requester, utc_time(request.created_at)),
+        format!("Approved by:  {}", approval.approvers.join(", ")),
+        format!("Reason:       {}", request.reason),
+        format!("Period:       {} to {}", utc_time(request.from_ms), utc_time(request.until_ms)),
+    ];
+    for (room, coverage) in request.rooms.iter().zip(rooms) {
+        lines.push(format!("Room:         {} {}", room.room_id, room.name));
+        lines.push(format!("              Events: {}", coverage.events));
+        lines.extend(coverage.limits(request.until_ms).iter().map(|limit| format!("              {limit}")));
+    }
+    lines.iter().map(|line| one_line(line) + "\n").collect()
+}
+
+fn describe_contents(Summary { contents, .. }: &Summary) -> String {
+    format!(
+        "Messages:     {} decrypted, {} not decrypted\nFiles:        {} readable, {} missing or damaged\nDigest:       {}\n",
+        contents.decrypted,
+        contents.undecrypted,
+        contents.files,
+        contents.unreadable_files,
+        one_line(&contents.digest)
+    )
+}
+
+/// Writes to standard error, so that standard output has only the result.
+fn tell(text: &str) -> anyhow::Result<()> {
+    Ok(io::stderr().write_all(text.as_bytes())?)
+}
+
+fn ask(question: &str) -> anyhow::Result<String> {
+    tell(question)?;
+    let mut answer = String::new();
+    ensure!(io::stdin().read_line(&mut answer)? > 0, "the case was not opened");
+    Ok(answer.trim().to_owned())
+}
+
+fn show(Inspection { coverage, keys_received_ms }: &Inspection, manifest: &Manifest) -> anyhow::Result<()> {
+    tell(&describe_scope(coverage))?;
+    if let Some((first, last)) = *keys_received_ms {
+        tell(&format!("Room keys:    received from {} to {}\n", utc_time(first), utc_time(last)))?;
+    }
+    tell(&format!("Archive:      {}\n", manifest.fingerprint()))?;
+    let expires_at = coverage.approval.request.expires_at;
+    if SystemClock.now_ms() >= expires_at {
+        tell(&format!("Warning:      The approval expired at {}.\n", utc_time(expires_at)))?;
+    }
+    tell("The signatures and the journal's proofs are valid.\n")
+}
+
+fn read_share(path: &Path, identities: &[impl AsRef<Path>], manifest: &Manifest) -> anyhow::Result<Share> {
+    let file = read(path)?;
+    let mut share = Share::read(&file, None);
+    for identity in identities {
+        if share.is_err() {
+            share = Share::read(&file, str::from_utf8(&read(identity.as_ref())?).ok());
+        }
+    }
+    let share = share.with_context(|| format!("cannot use {}", path.display()))?;
+    manifest.check_share(&share)?;
+    Ok(share)
+}
+
+/// Lets each officer connect their medium, and remove it before the next one does. A mistake does not end the command.
+fn ask_for_shares(manifest: &Manifest) -> anyhow::Result<Vec<Share>> {
+    let mut shares: Vec<Share> = Vec::new();
+    while shares.len() < usize::from(manifest.threshold) {
+        let path = ask(&format!("File of share {} of {}: ", shares.len() + 1, manifest.threshold))?;
+        let identity =
+            if path.ends_with(".age") { vec![ask("Identity file that opens it: ")?] } else { Vec::new() };
+        match read_share(Path::new(&path), &identity, manifest) {
+            Ok(share) if shares.iter().any(|other| other.number() == share.number()) => {
+                tell("This share was read already.\n")?;
+            }
+            Ok(share) => {
+                tell(&format!("Read the share of {}.\n", manifest.check_share(&share)?.officer))?;
+                shares.push(share);
+            }
+            Err(error) => tell(&format!("error: {error:#}\n"))?,
+        }
+    }
+    Ok(shares)
+}
+
+fn open(output: Output, options: &OpenOptions) -> anyhow::Result<()> {
+    // A core dump would write the key of the archive to a disk.
+    set_dumpable_behavior(DumpableBehavior::NotDumpable)?;
+    ensure!(!options.out.exists(), "{} exists already", options.out.display());
+    let (trust, manifest) = (read_trust(&options.trust)?, Manifest::parse(&read(&options.archive)?)?);
+    let path = &options.bundle;
+    let bundle =
+        || File::open(path).map(BufReader::new).with_context(|| format!("cannot read {}", path.display()));
+    let inspection =
+        alphorn_cases::inspect(bundle()?, &trust, &manifest).context("the bundle is not valid")?;
+    show(&inspection, &manifest)?;
+    ensure!(options.yes || ask("Type yes to open this case: ")? == "yes", "the case was not opened");
+    let shares = if options.shares.is_empty() {
+        ask_for_shares(&manifest)?
+    } else {
+        let shares = options.shares.iter().map(|path| read_share(path, &options.identities, &manifest));
+        shares.collect::<anyhow::Result<_>>()?
+    };
+    let key = ArchiveKey::combine(&manifest, &shares)?;
+    drop(shares);
+    let approved = (&trust, &inspection.coverage.approval);
+    let summary = alphorn_cases::open(bundle()?, approved, (&manifest, &key), &options.out)
+        .context("cannot open the case")?;
+    drop(key);
+    output.print(&json!(summary), |_| {
+        format!(
+            "The case is in {}.\n{}Note the digest. It shows whether somebody has removed anything from an export.\n",
+            options.out.display(),
+            describe_contents(&summary)
+        )
+    })
+}
+
+fn search(output: Output, case: &CaseFile, terms: &[String], limit: u32) -> anyhow::Result<()> {
+    let mut matches = case.search(terms, limit + 1)?;
+    let has_more = matches.len() > limit as usize;
+    matches.truncate(limit as usize);
+    output.print(&json!({ "matches": matches, "has_more": has_more }), |_| {
+        let lines = matches.iter().map(|found| {
+            one_line(&format!(
+                "{} {} {}: {}",
+                utc_time(found.time_ms),
+                found.room_id,
+                found.sender,
+                found.text
+            )) + "\n"
+        });
+        let end = if has_more { "More events match. Use --limit to see them.\n" } else { "" };
+        if matches.is_empty() { "No event matches.\n".to_owned() } else { lines.collect::<String>() + end }
+    })
+}
+
+fn verify(output: Output, dir: &Path, trust: &Path, records_only: bool) -> anyhow::Result<()> {
+    let views = if records_only { Views::Ignore } else { Views::Compare };
+    let summary =
+        alphorn_cases::verify(dir, &read_trust(trust)?, views).context("the export is not valid")?;
+    output.print(&json!(summary), |_| {
+        format!(
+            "The export is valid{}.\n{}{}Timestamps:   {} of {} heads have one; verify.py checks their signatures\n",
+            if records_only { ", but its pages and e-mails were not checked" } else { "" },
+            describe_scope(&summary.coverage),
+            describe_contents(&summary),
+            summary.coverage.timestamps,
+            summary.coverage.heads,
+        )
+    })
+}
