@@ -1,6 +1,6 @@
 //! People and systems ask for approvals, and others sign them. Two verifiers judge the proofs that the server returns.
 
-mod bank;
+pub(crate) mod bank;
 mod forgeries;
 
 use alphorn_tests::Server;

@@ -44,6 +44,7 @@ mod lock_accounts;
 mod manage_devices;
 mod manage_groups;
 mod move_in_and_out;
+mod open_cases;
 mod open_web_client;
 mod preview_links;
 mod preview_rooms;

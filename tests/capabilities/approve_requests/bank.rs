@@ -17,26 +17,26 @@ pub(super) const API: &str = "/_alphorn/v1/approvals";
 pub(super) const TEXT: &str = "Payment to Müller AG\nCHF 14 280.00";
 const TOKEN: &str = "the-token-of-the-ledger-with-enough-characters";
 
-pub(super) fn sha256(text: &str) -> String {
+pub(crate) fn sha256(text: &str) -> String {
     format!("{:x}", Sha256::digest(text))
 }
 
-pub(super) fn payload(jws: &Value) -> Value {
+pub(crate) fn payload(jws: &Value) -> Value {
     serde_json::from_slice(&URL_SAFE_NO_PAD.decode(jws["payload"].as_str().unwrap()).unwrap()).unwrap()
 }
 
-pub(super) fn unsigned(payload: &Value) -> Value {
+pub(crate) fn unsigned(payload: &Value) -> Value {
     json!({ "payload": URL_SAFE_NO_PAD.encode(payload.to_string()), "signatures": [] })
 }
 
 /// Returns a copy in which one value is replaced.
-pub(super) fn with(value: &Value, pointer: &str, new: impl Into<Value>) -> Value {
+pub(crate) fn with(value: &Value, pointer: &str, new: impl Into<Value>) -> Value {
     let mut value = value.clone();
     *value.pointer_mut(pointer).unwrap() = new.into();
     value
 }
 
-pub(super) fn new_key() -> SigningKey {
+pub(crate) fn new_key() -> SigningKey {
     SigningKey::from_bytes(&rand::random())
 }
 
@@ -51,15 +51,15 @@ fn signed_key(mut object: Value, key: &SigningKey) -> Value {
 }
 
 #[derive(Clone)]
-pub(super) struct Person {
-    pub(super) user: User,
-    pub(super) master: SigningKey,
-    pub(super) self_signing: SigningKey,
-    pub(super) device: SigningKey,
+pub(crate) struct Person {
+    pub(crate) user: User,
+    pub(crate) master: SigningKey,
+    pub(crate) self_signing: SigningKey,
+    pub(crate) device: SigningKey,
 }
 
 impl Person {
-    async fn register(server: &Server, name: &str) -> Self {
+    pub(crate) async fn register(server: &Server, name: &str) -> Self {
         let person = Self {
             user: server.register(name).await,
             master: new_key(),
@@ -101,7 +101,7 @@ impl Person {
         json!({ "user_id": self.id(), "device_id": id, "algorithms": ["m.megolm.v1.aes-sha2"], "keys": keys })
     }
 
-    pub(super) fn id(&self) -> &str {
+    pub(crate) fn id(&self) -> &str {
         &self.user.user_id
     }
 
@@ -109,8 +109,9 @@ impl Person {
         json!({ "user_id": self.id(), "key": public(&self.master) })
     }
 
-    pub(super) fn sign(&self, purpose: &str, payload: &Value) -> Value {
-        let (mut jws, by_device) = (unsigned(payload), matches!(purpose, "request" | "decision"));
+    pub(crate) fn sign(&self, purpose: &str, payload: &Value) -> Value {
+        let (mut jws, by_device) =
+            (unsigned(payload), purpose.ends_with("request") || purpose.ends_with("decision"));
         let header = json!({ "alg": "Ed25519", "typ": format!("alphorn-{purpose}"), "kid": self.id() });
         let protected = URL_SAFE_NO_PAD.encode(header.to_string());
         let key = if by_device { &self.device } else { &self.master };
