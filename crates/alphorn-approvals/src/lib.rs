@@ -14,7 +14,6 @@ mod requests;
 mod tally;
 
 use alphorn_domain::jws;
-pub use alphorn_domain::jws::{Flaw, sha256};
 pub use api::routes;
 pub use documents::reset_officers;
 pub use notices::Settings;

@@ -3,7 +3,8 @@
 use std::io::Read as _;
 use std::path::Path;
 
-use alphorn_approvals::{Approval, PROOF_BYTES_MAX, Trust, sha256, verify};
+use alphorn_approvals::{Approval, PROOF_BYTES_MAX, Trust, verify};
+use alphorn_domain::jws::sha256;
 use alphorn_model::{SystemEntropy, secret};
 use anyhow::{Context as _, ensure};
 use serde_json::json;
