@@ -11,6 +11,7 @@ use alphorn_model::TimestampMs;
 use rusqlite::{OptionalExtension as _, Row};
 use serde::Serialize;
 
+pub use folder::Views;
 pub(crate) use folder::{FILES, Folder, PROOFS, open_regular};
 
 use crate::{

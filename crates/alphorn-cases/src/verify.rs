@@ -12,22 +12,13 @@ use crate::{
     case_file::{CaseWriter, PART_BYTES, Summary},
     checker::Checker,
     error::{CaseError, Result},
-    export::{FILES, Folder, PROOFS, open_regular},
+    export::{FILES, Folder, PROOFS, Views, open_regular},
     lines::{EntryLine, FileLine, Line, Lines, MISPLACED, from_base64},
     megolm::decrypt,
     message::{ENCRYPTED, parse_leniently},
     open::start,
     statements::Trust,
 };
-
-/// Whether a verification includes the files that only present the records: pages, mails, instructions and the script.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Views {
-    /// They must be exactly as this program writes them.
-    Compare,
-    /// They are not read.
-    Ignore,
-}
 
 /// Verifies the export in a folder.
 ///

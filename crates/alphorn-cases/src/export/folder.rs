@@ -11,7 +11,6 @@ use std::{
 use crate::{
     error::{CaseError, Result},
     text::one_line,
-    verify::Views,
 };
 
 pub(crate) const PROOFS: &str = "proofs.jsonl";
@@ -19,6 +18,15 @@ pub(super) const EVENTS: &str = "events.jsonl";
 pub(crate) const FILES: &str = "files";
 
 const SUBFOLDERS: [&str; 3] = ["eml", FILES, "html"];
+
+/// Whether a verification includes the files that only present the records: pages, mails, instructions and the script.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Views {
+    /// They must be exactly as this program writes them.
+    Compare,
+    /// They are not read.
+    Ignore,
+}
 
 /// Opens a file of an untrusted export. A link could lead anywhere, and reading a pipe or a device might never end.
 pub(crate) fn open_regular(folder: &Path, name: &str) -> Result<File> {
