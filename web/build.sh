@@ -33,7 +33,8 @@ cache=${XDG_CACHE_HOME:-$HOME/.cache}/alphorn/web
 if [ -f "$cache/$key.tar" ]; then
   rm -rf dist
   mkdir dist
-  tar -xf "$cache/$key.tar" -C dist
+  # With their old times, cargo would not notice that the files have changed.
+  tar -xmf "$cache/$key.tar" -C dist
 else
   fetch_packages
   echo "building the web client: less than a minute"
