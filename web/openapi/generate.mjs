@@ -8,6 +8,7 @@ for (const api of [
     "alerts",
     "approvals",
     "appservices",
+    "archive",
     "backups",
     "compliance",
     "directory",

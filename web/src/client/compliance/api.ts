@@ -38,16 +38,26 @@ export class ComplianceApi {
         return (await this.#send(method, path, body)).json();
     }
 
-    async #send(method: string, path: string, body?: unknown): Promise<Response> {
-        const response = await networkFetch(`${this.client.baseUrl}${PREFIX}${path}`, {
-            method,
-            headers: { Authorization: `Bearer ${this.client.getAccessToken()}`, "Content-Type": "application/json" },
-            body: method === "GET" ? undefined : JSON.stringify(body ?? {}),
-        }).catch((error) => Promise.reject(toFailure(error)));
-        if (response.ok) return response;
-        if (response.status >= 502 && response.status <= 504) throw new Failure("offline");
-        const refusal = (await response.json().catch(() => ({}))) as Partial<Schemas["Refusal"]>;
-        if (response.status === 400 || response.status === 409) throw new Rejection(refusal.error);
-        throw failureOf(refusal.errcode, refusal.retry_after_ms);
+    #send(method: string, path: string, body?: unknown): Promise<Response> {
+        return sendToRecords(this.client, method, PREFIX + path, body);
     }
+}
+
+/** Sends a request to one of the APIs behind the page Records. The response can be a large file. */
+export async function sendToRecords(
+    client: MatrixClient,
+    method: string,
+    path: string,
+    body?: unknown,
+): Promise<Response> {
+    const response = await networkFetch(`${client.baseUrl}${path}`, {
+        method,
+        headers: { Authorization: `Bearer ${client.getAccessToken()}`, "Content-Type": "application/json" },
+        body: method === "GET" ? undefined : JSON.stringify(body ?? {}),
+    }).catch((error) => Promise.reject(toFailure(error)));
+    if (response.ok) return response;
+    if (response.status >= 502 && response.status <= 504) throw new Failure("offline");
+    const refusal = (await response.json().catch(() => ({}))) as Partial<Schemas["Refusal"]>;
+    if (response.status === 400 || response.status === 409) throw new Rejection(refusal.error);
+    throw failureOf(refusal.errcode, refusal.retry_after_ms);
 }

@@ -18,6 +18,9 @@ export const classes = new WritableStore<readonly Schemas["ListedClass"][]>([]);
 /** The classes of the rooms that were opened, by room id. */
 export const roomClasses = new WritableStore<Readonly<Record<string, Schemas["RoomClass"]>>>({});
 
+/** The sealed archive. Null if the server has none, or has not answered. */
+export const archive = new WritableStore<Schemas["ArchiveSummary"] | null>(null);
+
 /** Returns null if the server does not answer. */
 function get<T>(client: MatrixClient, path: string): Promise<T | null> {
     return request<T>(client, "GET", path, undefined, undefined, PREFIX).catch(() => null);
@@ -32,12 +35,15 @@ export async function fetchComplianceRoles(client: MatrixClient): Promise<void> 
 }
 
 export async function fetchClasses(client: MatrixClient): Promise<void> {
-    update(classes, (await get<Schemas["ClassList"]>(client, "/classes"))?.classes);
+    const found = await get<Schemas["ClassList"]>(client, "/classes");
+    update(classes, found?.classes);
+    update(archive, found?.archive);
 }
 
 export async function fetchRoomClass(client: MatrixClient, roomId: string): Promise<void> {
     const found = await get<Schemas["RoomClass"]>(client, apiPath`/rooms/${roomId}/class`);
     if (!found) return;
+    update(archive, found.archive);
     update(roomClasses, { ...roomClasses.getSnapshot(), [roomId]: found });
     const known = serverLifetimes.getSnapshot().byClass?.[roomId] ?? null;
     if ((found.class?.lifetime_ms ?? null) !== known) await fetchServerLifetimes(client);

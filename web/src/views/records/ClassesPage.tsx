@@ -62,6 +62,7 @@ export function ClassesPage({ proposals }: { proposals: readonly Schemas["Propos
                 <ClassDialog
                     listed={editing === "new" ? undefined : editing}
                     onReview={setChange}
+                    hasArchive={!!value?.archive}
                     onClose={() => setEditing(null)}
                 />
             )}
@@ -105,11 +106,12 @@ const listOf = (text: string): string[] => [...new Set(text.split(",").map((one)
 interface DialogProps {
     /** Missing for a new class, which has no rooms and is saved without a review. */
     listed?: Listed;
+    hasArchive: boolean;
     onReview: (change: Change) => void;
     onClose: () => void;
 }
 
-function ClassDialog({ listed, onReview, onClose }: DialogProps) {
+function ClassDialog({ listed, hasArchive, onReview, onClose }: DialogProps) {
     const t = useTranslation();
     const language = useLanguage();
     const api = useRecords();
@@ -117,6 +119,7 @@ function ClassDialog({ listed, onReview, onClose }: DialogProps) {
     const [id] = useState(() => listed?.class_id ?? `class-${Date.now().toString(36)}`);
     const [name, setName] = useState(old?.name ?? "");
     const [lifetime, setLifetime] = useState(old?.lifetime_ms ?? null);
+    const [isArchived, setArchived] = useState(old?.archive === "sealed");
     const [isLocal, setLocal] = useState(old?.invitees === "local");
     const [residency, setResidency] = useState(old?.residency?.join(", ") ?? "");
     const [departments, setDepartments] = useState(old?.departments?.join(", ") ?? "");
@@ -126,6 +129,7 @@ function ClassDialog({ listed, onReview, onClose }: DialogProps) {
     const rules: Schemas["Class"] = {
         name: name.trim(),
         lifetime_ms: lifetime,
+        archive: isArchived ? "sealed" : "none",
         invitees: isLocal ? "local" : "anyone",
         residency: old?.residency ?? listOf(residency),
         departments: listOf(departments),
@@ -137,7 +141,7 @@ function ClassDialog({ listed, onReview, onClose }: DialogProps) {
         <FormDialog
             title={old?.name ?? t("records.newClass")}
             label={t(listed ? "records.review" : "alerts.save")}
-            disabled={!rules.name}
+            disabled={!rules.name || (isArchived && !lifetime)}
             submit={submit}
             onClose={onClose}
         >
@@ -157,6 +161,12 @@ function ClassDialog({ listed, onReview, onClose }: DialogProps) {
                 ]}
                 onChange={setLifetime}
             />
+            {hasArchive && (
+                <div>
+                    <Checkbox label={t("classes.archived")} checked={isArchived} onChange={setArchived} />
+                    <p className="hint">{t("records.archivedHint")}</p>
+                </div>
+            )}
             <Checkbox label={t("classes.local")} checked={isLocal} onChange={setLocal} />
             <Field
                 label={t("records.departments")}

@@ -1,5 +1,5 @@
 /** Records: legal holds, classes of rooms, changes that wait for a second person, and who manages them. */
-import { Archive, Gavel, UserCheck, Users, type LucideIcon } from "lucide-react";
+import { Archive, Gavel, UserCheck, Users, Vault, type LucideIcon } from "lucide-react";
 import { useEffect } from "react";
 import { complianceRoles, fetchComplianceRoles } from "../../client/compliance/status.ts";
 import { EmptyState } from "../../design/Empty.tsx";
@@ -11,6 +11,7 @@ import { useClient } from "../ClientContext.ts";
 import { Link } from "../Link.tsx";
 import { useAdministrator } from "../shell/useAdministrator.ts";
 import { useTranslation } from "../useTranslation.ts";
+import { ArchiveTab } from "./ArchiveTab.tsx";
 import { ClassesPage } from "./ClassesPage.tsx";
 import { HoldsPage } from "./HoldsPage.tsx";
 import { ProposalsPage } from "./ProposalsPage.tsx";
@@ -59,6 +60,7 @@ function Sections({ section, isManager }: { section?: string; isManager: boolean
                     <div className="nav">
                         {isManager && link("holds", "records.holds", Gavel)}
                         {isManager && link("classes", "records.classes", Archive)}
+                        {isManager && link("archive", "records.archive", Vault)}
                         {isManager && link("proposals", "records.proposals", UserCheck, proposals?.length)}
                         {link("roles", "alerts.roles", Users)}
                     </div>
@@ -66,6 +68,7 @@ function Sections({ section, isManager }: { section?: string; isManager: boolean
             )}
             {current === "holds" && <HoldsPage proposals={proposals ?? []} />}
             {current === "classes" && <ClassesPage proposals={proposals ?? []} />}
+            {current === "archive" && <ArchiveTab isManager={isManager} />}
             {current === "proposals" && <ProposalsPage proposals={proposals} error={error} />}
             {current === "roles" && <RolesPage />}
         </div>

@@ -18,11 +18,12 @@ export function useClasses(): readonly Schemas["ListedClass"][] {
 export function useClassRules(): (rules: Schemas["Class"]) => string {
     const t = useTranslation();
     const language = useLanguage();
-    return ({ lifetime_ms, invitees, residency = [] }) =>
+    return ({ lifetime_ms, archive, invitees, residency = [] }) =>
         [
             lifetime_ms
                 ? t("classes.lifetime", { time: formatClassLifetime(lifetime_ms, language) })
                 : t("classes.noLifetime"),
+            archive === "sealed" && t("classes.archived"),
             invitees === "local" && t("classes.local"),
             residency.length > 0 && t("classes.residency", { labels: formatLabels(residency) }),
         ]

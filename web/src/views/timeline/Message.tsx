@@ -1,11 +1,13 @@
 /** A message with avatar, time and delivery status. */
 import { memo, useRef, useState, type KeyboardEvent, type PointerEvent } from "react";
+import { archive } from "../../client/compliance/status.ts";
 import type { Timeline } from "../../client/timeline/timeline.ts";
 import { isAlertService, isHook } from "../../model/names.ts";
 import { clockTime, exactTime, sameDay, shortDate } from "../../model/time.ts";
 import type { MessageItem } from "../../model/timeline.ts";
 import { Name } from "../../design/Name.tsx";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
+import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { UrgencyMark } from "../composer/ReplyPreview.tsx";
 import { showPerson } from "../people/personStore.ts";
@@ -130,6 +132,8 @@ export const Message = memo(function Message({ item, first, last, timeline, hit 
     const language = useLanguage();
     const phone = useMedia(PHONE);
     const ownUserId = useClient().session.userId;
+    // The archive cannot encrypt its notice. The client shows its own text, so that no warning is needed.
+    const isArchiveNotice = useStore(archive)?.user_id === item.sender.id && item.bypassesEncryption;
     const { active, actions, on } = useMessageEvents(item, timeline);
     const state = item.state === "waiting" ? "wait" : item.state === "refused" ? "fail" : "";
     const classes = [
@@ -183,7 +187,9 @@ export const Message = memo(function Message({ item, first, last, timeline, hit 
                 )}
                 {item.replyTo && <Quote eventId={item.replyTo} timeline={timeline} />}
                 {item.priority === "urgent" && !isAlertService(item.sender.id) && <UrgencyMark urgency="urgent" />}
-                {item.priority === "critical" ? (
+                {isArchiveNotice ? (
+                    <p>{t("classes.archiveNotice")}</p>
+                ) : item.priority === "critical" ? (
                     <CriticalCard item={item} timeline={timeline}>
                         <MessageBody item={item} timeline={timeline} />
                     </CriticalCard>
@@ -195,7 +201,7 @@ export const Message = memo(function Message({ item, first, last, timeline, hit 
                 {item.encrypted && item.eventId && !item.own && (
                     <MessageShield roomId={timeline.roomId} eventId={item.eventId} />
                 )}
-                {item.bypassesEncryption && <UnencryptedShield />}
+                {item.bypassesEncryption && !isArchiveNotice && <UnencryptedShield />}
                 <Reactions item={item} timeline={timeline} />
                 {item.thread && item.eventId && (
                     <ThreadLine roomId={timeline.roomId} root={item.eventId} thread={item.thread} />

@@ -38,6 +38,7 @@ const ReplacedBanner = lazy(() =>
     language.loadNamespace("rooms").then(() => import("../roomSettings/ReplacedBanner.tsx")),
 );
 const CallButtons = lazy(() => language.loadNamespace("calls").then(() => import("../calls/CallButtons.tsx")));
+const ArchiveNotice = lazy(() => language.loadNamespace("records").then(() => import("../records/ArchiveNotice.tsx")));
 const BridgeNotice = lazy(() => import("./BridgeNotice.tsx"));
 const KnockBanner = lazy(() => import("../roomPanel/KnockBanner.tsx"));
 const NotJoined = lazy(() => import("../spaces/NotJoined.tsx"));
@@ -104,6 +105,7 @@ function JoinedRoom({ room, panel, details, event }: { room: RoomSummary; event?
     const t = useTranslation();
     const client = useClient();
     const hasSites = useStore(client.sites) !== null;
+    const hasServiceMembers = !!client.sdk.getRoom(room.id)?.currentState.events.has("io.element.functional_members");
     const timeline = client.timeline(room.id);
     useEffect(() => timeline.onRoomOpened(), [timeline]);
     // The route can contain a message.
@@ -135,6 +137,7 @@ function JoinedRoom({ room, panel, details, event }: { room: RoomSummary; event?
                 )}
                 <ErrorBoundary of="line">
                     <Suspense fallback={null}>
+                        {hasServiceMembers && <ArchiveNotice room={room} />}
                         <BridgeNotice key={room.id} roomId={room.id} members={room.members} />
                     </Suspense>
                 </ErrorBoundary>

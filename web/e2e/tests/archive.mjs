@@ -1,0 +1,114 @@
+// The client sends the sealed archive its keys, and says so in the room.
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { mkdirSync } from "node:fs";
+import { join } from "node:path";
+import * as rust from "@matrix-org/matrix-sdk-crypto-wasm";
+import { inOrganisation, program, run, say, signIn, until } from "../harness.mjs";
+import { lookAtBothWidths } from "../look.mjs";
+import { accessible } from "./accessibility.mjs";
+
+const press = (page, name) => page.getByRole("button", { name, exact: true }).last().click();
+const open = (page, name) => page.getByRole("link", { name, exact: true }).first().click();
+const field = (page, label) => page.getByLabel(label, { exact: true }).last();
+const see = (page, text) => page.getByText(text).first().waitFor();
+
+async function submit(page, name) {
+    await page.getByRole("dialog").getByRole("button", { name, exact: true }).click();
+    await page.getByRole("dialog").waitFor({ state: "detached" });
+}
+
+/** Holds a ceremony, and starts archiver and journal. Returns a function that runs commands. */
+export async function setUpArchive(server) {
+    const file = (name) => join(server.folder, name);
+    const command = async (...words) =>
+        JSON.parse(await run(program(), ["--json", "--data-dir", file("data"), ...words]));
+    const officers = ["Ada Roth", "Ben Graf", "Cem Aydin", "Dora Frei", "Emil Suter"].map(
+        (name) => `--officer=${name}`,
+    );
+    await command("archive", "ceremony", "--out", file("ceremony"), ...officers);
+    await command("archive", "install", file("ceremony/archive.json"), "--grace-seconds", "1");
+    const keys = ["--manifest", file("ceremony/archive.json"), "--key", file("ceremony/archiver.key")];
+    const options = ["archive", "run", "--server", server.api, "--state-dir", file("archiver"), ...keys];
+    server.guests.push(spawn(program(), options, { stdio: "ignore" }));
+    mkdirSync(file("journal"));
+    await command("journal", "plan", "--to", file("journal"));
+    await until("the archiver has connected", async () => (await command("archive", "status")).archive.archivers[0]);
+    return command;
+}
+
+/** Asks the cryptography of matrix-rust-sdk whether the archive's identity has signed its device. */
+async function isCrossSigned(keys, person, archive) {
+    await rust.initAsync();
+    const machine = await rust.OlmMachine.initialize(new rust.UserId(person), new rust.DeviceId("STRICT"));
+    const request = machine.queryKeysForUsers([new rust.UserId(archive)]);
+    await machine.markRequestAsSent(request.id, request.type, JSON.stringify(keys));
+    const devices = (await machine.getUserDevices(new rust.UserId(archive))).devices();
+    return devices.length === 1 && devices[0].isCrossSignedByOwner();
+}
+
+async function scene({ server, browser }) {
+    const rita = await server.person("rita", { shown: "Rita Keller" });
+    const command = await setUpArchive(server);
+    await command("role", "set", "rita", "--records-manager");
+    const counted = (messages, missing) =>
+        until(`${messages} messages are counted, ${missing} without a key`, async () => {
+            const [found] = (await command("archive", "status")).classes;
+            return found.messages === messages && found.missing === missing;
+        });
+    const page = await browser.visit({ url: `${server.url}/records/classes` }, { width: 1280, height: 800 });
+    await signIn(page, rita);
+    await press(page, "New class");
+    await field(page, "Name").fill("Trading");
+    await field(page, "Keep messages for").selectOption({ label: "10 years" });
+    await field(page, "Archived").check();
+    await lookAtBothWidths(page, "archive-class");
+    await submit(page, "Save");
+    await see(page, "Kept for 10 years · Archived");
+
+    await open(page, "Chats");
+    await page.click('button[aria-label="New chat"]');
+    await page.click('.dlg .segm button:has-text("Room")');
+    await page.fill('input[name="room-name"]', "Bond desk");
+    await field(page, "Class").selectOption({ label: "Trading" });
+    await submit(page, "Create room");
+    await see(page, "Kept for 10 years. Three officers together can open it.");
+    await see(page, "This room is archived");
+    await say(page, "Buy 500 at 101.2");
+    await counted(1, 0);
+    await lookAtBothWidths(page, "archive-room");
+    await accessible(page, "archived room");
+
+    // Clients that send keys only to cross-signed devices include the archive.
+    const ask = await server.as(rita, "OLDPHONE");
+    const archive = `@archive:${server.name}`;
+    const keys = await ask("POST", "/keys/query", { device_keys: { [archive]: [] } });
+    assert.equal(await isCrossSigned(keys, rita.id, archive), true);
+    assert.equal(await isCrossSigned({ ...keys, self_signing_keys: {} }, rita.id, archive), false);
+    const [room] = (await ask("GET", "/joined_rooms")).joined_rooms;
+    await page.getByRole("button", { name: "Archive", exact: true }).first().click();
+    await lookAtBothWidths(page, "archive-account");
+    await page.keyboard.press("Escape");
+
+    await ask("PUT", `/rooms/${encodeURIComponent(room)}/send/m.room.encrypted/1`, {
+        algorithm: "m.megolm.v1.aes-sha2",
+    });
+    await counted(2, 1);
+    await open(page, "Records");
+    await open(page, "Archive");
+    await see(page, "50% of 2 encrypted messages could be opened. 1 lacks a key.");
+    await see(page, "OLDPHONE");
+    const manifest = join(server.folder, "ceremony/archive.json");
+    const { proof } = await command("archive", "check-share", join(manifest, "../share-2.txt"), "--manifest", manifest);
+    await press(page, "Record proof");
+    await field(page, "Proof").fill(proof);
+    await submit(page, "Save");
+    const { shares } = (await command("archive", "status")).archive;
+    assert.ok(shares[1].proved_at_ms > shares[0].proved_at_ms);
+    await lookAtBothWidths(page, "archive-page");
+    await accessible(page, "records, archive");
+}
+
+export const tests = {
+    "records: the client gives the archive its keys, and a device that does not is named": inOrganisation(scene),
+};

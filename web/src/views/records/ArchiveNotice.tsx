@@ -1,0 +1,30 @@
+/** Says below the header of an archived room how long it is kept, and who can open it. */
+import { Archive } from "lucide-react";
+import { useEffect } from "react";
+import { archive, fetchRoomClass, roomClasses } from "../../client/compliance/status.ts";
+import { useStore } from "../../design/useStore.ts";
+import { formatClassLifetime } from "../../model/messageLifetime.ts";
+import type { RoomSummary } from "../../model/roomSummary.ts";
+import { useClient } from "../ClientContext.ts";
+import { useLanguage, useTranslation } from "../useTranslation.ts";
+
+export default function ArchiveNotice({ room: { id, members, encrypted } }: { room: RoomSummary }) {
+    const t = useTranslation();
+    const language = useLanguage();
+    const { sdk } = useClient();
+    // The number of members changes when the archive joins or leaves.
+    useEffect(() => void (members > 0 && fetchRoomClass(sdk, id)), [sdk, id, members]);
+    const rules = useStore(roomClasses)[id]?.class;
+    const count = useStore(archive)?.officers_needed;
+    if (rules?.archive !== "sealed" || !rules.lifetime_ms || !count) return null;
+    const officers = count === 3 ? t("records.threeOpen") : t("records.officersOpen", { count });
+    return (
+        <p className="row sm bridged" role="note">
+            <Archive className="i s" aria-hidden="true" />
+            <span className="grow">
+                {t("classes.lifetime", { time: formatClassLifetime(rules.lifetime_ms, language) })}.{" "}
+                {encrypted ? officers : t("records.archivedInClear")}
+            </span>
+        </p>
+    );
+}
