@@ -44,6 +44,8 @@ export default defineConfig({
         sourcemap: false,
         cssCodeSplit: true,
         chunkSizeWarningLimit: 2000,
+        // The page has loaded almost everything that the checker imports, and the list would add to the first load.
+        modulePreload: { resolveDependencies: (file, imports) => (file.includes("/checker-") ? [] : imports) },
         rolldownOptions: {
             // The client, and the page of the first start.
             input: ["index.html", "setup.html"],

@@ -2,7 +2,7 @@
 /** Attachments, and files that are too large. */
 import { expect, test } from "vitest";
 import { toasts } from "../src/design/Toasts.tsx";
-import { addAttachments, takeAttachments, setKeepMetadata, attachmentsOf } from "../src/views/composer/attachments.ts";
+import { addAttachments, setKeepMetadata, attachmentsOf } from "../src/views/composer/attachments.ts";
 
 const file = (name: string, size: number, type = "text/plain"): File =>
     new File([new Uint8Array(size)], name, { type });
@@ -24,6 +24,5 @@ test("only photos can be sent as originals, and further ones use the same choice
     addAttachments(cell, [file("a.jpg", 1, "image/jpeg"), file("b.txt", 1)], null);
     setKeepMetadata(cell, true);
     addAttachments(cell, [file("c.png", 1, "image/png")], null);
-    expect(takeAttachments(cell).map((tile) => tile.keepMetadata)).toEqual([true, false, true]);
-    expect(names(cell)).toEqual([]);
+    expect(cell.getSnapshot().map((tile) => tile.keepMetadata)).toEqual([true, false, true]);
 });

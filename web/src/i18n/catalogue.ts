@@ -27,6 +27,8 @@ import type audit from "./audit.en.json";
 import type calls from "./calls.en.json";
 import type classes from "./classes.en.json";
 import type composer from "./composer.en.json";
+import type contentChecks from "./contentChecks.en.json";
+import type contentRules from "./contentRules.en.json";
 import type details from "./details.en.json";
 import type drills from "./drills.en.json";
 import type incidents from "./incidents.en.json";
@@ -86,6 +88,8 @@ export interface Catalogue {
     calls: typeof calls;
     classes: typeof classes;
     composer: typeof composer;
+    contentChecks: typeof contentChecks;
+    contentRules: typeof contentRules;
     details: typeof details;
     drills: typeof drills;
     incidents: typeof incidents;

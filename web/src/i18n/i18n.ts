@@ -44,6 +44,12 @@ const LAZY_LOADERS = {
         fr: () => import("./languages/records/fr.ts"),
         it: () => import("./languages/records/it.ts"),
     },
+    contentChecks: {
+        en: () => import("./languages/contentChecks/en.ts"),
+        de: () => import("./languages/contentChecks/de.ts"),
+        fr: () => import("./languages/contentChecks/fr.ts"),
+        it: () => import("./languages/contentChecks/it.ts"),
+    },
     alerts: {
         en: () => import("./languages/alerts/en.ts"),
         fr: () => import("./languages/alerts/fr.ts"),

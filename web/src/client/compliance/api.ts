@@ -24,6 +24,10 @@ export class ComplianceApi {
     disposal = () => this.#call<"DisposalStatus">("GET", "/disposal");
     resumeDisposal = () => this.#call("POST", "/disposal/resume");
 
+    contentRules = () => this.#call<"ContentRuleSet">("GET", "/content-rules");
+    contentChecks = (before?: number) =>
+        this.#call<"ContentCheckPage">("GET", before ? `/content-checks?before=${before}` : "/content-checks");
+
     preview = (change: Change) => this.#call<"Preview">("POST", "/changes/preview", change);
     change = (change: Change) => this.#call<"ChangeResult">("POST", "/changes", change);
     proposals = () => this.#call<"ProposalList">("GET", "/proposals");

@@ -208,11 +208,10 @@ export class Messages {
         }
     }
 
-    async forward(roomId: string, item: MessageItem, to: readonly string[]): Promise<void> {
+    /** The copy of a message that is forwarded; null if the message is not loaded. */
+    copyOf(roomId: string, item: MessageItem): { type: string; content: Content } | null {
         const event = this.#find(roomId, item.eventId);
-        if (!event) return;
-        const content = forwardContent(structuredClone(event.getContent()));
-        for (const target of to) await this.send(target, event.getType(), content);
+        return event ? { type: event.getType(), content: forwardContent(structuredClone(event.getContent())) } : null;
     }
 
     /** A message by its id, loaded from the server if necessary. */

@@ -4,6 +4,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "../*.de.json",
         "!../admin*.de.json",
         "!../{governance,exporting,jump,help}.de.json",
+        "!../content*.de.json",
         "!../hooks.de.json",
         "!../records.de.json",
         "!../privacy.de.json",

@@ -4,6 +4,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "../*.en.json",
         "!../admin*.en.json",
         "!../{governance,exporting,jump,help}.en.json",
+        "!../content*.en.json",
         "!../hooks.en.json",
         "!../records.en.json",
         "!../privacy.en.json",

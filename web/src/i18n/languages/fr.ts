@@ -4,6 +4,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "../*.fr.json",
         "!../admin*.fr.json",
         "!../{governance,exporting,jump,help}.fr.json",
+        "!../content*.fr.json",
         "!../hooks.fr.json",
         "!../records.fr.json",
         "!../privacy.fr.json",

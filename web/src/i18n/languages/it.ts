@@ -4,6 +4,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "../*.it.json",
         "!../admin*.it.json",
         "!../{governance,exporting,jump,help}.it.json",
+        "!../content*.it.json",
         "!../hooks.it.json",
         "!../records.it.json",
         "!../privacy.it.json",

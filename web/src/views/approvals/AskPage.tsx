@@ -18,6 +18,8 @@ import { formatRoute, type Route } from "../../model/route.ts";
 import { Select } from "../alerts/controls.tsx";
 import { useResource } from "../alerts/useAlerts.ts";
 import { useClient } from "../ClientContext.ts";
+import { checkContent } from "../contentChecks/gate.ts";
+import { LoadedHint } from "../contentChecks/LoadedHint.tsx";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { router } from "../router.ts";
 import { useTranslation } from "../useTranslation.ts";
@@ -48,7 +50,8 @@ export function AskPage({ setup, room }: { setup: Schemas["Setup"]; room?: strin
                 <EmptyState title={t("approvals.cannotAsk")}>{t("approvals.cannotAskHint")}</EmptyState>
             </Page>
         );
-    const review = (): void => {
+    const review = async (): Promise<void> => {
+        if (!(await checkContent(client, { to: [form.room], texts: [form.title, form.text] }))) return;
         if (draft?.policy !== policy.payload)
             setDraft(newDraft(policy.payload, form.room, visibleText(`${form.title}\n${form.text}`).trim()));
         setSigning(true);
@@ -85,11 +88,12 @@ export function AskPage({ setup, room }: { setup: Schemas["Setup"]; room?: strin
                         onChange={(event) => change({ text: event.target.value })}
                     />
                 </label>
+                <LoadedHint to={[form.room]} texts={[form.title, form.text]} />
                 <div>
                     <Button
                         variant="primary"
                         disabled={!visibleText(form.title).trim() || !rooms.some(({ id }) => id === form.room)}
-                        onClick={review}
+                        onClick={() => void review()}
                     >
                         {t("approvals.reviewAndSign")}
                     </Button>

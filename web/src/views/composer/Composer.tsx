@@ -10,6 +10,7 @@ import { PHONE, useMedia } from "../../design/useMedia.ts";
 import { useStore } from "../../design/useStore.ts";
 import { language } from "../../i18n/i18n.ts";
 import { useClient } from "../ClientContext.ts";
+import { checker } from "../contentChecks/gate.ts";
 import { ErrorBoundary } from "../ErrorBoundary.tsx";
 import { preferences } from "../preferences.ts";
 import { useConnectionStatus } from "../shell/connection.ts";
@@ -52,6 +53,7 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
     const picker = useRef<HTMLInputElement>(null);
     const tiles = attachmentsOf(room.id, timeline.threadId);
     const attached = useStore(tiles);
+    const checks = useStore(checker);
     const [recording, setRecording] = useState(false);
     // Captions, replies, edits and messages in threads are never commands.
     const typed = useCommands(room.id, related || attached.length > 0 || timeline.threadId ? "" : text);
@@ -99,9 +101,8 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
         goTo.current = done.caret;
     };
     const send = (): void => {
-        if (!typed.command) return void writing.send();
-        typed.call(typed.command);
-        writing.change("", 0);
+        const { command } = typed;
+        writing.send(command && (() => typed.call(command)));
     };
     const choosing = (event: KeyboardEvent): boolean => {
         if (offered.length === 0) return false;
@@ -200,6 +201,7 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
                     </Suspense>
                 </ErrorBoundary>
             )}
+            {checks && <checks.CheckHint to={[room.id]} texts={[text]} files={attached} />}
             {related && <ReplyPreview about={related} onCancel={thenWrite(writing.cancel)} />}
             {!editing && <LongTextHint text={text} />}
             {!editing &&

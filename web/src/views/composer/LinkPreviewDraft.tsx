@@ -7,6 +7,7 @@ import { firstWebLink, parseLinkPreview } from "../../model/linkPreview.ts";
 import { IconButton } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
+import { loadChecker } from "../contentChecks/gate.ts";
 import { composerPreview } from "../timeline/composerState.ts";
 import { LinkPreviewCard } from "../timeline/LinkPreviewCard.tsx";
 import { matrixLinkIn } from "../timeline/links.ts";
@@ -26,7 +27,8 @@ export default function LinkPreviewDraft({
     encrypted: boolean;
 }) {
     const t = useTranslation();
-    const previews = linkPreviewsOf(useClient());
+    const client = useClient();
+    const previews = linkPreviewsOf(client);
     const enabled = useStore(previews);
     const cell = composerPreview(roomId, threadId);
     const draft = useStore(cell);
@@ -39,7 +41,10 @@ export default function LinkPreviewDraft({
         if (url === null || cell.getSnapshot()?.url === url) return;
         let here = true;
         const load = async (): Promise<void> => {
-            const content = await previews.create(url, encrypted).catch(() => null);
+            const content = await loadChecker()
+                .then((loaded) => loaded.mayPreview(client, url))
+                .then((isAllowed) => (isAllowed ? previews.create(url, encrypted) : null))
+                .catch(() => null);
             if (here) cell.set(content && { url, content });
         };
         const timer = setTimeout(() => void load(), pasted ? 0 : TYPING_MS);
@@ -47,7 +52,7 @@ export default function LinkPreviewDraft({
             here = false;
             clearTimeout(timer);
         };
-    }, [enabled, url, encrypted, previews, cell]);
+    }, [client, enabled, url, encrypted, previews, cell]);
     const preview = draft?.content && draft.url === url ? parseLinkPreview(draft.content, text) : null;
     if (!preview) return null;
     return (

@@ -7,6 +7,8 @@ import { Button } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
 import { Field } from "../../design/Field.tsx";
 import { useClient } from "../ClientContext.ts";
+import { checkContent } from "../contentChecks/gate.ts";
+import { LoadedHint } from "../contentChecks/LoadedHint.tsx";
 import { useTranslation } from "../useTranslation.ts";
 
 const LOCATION_TIMEOUT_MS = 20_000;
@@ -40,8 +42,11 @@ export default function LocationDialog({
             { enableHighAccuracy: true, timeout: LOCATION_TIMEOUT_MS },
         );
     };
-    const send = (): void => {
+    const [isChecking, setChecking] = useState(false);
+    const send = async (): Promise<void> => {
         if (!place) return;
+        setChecking(true);
+        if (!(await checkContent(client, { to: [roomId], texts: [name] }))) return setChecking(false);
         const content = locationContent(place, name.trim(), found !== null, Date.now());
         void client.messages.send(roomId, "m.room.message", {
             ...content,
@@ -57,7 +62,12 @@ export default function LocationDialog({
             footer={
                 <>
                     <Button onClick={onClose}>{t("composer.cancel")}</Button>
-                    <Button variant="primary" disabled={!place} onClick={send}>
+                    <Button
+                        variant="primary"
+                        disabled={!place}
+                        busy={isChecking}
+                        onClick={() => isChecking || void send()}
+                    >
                         {t("composer.placeShare")}
                     </Button>
                 </>
@@ -92,6 +102,7 @@ export default function LocationDialog({
                 maxLength={120}
                 onChange={(event) => setName(event.target.value)}
             />
+            <LoadedHint to={[roomId]} texts={[name]} />
         </Dialog>
     );
 }

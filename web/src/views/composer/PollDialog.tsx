@@ -8,6 +8,8 @@ import { Button, IconButton } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
 import { Field } from "../../design/Field.tsx";
 import { useClient } from "../ClientContext.ts";
+import { checkContent } from "../contentChecks/gate.ts";
+import { LoadedHint } from "../contentChecks/LoadedHint.tsx";
 import { useTranslation } from "../useTranslation.ts";
 
 const ANSWERS_MAX = 20;
@@ -38,7 +40,10 @@ export default function PollDialog({
         fields.current?.querySelectorAll("input")[index + 1]?.focus();
     };
     const ready = question.trim() !== "" && given.length >= 2;
-    const send = (): void => {
+    const [isChecking, setChecking] = useState(false);
+    const send = async (): Promise<void> => {
+        setChecking(true);
+        if (!(await checkContent(client, { to: [roomId], texts: [question, ...given] }))) return setChecking(false);
         const content = pollContent(question.trim(), given, open, several ? given.length : 1, () =>
             crypto.randomUUID(),
         );
@@ -56,7 +61,12 @@ export default function PollDialog({
             footer={
                 <>
                     <Button onClick={onClose}>{t("composer.cancel")}</Button>
-                    <Button variant="primary" disabled={!ready} onClick={send}>
+                    <Button
+                        variant="primary"
+                        disabled={!ready}
+                        busy={isChecking}
+                        onClick={() => isChecking || void send()}
+                    >
                         {t("composer.pollStart")}
                     </Button>
                 </>
@@ -110,6 +120,7 @@ export default function PollDialog({
                 <input type="checkbox" checked={several} onChange={(event) => setSeveral(event.target.checked)} />{" "}
                 {t("composer.pollSeveral")}
             </label>
+            <LoadedHint to={[roomId]} texts={[question, ...given]} />
         </Dialog>
     );
 }

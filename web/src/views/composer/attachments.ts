@@ -70,10 +70,3 @@ export function removeAttachment(cell: WritableStore<readonly Attachment[]>, id:
     for (const tile of cell.getSnapshot()) if (tile.id === id && tile.preview) URL.revokeObjectURL(tile.preview);
     cell.set(cell.getSnapshot().filter((tile) => tile.id !== id));
 }
-
-export function takeAttachments(cell: WritableStore<readonly Attachment[]>): readonly Attachment[] {
-    const tiles = cell.getSnapshot();
-    for (const { preview } of tiles) if (preview) URL.revokeObjectURL(preview);
-    cell.set([]);
-    return tiles;
-}

@@ -7,6 +7,7 @@ import { toasts } from "../../design/Toasts.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { t } from "../../i18n/i18n.ts";
 import { useClient } from "../ClientContext.ts";
+import { checkContent } from "../contentChecks/gate.ts";
 import { errorMessage } from "../errorMessage.ts";
 import {
     composerPreview,
@@ -14,7 +15,7 @@ import {
     composerUrgency as urgencyOf,
     type ComposerRelation,
 } from "../timeline/composerState.ts";
-import { takeAttachments, attachmentsOf } from "./attachments.ts";
+import { type Attachment, attachmentsOf, removeAttachment } from "./attachments.ts";
 import { messageCount } from "./longText.ts";
 import { useTyping } from "./useTyping.ts";
 
@@ -31,8 +32,8 @@ export interface ComposerText {
     cancel(): void;
     /** Starts to edit the user's last message. */
     editLast(): boolean;
-    /** Returns false if there is nothing to send. */
-    send(): boolean;
+    /** Sends what the organisation's rules allow. `command` takes the text instead of the room. */
+    send(command?: () => void): void;
     /** Lets the server send the text later. */
     schedule(at: number): Promise<void>;
 }
@@ -57,6 +58,7 @@ export function useComposer(timeline: Timeline, field: RefObject<HTMLTextAreaEle
     const mentions = useRef(new Map<string, Mention>());
     const editing = related?.mode === "edit" ? related.item : null;
     const was = useRef<string | null>(null);
+    const isChecking = useRef(false);
     const tell = useTyping(roomId);
 
     // The draft returns after the edit.
@@ -91,10 +93,38 @@ export function useComposer(timeline: Timeline, field: RefObject<HTMLTextAreaEle
     const reply = related?.mode === "reply" ? { eventId: related.item.eventId!, sender: related.item.sender.id } : null;
     const clear = (): void => {
         mentions.current.clear();
-        change("", 0);
+        // The user may have continued to type during the check.
+        const now = client.drafts.get(draftKey);
+        const rest = now.startsWith(state.text) ? now.slice(state.text.length) : now;
+        change(rest, rest.length);
         cell.set(null);
         urgencyCell.set(null);
         previewCell.set(null);
+    };
+    const tiles = attachmentsOf(roomId, threadId);
+    const saveEdit = (item: MessageItem): void => {
+        const refused = client.messages.edit(roomId, item, text, [...mentions.current.values()]);
+        if (refused) toasts.show({ title: t(refused === "long" ? "composer.editLong" : errorMessage(refused)) });
+        else cell.set(null);
+    };
+    /** Attachments that were added during the check stay in the field. */
+    const sendMessage = (checked: readonly Attachment[]): void => {
+        const common = { mentions: [...mentions.current.values()], reply, urgency };
+        const file =
+            messageCount(client, text) === "file"
+                ? new File([text], t("composer.textFile"), { type: "text/plain" })
+                : null;
+        if (file || checked.length > 0) {
+            for (const { id } of checked) removeAttachment(tiles, id);
+            const files = [...checked, ...(file ? [{ file, keepMetadata: true }] : [])];
+            void import("./sendFiles.ts").then(({ sendFiles }) =>
+                sendFiles(client, files, { ...common, roomId, threadId, text: file ? "" : text }),
+            );
+        } else {
+            const preview = previewCell.getSnapshot();
+            void client.messages.sendText(roomId, { ...common, text, thread: threadId, preview });
+        }
+        timeline.jumpToEnd();
     };
     return {
         ...state,
@@ -115,53 +145,27 @@ export function useComposer(timeline: Timeline, field: RefObject<HTMLTextAreaEle
             cell.set({ mode: "edit", item: last });
             return true;
         },
-        send: () => {
-            const tiles = attachmentsOf(roomId, threadId);
-            if (text === "" && (editing ? !("file" in editing.content) : tiles.getSnapshot().length === 0))
-                return false;
-            const named = [...mentions.current.values()];
-            if (editing) {
-                const refused =
-                    text === editableText(editing) ? null : client.messages.edit(roomId, editing, text, named);
-                if (refused) {
-                    toasts.show({ title: t(refused === "long" ? "composer.editLong" : errorMessage(refused)) });
-                    return false;
-                }
-                cell.set(null);
-                return true;
-            }
-            const file =
-                messageCount(client, text) === "file"
-                    ? new File([text], t("composer.textFile"), { type: "text/plain" })
-                    : null;
-            if (file || tiles.getSnapshot().length > 0) {
-                const files = [...takeAttachments(tiles), ...(file ? [{ file, keepMetadata: true }] : [])];
-                void import("./sendFiles.ts").then(({ sendFiles }) =>
-                    sendFiles(client, files, {
-                        roomId,
-                        threadId,
-                        text: file ? "" : text,
-                        mentions: named,
-                        reply,
-                        urgency,
-                    }),
-                );
-            } else {
-                const preview = previewCell.getSnapshot();
-                void client.messages.sendText(roomId, {
-                    text,
-                    mentions: named,
-                    reply,
-                    thread: threadId,
-                    urgency,
-                    preview,
-                });
-            }
-            clear();
-            timeline.jumpToEnd();
-            return true;
+        send: (command) => {
+            const files = editing ? [] : tiles.getSnapshot();
+            if (isChecking.current || (text === "" && (editing ? !("file" in editing.content) : files.length === 0)))
+                return;
+            if (editing && text === editableText(editing)) return cell.set(null);
+            const finish = (): void => {
+                if (editing) return saveEdit(editing);
+                if (command) command();
+                else sendMessage(files);
+                clear();
+            };
+            const result = checkContent(client, { to: [roomId], texts: [text], files, isExternal: !!command });
+            if (result === true) return finish();
+            isChecking.current = true;
+            void result.then((isAllowed) => {
+                isChecking.current = false;
+                if (isAllowed) finish();
+            });
         },
         schedule: async (at) => {
+            if (!(await checkContent(client, { to: [roomId], texts: [text] }))) return;
             const preview = previewCell.getSnapshot();
             const draft = { text, mentions: [...mentions.current.values()], reply, thread: threadId, urgency, preview };
             const { scheduledMessagesOf } = await import("../../client/messages/scheduledMessages.ts");

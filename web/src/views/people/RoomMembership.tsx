@@ -16,6 +16,8 @@ import { Button } from "../../design/Button.tsx";
 import { Field } from "../../design/Field.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
+import { checkContent } from "../contentChecks/gate.ts";
+import { LoadedHint } from "../contentChecks/LoadedHint.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { roleLabel } from "./roles.ts";
@@ -119,6 +121,10 @@ function ModerationActions({
         mayActOn(room.powerLevels, me, member.id, "ban") &&
         levelOf(room.powerLevels, me) >= room.powerLevels.kick;
     if (!mayRemove && !mayBan) return null;
+    const withReason = async (act: () => Promise<void>, done: string): Promise<void> => {
+        if (reason === "" || (await checkContent(client, { to: [room.id], texts: [reason] })))
+            await action.run(act, done);
+    };
     return (
         <section className="stack">
             <h4>{t("people.moderate")}</h4>
@@ -145,12 +151,13 @@ function ModerationActions({
                         maxLength={300}
                         onChange={(event) => setReason(event.target.value)}
                     />
+                    <LoadedHint to={[room.id]} texts={[reason]} />
                     <div className="row wrap">
                         {mayRemove && (
                             <Button
                                 disabled={action.busy}
                                 onClick={() =>
-                                    void action.run(
+                                    void withReason(
                                         () => governance.remove(member.id, reason),
                                         t("people.removed", { name }),
                                     )
@@ -165,7 +172,7 @@ function ModerationActions({
                                 className="critical"
                                 disabled={action.busy}
                                 onClick={() =>
-                                    void action.run(
+                                    void withReason(
                                         () => governance.ban(member.id, reason),
                                         t("people.bannedNow", { name }),
                                     )

@@ -62,6 +62,13 @@ export const CATEGORY_TEXTS: Record<Category, CategoryTexts | null> = {
         recipients: "privacy.seenByAdmins",
         erasure: "privacy.reportsErasure",
     },
+    content_checks: {
+        name: "privacy.contentChecks",
+        purpose: "privacy.contentChecksPurpose",
+        retention: "privacy.withServer",
+        recipients: "privacy.contentChecksRecipients",
+        erasure: "privacy.contentChecksErasure",
+    },
     account: {
         name: "privacy.account",
         purpose: "privacy.accountPurpose",

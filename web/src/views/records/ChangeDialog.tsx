@@ -6,6 +6,7 @@ import { useResource } from "../alerts/useAlerts.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { Consequences } from "./Consequences.tsx";
+import { ContentRuleComparison } from "./ContentRuleFacts.tsx";
 import { useRecords } from "./useRecords.ts";
 
 interface Props {
@@ -31,7 +32,12 @@ export function ChangeDialog({ title, change, proposal, onClose }: Props) {
             onClose={onClose}
         >
             <ErrorLine error={error} />
-            {preview && ("release_hold" in change ? <Release preview={preview} /> : <Consequences preview={preview} />)}
+            {"save_content_rule" in change ? (
+                <ContentRuleComparison change={change.save_content_rule} />
+            ) : (
+                preview &&
+                ("release_hold" in change ? <Release preview={preview} /> : <Consequences preview={preview} />)
+            )}
             {preview && proposes && <p className="muted">{t("records.needsSecond")}</p>}
         </FormDialog>
     );

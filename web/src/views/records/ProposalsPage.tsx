@@ -15,6 +15,7 @@ import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { ChangeDialog } from "./ChangeDialog.tsx";
 import { ClassFacts } from "./ClassesPage.tsx";
 import { useClasses } from "./classRules.ts";
+import { ContentRuleComparison } from "./ContentRuleFacts.tsx";
 import { useRecords } from "./useRecords.ts";
 
 type Proposal = Schemas["Proposal"];
@@ -62,7 +63,9 @@ function ProposalCard({
             ? "records.releaseHold"
             : "save_class" in change
               ? "records.lowerClass"
-              : "records.lowerRoom",
+              : "save_content_rule" in change
+                ? "contentRules.weaken"
+                : "records.lowerRoom",
         { name },
     );
     return (
@@ -71,6 +74,7 @@ function ProposalCard({
             {"save_class" in change && (
                 <Comparison before={rulesOf(change.save_class.class_id)} after={change.save_class.class} />
             )}
+            {"save_content_rule" in change && <ContentRuleComparison change={change.save_content_rule} />}
             {"classify_room" in change && (
                 <Comparison
                     before={rulesOf(proposal.current_class_id)}

@@ -1,5 +1,5 @@
 /** Records: legal holds, classes of rooms, changes that wait for a second person, and who manages them. */
-import { Archive, Gavel, UserCheck, Users, Vault, type LucideIcon } from "lucide-react";
+import { Archive, Gavel, ListChecks, ScanText, UserCheck, Users, Vault, type LucideIcon } from "lucide-react";
 import { useEffect } from "react";
 import { complianceRoles, fetchComplianceRoles } from "../../client/compliance/status.ts";
 import { EmptyState } from "../../design/Empty.tsx";
@@ -13,6 +13,8 @@ import { useAdministrator } from "../shell/useAdministrator.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { ArchiveTab } from "./ArchiveTab.tsx";
 import { ClassesPage } from "./ClassesPage.tsx";
+import { ContentChecksPage } from "./ContentChecksPage.tsx";
+import { ContentRulesPage } from "./ContentRulesPage.tsx";
 import { HoldsPage } from "./HoldsPage.tsx";
 import { ProposalsPage } from "./ProposalsPage.tsx";
 import { RolesPage } from "./RolesPage.tsx";
@@ -61,6 +63,8 @@ function Sections({ section, isManager }: { section?: string; isManager: boolean
                         {isManager && link("holds", "records.holds", Gavel)}
                         {isManager && link("classes", "records.classes", Archive)}
                         {isManager && link("archive", "records.archive", Vault)}
+                        {isManager && link("rules", "contentRules.title", ScanText)}
+                        {isManager && link("checks", "contentRules.checks", ListChecks)}
                         {isManager && link("proposals", "records.proposals", UserCheck, proposals?.length)}
                         {link("roles", "alerts.roles", Users)}
                     </div>
@@ -69,6 +73,8 @@ function Sections({ section, isManager }: { section?: string; isManager: boolean
             {current === "holds" && <HoldsPage proposals={proposals ?? []} />}
             {current === "classes" && <ClassesPage proposals={proposals ?? []} />}
             {current === "archive" && <ArchiveTab isManager={isManager} />}
+            {current === "rules" && <ContentRulesPage proposals={proposals ?? []} />}
+            {current === "checks" && <ContentChecksPage />}
             {current === "proposals" && <ProposalsPage proposals={proposals} error={error} />}
             {current === "roles" && <RolesPage />}
         </div>

@@ -1,6 +1,9 @@
 /** Name, topic and avatar. */
 import { useId, useRef, useState } from "react";
 import { Button } from "../../design/Button.tsx";
+import { useClient } from "../ClientContext.ts";
+import { checkContent } from "../contentChecks/gate.ts";
+import { LoadedHint } from "../contentChecks/LoadedHint.tsx";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import type { PageProps } from "./pageProps.ts";
@@ -10,6 +13,7 @@ const IMAGE_TYPES = "image/png,image/jpeg,image/gif,image/webp,image/avif";
 
 export function GeneralPage({ room, settings, action, denialHint }: PageProps) {
     const t = useTranslation();
+    const client = useClient();
     const id = useId();
     const [name, setName] = useState(room.ownName);
     const [topic, setTopic] = useState(room.topic);
@@ -18,7 +22,9 @@ export function GeneralPage({ room, settings, action, denialHint }: PageProps) {
     const whyTopic = denialHint("topic");
     const whyPicture = denialHint("avatar");
     const changed = name.trim() !== room.ownName || topic.trim() !== room.topic;
+    const texts = [name, topic].filter((text) => ![room.ownName, room.topic].includes(text.trim()));
     const save = async (): Promise<void> => {
+        if (!(await checkContent(client, { to: [room.id], texts }))) return;
         await action.run(async () => {
             if (name.trim() !== room.ownName) await settings.setName(name.trim());
             if (topic.trim() !== room.topic) await settings.setTopic(topic.trim());
@@ -89,6 +95,7 @@ export function GeneralPage({ room, settings, action, denialHint }: PageProps) {
                 />
                 <PermissionHint text={whyTopic} />
             </div>
+            <LoadedHint to={[room.id]} texts={texts} />
             {!(whyName && whyTopic) && (
                 <div className="row">
                     <Button

@@ -8,6 +8,7 @@ import { Toasts } from "../../design/Toasts.tsx";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
+import { checker } from "../contentChecks/gate.ts";
 import { ErrorBoundary } from "../ErrorBoundary.tsx";
 import { RoomListPane } from "../rooms/RoomListPane.tsx";
 import { useRoom } from "../rooms/useRoom.ts";
@@ -124,6 +125,7 @@ export default function Shell() {
     useAdministratorCheck();
     useSearchIndex();
     const still = useOfflineHelp();
+    const checks = useStore(checker);
     const opened = useStore(client.storesReady);
 
     const own = pageOf(route);
@@ -205,6 +207,7 @@ export default function Shell() {
             <Layer>
                 <RoomSettingsDialogs />
             </Layer>
+            <Layer>{checks && <checks.CheckLayer />}</Layer>
             <Toasts />
             <Layer>
                 {keyMap && <KeyboardShortcuts onClose={() => shortcutsOpen.set(false)} />}

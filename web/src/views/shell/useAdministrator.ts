@@ -3,6 +3,7 @@ import { useEffect } from "react";
 import { fetchClasses, fetchComplianceRoles } from "../../client/compliance/status.ts";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
+import { loadChecker } from "../contentChecks/gate.ts";
 
 /** The minimum time between two requests. */
 const PAUSE_MS = 5000;
@@ -13,9 +14,10 @@ export function useAdministrator(): boolean | null {
     return useStore(actions.isAdministrator);
 }
 
-/** Asks at startup, and again when the page becomes visible, because roles and classes can change. */
+/** Asks at startup, and again when the page becomes visible, because roles, classes and rules can change. */
 export function useAdministratorCheck(): void {
-    const { actions, sdk, synced } = useClient();
+    const client = useClient();
+    const { actions, sdk, synced } = client;
     const ready = useStore(synced);
     useEffect(() => {
         let asked = -Infinity;
@@ -25,6 +27,11 @@ export function useAdministratorCheck(): void {
             void actions.checkAdministrator();
             void fetchComplianceRoles(sdk);
             void fetchClasses(sdk);
+            // Sending loads the checker again, and reports a failure.
+            loadChecker().then(
+                (loaded) => loaded.refresh(client),
+                () => undefined,
+            );
         };
         ask();
         const timer = setInterval(ask, REFRESH_INTERVAL_MS);
@@ -35,5 +42,5 @@ export function useAdministratorCheck(): void {
             removeEventListener("focus", ask);
             document.removeEventListener("visibilitychange", ask);
         };
-    }, [actions, sdk, ready]);
+    }, [client, actions, sdk, ready]);
 }

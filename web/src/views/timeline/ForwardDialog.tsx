@@ -1,5 +1,6 @@
 /** Selects the rooms to which a message is forwarded. */
 import { useState } from "react";
+import type { AlphornClient } from "../../client/client.ts";
 import { filterRooms } from "../../model/roomSummary.ts";
 import type { MessageItem } from "../../model/timeline.ts";
 import { Button } from "../../design/Button.tsx";
@@ -8,10 +9,19 @@ import { Name } from "../../design/Name.tsx";
 import { toasts } from "../../design/Toasts.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
+import { checkContent } from "../contentChecks/gate.ts";
+import { LoadedHint } from "../contentChecks/LoadedHint.tsx";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { useTranslation } from "../useTranslation.ts";
 
 const SHOWN_MAX = 60;
+/** Larger files are forwarded without a look at their content. */
+const DOWNLOAD_BYTES_MAX = 1 << 20;
+
+function downloadOf(client: AlphornClient, { content }: MessageItem): (() => Promise<File>) | undefined {
+    if (content.type !== "file" || (content.file.sizeBytes ?? 0) > DOWNLOAD_BYTES_MAX) return undefined;
+    return async () => new File([await client.files.blob(content.file)], content.file.name);
+}
 
 export default function ForwardDialog({
     roomId,
@@ -35,11 +45,17 @@ export default function ForwardDialog({
         if (!next.delete(id)) next.add(id);
         setChosen(next);
     };
-    const send = (): void => {
-        void client.messages
-            .forward(roomId, item, [...chosen])
-            .then(() => toasts.show({ title: t("timeline.forwarded") }));
+    const [isChecking, setChecking] = useState(false);
+    const [copy] = useState(() => client.messages.copyOf(roomId, item));
+    const [forwarded] = useState(() => ({ from: roomId, content: copy?.content, download: downloadOf(client, item) }));
+    const send = async (): Promise<void> => {
+        if (!copy) return onClose();
+        const to = [...chosen];
+        setChecking(true);
+        if (!(await checkContent(client, { to, texts: [], forwarded }))) return setChecking(false);
         onClose();
+        for (const target of to) await client.messages.send(target, copy.type, copy.content);
+        toasts.show({ title: t("timeline.forwarded") });
     };
     return (
         <Dialog
@@ -49,7 +65,12 @@ export default function ForwardDialog({
             footer={
                 <>
                     <Button onClick={onClose}>{t("composer.cancel")}</Button>
-                    <Button variant="primary" disabled={chosen.size === 0} onClick={send}>
+                    <Button
+                        variant="primary"
+                        disabled={chosen.size === 0}
+                        busy={isChecking}
+                        onClick={() => isChecking || void send()}
+                    >
                         {t("timeline.forwardNow")}
                     </Button>
                 </>
@@ -86,6 +107,7 @@ export default function ForwardDialog({
                     </label>
                 ))}
             </div>
+            <LoadedHint to={[...chosen]} texts={[]} forwarded={forwarded} />
         </Dialog>
     );
 }

@@ -1,5 +1,5 @@
 /** Texts of records. */
-export const words = import.meta.glob<Record<string, unknown>>("../../records.de.json", {
+export const words = import.meta.glob<Record<string, unknown>>("../../{records,contentRules}.de.json", {
     eager: true,
     import: "default",
 });

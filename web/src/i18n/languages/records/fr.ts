@@ -1,5 +1,5 @@
 /** Texts of records. */
-export const words = import.meta.glob<Record<string, unknown>>("../../records.fr.json", {
+export const words = import.meta.glob<Record<string, unknown>>("../../{records,contentRules}.fr.json", {
     eager: true,
     import: "default",
 });

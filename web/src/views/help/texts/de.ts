@@ -69,6 +69,14 @@ export const topics: readonly Topic[] = [
                 ],
                 picture: { name: "list", shows: "Die Liste der Chats" },
             },
+            {
+                heading: "Wenn eine Regel Ihre Nachricht anhält",
+                lines: [
+                    "Ihre Organisation kann Regeln haben, etwa für Karten- oder Patientennummern. Diese App prüft sie auf Ihrem Gerät, bevor sie sendet.",
+                    "Sie zeigt, was sie gefunden hat. Je nach Regel können Sie trotzdem senden, geben eine Begründung an oder müssen die Nachricht ändern.",
+                    "Die Verantwortlichen sehen blockierte Versuche und Begründungen, aber nicht den Text. Andere Apps prüfen nicht. Seien Sie dort ebenso sorgfältig.",
+                ],
+            },
         ],
     },
     {

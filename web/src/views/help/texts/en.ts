@@ -69,6 +69,14 @@ export const topics: readonly Topic[] = [
                 ],
                 picture: { name: "list", shows: "The list of chats" },
             },
+            {
+                heading: "If a rule stops your message",
+                lines: [
+                    "Your organisation can have rules, for example about card or patient numbers. This app checks them on your device, before it sends.",
+                    "It shows what it has found. Depending on the rule, you can send anyway, give a reason, or need to change the message.",
+                    "Records managers see blocked attempts and reasons, but not the text. Other apps don’t check, so take the same care there.",
+                ],
+            },
         ],
     },
     {

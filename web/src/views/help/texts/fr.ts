@@ -69,6 +69,14 @@ export const topics: readonly Topic[] = [
                 ],
                 picture: { name: "list", shows: "La liste des discussions" },
             },
+            {
+                heading: "Si une règle retient votre message",
+                lines: [
+                    "Votre organisation peut avoir des règles, par exemple sur les numéros de carte ou de patient. Cette application les vérifie sur votre appareil, avant l’envoi.",
+                    "Elle montre ce qu’elle a trouvé. Selon la règle, vous pouvez envoyer quand même, indiquer un motif, ou devez modifier le message.",
+                    "Les responsables voient les tentatives bloquées et les motifs, mais pas le texte. Les autres applications ne vérifient rien : faites-y tout aussi attention.",
+                ],
+            },
         ],
     },
     {

@@ -69,6 +69,14 @@ export const topics: readonly Topic[] = [
                 ],
                 picture: { name: "list", shows: "L’elenco delle chat" },
             },
+            {
+                heading: "Se una regola ferma il tuo messaggio",
+                lines: [
+                    "La tua organizzazione può avere regole, per esempio sui numeri di carta o dei pazienti. Questa app le controlla sul tuo dispositivo, prima dell’invio.",
+                    "Ti mostra che cosa ha trovato. A seconda della regola puoi inviare comunque, indicare una motivazione, oppure devi modificare il messaggio.",
+                    "I responsabili vedono i tentativi bloccati e le motivazioni, ma non il testo. Le altre app non controllano: usa la stessa attenzione anche lì.",
+                ],
+            },
         ],
     },
     {
