@@ -37,6 +37,7 @@ const SLOWEST = [
     "blur and noise suppression",
     "calls pass firewalls",
     "content checks: ",
+    "evidence: ",
     "failover drills: ",
     "members get roles",
     "sites: ",

@@ -13,6 +13,7 @@ for (const api of [
     "compliance",
     "directory",
     "drills",
+    "evidence",
     "federation",
     "integrations",
     "operation",

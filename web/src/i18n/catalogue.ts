@@ -31,6 +31,8 @@ import type contentChecks from "./contentChecks.en.json";
 import type contentRules from "./contentRules.en.json";
 import type details from "./details.en.json";
 import type drills from "./drills.en.json";
+import type deadlines from "./deadlines.en.json";
+import type evidence from "./evidence.en.json";
 import type incidents from "./incidents.en.json";
 import type onCall from "./onCall.en.json";
 import type people from "./people.en.json";
@@ -92,6 +94,8 @@ export interface Catalogue {
     contentRules: typeof contentRules;
     details: typeof details;
     drills: typeof drills;
+    deadlines: typeof deadlines;
+    evidence: typeof evidence;
     incidents: typeof incidents;
     onCall: typeof onCall;
     people: typeof people;

@@ -12,7 +12,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{alerts,approvals,audit,onCall}.de.json",
         "!../{setup,trust}.de.json",
         "!../calls.de.json",
-        "!../incidents.de.json",
+        "!../{deadlines,evidence,incidents}.de.json",
     ],
     { eager: true, import: "default" },
 );

@@ -12,7 +12,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{alerts,approvals,audit,onCall}.en.json",
         "!../{setup,trust}.en.json",
         "!../calls.en.json",
-        "!../incidents.en.json",
+        "!../{deadlines,evidence,incidents}.en.json",
     ],
     { eager: true, import: "default" },
 );

@@ -12,7 +12,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{alerts,approvals,audit,onCall}.fr.json",
         "!../{setup,trust}.fr.json",
         "!../calls.fr.json",
-        "!../incidents.fr.json",
+        "!../{deadlines,evidence,incidents}.fr.json",
     ],
     { eager: true, import: "default" },
 );

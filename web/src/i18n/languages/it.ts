@@ -12,7 +12,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{alerts,approvals,audit,onCall}.it.json",
         "!../{setup,trust}.it.json",
         "!../calls.it.json",
-        "!../incidents.it.json",
+        "!../{deadlines,evidence,incidents}.it.json",
     ],
     { eager: true, import: "default" },
 );

@@ -1,13 +1,28 @@
 /** Records: legal holds, classes of rooms, changes that wait for a second person, and who manages them. */
-import { Archive, Gavel, ListChecks, ScanText, UserCheck, Users, Vault, type LucideIcon } from "lucide-react";
-import { useEffect } from "react";
-import { complianceRoles, fetchComplianceRoles } from "../../client/compliance/status.ts";
+import {
+    Archive,
+    ClipboardCheck,
+    FileBadge,
+    ScrollText,
+    Settings2,
+    ShieldCheck,
+    Gavel,
+    ListChecks,
+    ScanText,
+    UserCheck,
+    Users,
+    Vault,
+    type LucideIcon,
+} from "lucide-react";
+import { Suspense, useEffect } from "react";
+import { complianceRoles, fetchComplianceRoles, type Schemas } from "../../client/compliance/status.ts";
 import { EmptyState } from "../../design/Empty.tsx";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
 import { useStore } from "../../design/useStore.ts";
-import type { TranslationKey } from "../../i18n/i18n.ts";
+import { language, type TranslationKey } from "../../i18n/i18n.ts";
 import { useResource } from "../alerts/useAlerts.ts";
 import { useClient } from "../ClientContext.ts";
+import { lazy } from "../lazy.tsx";
 import { Link } from "../Link.tsx";
 import { useAdministrator } from "../shell/useAdministrator.ts";
 import { useTranslation } from "../useTranslation.ts";
@@ -15,6 +30,9 @@ import { ArchiveTab } from "./ArchiveTab.tsx";
 import { ClassesPage } from "./ClassesPage.tsx";
 import { ContentChecksPage } from "./ContentChecksPage.tsx";
 import { ContentRulesPage } from "./ContentRulesPage.tsx";
+import { AccessReviewPage } from "./evidence/AccessReviewPage.tsx";
+import { EvidencePage } from "./evidence/EvidencePage.tsx";
+import { SecurityLogPage } from "./evidence/SecurityLogPage.tsx";
 import { HoldsPage } from "./HoldsPage.tsx";
 import { ProposalsPage } from "./ProposalsPage.tsx";
 import { RolesPage } from "./RolesPage.tsx";
@@ -22,14 +40,16 @@ import { REFRESH_MS, useRecords } from "./useRecords.ts";
 import "../alerts/alertCard.css";
 import "../alerts/alerts.css";
 
+const AuditorPages = lazy(() => language.loadNamespace("admin").then(() => import("./evidence/AuditorPages.tsx")));
+
 export default function Records({ section }: { section?: string }) {
     const t = useTranslation();
     const { sdk } = useClient();
     const roles = useStore(complianceRoles);
     const administrator = useAdministrator();
     useEffect(() => void fetchComplianceRoles(sdk), [sdk]);
-    if (roles?.records_manager || (roles && administrator))
-        return <Sections section={section} isManager={roles.records_manager === true} />;
+    if (roles && (roles.records_manager || roles.auditor || roles.reviewer || administrator))
+        return <Sections section={section} roles={roles} isAdministrator={administrator === true} />;
     if (!roles || administrator === null) return null;
     return (
         <div className="page">
@@ -38,13 +58,23 @@ export default function Records({ section }: { section?: string }) {
     );
 }
 
-function Sections({ section, isManager }: { section?: string; isManager: boolean }) {
+interface SectionsProps {
+    section?: string;
+    roles: Schemas["ComplianceRoles"];
+    isAdministrator: boolean;
+}
+
+function Sections({ section, roles, isAdministrator }: SectionsProps) {
+    const isManager = roles.records_manager === true;
+    const audits = roles.auditor || isAdministrator;
+    const oversees = audits || isManager;
     const t = useTranslation();
     const phone = useMedia(PHONE);
     const api = useRecords();
     const load = async () => (isManager ? (await api.proposals()).proposals : []);
     const { value: proposals, error } = useResource(`proposals ${isManager}`, load, REFRESH_MS);
-    const current = phone && !section ? "" : isManager ? (section ?? "holds") : "roles";
+    const first = isManager ? "holds" : roles.auditor ? "evidence" : isAdministrator ? "roles" : "cases";
+    const current = section ?? (phone ? "" : first);
     const link = (to: string, label: TranslationKey, Icon: LucideIcon, badge = 0) => (
         <Link to={{ page: "records", section: to }} aria-current={to === current ? "page" : undefined}>
             <Icon className="i" aria-hidden="true" />
@@ -62,11 +92,16 @@ function Sections({ section, isManager }: { section?: string; isManager: boolean
                     <div className="nav">
                         {isManager && link("holds", "records.holds", Gavel)}
                         {isManager && link("classes", "records.classes", Archive)}
-                        {isManager && link("archive", "records.archive", Vault)}
+                        {(isManager || roles.auditor) && link("archive", "records.archive", Vault)}
                         {isManager && link("rules", "contentRules.title", ScanText)}
                         {isManager && link("checks", "contentRules.checks", ListChecks)}
                         {isManager && link("proposals", "records.proposals", UserCheck, proposals?.length)}
-                        {link("roles", "alerts.roles", Users)}
+                        {oversees && link("evidence", "evidence.title", FileBadge)}
+                        {audits && link("access", "evidence.review", ClipboardCheck)}
+                        {audits && link("security", "evidence.securityLog", ShieldCheck)}
+                        {roles.auditor && link("audit", "evidence.auditLog", ScrollText)}
+                        {roles.auditor && link("settings", "evidence.settings", Settings2)}
+                        {oversees && link("roles", "alerts.roles", Users)}
                     </div>
                 </nav>
             )}
@@ -76,6 +111,14 @@ function Sections({ section, isManager }: { section?: string; isManager: boolean
             {current === "rules" && <ContentRulesPage proposals={proposals ?? []} />}
             {current === "checks" && <ContentChecksPage />}
             {current === "proposals" && <ProposalsPage proposals={proposals} error={error} />}
+            {current === "evidence" && <EvidencePage canDeclare={isManager || isAdministrator} />}
+            {current === "access" && <AccessReviewPage canDecide={isAdministrator} />}
+            {current === "security" && <SecurityLogPage />}
+            {(current === "audit" || current === "settings") && (
+                <Suspense>
+                    <AuditorPages section={current} />
+                </Suspense>
+            )}
             {current === "roles" && <RolesPage />}
         </div>
     );

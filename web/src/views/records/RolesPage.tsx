@@ -1,4 +1,4 @@
-/** The records managers and privacy officers. Administrators appoint them, but not themselves. */
+/** The people with roles for records, privacy, audits and cases. Administrators appoint them, but not themselves. */
 import { useState } from "react";
 import { fetchComplianceRoles, type Schemas } from "../../client/compliance/status.ts";
 import { Button } from "../../design/Button.tsx";
@@ -17,6 +17,8 @@ type Holder = Schemas["RoleHolder"];
 const ROLES = [
     ["records_manager", "records.manager", "records.managerHint"],
     ["privacy_officer", "records.privacyOfficer", "records.privacyOfficerHint"],
+    ["auditor", "evidence.auditor", "evidence.auditorHint"],
+    ["reviewer", "evidence.reviewer", "evidence.reviewerHint"],
 ] as const;
 
 export function RolesPage() {
@@ -28,7 +30,7 @@ export function RolesPage() {
         setEditing(
             value?.holders.find((holder) => holder.user_id === user_id) ?? {
                 user_id,
-                roles: { records_manager: false, privacy_officer: false },
+                roles: { records_manager: false, privacy_officer: false, auditor: false, reviewer: false },
             },
         );
     return (

@@ -70,7 +70,7 @@ export default function Settings({ section }: { section?: string }) {
     const t = useTranslation();
     const phone = useMedia(PHONE);
     const roles = useStore(complianceRoles);
-    const managesRecords = roles?.records_manager;
+    const managesRecords = roles?.records_manager || roles?.auditor || roles?.reviewer;
     const sections = SECTIONS.filter(({ id }) => id !== "privacy" || roles?.privacy_officer);
     const known = sections.find((one) => one.id === (section === "devices" ? "security" : section));
     // On phones the list of sections is a separate page.

@@ -47,7 +47,8 @@ function useEntries(wide: boolean): Entry[] {
     const setsUp = wide && administrator;
     const calls = useStore(callsAvailable);
     const missed = useStore(missedBadge);
-    const managesRecords = useStore(complianceRoles)?.records_manager;
+    const roles = useStore(complianceRoles);
+    const managesRecords = roles?.records_manager || roles?.auditor || roles?.reviewer;
     const records: Entry = { to: { page: "records" }, page: "records", words: "shell.records", icon: Archive };
     const all: Entry[] = [
         {

@@ -1,5 +1,5 @@
 /** Texts of incidents and official warnings. */
-export const words = import.meta.glob<Record<string, unknown>>("../../incidents.fr.json", {
+export const words = import.meta.glob<Record<string, unknown>>("../../{deadlines,incidents}.fr.json", {
     eager: true,
     import: "default",
 });

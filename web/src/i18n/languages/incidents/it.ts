@@ -1,5 +1,5 @@
 /** Texts of incidents and official warnings. */
-export const words = import.meta.glob<Record<string, unknown>>("../../incidents.it.json", {
+export const words = import.meta.glob<Record<string, unknown>>("../../{deadlines,incidents}.it.json", {
     eager: true,
     import: "default",
 });

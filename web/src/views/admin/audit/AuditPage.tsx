@@ -24,7 +24,7 @@ function toUserId(text: string, own: string): string | undefined {
     return `@${plain}${own.slice(own.indexOf(":"))}`;
 }
 
-export function AuditPage() {
+export function AuditPage({ back }: { back?: "records" }) {
     const t = useTranslation();
     const language = useLanguage();
     const client = useClient();
@@ -62,7 +62,7 @@ export function AuditPage() {
         },
     ];
     return (
-        <Page title={t("admin.audit")} state={t("audit.about")}>
+        <Page back={back} title={t("admin.audit")} state={t("audit.about")}>
             <AuditVerification />
             <div className="row wrap adm-filters">
                 <SearchBox label={t("audit.searchActor")} value={actor} onChange={setActor} />

@@ -7,6 +7,8 @@ import { router } from "../../router.ts";
 import { useTranslation } from "../../useTranslation.ts";
 
 interface PageProps {
+    /** Where the Back button of phones leads. */
+    back?: "admin" | "records";
     title: string;
     /** One sentence about the current state. */
     state: ReactNode;
@@ -14,14 +16,14 @@ interface PageProps {
     children: ReactNode;
 }
 
-export function Page({ title, state, step, children }: PageProps) {
+export function Page({ back = "admin", title, state, step, children }: PageProps) {
     const t = useTranslation();
     const phone = useMedia(PHONE);
     return (
         <section className="adm-main" aria-label={title}>
             <header>
                 {phone && (
-                    <IconButton label={t("shell.back")} onClick={() => router.go({ page: "admin" })}>
+                    <IconButton label={t("shell.back")} onClick={() => router.go({ page: back })}>
                         <ChevronLeft className="i" aria-hidden="true" />
                     </IconButton>
                 )}

@@ -14,6 +14,7 @@ import { AlertPage } from "../AlertPage.tsx";
 import { SecretField } from "../SecretField.tsx";
 import { PersonButton } from "../controls.tsx";
 import { useAlertAction, useResource } from "../useAlerts.ts";
+import { Deadlines } from "./Deadlines.tsx";
 import { EntryButton } from "./EntryButton.tsx";
 import { useChange } from "./useChange.ts";
 
@@ -87,6 +88,7 @@ export function IncidentPage({ id }: { id: string }) {
                 <Checklist {...details} />
                 <Roles {...details} />
             </div>
+            <Deadlines id={id} openedAt={incident.opened_at} />
             <div className="card al-box">
                 <div className="row wrap">
                     <h2 className="grow">{t("incidents.timeline")}</h2>
