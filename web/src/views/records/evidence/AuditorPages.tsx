@@ -27,7 +27,6 @@ function SettingsList() {
         <AlertPage back="records" title={t("evidence.settings")}>
             <p className="muted al-narrow">{t("evidence.settingsHint")}</p>
             <ErrorLine error={error} />
-            {/* biome-ignore lint/a11y/noNoninteractiveTabindex: without it, the keyboard cannot scroll this page */}
             <dl className="kv al-narrow evidence-list" tabIndex={0}>
                 {Object.entries(value ?? {}).map(([name, setting]) => (
                     <Fragment key={name}>
