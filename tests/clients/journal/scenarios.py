@@ -58,6 +58,7 @@ def bucket(folder):
     kill(seaweed.process)
     until("the error", lambda: status(live)["errors"])
     seaweed.start()
+    until("the bucket", lambda: not status(live)["errors"])
     for _ in range(8):
         time.sleep(random.uniform(0, 1.2))
         live.kill()
@@ -67,8 +68,8 @@ def bucket(folder):
     found = live.run("journal", "verify")
     live.kill()
     seaweed.rclone("delete", "--s3-versions", ":s3:locked")
-    assert seaweed.rclone("copy", ":s3:locked/site", folder / "rescued").returncode == 0
-    assert large.rsplit("/")[-1] in judge(verify(folder / "rescued", key), [writer])
+    assert seaweed.rclone("copy", ":s3:locked", folder / "rescued").returncode == 0
+    assert large.rsplit("/")[-1] in judge(verify(folder / "rescued/site", key), [writer])
     passed(f"SeaweedFS: after 8 kills and an attack, {found['segments']} segments have all {len(writer.messages)} messages")
 
 
@@ -86,12 +87,13 @@ def locks(folder):
     for name, room in rooms.items():
         live.say(room, f"a {name} message")
     live.run("journal", "flush")
-    segments = lambda: seaweed.rclone("cat", ":s3:locked/site/segments").stdout
+    names = lambda: [name for name in seaweed.rclone("lsf", "-R", ":s3:locked").stdout.split() if name.endswith(".jsonl")]
+    segments = lambda: "".join(seaweed.rclone("cat", f":s3:locked/{name}").stdout for name in names() if "segments" in name)
     assert "a free message" in segments()
     until("the disposal", lambda: '"class":"free"' not in segments(), seconds=200, pause=3)
     assert live.run("journal", "verify")["disposed"] > 0
     live.kill()
-    seaweed.rclone("delete", "--s3-versions", ":s3:locked/site/segments")
+    seaweed.rclone("delete", "--s3-versions", "--exclude=*.txt", ":s3:locked")
     assert "a held message" in segments()
     passed("a segment is deleted when its lock ends, and the lock of a held one is extended")
     live.prefix, before = ["faketime", "--exclude-monotonic", "-f", "+3650d"], segments()
