@@ -16,6 +16,7 @@ for (const api of [
     "evidence",
     "federation",
     "integrations",
+    "journal",
     "operation",
     "privacy",
 ]) {

@@ -94,8 +94,11 @@ async function scene({ server, browser }) {
         algorithm: "m.megolm.v1.aes-sha2",
     });
     await counted(2, 1);
+    await command("journal", "flush");
     await open(page, "Records");
     await open(page, "Archive");
+    await see(page, /[1-9]\d* entries were written\./);
+    await see(page, "The server can’t lock the journal in this storage.");
     await see(page, "50% of 2 encrypted messages could be opened. 1 lacks a key.");
     await see(page, "OLDPHONE");
     const manifest = join(server.folder, "ceremony/archive.json");
@@ -106,6 +109,7 @@ async function scene({ server, browser }) {
     const { shares } = (await command("archive", "status")).archive;
     assert.ok(shares[1].proved_at_ms > shares[0].proved_at_ms);
     await lookAtBothWidths(page, "archive-page");
+    await lookAtBothWidths(page, "archive-journal", 'section.card:has(h2:text-is("Journal"))');
     await accessible(page, "records, archive");
 }
 

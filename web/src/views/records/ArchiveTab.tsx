@@ -14,6 +14,7 @@ import { useClient } from "../ClientContext.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { useRoom } from "../rooms/useRoom.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
+import { JournalSection } from "./JournalSection.tsx";
 import { REFRESH_MS } from "./useRecords.ts";
 
 type Installed = ArchiveSchemas["InstalledArchive"];
@@ -42,6 +43,7 @@ export function ArchiveTab({ isManager }: { isManager: boolean }) {
                         </section>
                     )}
                     <Archivers archive={value.archive} />
+                    <JournalSection />
                     <Shares archive={value.archive} isManager={isManager} />
                 </>
             )}

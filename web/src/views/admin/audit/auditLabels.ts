@@ -120,6 +120,8 @@ export const AUDIT_LABELS: Record<string, TranslationKey> = {
     "approvals.propose": "audit.approvalsPropose",
     "approvals.reset_officers": "audit.approvalsResetOfficers",
     "approvals.suspend": "audit.approvalsSuspend",
+    "journal.plan": "audit.journalPlan",
+    "journal.probe": "audit.journalProbe",
     "backup.plan": "adminContinuity.auditPlan",
     "backup.stop": "adminContinuity.auditStop",
     "backup.rehearsal": "adminContinuity.auditPassed",
