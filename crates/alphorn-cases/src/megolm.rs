@@ -119,44 +119,50 @@ struct Session {
 pub(crate) struct Sessions<'a> {
     manifest: &'a Manifest,
     archive_key: &'a ArchiveKey,
-    /// By the ids of room and session. `None` for a key that is not valid.
-    sessions: HashMap<(String, String), Option<Box<Session>>>,
+    /// The valid keys, by the ids of room and session. Several people can have sent the archiver the same key.
+    sessions: HashMap<(String, String), Vec<Session>>,
+    count: usize,
 }
 
 impl<'a> Sessions<'a> {
     pub(crate) fn new(manifest: &'a Manifest, archive_key: &'a ArchiveKey) -> Self {
-        Self { manifest, archive_key, sessions: HashMap::new() }
+        Self { manifest, archive_key, sessions: HashMap::new(), count: 0 }
     }
 
     pub(crate) fn clear(&mut self) {
         self.sessions.clear();
+        self.count = 0;
     }
 
     /// Opens a sealed key, if the archiver has confirmed it for this room.
     pub(crate) fn add(&mut self, room_id: &str, session_id: String, sealed: &SealedKey) -> Result<()> {
-        ensure(self.sessions.len() < SESSIONS_MAX && session_id.len() <= 255, "a segment has too many keys")?;
+        self.count += 1;
+        ensure(self.count <= SESSIONS_MAX && session_id.len() <= 255, "a segment has too many keys")?;
         let open = || {
             let receipt = sealed.receipt(self.manifest).ok()?;
             (receipt.room_id == room_id && receipt.session_id == session_id).then_some(())?;
             let exported = self.archive_key.open(sealed, &session_id).ok()?.export();
             let exported = ExportedSessionKey::from_base64(&exported).ok()?;
             let key = InboundGroupSession::import(&exported, SessionConfig::version_1());
-            Some(Box::new(Session { key, sender: receipt.sender }))
+            Some(Session { key, sender: receipt.sender })
         };
         let session = open();
-        self.sessions.insert((room_id.to_owned(), session_id), session);
+        self.sessions
+            .entry((room_id.to_owned(), session_id))
+            .or_insert_with(|| Vec::with_capacity(1))
+            .extend(session);
         Ok(())
     }
 
     pub(crate) fn decrypt(&mut self, room_id: &str, pdu: &Value) -> Result<Decrypted, Problem> {
         let message = megolm_message(pdu).ok_or(Problem::UnknownFormat)?;
         let session_id = pdu["content"]["session_id"].as_str().ok_or(Problem::UnknownFormat)?;
-        let session = self.sessions.get_mut(&(room_id.to_owned(), session_id.to_owned()));
-        let session = session.ok_or(Problem::NoKey)?.as_mut().ok_or(Problem::InvalidKey)?;
+        let keys =
+            self.sessions.get_mut(&(room_id.to_owned(), session_id.to_owned())).ok_or(Problem::NoKey)?;
+        let problem = if keys.is_empty() { Problem::InvalidKey } else { Problem::OtherSender };
         // Otherwise, a member could send an older ciphertext of somebody else again, and so bring it into the period.
-        if pdu["sender"] != session.sender.as_str() {
-            return Err(Problem::OtherSender);
-        }
+        let own = keys.iter_mut().filter(|session| pdu["sender"] == session.sender.as_str());
+        let session = own.min_by_key(|session| session.key.first_known_index()).ok_or(problem)?;
         let exported = session.key.export_at(message.message_index()).ok_or(Problem::KeyStartsLater)?;
         // This checks the signature of the session, which the key of one message cannot.
         session.key.decrypt(&message).or(Err(Problem::Damaged))?;

@@ -1,6 +1,7 @@
 //! Bundles that a dishonest server has changed, and exports that their holder has changed.
 
 use std::fs;
+use std::time::Duration;
 
 use alphorn_cases::{Trust, Views};
 use alphorn_tests::archive::all_bytes;
@@ -22,6 +23,10 @@ fn is(line: &Value, kind: &str) -> bool {
 
 pub(super) async fn check_bundles(bank: &Bank, records: &Records, bundle: &[Value]) {
     let (from_ms, until_ms) = records.period;
+    // As after a restore, only the journal has the keys for the next bundle.
+    let store = rusqlite::Connection::open(bank.server.data_dir().join("alphorn.db")).unwrap();
+    store.busy_timeout(Duration::from_secs(60)).unwrap();
+    assert_eq!(store.execute("DELETE FROM backup_sessions", []).unwrap(), 3);
     let wide = bank
         .bundle("wide", &[&records.room, &records.other_room], (from_ms - 3_600_000, until_ms + 3_600_000))
         .await;

@@ -1,12 +1,12 @@
 //! Streams the sealed bundle of a case. It reads the journal one segment at a time, and waits until the client has taken it.
 
 use std::{
-    collections::{BTreeSet, HashSet},
+    collections::{BTreeMap, BTreeSet, HashMap, HashSet},
     io,
     time::Duration,
 };
 
-use alphorn_archive_keys::Manifest;
+use alphorn_archive_keys::{Manifest, Receipt, SealedKey};
 use alphorn_domain::jws::decode;
 use alphorn_engine::ReadError;
 use alphorn_journal_format::{ChainState, Entry, FileContent, Kind, Page, PageQuery, ProvenEntry, Signed};
@@ -41,8 +41,11 @@ const SENDERS_MAX: usize = 100_000;
 /// Most entries whose keys are read at once.
 const BATCH_ENTRIES: usize = 200;
 
-/// A file is uploaded before or, with a reserved id, after its message.
-const UPLOAD_MARGIN_MS: TimestampMs = DAY_MS;
+/// Most keys of a room that are taken from the journal.
+const JOURNAL_KEYS_MAX: usize = 20_000;
+
+/// The file and the key of a message can arrive before or after it.
+const MARGIN_MS: TimestampMs = DAY_MS;
 
 type Part = io::Result<Vec<u8>>;
 
@@ -53,6 +56,23 @@ fn internal(error: impl std::fmt::Display) -> Refusal {
 
 fn check_budget(is_within: bool) -> Result<(), Refusal> {
     if is_within { Ok(()) } else { Err(Refusal::new(ErrorCode::TooLarge, "the case is too large")) }
+}
+
+/// Reads a receipt without checking it. The officers do that.
+fn receipt(key: &SealedKey) -> Option<Receipt> {
+    serde_json::from_str(&key.session_data.receipt.text).ok()
+}
+
+fn stored_key(reader: &Reader<'_>, room_id: &str, session_id: &str) -> Result<Option<SealedKey>, ReadError> {
+    Ok(reader.sealed_key(room_id, session_id)?.and_then(|json| serde_json::from_str(json.get()).ok()))
+}
+
+/// Returns the sealed keys in an entry of the journal.
+fn keys_in(proven: &ProvenEntry) -> Vec<SealedKey> {
+    let is_receipt = Entry::parse(&proven.entry).is_ok_and(|entry| entry.kind == Kind::Receipt);
+    let content = proven.content.as_deref().filter(|_| is_receipt);
+    let keys: Option<BTreeMap<String, SealedKey>> = content.and_then(|json| serde_json::from_str(json).ok());
+    keys.unwrap_or_default().into_values().collect()
 }
 
 impl Principal {
@@ -101,6 +121,7 @@ impl Principal {
             seal: Seal::new(&secret),
             files: HashSet::new(),
             senders: BTreeSet::new(),
+            journal_keys: None,
         };
         let first = [
             Line::Case(CaseLine { format: FORMAT.to_owned(), request, decisions }),
@@ -129,6 +150,8 @@ struct Bundle {
     files: HashSet<String>,
     /// The senders of encrypted events.
     senders: BTreeSet<String>,
+    /// The keys of the current room that only the journal has, by session id. They are read when the store lacks a key.
+    journal_keys: Option<HashMap<String, Vec<SealedKey>>>,
 }
 
 impl Bundle {
@@ -137,15 +160,16 @@ impl Bundle {
             self.push(line).await?;
         }
         for room in self.request.rooms.clone() {
-            let (state, query) = self.start_chain(room.room_id, 0).await?;
+            let (state, query) = self.start_chain(room.room_id.clone(), 0).await?;
+            self.journal_keys = None;
             self.push(Line::Chain(state)).await?;
             let mut next = Some(query);
             while let Some(page) = self.next_page(&mut next).await? {
-                self.write_events(page).await?;
+                self.write_events(&room.room_id, page).await?;
             }
         }
         for sender in std::mem::take(&mut self.senders) {
-            let mut next = Some(self.start_chain(sender, UPLOAD_MARGIN_MS).await?.1);
+            let mut next = Some(self.start_chain(sender, MARGIN_MS).await?.1);
             while let Some(page) = self.next_page(&mut next).await? {
                 self.write_files(page).await?;
             }
@@ -176,7 +200,11 @@ impl Bundle {
         Ok(page)
     }
 
-    async fn write_events(&mut self, Page { head, token, entries, .. }: Page) -> Result<(), Refusal> {
+    async fn write_events(
+        &mut self,
+        room_id: &str,
+        Page { head, token, entries, .. }: Page,
+    ) -> Result<(), Refusal> {
         if entries.is_empty() {
             return Ok(());
         }
@@ -196,12 +224,13 @@ impl Bundle {
                 if let Some(id) = message.content["session_id"].as_str().filter(|id| id.len() <= 255)
                     && message.event_type == ENCRYPTED
                 {
-                    keys.extend(sessions.insert(id.to_owned()).then(|| (entry.chain, id.to_owned())));
+                    let session = (id.to_owned(), message.sender.clone());
+                    keys.extend(sessions.insert(session.clone()).then_some(session));
                     self.senders.insert(message.sender);
                 }
             }
             check_budget(self.senders.len() <= SENDERS_MAX)?;
-            self.write_keys(keys).await?;
+            self.write_keys(room_id, keys).await?;
             for proven in batch {
                 let line = EntryLine { proven: proven.clone(), message_key: None, problem: None };
                 self.push(Line::Entry(Box::new(line))).await?;
@@ -213,22 +242,58 @@ impl Bundle {
         Ok(())
     }
 
-    /// Writes the sealed keys of some rooms and sessions.
-    async fn write_keys(&mut self, sessions: Vec<(String, String)>) -> Result<(), Refusal> {
-        let lines = self.principal.read(move |_, reader| {
-            let mut lines = Vec::new();
-            for (room_id, session_id) in sessions {
-                let sealed = reader.sealed_key(&room_id, &session_id)?;
-                let sealed = sealed.and_then(|json| serde_json::from_str(json.get()).ok());
-                lines.extend(sealed.map(|sealed| Line::Key { session_id, sealed }));
-            }
-            Ok(lines)
+    /// Writes the sealed keys of some sessions, each of which is given with its sender.
+    async fn write_keys(&mut self, room_id: &str, sessions: Vec<(String, String)>) -> Result<(), Refusal> {
+        let room = room_id.to_owned();
+        let stored = self.principal.read(move |_, reader| {
+            let with_key = |(id, sender): (String, String)| Ok((stored_key(reader, &room, &id)?, id, sender));
+            sessions.into_iter().map(with_key).collect::<Result<Vec<_>, ReadError>>()
         });
-        let lines = lines.await?;
-        for line in lines {
-            self.push(line).await?;
+        let stored = stored.await?;
+        for (stored, session_id, sender) in stored {
+            let is_own = |key: &SealedKey| receipt(key).is_some_and(|receipt| receipt.sender == sender);
+            let mut own = stored.clone().filter(is_own);
+            if own.is_none() {
+                if self.journal_keys.is_none() {
+                    self.journal_keys = Some(self.read_journal_keys(room_id).await?);
+                }
+                let keys =
+                    self.journal_keys.as_ref().and_then(|keys| keys.get(&session_id)).into_iter().flatten();
+                own = keys.filter(|key| is_own(key)).min_by_key(|key| key.first_message_index).cloned();
+            }
+            // The key of another sender lets the officers say why a message is not decrypted.
+            if let Some(key) = own.or(stored) {
+                self.push(Line::Key { session_id, sealed: Box::new(key) }).await?;
+            }
         }
         Ok(())
+    }
+
+    /// Returns the keys from around the period that the store does not have, for example after a restore.
+    async fn read_journal_keys(&self, room_id: &str) -> Result<HashMap<String, Vec<SealedKey>>, Refusal> {
+        let mut next = Some(self.start_chain(room_id.to_owned(), MARGIN_MS).await?.1);
+        let (mut found, mut count) = (HashMap::<String, Vec<SealedKey>>::new(), 0);
+        while let Some(page) = self.next_page(&mut next).await? {
+            let keys: Vec<SealedKey> = page.entries.iter().flat_map(keys_in).collect();
+            for batch in keys.chunks(BATCH_ENTRIES) {
+                let batch = batch.to_vec();
+                let lost = self.principal.read(move |_, reader| {
+                    let mut lost = Vec::new();
+                    for key in batch {
+                        let Some(Receipt { room_id, session_id, .. }) = receipt(&key) else { continue };
+                        if stored_key(reader, &room_id, &session_id)?.as_ref() != Some(&key) {
+                            lost.push((session_id, key));
+                        }
+                    }
+                    Ok(lost)
+                });
+                for (session_id, key) in lost.await?.into_iter().take(JOURNAL_KEYS_MAX - count) {
+                    found.entry(session_id).or_default().push(key);
+                    count += 1;
+                }
+            }
+        }
+        Ok(found)
     }
 
     /// Writes the file of an unencrypted event, if the journal has it.
