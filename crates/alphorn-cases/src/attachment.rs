@@ -41,8 +41,10 @@ impl Cipher {
 
 impl Attachment {
     pub(crate) fn of(content: &Value, server: &str) -> Option<Self> {
-        let encryption = content.get("file").filter(|file| file.is_object());
-        let name = encryption.unwrap_or(content)["url"].as_str()?.strip_prefix("mxc://")?;
+        // Clients differ in what they make of an incomplete `file`, so a message that names an upload anywhere has one.
+        let encryption =
+            content.get("file").filter(|file| file["url"].is_string() || file["key"].is_object());
+        let name = content["file"]["url"].as_str().or(content["url"].as_str())?.strip_prefix("mxc://")?;
         let media_id = name.strip_prefix(server).and_then(|rest| rest.strip_prefix('/')).unwrap_or(name);
         Some(Self {
             media_id: media_id.to_owned(),
@@ -57,7 +59,9 @@ impl Attachment {
         let hash: String =
             decode::<32>(&file["hashes"]["sha256"])?.iter().map(|byte| format!("{byte:02x}")).collect();
         let (key, iv) = (decode::<32>(&file["key"]["k"])?, decode::<16>(&file["iv"])?);
-        (hash == upload_sha256).then(|| Cipher(Some(ctr::Ctr128BE::new(&key.into(), &iv.into()))))
+        // Clients count in the last 64 bits, and `openssl` in all 128. Both agree unless those 64 bits overflow.
+        (hash == upload_sha256 && iv[8] < 0x80)
+            .then(|| Cipher(Some(ctr::Ctr128BE::new(&key.into(), &iv.into()))))
     }
 
     /// Returns the name of the file in an export. It contains nothing that the sender chose freely.

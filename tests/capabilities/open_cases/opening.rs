@@ -84,13 +84,13 @@ async fn write_messages(bank: &Bank) -> Records {
         events.push(json!([anna.send(&room, MESSAGE, content.clone()).await, content, null]));
     }
     let relation = json!({ "rel_type": "m.replace", "event_id": events[0][0] });
-    let edit = json!({ "body": "* Sell 400 Nestlé", "m.new_content": text("Sell 400 Nestlé"), "m.relates_to": relation });
+    let edit = json!({ "body": "* Sell 900 Nestlé", "m.new_content": text("Sell 400 Nestlé"), "m.relates_to": relation });
     events.push(json!([anna.send(&room, MESSAGE, edit.clone()).await, edit, null]));
     let regretted = ben.send_text(&room, "Call my private phone").await;
     events.push(json!([regretted, text("Call my private phone"), null]));
     events.push(json!([ben.user.redact(&room, &regretted).await, { "redacts": regretted }, null]));
     let url = ben.user.upload("text/plain", files[1].clone()).await;
-    let plain = json!({ "msgtype": "m.file", "body": "minutes.txt", "url": url });
+    let plain = json!({ "msgtype": "m.file", "body": "minutes.txt", "url": url, "file": {} });
     events.push(json!([ben.user.send(&room, MESSAGE, plain.clone()).await, plain, null]));
     events.push(json!([ben.user.send(&room, "m.room.encrypted", old).await, null, "other_sender"]));
     ben.rotate(&room);
@@ -141,6 +141,7 @@ fn check_views(bank: &Bank, records: &Records) {
     for part in [
         "Buy 400 Nestlé",
         "Sell 400 Nestlé",
+        "ignore the edit) * Sell 900",
         "Edited at",
         "Edit of no.",
         "private phone",

@@ -109,6 +109,28 @@ fn content_lines(message: &Message) -> Vec<String> {
     }
 }
 
+/// Returns what only some clients show: the outer part of an edit, unless it repeats the new content, and a second file.
+fn alternative_lines(message: &Message) -> Vec<String> {
+    let (outer, shown) = (&message.content, message.visible_content());
+    let text =
+        |content: &Value, pointer: &str| content.pointer(pointer).and_then(Value::as_str).map(str::to_owned);
+    let mut lines = Vec::new();
+    for pointer in ["/body", "/formatted_body", "/url", "/file/url"] {
+        let Some(fallback) = text(outer, pointer) else { continue };
+        let is_repeated =
+            |new: String| fallback == new || fallback.trim_start().strip_prefix("* ") == Some(&new);
+        if !text(shown, pointer).is_some_and(is_repeated) {
+            lines.extend(lines_of(&format!("(in clients that ignore the edit) {fallback}")));
+        }
+    }
+    if let (Some(url), Some(exported)) = (text(shown, "/url"), text(shown, "/file/url"))
+        && url != exported
+    {
+        lines.push(one_line(&format!("(a second file, which is not exported) {url}")));
+    }
+    lines
+}
+
 impl CaseFile {
     /// Returns number, time and sender of some events.
     fn related(
@@ -154,7 +176,8 @@ impl CaseFile {
             ));
         }
         notes.extend(event.problem.map(|problem| format!("Not readable. {}", problem.explanation())));
-        let (sender, lines) = (one_line(&message.sender), content_lines(message));
+        let (sender, lines) =
+            (one_line(&message.sender), [content_lines(message), alternative_lines(message)].concat());
         Ok(Item { number: event.number, time_ms: event.time_ms, sender, notes, lines, file: event.file })
     }
 }

@@ -121,11 +121,13 @@ def check_file(path, event, pdu):
         content = content["m.new_content"]
     with open(os.path.join(folder, path), "rb") as file:
         data = file.read()
-    if isinstance(content.get("file"), dict):
-        content = content["file"]
-        data = openssl("enc", "-aes-256-ctr", "-K", b64(content["key"]["k"]).hex(), "-iv", b64(content["iv"]).hex(), data=data)
-        require(sha256(data) == b64(content["hashes"]["sha256"]).hex(), f"{path} was changed")
-    uploads.add((content["url"].removeprefix("mxc://").removeprefix(request["server"] + "/"), sha256(data)))
+    file = content["file"] if isinstance(content.get("file"), dict) else {}
+    has_url = isinstance(file.get("url"), str)
+    if has_url or isinstance(file.get("key"), dict):
+        data = openssl("enc", "-aes-256-ctr", "-K", b64(file["key"]["k"]).hex(), "-iv", b64(file["iv"]).hex(), data=data)
+        require(sha256(data) == b64(file["hashes"]["sha256"]).hex(), f"{path} was changed")
+    url = (file if has_url else content)["url"]
+    uploads.add((url.removeprefix("mxc://").removeprefix(request["server"] + "/"), sha256(data)))
     files.add(os.path.basename(path))
 
 
