@@ -21,15 +21,19 @@ fn is(line: &Value, kind: &str) -> bool {
     line.get(kind).is_some()
 }
 
-pub(super) async fn check_bundles(bank: &Bank, records: &Records, bundle: &[Value]) {
+/// Returns the bundle of another case, with both rooms and a longer period.
+pub(super) async fn wide_bundle(bank: &Bank, records: &Records) -> Vec<Value> {
     let (from_ms, until_ms) = records.period;
     // As after a restore, only the journal has the keys for the next bundle.
     let store = rusqlite::Connection::open(bank.server.data_dir().join("alphorn.db")).unwrap();
     store.busy_timeout(Duration::from_secs(60)).unwrap();
     assert_eq!(store.execute("DELETE FROM backup_sessions", []).unwrap(), 3);
-    let wide = bank
-        .bundle("wide", &[&records.room, &records.other_room], (from_ms - 3_600_000, until_ms + 3_600_000))
-        .await;
+    let period = (from_ms - 3_600_000, until_ms + 3_600_000);
+    bank.bundle("wide", &[&records.room, &records.other_room], period).await
+}
+
+pub(super) fn check_bundles(bank: &Bank, records: &Records, bundle: &[Value], wide: &[Value]) {
+    let until_ms = records.period.1;
     let second_room = wide.iter().rposition(|line| is(line, "chain")).unwrap();
     let last = bundle.len() - 1;
     let with_case =
@@ -68,7 +72,7 @@ pub(super) async fn check_bundles(bank: &Bank, records: &Records, bundle: &[Valu
     };
     let generous: Vec<Value> = bundle.iter().flat_map(with_keys).collect();
     assert_eq!(result(&bank.open_case(&generous, "generous.case", &[2, 3, 4]))["contents"]["decrypted"], 5);
-    result(&bank.open_case(&wide, "wide.case", &[2, 3, 4]));
+    result(&bank.open_case(wide, "wide.case", &[2, 3, 4]));
     let (generous, wide) = (all_bytes(&bank.file("generous.case")), all_bytes(&bank.file("wide.case")));
     for word in &OUTSIDE[..3] {
         assert!(!contains(&generous, word) && contains(&wide, word), "{word}");

@@ -181,6 +181,8 @@ async fn officers_open_exactly_the_approved_scope_and_anybody_verifies_its_expor
     let bank = Bank::open().await;
     let records = write_messages(&bank).await;
     let bundle = bank.bundle("desk", &[&records.room], records.period).await;
+    // No request follows the commands below, because the server closes idle connections while they block this thread.
+    let wide = forgeries::wide_bundle(&bank, &records).await;
 
     let two_officers = bank.open_case(&bundle, "desk.case", &[1, 4, 4]);
     assert!(!two_officers.status.success() && !bank.file("desk.case").exists());
@@ -208,5 +210,5 @@ async fn officers_open_exactly_the_approved_scope_and_anybody_verifies_its_expor
     assert_eq!(result(&bank.verify_with_python())["digest"], opened["contents"]["digest"]);
 
     forgeries::check_exports(&bank);
-    forgeries::check_bundles(&bank, &records, &bundle).await;
+    forgeries::check_bundles(&bank, &records, &bundle, &wide);
 }
