@@ -11,6 +11,7 @@ mod call;
 mod canary;
 mod canonical_json;
 mod cap;
+mod case_bundle;
 mod identifiers;
 mod journal;
 mod json;
@@ -58,6 +59,7 @@ pub const ALL: &[Target] = &[
     search_term::TARGET,
     alert_phone::TARGET,
     cap::TARGET,
+    case_bundle::TARGET,
     alert_source::TARGET,
     alert_text::TARGET,
     received_event::TARGET,
