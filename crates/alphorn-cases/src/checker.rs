@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     error::Result,
     lines::{CaseLine, FORMAT, FileLine, HeadLine, MISPLACED, from_base64},
+    message::{DELAY_MS_MAX, parse_leniently},
     statements::{Approval, Request, Trust},
     text::utc_time,
 };
@@ -22,6 +23,8 @@ pub(crate) const ENTRIES_MAX: u64 = 5_000_000;
 pub struct RoomCoverage {
     /// The number of events in the period.
     pub events: u64,
+    /// The number of these events that say that they were sent before the period, such as history from another server.
+    pub older_events: u64,
     /// The number of entries whose retention period has ended, and that may have been in the period.
     pub disposed: u64,
     /// The end of the period, or the earlier time up to which the journal had the room's events.
@@ -29,7 +32,7 @@ pub struct RoomCoverage {
 }
 
 impl RoomCoverage {
-    /// Says in sentences which events of a period that ends at `until_ms` can be missing.
+    /// Says in sentences which events of a period that ends at `until_ms` can be missing, or may not belong to it.
     #[must_use]
     pub fn limits(&self, until_ms: TimestampMs) -> Vec<String> {
         let early_end = format!("Events after {} can be missing.", utc_time(self.complete_until_ms));
@@ -37,7 +40,13 @@ impl RoomCoverage {
             "Entries that were destroyed at the end of their retention period: up to {}.",
             self.disposed
         );
-        let limits = [(self.complete_until_ms < until_ms, early_end), (self.disposed > 0, disposed)];
+        let older =
+            format!("Events that arrived in the period, but were sent before it: {}.", self.older_events);
+        let limits = [
+            (self.older_events > 0, older),
+            (self.complete_until_ms < until_ms, early_end),
+            (self.disposed > 0, disposed),
+        ];
         limits.into_iter().filter_map(|(applies, limit)| applies.then_some(limit)).collect()
     }
 }
@@ -118,7 +127,7 @@ impl<'a> Checker<'a> {
             state.pending_since_ms.map_or(state.stated_at_ms, |since| since.saturating_sub(1));
         let complete_until_ms = request.until_ms.min(state.stated_at_ms).min(written_until);
         self.room = Some(CurrentRoom {
-            coverage: RoomCoverage { events: 0, disposed: 0, complete_until_ms },
+            coverage: RoomCoverage { events: 0, older_events: 0, disposed: 0, complete_until_ms },
             length: state.entries,
             latest: (0, 0),
             head: None,
@@ -160,6 +169,8 @@ impl<'a> Checker<'a> {
         let is_in_scope = entry.kind == Kind::Event && (from_ms..=until_ms).contains(&entry.time_ms);
         let Some(pdu) = proven.content.as_ref().filter(|_| is_in_scope) else { return Ok(None) };
         room.coverage.events += 1;
+        let sent_ms = parse_leniently(pdu)["origin_server_ts"].as_u64().unwrap_or(entry.time_ms);
+        room.coverage.older_events += u64::from(sent_ms.saturating_add(DELAY_MS_MAX) < from_ms);
         Ok(Some(JournalEvent { room: self.coverage.rooms.len() + 1, entry, pdu: pdu.clone() }))
     }
 

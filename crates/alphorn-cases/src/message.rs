@@ -1,11 +1,14 @@
 //! An event as a reader sees it. Senders choose its content freely, so nothing in it is an error.
 
-use alphorn_model::json;
+use alphorn_model::{TimestampMs, json};
 use serde_json::Value;
 
 use crate::attachment::Attachment;
 
 pub(crate) const ENCRYPTED: &str = "m.room.encrypted";
+
+/// A longer time between the sending of an event and its arrival is pointed out.
+pub(crate) const DELAY_MS_MAX: TimestampMs = 10 * 60_000;
 
 /// Parses what some clients would show, even if a strict parser refuses it.
 pub(crate) fn parse_leniently(text: &str) -> Value {
@@ -21,6 +24,8 @@ pub(crate) enum Change {
 
 pub(crate) struct Message {
     pub(crate) sender: String,
+    /// According to the sender's server.
+    pub(crate) sent_ms: Option<TimestampMs>,
     pub(crate) event_type: String,
     pub(crate) state_key: Option<String>,
     /// With the id of the earlier event.
@@ -46,6 +51,7 @@ impl Message {
         };
         Self {
             sender: text(&outer["sender"]).unwrap_or_default(),
+            sent_ms: outer["origin_server_ts"].as_u64(),
             event_type: text(&event["type"]).unwrap_or_default(),
             state_key: text(&outer["state_key"]),
             change,

@@ -7,7 +7,7 @@ use super::{Event, ExportedFile};
 use crate::{
     case_file::CaseFile,
     error::Result,
-    message::{Change, ENCRYPTED, Message},
+    message::{Change, DELAY_MS_MAX, ENCRYPTED, Message},
     statements::Request,
     text::{one_line, utc_time},
 };
@@ -175,6 +175,11 @@ impl CaseFile {
                 one_line(&sender)
             ));
         }
+        let sent_ms = message.sent_ms.filter(|sent_ms| sent_ms.abs_diff(event.time_ms) > DELAY_MS_MAX);
+        notes.extend(
+            sent_ms
+                .map(|sent_ms| format!("Sent at {}, according to the sender's server.", utc_time(sent_ms))),
+        );
         notes.extend(event.problem.map(|problem| format!("Not readable. {}", problem.explanation())));
         let (sender, lines) =
             (one_line(&message.sender), [content_lines(message), alternative_lines(message)].concat());
