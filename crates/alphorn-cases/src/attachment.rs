@@ -9,8 +9,8 @@ use serde_json::Value;
 
 /// Other files get the extension `bin`, so that a double click runs no program or script.
 const EXTENSIONS: &[&str] = &[
-    "docx", "gif", "heic", "jpeg", "jpg", "m4a", "mov", "mp3", "mp4", "odp", "ods", "odt", "ogg", "pdf",
-    "png", "pptx", "txt", "wav", "webm", "webp", "xlsx", "zip",
+    "csv", "docx", "gif", "heic", "jpeg", "jpg", "m4a", "mov", "mp3", "mp4", "odp", "ods", "odt", "ogg",
+    "pdf", "png", "pptx", "txt", "wav", "webm", "webp", "xlsx", "zip",
 ];
 
 /// A message's reference to an upload.

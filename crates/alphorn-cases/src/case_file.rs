@@ -64,12 +64,22 @@ pub struct Summary {
 pub struct Match {
     /// Its room.
     pub room_id: String,
+    /// The name of its room in the request.
+    pub room_name: String,
+    /// Its number in the room.
+    pub number: u64,
     /// Its id.
     pub event_id: String,
     /// When the server received it.
     pub time_ms: TimestampMs,
     /// Its sender.
     pub sender: String,
+    /// Whether it is the edit of another event.
+    pub is_edit: bool,
+    /// Whether its sender edited it in the period.
+    pub was_edited: bool,
+    /// Whether it was deleted in the period.
+    pub was_deleted: bool,
     /// Its text.
     pub text: String,
 }
@@ -118,15 +128,24 @@ impl CaseFile {
         };
         let query = terms.iter().map(quote).collect::<Vec<_>>().join(" ");
         let mut statement = self.connection.prepare(
-            "SELECT room, event_id, time_ms, pdu, plaintext FROM events WHERE id IN \
+            "SELECT room, event_id, time_ms, pdu, plaintext, number, edits IS NOT NULL, \
+             EXISTS (SELECT 1 FROM events WHERE room = e.room AND edits = e.event_id AND sender = e.sender), \
+             EXISTS (SELECT 1 FROM events WHERE room = e.room AND deletes = e.event_id) FROM events e WHERE id IN \
              (SELECT rowid FROM search WHERE search MATCH ?1 ORDER BY rowid LIMIT ?2) ORDER BY id",
         )?;
         let matches = statement.query_map((query, limit), |row| {
             let message =
                 Message::new(&row.get::<_, String>(3)?, row.get::<_, Option<String>>(4)?.as_deref());
             let body = message.visible_content()["body"].as_str();
+            let place: usize = row.get(0)?;
+            let room = self.summary.coverage.approval.request.rooms.get(place.wrapping_sub(1));
             Ok(Match {
-                room_id: self.room_id(row.get(0)?).to_owned(),
+                room_id: self.room_id(place).to_owned(),
+                room_name: room.map(|room| room.name.clone()).unwrap_or_default(),
+                number: row.get(5)?,
+                is_edit: row.get(6)?,
+                was_edited: row.get(7)?,
+                was_deleted: row.get(8)?,
                 event_id: row.get(1)?,
                 time_ms: row.get(2)?,
                 text: body.map_or_else(|| message.searchable_text(), str::to_owned),

@@ -196,10 +196,18 @@ async fn officers_open_exactly_the_approved_scope_and_anybody_verifies_its_expor
 
     let search = |terms: &[&str]| -> Value {
         let found = result(&bank.offline(&[&["search", "desk.case"], terms].concat(), ""));
-        found["matches"].as_array().unwrap().iter().map(|found| found["text"].clone()).collect()
+        found["matches"]
+            .as_array()
+            .unwrap()
+            .iter()
+            .map(|found| json!([found["text"], found["was_edited"], found["was_deleted"]]))
+            .collect()
     };
-    assert_eq!(search(&["NESTLE"]), json!(["Buy 400 Nestlé", "Sell 400 Nestlé"]));
-    assert_eq!(search(&["my priv*", "\"phone"]), json!(["Call my private phone"]));
+    assert_eq!(
+        search(&["NESTLE"]),
+        json!([["Buy 400 Nestlé", true, false], ["Sell 400 Nestlé", false, false]])
+    );
+    assert_eq!(search(&["my priv*", "\"phone"]), json!([["Call my private phone", false, true]]));
     assert_eq!(search(&[OUTSIDE[1]]), json!([]));
 
     result(&bank.offline(&["export", "desk.case", "export"], ""));

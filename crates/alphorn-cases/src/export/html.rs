@@ -51,7 +51,7 @@ pub(super) fn page(request: &Request, transcript: &Transcript) -> String {
     let rows: String = transcript.items.iter().map(row).collect();
     let case = escape(&request.id);
     let body = format!(
-        "<p><a href=\"../index.html\">Case {case}</a>. All times are UTC.</p>\n<table>\n{rows}</table>\n"
+        "<p><a href=\"../index.html\">Case {case}</a>. All times are UTC. The journal also numbers room keys, so numbers can be left out here.</p>\n<table>\n{rows}</table>\n"
     );
     document(&transcript.title(request), &body)
 }

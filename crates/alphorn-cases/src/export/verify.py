@@ -73,8 +73,8 @@ def from_journal(document, kind):
 
 
 def open_head(line):
-    if authority:
-        require(line["token"], "a head has no timestamp")
+    timestamps.append(bool(authority and line["token"]))
+    if timestamps[-1]:
         openssl("ts", "-verify", "-digest", sha256(line["signed"]["text"].encode()), "-in", "token", "-CAfile", authority,
                 token=b64(line["token"]))
     return from_journal(line["signed"], "head")
@@ -201,8 +201,11 @@ if len(sys.argv) not in (3, 4):
 try:
     folder, authority = sys.argv[1], sys.argv[3:] and os.path.abspath(sys.argv[3])
     trust = json.load(open(sys.argv[2], "rb"))
+    if authority:
+        open(authority).close()
     proofs, events = (open(os.path.join(folder, name), "rb") for name in ("proofs.jsonl", "events.jsonl"))
     pending, digest, rooms, uploads, files = {"start": None}, hashlib.sha256(), [], set(), set()
+    timestamps = []
     take("start")
     request, approvers = approved_request(take("case"))
     for room in request["rooms"]:
@@ -216,7 +219,11 @@ try:
     require(not pending and not events.read(1), "data follows the last line")
     present = os.listdir(os.path.join(folder, "files")) if os.path.isdir(os.path.join(folder, "files")) else []
     require(set(present) == files, "the folder `files` has other files")
+except OSError as error:
+    sys.exit(f"The export could not be verified: {error}")
 except Exception as error:
-    sys.exit(f"The export is not valid: {error!r}")
-print(json.dumps(dict(valid=True, request=request, approvers=approvers, rooms=rooms, timestamps_verified=bool(authority),
-                      digest=digest.hexdigest()), indent=2))
+    sys.exit(f"The export is not valid: {error if type(error) is ValueError else repr(error)}")
+print("events.jsonl and the files are valid. The pages and e-mails were NOT checked.",
+      f"The timestamps of {sum(timestamps)} of {len(timestamps)} heads were verified.", file=sys.stderr)
+print(json.dumps(dict(records_valid=True, request=request, approvers=approvers, rooms=rooms, digest=digest.hexdigest(),
+                      timestamps_verified=bool(authority) and all(timestamps)), indent=2))

@@ -83,10 +83,14 @@ impl Principal {
         if case.requester != self.user {
             return Err(Refusal::forbidden("only the requester can download the bundle").into());
         }
-        if self.state(&case) != State::Approved {
-            return Err(conflict("the case is not approved, was closed, or has expired").into());
-        }
-        Ok(case)
+        let reason = match self.state(&case) {
+            State::Approved => return Ok(case),
+            State::Open => "the case is not approved yet: it needs two approvals",
+            State::Declined => "the case is not approved: it was rejected",
+            State::Withdrawn | State::Cancelled => "the case was closed",
+            State::Expired => "the case has expired",
+        };
+        Err(conflict(reason).into())
     }
 
     /// Records the download in the audit log, and starts it.

@@ -5,7 +5,7 @@ use std::io::{self, BufReader, Read as _, Write as _};
 use std::path::Path;
 
 use alphorn_archive_keys::{ArchiveKey, Manifest, Share};
-use alphorn_cases::{CaseFile, Coverage, Inspection, Summary, Trust, Views, one_line, utc_time};
+use alphorn_cases::{CaseFile, Coverage, Inspection, Match, Summary, Trust, Views, one_line, utc_time};
 use alphorn_model::{Clock as _, SystemClock};
 use anyhow::{Context as _, ensure};
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
@@ -170,20 +170,21 @@ fn open(output: Output, options: &OpenOptions) -> anyhow::Result<()> {
     })
 }
 
+fn describe_match(found: &Match) -> String {
+    let room = if found.room_name.is_empty() { &found.room_id } else { &found.room_name };
+    let marks =
+        [(found.is_edit, " [edit]"), (found.was_edited, " [edited]"), (found.was_deleted, " [deleted]")];
+    let marks: String = marks.into_iter().filter_map(|(applies, mark)| applies.then_some(mark)).collect();
+    let (time, number) = (utc_time(found.time_ms), found.number);
+    one_line(&format!("{time} {room}, no. {number}{marks}, {}: {}", found.sender, found.text)) + "\n"
+}
+
 fn search(output: Output, case: &CaseFile, terms: &[String], limit: u32) -> anyhow::Result<()> {
     let mut matches = case.search(terms, limit + 1)?;
     let has_more = matches.len() > limit as usize;
     matches.truncate(limit as usize);
     output.print(&json!({ "matches": matches, "has_more": has_more }), |_| {
-        let lines = matches.iter().map(|found| {
-            one_line(&format!(
-                "{} {} {}: {}",
-                utc_time(found.time_ms),
-                found.room_id,
-                found.sender,
-                found.text
-            )) + "\n"
-        });
+        let lines = matches.iter().map(describe_match);
         let end = if has_more { "More events match. Use --limit to see them.\n" } else { "" };
         if matches.is_empty() { "No event matches.\n".to_owned() } else { lines.collect::<String>() + end }
     })
