@@ -10,7 +10,7 @@ use alphorn_model::{
     fact::{ComplianceFact, EventFact, KeyGap, Placement, RoomFact},
     text::shorten,
 };
-use alphorn_store::{ArchiveSetup, Reader};
+use alphorn_store::{ArchiveSetup, Membership, Reader};
 use serde_json::Value;
 
 /// Records that are examined in one step.
@@ -130,8 +130,10 @@ impl Findings {
                 }
             };
             let (event, position) = (original_event(fact), Position::new(seq, index));
-            // Other servers can remove the archive, and change the state.
-            if fact.is_received() && event.get("state_key").is_some() {
+            // Other servers can remove the archive or change the state. A local change can lift a ban that kept it out.
+            if event.get("state_key").is_some()
+                && (fact.is_received() || !is_joined(reader, room.nid, &setup.user_id)?)
+            {
                 self.rooms_to_place.insert(room_id.to_owned());
             }
             let is_new = matches!(fact.placement, Placement::Timeline | Placement::Early | Placement::Missed);
@@ -163,6 +165,10 @@ impl Findings {
         }
         Ok(())
     }
+}
+
+fn is_joined(reader: &Reader<'_>, nid: i64, user: &str) -> Result<bool, ReadError> {
+    Ok(reader.member(nid, user)?.is_some_and(|member| member.membership == Membership::Join))
 }
 
 /// Returns the session of an encrypted event, and the index of the event in it.

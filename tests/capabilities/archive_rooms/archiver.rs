@@ -114,6 +114,7 @@ async fn the_disk_opens_messages_under_a_fallback_key_only_for_a_day() {
     let first = device_file(&bank.archive)["published"]["fallback_key"].clone();
     age_fallback_key(&mut bank, 24 * 3_600_000, |state| state["published"]["fallback_key"] != first).await;
     bank.drained().await;
+    bank.archive.kill_archiver();
     assert!(disk_opens(&bank.archive, &sent), "clients may still use the previous fallback key");
     age_fallback_key(&mut bank, 3_600_000, |state| {
         state["account"]["fallback_keys"]["previous_fallback_key"].is_null()

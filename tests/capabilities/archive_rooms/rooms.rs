@@ -94,6 +94,9 @@ async fn the_archive_follows_the_class_of_a_room() {
         .await;
     assert_eq!(refused.expect_error(403, "M_FORBIDDEN")["io.alphorn.class"], "Trading");
     bank.status_when(|status| status["classes"][0]["rooms_without_archive"] == 1).await;
+    // When this message is counted, the follower has already tried to enter the room.
+    anna.send(&older, "m.room.encrypted", json!({})).await;
+    bank.counted(1, 1).await;
     anna.post(&room_path(&banned, "unban"), json!({ "user_id": ARCHIVE_USER })).await.expect_ok();
     wait_for_membership(anna, &banned, "join").await;
     anna.send_text(&banned, "now it is archived").await;
