@@ -87,6 +87,7 @@ async function scene({ server, browser }) {
     assert.equal(await isCrossSigned({ ...keys, self_signing_keys: {} }, rita.id, archive), false);
     const [room] = (await ask("GET", "/joined_rooms")).joined_rooms;
     await page.getByRole("button", { name: "Archive", exact: true }).first().click();
+    await see(page, "a service of your organisation, not a person");
     await lookAtBothWidths(page, "archive-account");
     await page.keyboard.press("Escape");
 

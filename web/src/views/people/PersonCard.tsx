@@ -2,6 +2,7 @@
 import { Copy, Mail, MessageSquare, Phone } from "lucide-react";
 import { Suspense, useMemo } from "react";
 import { lazy } from "../lazy.tsx";
+import { archive } from "../../client/compliance/status.ts";
 import { IgnoredStore, People } from "../../client/people/people.ts";
 import { workLine } from "../../model/colleagues.ts";
 import { phoneUrl } from "../../model/organisation.ts";
@@ -29,9 +30,20 @@ import "./people.css";
 const CallPerson = lazy(() => language.loadNamespace("calls").then(() => import("../calls/CallPerson.tsx")));
 const PersonKeys = lazy(() => language.loadNamespace("keys").then(() => import("../security/PersonKeys.tsx")));
 const DutyTags = lazy(() => language.loadNamespace("alerts").then(() => import("../alerts/onCall/DutyTags.tsx")));
+const ArchiveCard = lazy(() => language.loadNamespace("records").then(() => import("../records/ArchiveCard.tsx")));
 const SHARED_ROOMS_SHOWN = 6;
 
-export default function PersonCard({ userId, roomId, onClose }: OpenCard & { onClose: () => void }) {
+export default function Card(props: OpenCard & { onClose: () => void }) {
+    const sealed = useStore(archive);
+    if (sealed?.user_id !== props.userId) return <PersonCard {...props} />;
+    return (
+        <Suspense fallback={null}>
+            <ArchiveCard archive={sealed} onClose={props.onClose} />
+        </Suspense>
+    );
+}
+
+function PersonCard({ userId, roomId, onClose }: OpenCard & { onClose: () => void }) {
     const t = useTranslation();
     const client = useClient();
     const { profile, unknown } = useProfile(userId);
