@@ -25,7 +25,7 @@ pub(super) const DECLARED: [(&str, &str); 4] = [
 const SEARCHED_MAX: usize = 100;
 
 pub(super) fn access_review(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadError> {
-    let statement = "Each holder of a role was confirmed, or lost it.";
+    let statement = "Was each role confirmed or removed?";
     let mut line =
         Line::new("access_review", statement, "The decisions of administrators in the access review");
     let decisions = reader.access_decisions(&period.quarter, DECISIONS_MAX)?;
@@ -45,7 +45,7 @@ pub(super) fn access_review(reader: &Reader<'_>, period: &Period) -> Result<Line
 }
 
 pub(super) fn administrators(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadError> {
-    let statement = "Administrators have no role for records, privacy, audits or cases.";
+    let statement = "Do administrators also have roles for records, privacy, audits or cases?";
     let mut line = Line::new("administrators", statement, "The roles, and their changes in the audit log");
     let holders = holders(reader)?;
     let is_admin = |(_, role): &&(String, ReviewedRole)| *role == ReviewedRole::Administrator;
@@ -76,7 +76,7 @@ pub(super) fn administrators(reader: &Reader<'_>, period: &Period) -> Result<Lin
 }
 
 pub(super) fn audit_log(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadError> {
-    let mut line = Line::new("audit_log", "Actions with special rights are recorded.", "The audit log");
+    let mut line = Line::new("audit_log", "Are actions with special rights recorded?", "The audit log");
     let last_before = |time: TimestampMs| {
         let filter = AuditFilter { until: Some(time), ..AuditFilter::default() };
         reader.audit_before(&filter, None, 1, SEARCHED_MAX).map(|(mut entries, _)| entries.pop())
@@ -91,7 +91,7 @@ pub(super) fn audit_log(reader: &Reader<'_>, period: &Period) -> Result<Line, Re
 }
 
 pub(super) fn security_log(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadError> {
-    let statement = "Sign-ins, failed attempts, new devices and exports are recorded.";
+    let statement = "Are sign-ins, failed attempts, new devices and exports recorded?";
     let mut line = Line::new("security_log", statement, "The security log");
     if period.from + SECURITY_LOG_LIFETIME_MS < period.now {
         return Ok(line.unchecked("The server no longer has all entries of this period."));
@@ -106,7 +106,7 @@ pub(super) fn security_log(reader: &Reader<'_>, period: &Period) -> Result<Line,
 }
 
 pub(super) fn forwarded(reader: &Reader<'_>, forwarding: Option<Forwarding>) -> Result<Line, ReadError> {
-    let statement = "Another system has copies of the audit log and the security log.";
+    let statement = "Does another system have copies of the audit log and the security log?";
     let mut line = Line::new("forwarding", statement, "What the collector has taken from the server");
     let Some(Forwarding { collector, audit_entry, security_entry, sent_at_ms }) = forwarding else {
         return Ok(line.unchecked("No collector is configured."));

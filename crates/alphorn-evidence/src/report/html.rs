@@ -11,7 +11,7 @@ const STYLE: &str = "body{font:15px/1.45 system-ui,sans-serif;max-width:52em;mar
                      dl{display:grid;grid-template-columns:7em 1fr;gap:.2em 1em}dt{color:#555}\
                      dd{margin:0;white-space:pre-wrap;overflow-wrap:anywhere}";
 
-const INTRODUCTION: &str = "Each statement is something that an auditor may want to know; its figure says how far it is true. \
+const INTRODUCTION: &str = "Each section is about something that an auditor may want to know. \
                             The report says what was measured, what a named person declared, and what nobody checked. \
                             It does not say whether the organisation meets a law or standard. \
                             <code>alphorn evidence verify</code> checks the signature in the last line of this file.";

@@ -46,7 +46,7 @@ pub(super) enum Basis {
 pub(super) struct Line {
     /// What the line is about, such as `availability`. Each watcher has a line with that id.
     pub(super) id: &'static str,
-    /// What an auditor wants to know. The figure says how far it is true.
+    /// What an auditor wants to know: a question, or what a person can declare.
     pub(super) statement: &'static str,
     pub(super) basis: Basis,
     /// What was found, or what was declared.

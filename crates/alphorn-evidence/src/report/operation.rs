@@ -17,7 +17,7 @@ const PAGE: usize = 100;
 pub(super) fn availability(reader: &Reader<'_>, period: &Period) -> Result<Vec<Line>, ReadError> {
     let new = || {
         let source = "Probes of a watcher on another machine, which ask whether a node can use the log";
-        Line::new("availability", "The service was available.", source)
+        Line::new("availability", "Was the service available?", source)
     };
     let line = |one: Measurement| {
         let share = one.available_millipercent();
@@ -60,7 +60,7 @@ pub(super) fn availability(reader: &Reader<'_>, period: &Period) -> Result<Vec<L
 
 pub(super) fn restores(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadError> {
     let source = "Rehearsals on another machine, whose results the server compares with its log";
-    let mut line = Line::new("restores", "Backups can be restored.", source);
+    let mut line = Line::new("restores", "Can backups be restored?", source);
     let successes = line.actions(reader, period, "backup.rehearsal")?;
     let (passed, failed) =
         (count(&successes), count(line.actions(reader, period, "backup.rehearsal_failed")?));
@@ -83,7 +83,7 @@ pub(super) fn restores(reader: &Reader<'_>, period: &Period) -> Result<Line, Rea
 
 pub(super) fn drills(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadError> {
     let source = "Self-drills in production, judged by a watcher on another machine";
-    let mut line = Line::new("drills", "The service survives the failure of a machine.", source);
+    let mut line = Line::new("drills", "Does the service survive the failure of a machine?", source);
     let results = line.actions(reader, period, "drill.result")?;
     let with_outcome = |name: &str| {
         let has =
@@ -107,8 +107,7 @@ pub(super) fn drills(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadE
 }
 
 pub(super) fn upgrades(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadError> {
-    let mut line =
-        Line::new("upgrades", "Upgrades that change the format of the data are recorded.", "The audit log");
+    let mut line = Line::new("upgrades", "Did upgrades change the format of the data?", "The audit log");
     let entries = line.actions(reader, period, "server.finalise_upgrade")?;
     let versions: Vec<_> = entries.iter().filter_map(|entry| entry.action.target.as_deref()).collect();
     let figure = match versions.is_empty() {
@@ -136,8 +135,7 @@ fn opened_in(reader: &Reader<'_>, period: &Period, line: &mut Line) -> Result<Ve
 }
 
 pub(super) fn incidents(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadError> {
-    let mut line =
-        Line::new("incidents", "Incidents are handled and recorded.", "The incidents of this server");
+    let mut line = Line::new("incidents", "Were there incidents?", "The incidents of this server");
     let all = opened_in(reader, period, &mut line)?;
     let (mut opened, mut still_open, mut not_assessed) = (0, 0, 0);
     for incident in all.iter().filter(|incident| !incident.opening.drill) {
@@ -162,7 +160,7 @@ pub(super) fn incidents(reader: &Reader<'_>, period: &Period) -> Result<Line, Re
 
 pub(super) fn incident_reports(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadError> {
     let source = "The times that people have recorded; the server does not see what is sent";
-    let mut line = Line::new("incident_reports", "Incidents are reported to authorities in time.", source);
+    let mut line = Line::new("incident_reports", "Were incidents reported to authorities in time?", source);
     let (mut people, mut in_time, mut late, mut overdue, mut not_due, mut reassessed) =
         (Vec::new(), 0, 0, 0, 0, 0);
     for incident in

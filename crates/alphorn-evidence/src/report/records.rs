@@ -7,7 +7,7 @@ use super::line::{COUNTED_MAX, Line, Period, count};
 use crate::quarter::format_duration;
 
 pub(super) fn holds(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadError> {
-    let mut line = Line::new("holds", "Legal holds keep what proceedings need.", "The audit log");
+    let mut line = Line::new("holds", "Were legal holds in force?", "The audit log");
     let placed = count(line.actions(reader, period, "holds.place")?);
     let released = count(line.actions(reader, period, "holds.release")?);
     let in_force = count(reader.holds(false, COUNTED_MAX)?);
@@ -18,7 +18,7 @@ pub(super) fn holds(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadEr
 
 pub(super) fn erasures(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadError> {
     let source = "The audit log; the server does not know when a person asked";
-    let mut line = Line::new("erasures", "People are erased on request.", source);
+    let mut line = Line::new("erasures", "Were erasures completed?", source);
     let requests = line.actions(reader, period, "privacy.erase")?;
     let mut durations = Vec::new();
     for user in requests.iter().filter_map(|request| request.action.target.as_deref()) {
@@ -36,8 +36,7 @@ pub(super) fn erasures(reader: &Reader<'_>, period: &Period) -> Result<Line, Rea
 
 pub(super) fn journal(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadError> {
     let source = "The journal, and the server's daily attempt to delete a locked object";
-    let mut line =
-        Line::new("journal", "Events of archived rooms are kept on storage that refuses deletion.", source);
+    let mut line = Line::new("journal", "Does the storage of archived rooms refuse deletion?", source);
     let totals = reader.journal_totals()?;
     let values = [("entries", totals.entries), ("without_timestamp", totals.without_timestamp)];
     let state = format!(
@@ -57,7 +56,8 @@ pub(super) fn journal(reader: &Reader<'_>, period: &Period) -> Result<Line, Read
 
 pub(super) fn archive(reader: &Reader<'_>, _: &Period) -> Result<Line, ReadError> {
     let source = "The server compares each encrypted message with the sealed keys, without opening them";
-    let line = Line::new("archive", "The archive has the keys of the messages in archived rooms.", source);
+    let line =
+        Line::new("archive", "Does the archive have the keys of all messages in archived rooms?", source);
     if reader.archive()?.is_none() {
         return Ok(line.unchecked("The server has no archive."));
     }
