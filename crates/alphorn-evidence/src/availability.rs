@@ -8,7 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    quarter::{DAY_MS, HOUR_MS},
+    quarter::{DAY_MS, HOUR_MS, MINUTE_MS},
     service::Evidence,
 };
 
@@ -17,6 +17,9 @@ pub(crate) const BASE: &str = "/_alphorn/v1/evidence";
 
 /// The server ignores sums that are older than this.
 pub(crate) const ACCEPTED_DAYS: u64 = 400;
+
+/// By how much the clock of a watcher can be ahead.
+const CLOCK_SKEW_MS: u64 = MINUTE_MS;
 
 /// Most sums of one report: those of a day.
 const SUMS_MAX: usize = 24;
@@ -47,10 +50,10 @@ fn is_valid(sum: &ProbeSum) -> bool {
         && sum.probes <= HOUR_MS
 }
 
-/// A sum can only grow, so that nobody with the watcher's token can remove an outage afterwards.
+/// Nobody with the watcher's token can remove an outage afterwards, or prevent its report by claiming that time as available.
 fn extends(new: &ProbeSum, old: &ProbeSum) -> bool {
     new != old
-        && new.available_ms >= old.available_ms
+        && (new.available_ms >= old.available_ms || new.unavailable_ms > old.unavailable_ms)
         && new.unavailable_ms >= old.unavailable_ms
         && new.outages >= old.outages
 }
@@ -70,10 +73,10 @@ impl Evidence {
             return Err(Refusal::invalid_param("expected at most 24 sums of different hours, oldest first"));
         }
         let now = self.engine.now_ms();
-        let accepted = now.saturating_sub((ACCEPTED_DAYS + 1) * DAY_MS)..=now;
+        let accepted = now.saturating_sub((ACCEPTED_DAYS + 1) * DAY_MS)..=now + CLOCK_SKEW_MS;
         let decision = self.engine.decide(Aggregate::Server, move |reader| {
             let mut new = Vec::new();
-            for sum in sums.iter().filter(|sum| accepted.contains(&sum.hour_ms)) {
+            for sum in sums.iter().filter(|sum| accepted.contains(&sum.until_ms)) {
                 let old = reader.probe_sums(&watcher, sum.hour_ms, sum.hour_ms + 1)?;
                 new.extend(old.iter().all(|old| extends(sum, old)).then_some(*sum));
             }

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
+use alphorn_model::{Clock as _, SystemClock};
 use alphorn_tests::alerts::{ALERTS, Providers, officer, plan, until, watcher};
 use alphorn_tests::{Server, User};
 use serde_json::{Value, json};
@@ -59,6 +60,13 @@ fn raw_probes(folder: &Path) -> String {
     files.map(|file| std::fs::read_to_string(file.unwrap().path()).unwrap()).collect()
 }
 
+fn perfect_hour(hour_ms: u64) -> Value {
+    json!({
+        "hour_ms": hour_ms, "until_ms": hour_ms + 3_600_000, "probes": 720, "available_ms": 3_600_000,
+        "unavailable_ms": 0, "outages": 0,
+    })
+}
+
 async fn watcher_token(server: &Server) -> String {
     let officer = officer(server).await;
     officer.put(&format!("{ALERTS}/templates/it"), plan("IT")).await.expect_ok();
@@ -107,15 +115,16 @@ async fn availability_is_what_the_watcher_has_probed_and_unknown_without_it() {
     until("more unknown time", async || number("unknown_ms").await > unknown_ms).await;
 
     // The watcher's token cannot remove an outage, and no other token reports anything.
-    let hour_ms = before["from_ms"].as_u64().unwrap() - DAY_MS;
-    let sum = json!({
-        "hour_ms": hour_ms, "until_ms": hour_ms + 3_600_000, "probes": 720, "available_ms": 3_600_000,
-        "unavailable_ms": 0, "outages": 0,
-    });
+    let sum = perfect_hour(before["from_ms"].as_u64().unwrap() - DAY_MS);
     let (path, mut sender) = (format!("{API}/watchers/watcher/probes"), aude.clone());
     assert_ne!(sender.post(&path, json!({ "sums": [sum] })).await.status, 200);
     sender.access_token = token;
     sender.post(&path, json!({ "sums": [sum] })).await.expect_ok();
+
+    // Nor can it claim the future.
+    let hour_ms = (SystemClock.now_ms() + 300_000) / 3_600_000 * 3_600_000;
+    sender.post(&path, json!({ "sums": [perfect_hour(hour_ms)] })).await.expect_ok();
+    assert_eq!(line(&evidence(&server).await, "availability")["people"], json!(["@officer:test.localhost"]));
 
     assert!(is_confirmed_by_python(&run(&server, "--json evidence").await, &folder));
     let report = run(&server, &format!("--json evidence --quarter {previous}")).await;

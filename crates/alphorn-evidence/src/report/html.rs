@@ -34,7 +34,7 @@ fn section(line: &Line) -> String {
         ("Basis", &basis),
         ("Figure", &line.figure),
         ("Warning", warning),
-        ("People", &concerns),
+        (if line.watcher.is_some() { "Set up by" } else { "People" }, &concerns),
         ("Source", line.source),
         ("Records", &records),
         ("Articles", line.articles.unwrap_or_default()),

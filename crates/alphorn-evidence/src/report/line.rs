@@ -57,7 +57,7 @@ pub(super) struct Line {
     pub(super) source: &'static str,
     /// The id of the watcher that has measured it.
     pub(super) watcher: Option<String>,
-    /// The user ids of those who declared it, or whom it is about.
+    /// The user ids of those who declared it, whom it is about, or who set up its watcher.
     pub(super) people: Vec<String>,
     /// Where it can be checked. At most 200 are named.
     pub(super) records: Vec<String>,

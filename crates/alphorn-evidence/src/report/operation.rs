@@ -2,13 +2,13 @@
 
 use alphorn_engine::ReadError;
 use alphorn_model::Position;
-use alphorn_store::{AuditEntry, Incident, Reader};
+use alphorn_store::{AuditEntry, AuditFilter, Incident, Reader};
 
 use super::line::{COUNTED_MAX, Line, Period, count, detail};
 use crate::{
     availability::{Measurement, measure},
     deadlines::deadlines,
-    quarter::format_duration,
+    quarter::{format_duration, format_time},
 };
 
 /// The number of incidents that are read at once.
@@ -19,7 +19,8 @@ pub(super) fn availability(reader: &Reader<'_>, period: &Period) -> Result<Vec<L
         let source = "Probes of a watcher on another machine, which ask whether a node can use the log";
         Line::new("availability", "Was the service available?", source)
     };
-    let line = |one: Measurement| {
+    let mut lines = Vec::new();
+    for one in measure(reader, period.from, period.until)? {
         let share = one.available_millipercent();
         let Measurement {
             watcher,
@@ -39,8 +40,9 @@ pub(super) fn availability(reader: &Reader<'_>, period: &Period) -> Result<Vec<L
             format_duration(unknown_ms),
         ));
         line.add_record(format!("the folder `probes` in the data directory of the watcher {watcher}"));
+        add_authors(reader, &mut line, &watcher)?;
         line.watcher = Some(watcher);
-        line.with([
+        lines.push(line.with([
             ("available_millipercent", share),
             ("available_ms", available_ms),
             ("unavailable_ms", unavailable_ms),
@@ -48,14 +50,33 @@ pub(super) fn availability(reader: &Reader<'_>, period: &Period) -> Result<Vec<L
             ("outages", outages),
             ("probes", probes),
             ("reported_until_ms", reported_until_ms),
-        ])
-    };
-    let mut lines: Vec<_> = measure(reader, period.from, period.until)?.into_iter().map(line).collect();
+        ]));
+    }
     if lines.is_empty() {
         let unknown = new().unchecked("Unknown: no watcher has reported a probe of this period.");
         lines.push(unknown.with([("unknown_ms", period.until - period.from)]));
     }
     Ok(lines)
+}
+
+/// Those who set up the source of a watcher get its token, and could report probes themselves. So the line names them.
+fn add_authors(reader: &Reader<'_>, line: &mut Line, watcher: &str) -> Result<(), ReadError> {
+    let (action, target) = (Some("alerts.save_source".to_owned()), Some(watcher.to_owned()));
+    let filter = AuditFilter { action, target, ..AuditFilter::default() };
+    let (mut entries, next) = reader.audit_before(&filter, None, COUNTED_MAX, COUNTED_MAX)?;
+    line.is_incomplete |= next.is_some();
+    entries.reverse();
+    if let Some(first) = entries.first() {
+        line.figure.push_str(&format!(" That watcher was first set up on {}.", format_time(first.time)));
+        line.values.insert("set_up_at_ms".to_owned(), first.time);
+    }
+    for entry in entries {
+        line.add_record(format!("audit entry {}", entry.entry));
+        line.people.extend(entry.action.actor.user.map(|user| user.to_string()));
+    }
+    line.people.sort();
+    line.people.dedup();
+    Ok(())
 }
 
 pub(super) fn restores(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadError> {

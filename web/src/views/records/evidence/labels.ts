@@ -64,6 +64,7 @@ export const VALUES: readonly [string, TranslationKey][] = [
     ["unknown_ms", "evidence.valueUnknownMs"],
     ["probes", "evidence.valueProbes"],
     ["reported_until_ms", "evidence.valueReportedUntilMs"],
+    ["set_up_at_ms", "evidence.valueSetUpAtMs"],
     ["passed", "evidence.valuePassed"],
     ["failed", "evidence.valueFailed"],
     ["without_verdict", "evidence.valueWithoutVerdict"],
