@@ -109,6 +109,9 @@ async fn evidence_says_what_it_rests_on_and_is_verified_without_the_server() {
     assert_eq!(line(&report, "restores")["articles"], "Art. 12");
     assert_eq!(line(&report, "training")["people"], json!([root.user_id]));
 
+    run(&server, "user admin root --revoke").await;
+    assert_eq!(line(&evidence(&server).await, "administrators")["people"], json!([root.user_id]));
+
     let key = run(&server, "evidence key").await;
     check_store(&mut server).await;
     let file = tempfile::NamedTempFile::new().unwrap();

@@ -10,7 +10,7 @@ use alphorn_model::{
     evidence::ReviewedRole,
     fact::{AlertSetupFact, ComplianceFact, EvidenceFact},
 };
-use alphorn_store::Reader;
+use alphorn_store::{AccountKind, Reader};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -119,8 +119,9 @@ const fn areas(role: ReviewedRole) -> &'static str {
 
 /// Returns all roles with their holders, also those of locked accounts.
 pub(crate) fn holders(reader: &Reader<'_>) -> Result<Vec<(String, ReviewedRole)>, ReadError> {
-    let administrators = reader.administrators(HOLDERS_MAX)?.into_iter();
-    let mut all: Vec<_> = administrators.map(|user| (user, ReviewedRole::Administrator)).collect();
+    let administrators = reader.accounts_of_kind(AccountKind::Administrator, "", HOLDERS_MAX)?.into_iter();
+    let administrators = administrators.filter(|account| !account.deactivated);
+    let mut all: Vec<_> = administrators.map(|account| (account.user, ReviewedRole::Administrator)).collect();
     for (user, mut roles) in reader.compliance_role_holders("", HOLDERS_MAX)? {
         let held =
             COMPLIANCE_ROLES.into_iter().filter(|role| flag(&mut roles, *role).is_some_and(|has| *has));

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use alphorn_engine::ReadError;
 use alphorn_model::{TimestampMs, evidence::ReviewedRole};
-use alphorn_store::{AuditFilter, Reader, SECURITY_LOG_LIFETIME_MS};
+use alphorn_store::{AuditEntry, AuditFilter, Reader, SECURITY_LOG_LIFETIME_MS};
 
 use super::line::{Line, Period, count};
 use crate::{
@@ -47,30 +47,29 @@ pub(super) fn access_review(reader: &Reader<'_>, period: &Period) -> Result<Line
 pub(super) fn administrators(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadError> {
     let statement = "Do administrators also have roles for records, privacy, audits or cases?";
     let mut line = Line::new("administrators", statement, "The roles, and their changes in the audit log");
-    let holders = holders(reader)?;
-    let is_admin = |(_, role): &&(String, ReviewedRole)| *role == ReviewedRole::Administrator;
-    let admins: BTreeSet<&str> = holders.iter().filter(is_admin).map(|(user, _)| user.as_str()).collect();
-    let mut people: BTreeSet<String> = BTreeSet::new();
-    for (user, role) in &holders {
-        if !matches!(role, ReviewedRole::Administrator | ReviewedRole::Alerts)
-            && admins.contains(user.as_str())
-        {
-            people.insert(user.clone());
+    let (admins, others): (Vec<_>, Vec<_>) =
+        holders(reader)?.into_iter().partition(|(_, role)| *role == ReviewedRole::Administrator);
+    let mut admins: BTreeSet<String> = admins.into_iter().map(|(user, _)| user).collect();
+    let others = others.into_iter().filter(|(_, role)| *role != ReviewedRole::Alerts);
+    let mut people: BTreeSet<String> = others.map(|(user, _)| user).collect();
+    // Nobody must disappear from this line by giving up one of the two roles before the report is made.
+    let since = Period { quarter: String::new(), until: period.now + 1, ..*period };
+    admins.extend(
+        line.actions(reader, &since, "people.admin")?.into_iter().filter_map(|one| one.action.target),
+    );
+    for action in ["compliance.set_roles", "access.remove"] {
+        for AuditEntry { action, .. } in line.actions(reader, &since, action)? {
+            let is_other =
+                action.details.get("role").is_some_and(|role| role == "alerts" || role == "administrator");
+            people.extend(action.target.filter(|_| !is_other));
         }
     }
-    // An administrator must not disappear from this line by giving up a role before the report is made.
-    for change in line.actions(reader, period, "compliance.set_roles")? {
-        people.extend(change.action.target.filter(|user| admins.contains(user.as_str())));
-    }
-    for removal in line.actions(reader, period, "access.remove")? {
-        let is_for_alerts = removal.action.details.get("role").is_some_and(|role| role == "alerts");
-        people.extend(removal.action.target.filter(|user| !is_for_alerts && admins.contains(user.as_str())));
-    }
+    people.retain(|user| admins.contains(user));
     let (all, with_roles) = (count(&admins), count(&people));
     line.people = people.into_iter().collect();
     let figure = format!(
-        "Administrators when this report was made: {all}. Of these, with such a role now, or with a change of one in \
-         this period: {with_roles}."
+        "Administrators at any time since the period began: {all}. Of these, with such a role at any time since then: \
+         {with_roles}."
     );
     Ok(line.measured(figure).with([("administrators", all), ("with_roles", with_roles)]))
 }
