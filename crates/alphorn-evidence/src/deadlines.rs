@@ -137,6 +137,15 @@ impl Principal {
             if reporting.sent.iter().any(|sent| sent.report == report) {
                 return Ok(Vec::new());
             }
+            // The last report ends the reminders of all others.
+            let is_missing = |one: &Deadline| {
+                one.regime == report.regime && one.stage < report.stage && one.sent_at_ms.is_none()
+            };
+            if report.regime.stages().last() == Some(&report.stage)
+                && deadlines(&reporting).iter().any(is_missing)
+            {
+                return Err(conflict("record the earlier reports first").into());
+            }
             if reporting.sent.len() >= REPORTS_MAX {
                 return Err(conflict(format!("the incident has {REPORTS_MAX} reports")).into());
             }

@@ -57,6 +57,7 @@ async fn deadlines_follow_awareness_and_classification_and_people_are_reminded_o
         lead.post(&format!("{path}/reports"), report).await
     };
     record("finma", "initial", 28).await.expect_status(409);
+    record("dora", "final", 28).await.expect_status(409);
     for (regime, stage, after) in [("dora", "initial", 28), ("nis2", "intermediate", 29)] {
         record(regime, stage, after).await.expect_ok();
     }
