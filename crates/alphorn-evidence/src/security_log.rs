@@ -6,7 +6,9 @@ mod forwarder;
 use std::{cmp::Reverse, time::Duration};
 
 use alphorn_http::{App, FailureSums};
-use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, evidence::AccountFailures, fact::EvidenceFact};
+use alphorn_model::{
+    Aggregate, ErrorCode, Fact, Refusal, TimestampMs, evidence::AccountFailures, fact::EvidenceFact,
+};
 use alphorn_store::{SECURITY_LOG_LIFETIME_MS, SecurityEntry};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -97,7 +99,9 @@ pub async fn run_failures(app: App) {
         tokio::time::sleep(POLL_INTERVAL).await;
         let Some(sums) = app.failed_sign_ins().take() else { continue };
         while let Err(error) = write(&app, &sums).await {
-            tracing::warn!(%error, "could not write failed sign-ins to the security log: trying again");
+            if error.code != ErrorCode::UpgradeNotFinalised {
+                tracing::warn!(%error, "could not write failed sign-ins to the security log: trying again");
+            }
             tokio::time::sleep(SUM_INTERVAL).await;
         }
         tokio::time::sleep(SUM_INTERVAL - POLL_INTERVAL).await;

@@ -100,6 +100,9 @@ async fn by_password(app: &App, peer: PeerAddr, body: &Body, new: NewSession) ->
     let password = body.password.clone().ok_or_else(|| Refusal::missing_param("missing field `password`"))?;
     let mut attempt = app.start_login_attempt(peer.ip(), Some(&identifier.name()))?;
     let account = find(app, identifier).await?.filter(|account| !account.deactivated);
+    if let Some(account) = &account {
+        attempt = attempt.for_account(&account.user);
+    }
     let is_correct = attempt.verify_account_password(password.clone(), account.as_ref()).await?;
     let account = account.filter(|_| is_correct).ok_or_else(incorrect_password)?;
     attempt.record_success(&account.user);

@@ -95,6 +95,9 @@ async fn find_account(context: &Context, name: &str) -> Result<(String, Option<A
 async fn by_password(context: &Context, flow: &mut Flow, form: &Fields) -> Result<(), Failure> {
     let (counted, account) = find_account(context, &flow.name).await?;
     let mut attempt = context.app.start_login_attempt(context.address, Some(&counted))?;
+    if let Some(account) = &account {
+        attempt = attempt.for_account(&account.user);
+    }
     let is_correct =
         attempt.verify_account_password(form.text("password").to_owned(), account.as_ref()).await?;
     let account = account.filter(|_| is_correct).ok_or(Failure(Text::WrongPassword))?;
@@ -123,6 +126,7 @@ async fn by_officer_code(context: &Context, flow: &mut Flow, form: &Fields) -> R
     let attempt = context.app.start_login_attempt(context.address, None)?;
     let user =
         account.and_then(|account| UserId::parse(account.user).ok()).ok_or(Failure(Text::WrongCode))?;
+    let attempt = attempt.for_account(user.as_str());
     if !context.service.use_code(&user, FactorKind::OfficerCode, form.text("code")).await? {
         return Err(Failure(Text::WrongCode));
     }
