@@ -5,12 +5,29 @@ mod availability;
 mod deadlines;
 mod security_log;
 
+use std::time::Duration;
+
+use alphorn_model::{Clock as _, SystemClock};
 use alphorn_tests::{Server, User};
 use serde_json::{Value, json};
 
 use crate::admin_api::{ADMIN, administrator};
 
 const API: &str = "/_alphorn/v1/evidence";
+
+const DAY_MS: u64 = 86_400_000;
+
+/// Starts a server. The tests expect to end in the quarter in which they begin, so they avoid its last three minutes.
+async fn start(config: &str) -> Server {
+    let now = SystemClock.now_ms();
+    // The days of a cycle of four years on which quarters begin. One such cycle began on 1 January 1968.
+    let first_days = [0, 91, 182, 274, 366, 456, 547, 639, 731, 821, 912, 1_004, 1_096, 1_186, 1_277, 1_369];
+    let (tomorrow, rest_ms) = ((now / DAY_MS + 1 + 731) % 1_461, DAY_MS - now % DAY_MS);
+    if first_days.contains(&tomorrow) && rest_ms < 180_000 {
+        tokio::time::sleep(Duration::from_millis(rest_ms + 1_000)).await;
+    }
+    Server::builder().config(config).start().await
+}
 
 /// Runs a command whose arguments are separated by spaces, and returns its output.
 async fn run(server: &Server, arguments: &str) -> String {
@@ -41,7 +58,7 @@ async fn check_store(server: &mut Server) {
 
 #[tokio::test]
 async fn an_auditor_reads_logs_evidence_and_settings_and_nothing_else() {
-    let server = Server::start().await;
+    let server = start("").await;
     let (aude, anna) = (auditor(&server).await, server.register("anna").await);
     let quarter = format!("{API}/quarters/{}", evidence(&server).await["quarter"].as_str().unwrap());
     let readable = [
@@ -79,7 +96,7 @@ async fn an_auditor_reads_logs_evidence_and_settings_and_nothing_else() {
 
 #[tokio::test]
 async fn evidence_says_what_it_rests_on_and_is_verified_without_the_server() {
-    let mut server = Server::start().await;
+    let mut server = start("").await;
     let root = administrator(&server).await;
     server.register("anna").await;
     for command in ["role set root --privacy-officer", "role set root", "hold place Meier --person anna"] {

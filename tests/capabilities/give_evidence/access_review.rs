@@ -1,6 +1,6 @@
 //! Administrators confirm or remove every role once a quarter.
 
-use alphorn_tests::{Response, Server, User};
+use alphorn_tests::{Response, User};
 use serde_json::{Value, json};
 
 use super::{API, check_store, evidence, line, run};
@@ -25,7 +25,7 @@ async fn roles_with(reader: &User, field: &str) -> Vec<String> {
 
 #[tokio::test]
 async fn each_role_is_confirmed_or_lost_and_the_last_administrator_stays() {
-    let mut server = Server::start().await;
+    let mut server = super::start("").await;
     let (root, rita, adam) =
         (administrator(&server).await, server.register("rita").await, server.register("adam").await);
     for command in

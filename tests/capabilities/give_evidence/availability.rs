@@ -8,11 +8,9 @@ use alphorn_tests::alerts::{ALERTS, Providers, officer, plan, until, watcher};
 use alphorn_tests::{Server, User};
 use serde_json::{Value, json};
 
-use super::{API, evidence, line, run};
+use super::{API, DAY_MS, evidence, line, run};
 
 const SCRIPT: &str = include_str!("../../../packaging/evidence/availability.py");
-
-const DAY_MS: u64 = 86_400_000;
 
 fn is_confirmed_by_python(report: &str, probes: &Path) -> bool {
     let file = tempfile::NamedTempFile::new().unwrap();
@@ -79,7 +77,7 @@ async fn watcher_token(server: &Server) -> String {
 
 #[tokio::test]
 async fn availability_is_what_the_watcher_has_probed_and_unknown_without_it() {
-    let mut server = Server::builder().config("[alerts]\nsms_prefixes = ['+41']").start().await;
+    let mut server = super::start("[alerts]\nsms_prefixes = ['+41']").await;
     let (token, aude) = (watcher_token(&server).await, super::auditor(&server).await);
     let (before, home, own) =
         (evidence(&server).await, tempfile::tempdir().unwrap(), Providers::start().await);

@@ -1,7 +1,7 @@
 //! The clocks for reporting an incident to authorities.
 
+use alphorn_tests::User;
 use alphorn_tests::alerts::{ALERTS, chat_messages, officer, wait_for_chat};
-use alphorn_tests::{Server, User};
 use serde_json::{Value, json};
 
 use super::{API, check_store, evidence, line, run};
@@ -17,7 +17,7 @@ async fn hours(user: &User, after: u64) -> Vec<Option<u64>> {
 
 #[tokio::test]
 async fn deadlines_follow_awareness_and_classification_and_people_are_reminded_once() {
-    let mut server = Server::start().await;
+    let mut server = super::start("").await;
     let (lead, anna) = (officer(&server).await, server.register("anna").await);
     let template = json!({
         "name": "Power", "severity": "urgent", "update_seconds": 86_400, "roles": [{ "name": "Lead" }], "checklist": [],

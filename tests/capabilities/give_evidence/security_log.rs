@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::sync::{Arc, Mutex};
 
+use alphorn_tests::User;
 use alphorn_tests::alerts::until;
-use alphorn_tests::{Server, User};
 use rustls::{ServerConfig, pki_types::PrivateKeyDer};
 use serde_json::{Value, json};
 use tempfile::NamedTempFile;
@@ -104,7 +104,7 @@ impl Collector {
 
 async fn a_collector_gets_everything_after_its_outage_and_a_crash(scheme: &str) {
     let (collector, config, _certificate) = Collector::start(scheme).await;
-    let mut server = Server::builder().config(&config).start().await;
+    let mut server = super::start(&config).await;
     let aude = auditor(&server).await;
     collector.wait_for_all(&aude).await;
     let cursor = async || aude.get(&format!("{API}/security-log")).await.expect_ok()["forwarding"].clone();
@@ -145,7 +145,7 @@ async fn entries(auditor: &User, query: &str) -> Vec<Value> {
 
 #[tokio::test]
 async fn failures_are_summed_and_an_erased_person_leaves_the_security_log() {
-    let mut server = Server::start().await;
+    let mut server = super::start("").await;
     let (aude, anna) = (auditor(&server).await, server.register("anna").await);
     for name in ["anna", "my-password", "anna"].repeat(4) {
         let identifier = json!({ "type": "m.id.user", "user": name });
