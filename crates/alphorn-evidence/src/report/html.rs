@@ -60,6 +60,11 @@ pub(super) fn render(report: &Report) -> String {
             "<p>Articles refer to {name}, as of {date}. They are no legal opinion.</p>\n"
         ));
     }
+    let [measured, declared, unchecked] = [Basis::Measured, Basis::Declared, Basis::Unchecked]
+        .map(|basis| report.lines.iter().filter(|line| line.basis == basis).count());
+    html.push_str(&format!(
+        "<p>Measured: {measured}. Declared: {declared}. Checked by nobody: {unchecked}.</p>\n"
+    ));
     html.extend(report.lines.iter().map(section));
     html + "</html>\n"
 }

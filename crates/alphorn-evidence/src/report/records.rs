@@ -40,12 +40,14 @@ pub(super) fn journal(reader: &Reader<'_>, period: &Period) -> Result<Line, Read
     let totals = reader.journal_totals()?;
     let values = [("entries", totals.entries), ("without_timestamp", totals.without_timestamp)];
     let state = format!(
-        "When this report was made, the journal had {} entries, and {} heads without a timestamp.",
+        "Entries when this report was made: {}. Segments without a timestamp: {}.",
         totals.entries, totals.without_timestamp
     );
     let probes = line.actions(reader, period, "journal.probe")?;
     if probes.is_empty() {
-        return Ok(line.unchecked(&format!("Nobody has tested the storage. {state}")).with(values));
+        return Ok(line
+            .unchecked(&format!("No lock was tested, so deletion may be possible. {state}"))
+            .with(values));
     }
     let holds = |probe: &&AuditEntry| probe.action.details.get("holds").is_some_and(|holds| *holds == true);
     let passed = count(probes.iter().filter(holds));
