@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use crate::{
     Engine, ReadError, RoomCommand, member_details,
-    rooms::archive::{ENCRYPTION, FUNCTIONAL_MEMBERS, archived_class, required_content},
+    rooms::archive::{FUNCTIONAL_MEMBERS, archived_class, required_content},
 };
 
 /// The field that marks the messages of the archive for clients.
@@ -61,22 +61,11 @@ fn find_task(reader: &Reader<'_>, room_id: &str) -> Result<Task, ReadError> {
     Ok(Task::Nothing)
 }
 
-/// The state events that an archived room lacks, as type and content.
-fn missing_state(
-    reader: &Reader<'_>,
-    nid: i64,
-    archive: &str,
-) -> Result<Vec<(&'static str, RawJson)>, ReadError> {
-    let mut missing = Vec::new();
-    for event_type in [FUNCTIONAL_MEMBERS, ENCRYPTION] {
-        let content = match state_json(reader, nid, event_type)? {
-            Some(event) => event["content"].to_string(),
-            None if event_type == FUNCTIONAL_MEMBERS => "{}".to_owned(),
-            None => continue,
-        };
-        missing.extend(required_content(archive, event_type, &content).map(|content| (event_type, content)));
-    }
-    Ok(missing)
+/// The content of the functional members with the archive, if a room lacks that.
+fn missing_members(reader: &Reader<'_>, nid: i64, archive: &str) -> Result<Option<RawJson>, ReadError> {
+    let event = state_json(reader, nid, FUNCTIONAL_MEMBERS)?;
+    let content = event.map_or_else(|| "{}".to_owned(), |event| event["content"].to_string());
+    Ok(required_content(archive, FUNCTIONAL_MEMBERS, &content))
 }
 
 impl Engine {
@@ -107,7 +96,7 @@ impl Engine {
         Box::pin(self.room(room).execute(command)).await.map(drop)
     }
 
-    /// Sends the state events that an archived room needs, in the name of a local member who can do that.
+    /// Lists the archive as a functional member, in the name of a local member who can do that.
     async fn complete_archived_state(
         &self,
         room: &OwnedRoomId,
@@ -116,10 +105,11 @@ impl Engine {
         let (room_id, name) = (room.to_string(), archive.to_string());
         let found = self.read(move |reader| {
             let nid = reader.room(&room_id)?.ok_or_else(|| Refusal::not_found("unknown room"))?.nid;
-            Ok((nid, missing_state(reader, nid, &name)?))
+            Ok((nid, missing_members(reader, nid, &name)?))
         });
         let (nid, missing) = found.await?;
-        for (event_type, content) in missing {
+        if let Some(content) = missing {
+            let event_type = FUNCTIONAL_MEMBERS;
             let power = self.room(room).power_levels().await?;
             let archive = archive.clone();
             let sender = self.read(move |reader| {

@@ -22,14 +22,13 @@ async fn wait_for_membership(user: &User, room: &str, membership: &str) {
     .await;
 }
 
-/// Checks what every client needs to show the archive, and to change its keys daily.
+/// Checks what every client needs to show the archive.
 async fn expect_archived(user: &User, room: &str) -> Vec<Value> {
     assert_eq!(user.state(room, "m.room.member", ARCHIVE_USER).await["membership"], "join");
     assert_eq!(
         user.state(room, "io.element.functional_members", "").await["service_members"],
         json!([ARCHIVE_USER])
     );
-    assert_eq!(user.state(room, "m.room.encryption", "").await["rotation_period_ms"], 86_400_000);
     let mut notices = user.messages(room).await;
     notices.retain(|event| event["sender"] == ARCHIVE_USER && event["type"] == "m.room.message");
     assert_eq!(notices.len(), 1, "{notices:?}");
@@ -55,6 +54,7 @@ async fn nobody_removes_the_archive_or_acts_in_its_name() {
     let weekly = json!({ "algorithm": "m.megolm.v1.aes-sha2", "rotation_period_ms": 604_800_000 });
     anna.send_state(room, "m.room.encryption", "", weekly).await;
     expect_archived(anna, room).await;
+    assert_eq!(anna.state(room, "m.room.encryption", "").await["rotation_period_ms"], 86_400_000);
     let other = anna.create_room(json!({})).await;
     anna.post(&room_path(&other, "invite"), json!({ "user_id": ARCHIVE_USER }))
         .await
@@ -84,6 +84,8 @@ async fn the_archive_follows_the_class_of_a_room() {
     let older = anna.create_room(json!({ "initial_state": encryption })).await;
     command(&bank.server, &["class", "assign", ARCHIVED_CLASS, &older]).await;
     expect_archived(anna, &older).await;
+    // Clients stop encrypting for a room whose settings change.
+    assert_eq!(anna.state(&older, "m.room.encryption", "").await, encryption[0]["content"]);
 
     // A ban from before keeps the archive out, and then the room takes no messages.
     let banned = anna.create_room(json!({})).await;

@@ -11,7 +11,7 @@ use crate::ReadError;
 /// The state event that keeps members out of the names of rooms. Specification: MSC4171.
 pub(crate) const FUNCTIONAL_MEMBERS: &str = "io.element.functional_members";
 
-pub(crate) const ENCRYPTION: &str = "m.room.encryption";
+const ENCRYPTION: &str = "m.room.encryption";
 
 /// The longest use of a Megolm session in an archived room, so that the keys for one day open no other.
 const ROTATION_PERIOD_MS_MAX: u64 = 24 * 3_600_000;
@@ -51,11 +51,25 @@ pub(crate) fn required_content(archive: &str, event_type: &str, content: &str) -
 
 /// Returns an event with the content that the room requires, if it is archived.
 pub(super) fn adjust(reader: &Reader<'_>, nid: i64, mut event: NewEvent) -> Result<NewEvent, ReadError> {
-    if event.state_key.as_deref() == Some("")
-        && let Some(archive) = reader.archive_user()?
-        && let Some(content) = required_content(&archive, &event.event_type, event.content.get())
-        && archived_class(reader, nid)?.is_some()
+    if event.state_key.as_deref() != Some("")
+        || ![ENCRYPTION, FUNCTIONAL_MEMBERS].contains(&event.event_type.as_str())
     {
+        return Ok(event);
+    }
+    let (Some(archive), Some(_)) = (reader.archive_user()?, archived_class(reader, nid)?) else {
+        return Ok(event);
+    };
+    // Clients stop encrypting for a room whose settings change, so the first ones stay.
+    if event.event_type == ENCRYPTION
+        && let Some(first) = reader.state_event(nid, ENCRYPTION, "")?
+    {
+        let first: Value = serde_json::from_str(first.pdu.get()).unwrap_or_default();
+        if first["content"]["algorithm"].is_string() {
+            event.content = RawJson::of(&first["content"]).map_err(|_| Refusal::internal())?;
+            return Ok(event);
+        }
+    }
+    if let Some(content) = required_content(&archive, &event.event_type, event.content.get()) {
         event.content = content;
     }
     Ok(event)
