@@ -372,7 +372,9 @@ impl Engine {
     }
 
     async fn append_room(&self, mut room: NewRoom) -> Result<OwnedRoomId, Refusal> {
-        if room.class.is_some() || room.predecessor.is_some() {
+        let has_members =
+            !room.invite.is_empty() || room.initial_state.iter().any(|(kind, ..)| kind == "m.room.member");
+        if room.class.is_some() || room.predecessor.is_some() || has_members {
             let own = self.server_name().clone();
             let prepare = move |reader: &Reader<'_>| {
                 classes::prepare_creation(reader, &own, &mut room)?;

@@ -59,6 +59,17 @@ async fn nobody_removes_the_archive_or_acts_in_its_name() {
     anna.post(&room_path(&other, "invite"), json!({ "user_id": ARCHIVE_USER }))
         .await
         .expect_error(403, "M_FORBIDDEN");
+    let invited = anna.create_room(json!({ "invite": [ARCHIVE_USER] })).await;
+    anna.get(&room_path(&invited, &format!("state/m.room.member/{ARCHIVE_USER}")))
+        .await
+        .expect_error(404, "M_NOT_FOUND");
+    let ban =
+        json!({ "type": "m.room.member", "state_key": ARCHIVE_USER, "content": { "membership": "ban" } });
+    expect_archived(
+        anna,
+        &anna.create_room(json!({ "io.alphorn.class": ARCHIVED_CLASS, "initial_state": [ban] })).await,
+    )
+    .await;
     let upgraded = anna.post(&room_path(room, "upgrade"), json!({ "new_version": "11" })).await.expect_ok();
     expect_archived(anna, upgraded["replacement_room"].as_str().unwrap()).await;
 

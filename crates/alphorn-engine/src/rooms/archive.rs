@@ -75,9 +75,12 @@ pub(super) fn adjust(reader: &Reader<'_>, nid: i64, mut event: NewEvent) -> Resu
     Ok(event)
 }
 
-/// Gives a new room the state that it requires if its class is archived.
+/// Keeps the creator of a room from inviting or banning the archive, and adds the state that an archived class requires.
 pub(super) fn prepare_creation(reader: &Reader<'_>, room: &mut NewRoom) -> Result<(), ReadError> {
-    let (Some(archive), Some(class)) = (reader.archive_user()?, &room.class) else { return Ok(()) };
+    let Some(archive) = reader.archive_user()? else { return Ok(()) };
+    room.invite.retain(|(user, _)| user.as_str() != archive);
+    room.initial_state.retain(|(kind, key, _)| kind != "m.room.member" || *key != archive);
+    let Some(class) = &room.class else { return Ok(()) };
     if reader.class(class)?.is_none_or(|stored| stored.class.archive.is_none()) {
         return Ok(());
     }
