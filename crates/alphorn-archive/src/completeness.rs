@@ -13,6 +13,8 @@ use alphorn_model::{
 use alphorn_store::{ArchiveSetup, Membership, Reader};
 use serde_json::Value;
 
+use crate::entries::{entry_id, first_sender};
+
 /// Records that are examined in one step.
 const RECORDS_MAX: usize = 200;
 
@@ -141,6 +143,8 @@ impl Findings {
                 continue;
             }
             let (session, index) = session_of(&event["content"]).unwrap_or_default();
+            let first = first_sender(reader, room_id, &session)?;
+            let session = entry_id(&session, event["sender"].as_str().unwrap_or_default(), first.as_deref());
             let has_key = reader.has_sealed_key(room_id, &session, index)?;
             // The room may have got its class after the message.
             if !has_key && reader.membership_at(room.nid, &setup.user_id, position)?.is_none() {

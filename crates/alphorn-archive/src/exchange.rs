@@ -14,18 +14,24 @@ use alphorn_model::{
     Aggregate, ErrorCode, Fact, RawJson, Refusal, TimestampMs,
     fact::{AccountFact, Actor, AdministrationFact, ArchiveFact, AuditAction, KeysFact},
 };
-use alphorn_store::{ARCHIVE_BACKUP_VERSION, Membership, Reader, server_of};
+use alphorn_store::{ARCHIVE_BACKUP_VERSION, Member, Membership, Reader, server_of};
 use axum::extract::State;
 use http::{HeaderMap, header};
 use serde_json::Value;
 
-use crate::{raw_json, require_archive};
+use crate::{
+    entries::{entry_id, first_sender},
+    raw_json, require_archive,
+};
 
 /// How far the clocks of archiver and server may differ. A request can be repeated for so long, without any effect.
 const CLOCK_DIFFERENCE_MS_MAX: TimestampMs = 5 * 60_000;
 
 /// How often the log records that an idle archiver is there.
 const SEEN_INTERVAL_MS: TimestampMs = 5 * 60_000;
+
+/// For how long after somebody has left a room their keys are accepted. They may have waited for the archiver.
+const LEFT_MS_MAX: TimestampMs = 30 * 24 * 3_600_000;
 
 /// Most devices of the archive. Every client encrypts each key for all of them.
 const ARCHIVERS_MAX: usize = 3;
@@ -145,7 +151,7 @@ fn decide(
         upload = new.number;
         facts.extend(upload_facts(device, new)?);
     }
-    let sessions = accepted_keys(reader, user, keys)?;
+    let sessions = accepted_keys(reader, user, keys, now)?;
     if !sessions.is_empty() {
         facts.push(Fact::Keys(KeysFact::BackupKeysStored { version: ARCHIVE_BACKUP_VERSION, sessions }));
     }
@@ -212,26 +218,37 @@ fn accepted_keys(
     reader: &Reader<'_>,
     user: &str,
     keys: &[NewKey],
+    now: TimestampMs,
 ) -> Result<Vec<(String, String, RawJson)>, ReadError> {
-    let mut best = BTreeMap::<(&str, &str), &NewKey>::new();
+    let mut best = BTreeMap::<(&str, String), &NewKey>::new();
     for key in keys {
         let Some(room) = reader.room(&key.room)? else { continue };
-        let was_member = |user: &str| {
-            let membership =
-                reader.member(room.nid, user).map(|member| member.map(|member| member.membership));
-            membership
-                .map(|found| matches!(found, Some(Membership::Join | Membership::Leave | Membership::Ban)))
-        };
-        let name = (key.room.as_str(), key.session.as_str());
-        if was_member(user)?
-            && was_member(&key.sender)?
-            && !reader.has_sealed_key(&key.room, &key.session, key.first_index)?
+        let archive = reader.member(room.nid, user)?.filter(|member| member.membership != Membership::Invite);
+        if !is_recent(reader, archive, now)?
+            || !is_recent(reader, reader.member(room.nid, &key.sender)?, now)?
+        {
+            continue;
+        }
+        let in_request =
+            best.get(&(key.room.as_str(), key.session.clone())).map(|first| first.sender.clone());
+        let first = first_sender(reader, &key.room, &key.session)?.or(in_request);
+        let name = (key.room.as_str(), entry_id(&key.session, &key.sender, first.as_deref()));
+        if !reader.has_sealed_key(&key.room, &name.1, key.first_index)?
             && best.get(&name).is_none_or(|other| key.first_index < other.first_index)
         {
             best.insert(name, key);
         }
     }
-    Ok(best.into_values().map(|key| (key.room.clone(), key.session.clone(), key.entry.clone())).collect())
+    Ok(best.into_iter().map(|((room, id), key)| (room.to_owned(), id, key.entry.clone())).collect())
+}
+
+/// Returns true if somebody is in a room, or may have been in it recently.
+fn is_recent(reader: &Reader<'_>, member: Option<Member>, now: TimestampMs) -> Result<bool, ReadError> {
+    let Some(member) = member else { return Ok(false) };
+    Ok(member.membership == Membership::Join
+        || reader
+            .record(member.position.seq())?
+            .is_some_and(|record| now.saturating_sub(record.time) < LEFT_MS_MAX))
 }
 
 /// Returns the oldest messages that can contain keys, and whether no message of any kind waits.
@@ -244,7 +261,7 @@ fn read_messages(reader: &Reader<'_>, user: String, device: &str) -> Result<(Res
         if message.kind == "m.room.encrypted"
             && message.content.get().len() <= MESSAGE_BYTES_MAX
             && (server_of(&message.sender) == server_of(&user)
-                || reader.share_room(&message.sender, &user)?)
+                || !reader.rooms_of(&message.sender)?.is_empty())
         {
             messages.push(Message { sender: message.sender, content: message.content.get().to_owned() });
         }

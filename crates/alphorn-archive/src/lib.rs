@@ -4,6 +4,7 @@
 
 mod api;
 mod completeness;
+mod entries;
 mod exchange;
 mod follower;
 mod install;

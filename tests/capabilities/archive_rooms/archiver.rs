@@ -174,11 +174,31 @@ async fn hostile_messages_neither_stop_the_archiver_nor_add_or_replace_keys() {
     mallory.send_to_archive("m.room_key", &bank.anna.room_key(&room)).await;
     mallory.send_to_archive("m.room_key", &real).await;
     bank.drained().await;
-    assert_eq!(bank.counted(1, 0).await["archive"]["keys"], 1);
+    assert_eq!(bank.counted(1, 0).await["archive"]["keys"], 2, "one entry for each sender");
     assert_eq!(bank.open_message(&event).await, "real");
     let receipt =
         bank.sealed_key(real["session_id"].as_str().unwrap()).receipt(&bank.archive.manifest()).unwrap();
     assert_eq!(receipt.sender, bank.anna.user.user_id);
+
+    // A key that another member passes on first neither counts as Anna's, nor keeps hers out.
+    bank.anna.rotate(&room);
+    let passed_on = bank.anna.room_key(&room);
+    mallory.send_to_archive("m.room_key", &passed_on).await;
+    bank.drained().await;
+    bank.anna.send_text(&room, "second").await;
+    bank.counted(2, 1).await;
+    bank.anna.send_to_archive("m.room_key", &passed_on).await;
+    bank.counted(2, 0).await;
+
+    // A key that waits for the archiver is stored although its sender was removed and invited again.
+    bank.archive.kill_archiver();
+    mallory.rotate(&room);
+    mallory.send_text(&room, "third").await;
+    let kick = alphorn_tests::user::room_path(&room, "kick");
+    bank.anna.user.post(&kick, json!({ "user_id": user.user_id })).await.expect_ok();
+    bank.anna.user.invite(&room, &user.user_id).await;
+    bank.archive.start_archiver(&bank.server);
+    bank.counted(3, 0).await;
 
     // The archiver of another ceremony is refused.
     let mut other = Archive::ceremony();
