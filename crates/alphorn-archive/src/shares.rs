@@ -26,7 +26,9 @@ pub(crate) struct ShareStatus {
     officer: String,
     /// When it was last proved, or else when it was created.
     proved_at_ms: TimestampMs,
-    /// Whether that was less than a year ago.
+    /// Whether it was ever proved.
+    is_proved: bool,
+    /// Whether it was proved or created less than a year ago.
     pub(crate) is_current: bool,
 }
 
@@ -40,7 +42,13 @@ pub(crate) fn share_status(
         let proof = proofs.iter().find(|(number, _)| *number == share.number);
         let proved_at_ms = proof.map_or(manifest.created_ms, |(_, time)| *time);
         let is_current = now.saturating_sub(proved_at_ms) < PROOF_LIFETIME_MS;
-        ShareStatus { number: share.number, officer: share.officer.clone(), proved_at_ms, is_current }
+        ShareStatus {
+            number: share.number,
+            officer: share.officer.clone(),
+            proved_at_ms,
+            is_proved: proof.is_some(),
+            is_current,
+        }
     });
     Ok(shares.collect())
 }

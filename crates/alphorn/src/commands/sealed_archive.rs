@@ -150,8 +150,11 @@ fn describe(status: &Value) -> String {
             "Too few shares were proved in the last year. See `alphorn archive check-share`.\n".to_owned(),
         );
     }
-    let share =
-        |share: &Value| [text(share, "number"), text(share, "officer"), timestamp(share, "proved_at_ms")];
+    let share = |share: &Value| {
+        let time = timestamp(share, "proved_at_ms");
+        let proved = if is(share, "is_proved") { time } else { format!("not yet; created {time}") };
+        [text(share, "number"), text(share, "officer"), proved]
+    };
     parts.push(table(["SHARE", "OFFICER", "PROVED"], items(archive, "shares").map(share).collect()));
     let archiver = |archiver: &Value| [text(archiver, "device_id"), timestamp(archiver, "seen_at_ms")];
     parts.push(table(["ARCHIVER", "SEEN"], items(archive, "archivers").map(archiver).collect()));
@@ -160,6 +163,7 @@ fn describe(status: &Value) -> String {
     };
     let headings = ["CLASS", "MESSAGES", "WITHOUT KEY", "ROOMS WITHOUT ARCHIVE"];
     parts.push(table(headings, items(status, "classes").map(class).collect()));
+    parts.push("Messages of the last minute may not be counted yet.\n".to_owned());
     let gap = |gap: &Value| ["sender", "device_id", "room_id", "messages"].map(|field| text(gap, field));
     if items(status, "gaps").next().is_some() {
         parts.push(table(
