@@ -1,17 +1,21 @@
 //! Copies the files of a segment, before the segment itself.
 
 use alphorn_journal_format::{FILE_PART_BYTES, FileContent, Hash, Hasher};
-use alphorn_media::BlobKey;
+use alphorn_media::{BlobKey, StorageError};
 use alphorn_model::TimestampMs;
 use alphorn_store::MediaRow;
 use futures_util::StreamExt as _;
 
 use super::Session;
-use crate::{DAY_MS, error::Result, objects::file_name};
+use crate::{
+    DAY_MS,
+    error::{JournalError, Result},
+    objects::file_name,
+};
 
 impl Session {
-    /// Returns the media ids and descriptions for the entries. A file that cannot be read delays nothing else: it stays
-    /// pending for a day, and is then recorded as lost.
+    /// Returns the media ids and descriptions for the entries. A missing or damaged file delays nothing else, and is
+    /// recorded as lost. A new upload first stays pending for a day, in which an operator can put it back.
     pub(super) async fn copy_files(
         &self,
         number: u64,
@@ -23,7 +27,10 @@ impl Session {
             let is_lost = !self.copy_file(number, &file, keep_until).await?;
             if is_lost {
                 tracing::warn!(media_id = file.id, "could not read a file for the journal");
-                if self.engine.now_ms() < file.created_at.saturating_add(DAY_MS) {
+                let id = file.id.clone();
+                let is_pending =
+                    self.engine.read(move |reader| Ok(reader.is_journal_upload_pending(&id)?)).await?;
+                if is_pending && self.engine.now_ms() < file.created_at.saturating_add(DAY_MS) {
                     continue;
                 }
             }
@@ -41,18 +48,23 @@ impl Session {
         Ok(copied)
     }
 
-    /// Returns false if the media storage does not have the bytes that were uploaded.
+    /// Returns false if the media storage does not have the bytes that were uploaded. If it fails, so does the round.
     async fn copy_file(&self, number: u64, file: &MediaRow, keep_until: TimestampMs) -> Result<bool> {
         let key = file.object.as_deref().and_then(|object| BlobKey::parse(object).ok());
         let sha256 = file.sha256.as_deref().and_then(|hash| hash.parse::<Hash>().ok());
         let Some((key, sha256)) = key.zip(sha256) else { return Ok(false) };
-        let Ok(blob) = self.storage.read(&key, None).await else { return Ok(false) };
+        let unreadable =
+            |why: String| JournalError::Impossible(format!("cannot read the file {}: {why}", file.id));
+        let blob = match self.storage.read(&key, None).await {
+            Err(StorageError::NotFound) => return Ok(false),
+            read => read.map_err(|error| unreadable(error.to_string()))?,
+        };
         let (mut stream, mut buffer, mut hasher) = (blob.stream, Vec::new(), Hasher::default());
         for part in 0..file.size_bytes.unwrap_or(0).div_ceil(FILE_PART_BYTES as u64) {
             while buffer.len() < FILE_PART_BYTES
                 && let Some(piece) = stream.next().await
             {
-                let Ok(piece) = piece else { return Ok(false) };
+                let piece = piece.map_err(|error| unreadable(error.to_string()))?;
                 hasher.update(&piece);
                 buffer.extend_from_slice(&piece);
             }
