@@ -5,7 +5,7 @@ mod services;
 
 use std::{
     os::unix::fs::PermissionsExt as _,
-    path::Path,
+    path::{Path, PathBuf},
     process::{Command, Output},
 };
 
@@ -242,6 +242,32 @@ async fn nothing_is_destroyed_before_the_journal_has_it_and_segments_go_when_no_
         .await;
     office.check_store().await;
     assert_eq!(files.verdicts(&office.server), [true, true]);
+}
+
+#[tokio::test]
+async fn files_stay_as_long_as_the_rooms_of_their_uploader_and_a_missing_one_is_recorded() {
+    let mut office = Office::open().await;
+    let (archive, folder) = (Archive::set_up(&office.server).await, office.server.data_dir());
+    let (rita, remo) = (office.rita.clone(), office.remo.clone());
+    let room = rita.create_room(json!({})).await;
+    Attachment::send(&rita, &room, "missing bytes").await;
+    let is_file = |path: &PathBuf| std::fs::read(path).is_ok_and(|bytes| bytes == b"missing bytes");
+    let media = files_below(&folder.join("media"));
+    std::fs::remove_file(media.into_iter().find(is_file).unwrap()).unwrap();
+    let journal = archive.journal_dir();
+    std::fs::rename(journal.join("alphorn-journal.txt"), journal.join("away")).unwrap();
+    for (id, user) in [("first", &rita), ("second", &remo)] {
+        let class = json!({ "name": id, "lifetime_ms": 1_000, "archive": "sealed" });
+        change(&rita, &json!({ "save_class": { "class_id": id, "class": class } })).await.expect_ok();
+        user.create_room(json!({ "io.alphorn.class": id })).await;
+        user.upload("text/plain", format!("the {id} upload")).await;
+    }
+    change(&rita, &classify(&room, Some(ARCHIVED_CLASS))).await.expect_ok();
+    std::fs::rename(journal.join("away"), journal.join("alphorn-journal.txt")).unwrap();
+    Files::flushed(&office.server).await;
+    office.wait_for("the second upload is disposed of", |_| !has_word(&journal, "the second upload")).await;
+    assert!(has_word(&journal.join("files"), "the first upload"));
+    assert!(has_word(&journal.join("segments"), "\"is_lost\":true"));
 }
 
 #[tokio::test]

@@ -1,6 +1,8 @@
 //! Deletes segments that nothing keeps any more, and extends the locks of those that must stay. Heads and timestamps are
 //! never deleted.
 
+use std::collections::HashSet;
+
 use alphorn_engine::ReadError;
 use alphorn_journal_format::Disposal;
 use alphorn_model::{Aggregate, Fact, TimestampMs, fact::ComplianceFact};
@@ -14,6 +16,7 @@ use crate::{
 };
 
 const SEGMENTS_PER_READ_MAX: usize = 200;
+const ROOMS_PER_UPLOADER_MAX: usize = 10_000;
 
 /// A lock is extended this long before it ends.
 const NOTICE_MS: TimestampMs = 7 * DAY_MS;
@@ -34,14 +37,24 @@ fn kept_until(
     };
     let mut until = segment.keep_until.max(reader.class(&segment.class)?.map_or(0, by_class));
     let mut is_held = reader.disposal()?.stopped_of.is_some();
+    let archived_until = |nid| {
+        let class = reader.room_class(nid)?.filter(|stored| !stored.class.archive.is_none());
+        Ok::<_, ReadError>(class.map_or(0, by_class))
+    };
+    let mut rooms = HashSet::new();
     for chain in reader.journal_chains_of(segment.number)? {
         let Some(room) = reader.room(&chain)? else {
             is_held |= reader.is_uploader_held(&chain)?;
+            // Messages in any of these rooms can refer to the files.
+            rooms.extend(reader.rooms_of_person(&chain, ROOMS_PER_UPLOADER_MAX)?);
             continue;
         };
         is_held |= reader.is_room_held(room.nid)?;
-        let class = reader.room_class(room.nid)?.filter(|stored| !stored.class.archive.is_none());
-        until = until.max(room.destroy_from).max(class.map_or(0, by_class));
+        until = until.max(room.destroy_from);
+        rooms.insert(room.nid);
+    }
+    for nid in rooms {
+        until = until.max(archived_until(nid)?);
     }
     Ok(if is_held { until.max(now + HOLD_STEP_MS) } else { until })
 }
