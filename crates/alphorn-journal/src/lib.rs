@@ -23,3 +23,6 @@ pub use status::{PlanSummary, Status};
 pub use verify::{Verification, verify};
 
 const DAY_MS: alphorn_model::TimestampMs = 24 * 3_600_000;
+
+/// Clocks that differ by more than this are not just inexact: one of them is wrong.
+const CLOCK_ERROR_MS: alphorn_model::TimestampMs = 3_600_000;

@@ -19,16 +19,13 @@ use alphorn_model::{Aggregate, Fact, TimestampMs, fact::ComplianceFact};
 use alphorn_store::StoredSegment;
 
 use crate::{
-    DAY_MS,
+    CLOCK_ERROR_MS, DAY_MS,
     error::{JournalError, Result},
     objects::{MARKER, Objects, head_name},
     plan::Plan,
 };
 
 const AUTHORITY_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// Clocks that differ by more than this are not just inexact: one of them is wrong.
-const CLOCK_ERROR_MS: TimestampMs = 3_600_000;
 
 /// A bucket refuses a lock that ends before the request has arrived.
 const LOCK_MS_MIN: TimestampMs = 60_000;

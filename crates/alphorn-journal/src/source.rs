@@ -6,6 +6,7 @@ use alphorn_journal_format::{
 use alphorn_model::Position;
 
 use crate::{
+    CLOCK_ERROR_MS,
     error::{JournalError, Result},
     objects::{file_name, segment_name, token_name},
     service::Journal,
@@ -25,6 +26,9 @@ impl Journal {
                 None => reader.journal_upload_pending_since(&chain)?,
             };
             let (end, disposed) = (reader.journal_chain(&chain)?, reader.journal_gaps(&chain)?);
+            // A wrong clock has moved the chain into the future, so no period can be called complete.
+            let is_ahead = end.time > stated_at_ms + CLOCK_ERROR_MS;
+            let pending_since_ms = if is_ahead { Some(0) } else { pending_since_ms };
             let last = end.last_hash.and_then(|hash| hash.parse().ok());
             Ok(ChainState {
                 server,

@@ -10,7 +10,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    DAY_MS,
+    CLOCK_ERROR_MS, DAY_MS,
     alarm::Alarm,
     error::{JournalError, Result},
     plan::{PROBE, Plan, since_plan},
@@ -117,13 +117,18 @@ impl Status {
         };
         let working_at = progress.complete_until_ms.unwrap_or(0).max(plan.changed_at_ms);
         let is_late = now.saturating_sub(working_at) > stall_ms(plan.interval_seconds);
+        let last = reader.last_journal_segment()?;
+        let is_ahead = last.as_ref().is_some_and(|last| last.until > now + CLOCK_ERROR_MS);
         let alarms = [
-            (Alarm::Stalled, is_late || has_failed_long(PROBING) || has_failed_long(DISPOSAL)),
+            (Alarm::Stalled, is_late || is_ahead || has_failed_long(PROBING) || has_failed_long(DISPOSAL)),
             (Alarm::LockBroken, lock_verified == Some(false)),
             (Alarm::TimestampsOverdue, has_failed_long(TIMESTAMPS)),
         ];
         let mut errors: Vec<_> = progress.failures.values().map(|failure| failure.error.clone()).collect();
         errors.dedup();
+        errors.extend(
+            is_ahead.then(|| "entries have a time in the future: a clock is or was wrong".to_owned()),
+        );
         let Plan { target, object_lock, interval_seconds, authority, .. } = plan;
         Ok(Self {
             plan: Some(PlanSummary {
@@ -136,7 +141,7 @@ impl Status {
             paused,
             segments: totals.segments,
             entries: totals.entries,
-            last_head: reader.last_journal_segment()?.map(|last| last.head),
+            last_head: last.map(|last| last.head),
             last_segment_at_ms: totals.written_at,
             complete_until_ms: progress.complete_until_ms,
             without_timestamp: totals.without_timestamp,
