@@ -131,8 +131,13 @@ impl Journal {
                 "this server was restored: unmute it, and confirm the journal with `alphorn journal plan --to TARGET`",
             ));
         }
+        let started_at_ms = self.engine.now_ms();
         for _ in 0..FLUSH_ROUNDS_MAX {
             if !Box::pin(session.write_round()).await? {
+                if let Ok(progress) = Progress::load(&*self.cursors).await {
+                    let progress = Progress { complete_until_ms: Some(started_at_ms), ..progress };
+                    drop(progress.save(&*self.cursors).await);
+                }
                 // The node with the lease reports a failure, and tries again.
                 drop(Box::pin(session.fetch_timestamps()).await);
                 return Ok(());

@@ -73,7 +73,10 @@ fn describe_verification(found: &Verification) -> String {
         ("files", format!("{}, and {} that the server had lost", found.files, found.lost_files)),
         (
             "timestamps",
-            format!("{} missing; `openssl ts -verify` checks who signed the others", found.without_timestamp),
+            format!(
+                "{} heads have none; the signers of timestamps were not checked",
+                found.without_timestamp
+            ),
         ),
         ("last head", found.last_head.map_or_else(|| "none".to_owned(), String::from)),
     ];
@@ -100,7 +103,7 @@ fn describe(status: &Status) -> String {
         ("lock", lock.to_owned()),
         ("timestamps", or_none(timestamps)),
         ("entries", format!("{} in {} segments", status.entries, status.segments)),
-        ("last round", or_none(status.complete_until_ms.map(format_time))),
+        ("complete up to", or_none(status.complete_until_ms.map(format_time))),
         ("last head", or_none(status.last_head.clone())),
         ("public key", plan.public_key.clone()),
     ];
