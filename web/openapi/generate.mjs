@@ -10,6 +10,7 @@ for (const api of [
     "appservices",
     "archive",
     "backups",
+    "cases",
     "compliance",
     "directory",
     "drills",

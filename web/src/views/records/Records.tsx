@@ -3,6 +3,7 @@ import {
     Archive,
     ClipboardCheck,
     FileBadge,
+    FolderSearch,
     ScrollText,
     Settings2,
     ShieldCheck,
@@ -27,6 +28,7 @@ import { Link } from "../Link.tsx";
 import { useAdministrator } from "../shell/useAdministrator.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { ArchiveTab } from "./ArchiveTab.tsx";
+import { CasesPage } from "./CasesPage.tsx";
 import { ClassesPage } from "./ClassesPage.tsx";
 import { ContentChecksPage } from "./ContentChecksPage.tsx";
 import { ContentRulesPage } from "./ContentRulesPage.tsx";
@@ -93,6 +95,7 @@ function Sections({ section, roles, isAdministrator }: SectionsProps) {
                         {isManager && link("holds", "records.holds", Gavel)}
                         {isManager && link("classes", "records.classes", Archive)}
                         {(isManager || roles.auditor) && link("archive", "records.archive", Vault)}
+                        {(isManager || roles.reviewer) && link("cases", "records.cases", FolderSearch)}
                         {isManager && link("rules", "contentRules.title", ScanText)}
                         {isManager && link("checks", "contentRules.checks", ListChecks)}
                         {isManager && link("proposals", "records.proposals", UserCheck, proposals?.length)}
@@ -108,6 +111,7 @@ function Sections({ section, roles, isAdministrator }: SectionsProps) {
             {current === "holds" && <HoldsPage proposals={proposals ?? []} />}
             {current === "classes" && <ClassesPage proposals={proposals ?? []} />}
             {current === "archive" && <ArchiveTab isManager={isManager} />}
+            {current === "cases" && <CasesPage />}
             {current === "rules" && <ContentRulesPage proposals={proposals ?? []} />}
             {current === "checks" && <ContentChecksPage />}
             {current === "proposals" && <ProposalsPage proposals={proposals} error={error} />}
