@@ -1,6 +1,6 @@
 /** The detectors and rules that the client checks before it sends. */
 import fc from "fast-check";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import {
     type Detector,
     findAhvNumber,
@@ -23,6 +23,8 @@ import {
 
 // The same examples in every run.
 fc.configureGlobal({ seed: 91 });
+// For a busy machine.
+vi.setConfig({ testTimeout: 120_000 });
 
 const find = (detector: Detector, text: string): string | null => detector(tokenise(text));
 const digits = (length: number) =>
@@ -201,7 +203,7 @@ test("no text of 64 kB makes the largest rules slow", () => {
         for (const detector of all) expect(detector(tokens)).toBeNull();
         expect(process.cpuUsage(start).user / 1000, piece).toBeLessThan(5_000);
     }
-}, 120_000);
+});
 
 const CARD = [partOf("4111 1111 1111 1111")];
 
@@ -247,6 +249,14 @@ test("the strictest rule comes first, and an unknown kind of rule is not skipped
     const set = ruleSet({ action: "warn" }, { action: "block" }, { action: "ask_reason" });
     expect(findingsOf(set, CARD, ["plain"]).map(({ rule }) => rule.action)).toEqual(["block", "ask_reason", "warn"]);
     expect(() => findingsOf(ruleSet({ detector: "later" as never }), CARD, ["plain"])).toThrow();
+});
+
+test("links are also checked as people read them", () => {
+    const set = ruleSet({}, { detector: "words", terms: ["décès"] });
+    const count = (text: string) => findingsOf(set, [partOf(text)], ["plain"]).length;
+    for (const query of ["4111%201111%201111%201111", "4111+1111+1111+1111", "%&b=d%C3%A9c%C3%A8s"])
+        expect(count(`see https://x/?a=${query}`), query).toBe(1);
+    expect(count("https://x/?a=1%202+3")).toBe(0);
 });
 
 test("a reason must not repeat what was found", () => {

@@ -58,7 +58,15 @@ export interface Finding {
     rooms: string[];
 }
 
-export const partOf = (text: string, file?: string): Part => ({ tokens: tokenise(text), file });
+/** Links encode spaces and accents. */
+function decodedLinks(text: string): string[] {
+    const links = (text.match(/https?:\/\/\S+/gi) ?? []).filter((link) => /[%+]/.test(link));
+    return links.map((link) => new URLSearchParams(`link=${link.replaceAll("&", "%26")}`).get("link") ?? "");
+}
+
+export function partOf(text: string, file?: string): Part {
+    return { tokens: tokenise([text, ...decodedLinks(text)].join("\n")), file };
+}
 
 const detectors = new WeakMap<Rule, Detector>();
 

@@ -19,6 +19,8 @@ interface Report {
 }
 
 const NO_RULES: RuleSet = { rules: [], rooms: {}, stricter_classes: {} };
+/** The responses of a node of an earlier release, and to a guest. */
+const WITHOUT_RULES = ["M_UNRECOGNIZED", "M_GUEST_ACCESS_FORBIDDEN"];
 const REQUEST_TIMEOUT_MS = 15_000;
 /** How long a message waits for the current rules before the stored ones apply. */
 const WAIT_MS = 2_000;
@@ -81,8 +83,8 @@ export class ContentChecks extends Store<RuleSet | null> {
         this.#requestedAt = requestedAt;
         await this.#restored;
         const set = await this.#request<Schemas["ContentRuleSet"]>(Method.Get, "/content-rules").catch(
-            // A node of an earlier release has no rules. It must not remove those that another node has sent.
-            (error) => (error?.errcode === "M_UNRECOGNIZED" && !this.getSnapshot() ? NO_RULES : null),
+            // An older node must not remove the rules that another node has sent.
+            (error) => (WITHOUT_RULES.includes(error?.errcode) && !this.getSnapshot() ? NO_RULES : null),
         );
         if (!set || !Array.isArray(set.rules) || requestedAt < this.#currentFrom) return;
         this.#currentFrom = requestedAt;

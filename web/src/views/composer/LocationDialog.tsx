@@ -7,8 +7,8 @@ import { Button } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
 import { Field } from "../../design/Field.tsx";
 import { useClient } from "../ClientContext.ts";
-import { checkContent } from "../contentChecks/gate.ts";
 import { LoadedHint } from "../contentChecks/LoadedHint.tsx";
+import { useDialogCheck } from "../contentChecks/useDialogCheck.ts";
 import { useTranslation } from "../useTranslation.ts";
 
 const LOCATION_TIMEOUT_MS = 20_000;
@@ -42,11 +42,10 @@ export default function LocationDialog({
             { enableHighAccuracy: true, timeout: LOCATION_TIMEOUT_MS },
         );
     };
-    const [isChecking, setChecking] = useState(false);
+    const { isChecking, passes } = useDialogCheck();
     const send = async (): Promise<void> => {
         if (!place) return;
-        setChecking(true);
-        if (!(await checkContent(client, { to: [roomId], texts: [name] }))) return setChecking(false);
+        if (!(await passes({ to: [roomId], texts: [name] }))) return;
         const content = locationContent(place, name.trim(), found !== null, Date.now());
         void client.messages.send(roomId, "m.room.message", {
             ...content,
@@ -62,12 +61,7 @@ export default function LocationDialog({
             footer={
                 <>
                     <Button onClick={onClose}>{t("composer.cancel")}</Button>
-                    <Button
-                        variant="primary"
-                        disabled={!place}
-                        busy={isChecking}
-                        onClick={() => isChecking || void send()}
-                    >
+                    <Button variant="primary" disabled={!place} busy={isChecking} onClick={() => void send()}>
                         {t("composer.placeShare")}
                     </Button>
                 </>

@@ -8,8 +8,8 @@ import { Button, IconButton } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
 import { Field } from "../../design/Field.tsx";
 import { useClient } from "../ClientContext.ts";
-import { checkContent } from "../contentChecks/gate.ts";
 import { LoadedHint } from "../contentChecks/LoadedHint.tsx";
+import { useDialogCheck } from "../contentChecks/useDialogCheck.ts";
 import { useTranslation } from "../useTranslation.ts";
 
 const ANSWERS_MAX = 20;
@@ -40,10 +40,9 @@ export default function PollDialog({
         fields.current?.querySelectorAll("input")[index + 1]?.focus();
     };
     const ready = question.trim() !== "" && given.length >= 2;
-    const [isChecking, setChecking] = useState(false);
+    const { isChecking, passes } = useDialogCheck();
     const send = async (): Promise<void> => {
-        setChecking(true);
-        if (!(await checkContent(client, { to: [roomId], texts: [question, ...given] }))) return setChecking(false);
+        if (!(await passes({ to: [roomId], texts: [question, ...given] }))) return;
         const content = pollContent(question.trim(), given, open, several ? given.length : 1, () =>
             crypto.randomUUID(),
         );
@@ -61,12 +60,7 @@ export default function PollDialog({
             footer={
                 <>
                     <Button onClick={onClose}>{t("composer.cancel")}</Button>
-                    <Button
-                        variant="primary"
-                        disabled={!ready}
-                        busy={isChecking}
-                        onClick={() => isChecking || void send()}
-                    >
+                    <Button variant="primary" disabled={!ready} busy={isChecking} onClick={() => void send()}>
                         {t("composer.pollStart")}
                     </Button>
                 </>

@@ -28,8 +28,7 @@ export function isHarmless(client: AlphornClient, { texts, files, forwarded }: O
 
 /** The server learns a link from which it makes a preview, so no rule may match it, in whichever room. */
 export async function mayPreview(client: AlphornClient, url: string): Promise<boolean> {
-    const decoded = url.replace(/%([0-7][\da-f])/gi, (_, code) => String.fromCharCode(Number.parseInt(code, 16)));
-    return !matchesAnyRule(await contentChecksOf(client).known(), [partOf(decoded)]);
+    return !matchesAnyRule(await contentChecksOf(client).known(), [partOf(url)]);
 }
 
 /** Resolves to the reason, which is empty after a warning, or to null if nothing is to be sent. */
@@ -58,6 +57,7 @@ export async function check(client: AlphornClient, outgoing: Outgoing): Promise<
     const action = findings[0]?.rule.action;
     if (!action) return true;
     await language.loadNamespace("contentChecks");
+    if (outgoing.isCancelled?.()) return false;
     const deciding = findings.filter(({ rule }) => rule.action === action);
     const subjects = deciding.flatMap(({ ruleId, rooms }) => rooms.map((id) => ({ rule_id: ruleId, room_id: id })));
     if (action === "block") {

@@ -9,8 +9,8 @@ import { Name } from "../../design/Name.tsx";
 import { toasts } from "../../design/Toasts.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
-import { checkContent } from "../contentChecks/gate.ts";
 import { LoadedHint } from "../contentChecks/LoadedHint.tsx";
+import { useDialogCheck } from "../contentChecks/useDialogCheck.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { useTranslation } from "../useTranslation.ts";
 
@@ -45,14 +45,13 @@ export default function ForwardDialog({
         if (!next.delete(id)) next.add(id);
         setChosen(next);
     };
-    const [isChecking, setChecking] = useState(false);
+    const { isChecking, passes } = useDialogCheck();
     const [copy] = useState(() => client.messages.copyOf(roomId, item));
     const [forwarded] = useState(() => ({ from: roomId, content: copy?.content, download: downloadOf(client, item) }));
     const send = async (): Promise<void> => {
         if (!copy) return onClose();
         const to = [...chosen];
-        setChecking(true);
-        if (!(await checkContent(client, { to, texts: [], forwarded }))) return setChecking(false);
+        if (!(await passes({ to, texts: [], forwarded }))) return;
         onClose();
         for (const target of to) await client.messages.send(target, copy.type, copy.content);
         toasts.show({ title: t("timeline.forwarded") });
@@ -69,7 +68,7 @@ export default function ForwardDialog({
                         variant="primary"
                         disabled={chosen.size === 0}
                         busy={isChecking}
-                        onClick={() => isChecking || void send()}
+                        onClick={() => void send()}
                     >
                         {t("timeline.forwardNow")}
                     </Button>
