@@ -112,6 +112,26 @@ async function scene({ server, browser }) {
     await lookAtBothWidths(page, "archive-page");
     await lookAtBothWidths(page, "archive-journal", 'section.card:has(h2:text-is("Journal"))');
     await accessible(page, "records, archive");
+
+    // The client can still encrypt for a room that it knew before the room was archived.
+    await page.getByRole("link", { name: "Chats" }).first().click();
+    await page.click('button[aria-label="New chat"]');
+    await page.click('.dlg .segm button:has-text("Room")');
+    await page.fill('input[name="room-name"]', "Older desk");
+    await submit(page, "Create room");
+    await page.locator('main header h2:has-text("Older desk")').waitFor();
+    await say(page, "Before the archive");
+    const older = await until("the message is stored", async () => {
+        const { join: rooms } = (await ask("GET", "/sync")).rooms;
+        const hasMessage = (id) => rooms[id].timeline.events.some(({ type }) => type === "m.room.encrypted");
+        return Object.keys(rooms).find((id) => id !== room && hasMessage(id));
+    });
+    await command("class", "assign", (await command("archive", "status")).classes[0].class_id, older);
+    await see(page, "Three officers together can open it.");
+    await page.reload();
+    await see(page, "This room is archived");
+    await say(page, "After the archive");
+    await counted(3, 1);
 }
 
 export const tests = {

@@ -143,13 +143,17 @@ function Shares({ archive, isManager }: { archive: Installed; isManager: boolean
             </div>
             <p>{t("records.sharesHint", { needed: archive.officers_needed, all: archive.shares.length })}</p>
             {!archive.has_spare_share && <p className="al-note urgent">{t("records.sharesUnproved")}</p>}
-            {archive.shares.map(({ number, officer, proved_at_ms, is_current }) => (
+            {archive.shares.map(({ number, officer, proved_at_ms, is_proved, is_current }) => (
                 <p key={number} className="row wrap">
                     <span className="grow">
                         {number}. <Name of={officer} />
                     </span>
                     {!is_current && <span className="tag urgent">{t("records.proofDue")}</span>}
-                    <span className="sm muted">{dateAndTime(proved_at_ms, language)}</span>
+                    <span className="sm muted">
+                        {t(is_proved ? "records.shareProved" : "records.shareCreated", {
+                            time: dateAndTime(proved_at_ms, language),
+                        })}
+                    </span>
                 </p>
             ))}
             <p className="sm muted">{t("records.fingerprint", { fingerprint: archive.fingerprint })}</p>
