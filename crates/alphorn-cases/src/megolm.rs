@@ -8,7 +8,7 @@ use std::collections::HashMap;
 
 use aes::{
     Aes256,
-    cipher::{BlockCipherDecrypt as _, KeyInit as _},
+    cipher::{BlockModeDecrypt as _, KeyIvInit as _, block_padding::Pkcs7},
 };
 use alphorn_archive_keys::{
     ArchiveKey, MEGOLM, Manifest, SealedKey,
@@ -32,7 +32,6 @@ const RATCHET: std::ops::Range<usize> = 5..133;
 
 const MAC_BYTES: usize = 8;
 const SIGNATURE_BYTES: usize = 64;
-const BLOCK_BYTES: usize = 16;
 
 /// Why a message or a file is not readable.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -87,20 +86,8 @@ pub(crate) fn decrypt(pdu: &Value, message_key: &[u8]) -> Option<String> {
 
 /// AES-256-CBC with the padding of PKCS #7. vodozemac offers no decryption with the keys of one message.
 fn decrypt_cbc(key: &[u8], iv: &[u8], ciphertext: &[u8]) -> Option<Vec<u8>> {
-    let (cipher, mut plaintext) = (Aes256::new_from_slice(key).ok()?, Vec::with_capacity(ciphertext.len()));
-    let mut previous = iv;
-    for chunk in ciphertext.chunks(BLOCK_BYTES) {
-        let mut block = aes::Block::from(<[u8; BLOCK_BYTES]>::try_from(chunk).ok()?);
-        cipher.decrypt_block(&mut block);
-        plaintext.extend(block.iter().zip(previous).map(|(byte, mask)| byte ^ mask));
-        previous = chunk;
-    }
-    let padding = plaintext
-        .last()
-        .map(|length| usize::from(*length))
-        .filter(|length| (1..=BLOCK_BYTES).contains(length))?;
-    plaintext.truncate(plaintext.len() - padding);
-    Some(plaintext)
+    let cipher = cbc::Decryptor::<Aes256>::new_from_slices(key, iv).ok()?;
+    Some(cipher.decrypt_padded::<Pkcs7>(&mut ciphertext.to_vec()).ok()?.to_vec())
 }
 
 /// A message that was decrypted.
