@@ -94,7 +94,7 @@ impl EvidenceHandle {
     pub(crate) fn routes(self, app: &App) -> Router<App> {
         let app = self.app.get_or_init(|| app.clone()).clone();
         tokio::spawn(async move {
-            supervise("failed sign-ins", || alphorn_evidence::run_failures(app.clone())).await
+            supervise("failed sign-ins", || alphorn_evidence::run_failures(app.clone())).await;
         });
         alphorn_evidence::routes(self.service)
     }

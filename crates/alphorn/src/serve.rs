@@ -117,9 +117,8 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
     let health = health_state(config, &prepared, &metrics, &backend, members.clone(), leaving)?;
     let monitor = Monitor::new(config, &backend.engine, &health, &prepared.certificates);
     let media = backend::open_media(folder, &config.limits, &backend.engine, backend.cluster.as_ref())?;
-    let cluster = backend.cluster.as_ref();
-    background::start(config, folder, &backend.engine, cluster, members.as_ref(), &media)?;
-    let engine = backend.engine.clone();
+    let (engine, cluster) = (backend.engine.clone(), backend.cluster.as_ref());
+    background::start(config, folder, &engine, cluster, members.as_ref(), &media)?;
     let sender = journal::start(config, folder, key, &backend, &metrics).await?;
     let alerts = alerts::service(config, key, &engine, sender)?;
     background::start_alerts(alerts.clone(), &engine, cluster);
@@ -131,21 +130,19 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
     let (drills, drain) =
         drill::start(config, environment, &engine, &alerts, members.as_ref(), calls.as_ref());
     let evidence = evidence::start(config, &engine, &alerts, cluster)?;
-    let own_commands = backup::control_routes(backups.clone()).merge(drill::control_routes(drills.clone()));
-    let own_commands = own_commands.merge(room_journal::control_routes(room_journal.clone()));
-    let (federation, histories) = (Arc::clone(federation), monitor.source());
     let parts = router::Subsystems {
         media,
         evidence: evidence.clone(),
         appservices,
         calls,
         alerts,
-        federation,
-        histories,
+        federation: Arc::clone(federation),
+        histories: monitor.source(),
         backups,
         room_journal,
         drills,
     };
+    let own_commands = control_routes(&parts).merge(monitor.control_routes());
     let api =
         router::router(config, engine, parts, stopping.clone(), members.as_ref(), Arc::clone(&metrics))?;
     let check = Arc::clone(&health.check);
@@ -155,9 +152,7 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
     let server = HttpServer::new(router, config, metrics, stopping.clone())?;
     server.share_with_calls(call_server.clone());
     // The control socket is opened first, so that a server that responds also accepts commands.
-    let commands =
-        commands.merge(monitor.control_routes()).merge(own_commands).merge(evidence.control_routes());
-    open_control_socket(config, &prepared, &backend.engine, commands, stopping)?;
+    open_control_socket(config, &prepared, &backend.engine, commands.merge(own_commands), stopping)?;
     let addresses = open_listeners(config, &prepared, &server).await?;
     // Signals are handled before the server reports that it is ready, because it may be stopped immediately.
     let mut signals = Signals::listen()?;
@@ -179,6 +174,14 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
     control_socket::unbind(folder);
     tracing::info!("stopped");
     Ok((backend.into_writer(), exit))
+}
+
+/// Returns the routes with which the command line reaches the subsystems.
+fn control_routes(parts: &router::Subsystems) -> axum::Router {
+    backup::control_routes(parts.backups.clone())
+        .merge(drill::control_routes(parts.drills.clone()))
+        .merge(room_journal::control_routes(parts.room_journal.clone()))
+        .merge(parts.evidence.control_routes())
 }
 
 /// Ends calls and requests. With `leave`, it first tells the cluster.

@@ -224,7 +224,7 @@ pub(super) fn check_exports(bank: &Bank) {
         .chain([added("html/new.html"), added("problems.jsonl")])
     {
         with_forgery(bank, &forgery, || {
-            assert!(is_valid(Views::Ignore) && !is_valid(Views::Compare), "{}", forgery.0)
+            assert!(is_valid(Views::Ignore) && !is_valid(Views::Compare), "{}", forgery.0);
         });
     }
     assert!(is_valid(Views::Compare));

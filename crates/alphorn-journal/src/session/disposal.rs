@@ -75,7 +75,7 @@ impl Session {
                 match Box::pin(self.review(segment, now)).await {
                     // One segment must not let the locks of the others end.
                     Err(error @ (JournalError::Missing(_) | JournalError::Impossible(_))) => {
-                        outcome = Err(error)
+                        outcome = Err(error);
                     }
                     result => result?,
                 }

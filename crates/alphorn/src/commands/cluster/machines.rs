@@ -195,7 +195,7 @@ async fn create_cluster(
         anyhow::ensure!(manager.replace(&cluster.machines, 0).await?, "another command creates the cluster");
         anyhow::Ok(log)
     };
-    match filled.await {
+    match Box::pin(filled).await {
         Ok(log) => {
             if services == Services::Manual {
                 server.stop().await?;
