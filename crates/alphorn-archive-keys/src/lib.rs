@@ -50,6 +50,7 @@ fn derive_key(purpose: &str, secret: &[u8]) -> vodozemac::Ed25519SecretKey {
 }
 
 /// Copies a secret into a value that erases itself, and erases the original.
+#[expect(clippy::boxed_local, reason = "moving the secret out of its box would leave a copy on the heap")]
 fn take_secret(mut secret: Box<[u8; 32]>) -> zeroize::Zeroizing<[u8; 32]> {
     let copy = zeroize::Zeroizing::new(*secret);
     zeroize::Zeroize::zeroize(&mut *secret);

@@ -211,10 +211,8 @@ pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Resul
         security_log::add(&write, record, fact)?;
     }
     if let Some(nid) = room.filter(|_| told) {
-        let end = Position::end_of(seq).0;
-        connection
-            .prepare_cached("UPDATE rooms SET head = ?2, bumped = coalesce(?3, bumped) WHERE nid = ?1")?
-            .execute((nid, end, bumped))?;
+        let sql = "UPDATE rooms SET head = ?2, bumped = coalesce(?3, bumped) WHERE nid = ?1";
+        connection.prepare_cached(sql)?.execute((nid, Position::end_of(seq).0, bumped))?;
     }
     Ok(())
 }
