@@ -22,7 +22,9 @@ impl ArchiverKey {
     /// If it contains no key.
     pub fn parse(text: &str) -> Result<Self> {
         let key = text.lines().find_map(|line| line.trim().strip_prefix(PREFIX));
-        key.and_then(|key| Ed25519SecretKey::from_base64(key).ok())
+        // vodozemac panics on some texts of 44 characters. An unpadded key has 43.
+        key.filter(|key| key.len() == 43)
+            .and_then(|key| Ed25519SecretKey::from_base64(key).ok())
             .map(Self)
             .ok_or_else(|| KeyError::new("expected the file `archiver.key` of a key ceremony"))
     }

@@ -63,8 +63,15 @@ fn signed_bytes(purpose: &str, message: &[u8]) -> Vec<u8> {
 }
 
 fn is_signed(key: &str, purpose: &str, message: &[u8], signature: &str) -> bool {
-    match (Ed25519PublicKey::from_base64(key), Ed25519Signature::from_base64(signature)) {
-        (Ok(key), Ok(signature)) => key.verify(&signed_bytes(purpose, message), &signature).is_ok(),
+    match (parse_signing_key(key), Ed25519Signature::from_base64(signature).ok()) {
+        (Some(key), Some(signature)) => key.verify(&signed_bytes(purpose, message), &signature).is_ok(),
         _ => false,
     }
+}
+
+/// Reads an Ed25519 public key from base64. vodozemac's own function panics on some texts that decode to 31 or 33 bytes.
+#[must_use]
+pub fn parse_signing_key(text: &str) -> Option<Ed25519PublicKey> {
+    let bytes: [u8; 32] = vodozemac::base64_decode(text).ok()?.try_into().ok()?;
+    Ed25519PublicKey::from_slice(&bytes).ok()
 }

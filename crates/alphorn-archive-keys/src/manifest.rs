@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use vodozemac::{
-    Curve25519PublicKey, Ed25519PublicKey, base64_encode,
+    Curve25519PublicKey, base64_encode,
     pk_encryption::{Message, PkEncryption},
 };
 
@@ -68,7 +68,7 @@ impl Manifest {
         check_numbers(self.threshold, self.shares.len())?;
         self.encrypt(b"")?;
         let keys = self.shares.iter().map(|share| &share.proof_key).chain([&self.archiver_key]);
-        if keys.map(|key| Ed25519PublicKey::from_base64(key)).any(|key| key.is_err()) {
+        if keys.map(|key| crate::parse_signing_key(key)).any(|key| key.is_none()) {
             return Err(KeyError::new("the manifest contains an invalid signing key"));
         }
         for (number, share) in (1..).zip(&self.shares) {

@@ -1,8 +1,8 @@
 //! Parsing what other devices send. Specification: Client-Server API, "m.olm.v1.curve25519-aes-sha2".
 
 use alphorn_archive_keys::{
-    KeyOrigin, MEGOLM, RoomKey,
-    vodozemac::{Curve25519PublicKey, Ed25519PublicKey, olm::OlmMessage},
+    KeyOrigin, MEGOLM, RoomKey, parse_signing_key,
+    vodozemac::{Curve25519PublicKey, olm::OlmMessage},
 };
 use alphorn_model::TimestampMs;
 use serde::Deserialize as _;
@@ -63,7 +63,7 @@ pub fn parse_room_key(
         sender_device: identifier(&event["sender_device_keys"]["device_id"])
             .or_else(|| identifier(&event["sender_device"])),
         sender_key: sender_key.to_base64(),
-        signing_key: Ed25519PublicKey::from_base64(event["keys"]["ed25519"].as_str()?).ok()?.to_base64(),
+        signing_key: parse_signing_key(event["keys"]["ed25519"].as_str()?)?.to_base64(),
         received_ms,
     };
     is_valid.then_some((key, origin))
