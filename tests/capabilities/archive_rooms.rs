@@ -46,7 +46,7 @@ impl Bank {
         .await
     }
 
-    /// Waits until so many messages are counted, and so many of them lack a key.
+    /// Waits until the archive reports the given numbers of messages and of missing keys.
     async fn counted(&self, messages: u64, missing: u64) -> Value {
         self.status_when(|status| {
             status["classes"][0]["messages"] == messages && status["classes"][0]["missing"] == missing

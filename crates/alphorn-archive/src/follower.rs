@@ -27,7 +27,7 @@ const SWEEP_INTERVAL: Duration = Duration::from_secs(3_600);
 /// Rooms that are examined in one read.
 const ROOMS_PER_READ: usize = 500;
 
-/// Without messages in archived rooms, the follower records its position after so many records.
+/// Without messages in archived rooms, the follower records its position after this number of records.
 const RECORDS_PER_CHECKPOINT: Seq = 10_000;
 
 /// How often the follower looks for a silent archiver and for old proofs of shares.
