@@ -1,9 +1,11 @@
 //! Alerts that tell the administrators of a problem of the server itself.
 
+use alphorn_engine::AdministratorAlerts;
 use alphorn_model::{
     Aggregate, Refusal,
-    alert::{Severity, Target},
+    alert::{Language, Severity, Target},
 };
+use futures_util::future::BoxFuture;
 
 use crate::{
     automatic::{call_for_one, raising},
@@ -36,5 +38,20 @@ impl Alerts {
             Ok((raising(reader, &id, sender.clone(), plan, false, now)?, ()))
         });
         decision.await
+    }
+}
+
+impl AdministratorAlerts for Alerts {
+    fn language(&self) -> Language {
+        self.settings.language
+    }
+
+    fn alert<'a>(
+        &'a self,
+        key: &'a str,
+        title: &'a str,
+        text: &'a str,
+    ) -> BoxFuture<'a, Result<(), Refusal>> {
+        Box::pin(self.alert_administrators(key, title, text))
     }
 }

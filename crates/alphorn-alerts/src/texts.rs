@@ -55,12 +55,7 @@ pub(crate) struct Texts {
 
 impl Texts {
     pub(crate) const fn of(language: Language) -> &'static Self {
-        match language {
-            Language::En => &ENGLISH,
-            Language::De => &GERMAN,
-            Language::Fr => &FRENCH,
-            Language::It => &ITALIAN,
-        }
+        language.choose([&ENGLISH, &GERMAN, &FRENCH, &ITALIAN])
     }
 
     /// Joins a label and a value with a colon.

@@ -21,7 +21,7 @@ pub(crate) enum Notice {
 
 impl Notice {
     const fn text(self, language: Language) -> &'static str {
-        let [en, de, fr, it] = match self {
+        let texts = match self {
             Self::Turn => [
                 "A request is waiting for your approval.",
                 "Ein Antrag wartet auf Ihre Freigabe.",
@@ -47,12 +47,7 @@ impl Notice {
                 "Una modifica delle regole di approvazione attende la sua firma.",
             ],
         };
-        match language {
-            Language::En => en,
-            Language::De => de,
-            Language::Fr => fr,
-            Language::It => it,
-        }
+        language.choose(texts)
     }
 }
 

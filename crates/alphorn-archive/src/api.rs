@@ -1,8 +1,8 @@
 //! The API under `/_alphorn/v1/archive`.
 
 use alphorn_archive_keys::protocol;
-use alphorn_engine::{Engine, budget::Subject};
-use alphorn_http::{ApiBuilder, ApiError, App, NonGuestClient, Result, openapi::Empty};
+use alphorn_engine::Engine;
+use alphorn_http::{ApiBuilder, ApiError, App, PersonClient, Result, openapi::Empty};
 use alphorn_model::{Refusal, compliance::ComplianceRoles, fact::Actor};
 use axum::{Router, extract::FromRequestParts, routing::post};
 use http::{Method, request::Parts};
@@ -41,19 +41,11 @@ impl FromRequestParts<App> for Person {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
-        let NonGuestClient(client) = NonGuestClient::from_request_parts(parts, app).await?;
-        if client.appservice.is_some() {
-            return Err(Refusal::forbidden("application services do not have the roles of people").into());
-        }
-        let action = if parts.method == Method::GET { "compliance query" } else { "compliance change" };
+        let PersonClient(client) = PersonClient::from_request_parts(parts, app).await?;
+        app.limit_compliance_request(&client, parts.method == Method::GET)?;
         let user = client.user.to_string();
-        app.limits().check(action, Subject::User(user.clone()))?;
         let roles = app.engine().read(move |reader| Ok(reader.compliance_roles(&user)?)).await?;
-        Ok(Self {
-            engine: app.engine().clone(),
-            actor: Actor::person(client.user.clone(), &client.device),
-            roles,
-        })
+        Ok(Self { engine: app.engine().clone(), actor: client.actor(), roles })
     }
 }
 

@@ -14,12 +14,7 @@ pub(crate) struct Texts {
 
 impl Texts {
     pub(crate) const fn of(language: Language) -> &'static Self {
-        match language {
-            Language::En => &EN,
-            Language::De => &DE,
-            Language::Fr => &FR,
-            Language::It => &IT,
-        }
+        language.choose([&EN, &DE, &FR, &IT])
     }
 }
 

@@ -48,7 +48,7 @@ impl Alarm {
                 "I backup bloccati possono essere eliminati",
             ],
         };
-        choose(texts, language)
+        language.choose(texts)
     }
 }
 
@@ -60,14 +60,5 @@ pub(crate) const fn hint(language: Language) -> &'static str {
         "Les détails figurent dans l’administration, sous Continuité.",
         "I dettagli sono nell’amministrazione, alla voce Continuità.",
     ];
-    choose(texts, language)
-}
-
-const fn choose([en, de, fr, it]: [&'static str; 4], language: Language) -> &'static str {
-    match language {
-        Language::En => en,
-        Language::De => de,
-        Language::Fr => fr,
-        Language::It => it,
-    }
+    language.choose(texts)
 }

@@ -36,7 +36,7 @@ impl FromRequestParts<App> for Call {
         client.require_admin()?;
         // `routes` adds a layer that sets it.
         let backups = parts.extensions.get().cloned().ok_or_else(Refusal::internal)?;
-        Ok(Self { backups, actor: Actor::person(client.user.clone(), &client.device) })
+        Ok(Self { backups, actor: client.actor() })
     }
 }
 

@@ -80,9 +80,9 @@ impl Backups {
                 }
                 let error = status.errors.first().filter(|_| *alarm == Alarm::Stalled);
                 let detail = last.and_then(|last| last.problem.as_deref()).or(error.map(String::as_str));
-                let (language, detail) = (self.host.language(), detail.unwrap_or_default());
+                let (language, detail) = (self.alerts.language(), detail.unwrap_or_default());
                 let text = format!("{}\n{detail}", alarm::hint(language));
-                if self.host.alert(&key, alarm.title(language), text.trim_end()).await.is_ok() {
+                if self.alerts.alert(&key, alarm.title(language), text.trim_end()).await.is_ok() {
                     tracing::warn!(problem = alarm.title(Language::En), detail, "backups need attention");
                     raised.lock().insert(key);
                 }

@@ -2,14 +2,12 @@
 
 use std::{io, sync::Arc, time::Duration};
 
-use alphorn_engine::{Cursors, Engine};
+use alphorn_engine::{AdministratorAlerts, Cursors, Engine};
 use alphorn_media::storage::Storage;
 use alphorn_model::{
     Aggregate, Fact, Refusal,
-    alert::Language,
     fact::{Actor, AdministrationFact, AuditAction},
 };
-use futures_util::future::BoxFuture;
 use serde_json::{Map, Value};
 use tokio::sync::{Notify, watch};
 
@@ -37,17 +35,6 @@ pub trait Host: Send + Sync + 'static {
 
     /// The free space on the disk of the database, if it is known.
     fn free_bytes(&self) -> Option<u64>;
-
-    /// The language of alerts.
-    fn language(&self) -> Language;
-
-    /// Alerts the administrators, once for each key.
-    fn alert<'a>(
-        &'a self,
-        key: &'a str,
-        title: &'a str,
-        text: &'a str,
-    ) -> BoxFuture<'a, std::result::Result<(), Refusal>>;
 }
 
 /// The backup service. Cheap to clone.
@@ -57,6 +44,7 @@ pub struct Backups {
     pub(crate) storage: Storage,
     pub(crate) cursors: Arc<dyn Cursors>,
     pub(crate) host: Arc<dyn Host>,
+    pub(crate) alerts: Arc<dyn AdministratorAlerts>,
     pub(crate) hurry: Arc<Notify>,
     /// Changes with the plan, the epoch, rehearsals and restores.
     pub(crate) changes: watch::Receiver<()>,
@@ -116,8 +104,14 @@ impl Backups {
 
     /// Creates the service.
     #[must_use]
-    pub fn new(engine: Engine, storage: Storage, cursors: Arc<dyn Cursors>, host: Arc<dyn Host>) -> Self {
-        Self { changes: changes_of(&engine), engine, storage, cursors, host, hurry: Arc::default() }
+    pub fn new(
+        engine: Engine,
+        storage: Storage,
+        cursors: Arc<dyn Cursors>,
+        host: Arc<dyn Host>,
+        alerts: Arc<dyn AdministratorAlerts>,
+    ) -> Self {
+        Self { changes: changes_of(&engine), engine, storage, cursors, host, alerts, hurry: Arc::default() }
     }
 
     /// Ends the pauses of the tasks that work, if this node writes the backup.

@@ -7,22 +7,14 @@ mod queries;
 
 use std::sync::Arc;
 
-use alphorn_engine::budget::Subject;
 use alphorn_http::{
-    ApiBuilder, ApiError, App, NonGuestClient, Path, Result,
-    openapi::{Empty, OperationInfo, OperationTypes},
+    ApiBuilder, ApiError, App, Path, PersonClient, Result, download_response, openapi::Empty,
 };
 use alphorn_journal_format::Source;
-use alphorn_model::{Refusal, approval::Jws, fact::Actor};
-use axum::{
-    Extension, Router,
-    body::Body,
-    extract::FromRequestParts,
-    response::{IntoResponse as _, Response},
-    routing::get,
-};
+use alphorn_model::{Refusal, approval::Jws};
+use axum::{Extension, Router, body::Body, extract::FromRequestParts, response::Response, routing::get};
 use futures_util::stream;
-use http::{Method, header, request::Parts};
+use http::{Method, request::Parts};
 use schemars::JsonSchema;
 use serde::{Deserialize, de::DeserializeOwned};
 use tokio::sync::Semaphore;
@@ -41,7 +33,9 @@ pub fn routes(journal: Arc<dyn Source>) -> Router<App> {
     let about_trust =
         "Returns the public keys of the journal, the reviewers and the records managers, as a trust file.";
     let about_close = "Closes a case. Afterwards, nobody can approve it or download its bundle.";
-    let mut api = ApiBuilder::new(BASE)
+    let about_bundle = "Streams the sealed bundle of an approved case to its requester (`application/x-ndjson`, not one JSON \
+                        value), and records that in the audit log.";
+    let api = ApiBuilder::new(BASE)
         .with_body_limit(BODY_BYTES_MAX)
         .on(Method::GET, "/rooms", ("cases.listRooms", "Lists archived rooms. For reviewers."), rooms)
         .on(Method::GET, "/trust", ("cases.getTrust", about_trust), trust)
@@ -53,13 +47,8 @@ pub fn routes(journal: Arc<dyn Source>) -> Router<App> {
             "/requests/{case_id}/decision",
             ("cases.decideCase", "Approves or rejects the case of another person."),
             decide,
-        );
-    let summary = "Streams the sealed bundle of an approved case to its requester (`application/x-ndjson`, not one JSON \
-                   value), and records that in the audit log.";
-    let path = format!("{BASE}/requests/{{case_id}}/bundle");
-    let types = OperationTypes::of::<Empty, Empty, String>(true);
-    api.document.add(&Method::GET, &path, OperationInfo { id: "cases.downloadBundle", summary }, &types);
-    api.router = api.router.route(&path, get(download));
+        )
+        .on_download("/requests/{case_id}/bundle", ("cases.downloadBundle", about_bundle), get(download));
     let description = "Cases that open a part of the archive. Calls are for reviewers and records managers unless they say \
                        otherwise, and can be repeated safely. docs/case-proofs.md defines what people sign.";
     let services = Services { journal, downloads: Arc::new(Semaphore::new(1)) };
@@ -73,20 +62,16 @@ impl<P: DeserializeOwned + Send> FromRequestParts<App> for Person<P> {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
-        let NonGuestClient(client) = NonGuestClient::from_request_parts(parts, app).await?;
-        if client.appservice.is_some() {
-            return Err(Refusal::forbidden("application services do not have the roles of people").into());
-        }
+        let PersonClient(client) = PersonClient::from_request_parts(parts, app).await?;
         let Path(path) = Path::from_request_parts(parts, app).await?;
         // A download writes to the audit log.
         let is_query = parts.method == Method::GET && !parts.uri.path().ends_with("/bundle");
-        let action = if is_query { "compliance query" } else { "compliance change" };
-        app.limits().check(action, Subject::User(client.user.to_string()))?;
+        app.limit_compliance_request(&client, is_query)?;
         let principal = Principal {
             engine: app.engine().clone(),
             services: parts.extensions.get::<Services>().cloned().ok_or_else(Refusal::internal)?,
             user: client.user.to_string(),
-            actor: Actor::person(client.user.clone(), &client.device),
+            actor: client.actor(),
         };
         Ok(Self(principal, path))
     }
@@ -128,11 +113,5 @@ async fn download(Person(caller, id): Person<String>) -> Result<Response> {
     let parts = stream::unfold(Box::pin(caller.download(id)).await?, |mut parts| async move {
         parts.recv().await.map(|part| (part, parts))
     });
-    let headers = [
-        (header::CONTENT_TYPE, "application/x-ndjson"),
-        (header::CONTENT_DISPOSITION, "attachment"),
-        (header::CACHE_CONTROL, "no-store"),
-        (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
-    ];
-    Ok((headers, Body::from_stream(parts)).into_response())
+    Ok(download_response("application/x-ndjson", Body::from_stream(parts)))
 }

@@ -5,14 +5,9 @@ mod downloads;
 
 use std::sync::Arc;
 
-use alphorn_engine::budget::Subject;
-use alphorn_http::{ApiBuilder, ApiError, App, NonGuestClient, Path, Result, openapi::Empty};
+use alphorn_http::{ApiBuilder, ApiError, App, Path, PersonClient, Result, openapi::Empty};
 use alphorn_media::MediaRepository;
-use alphorn_model::{
-    Refusal,
-    compliance::{ComplianceChange, ComplianceRoles, Hold},
-    fact::Actor,
-};
+use alphorn_model::compliance::{ComplianceChange, ComplianceRoles, Hold};
 use axum::{Extension, Router, extract::FromRequestParts};
 use http::{Method, request::Parts};
 use schemars::JsonSchema;
@@ -124,21 +119,14 @@ impl<P: DeserializeOwned + Send> FromRequestParts<App> for Person<P> {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
-        let NonGuestClient(client) = NonGuestClient::from_request_parts(parts, app).await?;
-        if client.appservice.is_some() {
-            return Err(Refusal::forbidden("application services do not have the roles of people").into());
-        }
+        let PersonClient(client) = PersonClient::from_request_parts(parts, app).await?;
         let Path(path) = Path::from_request_parts(parts, app).await?;
         let is_query = parts.method == Method::GET;
         if !is_query {
             client.require_not_suspended()?;
         }
-        let action = if is_query { "compliance query" } else { "compliance change" };
-        app.limits().check(action, Subject::User(client.user.to_string()))?;
-        Ok(Self(
-            Principal::new(app.engine().clone(), Actor::person(client.user.clone(), &client.device)),
-            path,
-        ))
+        app.limit_compliance_request(&client, is_query)?;
+        Ok(Self(Principal::new(app.engine().clone(), client.actor()), path))
     }
 }
 

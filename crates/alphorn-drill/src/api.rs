@@ -2,7 +2,7 @@
 //! a machine.
 
 use alphorn_engine::budget::{Caller, Subject};
-use alphorn_http::{ApiBuilder, ApiError, App, NonGuestClient, Path, Result, bearer_token, openapi::Empty};
+use alphorn_http::{ApiBuilder, ApiError, App, Path, PersonClient, Result, bearer_token, openapi::Empty};
 use alphorn_model::{ErrorCode, Refusal, fact::Actor, integration::SOURCE_PREFIX};
 use axum::{Extension, Router, extract::FromRequestParts};
 use http::{Method, request::Parts};
@@ -60,13 +60,10 @@ impl FromRequestParts<App> for Call {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
-        let NonGuestClient(client) = NonGuestClient::from_request_parts(parts, app).await?;
-        if client.appservice.is_some() {
-            return Err(Refusal::forbidden("application services do not have the roles of people").into());
-        }
+        let PersonClient(client) = PersonClient::from_request_parts(parts, app).await?;
         let user = client.user.to_string();
         app.engine().read(move |reader| Right::Stop.require(reader, &user)).await?;
-        let actor = Actor::person(client.user.clone(), &client.device);
+        let actor = client.actor();
         Ok(Self { app: app.clone(), drills: service(parts)?, user: client.user.to_string(), actor })
     }
 }

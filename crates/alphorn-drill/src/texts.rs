@@ -209,21 +209,12 @@ const fn reason(condition: Condition) -> Text {
     }
 }
 
-const fn choose([en, de, fr, it]: Text, language: Language) -> &'static str {
-    match language {
-        Language::En => en,
-        Language::De => de,
-        Language::Fr => fr,
-        Language::It => it,
-    }
-}
-
 /// For example "Sunday 03:10: ".
 fn heading(at: TimestampMs, plan: &Plan, language: Language) -> String {
     let local = plan.local(at);
     let weekday = WEEKDAYS.get(usize::from(local.weekday().to_monday_zero_offset().unsigned_abs()));
-    let weekday = weekday.map_or("", |text| choose(*text, language));
-    format!("{weekday} {}{}", local.strftime("%H:%M"), choose(COLON, language))
+    let weekday = weekday.map_or("", |text| language.choose(*text));
+    format!("{weekday} {}{}", local.strftime("%H:%M"), language.choose(COLON))
 }
 
 /// It is rounded up, so that a pause never looks shorter than it was.
@@ -233,28 +224,23 @@ fn seconds(ms: u64, language: Language) -> String {
 }
 
 pub(crate) const fn room_name(language: Language) -> &'static str {
-    choose(ROOM, language)
+    language.choose(ROOM)
 }
 
 pub(crate) const fn incident_title(language: Language) -> &'static str {
-    choose(INCIDENT, language)
+    language.choose(INCIDENT)
 }
 
 /// The message to the duty officer.
 pub(crate) fn announcement(kind: Kind, at: TimestampMs, plan: &Plan, language: Language) -> String {
-    format!(
-        "{}{} {}",
-        heading(at, plan, language),
-        choose(future(kind), language),
-        choose(STOP_HINT, language)
-    )
+    format!("{}{} {}", heading(at, plan, language), language.choose(future(kind)), language.choose(STOP_HINT))
 }
 
 /// Describes a result in plain words.
 #[must_use]
 pub fn result_sentence(result: &DrillResult, plan: &Plan, language: Language) -> String {
-    let text = |text| choose(text, language).to_owned();
-    let with = |text, value: String| choose(text, language).replace("{}", &value);
+    let text = |text: Text| language.choose(text).to_owned();
+    let with = |text: Text, value: String| language.choose(text).replace("{}", &value);
     let first = match result.outcome {
         Outcome::Skipped => SKIPPED,
         Outcome::Cancelled => CANCELLED,

@@ -5,6 +5,7 @@
 mod account_follow_ups;
 mod accounts;
 mod admin;
+mod administrator_alerts;
 mod alert_sender;
 mod archive;
 mod archive_account;
@@ -64,6 +65,7 @@ use alphorn_store::{Reader, Store};
 
 pub use accounts::{AccountHandle, NewAccount, NewSession};
 pub use admin::{Admin, ImportEffect, ImportedPerson, InvitationHandle, NewGroupRooms};
+pub use administrator_alerts::AdministratorAlerts;
 pub use alert_sender::{AlertSender, SenderGuard};
 pub use archive::{ARCHIVE_FIELD, is_room_creator};
 pub use cursors::{CursorError, Cursors, FileCursors};

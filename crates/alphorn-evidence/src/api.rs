@@ -1,11 +1,10 @@
 //! The API under `/_alphorn/v1/evidence`. Routes and the OpenAPI document are built from the same table.
 
 use alphorn_engine::budget::{Caller, Subject};
-use alphorn_http::{ApiBuilder, ApiError, App, NonGuestClient, Path, Result, bearer_token, openapi::Empty};
+use alphorn_http::{ApiBuilder, ApiError, App, Path, PersonClient, Result, bearer_token, openapi::Empty};
 use alphorn_model::{
     ErrorCode, Refusal,
     evidence::{IncidentAssessment, SentReport},
-    fact::Actor,
     integration::SOURCE_PREFIX,
 };
 use axum::{Extension, Router, extract::FromRequestParts};
@@ -84,10 +83,7 @@ impl<P: DeserializeOwned + Send> FromRequestParts<App> for Person<P> {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
-        let NonGuestClient(client) = NonGuestClient::from_request_parts(parts, app).await?;
-        if client.appservice.is_some() {
-            return Err(Refusal::forbidden("application services do not have the roles of people").into());
-        }
+        let PersonClient(client) = PersonClient::from_request_parts(parts, app).await?;
         let Path(path) = Path::from_request_parts(parts, app).await?;
         let is_query = parts.method == Method::GET;
         if !is_query {
@@ -96,9 +92,8 @@ impl<P: DeserializeOwned + Send> FromRequestParts<App> for Person<P> {
         // Reports and reviews read much more than other queries.
         let is_cheap =
             is_query && !["/quarters/", "/access-review"].iter().any(|part| parts.uri.path().contains(part));
-        let action = if is_cheap { "compliance query" } else { "compliance change" };
-        app.limits().check(action, Subject::User(client.user.to_string()))?;
-        Ok(Self(service(parts)?.principal(Actor::person(client.user.clone(), &client.device)), path))
+        app.limit_compliance_request(&client, is_cheap)?;
+        Ok(Self(service(parts)?.principal(client.actor()), path))
     }
 }
 

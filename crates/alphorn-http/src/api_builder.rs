@@ -3,16 +3,18 @@
 use alphorn_model::{ErrorCode, Refusal};
 use axum::{
     Router,
+    body::Body,
     extract::{FromRequest as _, FromRequestParts, Request, State},
-    routing::{MethodFilter, get, on},
+    response::{IntoResponse as _, Response},
+    routing::{MethodFilter, MethodRouter, get, on},
 };
-use http::Method;
+use http::{Method, header};
 use schemars::JsonSchema;
 use serde::{Serialize, de::DeserializeOwned};
 
 use crate::{
     App, Json, OptionalJsonBody, Query, RawBody, Result,
-    openapi::{Document, OperationInfo, OperationTypes},
+    openapi::{Document, Empty, OperationInfo, OperationTypes},
     parse_body,
 };
 
@@ -75,6 +77,21 @@ impl ApiBuilder {
         self.add(method, path, about, move |caller, query, body| handler(R::new(caller, query, body)))
     }
 
+    /// Adds an endpoint for `GET` whose response is not JSON: see [`download_response`].
+    #[must_use]
+    pub fn on_download(
+        mut self,
+        path: &str,
+        (id, summary): (&'static str, &'static str),
+        handler: MethodRouter<App>,
+    ) -> Self {
+        let (path, types) =
+            (format!("{}{path}", self.base), OperationTypes::of::<Empty, Empty, String>(true));
+        self.document.add(&Method::GET, &path, OperationInfo { id, summary }, &types);
+        self.router = self.router.route(&path, handler);
+        self
+    }
+
     fn add<C, Q, B, A, Fut>(
         mut self,
         method: Method,
@@ -107,6 +124,17 @@ impl ApiBuilder {
         let path = format!("{}/openapi.json", self.base);
         self.router.route(&path, get(move || std::future::ready(Json(document.clone()))))
     }
+}
+
+/// Returns a response that browsers save as a file, and neither display nor cache.
+pub fn download_response(content_type: &'static str, body: Body) -> Response {
+    let headers = [
+        (header::CONTENT_TYPE, content_type),
+        (header::CONTENT_DISPOSITION, "attachment"),
+        (header::CACHE_CONTROL, "no-store"),
+        (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
+    ];
+    (headers, body).into_response()
 }
 
 /// The caller, query and body of a request in one value.

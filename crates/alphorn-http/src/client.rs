@@ -1,7 +1,7 @@
 //! The client that sent a request, and what it may do.
 
 use alphorn_engine::Requester;
-use alphorn_model::{ErrorCode, Refusal};
+use alphorn_model::{ErrorCode, Refusal, fact::Actor};
 
 use crate::response::ApiError;
 
@@ -17,6 +17,23 @@ impl std::ops::Deref for Client {
 }
 
 impl Client {
+    /// The user and device, for the audit log.
+    #[must_use]
+    pub fn actor(&self) -> Actor {
+        Actor::person(self.0.user.clone(), &self.0.device)
+    }
+
+    /// Refuses application services, which can act for people but do not get their roles.
+    ///
+    /// # Errors
+    /// `M_FORBIDDEN`.
+    pub fn require_not_appservice(&self) -> Result<(), ApiError> {
+        if self.0.appservice.is_some() {
+            return Err(Refusal::forbidden("application services do not have the roles of people").into());
+        }
+        Ok(())
+    }
+
     /// Refuses guests.
     ///
     /// # Errors

@@ -40,7 +40,7 @@ impl Alarm {
                 "Il giornale non riceve marche temporali da un giorno",
             ],
         };
-        choose(texts, language)
+        language.choose(texts)
     }
 }
 
@@ -52,14 +52,5 @@ pub(crate) const fn hint(language: Language) -> &'static str {
         "La commande « alphorn journal status » affiche les détails.",
         "Il comando «alphorn journal status» mostra i dettagli.",
     ];
-    choose(texts, language)
-}
-
-const fn choose([en, de, fr, it]: [&'static str; 4], language: Language) -> &'static str {
-    match language {
-        Language::En => en,
-        Language::De => de,
-        Language::Fr => fr,
-        Language::It => it,
-    }
+    language.choose(texts)
 }

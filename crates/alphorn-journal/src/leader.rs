@@ -66,9 +66,9 @@ impl Follower<'_> {
     }
 
     async fn dispose(&self, clock: &mut TrustedClock) {
-        let Journal { engine, host, .. } = self.journal;
+        let Journal { engine, other_clocks, .. } = self.journal;
         loop {
-            let now = clock.now(engine.now_ms(), Instant::now(), host.slowest_clock());
+            let now = clock.now(engine.now_ms(), Instant::now(), other_clocks());
             self.note(DISPOSAL, Box::pin(self.session.dispose(now)).await, None).await;
             tokio::time::sleep(self.session.plan.interval() * ROUNDS_PER_DISPOSAL).await;
         }
@@ -154,9 +154,9 @@ impl Journal {
                 if raised.lock().contains(&key) || (alarm == Alarm::Stalled && start.elapsed() < grace) {
                     continue;
                 }
-                let language = self.host.language();
+                let language = self.alerts.language();
                 let text = format!("{}\n{}", crate::alarm::hint(language), status.errors.join("\n"));
-                if self.host.alert(&key, alarm.title(language), text.trim_end()).await.is_ok() {
+                if self.alerts.alert(&key, alarm.title(language), text.trim_end()).await.is_ok() {
                     tracing::warn!(problem = alarm.title(Language::En), "the journal needs attention");
                     raised.lock().insert(key);
                 }

@@ -18,7 +18,7 @@ pub use alarm::Alarm;
 pub use api::routes;
 pub use error::JournalError;
 pub use plan::PlanRequest;
-pub use service::{Host, Journal};
+pub use service::Journal;
 pub use status::{PlanSummary, Status};
 pub use verify::{Verification, verify};
 

@@ -2,15 +2,13 @@
 
 use std::{sync::Arc, time::Duration};
 
-use alphorn_engine::{Cursors, Engine};
+use alphorn_engine::{AdministratorAlerts, Cursors, Engine, OtherClocks};
 use alphorn_journal_format::SigningKey;
 use alphorn_media::storage::Storage;
 use alphorn_model::{
-    Aggregate, Fact, Refusal, TimestampMs,
-    alert::Language,
+    Aggregate, Fact,
     fact::{Actor, AdministrationFact, AuditAction, JOURNAL_SETTING},
 };
-use futures_util::future::BoxFuture;
 use serde_json::Map;
 use tokio::sync::Notify;
 
@@ -27,29 +25,13 @@ const POLL_INTERVAL: Duration = Duration::from_secs(5);
 /// The most rounds of a flush. Another one follows only if a room or the uploads have more than a round copies.
 const FLUSH_ROUNDS_MAX: usize = 100;
 
-/// What the journal needs from the program.
-pub trait Host: Send + Sync + 'static {
-    /// The language of alerts.
-    fn language(&self) -> Language;
-
-    /// The time of the slowest clock of the other nodes, if one is reachable.
-    fn slowest_clock(&self) -> Option<TimestampMs>;
-
-    /// Alerts the administrators, once for each key.
-    fn alert<'a>(
-        &'a self,
-        key: &'a str,
-        title: &'a str,
-        text: &'a str,
-    ) -> BoxFuture<'a, std::result::Result<(), Refusal>>;
-}
-
 /// The journal of archived rooms. Cheap to clone.
 #[derive(Clone)]
 pub struct Journal {
     pub(crate) engine: Engine,
     pub(crate) cursors: Arc<dyn Cursors>,
-    pub(crate) host: Arc<dyn Host>,
+    pub(crate) alerts: Arc<dyn AdministratorAlerts>,
+    pub(crate) other_clocks: OtherClocks,
     storage: Storage,
     /// The session of the latest plan. Preparing a client for HTTPS takes long.
     session: Arc<parking_lot::Mutex<Option<Arc<Session>>>>,
@@ -59,8 +41,22 @@ pub struct Journal {
 impl Journal {
     /// Creates the service.
     #[must_use]
-    pub fn new(engine: Engine, storage: Storage, cursors: Arc<dyn Cursors>, host: Arc<dyn Host>) -> Self {
-        Self { engine, cursors, host, storage, session: Arc::default(), plan_changed: Arc::default() }
+    pub fn new(
+        engine: Engine,
+        storage: Storage,
+        cursors: Arc<dyn Cursors>,
+        alerts: Arc<dyn AdministratorAlerts>,
+        other_clocks: OtherClocks,
+    ) -> Self {
+        Self {
+            engine,
+            cursors,
+            alerts,
+            other_clocks,
+            storage,
+            session: Arc::default(),
+            plan_changed: Arc::default(),
+        }
     }
 
     /// The key is derived, so that every restored copy of the server has it.

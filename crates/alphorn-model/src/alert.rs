@@ -43,6 +43,19 @@ pub enum Language {
     It,
 }
 
+impl Language {
+    /// Returns the value for this language, of those for English, German, French and Italian.
+    #[must_use]
+    pub const fn choose<T: Copy>(self, [en, de, fr, it]: [T; 4]) -> T {
+        match self {
+            Self::En => en,
+            Self::De => de,
+            Self::Fr => fr,
+            Self::It => it,
+        }
+    }
+}
+
 /// A way to reach people.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]

@@ -2,7 +2,7 @@
 
 use alphorn_engine::Engine;
 use alphorn_http::{ApiBuilder, ApiError, App, Client, Path, Result, openapi::Empty};
-use alphorn_model::{Refusal, fact::Actor, text::fold};
+use alphorn_model::{Refusal, text::fold};
 use axum::{Router, extract::FromRequestParts};
 use http::{Method, request::Parts};
 use schemars::JsonSchema;
@@ -78,18 +78,12 @@ impl FromRequestParts<App> for Call {
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
         let client = Client::from_request_parts(parts, app).await?;
-        if client.appservice.is_some() {
-            return Err(Refusal::forbidden("application services do not have the roles of people").into());
-        }
+        client.require_not_appservice()?;
         Ok(Self { engine: app.engine().clone(), client })
     }
 }
 
 impl Call {
-    fn actor(&self) -> Actor {
-        Actor::person(self.client.user.clone(), &self.client.device)
-    }
-
     async fn require_officer(&self) -> Result<()> {
         let user = self.client.user.to_string();
         let roles = self.engine.read(move |reader| Ok(reader.compliance_roles(&user)?)).await?;
@@ -180,7 +174,7 @@ async fn show_summary((call, Path(user)): PersonCall, _: Empty, _: Empty) -> Res
 
 async fn read_file((call, Path(user)): PersonCall, query: FileQuery, _: Empty) -> Result<FilePage> {
     call.require_person_or_officer(&user).await?;
-    Ok(file::read_file(&call.engine, call.actor(), user, query.from.as_deref()).await?)
+    Ok(file::read_file(&call.engine, call.client.actor(), user, query.from.as_deref()).await?)
 }
 
 async fn preview((call, Path(user)): PersonCall, _: Empty, _: Empty) -> Result<Preview> {
@@ -196,7 +190,7 @@ async fn preview((call, Path(user)): PersonCall, _: Empty, _: Empty) -> Result<P
 
 async fn erase((call, Path(user)): PersonCall, _: Empty, body: ErasureRequest) -> Result<Preview> {
     call.require_officer().await?;
-    erasure::request_erasure(&call.engine, call.actor(), user.clone(), &body.reason).await?;
+    erasure::request_erasure(&call.engine, call.client.actor(), user.clone(), &body.reason).await?;
     Ok(erasure::preview(&call.engine, user).await?)
 }
 

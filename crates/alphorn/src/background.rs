@@ -49,8 +49,7 @@ pub(crate) fn start(
     let delete_blob = delete_blob(media);
     start_erasures(engine, link, Arc::clone(&delete_blob));
     start_archive(config, engine, link)?;
-    let members = members.cloned();
-    let others: OtherClocks = Arc::new(move || members.as_ref().and_then(Members::slowest_clock));
+    let others = other_clocks(members);
     let (engine, egress) = (engine.clone(), Arc::new(egress));
     let push_settings = crate::push::follower_settings(config);
     let Some(link) = link else {
@@ -100,6 +99,12 @@ pub(crate) fn start(
         async move { supervise_unmuted(PUSH, push).await }.boxed()
     }));
     Ok(())
+}
+
+/// Returns a function that reads the slowest clock of the other nodes.
+pub(crate) fn other_clocks(members: Option<&Members>) -> OtherClocks {
+    let members = members.cloned();
+    Arc::new(move || members.as_ref().and_then(Members::slowest_clock))
 }
 
 /// Returns a function that deletes the contents of expired files. If one fails, garbage collection deletes it later.

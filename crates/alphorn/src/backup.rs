@@ -10,13 +10,12 @@ use alphorn_backup::{BackupError, Backups, Host, IdentityFiles};
 use alphorn_http::{ApiError, App};
 use alphorn_log::jetstream::leases::Leases;
 use alphorn_media::MediaRepository;
-use alphorn_model::{ErrorCode, Refusal, alert::Language, fact::Actor};
+use alphorn_model::{ErrorCode, Refusal, fact::Actor};
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
 use axum::middleware::{Next, from_fn};
 use axum::response::{IntoResponse as _, Response};
 use axum::{Json, Router, routing::post};
-use futures_util::{FutureExt as _, future::BoxFuture};
 
 use crate::backend::Backend;
 use crate::background::start_on_one_node;
@@ -33,8 +32,6 @@ const NAME: &str = "backup";
 
 struct Machine {
     data_dir: PathBuf,
-    language: Language,
-    alerts: Alerts,
 }
 
 impl Host for Machine {
@@ -51,19 +48,6 @@ impl Host for Machine {
     fn free_bytes(&self) -> Option<u64> {
         os::disk_space(&self.data_dir).map(|(free, _)| free)
     }
-
-    fn language(&self) -> Language {
-        self.language
-    }
-
-    fn alert<'a>(
-        &'a self,
-        key: &'a str,
-        title: &'a str,
-        text: &'a str,
-    ) -> BoxFuture<'a, Result<(), Refusal>> {
-        self.alerts.alert_administrators(key, title, text).boxed()
-    }
 }
 
 /// Starts the tasks of backups. They wait until there is a plan.
@@ -79,13 +63,10 @@ pub(crate) fn start(
         // The state from its time as a single server must not be used when this node leaves the cluster.
         drop(std::fs::remove_dir_all(config.data_dir.join(NAME)));
     }
-    let host = Machine {
-        data_dir: config.data_dir.clone(),
-        language: config.alerts.language,
-        alerts: alerts.clone(),
-    };
+    let host = Arc::new(Machine { data_dir: config.data_dir.clone() });
     let cursors = cursors::open(config, cluster, NAME);
-    let backups = Backups::new(engine.clone(), media.storage().clone(), cursors, Arc::new(host));
+    let backups =
+        Backups::new(engine.clone(), media.storage().clone(), cursors, host, Arc::new(alerts.clone()));
     let (observed, metrics) = (backups.clone(), Arc::clone(metrics));
     tokio::spawn(async move {
         let update = |status| {

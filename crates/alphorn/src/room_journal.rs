@@ -4,18 +4,17 @@ use std::sync::Arc;
 
 use alphorn_alerts::Alerts;
 use alphorn_cluster::Members;
-use alphorn_journal::{Host, Journal};
+use alphorn_journal::Journal;
 use alphorn_log::jetstream::leases::Leases;
 use alphorn_media::MediaRepository;
-use alphorn_model::{ErrorCode, Refusal, TimestampMs, alert::Language};
+use alphorn_model::{ErrorCode, Refusal};
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};
 use axum::{Json, Router, routing::post};
-use futures_util::{FutureExt as _, future::BoxFuture};
 
 use crate::backend::Backend;
-use crate::background::start_on_one_node;
+use crate::background::{other_clocks, start_on_one_node};
 use crate::config::Config;
 use crate::control_request::ControlError;
 use crate::control_request::room_journal::{CONTROL_PATH, JournalRequest};
@@ -27,31 +26,6 @@ const LEASE: &str = "journal";
 /// The folder with the follower's progress on a single server.
 const FOLDER: &str = "room-journal";
 
-struct Machine {
-    language: Language,
-    alerts: Alerts,
-    members: Option<Members>,
-}
-
-impl Host for Machine {
-    fn language(&self) -> Language {
-        self.language
-    }
-
-    fn slowest_clock(&self) -> Option<TimestampMs> {
-        self.members.as_ref().and_then(Members::slowest_clock)
-    }
-
-    fn alert<'a>(
-        &'a self,
-        key: &'a str,
-        title: &'a str,
-        text: &'a str,
-    ) -> BoxFuture<'a, Result<(), Refusal>> {
-        self.alerts.alert_administrators(key, title, text).boxed()
-    }
-}
-
 /// Starts the tasks of the journal. They wait until there is a plan.
 pub(crate) fn start(
     config: &Config,
@@ -62,10 +36,14 @@ pub(crate) fn start(
     metrics: &Arc<Metrics>,
 ) -> Journal {
     let (engine, cluster) = (&backend.engine, backend.cluster.as_ref());
-    let host =
-        Machine { language: config.alerts.language, alerts: alerts.clone(), members: members.cloned() };
     let cursors = cursors::open(config, cluster, FOLDER);
-    let journal = Journal::new(engine.clone(), media.storage().clone(), cursors, Arc::new(host));
+    let journal = Journal::new(
+        engine.clone(),
+        media.storage().clone(),
+        cursors,
+        Arc::new(alerts.clone()),
+        other_clocks(members),
+    );
     let (observed, metrics) = (journal.clone(), Arc::clone(metrics));
     tokio::spawn(async move {
         let update = |status| {

@@ -36,12 +36,7 @@ pub(crate) struct IncidentTexts {
 
 impl IncidentTexts {
     pub(crate) const fn of(language: Language) -> &'static Self {
-        match language {
-            Language::En => &EN,
-            Language::De => &DE,
-            Language::Fr => &FR,
-            Language::It => &IT,
-        }
+        language.choose([&EN, &DE, &FR, &IT])
     }
 }
 

@@ -26,12 +26,7 @@ pub(crate) struct OnCallTexts {
 
 impl OnCallTexts {
     pub(crate) const fn of(language: Language) -> &'static Self {
-        match language {
-            Language::En => &ENGLISH,
-            Language::De => &GERMAN,
-            Language::Fr => &FRENCH,
-            Language::It => &ITALIAN,
-        }
+        language.choose([&ENGLISH, &GERMAN, &FRENCH, &ITALIAN])
     }
 }
 

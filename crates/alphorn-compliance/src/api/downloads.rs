@@ -2,48 +2,25 @@
 
 use std::sync::Arc;
 
-use alphorn_http::{
-    ApiBuilder, Result,
-    openapi::{Empty, OperationInfo, OperationTypes},
-};
+use alphorn_http::{ApiBuilder, Result, download_response};
 use alphorn_media::{BlobKey, MediaRepository};
 use alphorn_model::Refusal;
-use axum::{
-    Extension,
-    body::Body,
-    response::{IntoResponse as _, Response},
-    routing::get,
-};
+use axum::{Extension, body::Body, response::Response, routing::get};
 use futures_util::{StreamExt as _, stream};
-use http::{Method, header};
 
-use super::{BASE, Person};
+use super::Person;
 use crate::{ExportCursor, ExportPage};
 
-pub(super) fn add(mut api: ApiBuilder) -> ApiBuilder {
+pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     let about_export = "Streams everything that a hold covers as JSON Lines (`application/x-ndjson`, not one JSON value), and \
                         records that in the audit log. docs/holds.md defines the lines.";
     let about_file = "Streams a file that a hold covers (`application/octet-stream`, not JSON), even if it was deleted, and \
                       records that in the audit log.";
-    for (path, id, summary, handler) in [
-        ("/holds/{hold_id}/export", "holds.exportHold", about_export, get(export)),
-        ("/holds/{hold_id}/files/{media_id}", "holds.exportFile", about_file, get(file)),
-    ] {
-        let (path, types) = (format!("{BASE}{path}"), OperationTypes::of::<Empty, Empty, String>(true));
-        api.document.add(&Method::GET, &path, OperationInfo { id, summary }, &types);
-        api.router = api.router.route(&path, handler);
-    }
-    api
-}
-
-fn download(content_type: &'static str, body: Body) -> Response {
-    let headers = [
-        (header::CONTENT_TYPE, content_type),
-        (header::CONTENT_DISPOSITION, "attachment"),
-        (header::CACHE_CONTROL, "no-store"),
-        (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
-    ];
-    (headers, body).into_response()
+    api.on_download("/holds/{hold_id}/export", ("holds.exportHold", about_export), get(export)).on_download(
+        "/holds/{hold_id}/files/{media_id}",
+        ("holds.exportFile", about_file),
+        get(file),
+    )
 }
 
 /// Each page is read when the client has taken the previous one. An error aborts the response.
@@ -58,7 +35,7 @@ async fn export(Person(caller, id): Person<String>) -> Result<Response> {
                 .map_err(|refusal| std::io::Error::other(refusal.message))
         }
     });
-    Ok(download("application/x-ndjson", Body::from_stream(stream::iter([Ok(lines)]).chain(rest))))
+    Ok(download_response("application/x-ndjson", Body::from_stream(stream::iter([Ok(lines)]).chain(rest))))
 }
 
 async fn file(
@@ -71,5 +48,5 @@ async fn file(
         tracing::error!(%error, blob = %key, "could not read a held file");
         Refusal::internal()
     })?;
-    Ok(download("application/octet-stream", Body::from_stream(content.stream)))
+    Ok(download_response("application/octet-stream", Body::from_stream(content.stream)))
 }

@@ -37,12 +37,7 @@ pub(super) const fn regime_name(regime: Regime) -> &'static str {
 
 impl Texts {
     pub(super) const fn of(language: Language) -> &'static Self {
-        match language {
-            Language::En => &EN,
-            Language::De => &DE,
-            Language::Fr => &FR,
-            Language::It => &IT,
-        }
+        language.choose([&EN, &DE, &FR, &IT])
     }
 
     pub(super) const fn stage(&self, stage: ReportStage) -> &'static str {

@@ -1,0 +1,14 @@
+//! How background work alerts the administrators. Alerts are in the same layer as that work, so it cannot call them directly.
+
+use alphorn_model::{Refusal, alert::Language};
+use futures_util::future::BoxFuture;
+
+/// Alerts the administrators.
+pub trait AdministratorAlerts: Send + Sync + 'static {
+    /// The language in which alerts are written.
+    fn language(&self) -> Language;
+
+    /// Raises an alert, once for each key.
+    fn alert<'a>(&'a self, key: &'a str, title: &'a str, text: &'a str)
+    -> BoxFuture<'a, Result<(), Refusal>>;
+}
