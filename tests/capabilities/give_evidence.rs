@@ -3,6 +3,7 @@
 mod access_review;
 mod availability;
 mod deadlines;
+mod operator;
 mod security_log;
 
 use std::time::Duration;

@@ -32,6 +32,9 @@ const DOCUMENT_PATH: &str = "/_alphorn/admin/v1/openapi.json";
 /// The endpoints that auditors can read, too.
 const AUDITOR_PATHS: [&str; 3] = ["/audit", "/audit/verification", "/settings"];
 
+/// The endpoints that operators can read, too. None of them names a person or a room.
+const OPERATOR_PATHS: [&str; 3] = ["/nodes", "/storage", "/upgrade"];
+
 /// The maximum length of a reason in bytes.
 const REASON_BYTES_MAX: usize = 1_000;
 
@@ -102,15 +105,15 @@ pub(crate) struct PublicRequest<Q = Empty, B = Empty> {
     pub(crate) body: B,
 }
 
-/// Returns true if an auditor reads what auditors can read.
-async fn is_for_auditor(app: &App, client: &Client, parts: &Parts) -> Result<bool> {
-    let is_listed =
-        parts.uri.path().strip_prefix(ADMIN_BASE).is_some_and(|path| AUDITOR_PATHS.contains(&path));
-    if parts.method != Method::GET || !is_listed || client.appservice.is_some() {
+/// Returns true if a role other than that of an administrator allows a request.
+async fn is_allowed_by_role(app: &App, client: &Client, parts: &Parts) -> Result<bool> {
+    let path = parts.uri.path().strip_prefix(ADMIN_BASE).unwrap_or_default();
+    let (is_for_auditors, is_for_operators) = (AUDITOR_PATHS.contains(&path), OPERATOR_PATHS.contains(&path));
+    if parts.method != Method::GET || !(is_for_auditors || is_for_operators) {
         return Ok(false);
     }
-    let user = client.user.to_string();
-    Ok(app.engine().read(move |reader| Ok(reader.compliance_roles(&user)?.auditor)).await?)
+    let roles = app.roles_of(client).await?;
+    Ok((is_for_auditors && roles.auditor) || (is_for_operators && roles.operator))
 }
 
 /// The client is authenticated before anything else of the request is parsed.
@@ -125,7 +128,7 @@ where
     async fn from_request(request: Request, app: &App) -> Result<Self> {
         let (mut parts, body) = request.into_parts();
         let client = Client::from_request_parts(&mut parts, app).await?;
-        if !is_for_auditor(app, &client, &parts).await? {
+        if !client.admin && !is_allowed_by_role(app, &client, &parts).await? {
             client.require_admin()?;
         }
         // `routes` adds a layer that sets it.

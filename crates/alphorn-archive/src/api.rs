@@ -43,8 +43,7 @@ impl FromRequestParts<App> for Person {
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
         let PersonClient(client) = PersonClient::from_request_parts(parts, app).await?;
         app.limit_compliance_request(&client, parts.method == Method::GET)?;
-        let user = client.user.to_string();
-        let roles = app.engine().read(move |reader| Ok(reader.compliance_roles(&user)?)).await?;
+        let roles = app.roles_of(&client).await?;
         Ok(Self { engine: app.engine().clone(), actor: client.actor(), roles })
     }
 }

@@ -18,11 +18,11 @@ pub fn routes(backups: Backups) -> Router<App> {
             status,
         )
         .on(Method::POST, "/unmute", ("backups.unmute", "Lets a restored server open connections."), unmute)
-        .finish("Alphorn backup API", "For administrators of an Alphorn server: see docs/backups.md.")
+        .finish("Alphorn backup API", "For administrators and operators: see docs/backups.md.")
         .layer(Extension(backups))
 }
 
-/// A request of an administrator.
+/// A request of an administrator or an operator.
 struct Call {
     backups: Backups,
     actor: Actor,
@@ -33,7 +33,7 @@ impl FromRequestParts<App> for Call {
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
         let client = Client::from_request_parts(parts, app).await?;
-        client.require_admin()?;
+        app.require_operator(&client).await?;
         // `routes` adds a layer that sets it.
         let backups = parts.extensions.get().cloned().ok_or_else(Refusal::internal)?;
         Ok(Self { backups, actor: client.actor() })

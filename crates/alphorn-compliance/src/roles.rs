@@ -1,4 +1,4 @@
-//! Assigning the roles of records managers, privacy officers, auditors and reviewers.
+//! Assigning the roles of records managers, privacy officers, auditors, reviewers and operators.
 
 use alphorn_engine::ReadError;
 use alphorn_model::{Aggregate, Fact, Refusal, compliance::ComplianceRoles, fact::ComplianceFact};
@@ -76,7 +76,8 @@ impl Principal {
             let adds = (roles.records_manager && !old.records_manager)
                 || (roles.privacy_officer && !old.privacy_officer)
                 || (roles.auditor && !old.auditor)
-                || (roles.reviewer && !old.reviewer);
+                || (roles.reviewer && !old.reviewer)
+                || (roles.operator && !old.operator);
             if adds && this.user() == Some(user.as_str()) {
                 return Err(Refusal::forbidden("another administrator must give you this role").into());
             }
@@ -86,7 +87,11 @@ impl Principal {
             {
                 return Err(Refusal::not_found("there is no personal account with this id").into());
             }
-            let action = this.action("compliance.set_roles").on_target(&user).with("roles", json!(roles));
+            let mut action = this.action("compliance.set_roles").on_target(&user).with("roles", json!(roles));
+            // The evidence names administrators whose other roles have changed, but leaves this one out.
+            if (ComplianceRoles { operator: old.operator, ..roles }) == old {
+                action = action.with("role", "operator");
+            }
             Ok((vec![Fact::Compliance(ComplianceFact::RolesChanged { roles }), audit(action)], ()))
         })
         .await

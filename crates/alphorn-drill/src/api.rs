@@ -32,7 +32,7 @@ pub fn routes(drills: Drills) -> Router<App> {
         .on(Method::POST, "/judges/{source_id}", ("drills.judge", judge_summary), judge)
         .finish(
             "Alphorn drill API",
-            "For administrators and people with alert roles: see docs/self-drill.md.",
+            "For administrators, operators and people with alert roles: see docs/self-drill.md.",
         )
         .layer(Extension(drills))
 }

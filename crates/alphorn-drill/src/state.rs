@@ -76,7 +76,7 @@ pub(crate) enum Right {
     Nothing,
     /// Everybody with an alert role sees drills, and can stop them.
     Stop,
-    /// Administrators and officers.
+    /// Administrators, operators and officers.
     Approve,
 }
 
@@ -89,7 +89,7 @@ impl Right {
         });
         let Some(account) = account else { return Ok(Self::Nothing) };
         let roles = reader.alert_roles(user)?.roles;
-        Ok(if account.admin || roles.officer {
+        Ok(if account.admin || roles.officer || reader.compliance_roles(user)?.operator {
             Self::Approve
         } else if roles == Roles::default() {
             Self::Nothing

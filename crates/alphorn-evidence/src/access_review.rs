@@ -33,11 +33,12 @@ const UNUSED_AFTER_MS: u64 = 90 * DAY_MS;
 /// The action of the audit log that completes a review.
 pub(crate) const COMPLETE: &str = "access.complete";
 
-const COMPLIANCE_ROLES: [ReviewedRole; 4] = [
+const COMPLIANCE_ROLES: [ReviewedRole; 5] = [
     ReviewedRole::RecordsManager,
     ReviewedRole::PrivacyOfficer,
     ReviewedRole::Auditor,
     ReviewedRole::Reviewer,
+    ReviewedRole::Operator,
 ];
 
 /// Who decided something, and when.
@@ -99,6 +100,7 @@ const fn flag(roles: &mut ComplianceRoles, role: ReviewedRole) -> Option<&mut bo
         ReviewedRole::PrivacyOfficer => Some(&mut roles.privacy_officer),
         ReviewedRole::Auditor => Some(&mut roles.auditor),
         ReviewedRole::Reviewer => Some(&mut roles.reviewer),
+        ReviewedRole::Operator => Some(&mut roles.operator),
         ReviewedRole::Administrator | ReviewedRole::Alerts => None,
     }
 }
@@ -113,6 +115,7 @@ const fn areas(role: ReviewedRole) -> &'static str {
         ReviewedRole::PrivacyOfficer => "privacy",
         ReviewedRole::Auditor => "evidence",
         ReviewedRole::Reviewer => "cases",
+        ReviewedRole::Operator => "backup drill",
         ReviewedRole::Alerts => "alerts deadlines",
     }
 }
@@ -152,7 +155,7 @@ fn review(reader: &Reader<'_>, now: TimestampMs) -> Result<AccessReview, ReadErr
             reader.account(&user_id)?.is_some_and(|account| !account.deactivated && !account.locked);
         let is_unused = match role {
             // A quarter without an emergency is no reason to take these roles away.
-            ReviewedRole::Alerts => !is_active,
+            ReviewedRole::Alerts | ReviewedRole::Operator => !is_active,
             ReviewedRole::Administrator if !reader.has_other_admin(&user_id)? => false,
             _ => !is_active || last_used_at_ms.is_none_or(|time| time + UNUSED_AFTER_MS < now),
         };

@@ -29,8 +29,7 @@ impl FromRequestParts<App> for Call {
         let client = Client::from_request_parts(parts, app).await?;
         // `routes` adds a layer that sets it.
         let journal: Journal = parts.extensions.get().cloned().ok_or_else(Refusal::internal)?;
-        let user = client.user.clone();
-        let roles = journal.engine.read(move |reader| Ok(reader.compliance_roles(user.as_str())?)).await?;
+        let roles = app.roles_of(&client).await?;
         if !(roles.records_manager || roles.auditor) {
             client.require_admin()?;
         }

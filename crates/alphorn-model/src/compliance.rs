@@ -18,6 +18,8 @@ pub struct ComplianceRoles {
     pub auditor: bool,
     /// Requests cases, and works on them.
     pub reviewer: bool,
+    /// Watches operation, backups and upgrades, unmutes a restored server, and approves drills. Sees no people and no messages.
+    pub operator: bool,
 }
 
 /// What a legal hold keeps.

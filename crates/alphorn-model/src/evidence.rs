@@ -46,6 +46,8 @@ pub enum ReviewedRole {
     Auditor,
     /// Works on cases.
     Reviewer,
+    /// Looks after drills, backups and upgrades.
+    Operator,
     /// All roles for alerts together.
     Alerts,
 }

@@ -1,4 +1,4 @@
-//! The API of the page *Operation*, for administrators.
+//! The API of the page *Operation*, for administrators and operators.
 
 use std::sync::Arc;
 
@@ -31,8 +31,8 @@ pub fn routes(source: HistorySource) -> Router<App> {
     };
     let mut document = Document::default();
     document.add(&Method::GET, &path, info, &OperationTypes::of::<Empty, Empty, Report>(true));
-    let document =
-        document.finish("Alphorn operation API", "What the nodes have measured. For administrators.");
+    let document = document
+        .finish("Alphorn operation API", "What the nodes have measured. For administrators and operators.");
     Router::new()
         .route(&path, get(report))
         .route(&format!("{BASE}/openapi.json"), get(move || std::future::ready(Json(document.clone()))))
@@ -59,7 +59,7 @@ async fn report(
     client: Client,
     Extension(source): Extension<HistorySource>,
 ) -> Result<Json<Report>> {
-    client.require_admin()?;
+    app.require_operator(&client).await?;
     let histories = source().await;
     let now_ms = app.engine().now_ms();
     let first_ms = histories.all().map(|history| history.since_ms).min().unwrap_or(now_ms);

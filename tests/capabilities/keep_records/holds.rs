@@ -29,7 +29,7 @@ async fn only_records_managers_know_of_holds_and_two_of_them_release_one() {
     let roles = anna.get(&format!("{API}/me")).await.expect_ok();
     assert_eq!(
         roles,
-        json!({ "records_manager": false, "privacy_officer": true, "auditor": false, "reviewer": false })
+        json!({ "records_manager": false, "privacy_officer": true, "auditor": false, "reviewer": false, "operator": false })
     );
 
     let mistyped = json!({ "name": "Case", "people": ["@ana:test.localhost"] });

@@ -50,7 +50,8 @@ pub(super) fn administrators(reader: &Reader<'_>, period: &Period) -> Result<Lin
     let (admins, others): (Vec<_>, Vec<_>) =
         holders(reader)?.into_iter().partition(|(_, role)| *role == ReviewedRole::Administrator);
     let mut admins: BTreeSet<String> = admins.into_iter().map(|(user, _)| user).collect();
-    let others = others.into_iter().filter(|(_, role)| *role != ReviewedRole::Alerts);
+    let others =
+        others.into_iter().filter(|(_, role)| !matches!(role, ReviewedRole::Alerts | ReviewedRole::Operator));
     let mut people: BTreeSet<String> = others.map(|(user, _)| user).collect();
     // Nobody must disappear from this line by giving up one of the two roles before the report is made.
     let since = Period { quarter: String::new(), until: period.now + 1, ..*period };
@@ -59,8 +60,10 @@ pub(super) fn administrators(reader: &Reader<'_>, period: &Period) -> Result<Lin
     );
     for action in ["compliance.set_roles", "access.remove"] {
         for AuditEntry { action, .. } in line.actions(reader, &since, action)? {
-            let is_other =
-                action.details.get("role").is_some_and(|role| role == "alerts" || role == "administrator");
+            let is_other = action
+                .details
+                .get("role")
+                .is_some_and(|role| matches!(role.as_str(), Some("alerts" | "administrator" | "operator")));
             people.extend(action.target.filter(|_| !is_other));
         }
     }

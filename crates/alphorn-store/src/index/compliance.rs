@@ -32,6 +32,7 @@ fn roles(row: &rusqlite::Row<'_>) -> rusqlite::Result<ComplianceRoles> {
         privacy_officer: row.get(1)?,
         auditor: row.get(2)?,
         reviewer: row.get(3)?,
+        operator: row.get(4)?,
     })
 }
 
@@ -43,7 +44,7 @@ fn proposal(row: &rusqlite::Row<'_>) -> rusqlite::Result<ChangeProposal> {
 impl Reader<'_> {
     /// Returns the roles of a person that apply now. None do while the account is locked or suspended.
     pub fn compliance_roles(&self, user: &str) -> Result<ComplianceRoles> {
-        let sql = "SELECT r.records_manager, r.privacy_officer, r.auditor, r.reviewer FROM compliance_roles r \
+        let sql = "SELECT r.records_manager, r.privacy_officer, r.auditor, r.reviewer, r.operator FROM compliance_roles r \
                    JOIN accounts a USING (user) WHERE r.user = ?1 AND a.locked = 0 AND a.suspended = 0";
         Ok(self.one(sql, [user], roles)?.unwrap_or_default())
     }
@@ -55,10 +56,10 @@ impl Reader<'_> {
         limit: usize,
     ) -> Result<Vec<(String, ComplianceRoles)>> {
         self.all(
-            "SELECT records_manager, privacy_officer, auditor, reviewer, user FROM compliance_roles WHERE user >= ?1 \
-             ORDER BY user LIMIT ?2",
+            "SELECT records_manager, privacy_officer, auditor, reviewer, operator, user FROM compliance_roles \
+             WHERE user >= ?1 ORDER BY user LIMIT ?2",
             (user, limit),
-            |row| Ok((row.get(4)?, roles(row)?)),
+            |row| Ok((row.get(5)?, roles(row)?)),
         )
     }
 
@@ -120,9 +121,11 @@ pub(super) fn apply(write: &Write<'_>, fact: &ComplianceFact) -> Result<()> {
             write.run("DELETE FROM compliance_roles WHERE user = ?1", [write.subject]).map(drop)
         }
         ComplianceFact::RolesChanged { roles } => {
-            let row =
-                (write.subject, roles.records_manager, roles.privacy_officer, roles.auditor, roles.reviewer);
-            write.run("INSERT OR REPLACE INTO compliance_roles VALUES (?1, ?2, ?3, ?4, ?5)", row).map(drop)
+            let ComplianceRoles { records_manager, privacy_officer, auditor, reviewer, operator } = *roles;
+            let row = (write.subject, records_manager, privacy_officer, auditor, reviewer, operator);
+            write
+                .run("INSERT OR REPLACE INTO compliance_roles VALUES (?1, ?2, ?3, ?4, ?5, ?6)", row)
+                .map(drop)
         }
         ComplianceFact::HoldPlaced { id, hold, by } => holds::place(write, id, hold, by.as_deref()),
         ComplianceFact::HoldReleased { id } => holds::release(write, id),

@@ -603,7 +603,7 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
     (
         "compliance_roles",
         "user TEXT PRIMARY KEY, records_manager INTEGER NOT NULL, privacy_officer INTEGER NOT NULL, \
-         auditor INTEGER NOT NULL, reviewer INTEGER NOT NULL",
+         auditor INTEGER NOT NULL, reviewer INTEGER NOT NULL, operator INTEGER NOT NULL",
     ),
     (
         "change_proposals",

@@ -28,6 +28,10 @@ pub(crate) enum RoleRequest {
         /// Let the person request cases, and work on them.
         #[arg(long)]
         reviewer: bool,
+        /// Let the person watch operation, backups and upgrades, unmute a restored server, and approve drills.
+        #[arg(long)]
+        #[serde(default)]
+        operator: bool,
     },
 }
 

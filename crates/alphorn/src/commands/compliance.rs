@@ -19,10 +19,11 @@ pub(crate) fn role(config: &Config, output: Output, request: &RoleRequest) -> an
                 has("privacy_officer"),
                 has("auditor"),
                 has("reviewer"),
+                has("operator"),
             ]
         };
         table(
-            ["USER", "RECORDS MANAGER", "PRIVACY OFFICER", "AUDITOR", "REVIEWER"],
+            ["USER", "RECORDS MANAGER", "PRIVACY OFFICER", "AUDITOR", "REVIEWER", "OPERATOR"],
             items(result, "holders").map(row).collect(),
         )
     })

@@ -1,11 +1,13 @@
-/** The administration. */
+/** The administration. Operators get its pages about operation. */
 import { Suspense } from "react";
+import { complianceRoles } from "../../client/compliance/status.ts";
 import { EmptyState } from "../../design/Empty.tsx";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
+import { useStore } from "../../design/useStore.ts";
 import { language } from "../../i18n/i18n.ts";
 import { useAdministrator } from "../shell/useAdministrator.ts";
 import { useTranslation } from "../useTranslation.ts";
-import { AdminNav, firstSection } from "./AdminNav.tsx";
+import { AdminNav, OPERATOR_SECTIONS } from "./AdminNav.tsx";
 import { Skeleton } from "./parts/List.tsx";
 import { lazy } from "../lazy.tsx";
 import "../people/people.css";
@@ -53,18 +55,20 @@ export default function Admin({ section, item }: { section?: string; item?: stri
     const t = useTranslation();
     const phone = useMedia(PHONE);
     const administrator = useAdministrator();
-    if (administrator === false) {
+    const roles = useStore(complianceRoles);
+    const isOperator = administrator !== true && roles?.operator === true;
+    const shown = section ?? (isOperator ? "operation" : "overview");
+    if (administrator === false && !(isOperator && OPERATOR_SECTIONS.includes(shown))) {
         return (
             <div className="page">
                 <EmptyState title={t("admin.title")}>{t("admin.onlyAdministrators")}</EmptyState>
             </div>
         );
     }
-    const shown = section ?? firstSection;
     const panel = item !== undefined && PANELS.includes(shown);
     return (
         <div className={panel ? "adm with-panel" : "adm"}>
-            {(!phone || !section) && <AdminNav current={phone ? undefined : shown} />}
+            {(!phone || !section) && <AdminNav current={phone ? undefined : shown} isOperator={isOperator} />}
             {(!phone || section) && (
                 <Suspense fallback={<Skeleton />}>
                     <Section section={shown} item={item} hidden={phone && panel} />

@@ -74,19 +74,25 @@ const GROUPS: readonly { words: TranslationKey; entries: readonly Entry[] }[] = 
     },
 ];
 
-export const firstSection = "overview";
+/** The pages that operators can open, too. */
+export const OPERATOR_SECTIONS: readonly string[] = ["operation", "nodes", "storage", "continuity"];
+
+const OPERATOR_GROUPS = GROUPS.map((group) => ({
+    ...group,
+    entries: group.entries.filter(({ section }) => OPERATOR_SECTIONS.includes(section)),
+})).filter(({ entries }) => entries.length > 0);
 
 /** Pages without a link of their own. */
 const PARENT_SECTIONS: Record<string, string> = { import: "people", invitations: "people" };
 
-export function AdminNav({ current }: { current?: string }) {
+export function AdminNav({ current, isOperator }: { current?: string; isOperator: boolean }) {
     const t = useTranslation();
     return (
         <nav className="side adm-nav" aria-label={t("admin.title")} tabIndex={-1} data-region="list">
             <header>
                 <h2>{t("admin.title")}</h2>
             </header>
-            {GROUPS.map((group) => (
+            {(isOperator ? OPERATOR_GROUPS : GROUPS).map((group) => (
                 <div key={group.words}>
                     <h3 className="sec">{t(group.words)}</h3>
                     <div className="nav">

@@ -1,4 +1,4 @@
-/** The people with roles for records, privacy, audits and cases. Administrators appoint them, but not themselves. */
+/** The people with roles for records, privacy, audits, cases and operation. Administrators appoint them, but not themselves. */
 import { useState } from "react";
 import { fetchComplianceRoles, type Schemas } from "../../client/compliance/status.ts";
 import { Button } from "../../design/Button.tsx";
@@ -19,6 +19,7 @@ const ROLES = [
     ["privacy_officer", "records.privacyOfficer", "records.privacyOfficerHint"],
     ["auditor", "evidence.auditor", "evidence.auditorHint"],
     ["reviewer", "evidence.reviewer", "evidence.reviewerHint"],
+    ["operator", "evidence.operator", "evidence.operatorHint"],
 ] as const;
 
 export function RolesPage() {
@@ -30,7 +31,13 @@ export function RolesPage() {
         setEditing(
             value?.holders.find((holder) => holder.user_id === user_id) ?? {
                 user_id,
-                roles: { records_manager: false, privacy_officer: false, auditor: false, reviewer: false },
+                roles: {
+                    records_manager: false,
+                    privacy_officer: false,
+                    auditor: false,
+                    reviewer: false,
+                    operator: false,
+                },
             },
         );
     return (

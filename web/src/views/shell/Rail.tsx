@@ -69,7 +69,7 @@ function useEntries(wide: boolean): Entry[] {
         { to: { page: "calls" }, page: "calls", words: "shell.calls", icon: PAGE_ICONS.calls, badge: missed },
         { to: { page: "people" }, page: "people", words: "shell.people", icon: Users },
         ...(wide && managesRecords ? [records] : []),
-        ...(administrator
+        ...(administrator || roles?.operator
             ? [
                   {
                       to: { page: "admin" } as Route,

@@ -17,10 +17,14 @@ fn principal(engine: &Engine) -> Principal {
 
 pub(super) async fn role(engine: &Engine, request: RoleRequest) -> Result<Value, Refusal> {
     let caller = principal(engine);
-    if let RoleRequest::Set { name, records_manager, privacy_officer, auditor, reviewer } = request {
+    if let RoleRequest::Set { name, records_manager, privacy_officer, auditor, reviewer, operator } = request
+    {
         let user = user_id(engine.server_name(), &name)?.to_string();
         caller
-            .set_roles(user, ComplianceRoles { records_manager, privacy_officer, auditor, reviewer })
+            .set_roles(
+                user,
+                ComplianceRoles { records_manager, privacy_officer, auditor, reviewer, operator },
+            )
             .await?;
     }
     Ok(json!(caller.roles().await?))

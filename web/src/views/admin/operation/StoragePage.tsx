@@ -5,6 +5,7 @@ import { isDiskNearlyFull, diskUsage } from "../../../model/admin/serverHealth.t
 import { errorMessage } from "../../errorMessage.ts";
 import { Link } from "../../Link.tsx";
 import { ErrorLine } from "../../ErrorLine.tsx";
+import { useAdministrator } from "../../shell/useAdministrator.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { Page } from "../parts/PageLayout.tsx";
 import { Skeleton } from "../parts/List.tsx";
@@ -14,6 +15,7 @@ import { useAdminResource } from "../parts/useAdminApi.ts";
 export function StoragePage() {
     const t = useTranslation();
     const language = useLanguage();
+    const isAdministrator = useAdministrator();
     const { value, failure } = useAdminResource<Storage>("", (admin) => admin.call("get", "/storage"), 30_000);
     if (!value) {
         return (
@@ -44,9 +46,11 @@ export function StoragePage() {
                 }
                 text={t(tight ? "adminNodes.diskTightText" : "adminNodes.diskText")}
                 step={
-                    <Link to={{ page: "admin", section: "media" }} className="btn sml">
-                        {t("adminNodes.whoKeeps")}
-                    </Link>
+                    isAdministrator && (
+                        <Link to={{ page: "admin", section: "media" }} className="btn sml">
+                            {t("adminNodes.whoKeeps")}
+                        </Link>
+                    )
                 }
             />
             {full !== null && value.total_bytes !== null && (

@@ -23,6 +23,7 @@ export const ROLES: Record<Schemas["ReviewedRole"], TranslationKey> = {
     privacy_officer: "records.privacyOfficer",
     auditor: "evidence.auditor",
     reviewer: "evidence.reviewer",
+    operator: "evidence.operator",
     alerts: "evidence.alertRoles",
 };
 
