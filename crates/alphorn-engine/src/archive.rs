@@ -7,7 +7,9 @@ use serde_json::{Value, json};
 
 use crate::{
     Engine, ReadError, RoomCommand, member_details,
-    rooms::archive::{FUNCTIONAL_MEMBERS, archived_class, required_content},
+    rooms::archive::{
+        ArchiveAccount, FUNCTIONAL_MEMBERS, archive_accounts, archived_class, required_content,
+    },
 };
 
 /// The field that marks the messages of the archive for clients.
@@ -19,11 +21,11 @@ const NOTICE_PERIOD_MS: TimestampMs = 24 * 3_600_000;
 /// Members that are examined to find one who can send a state event.
 const SENDERS_MAX: usize = 50;
 
-/// What the archive has to do in a room.
-enum Task {
-    Nothing,
-    Join(OwnedUserId, MemberDetails),
-    Leave(OwnedUserId),
+/// What the accounts of the archive have to do in a room.
+#[derive(Default)]
+struct Tasks {
+    join: Vec<(OwnedUserId, MemberDetails)>,
+    leave: Vec<OwnedUserId>,
 }
 
 fn parse_user(user: &str) -> Result<OwnedUserId, Refusal> {
@@ -43,53 +45,68 @@ fn state_json(reader: &Reader<'_>, nid: i64, event_type: &str) -> Result<Option<
     Ok(event.and_then(|event| serde_json::from_str(event.pdu.get()).ok()))
 }
 
-fn find_task(reader: &Reader<'_>, room_id: &str) -> Result<Task, ReadError> {
-    let Some(user) = reader.archive_user()? else { return Ok(Task::Nothing) };
-    let Some(room) = reader.room(room_id)?.filter(|room| !room.closed && room.joined > 0) else {
-        return Ok(Task::Nothing);
-    };
-    if archived_class(reader, room.nid)?.is_some() {
-        return Ok(Task::Join(parse_user(&user)?, member_details(reader, &user)?));
-    }
-    let membership = reader.member(room.nid, &user)?.map(|member| member.membership);
-    // The archive creates rooms of its own for notices.
-    if matches!(membership, Some(Membership::Join | Membership::Invite))
-        && !is_room_creator(reader, room.nid, &user)?
-    {
-        return Ok(Task::Leave(parse_user(&user)?));
-    }
-    Ok(Task::Nothing)
+/// Returns the accounts of the archive for the class of a room.
+fn accounts_for(reader: &Reader<'_>, nid: i64) -> Result<Vec<ArchiveAccount>, ReadError> {
+    archive_accounts(reader, archived_class(reader, nid)?.map(|stored| stored.class).as_ref())
 }
 
-/// The content of the functional members with the archive, if a room lacks that.
-fn missing_members(reader: &Reader<'_>, nid: i64, archive: &str) -> Result<Option<RawJson>, ReadError> {
+fn find_tasks(reader: &Reader<'_>, room_id: &str) -> Result<Tasks, ReadError> {
+    let mut tasks = Tasks::default();
+    let Some(room) = reader.room(room_id)?.filter(|room| !room.closed && room.joined > 0) else {
+        return Ok(tasks);
+    };
+    for ArchiveAccount { user_id, is_required } in accounts_for(reader, room.nid)? {
+        let membership = reader.member(room.nid, &user_id)?.map(|member| member.membership);
+        if is_required {
+            tasks.join.push((parse_user(&user_id)?, member_details(reader, &user_id)?));
+        } else if matches!(membership, Some(Membership::Join | Membership::Invite))
+            // The archive creates rooms of its own for notices.
+            && !is_room_creator(reader, room.nid, &user_id)?
+        {
+            tasks.leave.push(parse_user(&user_id)?);
+        }
+    }
+    Ok(tasks)
+}
+
+/// The content of the functional members with the accounts of the archive, if a room lacks that.
+fn missing_members(reader: &Reader<'_>, nid: i64) -> Result<Option<RawJson>, ReadError> {
     let event = state_json(reader, nid, FUNCTIONAL_MEMBERS)?;
     let content = event.map_or_else(|| "{}".to_owned(), |event| event["content"].to_string());
-    Ok(required_content(archive, FUNCTIONAL_MEMBERS, &content))
+    Ok(required_content(&accounts_for(reader, nid)?, FUNCTIONAL_MEMBERS, &content))
+}
+
+/// Returns the text with which an account announces that it has joined, and the value of [`ARCHIVE_FIELD`].
+fn notice_of(reader: &Reader<'_>, user: &str) -> Result<Option<(String, &'static str)>, ReadError> {
+    Ok(match reader.supervision()?.filter(|supervision| supervision.user_id == user) {
+        Some(supervision) => Some((supervision.notice, "supervised")),
+        None => reader.archive()?.map(|setup| (setup.notice, "joined")),
+    })
 }
 
 impl Engine {
-    /// Lets the archive join a room if it is archived, and leave it otherwise. It changes nothing if that has happened.
+    /// Lets the archive and the supervisor join a room if its class requires them, and leave it otherwise. It changes nothing
+    /// if that has happened.
     ///
     /// # Errors
-    /// If the rules of the room do not admit the archive, or nothing can be written now.
+    /// If the rules of the room do not admit them, or nothing can be written now.
     pub async fn place_archive(&self, room: &OwnedRoomId) -> Result<(), Refusal> {
         let room_id = room.to_string();
-        match self.read(move |reader| find_task(reader, &room_id)).await? {
-            Task::Nothing => Ok(()),
-            Task::Leave(user) => {
-                let leave = MembershipChange::Leave { user, details: MemberDetails::default() };
-                self.execute_boxed(room, RoomCommand::Membership(leave)).await
-            }
-            Task::Join(user, details) => {
-                // Clients then never name the room after the archive.
-                let state = Box::pin(self.complete_archived_state(room, &user)).await;
-                let admit = RoomCommand::Admit { user: user.clone(), details: details.clone() };
-                self.execute_boxed(room, admit).await?;
-                self.execute_boxed(room, RoomCommand::Join { user: user.clone(), details }).await?;
-                Box::pin(self.announce_archive(room, user)).await.and(state)
-            }
+        let Tasks { join, leave } = self.read(move |reader| find_tasks(reader, &room_id)).await?;
+        for user in leave {
+            let leave = MembershipChange::Leave { user, details: MemberDetails::default() };
+            self.execute_boxed(room, RoomCommand::Membership(leave)).await?;
         }
+        // The notice of the supervisor replaces that of the archive, which says that only officers can read.
+        let Some(speaker) = join.last().map(|(user, _)| user.clone()) else { return Ok(()) };
+        // Clients then never name the room after the archive.
+        let state = Box::pin(self.complete_archived_state(room, &speaker)).await;
+        for (user, details) in join {
+            let admit = RoomCommand::Admit { user: user.clone(), details: details.clone() };
+            self.execute_boxed(room, admit).await?;
+            self.execute_boxed(room, RoomCommand::Join { user, details }).await?;
+        }
+        Box::pin(self.announce_archive(room, speaker)).await.and(state)
     }
 
     async fn execute_boxed(&self, room: &OwnedRoomId, command: RoomCommand) -> Result<(), Refusal> {
@@ -102,10 +119,10 @@ impl Engine {
         room: &OwnedRoomId,
         archive: &OwnedUserId,
     ) -> Result<(), Refusal> {
-        let (room_id, name) = (room.to_string(), archive.to_string());
+        let room_id = room.to_string();
         let found = self.read(move |reader| {
             let nid = reader.room(&room_id)?.ok_or_else(|| Refusal::not_found("unknown room"))?.nid;
-            Ok((nid, missing_members(reader, nid, &name)?))
+            Ok((nid, missing_members(reader, nid)?))
         });
         let (nid, missing) = found.await?;
         if let Some(content) = missing {
@@ -115,11 +132,12 @@ impl Engine {
             let sender = self.read(move |reader| {
                 let members = reader.members_with_membership(nid, Membership::Join, SENDERS_MAX)?;
                 let members = members.iter().filter_map(|member| parse_user(&member.user).ok());
+                let own = archive_accounts(reader, None)?;
                 let required = power.required_level(event_type, true);
                 let candidates = power.creators.iter().chain(power.users.keys()).cloned().chain(members);
                 for user in candidates.filter(|user| {
                     user.server_name() == archive.server_name()
-                        && *user != archive
+                        && own.iter().all(|account| account.user_id != user.as_str())
                         && power.of_user(user).reaches(required)
                 }) {
                     if reader
@@ -139,17 +157,17 @@ impl Engine {
 
     /// Tells the members once that the archive has joined, in a message that every client shows.
     async fn announce_archive(&self, room: &OwnedRoomId, user: OwnedUserId) -> Result<(), Refusal> {
-        let (room_id, now) = (room.to_string(), self.now_ms());
+        let (room_id, name, now) = (room.to_string(), user.to_string(), self.now_ms());
         let due = self.read(move |reader| {
-            let (Some(setup), Some(room)) = (reader.archive()?, reader.room(&room_id)?) else {
+            let (Some(notice), Some(room)) = (notice_of(reader, &name)?, reader.room(&room_id)?) else {
                 return Ok(None);
             };
-            let Some(member) = reader.member(room.nid, &setup.user_id)? else { return Ok(None) };
+            let Some(member) = reader.member(room.nid, &name)? else { return Ok(None) };
             let joined_at = reader.record(member.position.seq())?.map_or(0, |record| record.time);
-            Ok((now < joined_at.saturating_add(NOTICE_PERIOD_MS)).then_some((member.position, setup.notice)))
+            Ok((now < joined_at.saturating_add(NOTICE_PERIOD_MS)).then_some((member.position, notice)))
         });
-        let Some((join, body)) = due.await? else { return Ok(()) };
-        let content = json!({ "msgtype": "m.notice", "body": body, ARCHIVE_FIELD: "joined" });
+        let Some((join, (body, kind))) = due.await? else { return Ok(()) };
+        let content = json!({ "msgtype": "m.notice", "body": body, ARCHIVE_FIELD: kind });
         let content = RawJson::of(&content).map_err(|_| Refusal::internal())?;
         let mut event = NewEvent::new(user.clone(), "m.room.message", None, content);
         event.transaction =

@@ -91,7 +91,7 @@ pub use recovery::{
     OFFICERS_MAX, RECOVERY_OFFICERS, RECOVERY_REQUIRED, RecoveryHandle, RecoveryPolicy, recovery_policy,
 };
 pub use retention::{DeleteBlob, OtherClocks, TrustedClock};
-pub use rooms::archive::archived_class;
+pub use rooms::archive::{ArchiveAccount, archive_accounts, archived_class};
 pub use rooms::{
     CommandResult, RemoteMembership, RemoteRooms, RoomCommand, RoomHandle, check_invite_permission,
     direct_room_class, guests_can_join, is_allowed_by_rooms,

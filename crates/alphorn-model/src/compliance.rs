@@ -16,7 +16,7 @@ pub struct ComplianceRoles {
     pub privacy_officer: bool,
     /// Reads the audit log, the security log, the evidence and the settings. Reads no messages, and changes nothing.
     pub auditor: bool,
-    /// Requests cases, and works on them.
+    /// Requests cases, and works on them and on the review queue.
     pub reviewer: bool,
     /// Watches operation, backups and upgrades, unmutes a restored server, and approves drills. Sees no people and no messages.
     pub operator: bool,
@@ -69,6 +69,8 @@ pub enum Archiving {
     None,
     /// The journal keeps every event, and only several officers together can decrypt them.
     Sealed,
+    /// Like `sealed`, and the archiver also reads new messages and selects some for reviewers.
+    Supervised,
 }
 
 impl Archiving {

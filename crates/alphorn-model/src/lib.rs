@@ -24,6 +24,7 @@ pub mod provisioning;
 pub mod record;
 pub mod relation;
 pub mod release;
+pub mod review;
 pub mod rota;
 pub mod secret;
 pub mod sticky;

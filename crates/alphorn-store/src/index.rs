@@ -50,6 +50,7 @@ pub mod relations;
 pub mod remote_devices;
 pub mod remote_people;
 pub mod retention;
+pub mod review;
 pub mod room_journal;
 pub mod room_servers;
 pub mod rooms;

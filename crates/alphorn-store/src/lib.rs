@@ -65,6 +65,7 @@ pub use index::{
     remote_devices::RemoteDeviceList,
     remote_people::{RemoteName, SitePerson},
     retention::{Lifetimes, RoomLifetime},
+    review::{ReviewDecision, ReviewTotals, StoredReviewItem, Supervision},
     room_journal::{JournalChain, JournalItem, JournalTotals, StoredSegment},
     room_servers::server_of,
     rooms::{Purge, RoomMark, RoomRow},

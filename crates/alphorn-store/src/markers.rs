@@ -70,6 +70,7 @@ const WATCHED: &[(Kind, &str, Option<&str>)] = &[
     (Kind::Settings, "settings", None),
     (Kind::Settings, "classes", None),
     (Kind::Settings, "archive", None),
+    (Kind::Settings, "supervisor", None),
 ];
 
 /// Identifies a marker.

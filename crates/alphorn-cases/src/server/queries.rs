@@ -2,7 +2,7 @@
 
 use alphorn_domain::jws::{decode, is_visible, only_signature, signer};
 use alphorn_engine::{ReadError, master_key};
-use alphorn_model::{Refusal, TimestampMs, approval::State, compliance::Archiving};
+use alphorn_model::{Refusal, TimestampMs, approval::State};
 use alphorn_store::{Membership, Reader, StoredCase};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -108,7 +108,7 @@ impl Principal {
         self.read(|this, reader| {
             this.require_reviewer(reader)?;
             let mut rooms = Vec::new();
-            for class in reader.classes()?.iter().filter(|stored| stored.class.archive == Archiving::Sealed) {
+            for class in reader.classes()?.iter().filter(|stored| !stored.class.archive.is_none()) {
                 for nid in reader.class_rooms(&class.id, ROOMS_MAX - rooms.len())? {
                     let Some(room) = reader.room_by_nid(nid)? else { continue };
                     rooms.push(Room { room_id: room.room_id, name: room_name(reader, nid)? });

@@ -1,7 +1,10 @@
 //! What the sealed archive requires of rooms (`docs/archive.md`).
 
 use alphorn_domain::{MembershipChange, NewEvent, NewRoom};
-use alphorn_model::{RawJson, Refusal, compliance::Archiving};
+use alphorn_model::{
+    RawJson, Refusal,
+    compliance::{Archiving, Class},
+};
 use alphorn_store::{Membership, Reader, StoredClass};
 use serde_json::{Map, Value, json};
 
@@ -21,11 +24,41 @@ const ROTATION_PERIOD_MS_MAX: u64 = 24 * 3_600_000;
 /// # Errors
 /// If the store fails.
 pub fn archived_class(reader: &Reader<'_>, nid: i64) -> Result<Option<StoredClass>, ReadError> {
-    Ok(reader.room_class(nid)?.filter(|stored| stored.class.archive == Archiving::Sealed))
+    Ok(reader.room_class(nid)?.filter(|stored| !stored.class.archive.is_none()))
+}
+
+/// An account to whose devices the archiver has the keys.
+#[derive(Debug, Clone)]
+pub struct ArchiveAccount {
+    /// The user id.
+    pub user_id: String,
+    /// Whether the rooms of the class in question have it as a member.
+    pub is_required: bool,
+}
+
+/// Returns the archive's account and then the supervisor, as far as they are installed, for rooms of a class.
+///
+/// # Errors
+/// If the store fails.
+pub fn archive_accounts(
+    reader: &Reader<'_>,
+    class: Option<&Class>,
+) -> Result<Vec<ArchiveAccount>, ReadError> {
+    let Some(archive) = reader.archive_user()? else { return Ok(Vec::new()) };
+    let archiving = class.map_or(Archiving::None, |class| class.archive);
+    let mut accounts = vec![ArchiveAccount { user_id: archive, is_required: !archiving.is_none() }];
+    if let Some(user_id) = reader.supervisor_user()? {
+        accounts.push(ArchiveAccount { user_id, is_required: archiving == Archiving::Supervised });
+    }
+    Ok(accounts)
 }
 
 /// Returns the content that a state event must have in an archived room, or `None` if it needs no change.
-pub(crate) fn required_content(archive: &str, event_type: &str, content: &str) -> Option<RawJson> {
+pub(crate) fn required_content(
+    accounts: &[ArchiveAccount],
+    event_type: &str,
+    content: &str,
+) -> Option<RawJson> {
     let mut content: Map<String, Value> = serde_json::from_str(content).ok()?;
     match event_type {
         ENCRYPTION => {
@@ -38,10 +71,15 @@ pub(crate) fn required_content(archive: &str, event_type: &str, content: &str) -
         FUNCTIONAL_MEMBERS => {
             let members = content.get("service_members").and_then(Value::as_array);
             let mut members = members.cloned().unwrap_or_default();
-            if members.iter().any(|member| member == archive) {
+            let listed = members.len();
+            for account in accounts.iter().filter(|account| account.is_required) {
+                if !members.iter().any(|member| *member == account.user_id) {
+                    members.push(account.user_id.as_str().into());
+                }
+            }
+            if members.len() == listed {
                 return None;
             }
-            members.push(archive.into());
             content.insert("service_members".to_owned(), members.into());
         }
         _ => return None,
@@ -56,9 +94,7 @@ pub(super) fn adjust(reader: &Reader<'_>, nid: i64, mut event: NewEvent) -> Resu
     {
         return Ok(event);
     }
-    let (Some(archive), Some(_)) = (reader.archive_user()?, archived_class(reader, nid)?) else {
-        return Ok(event);
-    };
+    let Some(StoredClass { class, .. }) = archived_class(reader, nid)? else { return Ok(event) };
     // Clients stop encrypting for a room whose settings change, so the first ones stay.
     if event.event_type == ENCRYPTION
         && let Some(first) = reader.state_event(nid, ENCRYPTION, "")?
@@ -69,7 +105,8 @@ pub(super) fn adjust(reader: &Reader<'_>, nid: i64, mut event: NewEvent) -> Resu
             return Ok(event);
         }
     }
-    if let Some(content) = required_content(&archive, &event.event_type, event.content.get()) {
+    let accounts = archive_accounts(reader, Some(&class))?;
+    if let Some(content) = required_content(&accounts, &event.event_type, event.content.get()) {
         event.content = content;
     }
     Ok(event)
@@ -77,11 +114,13 @@ pub(super) fn adjust(reader: &Reader<'_>, nid: i64, mut event: NewEvent) -> Resu
 
 /// Keeps the creator of a room from inviting or banning the archive, and adds the state that an archived class requires.
 pub(super) fn prepare_creation(reader: &Reader<'_>, room: &mut NewRoom) -> Result<(), ReadError> {
-    let Some(archive) = reader.archive_user()? else { return Ok(()) };
-    room.invite.retain(|(user, _)| user.as_str() != archive);
-    room.initial_state.retain(|(kind, key, _)| kind != "m.room.member" || *key != archive);
-    let Some(class) = &room.class else { return Ok(()) };
-    if reader.class(class)?.is_none_or(|stored| stored.class.archive.is_none()) {
+    let class = room.class.as_deref().map_or(Ok(None), |id| reader.class(id))?;
+    let accounts = archive_accounts(reader, class.as_ref().map(|stored| &stored.class))?;
+    for ArchiveAccount { user_id, .. } in &accounts {
+        room.invite.retain(|(user, _)| user.as_str() != user_id);
+        room.initial_state.retain(|(kind, key, _)| kind != "m.room.member" || key != user_id);
+    }
+    if !accounts.iter().any(|account| account.is_required) {
         return Ok(());
     }
     if !room.initial_state.iter().any(|(kind, key, _)| kind == FUNCTIONAL_MEMBERS && key.is_empty()) {
@@ -89,7 +128,7 @@ pub(super) fn prepare_creation(reader: &Reader<'_>, room: &mut NewRoom) -> Resul
         room.initial_state.push((FUNCTIONAL_MEMBERS.to_owned(), String::new(), content));
     }
     for (kind, _, content) in room.initial_state.iter_mut().filter(|(_, key, _)| key.is_empty()) {
-        if let Some(required) = required_content(&archive, kind, content.get()) {
+        if let Some(required) = required_content(&accounts, kind, content.get()) {
             *content = required;
         }
     }
@@ -135,35 +174,47 @@ fn redacted_event(command: &RoomCommand) -> Option<String> {
 }
 
 /// Returns true if an event shows members that the room is archived, or makes clients change their keys.
-fn is_protected(reader: &Reader<'_>, archive: &str, event_id: &str) -> Result<bool, ReadError> {
+fn is_protected(reader: &Reader<'_>, accounts: &[ArchiveAccount], event_id: &str) -> Result<bool, ReadError> {
     let Some(event) = reader.event(event_id)? else { return Ok(false) };
     let event: Value = serde_json::from_str(event.pdu.get()).unwrap_or_default();
     let is_required = matches!(event["type"].as_str(), Some(ENCRYPTION | FUNCTIONAL_MEMBERS));
-    Ok(event["sender"] == archive || (is_required && event["state_key"] == ""))
+    let is_own = accounts.iter().any(|account| event["sender"] == account.user_id);
+    Ok(is_own || (is_required && event["state_key"] == ""))
 }
 
-/// Refuses to remove the archive from an archived room, to bring it into another one, and to send messages without it.
+/// Refuses to remove the archive or the supervisor from a room whose class requires them, to bring them into another one, and
+/// to send messages without them.
 pub(super) fn check(reader: &Reader<'_>, room: &LoadedRoom, command: &RoomCommand) -> Result<(), ReadError> {
-    let Some(archive) = reader.archive_user()? else { return Ok(()) };
-    let enters = membership_change(command).filter(|(user, _)| *user == archive).map(|(_, enters)| enters);
-    let Some(StoredClass { class, .. }) = archived_class(reader, room.nid)? else {
-        if enters == Some(true) {
-            return Err(Refusal::forbidden("the archive joins only rooms whose class is archived").into());
-        }
+    if reader.archive_user()?.is_none() {
         return Ok(());
-    };
-    if enters == Some(false) && !room.state.is_closed() {
+    }
+    let class = archived_class(reader, room.nid)?.map(|stored| stored.class);
+    let accounts = archive_accounts(reader, class.as_ref())?;
+    let change = membership_change(command).and_then(|(user, enters)| {
+        accounts.iter().find(|account| account.user_id == user).map(|account| (account.is_required, enters))
+    });
+    if change == Some((false, true)) {
+        return Err(Refusal::forbidden("the archive joins only rooms whose class requires it").into());
+    }
+    let Some(class) = class else { return Ok(()) };
+    if change == Some((true, false)) && !room.state.is_closed() {
         return Err(refusal(&class, "keeps the archive in this room").into());
     }
     if let Some(target) = redacted_event(command)
-        && is_protected(reader, &archive, &target)?
+        && is_protected(reader, &accounts, &target)?
     {
         return Err(refusal(&class, "keeps this event, because the room is archived").into());
     }
-    if matches!(command, RoomCommand::Event(event) if event.state_key.is_none())
-        && reader.member(room.nid, &archive)?.is_none_or(|member| member.membership != Membership::Join)
-    {
-        return Err(refusal(&class, "accepts no messages until the archive has joined this room").into());
+    if !matches!(command, RoomCommand::Event(event) if event.state_key.is_none()) {
+        return Ok(());
+    }
+    for account in accounts.iter().filter(|account| account.is_required) {
+        if reader
+            .member(room.nid, &account.user_id)?
+            .is_none_or(|member| member.membership != Membership::Join)
+        {
+            return Err(refusal(&class, "accepts no messages until the archive has joined this room").into());
+        }
     }
     Ok(())
 }

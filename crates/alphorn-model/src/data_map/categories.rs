@@ -329,10 +329,11 @@ const OTHER_SITES: Description = Description {
 
 const LEGAL_HOLDS: Description = Description {
     name: "Legal holds",
-    data: "The people and rooms that a legal hold or a case names, with its reason.",
-    purpose: "Keeping evidence for legal proceedings.",
+    data: "The people and rooms that a legal hold or a case names, with its reason. Which messages of supervised \
+           rooms were selected for review, and who decided what; reasons and notes are encrypted for the reviewers.",
+    purpose: "Keeping evidence for legal proceedings, and the supervision that the law requires.",
     retention: "As long as the server exists.",
-    recipients: "Records managers, and reviewers for cases. Privacy officers see that a hold applies. It is in \
+    recipients: "Records managers, and reviewers for cases and reviews. Privacy officers see that a hold applies. It is in \
                  nobody's person file.",
     is_erased: false,
     erasure: "They remain.",

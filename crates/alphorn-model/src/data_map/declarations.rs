@@ -225,6 +225,11 @@ pub const DECLARATIONS: &[Declaration] = &[
     impersonal("archive.archiver_seen"),
     impersonal("archive.share_proved"),
     impersonal("archive.checked"),
+    impersonal("archive.supervisor_installed"),
+    unfiled("archive.review_rules_changed", LegalHolds),
+    impersonal("archive.messages_read"),
+    unfiled("archive.messages_selected", LegalHolds),
+    unfiled("archive.review_decided", LegalHolds),
     // --- approvals
     unfiled("approval.proposal_changed", Approvals),
     unfiled("approval.enacted", Approvals),

@@ -2,7 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Position, RawJson, Seq, TimestampMs, alert::Language};
+use crate::{
+    Position, RawJson, Seq, TimestampMs,
+    alert::Language,
+    review::{ReviewExcerpt, ReviewItem, ReviewOutcome, ReviewRules},
+};
 
 /// An encrypted message whose key was not in the archive when it was checked.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,7 +23,8 @@ pub struct KeyGap {
     pub class: String,
 }
 
-/// A fact about the sealed archive. The aggregate is the archive's account.
+/// A fact about the sealed archive. The aggregate is the archive's account, or the supervisor's for facts about
+/// supervision (`docs/supervision.md`).
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ArchiveFact {
@@ -56,5 +61,44 @@ pub enum ArchiveFact {
         messages: Vec<(String, u64)>,
         /// Those of them that lack a key.
         gaps: Vec<KeyGap>,
+    },
+    /// The account became the supervisor: the member whose keys the archiver uses to read supervised rooms.
+    SupervisorInstalled {
+        /// The text that it sends to each room that it joins.
+        notice: String,
+    },
+    /// An archiver connected with other rules than before.
+    ReviewRulesChanged {
+        /// The rules.
+        rules: ReviewRules,
+    },
+    /// An archiver examined the next messages of supervised rooms.
+    MessagesRead {
+        /// The last position that it examined.
+        up_to: Position,
+        /// The number of messages.
+        messages: u32,
+        /// The number of those that it could not read.
+        unreadable: u32,
+    },
+    /// An archiver selected messages for review.
+    MessagesSelected {
+        /// What reviewers need to read them, and the messages around them.
+        excerpts: Vec<ReviewExcerpt>,
+        /// The new items of the queue.
+        items: Vec<ReviewItem>,
+        /// The number of selected messages that did not fit into the budget of their source.
+        left_out: Vec<(String, u32)>,
+    },
+    /// A reviewer decided about an item.
+    ReviewDecided {
+        /// The position of its event.
+        position: Position,
+        /// The reviewer.
+        by: String,
+        /// The decision.
+        outcome: ReviewOutcome,
+        /// A note that is encrypted for the reviewers, or an empty text.
+        note: String,
     },
 }

@@ -10,6 +10,7 @@ use serde::Deserialize;
 use super::{
     Write,
     protection::{json_column, to_json},
+    review,
 };
 use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
@@ -85,10 +86,15 @@ impl Reader<'_> {
 
     /// Returns the archivers, starting with the one that was seen last.
     pub fn archivers(&self) -> Result<Vec<StoredArchiver>> {
+        self.archive_user()?.map_or(Ok(Vec::new()), |user| self.archivers_of(&user))
+    }
+
+    /// Like [`Reader::archivers`], for the devices of the archive's account or of the supervisor.
+    pub fn archivers_of(&self, user: &str) -> Result<Vec<StoredArchiver>> {
         self.all(
             "SELECT a.device, a.seen_at, a.upload FROM archivers a WHERE EXISTS (SELECT 1 FROM devices d \
-             WHERE d.user = (SELECT user FROM archive) AND d.device = a.device) ORDER BY a.seen_at DESC, a.device",
-            [],
+             WHERE d.user = ?1 AND d.device = a.device) ORDER BY a.seen_at DESC, a.device",
+            [user],
             |row| Ok(StoredArchiver { device: row.get(0)?, seen_at: row.get(1)?, upload: row.get(2)? }),
         )
     }
@@ -175,6 +181,17 @@ pub(super) fn apply(write: &Write<'_>, fact: &ArchiveFact) -> Result<()> {
                 )?;
             }
             gaps.iter().try_for_each(|gap| open_gap(write, gap))?;
+        }
+        ArchiveFact::SupervisorInstalled { notice } => review::install(write, notice)?,
+        ArchiveFact::ReviewRulesChanged { rules } => review::set_rules(write, rules)?,
+        ArchiveFact::MessagesRead { up_to, messages, unreadable } => {
+            review::advance(write, *up_to, *messages, *unreadable)?;
+        }
+        ArchiveFact::MessagesSelected { excerpts, items, left_out } => {
+            review::enqueue(write, excerpts, items, left_out)?;
+        }
+        ArchiveFact::ReviewDecided { position, by, outcome, note } => {
+            review::decide(write, *position, by, *outcome, note)?;
         }
     }
     Ok(())

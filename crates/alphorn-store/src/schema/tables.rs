@@ -324,6 +324,8 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
     ),
     (
         "reports",
+        "review_excerpts",
+        "review_items",
         "pos INTEGER PRIMARY KEY, id TEXT NOT NULL, reporter TEXT NOT NULL, room TEXT, event TEXT, user TEXT, \
          reason TEXT, score INTEGER, ts INTEGER NOT NULL, resolved_at INTEGER, resolved_by TEXT, note TEXT",
     ),
@@ -688,6 +690,22 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
         "archive_gaps",
         "pos INTEGER PRIMARY KEY, room TEXT NOT NULL, session TEXT NOT NULL, message_index INTEGER NOT NULL, \
          class TEXT NOT NULL",
+    ),
+    // One row each: the account that reads in supervised rooms, and how far it has read.
+    ("supervisor", "id INTEGER PRIMARY KEY, user TEXT NOT NULL, notice TEXT NOT NULL"),
+    ("review_progress", "id INTEGER PRIMARY KEY, pos INTEGER NOT NULL, rules TEXT NOT NULL"),
+    ("review_excerpts", "pos INTEGER PRIMARY KEY, room INTEGER NOT NULL, sealed TEXT NOT NULL"),
+    // `state` is 0 while an item is open, 1 if it was cleared, and 2 if it was escalated.
+    (
+        "review_items",
+        "pos INTEGER PRIMARY KEY, room INTEGER NOT NULL, sender TEXT NOT NULL, source TEXT NOT NULL, \
+         readable INTEGER NOT NULL, queued_at INTEGER NOT NULL, left_out INTEGER NOT NULL, state INTEGER NOT NULL, \
+         reviewer TEXT NOT NULL, decided_at INTEGER NOT NULL, note TEXT NOT NULL",
+    ),
+    (
+        "review_days",
+        "day INTEGER PRIMARY KEY, messages INTEGER NOT NULL, unreadable INTEGER NOT NULL, items INTEGER NOT NULL, \
+         left_out INTEGER NOT NULL, cleared INTEGER NOT NULL, escalated INTEGER NOT NULL",
     ),
     ("classes", "id TEXT PRIMARY KEY, class TEXT NOT NULL, destroy_from INTEGER NOT NULL"),
     // One row: what the lifetimes of classes have destroyed recently.
