@@ -3,6 +3,9 @@
 import argparse
 import asyncio
 import contextlib
+import itertools
+import os
+import re
 import time
 
 import sites
@@ -12,42 +15,72 @@ from users import eventually, path
 
 TIMEOUT_S = 900
 CONFLICTS = 20
-FORKS = 10
+IDLE_S = 4
 
 
 async def until_quiet(node):
-    """Returns the processor time of a server when it no longer works in the background."""
-    before = node.processor_s()
-    while True:
+    """Waits until a server no longer works in the background. Synapse is never as quiet as Alphorn."""
+    limit_s = 0.025 if isinstance(node.site, sites.Synapse) else 0.005
+    for attempt in itertools.count():
+        before = node.processor_s()
         await asyncio.sleep(0.5)
-        if (now := node.processor_s()) - before < 0.025:
-            return now
-        before = now
+        if node.processor_s() - before < limit_s * (1 + attempt // 10):
+            return
+
+
+@contextlib.asynccontextmanager
+async def profiled(node, what):
+    """Records the server with `perf`, if that was asked for."""
+    if not (folder := node.site.world.options.perf):
+        yield
+        return
+    file = os.path.join(folder, re.sub(r"\W+", "-", f"{node.site} {what}") + ".data")
+    perf = await asyncio.create_subprocess_exec("perf", "record", "-q", "-g", "-p", str(node.process.pid), "-o", file)
+    await asyncio.sleep(1)
+    yield
+    perf.terminate()
+    await perf.wait()
 
 
 @contextlib.asynccontextmanager
 async def measured(site, what, count=0):
+    """Prints all processor time of a server from now until it is quiet again. Nothing is subtracted."""
     node = site.nodes[0]
-    processor_s, started = await until_quiet(node), time.monotonic()
-    yield
-    wall_s = time.monotonic() - started
-    processor_s = await until_quiet(node) - processor_s
+    await until_quiet(node)
+    async with profiled(node, what):
+        processor_s, connections, started = node.processor_s(), node.accepted_connections(), time.monotonic()
+        yield
+        wall_s = time.monotonic() - started
+        await until_quiet(node)
+        processor_s, connections = node.processor_s() - processor_s, node.accepted_connections() - connections
     each = f"{processor_s / count * 1000:.2f} ms" if count else ""
-    print(f"| {site} | {what} | {wall_s:.2f} s | {processor_s:.2f} s | {each} | {node.peak_memory_mib()} MiB |")
+    memory = f"{node.peak_memory_mib()} MiB"
+    print(f"| {site} | {what} | {wall_s:.2f} s | {processor_s:.3f} s | {each} | {connections} | {memory} |")
 
 
-async def receive(peer, user, room, what, batches, count=None):
+async def receive(peer, user, room, what, batches, count=None, pause_s=0):
     async def has(event):
         await eventually("the event is shown", lambda: user.event(room.id, id_of(event)), TIMEOUT_S)
 
     transactions = [peer.transaction(user.site, batch) for batch in batches]
+    # A real server keeps its connection, but this one may have been idle for long while it built the events.
+    await peer.transaction(user.site, [])()
     async with measured(user.site, what, count or sum(map(len, batches))):
         for send, batch in zip(transactions, batches):
             await send()
+            await asyncio.sleep(pause_s)
             # Synapse responds before it has processed the events, and discards them if more than 100 wait.
             if isinstance(user.site, sites.Synapse) and len(batch) > 1:
                 await has(batch[-1])
         await has(batches[-1][-1])
+
+
+async def measure_forks(peer, user, room, size, fork_count):
+    """Measures forks, and the same events without a fork. The difference is what conflicts cost."""
+    batches = [batch for _ in range(fork_count) for batch in room.fork(CONFLICTS, is_linear=True)]
+    await receive(peer, user, room, f"{size}: {fork_count} times the 41 events of a fork in one line", batches, fork_count)
+    batches = [batch for _ in range(fork_count) for batch in room.fork(CONFLICTS)]
+    await receive(peer, user, room, f"{size}: {fork_count} forks of 41 events with {CONFLICTS} conflicts", batches, fork_count)
 
 
 async def measure_room(peer, user, member_count, event_count, second):
@@ -60,10 +93,13 @@ async def measure_room(peer, user, member_count, event_count, second):
     await receive(peer, user, room, f"{size}: {len(batches)} transactions of 50 messages", batches)
     batches = [[room.message()] for _ in range(event_count // 5)]
     await receive(peer, user, room, f"{size}: {len(batches)} transactions of one message", batches)
+    batches = [[room.message()] for _ in range(event_count // 25)]
+    await receive(peer, user, room, f"{size}: {len(batches)} of these with pauses of 20 ms", batches, pause_s=0.02)
     batches = [[room.join(room.user(f"{n}-{m}")) for m in range(50)] for n in range(max(event_count // 250, 1))]
     await receive(peer, user, room, f"{size}: {len(batches)} transactions of 50 joins", batches)
-    batches = [batch for _ in range(FORKS) for batch in room.fork(CONFLICTS)]
-    await receive(peer, user, room, f"{size}: {FORKS} forks of 41 events with {CONFLICTS} conflicts", batches, FORKS)
+    await measure_forks(peer, user, room, size, max(event_count // 100, 2))
+    async with measured(user.site, f"{size}: idle"):
+        await asyncio.sleep(IDLE_S)
     if second:
         async with measured(user.site, f"{size}: serve the join of another site", member_count):
             await second.join(room.id, user.site)
@@ -88,7 +124,8 @@ async def scenario(world):
     servers += [sites.Synapse(world, "synapse")] if options.synapse else []
     await world.start()
     first, second, *others = [await site.register("anna") for site in servers]
-    print("| server | work | wall time | processor time | for each | peak memory |\n|---|---|---|---|---|---|")
+    print("| server | work | wall time | processor time | for each | new connections | peak memory |")
+    print("|---|---|---|---|---|---|---|")
     for member_count in map(int, options.members.split(",")):
         await measure_room(peer, first, member_count, options.events, second)
         for user in others:
@@ -103,4 +140,5 @@ parser.add_argument("--members", default="10000", help="the size of the room; se
 parser.add_argument("--events", type=int, default=5000, help="messages in transactions of 50; Synapse gets 250")
 parser.add_argument("--backlog", type=int, default=10_000, help="messages that wait during a cut")
 parser.add_argument("--synapse", action="store_true", help="also measure Synapse, which takes minutes")
+parser.add_argument("--perf", metavar="FOLDER", help="record each measurement with `perf`, into this folder")
 sites.main(parser, scenario)

@@ -1,9 +1,12 @@
 """A scripted server, which builds and signs a room of version 12 and offers it for joins."""
 
 import hashlib
+import itertools
+import random
 import ssl
 import time
 import uuid
+import zlib
 
 from aiohttp import web
 from canonicaljson import encode_canonical_json
@@ -17,6 +20,8 @@ from sites import KEY_ID, Site
 MEMBER, POWER, RULES = "m.room.member", "m.room.power_levels", "m.room.join_rules"
 # The content that redaction keeps of the events that are built here. `None`: everything.
 KEPT = {"m.room.create": None, POWER: None, RULES: None, "m.room.history_visibility": None, MEMBER: ["membership"]}
+# The number of members who write messages.
+SENDERS_MAX = 100
 
 
 def now_ms():
@@ -37,6 +42,9 @@ def id_of(event):
 class Room:
     def __init__(self, peer, member_count):
         self.peer, self.id, self.heads, self.depth, self.state, self.events = peer, None, [], 0, {}, {}
+        self.random = random.Random(0)
+        shuffled = self.random.sample(range(1, member_count), member_count - 1)
+        self.senders, self.renamed = shuffled[-SENDERS_MAX:], itertools.cycle(shuffled)
         self.creator = self.user("creator")
         self.id = "!" + id_of(self.add(self.creator, "m.room.create", {"room_version": "12", "n": member_count}, ""))[1:]
         self.join(self.creator)
@@ -47,7 +55,8 @@ class Room:
             self.join(self.user(number))
 
     def user(self, name):
-        return f"@user{name}:{self.peer.name}"
+        """As in a real room, the alphabetical order of the members is not the order of their joins."""
+        return f"@{zlib.crc32(str(name).encode()) % 4096:03x}.{name}:{self.peer.name}"
 
     def template(self, sender, kind, content, key=None):
         needed = [(POWER, ""), (MEMBER, sender)] + ([(RULES, "")] if kind == MEMBER else [])
@@ -73,16 +82,23 @@ class Room:
         return self.add(user, MEMBER, {"membership": "join", "displayname": name or user[1:].split(":")[0]}, user)
 
     def message(self):
-        return self.add(self.user(1), "m.room.message", {"msgtype": "m.text", "body": "The patient in room 12 is awake."})
+        """Returns a message. Its sender is one of many, so that a server cannot profit from seeing only one."""
+        sender = self.user(self.random.choice(self.senders))
+        return self.add(sender, "m.room.message", {"msgtype": "m.text", "body": "The patient in room 12 is awake."})
 
-    def fork(self, conflict_count):
-        """Returns two branches on which the same members change their names, and a message that merges them."""
+    def fork(self, conflict_count, is_linear=False):
+        """Returns two branches on which the same members change their names, and a message that merges them.
+
+        Each fork has other members. With `is_linear`, the second branch follows the first.
+        """
         start, branches, heads = (self.heads, self.depth, self.state), [], []
+        members = [self.user(next(self.renamed)) for _ in range(conflict_count)]
         for name in ["left", "right"]:
-            self.heads, self.depth, self.state = start[0], start[1], dict(start[2])
-            branches.append([self.join(self.user(2 + number), name) for number in range(conflict_count)])
+            if not is_linear:
+                self.heads, self.depth, self.state = start[0], start[1], dict(start[2])
+            branches.append([self.join(member, name) for member in members])
             heads += self.heads
-        self.heads = heads
+        self.heads = self.heads if is_linear else heads
         return *branches, [self.message()]
 
 

@@ -1,6 +1,7 @@
 """Starts sites on simulated machines: single servers, clusters and Synapse."""
 
 import asyncio
+import ctypes
 import glob
 import hashlib
 import json
@@ -80,8 +81,16 @@ class Node:
             await self.process.wait()
 
     def processor_s(self):
-        fields = Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(")")[2].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        """Returns the processor time of all threads, also in the kernel. Unlike /proc, this clock is exact."""
+        clock = ctypes.c_int()
+        ensure(ctypes.CDLL(None).clock_getcpuclockid(self.process.pid, ctypes.byref(clock)) == 0, f"{self.name} has exited")
+        return time.clock_gettime(clock.value)
+
+    def accepted_connections(self):
+        """Returns how many TCP connections the machine has accepted."""
+        lines = Path(f"/proc/{self.process.pid}/net/snmp").read_text().splitlines()
+        names, values = [line.split() for line in lines if line.startswith("Tcp:")]
+        return int(values[names.index("PassiveOpens")])
 
     def peak_memory_mib(self):
         return int(Path(f"/proc/{self.process.pid}/status").read_text().split("VmHWM:")[1].split()[0]) // 1024
