@@ -1,13 +1,19 @@
 //! What the writer and all readers share in memory. Decoded records are cached, because many clients read the latest
 //! events of busy rooms.
 
-use std::{num::NonZeroUsize, sync::Arc};
+use std::{
+    num::NonZeroUsize,
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering::SeqCst},
+    },
+};
 
 use alphorn_model::{Aggregate, Record, Seq};
 use lru::LruCache;
 use parking_lot::Mutex;
 
-use crate::{markers::Markers, query_cache::QueryCache};
+use crate::{markers::Markers, outlier_cache::OutlierCache, query_cache::QueryCache};
 
 /// Most records in the cache. Together with [`BYTES_MAX`] this limits its memory.
 const RECORDS_MAX: NonZeroUsize = NonZeroUsize::MIN.saturating_add(4095);
@@ -39,22 +45,43 @@ struct Inner {
 }
 
 /// A bounded cache of records by sequence number. Records change only when their contents expire, and are removed then.
-pub(crate) struct RecordCache(Mutex<Inner>);
+pub(crate) struct RecordCache {
+    inner: Mutex<Inner>,
+    /// Single events of these and other records.
+    pub(crate) outliers: OutlierCache,
+    /// Counts the removals. It changes only while `inner` is locked, and before outliers are removed.
+    removals: AtomicU64,
+}
 
 impl RecordCache {
     fn new() -> Self {
-        Self(Mutex::new(Inner { records: LruCache::new(RECORDS_MAX), bytes: 0 }))
+        Self {
+            inner: Mutex::new(Inner { records: LruCache::new(RECORDS_MAX), bytes: 0 }),
+            outliers: OutlierCache::new(),
+            removals: AtomicU64::new(0),
+        }
+    }
+
+    /// Returns how often records were removed. A read that began before a removal may have the old content.
+    pub(crate) fn removals(&self) -> u64 {
+        self.removals.load(SeqCst)
     }
 
     pub(crate) fn get(&self, seq: Seq) -> Option<Arc<Record>> {
-        self.0.lock().records.get(&seq).map(|(record, _)| Arc::clone(record))
+        self.inner.lock().records.get(&seq).map(|(record, _)| Arc::clone(record))
     }
 
+    /// Stores a record that was just written.
     pub(crate) fn put(&self, seq: Seq, record: Arc<Record>, bytes: usize) {
-        if bytes > BYTES_MAX / 16 {
+        self.put_read(seq, record, bytes, self.removals());
+    }
+
+    /// Stores a record from a read, unless anything was removed since that began with this number of `removals`.
+    pub(crate) fn put_read(&self, seq: Seq, record: Arc<Record>, bytes: usize, removals: u64) {
+        let mut inner = self.inner.lock();
+        if bytes > BYTES_MAX / 16 || removals != self.removals() {
             return;
         }
-        let mut inner = self.0.lock();
         if let Some((_, (_, evicted))) = inner.records.push(seq, (record, bytes)) {
             inner.bytes = inner.bytes.saturating_sub(evicted);
         }
@@ -67,23 +94,28 @@ impl RecordCache {
 
     /// Removes a record, because content was erased from it.
     pub(crate) fn remove(&self, seq: Seq) {
-        let mut inner = self.0.lock();
+        let mut inner = self.inner.lock();
         if let Some((_, bytes)) = inner.records.pop(&seq) {
             inner.bytes = inner.bytes.saturating_sub(bytes);
         }
+        self.removals.fetch_add(1, SeqCst);
+        drop(inner);
+        self.outliers.remove(|other, _| other == seq);
     }
 
     /// Removes the records of an aggregate up to and including `up_to`, because their contents expired.
     pub(crate) fn remove_up_to(&self, aggregate: &Aggregate, up_to: Seq) {
-        let mut inner = self.0.lock();
-        let of = |(seq, (record, _)): &(&Seq, &(Arc<Record>, usize))| {
-            **seq <= up_to && record.aggregate == *aggregate
-        };
-        let gone: Vec<Seq> = inner.records.iter().filter(of).map(|(seq, _)| *seq).collect();
+        let is_changed = |seq: Seq, other: &Aggregate| seq <= up_to && other == aggregate;
+        let mut inner = self.inner.lock();
+        let changed = inner.records.iter().filter(|(seq, (record, _))| is_changed(**seq, &record.aggregate));
+        let gone: Vec<Seq> = changed.map(|(seq, _)| *seq).collect();
         for seq in gone {
             if let Some((_, bytes)) = inner.records.pop(&seq) {
                 inner.bytes = inner.bytes.saturating_sub(bytes);
             }
         }
+        self.removals.fetch_add(1, SeqCst);
+        drop(inner);
+        self.outliers.remove(is_changed);
     }
 }

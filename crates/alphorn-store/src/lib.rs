@@ -14,6 +14,7 @@ pub mod index;
 mod initial_load;
 pub mod maintenance;
 mod markers;
+mod outlier_cache;
 mod overlay;
 mod pool;
 mod query_cache;

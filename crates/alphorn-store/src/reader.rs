@@ -2,17 +2,23 @@
 //! tables.
 
 use std::{
-    cell::{OnceCell, RefCell},
+    cell::{Cell, OnceCell, RefCell},
     collections::HashMap,
     sync::Arc,
     time::Duration,
 };
 
-use alphorn_model::{Record, Seq, TimestampMs};
+use alphorn_model::{Position, Record, Seq, TimestampMs};
 use bytes::Bytes;
 use rusqlite::{CachedStatement, Connection, OptionalExtension as _, Params, Row};
 
-use crate::{Result, StoreError, cache::Caches, deadline::Deadline, markers::Marker, query_cache::QueryKey};
+use crate::{
+    Result, StoreError, cache::Caches, deadline::Deadline, markers::Marker, outlier_cache::TimedEvent,
+    query_cache::QueryKey,
+};
+
+/// Most outliers that one read adds to their cache, so that a list of all members does not displace the others.
+const CACHED_OUTLIERS_MAX: usize = 128;
 
 /// One consistent snapshot of the store.
 pub struct Reader<'a> {
@@ -23,6 +29,10 @@ pub struct Reader<'a> {
     applied: OnceCell<Seq>,
     /// The last record that was read. Adjacent events in a timeline often share one.
     last: RefCell<Option<(Seq, Arc<Record>)>>,
+    /// How often cached records had been removed before the snapshot began.
+    removals: u64,
+    /// The number of outliers that this read has added to their cache.
+    cached_outliers: Cell<usize>,
     /// The deadline of this read.
     deadline: Option<&'a Deadline>,
     /// The time of this read. Messages that have expired are skipped.
@@ -38,6 +48,8 @@ impl<'a> Reader<'a> {
             shared,
             applied: OnceCell::new(),
             last: RefCell::new(None),
+            removals: shared.map_or(0, |caches| caches.records.removals()),
+            cached_outliers: Cell::new(0),
             deadline: None,
             now: None,
             cutoffs: RefCell::default(),
@@ -180,9 +192,23 @@ impl<'a> Reader<'a> {
         let Some(body) = body else { return Ok(None) };
         let record = Arc::new(decode(seq, &body)?);
         if let Some(cache) = self.shared {
-            cache.records.put(seq, Arc::clone(&record), body.len());
+            cache.records.put_read(seq, Arc::clone(&record), body.len(), self.removals);
         }
         Ok(Some(record))
+    }
+
+    /// Returns the outlier at a position of the log, if it is cached.
+    pub(crate) fn cached_outlier(&self, position: Position) -> Option<TimedEvent> {
+        self.shared?.records.outliers.get(position)
+    }
+
+    /// Caches an outlier of a record.
+    pub(crate) fn cache_outlier(&self, position: Position, record: &Record, event: &TimedEvent) {
+        let count = self.cached_outliers.get();
+        let Some(caches) = self.shared.filter(|_| count < CACHED_OUTLIERS_MAX) else { return };
+        self.cached_outliers.set(count + 1);
+        let is_current = || caches.records.removals() == self.removals;
+        caches.records.outliers.put(position, record.aggregate.clone(), event.clone(), is_current);
     }
 
     /// Returns at most `limit` records after `after`, in order.

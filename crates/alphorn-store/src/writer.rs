@@ -273,6 +273,9 @@ impl Writer {
                         Fact::Room(RoomFact::Expired { up_to, .. }) => {
                             self.caches.records.remove_up_to(&record.aggregate, up_to.seq());
                         }
+                        Fact::Room(RoomFact::PurgeEnded {}) => {
+                            self.caches.records.remove_up_to(&record.aggregate, seq);
+                        }
                         Fact::Compliance(ComplianceFact::KeptEventsDestroyed { room }) => {
                             self.caches.records.remove_up_to(&Aggregate::Room(room.clone()), seq);
                         }

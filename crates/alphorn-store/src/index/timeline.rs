@@ -361,6 +361,9 @@ impl Reader<'_> {
     }
 
     pub(super) fn event_fact(&self, position: Position) -> Result<Option<(EventFact, TimestampMs)>> {
+        if let Some(event) = self.cached_outlier(position) {
+            return Ok(Some(event));
+        }
         let record = if position < Position::START { None } else { self.record(position.seq())? };
         let is_hole = |fact: &Fact| matches!(fact, Fact::Room(RoomFact::HoleOpened { .. }));
         if position < Position::START
@@ -369,12 +372,14 @@ impl Reader<'_> {
             return self.log_position(position)?.map_or(Ok(None), |position| self.event_fact(position));
         }
         let Some(record) = record else { return Ok(None) };
-        Ok(match record.facts.get(position.index()) {
-            Some(Fact::Room(RoomFact::Event(fact))) => {
-                Some((fact.clone(), fact.original_time.unwrap_or(record.time)))
-            }
-            _ => None,
-        })
+        let Some(Fact::Room(RoomFact::Event(fact))) = record.facts.get(position.index()) else {
+            return Ok(None);
+        };
+        let event = (fact.clone(), fact.original_time.unwrap_or(record.time));
+        if fact.placement == Placement::Outlier {
+            self.cache_outlier(position, &record, &event);
+        }
+        Ok(Some(event))
     }
 
     /// Returns the event of a row, and when this server received it.

@@ -102,7 +102,10 @@ fn observe(reader: &Reader<'_>, after: Seq) -> Result<Vec<String>> {
     }
     for room in [1, 2] {
         add(&(reader.room_by_nid(room)?, reader.room_has_pushers(crate::PushRoute::External, room)?));
-        add(&reader.receipt_changes(room, after, applied, 9)?);
+        add(&(
+            reader.receipt_changes(room, after, applied, 9)?,
+            reader.is_server_in_room(room, "here.test")?,
+        ));
         add(&(reader.state_changes(room, from, end)?, reader.membership_changes(room, from, end)?));
         // Reading forwards does not use the end of the timeline from the cache.
         let mut forwards: Vec<_> =
@@ -119,6 +122,37 @@ fn assert_same_as_uncached(reader: &Reader<'_>, after: Seq) -> Result<()> {
     let uncached = Reader { now: reader.now, ..Reader::new(reader.connection, None) };
     assert_eq!(observe(reader, after)?, observe(&uncached, after)?);
     Ok(())
+}
+
+#[test]
+fn a_cached_outlier_loses_its_content_with_its_record() {
+    let folder = tempfile::tempdir().unwrap();
+    let (store, mut writer) = Store::open(&folder.path().join("db"), true, Arc::new(())).unwrap();
+    let room = json!({"room": ROOMS[0]});
+    let pdu =
+        json!({"type": "m.room.topic", "sender": USERS[0], "state_key": "", "content": {"topic": "secret"}});
+    append(&mut writer, &room, &[json!({"room": {"opened": {"version": "11"}}})]);
+    append(
+        &mut writer,
+        &room,
+        &[json!({"room": {"event": {"event_id": "$1", "pdu": pdu, "placement": "outlier"}}})],
+    );
+    let has_content = |reader: &Reader<'_>| {
+        Ok::<_, StoreError>(reader.graph_event("$1")?.unwrap().event.pdu.get().contains("secret"))
+    };
+    assert!(store.read(has_content).unwrap());
+    let read = store.read(|old| {
+        assert!(old.cached_outlier(Position::new(old.applied()?, 0)).is_some());
+        append(
+            &mut writer,
+            &room,
+            &[json!({"room": {"purge_began": {}}}), json!({"room": {"purge_ended": {}}})],
+        );
+        // The older snapshot still has the content, and must not put it back into a cache.
+        has_content(old)
+    });
+    assert!(read.unwrap());
+    assert!(!store.read(has_content).unwrap());
 }
 
 proptest! {
