@@ -33,11 +33,18 @@ struct Batch {
 }
 
 pub(crate) async fn follow(queues: &Queues) {
+    let engine = &queues.sender.engine;
     loop {
         let after = queues.dispatched();
         // The last record that was dispatched completely.
         let done = Position(after.0 + 1).seq().saturating_sub(1);
-        queues.sender.engine.notifier().wait_applied_after(done).await;
+        engine.notifier().wait_applied_after(done).await;
+        let applied = engine.notifier().applied();
+        // Events of other servers, and those in rooms that are not shared, need no look into the index.
+        if engine.store().is_outgoing_unchanged(done) {
+            queues.dispatch(&BTreeSet::new(), Position::end_of(applied));
+            continue;
+        }
         match dispatch(queues, after).await {
             Ok(true) => sleep(IDLE_PAUSE).await,
             // Short reads do not yield.

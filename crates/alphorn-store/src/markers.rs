@@ -39,6 +39,8 @@ pub(crate) enum Kind {
     Accounts,
     /// The device lists and key signatures of all users.
     DeviceLists,
+    /// What other servers receive.
+    Outgoing,
     /// All pushers.
     Pushers,
     /// The settings of the server, and the classes of rooms.
@@ -66,6 +68,7 @@ const WATCHED: &[(Kind, &str, Option<&str>)] = &[
     (Kind::Accounts, "accounts", None),
     (Kind::DeviceLists, "device_list_changes", None),
     (Kind::DeviceLists, "key_signatures", None),
+    (Kind::Outgoing, "outgoing", None),
     (Kind::Pushers, "pushers", None),
     (Kind::Settings, "settings", None),
     (Kind::Settings, "classes", None),

@@ -113,6 +113,12 @@ impl Store {
         self.0.caches.markers.is_unchanged(Kind::Pushers.of_server(), seq)
     }
 
+    /// Returns true if no record after `seq` has changed the outgoing index. It can also return false without a change.
+    #[must_use]
+    pub fn is_outgoing_unchanged(&self, seq: Seq) -> bool {
+        self.0.caches.markers.is_unchanged(Kind::Outgoing.of_server(), seq)
+    }
+
     /// Reads from one consistent snapshot, without a time limit, and including expired messages. Blocks the thread.
     ///
     /// # Errors
