@@ -48,7 +48,7 @@ impl GraphHandle<'_> {
     /// `M_FORBIDDEN` if the state does not allow the join or belongs to another room; see also [`GraphHandle`].
     pub async fn enter(self, join: VerifiedEvent, state: JoinState) -> Result<bool, Refusal> {
         let (state, own) = (Arc::new(state), self.engine.server_name().clone());
-        let ids: Vec<_> = state.values().cloned().collect();
+        let ids = self.in_log_order(state.values().cloned().collect()).await?;
         for events in ids.chunks(STAGED_PER_RECORD_MAX) {
             let staged = RoomFact::StateStaged { join: join.pdu.event_id.clone(), events: events.to_vec() };
             self.decide(move |_| Ok((vec![Fact::Room(staged.clone())], ()))).await?;
@@ -67,6 +67,22 @@ impl GraphHandle<'_> {
             Ok((vec![Fact::Room(entered), event_fact(&join, Placement::Timeline, received())], true))
         })
         .await
+    }
+
+    /// Sorts stored events by their position. Otherwise the store would decode all their records for each part of a state.
+    async fn in_log_order(self, ids: Vec<OwnedEventId>) -> Result<Vec<OwnedEventId>, Refusal> {
+        if ids.len() <= STAGED_PER_RECORD_MAX {
+            return Ok(ids);
+        }
+        let read = self.engine.read(move |reader| {
+            let mut positions = Vec::with_capacity(ids.len());
+            for id in ids {
+                positions.push((reader.fact_position(id.as_str())?, id));
+            }
+            positions.sort_unstable();
+            Ok(positions.into_iter().map(|(_, id)| id).collect())
+        });
+        read.await
     }
 
     /// Stores the membership of a local user in a room that this server is not in, with the state that describes the room.
