@@ -1,5 +1,5 @@
 //! Rooms that several servers share: placing events in a room's graph, and reading it for other servers. Changes are
-//! decided on a snapshot of the store, on a thread that may block, and take turns with the room's task.
+//! decided on a snapshot of the store, and take turns with the room's task.
 
 mod arrival;
 mod early;

@@ -70,7 +70,7 @@ impl Engine {
     }
 
     /// Reads on this thread. `None` if the caller has to wait for a turn, has used up its time, or needs longer.
-    fn read_inline<T>(
+    pub(crate) fn read_inline<T>(
         &self,
         read: &dyn Fn(&Reader<'_>) -> Result<T, ReadError>,
     ) -> Option<Result<T, Refusal>> {

@@ -66,6 +66,31 @@ impl Engine {
         Err(Refusal::writes_unavailable("too many concurrent writes"))
     }
 
+    /// Like [`Engine::decide`], for a decision about a room that usually takes less time than passing it to another thread.
+    /// It is tried on this thread first, as in [`Engine::read_short`].
+    pub(crate) async fn decide_short<T: Send + 'static>(
+        &self,
+        room: String,
+        decide: impl Fn(&Reader<'_>) -> Result<(Vec<Fact>, T), ReadError> + Send + Sync + 'static,
+    ) -> Result<T, Refusal> {
+        let aggregate = Aggregate::Room(room);
+        let key = aggregate.key();
+        let guard = self.0.locks.lock(&key).await;
+        let decided = self.read_inline(&|reader| Ok((reader.aggregate_seq(&key)?, decide(reader)?)));
+        if let Some((seq, (facts, value))) = decided.transpose()? {
+            if facts.is_empty() {
+                return Ok(value);
+            }
+            match self.append_charged(aggregate.clone(), Some(seq), facts).await? {
+                Outcome::Committed(_) => return Ok(value),
+                Outcome::Conflict => {}
+                other => return Err(refusal_for(&other)),
+            }
+        }
+        drop(guard);
+        Box::pin(self.decide(aggregate, decide)).await
+    }
+
     /// Appends facts that need no precondition. Returns the sequence number of the record, or 0 if it is in the
     /// emergency journal.
     ///

@@ -2,9 +2,10 @@
 
 use alphorn_domain::graph::VerifiedEvent;
 use alphorn_model::{
-    Aggregate, Fact, OwnedEventId, OwnedRoomId, Refusal, ServerName,
+    Aggregate, Fact, OwnedEventId, OwnedRoomId, Refusal, RoomId, ServerName,
     fact::{GraphDetails, Placement, RoomFact, Transaction},
 };
+use alphorn_store::{Purge, Reader};
 
 use super::{
     arrival::{Arrival, ReportedState, Verdict, event_fact, received},
@@ -15,6 +16,9 @@ use crate::{Engine, ReadError};
 
 /// A record gets no further events when they have about this many bytes, so that the store can cache it.
 const RECORD_BYTES_MAX: usize = 256 << 10;
+
+/// Up to this many bytes of events are decided without a change of threads, which would cost more than the decision.
+const SHORT_BYTES_MAX: usize = 4_096;
 
 /// Changes the graph of one room. All methods return when the change is durable, and fail with `M_NOT_FOUND` for an
 /// unknown room, or if nothing can be written now.
@@ -113,13 +117,9 @@ impl GraphHandle<'_> {
         decide: impl Fn(&RoomGraph<'_>) -> Result<(Vec<Fact>, T), ReadError> + Send + Sync + 'static,
     ) -> Result<T, Refusal> {
         let id = self.id.clone();
-        let decision = self.engine.decide(Aggregate::Room(id.to_string()), move |reader| {
-            let graph = RoomGraph::open(reader, &id)?;
-            if graph.row.purge != alphorn_store::Purge::None {
-                return Err(Refusal::forbidden("this room was purged").into());
-            }
-            decide(&graph)
-        });
+        let decision = self
+            .engine
+            .decide(Aggregate::Room(id.to_string()), move |reader| decide(&open_for_change(reader, &id)?));
         Box::pin(decision).await
     }
 
@@ -141,9 +141,24 @@ impl GraphHandle<'_> {
                 size_bytes += event_of(&item).json.get().len();
                 piece.push(item);
             }
-            let decide = decide.clone();
-            results.extend(self.decide(move |graph| decide(graph, &piece)).await?);
+            let (decide, id) = (decide.clone(), self.id.clone());
+            results.extend(if size_bytes <= SHORT_BYTES_MAX {
+                let decision = self.engine.decide_short(id.to_string(), move |reader| {
+                    decide(&open_for_change(reader, &id)?, &piece)
+                });
+                Box::pin(decision).await?
+            } else {
+                self.decide(move |graph| decide(graph, &piece)).await?
+            });
         }
         Ok(results)
     }
+}
+
+fn open_for_change<'a>(reader: &'a Reader<'a>, id: &RoomId) -> Result<RoomGraph<'a>, ReadError> {
+    let graph = RoomGraph::open(reader, id)?;
+    if graph.row.purge != Purge::None {
+        return Err(Refusal::forbidden("this room was purged").into());
+    }
+    Ok(graph)
 }

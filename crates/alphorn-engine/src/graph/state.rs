@@ -1,6 +1,6 @@
 //! States of a room during a decision: comparing and resolving them.
 
-use std::{collections::HashMap, sync::Arc};
+use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use alphorn_domain::{
     Pdu,
@@ -14,6 +14,10 @@ use super::{
     room_graph::{RoomGraph, State},
 };
 use crate::ReadError;
+
+/// The time that a read must have left for a resolution. A read on a thread of the runtime has less, and is repeated on
+/// another one before any work is wasted.
+const RESOLUTION_TIME: Duration = Duration::from_millis(10);
 
 /// Returns what an event changes: its own entry, if it is an accepted state event.
 pub(super) fn change_of(event: &Pdu) -> StateChanges {
@@ -139,8 +143,11 @@ impl RoomGraph<'_> {
         if states.len() == 1 {
             return Ok(StateChanges::new());
         }
-        let mut changes = StateChanges::new();
-        for (key, event) in resolve(&self.rules, &self.conflicts(&states)?, &Fork { graph: self, first })? {
+        let (conflicts, mut changes) = (self.conflicts(&states)?, StateChanges::new());
+        if !conflicts.is_empty() {
+            self.reader.require_time(RESOLUTION_TIME)?;
+        }
+        for (key, event) in resolve(&self.rules, &conflicts, &Fork { graph: self, first })? {
             if self.entry(first, &key)? != event {
                 changes.insert(key, event);
             }
