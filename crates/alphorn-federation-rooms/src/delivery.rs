@@ -16,6 +16,7 @@ use crate::{
     early::SHOW_AFTER,
     fetch::Peer,
     room::{Room, StoredRoom},
+    submission::Policy,
     verification::RawEvent,
 };
 
@@ -33,7 +34,7 @@ enum Standing {
     /// The origin has no access, for this reason.
     Denied(String),
     /// Both are in the room. A site counts as a member, because its join may still be on its way.
-    Members,
+    Members(Option<Policy>),
     /// This server and others are in the room. The origin's join may still be on its way.
     OriginOutside,
     /// This server is not in the room, but may be joining it.
@@ -83,8 +84,9 @@ impl SharedRooms {
         }
         let unplaced = match standing {
             Standing::Denied(_) => return Ok(results),
-            Standing::Members => {
-                self.place_from_member(origin, &stored.room, valid.clone(), (deadline, show_at)).await
+            Standing::Members(policy) => {
+                let events = self.with_policy_signatures(&stored.room, policy, valid.clone(), deadline).await;
+                self.place_from_member(origin, &stored.room, events, show_at).await
             }
             Standing::OriginOutside => {
                 self.place_or_return(&stored.room, sort_topologically(valid.clone())).await
@@ -114,7 +116,7 @@ impl SharedRooms {
         deadline: Instant,
     ) -> Result<Option<(StoredRoom, Standing)>, Refusal> {
         let found = self.standing(origin, id, false).await?;
-        if matches!(found, Some((_, Standing::Members))) {
+        if matches!(found, Some((_, Standing::Members(_)))) {
             return Ok(found);
         }
         let is_joining = timeout_at(deadline, self.joins.lock(id.as_str())).await.is_err();
@@ -139,7 +141,7 @@ impl SharedRooms {
                     is_joining: is_joining || (is_site && reader.extremities(stored.nid)?.is_empty()),
                 },
                 Ok(()) if is_site || reader.is_server_in_room(stored.nid, origin.as_str())? => {
-                    Standing::Members
+                    Standing::Members(Policy::read(reader, &stored)?)
                 }
                 Ok(()) if reader.room_servers(stored.nid)?.len() > 1 => Standing::OriginOutside,
                 Ok(()) => Standing::Denied("your server is not in this room".to_owned()),
@@ -149,24 +151,32 @@ impl SharedRooms {
         read.await
     }
 
+    /// Asks the policy server of a room, if it has one, for the signatures that events lack. Without one, an event is
+    /// soft-failed.
+    async fn with_policy_signatures(
+        &self,
+        room: &Room,
+        policy: Option<Policy>,
+        mut events: Vec<VerifiedEvent>,
+        deadline: Instant,
+    ) -> Vec<VerifiedEvent> {
+        let Some(policy) = policy else { return events };
+        for event in &mut events {
+            if let Ok(Ok(signed)) = timeout_at(deadline, self.ask_policy_server(room, &policy, event)).await {
+                *event = signed;
+            }
+        }
+        events
+    }
+
     /// Places events, and fetches what they lack until `show_at`. Returns those that are not placed by then.
     async fn place_from_member(
         &self,
         origin: &OwnedServerName,
         room: &Room,
-        mut events: Vec<VerifiedEvent>,
-        (deadline, show_at): (Instant, Instant),
+        events: Vec<VerifiedEvent>,
+        show_at: Instant,
     ) -> Result<Vec<VerifiedEvent>, Refusal> {
-        if let Some(policy) = self.policy(room).await? {
-            for event in &mut events {
-                // Without the signature, the event is soft-failed.
-                if let Ok(Ok(signed)) =
-                    timeout_at(deadline, self.ask_policy_server(room, &policy, event)).await
-                {
-                    *event = signed;
-                }
-            }
-        }
         let unplaced = self.place_or_return(room, sort_topologically(events)).await?;
         let fills = if self.is_site(origin) { &self.site_fills } else { &self.stranger_fills };
         let Some(permit) = Arc::clone(fills).try_acquire_owned().ok().filter(|_| !unplaced.is_empty()) else {

@@ -7,7 +7,7 @@ use alphorn_domain::{
     server_access::{RESIDENCY, SERVER_ACL, residency_labels},
 };
 use alphorn_engine::{
-    RoomCommand,
+    ReadError, RoomCommand,
     graph::{ServerView, Verdict},
 };
 use alphorn_http::federation::{FederationError, FederationRequest, KeyQuery};
@@ -15,6 +15,7 @@ use alphorn_model::{
     ErrorCode, OwnedEventId, OwnedRoomId, OwnedServerName, RawJson, Refusal, UserId,
     fact::{EventFact, Transaction},
 };
+use alphorn_store::Reader;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -22,7 +23,7 @@ use crate::{
     Shared,
     fetch::{FetchError, Peer},
     residency_audit::Attempt,
-    room::Room,
+    room::{Room, StoredRoom},
     verification::{RawEvent, refusal_for},
 };
 
@@ -30,6 +31,22 @@ use crate::{
 pub(crate) struct Policy {
     server: OwnedServerName,
     content: RawJson,
+}
+
+impl Policy {
+    /// Returns the policy server of a room, if it has one that is in the room.
+    pub(crate) fn read(reader: &Reader<'_>, stored: &StoredRoom) -> Result<Option<Self>, ReadError> {
+        let event = reader.state_event(stored.nid, "m.room.policy", "")?;
+        let event =
+            event.and_then(|event| VerifiedEvent::trusted(event.event_id, &stored.room.id, event.pdu).ok());
+        let policy = event.and_then(|event| {
+            Some(Self { server: event.pdu.policy_server()?, content: event.pdu.content.clone() })
+        });
+        match policy {
+            Some(policy) if reader.is_server_in_room(stored.nid, policy.server.as_str())? => Ok(Some(policy)),
+            _ => Ok(None),
+        }
+    }
 }
 
 impl Shared {
@@ -115,22 +132,10 @@ impl Shared {
         RawJson::of(&json!({ "allow": allow })).map_err(|_| Refusal::internal())
     }
 
-    /// Returns the policy server of a room, if it has one that is in the room.
+    /// See [`Policy::read`].
     pub(crate) async fn policy(&self, room: &Room) -> Result<Option<Policy>, Refusal> {
         let read = self.read_room_short(&room.id, |reader, _, stored| {
-            let Some(stored) = stored else { return Ok(None) };
-            let event = reader.state_event(stored.nid, "m.room.policy", "")?;
-            let event = event
-                .and_then(|event| VerifiedEvent::trusted(event.event_id, &stored.room.id, event.pdu).ok());
-            let policy = event.and_then(|event| {
-                Some(Policy { server: event.pdu.policy_server()?, content: event.pdu.content.clone() })
-            });
-            match policy {
-                Some(policy) if reader.is_server_in_room(stored.nid, policy.server.as_str())? => {
-                    Ok(Some(policy))
-                }
-                _ => Ok(None),
-            }
+            stored.map_or(Ok(None), |stored| Policy::read(reader, &stored))
         });
         read.await
     }

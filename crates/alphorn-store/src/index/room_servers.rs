@@ -29,7 +29,9 @@ impl Reader<'_> {
 
     /// Returns true if a server has joined members in a room.
     pub fn is_server_in_room(&self, room: i64, server: &str) -> Result<bool> {
-        self.had_member_at(room, server, Membership::Join, Position::END)
+        let query = || self.had_member_at(room, server, Membership::Join, Position::END).map(Some);
+        let key = QueryKey::new("server", room, server, "");
+        Ok(self.cached_one(key, Kind::State.of_room(room), query)? == Some(true))
     }
 
     /// Returns true if a server had a joined or an invited member directly before or after a position.
