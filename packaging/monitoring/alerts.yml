@@ -272,6 +272,23 @@ groups:
           summary: "The journal of {{ $labels.job }} has stalled, or can be deleted"
           runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornjournalatrisk
 
+      - alert: AlphornArchiverSilent
+        expr: max by (job) (alphorn_archive_archiver_silent) == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "No archiver fetches the room keys of {{ $labels.job }}"
+          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornarchiversilent
+
+      # Most gaps never close, so only recent ones count.
+      - alert: AlphornArchiveHasGaps
+        expr: max by (job) (alphorn_archive_last_gap_timestamp_seconds > 0) > time() - 86400
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "The archive of {{ $labels.job }} lacks the keys of recent messages"
+          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornarchivehasgaps
+
       - alert: AlphornAlertsNotOnLog
         expr: alphorn_alert_journal_entries > 0
         for: 15m

@@ -1,6 +1,7 @@
 //! An organisation archives encrypted rooms, so that only several officers together can open them.
 
 mod archiver;
+mod metrics;
 mod rooms;
 
 use std::time::{Duration, Instant};

@@ -6,6 +6,7 @@ mod api;
 mod completeness;
 mod entries;
 mod exchange;
+mod figures;
 mod follower;
 mod install;
 mod notices;
@@ -19,6 +20,7 @@ use alphorn_model::{ErrorCode, Refusal};
 use alphorn_store::{ArchiveSetup, Reader};
 
 pub use api::routes;
+pub use figures::{Figures, figures};
 pub use follower::Follower;
 pub use install::{Installation, install};
 pub use shares::record_proof;

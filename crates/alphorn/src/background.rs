@@ -16,6 +16,7 @@ use crate::cluster::ClusterCursor;
 use crate::config::Config;
 use crate::data_dir::DataDir;
 use crate::log_server::node_connection::follow_log_servers;
+use crate::metrics::{Metrics, observe_archive};
 use crate::outgoing;
 
 /// The names of leases.
@@ -36,6 +37,7 @@ pub(crate) fn start(
     link: Option<&ClusterHandle>,
     members: Option<&Members>,
     media: &Arc<MediaRepository>,
+    metrics: &Arc<Metrics>,
 ) -> anyhow::Result<()> {
     if config.compatibility.legacy_mentions {
         engine.unread().enable_legacy_mentions();
@@ -49,6 +51,7 @@ pub(crate) fn start(
     let delete_blob = delete_blob(media);
     start_erasures(engine, link, Arc::clone(&delete_blob));
     start_archive(config, engine, link)?;
+    tokio::spawn(observe_archive(engine.clone(), Arc::clone(metrics)));
     let others = other_clocks(members);
     let (engine, egress) = (engine.clone(), Arc::new(egress));
     let push_settings = crate::push::follower_settings(config);

@@ -1,6 +1,7 @@
 //! Prometheus metrics. No label has values that clients choose.
 
 mod appservices;
+mod archive;
 mod backup;
 mod calls;
 mod cluster;
@@ -26,6 +27,7 @@ use prometheus_client::metrics::counter::{ConstCounter, Counter};
 use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::registry::Registry;
 
+pub(crate) use archive::observe_archive;
 pub(crate) use http::with_metrics;
 pub(crate) use log::TimedLog;
 pub(crate) use node::{ClusterState, NodeState, StorageSpace};
@@ -45,6 +47,7 @@ pub(crate) struct Metrics {
     node_state: parking_lot::Mutex<Option<NodeState>>,
     connections: Gauge,
     connections_total: Counter,
+    archive: parking_lot::Mutex<alphorn_archive::Figures>,
     /// The last known status of backups.
     pub(crate) backup: parking_lot::Mutex<alphorn_backup::Status>,
     /// The last known status of the journal of archived rooms.
@@ -97,6 +100,7 @@ impl Metrics {
             registry,
             connections,
             connections_total,
+            archive: parking_lot::Mutex::default(),
             backup: parking_lot::Mutex::default(),
             room_journal: parking_lot::Mutex::default(),
             directory: Arc::default(),
@@ -167,6 +171,7 @@ impl Metrics {
         if let Some(state) = &*self.node_state.lock() {
             node::register(&mut current, state);
         }
+        archive::register(&mut current, &self.archive.lock());
         backup::register(&mut current, &self.backup.lock());
         room_journal::register(&mut current, &self.room_journal.lock());
         directory::register(&mut current, &self.directory);

@@ -118,7 +118,7 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
     let monitor = Monitor::new(config, &backend.engine, &health, &prepared.certificates);
     let media = backend::open_media(folder, &config.limits, &backend.engine, backend.cluster.as_ref())?;
     let (engine, cluster) = (backend.engine.clone(), backend.cluster.as_ref());
-    background::start(config, folder, &engine, cluster, members.as_ref(), &media)?;
+    background::start(config, folder, &engine, cluster, members.as_ref(), &media, &metrics)?;
     let sender = journal::start(config, folder, key, &backend, &metrics).await?;
     let alerts = alerts::service(config, key, &engine, sender)?;
     background::start_alerts(alerts.clone(), &engine, cluster);

@@ -341,6 +341,28 @@ tests:
     promql_expr_test:
       - { expr: *firing, eval_time: 15m, exp_samples: [] }
       - { expr: *firing, eval_time: 25m, exp_samples: [{ labels: '{alertname="AlphornJournalAtRisk"}', value: 1 }] }
+  - name: the archiver is silent
+    interval: 1m
+    input_series:
+      - { series: 'alphorn_archive_archiver_silent{job="alphorn",instance="n1"}', values: 0x9 1x20 0x20 }
+      - { series: 'up{job="alphorn",instance="n1"}', values: 1x99 }
+      - { series: 'alphorn_readable{job="alphorn",instance="n1"}', values: 1x99 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 12m, exp_samples: [] }
+      - { expr: *firing, eval_time: 20m, exp_samples: [{ labels: '{alertname="AlphornArchiverSilent"}', value: 1 }] }
+      - { expr: *firing, eval_time: 40m, exp_samples: [] }
+  - name: a key arrives late, and another one never does
+    interval: 1m
+    input_series:
+      - series: 'alphorn_archive_last_gap_timestamp_seconds{job="alphorn",instance="n1"}'
+        values: 0x9 540x19 0x29 3540x1500
+      - { series: 'up{job="alphorn",instance="n1"}', values: 1x1560 }
+      - { series: 'alphorn_readable{job="alphorn",instance="n1"}', values: 1x1560 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 45m, exp_samples: [] }
+      - { expr: *firing, eval_time: 95m, exp_samples: [{ labels: '{alertname="AlphornArchiveHasGaps"}', value: 1 }] }
+      - { expr: *firing, eval_time: 24h, exp_samples: [{ labels: '{alertname="AlphornArchiveHasGaps"}', value: 1 }] }
+      - { expr: *firing, eval_time: 25h30m, exp_samples: [] }
   - name: the journal is not transferred
     interval: 1m
     input_series:
