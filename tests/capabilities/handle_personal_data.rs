@@ -385,3 +385,27 @@ async fn only_the_person_and_privacy_officers_have_access() {
         assert!(std::fs::read_to_string(path).unwrap() == text, "run this test with ALPHORN_WRITE_DOCS=1");
     }
 }
+
+#[tokio::test]
+async fn queries_files_and_erasures_of_one_account_have_separate_rate_limits() {
+    let server = Server::builder().config("[limits]\nrate_limits = true").start().await;
+    let (anna, ben) = (server.register("anna").await, server.register("ben").await);
+    let own = format!("{API}/people/{}", segment(&anna.user_id));
+    // Refused requests count, too, and cost the test little.
+    for (method, path, burst) in [
+        (http::Method::GET, format!("{API}/erasures"), 100),
+        (http::Method::GET, format!("{own}/file?from=x"), 200),
+        (http::Method::POST, format!("{own}/erasure"), 30),
+    ] {
+        let is_limited =
+            async |user: &User| user.raw(method.clone(), &path, &[], "".into()).await.status == 429;
+        let mut accepted = 0;
+        while !is_limited(&anna).await {
+            accepted += 1;
+            assert!(accepted < 2_000, "{path} has no limit");
+        }
+        assert!(accepted >= burst, "{path} was limited after {accepted} requests");
+        assert!(!is_limited(&ben).await, "{path}");
+    }
+    anna.get("/_alphorn/v1/compliance/me").await.expect_ok();
+}

@@ -25,6 +25,14 @@ pub enum CaseError {
     /// An export has an additional file.
     #[error("{0} does not belong to the export")]
     UnknownFile(String),
+    /// The files of an export would exceed their limit.
+    #[error("its files have {bytes} bytes, and the limit is {bytes_max}: raise it with --files-bytes-max")]
+    FilesTooLarge {
+        /// Their size.
+        bytes: u64,
+        /// The limit.
+        bytes_max: u64,
+    },
     /// Reading or writing failed.
     #[error(transparent)]
     Io(#[from] std::io::Error),

@@ -17,7 +17,7 @@ pub(crate) use folder::{FILES, Folder, PROOFS, open_regular};
 use crate::{
     attachment::{Attachment, Cipher},
     case_file::{CaseFile, write_proofs},
-    error::Result,
+    error::{CaseError, Result},
     megolm::Problem,
     message::Message,
     text::utc_day,
@@ -111,11 +111,18 @@ impl Event {
 }
 
 impl CaseFile {
-    /// Writes the export into a new folder.
+    /// Writes the export into a new folder. Each event gets a copy of the file that it names, so the files can be much larger
+    /// than the case file.
     ///
     /// # Errors
-    /// If the folder exists, or reading or writing fails.
-    pub fn export(&self, path: &Path) -> Result<()> {
+    /// If the files would exceed `files_bytes_max`, in which case nothing is written. If the folder exists, or reading or
+    /// writing fails.
+    pub fn export(&self, path: &Path, files_bytes_max: u64) -> Result<()> {
+        let sql = "SELECT coalesce(sum(size_bytes), 0) FROM events JOIN uploads USING (media_id)";
+        let bytes: u64 = self.connection.query_row(sql, [], |row| row.get(0))?;
+        if bytes > files_bytes_max {
+            return Err(CaseError::FilesTooLarge { bytes, bytes_max: files_bytes_max });
+        }
         self.write_export(Folder::create(path)?)
     }
 

@@ -36,7 +36,7 @@ fn add_lists(api: ApiBuilder) -> ApiBuilder {
     api.on(
         Method::GET,
         "/me",
-        ("roles.getOwnRoles", "Returns the roles of the caller, who can be anybody."),
+        ("roles.getOwnRoles", "Returns the roles of the caller, who can be anybody except a guest."),
         own_roles,
     )
     .on(
@@ -46,7 +46,12 @@ fn add_lists(api: ApiBuilder) -> ApiBuilder {
         roles,
     )
     .on(Method::GET, "/holds", ("holds.listHolds", "Lists the holds in force, or released ones."), holds)
-    .on(Method::GET, "/classes", ("classes.listClasses", "Lists the classes, for everybody."), classes)
+    .on(
+        Method::GET,
+        "/classes",
+        ("classes.listClasses", "Lists the classes, for everybody except guests."),
+        classes,
+    )
     .on(
         Method::GET,
         "/rooms/{room_id}/class",

@@ -1,6 +1,9 @@
 //! The API under `/_alphorn/v1/privacy`. Administrators have no rights here: only the person and privacy officers do.
 
-use alphorn_engine::Engine;
+use alphorn_engine::{
+    Engine,
+    budget::{Rate, Subject},
+};
 use alphorn_http::{ApiBuilder, ApiError, App, Client, Path, Result, openapi::Empty};
 use alphorn_model::{Refusal, text::fold};
 use axum::{Router, extract::FromRequestParts};
@@ -19,6 +22,18 @@ const BODY_BYTES_MAX: usize = 8 << 10;
 
 /// Most people that a search finds by their names, and by their user ids.
 const FOUND_MAX: usize = 10;
+
+const QUERY: &str = "privacy query";
+const FILE_PAGE: &str = "person file page";
+const ERASURE: &str = "erasure";
+
+/// The rate limits of each account. A long download does not block the other pages, and a stolen session cannot erase
+/// many people at once.
+pub const RATES: [(&str, Rate); 3] = [
+    (QUERY, Rate { per_second: 2.0, burst: 100.0 }),
+    (FILE_PAGE, Rate { per_second: 2.0, burst: 200.0 }),
+    (ERASURE, Rate { per_second: 1.0 / 60.0, burst: 30.0 }),
+];
 
 /// Returns the routes of this package.
 pub fn routes() -> Router<App> {
@@ -79,6 +94,12 @@ impl FromRequestParts<App> for Call {
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
         let client = Client::from_request_parts(parts, app).await?;
         client.require_not_appservice()?;
+        let action = match parts.method {
+            Method::POST => ERASURE,
+            _ if parts.uri.path().ends_with("/file") => FILE_PAGE,
+            _ => QUERY,
+        };
+        app.limits().check(action, Subject::User(client.user.to_string()))?;
         Ok(Self { engine: app.engine().clone(), client })
     }
 }

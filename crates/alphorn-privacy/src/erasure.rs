@@ -90,6 +90,10 @@ pub struct Preview {
     pub held_rooms: u64,
     /// The classes that require keeping what the person wrote for some time.
     pub classes: Vec<KeepingClass>,
+    /// The number of the person's rooms that the journal copies, or still has entries of. An erasure does not reach the journal.
+    pub journal_rooms: u64,
+    /// Whether the journal has files that the person uploaded, or must still copy some.
+    pub has_journal_files: bool,
     /// The erasure, if it was requested.
     pub erasure: Option<ErasureStatus>,
 }
@@ -117,10 +121,22 @@ pub async fn preview(engine: &Engine, user: String) -> Result<Preview, Refusal> 
     engine.read(move |reader| read_preview(reader, &user)).await
 }
 
+/// Returns true if the journal has entries of a room or an uploader that it has not disposed of.
+fn has_journal_entries(reader: &Reader<'_>, chain: &str) -> Result<bool, ReadError> {
+    Ok(reader.journal_part_before(chain, TimestampMs::MAX)?.is_some())
+}
+
+fn is_in_journal(reader: &Reader<'_>, nid: i64) -> Result<bool, ReadError> {
+    let Some(room) = reader.room_by_nid(nid)? else { return Ok(false) };
+    Ok(reader.is_room_journalled(&room)? || has_journal_entries(reader, &room.room_id)?)
+}
+
 fn read_preview(reader: &Reader<'_>, user: &str) -> Result<Preview, ReadError> {
     let (mut held_rooms, mut classes) = (0, BTreeMap::new());
+    let (has_journal, mut journal_rooms) = (reader.has_room_journal()?, 0);
     for room in reader.rooms_of_person(user, ROOMS_MAX)? {
         held_rooms += u64::from(reader.is_room_held(room)?);
+        journal_rooms += u64::from(has_journal && is_in_journal(reader, room)?);
         if let Some(stored) = reader.room_class(room)?
             && let Some(lifetime_ms) = stored.class.lifetime_ms
         {
@@ -134,6 +150,9 @@ fn read_preview(reader: &Reader<'_>, user: &str) -> Result<Preview, ReadError> {
         is_held: reader.is_person_held(user)?,
         held_rooms,
         classes: classes.into_values().collect(),
+        journal_rooms,
+        has_journal_files: has_journal_entries(reader, user)?
+            || reader.journal_upload_pending_since(user)?.is_some(),
         erasure: reader.erasure(user)?.map(Into::into),
     })
 }

@@ -9,7 +9,7 @@ mod register;
 mod replay;
 mod summary;
 
-pub use api::routes;
+pub use api::{RATES, routes};
 pub use erasure::{
     ErasureList, ErasureState, ErasureStatus, Preview, list_erasures, preview, request_erasure,
 };

@@ -233,6 +233,6 @@ fn rates(config: &Config, clock: Arc<dyn Clock>) -> RateLimits {
     ];
     let all =
         all.into_iter().chain(crate::push::RATES).chain(federation::RATES).chain(alphorn_threepids::RATES);
-    let all = all.chain(crate::moves::RATES);
+    let all = all.chain(crate::moves::RATES).chain(alphorn_privacy::RATES);
     RateLimits::new(clock, all.chain(crate::remote_data::RATES).filter(|_| limits.rate_limits))
 }

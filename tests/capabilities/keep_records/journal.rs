@@ -79,6 +79,21 @@ fn classify(room: &str, class: Option<&str>) -> Value {
     json!({ "classify_room": { "room_id": room, "class_id": class } })
 }
 
+/// Anna has one room that is archived and one that was. Ben has neither.
+async fn check_erasure_previews(server: &Server) {
+    for (name, rooms) in [("anna", 2), ("ben", 0)] {
+        let preview = command(server, &["person", "erase", name]).await;
+        assert_eq!(
+            (&preview["journal_rooms"], &preview["has_journal_files"]),
+            (&json!(rooms), &json!(rooms > 0))
+        );
+        let text = String::from_utf8(server.run_async(&["person", "erase", name]).await.stdout).unwrap();
+        for copies in ["copies of messages (rooms: 2)", "copies of uploaded files"] {
+            assert_eq!(text.contains(copies), rooms > 0, "{text}");
+        }
+    }
+}
+
 #[tokio::test]
 async fn the_journal_has_every_version_once_although_the_server_is_killed() {
     let mut office = Office::open().await;
@@ -133,6 +148,7 @@ async fn the_journal_has_every_version_once_although_the_server_is_killed() {
         !has_word(Path::new(&files.folder), "not archived") && !has_word(Path::new(&files.folder), &other)
     );
     assert_eq!(command(&office.server, &["journal", "verify"]).await["files"], 2);
+    check_erasure_previews(&office.server).await;
     office.purge(&encrypted).await.expect_error(403, "M_FORBIDDEN");
     anna.get(STATUS).await.expect_error(403, "M_FORBIDDEN");
     assert!(office.rita.get(STATUS).await.expect_ok()["entries"].as_u64() >= Some(entries.len() as u64));

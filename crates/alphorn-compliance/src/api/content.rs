@@ -20,7 +20,7 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     api.on(
         Method::GET,
         "/content-rules",
-        ("content.listContentRules", "Returns the rules that clients check before they send, for everybody."),
+        ("content.listContentRules", "Returns the rules that clients check before they send, for everybody except guests."),
         rules,
     )
     .on(
@@ -28,7 +28,7 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
         "/content-checks/{check_id}",
         (
             "content.recordContentCheck",
-            "Records a block or a reason of the caller, who can be anybody. At most 100 within a day.",
+            "Records a block or a reason of the caller, who can be anybody except a guest. At most 100 within a day.",
         ),
         record,
     )

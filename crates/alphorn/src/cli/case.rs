@@ -28,6 +28,9 @@ pub(crate) enum CaseCommand {
         case: PathBuf,
         /// The folder, which must not exist.
         dir: PathBuf,
+        /// Write nothing if the files have more bytes together. A file counts once for each event that names it.
+        #[arg(long, value_name = "BYTES", default_value_t = 100 << 30)]
+        files_bytes_max: u64,
     },
     /// Verify an export. It fails unless every file is what the proofs result in.
     Verify {

@@ -23,9 +23,10 @@ pub(crate) fn case(output: Output, command: &CaseCommand) -> anyhow::Result<()> 
     match command {
         CaseCommand::Open(options) => open(output, options),
         CaseCommand::Search { case, terms, limit } => search(output, &read_case(case)?, terms, *limit),
-        CaseCommand::Export { case, dir } => {
+        CaseCommand::Export { case, dir, files_bytes_max } => {
             let case = read_case(case)?;
-            case.export(dir).with_context(|| format!("cannot write the export to {}", dir.display()))?;
+            case.export(dir, *files_bytes_max)
+                .with_context(|| format!("cannot write the export to {}", dir.display()))?;
             output.print(&json!(case.summary()), |_| {
                 format!("The export is in {}.\n{}", dir.display(), describe_contents(case.summary()))
             })

@@ -65,6 +65,19 @@ fn erasures(result: &Value) -> String {
     )
 }
 
+/// The lines about what the journal keeps in spite of an erasure.
+fn journal_copies(result: &Value) -> String {
+    const UNTIL: &str = "until their retention period ends. An erasure does not reach the journal";
+    let mut lines = String::new();
+    if let Some(rooms @ 1..) = result["journal_rooms"].as_u64() {
+        lines += &format!("- The journal's copies of messages (rooms: {rooms}), {UNTIL}.\n");
+    }
+    if is(result, "has_journal_files") {
+        lines += &format!("- The journal's copies of uploaded files, {UNTIL}.\n");
+    }
+    lines
+}
+
 fn preview(result: &Value) -> String {
     let person = &result["person"];
     let list = |is_erased: bool| -> String {
@@ -97,13 +110,14 @@ fn preview(result: &Value) -> String {
         None => "This server makes no continuous backups.".to_owned(),
     };
     format!(
-        "Erasure of {}\n\nWhat is removed:\n{}\nWhat remains:\n{}\
+        "Erasure of {}\n\nWhat is removed:\n{}\nWhat remains:\n{}{}\
          - What other people wrote, and the copies that other devices, sites and bridges have.\n\n\
          What is deferred:\n{}\n{backups}\nSingle copies have it until you delete them, and a cluster's log servers \
          until the log is trimmed.\n\n",
         text(person, "user_id"),
         list(true),
         list(false),
+        journal_copies(result),
         if deferred.is_empty() { "- Nothing.\n" } else { &deferred },
     )
 }

@@ -124,6 +124,8 @@ function Effects({ preview }: { preview: Preview }) {
             <section>
                 <h3>{t("privacy.stays")}</h3>
                 {list(false)}
+                {preview.journal_rooms > 0 && <p>{t("privacy.journalRooms", { count: preview.journal_rooms })}</p>}
+                {preview.has_journal_files && <p>{t("privacy.journalFiles")}</p>}
                 <p>{t("privacy.elsewhere")}</p>
             </section>
             <section>
