@@ -1,7 +1,7 @@
 //! SMTP without extensions, for relays that refuse `EHLO`. RFC 5321, section 3.2, asks clients to fall back to `HELO`; the
 //! library does not.
 
-use lettre::Message;
+use lettre::address::Envelope;
 use tokio::{
     io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader},
     net::TcpStream,
@@ -11,15 +11,19 @@ use tokio::{
 const REPLIES_BYTES_MAX: u64 = 64 * 1_024;
 
 /// Sends an e-mail, without encryption and authentication. Returns the code of the reply that refused it, if one did.
-pub(crate) async fn send(host: &str, port: u16, message: &Message) -> std::io::Result<Option<u16>> {
+pub(crate) async fn send(
+    host: &str,
+    port: u16,
+    envelope: &Envelope,
+    message: &[u8],
+) -> std::io::Result<Option<u16>> {
     let (reader, mut writer) = TcpStream::connect((host, port)).await?.into_split();
     let mut replies = BufReader::new(reader.take(REPLIES_BYTES_MAX)).lines();
-    let envelope = message.envelope();
     let sender = envelope.from().map(ToString::to_string).unwrap_or_default();
     let mut commands =
         vec![String::new(), "HELO localhost\r\n".to_owned(), format!("MAIL FROM:<{sender}>\r\n")];
     commands.extend(envelope.to().iter().map(|address| format!("RCPT TO:<{address}>\r\n")));
-    let text = String::from_utf8_lossy(&message.formatted()).replace("\n.", "\n..");
+    let text = String::from_utf8_lossy(message).replace("\n.", "\n..");
     commands.extend(["DATA\r\n".to_owned(), format!("{text}\r\n.\r\n")]);
     for command in commands {
         writer.write_all(command.as_bytes()).await?;

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use lettre::{
     AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor,
+    address::Envelope,
     message::{Mailbox, header::ContentType},
     transport::smtp::{
         AsyncSmtpTransportBuilder,
@@ -15,6 +16,9 @@ use parking_lot::Mutex;
 
 /// The timeout of a conversation with the mail server.
 const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// A large e-mail gets another second for each part of this size.
+const BYTES_PER_SECOND_MIN: usize = 50_000;
 
 /// How the connection to the mail server is encrypted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -120,10 +124,15 @@ impl Mailer {
     }
 
     /// Limits a conversation. The library's own timeout only applies to connecting.
-    async fn with_timeout<T>(&self, conversation: impl Future<Output = T>) -> Result<T, MailError> {
+    async fn with_timeout<T>(
+        &self,
+        size_bytes: usize,
+        conversation: impl Future<Output = T>,
+    ) -> Result<T, MailError> {
         alphorn_egress::check_unmuted().map_err(|error| MailError::Unavailable(error.to_string()))?;
         let mut guard = InterruptionGuard(Some(self));
-        let result = tokio::time::timeout(TIMEOUT, conversation).await;
+        let timeout = TIMEOUT + Duration::from_secs((size_bytes / BYTES_PER_SECOND_MIN) as u64);
+        let result = tokio::time::timeout(timeout, conversation).await;
         let result = result.map_err(|_| MailError::Unavailable("it does not respond".to_owned()))?;
         guard.0.take();
         Ok(result)
@@ -141,7 +150,7 @@ impl Mailer {
     /// [`MailError::Unavailable`].
     pub async fn check_connection(&self) -> Result<(), MailError> {
         let transport = self.transport.lock().clone();
-        match self.with_timeout(transport.test_connection()).await? {
+        match self.with_timeout(0, transport.test_connection()).await? {
             Ok(true) => Ok(()),
             Ok(false) => Err(MailError::Unavailable("it closes connections".to_owned())),
             Err(error) if self.relay_without_extensions(&error).is_some() => Ok(()),
@@ -174,20 +183,39 @@ impl Mailer {
             .header(ContentType::TEXT_PLAIN)
             .body(body)
             .map_err(|error| MailError::Refused(error.to_string()))?;
+        self.transmit(message.envelope(), &message.formatted()).await.map(drop)
+    }
+
+    /// Sends a complete e-mail unchanged, and only to `address`, whichever recipients its headers name. Returns the reply with
+    /// which the mail server has accepted it.
+    ///
+    /// # Errors
+    /// Why the mail server has not accepted it.
+    pub async fn forward(&self, address: &str, message: &[u8]) -> Result<String, MailError> {
+        let invalid = || MailError::Settings(format!("{address:?} is not an e-mail address"));
+        let recipients = vec![address.parse().map_err(|_| invalid())?];
+        let envelope = Envelope::new(Some(self.sender.email.clone()), recipients).map_err(|_| invalid())?;
+        // The end of the data adds this line break again.
+        self.transmit(&envelope, message.strip_suffix(b"\r\n").unwrap_or(message)).await
+    }
+
+    /// Returns the reply that has accepted the e-mail.
+    async fn transmit(&self, envelope: &Envelope, message: &[u8]) -> Result<String, MailError> {
         let transport = self.transport.lock().clone();
-        let result = self.with_timeout(transport.send(message.clone())).await?;
+        let result = self.with_timeout(message.len(), transport.send_raw(envelope, message)).await?;
         if let Some((host, port)) =
             result.as_ref().err().and_then(|error| self.relay_without_extensions(error))
         {
-            return match self.with_timeout(crate::helo::send(host, *port, &message)).await? {
-                Ok(None) => Ok(()),
+            let conversation = crate::helo::send(host, *port, envelope, message);
+            return match self.with_timeout(message.len(), conversation).await? {
+                Ok(None) => Ok("accepted without extensions".to_owned()),
                 Ok(Some(code @ ..500)) => Err(MailError::Deferred(format!("reply {code}"))),
                 Ok(Some(code)) => Err(MailError::Refused(format!("reply {code}"))),
                 Err(error) => Err(MailError::Unavailable(describe(&error))),
             };
         }
         match result {
-            Ok(_) => Ok(()),
+            Ok(reply) => Ok(format!("{} {}", reply.code(), reply.message().collect::<Vec<_>>().join(" "))),
             // The connection works, so an error of the client concerns this e-mail, for example its address.
             Err(error) if error.is_permanent() || error.is_client() => {
                 Err(MailError::Refused(describe(&error)))

@@ -28,7 +28,7 @@ use crate::log_server::token::Token;
 pub(crate) use alert::{AlertCommand, AlertRequest, Closing};
 pub(crate) use approvals::{ApprovalsCommand, VerifyOptions};
 pub(crate) use backup::{ArchiveAccess, BackupCommand, BackupOptions, PlanOptions, RestoreOptions};
-pub(crate) use case::{CaseCommand, OpenOptions};
+pub(crate) use case::{CaseCommand, DeliverOptions, OpenOptions};
 pub(crate) use compliance::{ClassRequest, HoldRequest, RoleRequest};
 pub(crate) use drill::{DrillCommand, DrillPlanOptions, WEEKDAYS};
 pub(crate) use evidence::{EvidenceCommand, EvidenceOptions};

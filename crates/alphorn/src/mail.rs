@@ -7,6 +7,16 @@ use anyhow::Context as _;
 
 use crate::config::{Config, Email, EmailEncryption, Secret};
 
+impl From<EmailEncryption> for Encryption {
+    fn from(encryption: EmailEncryption) -> Self {
+        match encryption {
+            EmailEncryption::StartTls => Self::StartTls,
+            EmailEncryption::Tls => Self::Tls,
+            EmailEncryption::None => Self::None,
+        }
+    }
+}
+
 /// Creates the mailer. `None` if no mail server is configured.
 pub(crate) fn mailer(config: &Config) -> anyhow::Result<Option<Mailer>> {
     mailer_of(config, "email", &config.email)
@@ -36,11 +46,7 @@ pub(crate) fn mailer_of(config: &Config, section: &str, email: &Email) -> anyhow
     let server = SmtpServer {
         host: host.clone(),
         port: email.port,
-        encryption: match email.encryption {
-            EmailEncryption::StartTls => Encryption::StartTls,
-            EmailEncryption::Tls => Encryption::Tls,
-            EmailEncryption::None => Encryption::None,
-        },
+        encryption: email.encryption.into(),
         credentials: email.user.clone().zip(password),
         trusted_ca,
         sender: sender.clone(),

@@ -4,6 +4,8 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 
+use crate::config::EmailEncryption;
+
 /// Commands
 #[derive(Debug, Subcommand)]
 pub(crate) enum CaseCommand {
@@ -43,6 +45,10 @@ pub(crate) enum CaseCommand {
         #[arg(long)]
         records_only: bool,
     },
+    /// Verify an export, and send its e-mails to another archive by SMTP.
+    ///
+    /// It fails unless every e-mail has a receipt. Run it again to send the rest.
+    Deliver(DeliverOptions),
 }
 
 /// A bundle, and what opens it.
@@ -68,4 +74,41 @@ pub(crate) struct OpenOptions {
     /// Do not ask whether to open the case.
     #[arg(long, requires = "shares")]
     pub(crate) yes: bool,
+}
+
+/// An export, and the archive that receives it.
+#[derive(Debug, Args)]
+pub(crate) struct DeliverOptions {
+    /// The folder of the export.
+    pub(crate) dir: PathBuf,
+    /// The trust file, with the keys of the journal and of the people who approve cases.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) trust: PathBuf,
+    /// The file to which receipts are added. It must be outside the export.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) receipts: PathBuf,
+    /// The address of the archive. Nobody else receives the e-mails.
+    #[arg(long, value_name = "ADDRESS")]
+    pub(crate) to: String,
+    /// The sender's address, which also receives reports of later failures.
+    #[arg(long, value_name = "ADDRESS")]
+    pub(crate) from: String,
+    /// The host name of the archive's mail server.
+    #[arg(long, value_name = "HOST")]
+    pub(crate) server: String,
+    /// Its port, if it is not the usual one for the encryption.
+    #[arg(long)]
+    pub(crate) port: Option<u16>,
+    /// How the connection is encrypted.
+    #[arg(long, value_enum, default_value_t)]
+    pub(crate) encryption: EmailEncryption,
+    /// The user name at the mail server.
+    #[arg(long, value_name = "NAME", requires = "password_file")]
+    pub(crate) user: Option<String>,
+    /// A file with the password.
+    #[arg(long, value_name = "FILE", requires = "user")]
+    pub(crate) password_file: Option<PathBuf>,
+    /// Additional certificate authorities in PEM format.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) ca_file: Option<PathBuf>,
 }

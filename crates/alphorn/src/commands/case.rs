@@ -1,5 +1,7 @@
 //! The commands for cases. None of them needs a server or a configuration.
 
+mod delivery;
+
 use std::fs::File;
 use std::io::{self, BufReader, Read as _, Write as _};
 use std::path::Path;
@@ -32,6 +34,7 @@ pub(crate) fn case(output: Output, command: &CaseCommand) -> anyhow::Result<()> 
             })
         }
         CaseCommand::Verify { dir, trust, records_only } => verify(output, dir, trust, *records_only),
+        CaseCommand::Deliver(options) => delivery::deliver(output, options),
     }
 }
 
