@@ -43,8 +43,13 @@ impl Shared {
     async fn retry(&self, limits: &Limits, mut joined: watch::Receiver<()>) {
         // When each room and origin is due, and its last pause.
         let mut schedule: HashMap<(i64, String), (Instant, Duration)> = HashMap::new();
+        let mut is_first_round = true;
         loop {
-            let _timed_out = tokio::time::timeout(PAUSE_MIN, joined.changed()).await;
+            let has_joined = tokio::time::timeout(PAUSE_MIN, joined.changed()).await.is_ok();
+            // The transaction that brought new events has only just asked for their past, unless a join was in progress.
+            let first_due =
+                Instant::now() + if has_joined || is_first_round { Duration::ZERO } else { PAUSE_MIN };
+            is_first_round = false;
             let (mut key, mut earlier) = ((-1, String::new()), std::mem::take(&mut schedule));
             while let Ok(Some(next)) =
                 self.engine().read(move |reader| Ok(reader.next_held((key.0, &key.1))?)).await
@@ -54,7 +59,7 @@ impl Shared {
                 let Some(origin) = origin.filter(|origin| self.is_site(origin) == limits.is_for_sites) else {
                     continue;
                 };
-                let (mut due, mut pause) = earlier.remove(&next).unwrap_or((Instant::now(), PAUSE_MIN));
+                let (mut due, mut pause) = earlier.remove(&next).unwrap_or((first_due, PAUSE_MIN));
                 if due <= Instant::now() {
                     if let Err(error) = self.attempt(next.0, origin, limits.timeout).await {
                         tracing::debug!(%error, "could not place held events");
