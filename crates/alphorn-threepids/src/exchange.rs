@@ -1,6 +1,8 @@
 //! Turns a third-party invite into the invite of a user, when an identity server has signed who that is. Only the server of
 //! the inviter can do so. Specification: Server-Server API, "Third-party invites".
 
+mod queue;
+
 use std::sync::Arc;
 
 use alphorn_domain::MembershipChange;
@@ -19,10 +21,12 @@ use axum::{Extension, extract::State};
 use base64::{Engine as _, engine::general_purpose::STANDARD_NO_PAD};
 use ed25519_dalek::{Signature, VerifyingKey};
 use ruma_common::CanonicalJsonValue;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::{room, settings::Threepids};
+
+pub use queue::forward_queued_invites;
 
 /// Most invites in one notification, and most keys and signatures that are tried.
 const INVITES_MAX: usize = 100;
@@ -35,7 +39,7 @@ const SIGNED_BYTES_MAX: usize = 4_096;
 const NEVER: TimestampMs = (1 << 53) - 1;
 
 /// The claim that a third-party invite is meant for a user.
-#[derive(Clone, Deserialize)]
+#[derive(Clone, Deserialize, Serialize)]
 struct Claim {
     room_id: OwnedRoomId,
     sender: OwnedUserId,
@@ -78,6 +82,10 @@ fn signing_key<'a>(invite: &'a Value, signed: &Value) -> Option<(&'a str, &'a st
 }
 
 impl Claim {
+    fn is_well_formed(&self) -> bool {
+        self.signed["mxid"] == self.mxid.as_str() && self.signed.to_string().len() <= SIGNED_BYTES_MAX
+    }
+
     /// Returns the content of the third-party invite; `None` if the user is invited or in the room already.
     fn open_invite(&self, reader: &Reader<'_>) -> Result<Option<Value>, ReadError> {
         let row = reader.room(self.room_id.as_str())?.ok_or_else(invalid)?;
@@ -135,7 +143,7 @@ impl Threepids {
 
     /// Invites the user, here or through the server of the inviter.
     async fn exchange(&self, app: &App, claim: Claim) -> Result<()> {
-        if claim.signed["mxid"] != claim.mxid.as_str() || claim.signed.to_string().len() > SIGNED_BYTES_MAX {
+        if !claim.is_well_formed() {
             return Err(invalid().into());
         }
         let engine = app.engine();
@@ -231,6 +239,9 @@ pub(crate) async fn on_bind(
         let account = app.engine().read(move |reader| Ok(reader.account(&user)?)).await?;
         if account.is_none_or(|account| account.deactivated) {
             is_complete = false;
+            continue;
+        }
+        if queue::add(&app, &claim).await? {
             continue;
         }
         // A refusal is final, and must not keep the other invites from being delivered.

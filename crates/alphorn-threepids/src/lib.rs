@@ -24,6 +24,7 @@ use axum::{
 };
 
 pub use bindings::unbind_deactivated_accounts;
+pub use exchange::forward_queued_invites;
 pub use settings::{
     Captcha, EmailSettings, IdentityServer, Mail, Requirement, SendMail, Settings, Threepids,
 };

@@ -8,7 +8,7 @@ use alphorn_http::App;
 use alphorn_log::jetstream::leases::Leases;
 use alphorn_threepids::{
     Captcha, EmailSettings, IdentityServer, Mail, Requirement, SendMail, Settings, Threepids,
-    unbind_deactivated_accounts,
+    forward_queued_invites, unbind_deactivated_accounts,
 };
 use anyhow::Context as _;
 use axum::Router;
@@ -34,6 +34,10 @@ pub(crate) fn start(config: &Config, app: &App, members: Option<&Members>) -> an
         let service = Arc::clone(&service);
         let unbind = move |engine| unbind_deactivated_accounts(Arc::clone(&service), engine);
         start_on_one_node("bindings", engine, leases.as_ref(), unbind);
+        let app = app.clone();
+        start_on_one_node("bound-invites", engine, leases.as_ref(), move |_| {
+            forward_queued_invites(app.clone())
+        });
     }
     if config.compatibility.self_destructing_messages {
         start_on_one_node(

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use alphorn_tests::server::PASSWORD;
 use alphorn_tests::user::room_path;
-use alphorn_tests::{Server, User};
+use alphorn_tests::{Server, User, alerts::until, sites::Sites};
 use base64::{Engine as _, engine::general_purpose::STANDARD_NO_PAD};
 use ed25519_dalek::{Signer as _, SigningKey};
 use serde_json::{Value, json};
@@ -16,6 +16,12 @@ const KEY: [u8; 32] = [7; 32];
 
 /// Starts an identity server, and a server that trusts it.
 async fn start(is_key_valid: Arc<AtomicBool>) -> (Service, Server) {
+    let (service, config) = start_service(is_key_valid).await;
+    (service, Server::builder().config(&config).start().await)
+}
+
+/// Starts an identity server, and returns it with the configuration that trusts it.
+async fn start_service(is_key_valid: Arc<AtomicBool>) -> (Service, String) {
     let respond = move |host: &str, target: &str, _: &str| {
         let key = STANDARD_NO_PAD.encode(SigningKey::from_bytes(&KEY).verifying_key().as_bytes());
         let url = format!("https://{host}/_matrix/identity/v2/pubkey/isvalid");
@@ -34,7 +40,7 @@ async fn start(is_key_valid: Arc<AtomicBool>) -> (Service, Server) {
         "[[addresses.identity_servers]]\nname = '127.0.0.1:*'\ncertificate_file = {:?}",
         service.certificate_file
     );
-    (service, Server::builder().config(&config).start().await)
+    (service, config)
 }
 
 fn signed(key: &[u8; 32], user: &User, sender: &User) -> Value {
@@ -121,4 +127,29 @@ async fn a_binding_ends_with_the_account() {
     let response = alice.post(&format!("{CLIENT}/account/deactivate"), auth).await.expect_ok();
     assert_eq!(response["id_server_unbind_result"], "success");
     assert!(service.count("alice@example.org") > 0 && service.count("3pid/unbind") > 0);
+}
+
+#[tokio::test]
+async fn an_invite_by_address_waits_for_the_site_of_the_inviter() {
+    let (service, config) = start_service(Arc::new(AtomicBool::new(true))).await;
+    let mut sites = Sites::builder(2).config(&config).start().await;
+    let alice = sites[0].register("alice").await;
+    let (bob, carl) = (sites[1].register("bob").await, sites[1].register("carl").await);
+    let room = alice.create_room(json!({ "invite": [carl.user_id] })).await;
+    let invite = json!({ "id_server": service.host, "id_access_token": "t", "medium": "email", "address": "b@example.org" });
+    alice.post(&room_path(&room, "invite"), invite).await.expect_ok();
+    carl.join(&room).await;
+    sites.cut(0, 1);
+    for (key, status) in [([8; 32], 502), (KEY, 200)] {
+        let claim = json!({ "room_id": room, "sender": alice.user_id, "mxid": bob.user_id, "signed": signed(&key, &bob, &alice) });
+        sites[1]
+            .post("/_matrix/federation/v1/3pid/onbind", json!({ "invites": [claim] }))
+            .await
+            .expect_status(status);
+    }
+    sites[1].kill();
+    sites.heal(0, 1);
+    sites[1].start_again().await;
+    let path = room_path(&room, &format!("state/m.room.member/{}", bob.user_id));
+    until("the invite arrives", async || alice.get(&path).await.json()["membership"] == "invite").await;
 }
