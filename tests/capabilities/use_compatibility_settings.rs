@@ -84,3 +84,40 @@ async fn the_start_of_a_room_has_the_tokens_of_synapse() {
         assert_eq!(page["end"].is_string(), is_enabled, "{page}");
     }
 }
+
+#[tokio::test]
+async fn a_rule_marks_messages_as_unread_without_a_notification() {
+    for is_enabled in [false, true] {
+        let config = format!("[compatibility]\nmark_unread = {is_enabled}");
+        let server = Server::builder().config(&config).start().await;
+        let (alice, bob) = (server.register("alice").await, server.register("bob").await);
+        let room = alice.create_room(json!({ "preset": "public_chat" })).await;
+        bob.join(&room).await;
+        let rule = json!({ "pattern": "quiet", "actions": ["org.matrix.msc2625.mark_unread"] });
+        let response = bob.put("/_matrix/client/v3/pushrules/global/content/quiet", rule).await;
+        response.expect_status(if is_enabled { 200 } else { 400 });
+        alice.send_text(&room, "quiet").await;
+        alice.send_text(&room, "loud").await;
+        let expected = match is_enabled {
+            true => {
+                json!({ "highlight_count": 0, "notification_count": 1, "org.matrix.msc2625.unread_count": 2 })
+            }
+            false => json!({ "highlight_count": 0, "notification_count": 2 }),
+        };
+        assert_eq!(bob.sync(None).await["rooms"]["join"][&room]["unread_notifications"], expected);
+    }
+}
+
+#[tokio::test]
+async fn a_member_who_joins_again_gets_the_room_in_the_next_sync() {
+    for is_enabled in [false, true] {
+        let config = format!("[compatibility]\nrepeated_joins = {is_enabled}");
+        let server = Server::builder().config(&config).start().await;
+        let alice = server.register("alice").await;
+        let room = alice.create_room(json!({})).await;
+        let first = alice.sync(None).await;
+        alice.join(&room).await;
+        let next = alice.sync(first["next_batch"].as_str()).await;
+        assert_eq!(next["rooms"]["join"][&room].is_object(), is_enabled, "{next}");
+    }
+}

@@ -114,6 +114,16 @@ impl EphemeralState {
         self.set_typing_until(room, user, for_ms.map(|for_ms| now_ms + for_ms));
     }
 
+    /// Sends the users who are typing in a room again to the clients of this node, so that their next sync has the room.
+    pub fn repeat_typing(&self, room: &str) {
+        let mut rooms = self.typing_by_room.write();
+        if rooms.contains_key(room) || rooms.len() < ENTRIES_MAX {
+            rooms.entry(room.to_owned()).or_default().version = self.next_change();
+            drop(rooms);
+            self.notifier.notify(&Topic::room(room));
+        }
+    }
+
     fn set_typing_until(&self, room: &str, user: OwnedUserId, until_ms: Option<TimestampMs>) {
         let mut rooms = self.typing_by_room.write();
         if !rooms.contains_key(room) && (until_ms.is_none() || rooms.len() >= ENTRIES_MAX) {

@@ -14,6 +14,7 @@ use alphorn_model::{OwnedUserId, Position, Relation, RoomId};
 use alphorn_store::{Membership, Reader, RoomRow, StoreError, StoredEvent};
 use lru::LruCache;
 use parking_lot::Mutex;
+use ruma_common::push::Action;
 use serde::Deserialize;
 
 use crate::{
@@ -24,6 +25,9 @@ use crate::{
 use push_preferences::{PreferencesVersion, PushPreferences};
 
 pub use notifications::NotifyingEvent;
+
+/// The action of push rules that counts an event as unread without a notification (MSC2625).
+pub const MARK_UNREAD: &str = "org.matrix.msc2625.mark_unread";
 
 /// Most events that are examined for one count. If there are more unread events, the count is too low.
 const SCANNED_MAX: usize = 3_000;
@@ -50,12 +54,15 @@ pub struct Unread {
     pub notifications: u64,
     /// Events that highlight, such as mentions and keywords.
     pub highlights: u64,
+    /// Events that a rule marks as unread, and that do not notify (MSC2625).
+    pub marked: u64,
 }
 
 impl Unread {
     fn add(&mut self, other: Self) {
         self.notifications += other.notifications;
         self.highlights += other.highlights;
+        self.marked += other.marked;
     }
 }
 
@@ -90,6 +97,7 @@ impl RoomUnread {
         let subtract = |from: &mut Unread| {
             from.notifications = from.notifications.saturating_sub(unread.notifications);
             from.highlights = from.highlights.saturating_sub(unread.highlights);
+            from.marked = from.marked.saturating_sub(unread.marked);
         };
         match thread {
             None => subtract(&mut self.main),
@@ -481,5 +489,11 @@ fn unread_by(outcome: &PushOutcome) -> Unread {
     Unread {
         notifications: u64::from(outcome.notify),
         highlights: u64::from(outcome.notify && outcome.highlight),
+        marked: u64::from(!outcome.notify && outcome.actions.iter().any(marks_unread)),
     }
+}
+
+fn marks_unread(action: &Action) -> bool {
+    !matches!(action, Action::SetTweak(_))
+        && serde_json::to_value(action).is_ok_and(|name| name == MARK_UNREAD)
 }

@@ -46,6 +46,10 @@ pub struct HandlerConfig {
     pub peeking: bool,
     /// Whether the tokens at the start of a room are those that Synapse returns.
     pub synapse_pagination: bool,
+    /// Whether push rules can mark events as unread, and `/sync` counts them.
+    pub mark_unread: bool,
+    /// Whether a member who joins again gets the room in the next `/sync`.
+    pub repeated_joins: bool,
     /// Whether sites copy fallback keys to each other, and use them while they are cut off.
     pub copy_fallback_keys: bool,
     /// In a cluster, the URLs of the nodes that serve clients now.
@@ -94,6 +98,8 @@ impl Default for HandlerConfig {
             presence: true,
             peeking: false,
             synapse_pagination: false,
+            mark_unread: false,
+            repeated_joins: false,
             copy_fallback_keys: true,
             email: false,
             nodes: None,

@@ -163,6 +163,8 @@ fn handler_config(config: &Config) -> HandlerConfig {
         email: config.email.server.is_some(),
         peeking: config.compatibility.peeking,
         synapse_pagination: config.compatibility.synapse_pagination,
+        mark_unread: config.compatibility.mark_unread,
+        repeated_joins: config.compatibility.repeated_joins,
         copy_fallback_keys: config.federation.copy_fallback_keys,
         public_directory_open: !config.rooms.public_directory_requires_auth,
         ..HandlerConfig::default()

@@ -83,7 +83,7 @@ pub(super) async fn put(
     JsonBody(body): JsonBody<NewRule>,
 ) -> Result {
     let kind = Kind::parse(&kind)?;
-    let rule = body.into_rule(kind, rule)?;
+    let rule = body.into_rule(kind, rule, app.config().mark_unread)?;
     change(&app, &client, move |rules| {
         rules.put(kind, rule.clone(), position.before.as_deref(), position.after.as_deref())
     })
@@ -166,7 +166,7 @@ pub(super) async fn set_actions(
     JsonBody(body): JsonBody<Actions>,
 ) -> Result {
     let kind = Kind::parse(&kind)?;
-    check_actions(&body.actions)?;
+    check_actions(&body.actions, app.config().mark_unread)?;
     change(&app, &client, move |rules| {
         rules.get_mut(kind, &rule)?.actions.clone_from(&body.actions);
         Ok(())

@@ -2,7 +2,7 @@
 //! fields are preserved. Specification: "Push Rules".
 
 use alphorn_domain::read::{add_legacy_mention_rules, default_ruleset};
-use alphorn_engine::ReadError;
+use alphorn_engine::{ReadError, unread::MARK_UNREAD};
 use alphorn_model::{ErrorCode, RawJson, Refusal, UserId};
 use alphorn_store::Reader;
 use ruma_common::push::{Action, PushCondition};
@@ -77,8 +77,9 @@ pub(super) struct Rules {
 }
 
 /// Refuses unknown actions. Specification: "Actions".
-pub(super) fn check_actions(actions: &[Value]) -> Result<(), Refusal> {
+pub(super) fn check_actions(actions: &[Value], can_mark_unread: bool) -> Result<(), Refusal> {
     let known = |action: &Value| match action {
+        Value::String(name) if name == MARK_UNREAD => can_mark_unread,
         Value::String(name) => matches!(name.as_str(), "notify" | "dont_notify" | "coalesce"),
         Value::Object(tweak) => {
             tweak.get("set_tweak").is_some_and(Value::is_string)
@@ -94,14 +95,19 @@ pub(super) fn check_actions(actions: &[Value]) -> Result<(), Refusal> {
 
 impl NewRule {
     /// Checks the fields that a rule of this kind requires and allows.
-    pub(super) fn into_rule(self, kind: Kind, rule_id: String) -> Result<Rule, Refusal> {
+    pub(super) fn into_rule(
+        self,
+        kind: Kind,
+        rule_id: String,
+        can_mark_unread: bool,
+    ) -> Result<Rule, Refusal> {
         if rule_id.is_empty() || rule_id.len() > ID_BYTES_MAX || rule_id.contains(['/', '\\']) {
             return Err(Refusal::invalid_param("the rule id must be 1 to 255 bytes without slashes"));
         }
         if rule_id.starts_with('.') {
             return Err(Refusal::invalid_param("rule ids that start with a dot are reserved for the server"));
         }
-        check_actions(&self.actions)?;
+        check_actions(&self.actions, can_mark_unread)?;
         let (conditions, pattern) = match kind {
             Kind::Override | Kind::Underride => {
                 let conditions = self.conditions.unwrap_or_default();

@@ -73,6 +73,10 @@ async fn join(
     let command = RoomCommand::Join { user: client.user.clone(), details };
     let pending = app.pending_joins().start(&client.user);
     app.engine().room(&room).execute_via(command, via).await?;
+    // Such a join creates no event, and the client may wait for the room.
+    if was_joined && app.config().repeated_joins {
+        app.engine().ephemeral().repeat_typing(room.as_str());
+    }
     // The state of another server's room is known only now.
     let (joined, is_guest) = (room.clone(), client.guest);
     let read = app.engine().read(move |reader| {

@@ -29,6 +29,8 @@ struct TimelineJson {
 struct CountsJson {
     highlight_count: u64,
     notification_count: u64,
+    #[serde(rename = "org.matrix.msc2625.unread_count", skip_serializing_if = "Option::is_none")]
+    unread_count: Option<u64>,
 }
 
 #[derive(Default, Deserialize)]
@@ -194,6 +196,7 @@ impl ClassicContext<'_> {
         let counts_json = |count: Unread| CountsJson {
             highlight_count: count.highlights,
             notification_count: count.notifications,
+            unread_count: self.request.has_unread_count.then_some(count.notifications + count.marked),
         };
         body.insert("unread_notifications".into(), to_part(&counts_json(count))?);
         if by_thread && !unread.threads.is_empty() {

@@ -49,6 +49,8 @@ pub(super) struct SyncRequest {
     pub(super) peeking: bool,
     /// Whether a complete timeline of an initial sync has its `prev_batch` at its end, as in Synapse.
     pub(super) synapse_pagination: bool,
+    /// Whether rooms have the unread count of MSC2625.
+    pub(super) has_unread_count: bool,
     pub(super) caches: Arc<Caches>,
 }
 
@@ -89,6 +91,7 @@ impl SyncRequest {
             presence: app.config().presence,
             peeking: app.config().peeking,
             synapse_pagination: app.config().synapse_pagination,
+            has_unread_count: app.config().mark_unread,
             caches,
         })
     }

@@ -99,4 +99,8 @@ pub(crate) struct Compatibility {
     /// Unencrypted messages with `org.matrix.self_destruct_after` are redacted at that time in the name of their sender
     /// (MSC2228).
     pub(crate) self_destructing_messages: bool,
+    /// Push rules can have the action `org.matrix.msc2625.mark_unread`, and `/sync` counts unread messages (MSC2625).
+    pub(crate) mark_unread: bool,
+    /// A member who joins a room again gets it in the next `/sync`, for clients that wait for a room after each join.
+    pub(crate) repeated_joins: bool,
 }

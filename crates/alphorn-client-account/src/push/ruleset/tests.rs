@@ -7,7 +7,7 @@ fn rules() -> Rules {
 }
 
 fn room_rule(id: &str) -> Rule {
-    new_rule(json!({ "actions": ["notify"] })).into_rule(Kind::Room, id.to_owned()).unwrap()
+    new_rule(json!({ "actions": ["notify"] })).into_rule(Kind::Room, id.to_owned(), false).unwrap()
 }
 
 fn new_rule(json: Value) -> NewRule {
@@ -37,7 +37,8 @@ fn new_rules_come_first_unless_a_position_is_given() {
 #[test]
 fn the_master_rule_stays_in_front_and_cannot_be_removed() {
     let mut rules = rules();
-    let rule = new_rule(json!({ "actions": [] })).into_rule(Kind::Override, "mine".to_owned()).unwrap();
+    let rule =
+        new_rule(json!({ "actions": [] })).into_rule(Kind::Override, "mine".to_owned(), false).unwrap();
     rules.put(Kind::Override, rule, None, None).unwrap();
     assert_eq!(ids(&rules, Kind::Override)[..2], [".m.rule.master", "mine"]);
     assert!(rules.remove(Kind::Override, ".m.rule.master").is_err());
@@ -66,7 +67,7 @@ fn invalid_rules_are_refused() {
         (Kind::Content, "a", json!({ "actions": [], "pattern": "x".repeat(20_000) }), ErrorCode::TooLarge),
     ];
     for (kind, id, rule, code) in cases {
-        let refusal = new_rule(rule.clone()).into_rule(kind, id.to_owned()).unwrap_err();
+        let refusal = new_rule(rule.clone()).into_rule(kind, id.to_owned(), false).unwrap_err();
         assert_eq!(refusal.code, code, "{kind:?} {id} {rule}");
     }
 }
