@@ -10,6 +10,7 @@ mod links;
 mod moves;
 mod other_software;
 mod outages;
+mod purges;
 mod refusals;
 mod rooms;
 mod rotation;

@@ -4,6 +4,7 @@ mod classes;
 mod content_checks;
 mod holds;
 mod journal;
+mod purged_history;
 mod random_orders;
 
 use std::time::{Duration, Instant};

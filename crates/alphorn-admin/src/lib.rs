@@ -15,6 +15,7 @@ mod recovery;
 mod reports;
 mod rooms;
 mod settings;
+mod synapse;
 #[cfg(test)]
 mod tests;
 mod tokens;
@@ -33,7 +34,7 @@ pub use upgrade_status::{UpgradeNode, UpgradeRestart, UpgradeStage, UpgradeStatu
 
 /// Returns the routes of this package.
 pub fn routes(media: Arc<MediaRepository>, host: Arc<dyn HostInfo>) -> Router<App> {
-    api().into_router().layer(Extension(Services { media, host }))
+    api().into_router().merge(synapse::routes()).layer(Extension(Services { media, host }))
 }
 
 /// Returns the OpenAPI document of these routes.

@@ -125,7 +125,7 @@ impl Findings {
         for (index, fact) in record.facts.iter().enumerate() {
             let fact = match fact {
                 Fact::Room(RoomFact::Event(fact)) => fact,
-                Fact::Room(RoomFact::Expired { .. }) => continue,
+                Fact::Room(RoomFact::Expired { .. } | RoomFact::HistoryPurged { .. }) => continue,
                 _ => {
                     self.rooms_to_place.insert(room_id.to_owned());
                     continue;

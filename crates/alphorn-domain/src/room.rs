@@ -271,6 +271,10 @@ impl RoomState {
             RoomFact::Expired { .. }
             | RoomFact::PurgeBegan {}
             | RoomFact::PurgeEnded {}
+            | RoomFact::HistoryPurgeBegan { .. }
+            | RoomFact::HistoryPurged { .. }
+            | RoomFact::ShutdownBegan { .. }
+            | RoomFact::ShutdownEnded {}
             | RoomFact::StateStaged { .. }
             | RoomFact::HoleOpened { .. }
             | RoomFact::HoleNarrowed { .. }

@@ -4,10 +4,12 @@
 mod accounts;
 mod federation;
 mod groups;
+mod history_purges;
 mod import;
 mod invitations;
 mod registration_tokens;
 mod rooms;
+mod shutdowns;
 
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, Refusal,
@@ -18,8 +20,10 @@ use alphorn_store::Reader;
 use crate::{Engine, ReadError, audit::audit_fact};
 
 pub use groups::NewGroupRooms;
+pub use history_purges::PurgeEnd;
 pub use import::{ImportEffect, ImportedPerson};
 pub use invitations::InvitationHandle;
+pub use shutdowns::{NoticeRoom, ShutdownOptions};
 
 /// Executes the actions of one administrator.
 #[derive(Clone)]

@@ -1,15 +1,18 @@
-//! Removes the members of rooms that an administrator closed. They leave in their own names, in the background. The store
-//! knows which rooms are pending, so that a restart loses none.
+//! Removes the members of rooms that an administrator closed or shut down. They leave in their own names, in the
+//! background. The store knows which rooms are pending, so that a restart loses none.
+
+mod shutdowns;
 
 use std::{collections::HashSet, sync::Arc, time::Duration};
 
 use alphorn_domain::{MemberDetails, MembershipChange};
-use alphorn_model::{ErrorCode, Fact, OwnedRoomId, OwnedUserId, Refusal, fact::RoomFact};
-use alphorn_store::Membership;
+use alphorn_model::{Fact, OwnedRoomId, OwnedUserId, Position, Refusal, ServerName, fact::RoomFact};
+use alphorn_store::{Member, Membership, Reader};
+use futures_util::future::join_all;
 use serde_json::{Map, Value};
 use tokio::sync::Notify;
 
-use crate::{Engine, RoomCommand};
+use crate::{Engine, ReadError, RoomCommand, account_follow_ups::is_temporary};
 
 /// The field of a leave event that tells clients that the room was closed, and that the member did not choose to leave.
 const ROOM_CLOSED: &str = "io.alphorn.room_closed";
@@ -17,11 +20,17 @@ const ROOM_CLOSED: &str = "io.alphorn.room_closed";
 /// Rooms processed in one round.
 const ROOMS_PER_ROUND_MAX: usize = 10;
 
-/// Members of one room and membership that are removed in one round.
-const MEMBERS_PER_ROUND_MAX: usize = 200;
+/// Members of a room that are examined at once.
+const MEMBERS_PER_STEP_MAX: usize = 200;
 
 /// The pause after a failed round.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
+
+/// Returns true if a user of this server has joined a room, or is invited.
+pub(crate) fn has_local_members(reader: &Reader<'_>, nid: i64, own: &ServerName) -> Result<bool, ReadError> {
+    let has = |membership| reader.had_member_at(nid, own.as_str(), membership, Position::END);
+    Ok(has(Membership::Join)? || has(Membership::Invite)?)
+}
 
 impl Engine {
     /// Removes the members of closed rooms until the future is dropped.
@@ -33,12 +42,15 @@ impl Engine {
                 notify.notify_one();
             }
         });
-        // Rooms that no member can leave are not tried again before the next start.
-        let mut failed_rooms = HashSet::new();
+        // Members of other servers stay, so a room can be listed although nothing is left to do.
+        let mut finished = HashSet::new();
         loop {
-            match self.empty_some_rooms(&mut failed_rooms).await {
+            match self.empty_some_rooms(&mut finished).await {
                 Ok(true) => {}
-                Ok(false) => changed.notified().await,
+                Ok(false) => {
+                    changed.notified().await;
+                    finished.clear();
+                }
                 Err(error) => {
                     tracing::warn!(%error, "could not empty closed rooms, retrying");
                     tokio::time::sleep(RETRY_INTERVAL).await;
@@ -47,53 +59,84 @@ impl Engine {
         }
     }
 
-    /// Removes some members. Returns true if there may be more.
-    async fn empty_some_rooms(&self, failed_rooms: &mut HashSet<String>) -> Result<bool, Refusal> {
-        let rooms = self.read(|reader| Ok(reader.rooms_to_empty(ROOMS_PER_ROUND_MAX)?)).await?;
-        let mut more = false;
-        for row in rooms {
-            let Ok(room) = OwnedRoomId::try_from(row.room_id.as_str()) else { continue };
-            if failed_rooms.contains(&row.room_id) {
-                continue;
+    /// Empties some rooms. Returns true if there may be more.
+    async fn empty_some_rooms(&self, finished: &mut HashSet<i64>) -> Result<bool, Refusal> {
+        let limit = finished.len() + ROOMS_PER_ROUND_MAX;
+        let mut rooms = self.read(move |reader| Ok(reader.rooms_to_empty(limit)?)).await?;
+        rooms.retain(|row| !finished.contains(&row.nid));
+        for row in &rooms {
+            let (nid, own) = (row.nid, self.server_name().clone());
+            if let Ok(room) = OwnedRoomId::try_from(row.room_id.as_str())
+                && self.read(move |reader| has_local_members(reader, nid, &own)).await?
+            {
+                self.remove_members(&room, nid, None).await?;
             }
-            if self.remove_members(&room, row.nid).await? == 0 {
-                tracing::warn!(%room, "no member of a closed room could be removed");
-                failed_rooms.insert(row.room_id);
-            }
-            more = true;
+            finished.insert(nid);
         }
-        Ok(more)
+        Ok(!rooms.is_empty())
     }
 
-    /// Removes some local members of a room, and returns their number.
-    async fn remove_members(&self, room: &OwnedRoomId, nid: i64) -> Result<usize, Refusal> {
-        let members = self.read(move |reader| {
-            let mut members = Vec::new();
-            for membership in [Membership::Join, Membership::Invite, Membership::Knock] {
-                members.extend(reader.members_with_membership(nid, membership, MEMBERS_PER_ROUND_MAX)?);
-            }
-            Ok(members)
-        });
-        let mut removed = 0;
-        for member in members.await? {
-            let Ok(user) = OwnedUserId::try_from(member.user) else { continue };
-            if user.server_name() != self.server_name() {
-                continue;
-            }
-            let details = MemberDetails {
-                reason: Some("This room was closed.".to_owned()),
-                extra: Map::from_iter([(ROOM_CLOSED.to_owned(), Value::Bool(true))]),
-                ..MemberDetails::default()
-            };
-            let leave = RoomCommand::Membership(MembershipChange::Leave { user, details });
-            match self.room(room).execute(leave).await {
-                Err(refusal) if refusal.code == ErrorCode::WritesUnavailable => return Err(refusal),
-                Err(refusal) => {
-                    tracing::info!(%room, %refusal, "could not remove a member from a closed room");
+    /// Removes the local members of a room while it is closed. Those who have joined it enter `new_room` first.
+    async fn remove_members(
+        &self,
+        room: &OwnedRoomId,
+        nid: i64,
+        new_room: Option<&OwnedRoomId>,
+    ) -> Result<(), Refusal> {
+        let mut after = String::new();
+        loop {
+            let read = self.read(move |reader| {
+                if reader.room_by_nid(nid)?.is_none_or(|row| !row.closed) {
+                    return Ok(Vec::new());
                 }
-                Ok(_) => removed += 1,
+                Ok(reader.members_after_user(nid, &after, MEMBERS_PER_STEP_MAX)?)
+            });
+            let members = read.await?;
+            let Some(last) = members.last() else { return Ok(()) };
+            after = last.user.clone();
+            let mut removals = Vec::new();
+            for member in members {
+                removals.push(self.remove_member(room, member, new_room));
             }
+            join_all(removals).await.into_iter().collect::<Result<(), Refusal>>()?;
         }
-        Ok(removed)
+    }
+
+    /// Fails only if a repetition may succeed.
+    async fn remove_member(
+        &self,
+        room: &OwnedRoomId,
+        member: Member,
+        new_room: Option<&OwnedRoomId>,
+    ) -> Result<(), Refusal> {
+        let Ok(user) = OwnedUserId::try_from(member.user) else { return Ok(()) };
+        if user.server_name() != self.server_name()
+            || matches!(member.membership, Membership::Leave | Membership::Ban)
+        {
+            return Ok(());
+        }
+        if let Some(new_room) = new_room.filter(|_| member.membership == Membership::Join) {
+            let entered = Box::pin(self.enter_new_room(new_room, user.clone())).await;
+            unless_permanent(entered, new_room, "move a member to the new room")?;
+        }
+        let details = MemberDetails {
+            reason: Some("This room was closed.".to_owned()),
+            extra: Map::from_iter([(ROOM_CLOSED.to_owned(), Value::Bool(true))]),
+            ..MemberDetails::default()
+        };
+        let leave = RoomCommand::Membership(MembershipChange::Leave { user, details });
+        let left = Box::pin(self.room(room).execute(leave)).await;
+        unless_permanent(left.map(drop), room, "remove a member from a closed room")
+    }
+}
+
+/// Logs a refusal that a repetition would not change, and returns any other.
+fn unless_permanent(result: Result<(), Refusal>, room: &OwnedRoomId, step: &str) -> Result<(), Refusal> {
+    match result {
+        Err(refusal) if !is_temporary(&refusal) => {
+            tracing::warn!(%room, %refusal, "could not {step}");
+            Ok(())
+        }
+        result => result,
     }
 }

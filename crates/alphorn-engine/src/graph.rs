@@ -8,6 +8,7 @@ mod handle;
 mod history;
 mod holes;
 mod placement;
+mod purged;
 mod room_graph;
 mod server_view;
 mod state;

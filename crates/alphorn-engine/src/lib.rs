@@ -64,7 +64,10 @@ use alphorn_model::{
 use alphorn_store::{Reader, Store};
 
 pub use accounts::{AccountHandle, NewAccount, NewSession};
-pub use admin::{Admin, ImportEffect, ImportedPerson, InvitationHandle, NewGroupRooms};
+pub use admin::{
+    Admin, ImportEffect, ImportedPerson, InvitationHandle, NewGroupRooms, NoticeRoom, PurgeEnd,
+    ShutdownOptions,
+};
 pub use administrator_alerts::AdministratorAlerts;
 pub use alert_sender::{AlertSender, SenderGuard};
 pub use archive::{ARCHIVE_FIELD, is_room_creator};

@@ -31,6 +31,8 @@ pub enum Topic {
     Media(Arc<str>),
     /// Changes of an approval policy and its requests, by its id.
     Approvals(Arc<str>),
+    /// The start of a purge of history or of a shutdown, in any room.
+    RoomJobs,
 }
 
 impl Topic {
@@ -229,6 +231,9 @@ impl Notifier {
                     self.notify_members(&event.resolved);
                 }
                 Fact::Room(RoomFact::StateResolved { changes }) => self.notify_members(changes),
+                Fact::Room(RoomFact::HistoryPurgeBegan { .. } | RoomFact::ShutdownBegan { .. }) => {
+                    self.notify(&Topic::RoomJobs);
+                }
                 Fact::Account(AccountFact::ReceiptMoved { room, .. }) => {
                     self.notify(&Topic::room(room.as_str()));
                 }
@@ -244,7 +249,7 @@ impl Notifier {
 }
 
 const fn is_removal(fact: &Fact) -> bool {
-    matches!(fact, Fact::Room(RoomFact::Expired { .. } | RoomFact::PurgeEnded {}))
+    matches!(fact, Fact::Room(fact) if fact.is_removal())
 }
 
 fn state_key(pdu: &str) -> Option<String> {

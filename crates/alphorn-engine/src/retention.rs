@@ -2,6 +2,7 @@
 //! it immediately. What a legal hold covers takes the same steps, and the store keeps it (`docs/decisions/0083`).
 
 mod brake;
+mod history_purges;
 mod trusted_clock;
 
 use std::{sync::Arc, time::Duration};
@@ -14,7 +15,7 @@ use alphorn_store::{Lifetimes, Reader, RoomLifetime};
 use futures_util::future::BoxFuture;
 use tokio::time::Instant;
 
-use crate::{Engine, ReadError, RoomCommand, view::EventHead};
+use crate::{Engine, ReadError, RoomCommand, Topic, closed_rooms::has_local_members, view::EventHead};
 use brake::Brake;
 pub use trusted_clock::{OtherClocks, TrustedClock};
 
@@ -83,9 +84,33 @@ impl ExpiringRoom {
 }
 
 impl Engine {
-    /// Deletes expired content until the future is dropped. Only one node of a cluster may run this. It uses a time that
-    /// the clocks of the other nodes have reached.
+    /// Deletes expired content, purges history and shuts rooms down until the future is dropped. Only one node of a cluster
+    /// may run this.
     pub async fn run_retention(self, delete_blob: DeleteBlob, other_clocks: OtherClocks) {
+        tokio::join!(
+            Box::pin(self.run_expiry(Arc::clone(&delete_blob), other_clocks)),
+            Box::pin(self.run_room_jobs(|| self.continue_history_purges(&delete_blob))),
+            Box::pin(self.run_room_jobs(|| self.continue_shutdowns())),
+        );
+    }
+
+    /// Runs rounds of jobs that administrators start. A round returns true if there may be more.
+    async fn run_room_jobs<F: Future<Output = Result<bool, Refusal>>>(&self, round: impl Fn() -> F) {
+        let started = self.notifier().subscribe(vec![Topic::RoomJobs]);
+        loop {
+            match round().await {
+                Ok(true) => {}
+                Ok(false) => started.changed().await,
+                Err(error) => {
+                    tracing::warn!(%error, "could not continue a purge of history or a shutdown, retrying");
+                    tokio::time::sleep(ROUND_INTERVAL).await;
+                }
+            }
+        }
+    }
+
+    /// Deletes expired content. It uses a time that the clocks of the other nodes have reached.
+    async fn run_expiry(&self, delete_blob: DeleteBlob, other_clocks: OtherClocks) {
         let mut clock: Option<TrustedClock> = None;
         let mut sweep = Sweep { delete_blob, now: 0, brake: Brake::default(), hidden_after: String::new() };
         loop {
@@ -278,23 +303,25 @@ impl Engine {
                 return Ok(false);
             };
             // Files come first: after an interruption, the events still lead to them.
-            self.remove_files(room, up_to, &sweep.delete_blob).await?;
+            let uses = self.read(move |reader| Ok(reader.media_expiring(nid, up_to, purge)?)).await?;
+            self.remove_files(uses, (nid, up_to, purge), &sweep.delete_blob).await?;
             self.room(&room.room).execute(RoomCommand::Expire { up_to, with_state: purge }).await?;
         }
         Ok(true)
     }
 
-    /// Removes files to which only expiring events refer, if the sender of the event uploaded them.
+    /// Removes files to which only expiring events refer, if the sender of the event uploaded them. `uses` has the
+    /// files with the positions of their events, which are those of a room up to a position, with or without state.
     async fn remove_files(
         &self,
-        room: &ExpiringRoom,
-        up_to: Position,
+        uses: Vec<(String, Position)>,
+        (nid, up_to, purge): (i64, Position, bool),
         delete_blob: &DeleteBlob,
     ) -> Result<(), Refusal> {
-        let (nid, purge, server) = (room.nid, room.purge, self.server_name().to_string());
+        let server = self.server_name().to_string();
         let files = self.read(move |reader| {
             let mut files = Vec::new();
-            for (media, position) in reader.media_expiring(nid, up_to, purge)? {
+            for (media, position) in uses {
                 if let Some(id) = media.strip_prefix(&format!("{server}/"))
                     && let Some(sender) = sender_at(reader, position)?
                 {
@@ -327,12 +354,13 @@ impl Engine {
         Ok(())
     }
 
-    /// Ends a purge after all members have left, and removes the aliases of the room.
+    /// Ends a purge after all local members have left, and removes the aliases of the room.
     async fn end_purge(&self, room: &ExpiringRoom) -> Result<(), Refusal> {
-        let (nid, name) = (room.nid, room.room.to_string());
-        let found = self.read(move |reader| Ok((reader.room_by_nid(nid)?, reader.aliases_of(&name)?)));
-        let (row, aliases) = found.await?;
-        if row.is_none_or(|row| row.joined + row.invited > 0) {
+        let (nid, name, server) = (room.nid, room.room.to_string(), self.server_name().clone());
+        let found = self
+            .read(move |reader| Ok((has_local_members(reader, nid, &server)?, reader.aliases_of(&name)?)));
+        let (has_members, aliases) = found.await?;
+        if has_members {
             return Ok(());
         }
         for alias in aliases {

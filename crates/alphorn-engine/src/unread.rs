@@ -202,6 +202,8 @@ impl UnreadCounts {
         up_to: Position,
         read: impl FnOnce(&UnreadCache) -> T,
     ) -> Result<T, ReadError> {
+        // Purged history counts as read.
+        let joined_since = joined_since.max(room.purged.unwrap_or_default());
         let read_to = read_positions(reader, user, room.nid, joined_since)?;
         let preferences = self.preferences(reader, user)?;
         let member = reader.state_position(room.nid, "m.room.member", user.as_str())?;

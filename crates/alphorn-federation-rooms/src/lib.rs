@@ -15,6 +15,7 @@ mod holes;
 mod join;
 mod membership;
 mod outliers;
+mod purged;
 mod residency_audit;
 mod restore;
 mod room;
@@ -206,6 +207,10 @@ impl RemoteRooms for Shared {
 
     fn fill_hole(&self, room: OwnedRoomId, hole: Position) -> BoxFuture<'_, bool> {
         self.fill_hole_for_client(room, hole).boxed()
+    }
+
+    fn fetch_purged(&self, room: OwnedRoomId, messages: Vec<OwnedEventId>) -> BoxFuture<'_, ()> {
+        self.fetch_purged_for_client(room, messages).boxed()
     }
 
     fn await_restored<'a>(&'a self, room: &'a OwnedRoomId) -> BoxFuture<'a, Result<(), Refusal>> {

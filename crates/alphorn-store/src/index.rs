@@ -26,6 +26,7 @@ mod filters;
 pub mod follow_ups;
 pub mod graph;
 pub mod groups;
+pub mod history_purges;
 pub mod holds;
 pub mod holes;
 pub mod hooks;
@@ -59,6 +60,7 @@ pub mod security_log;
 mod self_destructs;
 mod server_keys;
 pub mod settings;
+pub mod shutdowns;
 pub mod sign_in;
 pub mod state;
 pub mod state_lines;
@@ -165,7 +167,7 @@ pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Resul
                     Some(nid) => nid,
                     None => *room.insert(rooms::nid_for_write(&write, fact)?),
                 };
-                told |= !matches!(fact, RoomFact::Expired { .. } | RoomFact::PurgeEnded {});
+                told |= !fact.is_removal();
                 if rooms::apply(&write, nid, fact)? {
                     bumped = Some(write.pos.0);
                 }

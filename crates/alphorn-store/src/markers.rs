@@ -64,6 +64,7 @@ const WATCHED: &[(Kind, &str, Option<&str>)] = &[
     (Kind::State, "state_history", Some("room")),
     (Kind::State, "entered_rooms", Some("room")),
     (Kind::State, "holes", Some("room")),
+    (Kind::State, "history_purges", Some("room")),
     (Kind::Receipts, "receipts", Some("room")),
     (Kind::Accounts, "accounts", None),
     (Kind::DeviceLists, "device_list_changes", None),

@@ -273,7 +273,7 @@ impl Writer {
                         Fact::Room(RoomFact::Expired { up_to, .. }) => {
                             self.caches.records.remove_up_to(&record.aggregate, up_to.seq());
                         }
-                        Fact::Room(RoomFact::PurgeEnded {}) => {
+                        Fact::Room(RoomFact::PurgeEnded {} | RoomFact::HistoryPurged { .. }) => {
                             self.caches.records.remove_up_to(&record.aggregate, seq);
                         }
                         Fact::Compliance(ComplianceFact::KeptEventsDestroyed { room }) => {

@@ -6,7 +6,8 @@ use std::sync::Arc;
 use alphorn_engine::{ReadError, view::View};
 use alphorn_http::filter::{LIMIT_MAX, RoomEventFilter};
 use alphorn_http::{App, Client, JsonResponse, Path, Query, Result};
-use alphorn_model::{OwnedRoomId, Position};
+use alphorn_model::{OwnedEventId, OwnedRoomId, Position};
+use alphorn_store::PurgedPage;
 use axum::extract::State;
 use serde::Deserialize;
 
@@ -15,6 +16,9 @@ use crate::access::{self, VisibleRoom};
 
 /// The default number of events in a response.
 const LIMIT: u64 = 10;
+
+/// Most events of a purged history that one page covers, whether or not they can be fetched again.
+const PURGED_ROWS_MAX: usize = 100;
 
 #[derive(Deserialize)]
 pub(super) struct Params {
@@ -61,7 +65,14 @@ pub(super) async fn messages(
         let query = Arc::clone(&query);
         access::read_as(&app, &client, move |view| respond(view, &query, attempt))
     };
-    let (response, lack) = read(Attempt::First).await?;
+    let mut page = read(Attempt::First).await?;
+    if !page.purged.is_empty()
+        && let Some(remote) = app.engine().remote_rooms()
+    {
+        remote.fetch_purged(query.room.clone(), page.purged).await;
+        page = read(Attempt::First).await?;
+    }
+    let Page { response, lack, .. } = page;
     let Some((remote, lack)) = app.engine().remote_rooms().zip(lack) else {
         return Ok(JsonResponse::new(response));
     };
@@ -73,7 +84,15 @@ pub(super) async fn messages(
         Lack::History if remote.backfill(query.room.clone()).await => Attempt::AfterFill { passed: None },
         Lack::History => return Ok(JsonResponse::new(response)),
     };
-    Ok(JsonResponse::new(read(attempt).await?.0))
+    Ok(JsonResponse::new(read(attempt).await?.response))
+}
+
+struct Page {
+    response: String,
+    /// The newest of what it lacks, other than purged messages.
+    lack: Option<Lack>,
+    /// If it passes purged messages, these and some that follow them.
+    purged: Vec<OwnedEventId>,
 }
 
 /// What other servers can add to a page.
@@ -94,12 +113,7 @@ enum Attempt {
     },
 }
 
-/// Returns the response, and the newest of what it lacks.
-fn respond(
-    view: &View<'_>,
-    query: &MessagesQuery,
-    attempt: Attempt,
-) -> Result<(String, Option<Lack>), ReadError> {
+fn respond(view: &View<'_>, query: &MessagesQuery, attempt: Attempt) -> Result<Page, ReadError> {
     let room = VisibleRoom::open(view, &query.room)?;
     let end = room.end();
     let (from, to) = match query.direction {
@@ -114,6 +128,13 @@ fn respond(
     let hole = view.reader.hole_at_or_before(room.row.nid, holes_from)?;
     let hole = hole.filter(|hole| query.direction == Direction::Back && hole.edge > to);
     let stop = hole.as_ref().filter(|_| is_after_fill).map(|hole| hole.edge.min(from));
+    let is_backwards = query.direction == Direction::Back;
+    let purged = match is_backwards == (from > to) {
+        true => view.reader.purged_page(&room.row, (from, to), PURGED_ROWS_MAX)?,
+        false => PurgedPage::default(),
+    };
+    // Paging forwards does not stop at holes.
+    let stop = stop.max(purged.end);
     let mut chunk = matcher.read_page(view, &room, query.direction, from, stop.unwrap_or(to), query.limit)?;
     if let Some(stop) = stop.filter(|_| !chunk.more) {
         (chunk.next, chunk.more) = (stop, true);
@@ -141,5 +162,8 @@ fn respond(
     text.push('}');
     let hole =
         hole.filter(|hole| !chunk.more || hole.edge > chunk.next).map(|hole| Lack::Hole(hole.position));
-    Ok((text, hole.or(lacks_history.then_some(Lack::History))))
+    let has_passed = |at: Position| if is_backwards { at > chunk.next } else { at <= chunk.next };
+    let passes_purged = purged.messages.first().is_some_and(|(at, _)| !chunk.more || has_passed(*at));
+    let purged = purged.messages.into_iter().filter(|_| passes_purged).map(|(_, id)| id).collect();
+    Ok(Page { response: text, lack: hole.or(lacks_history.then_some(Lack::History)), purged })
 }

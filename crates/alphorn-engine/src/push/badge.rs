@@ -71,7 +71,10 @@ impl Badges {
                 (Fact::Room(RoomFact::Event(event)), _) => {
                     self.add_affected_users(engine, reader, event, &mut users)?;
                 }
-                (Fact::Room(RoomFact::Expired { .. }), Aggregate::Room(room)) => {
+                (
+                    Fact::Room(RoomFact::Expired { .. } | RoomFact::HistoryPurged { .. }),
+                    Aggregate::Room(room),
+                ) => {
                     if let Some(room) = reader.room(room)? {
                         let pushers = reader.pushers_of_room(self.route, room.nid, None)?;
                         users.extend(

@@ -56,6 +56,9 @@ pub trait RemoteRooms: Send + Sync {
     /// Fetches a part of what the hole at a position lacks. Returns false if a client should page past it.
     fn fill_hole(&self, room: OwnedRoomId, hole: Position) -> BoxFuture<'_, bool>;
 
+    /// Fetches messages that a purge of history has removed, as far as other servers still have them.
+    fn fetch_purged(&self, room: OwnedRoomId, messages: Vec<OwnedEventId>) -> BoxFuture<'_, ()>;
+
     /// After records were lost, waits briefly until another site has said what it has of a room. Fails if none does.
     fn await_restored<'a>(&'a self, room: &'a OwnedRoomId) -> BoxFuture<'a, Result<(), Refusal>>;
 }

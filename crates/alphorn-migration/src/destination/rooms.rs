@@ -170,6 +170,7 @@ impl RoomWriter {
             original_time,
             graph: None,
             kept_pdu: None,
+            is_purged: false,
         };
         facts.push(Fact::Room(RoomFact::Event(fact)));
         self.add(target, facts, None).await?;

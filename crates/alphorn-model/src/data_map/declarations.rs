@@ -59,6 +59,10 @@ pub const DECLARATIONS: &[Declaration] = &[
     impersonal("room.expired"),
     impersonal("room.purge_began"),
     impersonal("room.purge_ended"),
+    impersonal("room.history_purge_began"),
+    impersonal("room.history_purged"),
+    impersonal("room.shutdown_began"),
+    impersonal("room.shutdown_ended"),
     impersonal("room.directory_visibility"),
     // --- accounts
     own("account.registered", Account).shows("admin guest appservice").erases("password_hash"),

@@ -43,6 +43,9 @@ pub struct GraphDetails {
     /// For a backfilled event: the hole that it belongs to.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hole: Option<Position>,
+    /// For a backfilled event: whether it only restores the content that a purge of history has removed.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_restored: bool,
     /// For an invite or knock in a room that this server is not in: the state that describes the room.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub stripped_state: Vec<RawJson>,

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{GraphDetails, StateChange};
-use crate::{OwnedEventId, OwnedUserId, Position, RawJson, TimestampMs};
+use crate::{OwnedEventId, OwnedRoomId, OwnedUserId, Position, RawJson, TimestampMs};
 
 /// The role of an event in the room's history. Specification: Server-Server API, "Checks performed on receipt of a
 /// PDU".
@@ -76,6 +76,10 @@ pub struct EventFact {
     /// this field in their copy of the record. Only the export of a hold may read it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kept_pdu: Option<RawJson>,
+    /// Whether a purge of history has removed the content, which a later fact can restore. Stores add this field to their
+    /// copy of the record.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_purged: bool,
 }
 
 impl EventFact {
@@ -91,6 +95,7 @@ impl EventFact {
             original_time: None,
             graph: None,
             kept_pdu: None,
+            is_purged: false,
         }
     }
 
@@ -191,9 +196,53 @@ pub enum RoomFact {
     PurgeBegan {},
     /// The purge is complete.
     PurgeEnded {},
+    /// A server administrator started to purge the oldest part of the history.
+    HistoryPurgeBegan {
+        /// The id of the purge.
+        id: String,
+        /// The last position that it may reach.
+        up_to: Position,
+        /// It ends before the first event that is later than this.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        until_ms: Option<TimestampMs>,
+        /// Whether all messages are deleted permanently. Otherwise only those of other servers are removed, and can be
+        /// fetched again.
+        is_permanent: bool,
+    },
+    /// A purge of history took a step. If a class or the journal protects the room, the purge fails instead.
+    HistoryPurged {
+        /// The id of the purge.
+        id: String,
+        /// The last position that was examined.
+        up_to: Position,
+        /// The messages whose content is removed.
+        positions: Vec<Position>,
+        /// Whether the purge is complete.
+        is_last: bool,
+    },
+    /// A server administrator started to shut the room down. Its local members leave it step by step.
+    ShutdownBegan {
+        /// The room to which members and aliases move.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        new_room: Option<OwnedRoomId>,
+        /// Whether the room stays closed afterwards.
+        block: bool,
+        /// Whether the room is purged afterwards.
+        purge: bool,
+    },
+    /// The members have left, and the purge has begun if there is one.
+    ShutdownEnded {},
     /// The room was added to the public room directory, or removed from it.
     DirectoryVisibility {
         /// Whether the room is listed.
         public: bool,
     },
+}
+
+impl RoomFact {
+    /// Returns true if the fact only removes old content, which is no news for clients.
+    #[must_use]
+    pub const fn is_removal(&self) -> bool {
+        matches!(self, Self::Expired { .. } | Self::PurgeEnded {} | Self::HistoryPurged { .. })
+    }
 }

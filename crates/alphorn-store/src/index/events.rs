@@ -115,7 +115,7 @@ fn set_state(write: &Write<'_>, nid: i64, fact: &EventFact, head: &Head<'_>) -> 
 }
 
 /// Indexes the relation, words and files of an event. Returns false if it edits a deleted message.
-fn index_content(write: &Write<'_>, nid: i64, fact: &EventFact, head: &Head<'_>) -> Result<bool> {
+pub(super) fn index_content(write: &Write<'_>, nid: i64, fact: &EventFact, head: &Head<'_>) -> Result<bool> {
     if relations::apply(write, nid, fact.event_id.as_str(), head)? {
         return Ok(false);
     }

@@ -133,7 +133,7 @@ impl Reader<'_> {
     pub fn original_event(&self, position: Position) -> Result<Option<OriginalEvent>> {
         let Some((fact, time)) = self.event_fact(position)? else { return Ok(None) };
         let sent_at = sent_at(&fact, time);
-        let is_expired = fact.kept_pdu.is_some();
+        let is_expired = fact.kept_pdu.is_some() || fact.is_purged;
         let pdu = fact.kept_pdu.unwrap_or(fact.pdu);
         let head = serde_json::from_str::<Head<'_>>(pdu.get()).ok();
         let files = head.map(|head| media::files(&head.kind, head.raw_content())).unwrap_or_default();

@@ -33,11 +33,15 @@ impl Reader<'_> {
     }
 
     /// Returns the end of the latest hole in `(after, up_to]`, even if it is filled. A sync starts there, because clients
-    /// take the state events of a timeline for changes of the state, and those in a hole are not.
+    /// take the state events of a timeline for changes of the state, and those in a hole are not. Purged history
+    /// counts as a hole, so that clients page there.
     pub fn hole_end_in(&self, room: i64, after: Position, up_to: Position) -> Result<Option<Position>> {
-        let read = |at: Position| {
+        let read = |at: Position| -> Result<Option<Position>> {
             let sql = "SELECT pos FROM holes WHERE room = ?1 AND pos <= ?2 ORDER BY pos DESC LIMIT 1";
-            self.one(sql, (room, at.0), |row| Ok(Position::end_of(Position(row.get(0)?).seq())))
+            let hole =
+                self.one(sql, (room, at.0), |row| Ok(Position::end_of(Position(row.get(0)?).seq())))?;
+            let sql = "SELECT purged FROM rooms WHERE nid = ?1 AND purged <= ?2";
+            Ok(hole.max(self.one(sql, (room, at.0), |row| row.get(0).map(Position))?))
         };
         let key = QueryKey::new("hole end", room, "", "");
         let end = match self.cached_one(key, Kind::State.of_room(room), || read(Position::END))? {

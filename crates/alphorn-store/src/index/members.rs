@@ -75,6 +75,13 @@ impl Reader<'_> {
         })
     }
 
+    /// Returns at most `limit` memberships of a room, of the users after `user` in alphabetical order.
+    pub fn members_after_user(&self, room: i64, user: &str, limit: usize) -> Result<Vec<Member>> {
+        let sql =
+            format!("SELECT {COLUMNS} FROM members WHERE room = ?1 AND user > ?2 ORDER BY user LIMIT ?3");
+        self.all(&sql, (room, user, limit), row)
+    }
+
     /// Returns all memberships of a user, including those in forgotten rooms.
     pub fn rooms_of(&self, user: &str) -> Result<Vec<Member>> {
         Ok(self.memberships(user)?.to_vec())

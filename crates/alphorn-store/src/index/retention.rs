@@ -340,7 +340,7 @@ pub(super) fn remove_originals(write: &Write<'_>, positions: &[Position]) -> Res
 }
 
 /// Changes the facts of events, and writes each record once. `change` returns false if it has changed nothing.
-fn rewrite_events(
+pub(super) fn rewrite_events(
     write: &Write<'_>,
     positions: &[Position],
     change: impl Fn(Position, &mut Map<String, Value>) -> bool,

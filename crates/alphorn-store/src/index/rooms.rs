@@ -2,7 +2,7 @@
 
 use alphorn_model::{Position, TimestampMs, fact::RoomFact};
 
-use super::{Write, entered_rooms, events, holes, retention, state};
+use super::{Write, entered_rooms, events, history_purges, holes, retention, shutdowns, state};
 use crate::{Reader, Result, StoreError, markers::Kind, query_cache::QueryKey};
 
 /// A room's row.
@@ -38,6 +38,8 @@ pub struct RoomRow {
     pub class: Option<String>,
     /// Until this time, its expired messages are only hidden, because its class has changed.
     pub destroy_from: u64,
+    /// The position up to which an administrator has purged its history.
+    pub purged: Option<Position>,
 }
 
 /// The state of purging a room.
@@ -61,7 +63,7 @@ pub enum RoomMark {
 }
 
 const COLUMNS: &str = "nid, room_id, version, head, joined, invited, public, created_at, closed, lifetime, expired, purge, \
-                       sticky_until, class, destroy_from";
+                       sticky_until, class, destroy_from, purged";
 
 fn row(row: &rusqlite::Row<'_>) -> rusqlite::Result<RoomRow> {
     Ok(RoomRow {
@@ -84,6 +86,7 @@ fn row(row: &rusqlite::Row<'_>) -> rusqlite::Result<RoomRow> {
         sticky_until: row.get(12)?,
         class: row.get(13)?,
         destroy_from: row.get(14)?,
+        purged: row.get::<_, Option<i64>>(15)?.map(Position),
     })
 }
 
@@ -251,6 +254,19 @@ pub(super) fn apply(write: &Write<'_>, nid: i64, fact: &RoomFact) -> Result<bool
         RoomFact::PurgeEnded {} => {
             retention::end_purge(write, nid)?;
             Ok(false)
+        }
+        RoomFact::HistoryPurgeBegan { id, up_to, until_ms, is_permanent } => {
+            history_purges::begin(write, nid, id, (*up_to, *until_ms), *is_permanent).map(|()| false)
+        }
+        RoomFact::HistoryPurged { id, up_to, positions, is_last } => {
+            history_purges::step(write, id, *up_to, positions, *is_last).map(|()| false)
+        }
+        RoomFact::ShutdownBegan { new_room, block, purge } => {
+            shutdowns::begin(write, nid, new_room.as_deref(), *block, *purge).map(|()| false)
+        }
+        RoomFact::ShutdownEnded {} => shutdowns::end(write, nid).map(|()| false),
+        RoomFact::Event(event) if event.graph.as_ref().is_some_and(|graph| graph.is_restored) => {
+            history_purges::restore(write, nid, event).map(|()| false)
         }
         RoomFact::Event(event) => {
             events::apply(&Write { time: event.original_time.unwrap_or(write.time), ..*write }, nid, event)

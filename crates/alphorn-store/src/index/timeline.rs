@@ -137,6 +137,8 @@ pub(super) const REDACTED: i64 = 1;
 pub(super) const WITHDRAWN: i64 = 2;
 /// Value of `redacted`: the event is a redaction without effect, which clients must not receive.
 pub(super) const WITHHELD: i64 = 3;
+/// Value of `redacted`: a purge of history has removed the content, which can be fetched again. Any other value replaces it.
+pub(super) const PURGED: i64 = 4;
 
 /// The number of a room's latest events that are read at once for all clients that follow the room.
 const TAIL_ROWS: usize = 16;
@@ -375,7 +377,8 @@ impl Reader<'_> {
         let Some(Fact::Room(RoomFact::Event(fact))) = record.facts.get(position.index()) else {
             return Ok(None);
         };
-        let event = (fact.clone(), fact.original_time.unwrap_or(record.time));
+        let copy = if fact.is_purged { self.with_restored_content(fact, position)? } else { fact.clone() };
+        let event = (copy, fact.original_time.unwrap_or(record.time));
         if fact.placement == Placement::Outlier {
             self.cache_outlier(position, &record, &event);
         }
@@ -435,9 +438,12 @@ pub(super) fn append(write: &Write<'_>, nid: i64, fact: &EventFact, head: &Head<
 
 /// Marks an event as redacted ([`REDACTED`]) or deleted ([`WITHDRAWN`]).
 pub(super) fn mark(write: &Write<'_>, nid: i64, event_id: &str, pos: Position, mark: i64) -> Result<()> {
-    write.run("UPDATE events SET redacted = max(redacted, ?2) WHERE event_id = ?1", (event_id, mark))?;
     write.run(
-        "UPDATE timeline SET redacted = max(redacted, ?3) WHERE room = ?1 AND pos = ?2",
+        "UPDATE events SET redacted = max(iif(redacted = 4, 0, redacted), ?2) WHERE event_id = ?1",
+        (event_id, mark),
+    )?;
+    write.run(
+        "UPDATE timeline SET redacted = max(iif(redacted = 4, 0, redacted), ?3) WHERE room = ?1 AND pos = ?2",
         (nid, pos.0, mark),
     )?;
     Ok(())

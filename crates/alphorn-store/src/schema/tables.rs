@@ -82,6 +82,18 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
         "room INTEGER NOT NULL, pos INTEGER NOT NULL, edge INTEGER NOT NULL, next INTEGER, missing TEXT NOT NULL, \
          PRIMARY KEY (room, pos)",
     ),
+    // Purges of a room's oldest history. `done` is the last position that was examined.
+    (
+        "history_purges",
+        "id TEXT PRIMARY KEY, room INTEGER NOT NULL, up_to INTEGER NOT NULL, until_ms INTEGER, \
+         permanent INTEGER NOT NULL, done INTEGER NOT NULL, status INTEGER NOT NULL",
+    ),
+    // The latest shutdown of each room.
+    (
+        "shutdowns",
+        "room INTEGER PRIMARY KEY, pos INTEGER NOT NULL, new_room TEXT, block INTEGER NOT NULL, \
+         purge INTEGER NOT NULL, active INTEGER NOT NULL",
+    ),
     // Redactions that arrived before their target. With `server`, they apply only to the events of that server.
     (
         "pending_redactions",

@@ -150,6 +150,7 @@ fn one_invalid_record_does_not_affect_the_others() {
                 original_time: None,
                 graph: None,
                 kept_pdu: None,
+                is_purged: false,
             })),
         ],
     };

@@ -38,6 +38,7 @@ fn event(name: &str, kind: &str, key: Option<&str>, content: &Value) -> Fact {
         original_time: None,
         graph: None,
         kept_pdu: None,
+        is_purged: false,
     }))
 }
 
