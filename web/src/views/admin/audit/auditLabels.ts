@@ -149,6 +149,8 @@ export const AUDIT_LABELS: Record<string, TranslationKey> = {
     "rooms.administrator": "audit.roomsAdministrator",
     "rooms.purge_media": "audit.roomsPurge",
     "rooms.purge": "audit.roomsEmpty",
+    "rooms.purge_history": "audit.roomsHistory",
+    "rooms.shut_down": "audit.roomsShutDown",
     "rooms.repair": "audit.roomsRepair",
     "federation.rotate_key": "audit.federationRotateKey",
     "federation.resume": "audit.federationResume",
