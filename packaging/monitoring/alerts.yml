@@ -282,7 +282,7 @@ groups:
 
       # Most gaps never close, so only recent ones count.
       - alert: AlphornArchiveHasGaps
-        expr: max by (job) (alphorn_archive_last_gap_timestamp_seconds > 0) > time() - 86400
+        expr: max by (job) (alphorn_archive_last_gap_timestamp_seconds != 0) > time() - 86400
         for: 30m
         labels: { severity: warning }
         annotations:

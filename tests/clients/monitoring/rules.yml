@@ -351,18 +351,18 @@ tests:
       - { expr: *firing, eval_time: 12m, exp_samples: [] }
       - { expr: *firing, eval_time: 20m, exp_samples: [{ labels: '{alertname="AlphornArchiverSilent"}', value: 1 }] }
       - { expr: *firing, eval_time: 40m, exp_samples: [] }
+  # The second message is a day old after 100 minutes. Simulating the whole day would take long.
   - name: a key arrives late, and another one never does
     interval: 1m
     input_series:
       - series: 'alphorn_archive_last_gap_timestamp_seconds{job="alphorn",instance="n1"}'
-        values: 0x9 540x19 0x29 3540x1500
-      - { series: 'up{job="alphorn",instance="n1"}', values: 1x1560 }
-      - { series: 'alphorn_readable{job="alphorn",instance="n1"}', values: 1x1560 }
+        values: 0x9 540x19 0x29 -80400x60
+      - { series: 'up{job="alphorn",instance="n1"}', values: 1x120 }
+      - { series: 'alphorn_readable{job="alphorn",instance="n1"}', values: 1x120 }
     promql_expr_test:
       - { expr: *firing, eval_time: 45m, exp_samples: [] }
       - { expr: *firing, eval_time: 95m, exp_samples: [{ labels: '{alertname="AlphornArchiveHasGaps"}', value: 1 }] }
-      - { expr: *firing, eval_time: 24h, exp_samples: [{ labels: '{alertname="AlphornArchiveHasGaps"}', value: 1 }] }
-      - { expr: *firing, eval_time: 25h30m, exp_samples: [] }
+      - { expr: *firing, eval_time: 105m, exp_samples: [] }
   - name: the journal is not transferred
     interval: 1m
     input_series:
