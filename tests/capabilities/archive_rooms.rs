@@ -3,6 +3,7 @@
 mod archiver;
 mod metrics;
 mod rooms;
+mod supervision;
 
 use std::time::{Duration, Instant};
 

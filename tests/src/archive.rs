@@ -147,6 +147,11 @@ impl Archive {
         ArchiveKey::combine(&self.manifest(), &shares)
     }
 
+    /// Gives the archiver rules for supervised rooms, from its next start on.
+    pub fn set_supervision(&self, rules: &str) {
+        or_fail(std::fs::write(self.file("supervision.toml"), rules));
+    }
+
     /// Starts the archiver, after killing the running one.
     pub fn start_archiver(&mut self, server: &Server) {
         self.start_archiver_at(&format!("http://{}", server.address()));
@@ -159,6 +164,9 @@ impl Archive {
         let mut command = Command::new(or_fail(binary::alphorn()));
         command.args(["archive", "run", "--server", url, "--state-dir"]).arg(self.state_dir());
         command.arg("--manifest").arg(self.file("archive.json")).arg("--key").arg(self.file("archiver.key"));
+        if self.file("supervision.toml").exists() {
+            command.arg("--supervision").arg(self.file("supervision.toml"));
+        }
         self.archiver = Some(or_fail(Process::spawn(command.stderr(or_fail(log)))));
     }
 

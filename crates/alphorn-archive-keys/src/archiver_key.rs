@@ -1,5 +1,6 @@
 //! The secret with which the archiver proves who it is. It opens no message.
 
+use sha2::{Digest as _, Sha256};
 use vodozemac::Ed25519SecretKey;
 use zeroize::Zeroizing;
 
@@ -47,6 +48,24 @@ impl ArchiverKey {
     #[must_use]
     pub fn cross_signing_key(&self, usage: &str) -> Ed25519SecretKey {
         self.derive(&format!("cross-signing {usage}"))
+    }
+
+    /// The secret from which the cross-signing keys of the supervisor are derived.
+    #[must_use]
+    pub fn of_supervisor(&self) -> Self {
+        Self(self.derive("supervisor"))
+    }
+
+    /// A number that is always the same for a subject, and that nobody without this key can predict.
+    #[must_use]
+    pub fn draw(&self, subject: &str) -> u64 {
+        let secret = take_secret(self.0.to_bytes());
+        let hash = Sha256::new().chain_update("alphorn archiver sample\n").chain_update(secret.as_slice());
+        hash.chain_update(subject)
+            .finalize()
+            .iter()
+            .take(8)
+            .fold(0, |number, byte| (number << 8) | u64::from(*byte))
     }
 
     pub(crate) fn sign(&self, purpose: &str, message: &[u8]) -> String {

@@ -6,8 +6,10 @@
 
 mod archiver_key;
 mod ceremony;
+mod excerpt;
 mod manifest;
 pub mod protocol;
+pub mod review;
 mod room_key;
 mod sealed;
 mod share;
@@ -15,12 +17,16 @@ mod share;
 mod tests;
 
 use sha2::{Digest as _, Sha256};
-use vodozemac::{Ed25519PublicKey, Ed25519Signature};
+use vodozemac::{
+    Curve25519PublicKey, Ed25519PublicKey, Ed25519Signature, base64_encode,
+    pk_encryption::{Message, PkEncryption},
+};
 
 pub use archiver_key::ArchiverKey;
 pub use ceremony::{ArchiveKey, Ceremony, Officer, ShareFile};
+pub use excerpt::{Envelope, Excerpt, encrypted_part};
 pub use manifest::{Manifest, ShareEntry};
-pub use room_key::{DecryptedEvent, MEGOLM, RoomKey, message_index};
+pub use room_key::{DecryptedEvent, MEGOLM, MessageKey, RoomKey, message_index};
 pub use sealed::{BACKUP_ALGORITHM, KeyOrigin, Receipt, SealedKey, SessionData, SignedReceipt};
 pub use share::{Share, ShareProof};
 pub use vodozemac;
@@ -55,6 +61,24 @@ fn take_secret(mut secret: Box<[u8; 32]>) -> zeroize::Zeroizing<[u8; 32]> {
     let copy = zeroize::Zeroizing::new(*secret);
     zeroize::Zeroize::zeroize(&mut *secret);
     copy
+}
+
+/// Encrypts to a Curve25519 key, with the algorithm of key backups.
+fn encrypt_to(public_key: &str, plaintext: &[u8]) -> Result<Message> {
+    let key = Curve25519PublicKey::from_base64(public_key).ok();
+    key.and_then(|key| PkEncryption::from_key(key).encrypt(plaintext).ok())
+        .ok_or_else(|| KeyError::new("invalid public key"))
+}
+
+/// Writes a ciphertext as `ephemeral.ciphertext.mac`.
+fn join_parts(Message { ciphertext, mac, ephemeral_key }: Message) -> String {
+    format!("{}.{}.{}", ephemeral_key.to_base64(), base64_encode(ciphertext), base64_encode(mac))
+}
+
+/// Returns true for a Curve25519 key to which something can be encrypted.
+#[must_use]
+pub fn is_encryption_key(text: &str) -> bool {
+    encrypt_to(text, b"").is_ok()
 }
 
 /// The bytes that are signed. The purpose keeps a signature from being used for anything else.

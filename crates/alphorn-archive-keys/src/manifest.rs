@@ -1,12 +1,9 @@
 //! The public result of a key ceremony.
 
 use serde::{Deserialize, Serialize};
-use vodozemac::{
-    Curve25519PublicKey, base64_encode,
-    pk_encryption::{Message, PkEncryption},
-};
+use vodozemac::pk_encryption::Message;
 
-use crate::{KeyError, Result, sha256_hex};
+use crate::{KeyError, Result, encrypt_to, join_parts, sha256_hex};
 
 /// Most shares of a key.
 const SHARES_MAX: usize = 20;
@@ -102,13 +99,11 @@ impl Manifest {
     /// # Errors
     /// If the public key is invalid.
     pub fn seal_secret(&self, secret: &[u8; 32]) -> Result<String> {
-        let Message { ciphertext, mac, ephemeral_key } = self.encrypt(secret)?;
-        Ok(format!("{}.{}.{}", ephemeral_key.to_base64(), base64_encode(ciphertext), base64_encode(mac)))
+        self.encrypt(secret).map(join_parts)
     }
 
     pub(crate) fn encrypt(&self, plaintext: &[u8]) -> Result<Message> {
-        let key = Curve25519PublicKey::from_base64(&self.public_key).ok();
-        key.and_then(|key| PkEncryption::from_key(key).encrypt(plaintext).ok())
-            .ok_or_else(|| KeyError::new("the manifest contains an invalid public key"))
+        encrypt_to(&self.public_key, plaintext)
+            .map_err(|_| KeyError::new("the manifest contains an invalid public key"))
     }
 }

@@ -5,7 +5,10 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::{ArchiverKey, Manifest, SealedKey, is_signed};
+use crate::{
+    ArchiverKey, Manifest, SealedKey, is_signed,
+    review::{Batch, ReviewRequest},
+};
 
 /// The path of the only endpoint that the archiver uses, with `POST`.
 pub const PATH: &str = "/_alphorn/v1/archive/exchange";
@@ -32,6 +35,8 @@ pub struct Request {
     pub time_ms: u64,
     /// The archiver's device.
     pub device_id: String,
+    /// Whether that is a device of the supervisor, and not of the archive's account.
+    pub is_supervisor: bool,
     /// Creates the device, unless it exists.
     pub identity: Option<Identity>,
     /// Publishes keys for new Olm sessions.
@@ -40,6 +45,8 @@ pub struct Request {
     pub keys: Vec<SealedKey>,
     /// Asks for to-device messages.
     pub fetch: Option<Fetch>,
+    /// A request about supervised rooms.
+    pub review: Option<ReviewRequest>,
 }
 
 /// The signed public keys of the archive's account and of one device, in the formats of the Client-Server API.
@@ -78,7 +85,7 @@ pub struct Fetch {
 /// The response of the server.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Response {
-    /// The archive's account.
+    /// The account of the device.
     pub user_id: String,
     /// Whether the device exists. If not, the server has ignored the rest of the request.
     pub has_device: bool,
@@ -90,6 +97,8 @@ pub struct Response {
     pub up_to: u64,
     /// Whether later messages are waiting.
     pub has_more: bool,
+    /// The response to [`ReviewRequest::Fetch`].
+    pub batch: Option<Batch>,
 }
 
 /// A to-device message of the type `m.room.encrypted`.

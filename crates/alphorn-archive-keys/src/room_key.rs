@@ -1,13 +1,34 @@
 //! Keys of Megolm sessions. Specification: Client-Server API, "m.megolm.v1.aes-sha2".
 
+use hkdf::Hkdf;
+use serde::Serialize;
 use serde_json::Value;
-use vodozemac::megolm::{ExportedSessionKey, InboundGroupSession, MegolmMessage, SessionConfig, SessionKey};
+use sha2::Sha256;
+use vodozemac::{
+    base64_encode,
+    megolm::{ExportedSessionKey, InboundGroupSession, MegolmMessage, SessionConfig, SessionKey},
+};
 use zeroize::Zeroizing;
 
-use crate::{KeyError, Result};
+use crate::{KeyError, Result, sha256_hex};
 
 /// The algorithm of encrypted events in rooms.
 pub const MEGOLM: &str = "m.megolm.v1.aes-sha2";
+
+/// The place of the ratchet in an exported session key, after the version and the index.
+const RATCHET: std::ops::Range<usize> = 5..133;
+
+/// What decrypts one message, and no other one of its session.
+#[derive(Serialize)]
+pub struct MessageKey {
+    /// The key of AES-256-CBC.
+    aes_key: String,
+    /// The initialisation vector.
+    aes_iv: String,
+    /// The SHA-256 hash of the [`encrypted_part`](crate::encrypted_part), in hexadecimal digits. It replaces the MAC and the
+    /// signature of the message.
+    sha256: String,
+}
 
 /// Returns the index of a message in its session, which needs no key.
 #[must_use]
@@ -69,6 +90,19 @@ impl RoomKey {
     /// Makes the key unable to open messages before an index. Returns false if it was so already.
     pub fn advance_to(&mut self, index: u32) -> bool {
         self.0.advance_to(index)
+    }
+
+    /// Derives the key of the message in the `ciphertext` of an event, without checking that message.
+    pub fn message_key(&mut self, ciphertext: &str) -> Option<MessageKey> {
+        let message = MegolmMessage::from_base64(ciphertext).ok()?;
+        let exported = Zeroizing::new(self.0.export_at(message.message_index())?.to_bytes());
+        let mut keys = Zeroizing::new([0_u8; 80]);
+        Hkdf::<Sha256>::new(None, exported.get(RATCHET)?).expand(b"MEGOLM_KEYS", keys.as_mut_slice()).ok()?;
+        Some(MessageKey {
+            aes_key: base64_encode(keys.get(..32)?),
+            aes_iv: base64_encode(keys.get(64..)?),
+            sha256: sha256_hex(base64_encode(message.ciphertext()).as_bytes()),
+        })
     }
 
     /// Decrypts the `ciphertext` of an event.

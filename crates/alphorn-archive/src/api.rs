@@ -9,7 +9,7 @@ use http::{Method, request::Parts};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::{ArchiveStatus, exchange::exchange};
+use crate::{ArchiveStatus, exchange::exchange, review};
 
 const BASE: &str = "/_alphorn/v1/archive";
 
@@ -19,13 +19,14 @@ const BODY_BYTES_MAX: usize = 4 << 10;
 pub fn routes() -> Router<App> {
     let about_status = "Returns the completeness of the archive, for records managers and auditors.";
     let about_proof = "Records that an officer still has their share, for records managers.";
-    ApiBuilder::new(BASE)
+    let api = ApiBuilder::new(BASE)
         .with_body_limit(BODY_BYTES_MAX)
         .on(Method::GET, "/status", ("archive.getStatus", about_status), status)
-        .on(Method::POST, "/proofs", ("archive.recordProof", about_proof), record_proof)
+        .on(Method::POST, "/proofs", ("archive.recordProof", about_proof), record_proof);
+    review::add_routes(api)
         .finish(
             "Alphorn archive API",
-            "The sealed archive of encrypted rooms. Every call can be repeated safely.",
+            "The sealed archive of encrypted rooms, and the review queue. Every call can be repeated safely.",
         )
         .route(protocol::PATH, post(exchange))
 }

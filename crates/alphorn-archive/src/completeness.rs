@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use alphorn_archive_keys::{MEGOLM, message_index};
-use alphorn_engine::{ReadError, archived_class};
+use alphorn_engine::{ReadError, archive_accounts, archived_class};
 use alphorn_model::{
     Aggregate, Fact, Position, Record, Seq, TimestampMs,
     fact::{ComplianceFact, EventFact, KeyGap, Placement, RoomFact},
@@ -133,9 +133,7 @@ impl Findings {
             };
             let (event, position) = (original_event(fact), Position::new(seq, index));
             // Other servers can remove the archive or change the state. A local change can lift a ban that kept it out.
-            if event.get("state_key").is_some()
-                && (fact.is_received() || !is_joined(reader, room.nid, &setup.user_id)?)
-            {
+            if event.get("state_key").is_some() && (fact.is_received() || !has_joined(reader, room.nid)?) {
                 self.rooms_to_place.insert(room_id.to_owned());
             }
             let is_new = matches!(fact.placement, Placement::Timeline | Placement::Early | Placement::Missed);
@@ -171,8 +169,15 @@ impl Findings {
     }
 }
 
-fn is_joined(reader: &Reader<'_>, nid: i64, user: &str) -> Result<bool, ReadError> {
-    Ok(reader.member(nid, user)?.is_some_and(|member| member.membership == Membership::Join))
+/// Returns true if a room has all accounts of the archive that its class requires.
+fn has_joined(reader: &Reader<'_>, nid: i64) -> Result<bool, ReadError> {
+    let class = reader.room_class(nid)?.map(|stored| stored.class);
+    for account in archive_accounts(reader, class.as_ref())?.iter().filter(|account| account.is_required) {
+        if reader.member(nid, &account.user_id)?.is_none_or(|member| member.membership != Membership::Join) {
+            return Ok(false);
+        }
+    }
+    Ok(true)
 }
 
 /// Returns the session of an encrypted event, and the index of the event in it.

@@ -1,4 +1,4 @@
-//! `POST /_alphorn/v1/archive/exchange`: the only way to act as the archive's account.
+//! `POST /_alphorn/v1/archive/exchange`: the only way to act as the archive's account, or as the supervisor.
 
 use std::{collections::BTreeMap, time::Duration};
 
@@ -7,6 +7,7 @@ use alphorn_archive_keys::{
     protocol::{
         self, Fetch, Identity, KEY_ALGORITHM, KEYS_MAX, KeyUpload, Message, Request, Response, WAIT_MS_MAX,
     },
+    review::ReviewRequest,
 };
 use alphorn_engine::{ReadError, Topic};
 use alphorn_http::{App, Json, RawBody, Result};
@@ -21,7 +22,7 @@ use serde_json::Value;
 
 use crate::{
     entries::{entry_id, first_sender},
-    raw_json, require_archive,
+    raw_json, require_archive, review,
 };
 
 /// How far the clocks of archiver and server may differ. A request can be repeated for so long, without any effect.
@@ -68,14 +69,23 @@ pub(crate) async fn exchange(
     let request: Request = serde_json::from_slice(&body)
         .map_err(|_| Refusal::invalid_param("expected a request of the archiver"))?;
     check(&request, app.engine().now_ms())?;
+    let user = match request.is_supervisor {
+        true => app.engine().read(review::require_supervision).await?.user_id,
+        false => setup.user_id,
+    };
     // A task of its own has the budgets of the server. Otherwise one sender could use up those of the archiver.
-    let task = tokio::spawn(respond(app, setup.user_id, manifest, request));
+    let task = tokio::spawn(respond(app, user, manifest, request));
     Ok(Json(task.await.map_err(|_| Refusal::internal())??))
 }
 
 fn check(request: &Request, now: TimestampMs) -> Result<(), Refusal> {
     if request.time_ms.abs_diff(now) > CLOCK_DIFFERENCE_MS_MAX {
         return Err(Refusal::forbidden("the clocks of archiver and server differ by more than five minutes"));
+    }
+    if (request.is_supervisor && !request.keys.is_empty())
+        || (!request.is_supervisor && request.review.is_some())
+    {
+        return Err(Refusal::invalid_param("only the archive seals keys, and only the supervisor reads"));
     }
     let uploaded =
         request.upload.as_ref().map_or(0, |upload| upload.one_time_keys.len() + upload.fallback_keys.len());
@@ -88,12 +98,20 @@ fn check(request: &Request, now: TimestampMs) -> Result<(), Refusal> {
 async fn respond(app: App, user: String, manifest: Manifest, request: Request) -> Result<Response, Refusal> {
     let (engine, device, fetch) = (app.engine(), request.device_id.clone(), request.fetch);
     let keys = request.keys.iter().map(|key| new_key(&manifest, key)).collect::<Result<Vec<_>, _>>()?;
+    let empty_up_to = match request.review {
+        Some(ReviewRequest::Fetch { empty_up_to }) => Some(empty_up_to),
+        _ => None,
+    };
     // Another node may have delivered the keys, and this one must know their rooms.
     engine.read_barrier().await?;
     let (name, now) = (user.clone(), engine.now_ms());
     let decision = engine
         .decide(Aggregate::User(user.clone()), move |reader| decide(reader, &name, &request, &keys, now));
     let has_device = Box::pin(decision).await?;
+    if let Some(empty_up_to) = empty_up_to.filter(|_| has_device) {
+        let batch = engine.read(move |reader| review::read_batch(reader, empty_up_to, now)).await?;
+        return Ok(Response { user_id: user, has_device, batch: Some(batch), ..Response::default() });
+    }
     let Some(fetch) = fetch.filter(|_| has_device) else {
         return Ok(Response { user_id: user, has_device, ..Response::default() });
     };
@@ -133,7 +151,7 @@ fn decide(
     keys: &[NewKey],
     now: TimestampMs,
 ) -> Result<(Vec<Fact>, bool), ReadError> {
-    let (device, archivers) = (&request.device_id, reader.archivers()?);
+    let (device, archivers) = (&request.device_id, reader.archivers_of(user)?);
     let known = archivers.iter().find(|archiver| archiver.device == *device);
     let mut facts = Vec::new();
     match (known, &request.identity) {
@@ -160,6 +178,9 @@ fn decide(
         && reader.has_to_device_messages(user, device, up_to)?
     {
         facts.push(Fact::Keys(KeysFact::ToDeviceReceived { device: device.clone(), up_to }));
+    }
+    if let Some(request) = &request.review {
+        facts.extend(review::request_facts(reader, request)?);
     }
     if !facts.is_empty() || known.is_some_and(|archiver| now.abs_diff(archiver.seen_at) >= SEEN_INTERVAL_MS) {
         facts.push(Fact::Archive(ArchiveFact::ArchiverSeen { device: device.clone(), upload }));
@@ -273,6 +294,7 @@ fn read_messages(reader: &Reader<'_>, user: String, device: &str) -> Result<(Res
         messages,
         up_to: queued.up_to,
         has_more: queued.up_to < applied,
+        batch: None,
     };
     Ok((response, is_empty))
 }

@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use alphorn_archive_keys::Manifest;
-use alphorn_engine::{Engine, ReadError, archived_class};
+use alphorn_engine::{Engine, ReadError, archive_accounts};
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, OwnedRoomId, Refusal, RoomVersionId, Seq,
     fact::{ArchiveFact, ComplianceFact},
@@ -73,14 +73,14 @@ impl Follower {
         };
         let notices = Notices::new(engine.clone(), setup.clone(), self.room_version.clone());
         tokio::join!(
-            Box::pin(self.sweep_rooms(&engine, &setup.user_id)),
+            Box::pin(self.sweep_rooms(&engine)),
             Box::pin(check_messages(&engine, &setup, &manifest, notices)),
         );
     }
 
-    async fn sweep_rooms(&self, engine: &Engine, archive: &str) {
+    async fn sweep_rooms(&self, engine: &Engine) {
         loop {
-            match sweep(engine, archive).await {
+            match sweep(engine).await {
                 Ok(()) => drop(tokio::time::timeout(SWEEP_INTERVAL, self.changed.notified()).await),
                 Err(error) => {
                     tracing::warn!(%error, "could not place the archive in its rooms, retrying");
@@ -92,11 +92,10 @@ impl Follower {
 }
 
 /// Lets the archive join the archived rooms that it is not in, and leave the others.
-async fn sweep(engine: &Engine, archive: &str) -> Result<(), Refusal> {
+async fn sweep(engine: &Engine) -> Result<(), Refusal> {
     let mut next = Some(0);
     while let Some(after) = next {
-        let archive = archive.to_owned();
-        let (rooms, last) = engine.read(move |reader| misplaced_rooms(reader, &archive, after)).await?;
+        let (rooms, last) = engine.read(move |reader| misplaced_rooms(reader, after)).await?;
         for room in &rooms {
             place(engine, room).await?;
         }
@@ -105,18 +104,19 @@ async fn sweep(engine: &Engine, archive: &str) -> Result<(), Refusal> {
     Ok(())
 }
 
-/// Returns some rooms in which the archive's membership does not fit the class, and the last room that was examined.
-fn misplaced_rooms(
-    reader: &Reader<'_>,
-    archive: &str,
-    after: i64,
-) -> Result<(Vec<String>, Option<i64>), ReadError> {
+/// Returns some rooms in which the membership of the archive or the supervisor does not fit the class, and the last room that
+/// was examined.
+fn misplaced_rooms(reader: &Reader<'_>, after: i64) -> Result<(Vec<String>, Option<i64>), ReadError> {
     let (mut misplaced, mut last) = (Vec::new(), None);
     for room in reader.rooms_after(after, ROOMS_PER_READ)? {
-        let is_archived = room.class.is_some() && archived_class(reader, room.nid)?.is_some();
-        let membership = reader.member(room.nid, archive)?.map(|member| member.membership);
-        if is_archived != (membership == Some(Membership::Join)) || membership == Some(Membership::Invite) {
-            misplaced.push(room.room_id);
+        let class = room.class.as_deref().map_or(Ok(None), |id| reader.class(id))?;
+        for account in archive_accounts(reader, class.as_ref().map(|stored| &stored.class))? {
+            let membership = reader.member(room.nid, &account.user_id)?.map(|member| member.membership);
+            let is_joined = membership == Some(Membership::Join);
+            if account.is_required != is_joined || membership == Some(Membership::Invite) {
+                misplaced.push(room.room_id.clone());
+                break;
+            }
         }
         last = Some(room.nid);
     }

@@ -10,7 +10,7 @@ use alphorn_model::{
 use alphorn_store::ARCHIVE_BACKUP_VERSION;
 use serde_json::json;
 
-use crate::{conflict, find_archive, raw_json, texts::Texts};
+use crate::{conflict, find_archive, raw_json, require_archive, texts::Texts};
 
 /// Marks the account as that of a program, which lists of people leave out.
 const OWNER: &str = "io.alphorn.archive";
@@ -52,10 +52,36 @@ pub async fn install(engine: &Engine, installation: Installation) -> Result<(), 
     decision.await
 }
 
-fn facts(installation: &Installation, manifest: &Manifest) -> Result<Vec<Fact>, Refusal> {
-    let texts = Texts::of(installation.language);
+/// Creates the supervisor: the account with which the archiver reads supervised rooms. Repeating it changes nothing.
+///
+/// # Errors
+/// If no archive is installed, another account is the supervisor, or somebody has the name.
+pub async fn add_supervisor(engine: &Engine, user: OwnedUserId) -> Result<(), Refusal> {
+    let (admin, user) = (engine.admin(Actor::command_line()), user.to_string());
+    let action = admin.action("archive.add_supervisor").on_target(&user);
+    engine.read_barrier().await?;
+    let decision = admin.execute(Aggregate::User(user.clone()), action, move |reader| {
+        let texts = Texts::of(require_archive(reader)?.0.language);
+        match reader.supervisor_user()? {
+            Some(installed) if installed == user => Ok((Vec::new(), ())),
+            Some(installed) => Err(conflict(format!("{installed} is the supervisor already")).into()),
+            None if reader.account(&user)?.is_some() || is_service(&user, &user) => {
+                Err(conflict(format!("{user} exists already: choose another name with --username")).into())
+            }
+            None => {
+                let [registered, named] = account_facts(texts.supervisor_name)?;
+                let installed = ArchiveFact::SupervisorInstalled { notice: texts.supervised.to_owned() };
+                Ok((vec![registered, named, Fact::Archive(installed)], ()))
+            }
+        }
+    });
+    decision.await
+}
+
+/// Creates an account without a password.
+fn account_facts(name: &str) -> Result<[Fact; 2], Refusal> {
     let appservice = Some(OWNER.to_owned());
-    Ok(vec![
+    Ok([
         Fact::Account(AccountFact::Registered {
             password_hash: None,
             admin: false,
@@ -64,8 +90,17 @@ fn facts(installation: &Installation, manifest: &Manifest) -> Result<Vec<Fact>, 
         }),
         Fact::Account(AccountFact::ProfileChanged {
             key: "displayname".to_owned(),
-            value: Some(raw_json(&texts.name)?),
+            value: Some(raw_json(&name)?),
         }),
+    ])
+}
+
+fn facts(installation: &Installation, manifest: &Manifest) -> Result<Vec<Fact>, Refusal> {
+    let texts = Texts::of(installation.language);
+    let [registered, named] = account_facts(texts.name)?;
+    Ok(vec![
+        registered,
+        named,
         Fact::Keys(KeysFact::BackupCreated {
             version: ARCHIVE_BACKUP_VERSION,
             algorithm: BACKUP_ALGORITHM.to_owned(),

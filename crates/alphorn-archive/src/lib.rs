@@ -1,5 +1,5 @@
 //! Layer 4: the server's part of the sealed archive (`docs/archive.md`): its installation, the endpoint of the archiver,
-//! and the follower that counts which messages could be opened. The engine protects the archive's account and keeps it
+//! the review queue, and the follower that counts which messages could be opened. The engine protects the archive's account and keeps it
 //! in its rooms.
 
 mod api;
@@ -10,6 +10,7 @@ mod figures;
 mod follower;
 mod install;
 mod notices;
+mod review;
 mod shares;
 mod status;
 mod texts;
@@ -22,7 +23,7 @@ use alphorn_store::{ArchiveSetup, Reader};
 pub use api::routes;
 pub use figures::{Figures, figures};
 pub use follower::Follower;
-pub use install::{Installation, install};
+pub use install::{Installation, add_supervisor, install};
 pub use shares::record_proof;
 pub use status::{ArchiveStatus, status};
 

@@ -11,11 +11,12 @@ use serde::Serialize;
 use crate::{
     completeness::{Origin, original_event},
     find_archive,
+    review::{SupervisionStatus, supervision_status},
     shares::{ShareStatus, share_status},
 };
 
 /// After this time without a request, an archiver counts as silent.
-const SILENCE_MS: TimestampMs = 15 * 60_000;
+pub(crate) const SILENCE_MS: TimestampMs = 15 * 60_000;
 
 /// The latest messages without a key that are listed.
 const GAPS_LISTED_MAX: usize = 500;
@@ -32,6 +33,8 @@ pub struct ArchiveStatus {
     classes: Vec<ClassCompleteness>,
     /// The latest 500 messages without a key, grouped by device and room, newest first.
     gaps: Vec<GapGroup>,
+    /// The supervision, or null if the server has no supervisor.
+    supervision: Option<SupervisionStatus>,
 }
 
 /// The archive's key and archivers.
@@ -127,7 +130,13 @@ pub async fn status(engine: &Engine) -> Result<ArchiveStatus, Refusal> {
                 .map_or(0, |backup| backup.count),
             user_id: setup.user_id,
         };
-        Ok(ArchiveStatus { archive: Some(archive), classes: classes(reader)?, gaps: gaps(reader)? })
+        let supervision = supervision_status(reader, None, now)?;
+        Ok(ArchiveStatus {
+            archive: Some(archive),
+            classes: classes(reader)?,
+            gaps: gaps(reader)?,
+            supervision,
+        })
     });
     status.await
 }

@@ -6,6 +6,8 @@ use alphorn_model::alert::Language;
 pub(crate) struct Texts {
     pub(crate) name: &'static str,
     pub(crate) joined: &'static str,
+    pub(crate) supervisor_name: &'static str,
+    pub(crate) supervised: &'static str,
     pub(crate) own_key_missing: &'static str,
     pub(crate) key_missing: &'static str,
     pub(crate) archiver_silent: &'static str,
@@ -22,6 +24,9 @@ const EN: Texts = Texts {
     name: "Archive",
     joined: "This room is archived. All messages are kept, also edited and deleted ones. Only {officers} officers together \
              can open encrypted messages.",
+    supervisor_name: "Compliance (reads here)",
+    supervised: "Compliance reads here. From now on, a program checks every message in this room, and reviewers read some of \
+                 them. All messages are archived, also edited and deleted ones.",
     own_key_missing: "Your device {device} has sent messages in an archived room without giving the archive their key. \
                       The records managers can see this. Update the app, and let it send keys to unverified devices.",
     key_missing: "The archive lacks the key of messages that {sender} has sent from the device {device}.",
@@ -34,6 +39,9 @@ const DE: Texts = Texts {
     name: "Archiv",
     joined: "Dieser Raum wird archiviert. Alle Nachrichten werden aufbewahrt, auch bearbeitete und gelöschte. \
              Verschlüsselte Nachrichten können nur {officers} Beauftragte gemeinsam öffnen.",
+    supervisor_name: "Compliance (liest mit)",
+    supervised: "Compliance liest hier mit. Ab jetzt prüft ein Programm jede Nachricht in diesem Raum, und Prüfende lesen einen \
+                 Teil davon. Alle Nachrichten werden archiviert, auch bearbeitete und gelöschte.",
     own_key_missing: "Ihr Gerät {device} hat in einem archivierten Raum Nachrichten gesendet, ohne dem Archiv deren \
                       Schlüssel zu geben. Die Verantwortlichen der Aufbewahrung sehen das. Aktualisieren Sie die App und \
                       erlauben Sie ihr, Schlüssel an nicht verifizierte Geräte zu senden.",
@@ -48,6 +56,9 @@ const FR: Texts = Texts {
     name: "Archives",
     joined: "Ce salon est archivé. Tous les messages sont conservés, même modifiés ou supprimés. Il faut {officers} \
              dépositaires réunis pour ouvrir les messages chiffrés.",
+    supervisor_name: "Conformité (lit ce salon)",
+    supervised: "La conformité lit ce salon. Désormais, un programme y analyse chaque message, et des personnes chargées du \
+                 contrôle en lisent une partie. Tous les messages sont archivés, même modifiés ou supprimés.",
     own_key_missing: "Votre appareil {device} a envoyé des messages dans un salon archivé sans en transmettre la clé aux \
                       archives. Les responsables de la conservation le voient. Mettez l’application à jour et \
                       autorisez-la à envoyer des clés aux appareils non vérifiés.",
@@ -62,6 +73,9 @@ const IT: Texts = Texts {
     name: "Archivio",
     joined: "Questa stanza è archiviata. Tutti i messaggi vengono conservati, anche quelli modificati o eliminati. Per \
              aprire i messaggi cifrati servono {officers} custodi insieme.",
+    supervisor_name: "Compliance (legge qui)",
+    supervised: "La compliance legge questa stanza. D’ora in poi un programma controlla ogni messaggio, e i revisori ne leggono \
+                 una parte. Tutti i messaggi vengono archiviati, anche quelli modificati o eliminati.",
     own_key_missing: "Il tuo dispositivo {device} ha inviato messaggi in una stanza archiviata senza trasmetterne la chiave \
                       all’archivio. I responsabili della conservazione lo vedono. Aggiorna l’app e consentile \
                       di inviare chiavi ai dispositivi non verificati.",

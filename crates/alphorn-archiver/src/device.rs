@@ -15,13 +15,14 @@ use alphorn_archive_keys::{
     },
 };
 use alphorn_model::TimestampMs;
-use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 use zeroize::Zeroizing;
 
 use crate::{
-    files,
+    Role,
+    files::{self, load, store},
     room_key::{OLM, Recipient},
 };
 
@@ -67,21 +68,12 @@ struct Saved {
 /// The Olm state of the archiver.
 pub(crate) struct Device {
     folder: PathBuf,
+    role: Role,
     id: String,
     account: Account,
     published: Published,
     /// The sessions that were loaded in this round, by the name of their file, and whether they have changed.
     sessions: BTreeMap<String, (Vec<Session>, bool)>,
-}
-
-fn load<T: DeserializeOwned>(folder: &Path, name: &str) -> io::Result<Option<T>> {
-    let Some(text) = files::read(&folder.join(name))? else { return Ok(None) };
-    // The error of the parser can quote the file.
-    serde_json::from_str(&text).map(Some).map_err(|_| io::Error::other(format!("the file {name} is damaged")))
-}
-
-fn store(folder: &Path, name: &str, value: &impl Serialize) -> io::Result<()> {
-    files::replace(folder, name, &Zeroizing::new(serde_json::to_string(value)?))
 }
 
 /// Adds a signature to an object without one. Specification: Appendices, "Signing JSON".
@@ -106,7 +98,7 @@ fn cross_signing_key(user: &str, usage: &str, key: &Ed25519SecretKey, master: &E
 
 impl Device {
     /// Loads the state from a folder, or creates it there.
-    pub(crate) fn open(folder: &Path) -> io::Result<Self> {
+    pub(crate) fn open(folder: &Path, role: Role) -> io::Result<Self> {
         files::clean(folder)?;
         let saved: Option<Saved> = load(folder, DEVICE_FILE)?;
         let (account, published) = match saved {
@@ -119,13 +111,17 @@ impl Device {
         let hash = format!("{:X}", Sha256::digest(account.curve25519_key().as_bytes()));
         let id = format!("ARCHIVER{}", hash.get(..8).unwrap_or_default());
         let mut device =
-            Self { folder: folder.to_owned(), id, account, published, sessions: BTreeMap::new() };
+            Self { folder: folder.to_owned(), role, id, account, published, sessions: BTreeMap::new() };
         device.save()?;
         Ok(device)
     }
 
     pub(crate) fn id(&self) -> &str {
         &self.id
+    }
+
+    pub(crate) const fn role(&self) -> Role {
+        self.role
     }
 
     pub(crate) fn recipient(&self, user_id: String) -> Recipient {

@@ -7,16 +7,19 @@
 //! 2. The server stores the sealed keys.
 //! 3. The archiver saves its Olm state, which can no longer decrypt these messages.
 //! 4. The next request lets the server delete them.
+//!
+//! With [`Rules`], it also reads supervised rooms, as a device of another account (`docs/supervision.md`).
 
 mod device;
 mod files;
 mod room_key;
 mod server;
+mod supervision;
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
 use alphorn_archive_keys::{
-    ArchiverKey, KeyError, Manifest, SealedKey,
+    ArchiverKey, KeyError, KeyOrigin, Manifest, RoomKey, SealedKey,
     protocol::{Fetch, Message, Request, Response, WAIT_MS_MAX},
 };
 use alphorn_egress::{Egress, EgressError};
@@ -24,6 +27,7 @@ use alphorn_model::{Clock, TimestampMs};
 
 use device::Device;
 pub use room_key::{Recipient, parse_olm_content, parse_room_key};
+pub use supervision::{Rules, RulesFile};
 
 /// The timeout that [`Settings::egress`] needs.
 pub const TIMEOUT: Duration = Duration::from_millis(2 * WAIT_MS_MAX);
@@ -47,6 +51,8 @@ pub struct Settings {
     pub key: ArchiverKey,
     /// The folder for the Olm state. No other process may use it.
     pub folder: PathBuf,
+    /// Who reviews supervised rooms, and what. Without it, the archiver reads nothing.
+    pub supervision: Option<Rules>,
     /// The client for requests.
     pub egress: Egress,
     /// The clock.
@@ -66,28 +72,57 @@ enum ArchiverError {
     Key(#[from] KeyError),
 }
 
+/// The account to which a device belongs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Role {
+    /// Its room keys are sealed and forgotten.
+    Archive,
+    /// Its room keys are used to read.
+    Supervisor,
+}
+
 /// Runs the archiver until the future is dropped.
 pub async fn run(settings: Settings) {
+    tokio::join!(Box::pin(run_archive(&settings)), Box::pin(run_supervision(&settings)));
+}
+
+async fn run_archive(settings: &Settings) {
     let mut last_error = String::new();
     loop {
         // After a failure, the state in memory may have decrypted keys that the server lacks. The state on the disk
         // decrypts them again.
-        let Err(error) = Box::pin(receive_keys(&settings, &mut last_error)).await;
-        let error = error.to_string();
-        if error != last_error {
+        let Err(error) = Box::pin(receive_keys(settings, &mut last_error)).await;
+        if let Some(error) = new_error(&error, &mut last_error) {
             tracing::warn!(%error, "could not archive keys, retrying");
-            last_error = error;
         }
         tokio::time::sleep(RETRY_INTERVAL).await;
     }
+}
+
+async fn run_supervision(settings: &Settings) {
+    let Some(rules) = &settings.supervision else { return };
+    let mut last_error = String::new();
+    loop {
+        let Err(error) = Box::pin(supervision::supervise(settings, rules, &mut last_error)).await;
+        if let Some(error) = new_error(&error, &mut last_error) {
+            tracing::warn!(%error, "could not read supervised rooms, retrying");
+        }
+        tokio::time::sleep(RETRY_INTERVAL).await;
+    }
+}
+
+/// Returns the text of an error, unless it is that of the previous attempt.
+fn new_error(error: &ArchiverError, last_error: &mut String) -> Option<String> {
+    let text = error.to_string();
+    (std::mem::replace(last_error, text.clone()) != text).then_some(text)
 }
 
 async fn receive_keys(
     settings: &Settings,
     last_error: &mut String,
 ) -> Result<std::convert::Infallible, ArchiverError> {
-    let mut device = Device::open(&settings.folder)?;
-    let recipient = enrol(settings, &device).await?;
+    let mut device = Device::open(&settings.folder, Role::Archive)?;
+    let recipient = enrol(settings, &device, None).await?;
     // This is not saved. After a restore of the server, it would delete messages that were never read.
     let mut processed_up_to = 0;
     let mut published_at = None;
@@ -98,7 +133,9 @@ async fn receive_keys(
         let response = exchange(settings, &device, Request { fetch, ..Request::default() }).await?;
         let mut keys = Vec::new();
         for message in &response.messages {
-            keys.extend(seal_key(settings, &mut device, &recipient, message)?);
+            if let Some((key, origin)) = decrypt_key(settings, &mut device, &recipient, message)? {
+                keys.push(SealedKey::seal(&settings.manifest, &settings.key, &key, origin)?);
+            }
         }
         for keys in keys.chunks(KEYS_PER_REQUEST) {
             exchange(settings, &device, Request { keys: keys.to_vec(), ..Request::default() }).await?;
@@ -114,12 +151,22 @@ async fn receive_keys(
     }
 }
 
-/// Creates the device on the server, unless it exists.
-async fn enrol(settings: &Settings, device: &Device) -> Result<Recipient, ArchiverError> {
-    let Response { user_id, has_device, .. } =
-        server::send(settings, device.id(), Request::default()).await?;
+/// Creates the device on the server, unless it exists. A server that could choose the `account` of a device that reads would
+/// make it a device of the archive, to which clients send the keys of sealed rooms.
+async fn enrol(
+    settings: &Settings,
+    device: &Device,
+    account: Option<&str>,
+) -> Result<Recipient, ArchiverError> {
+    let Response { user_id, has_device, .. } = server::send(settings, device, Request::default()).await?;
+    if let Some(account) = account.filter(|account| *account != user_id) {
+        return Err(ArchiverError::Server(format!("the supervisor of the server is not {account}")));
+    }
     if !has_device {
-        let identity = Some(device.identity(&settings.key, &user_id));
+        let identity = Some(match device.role() {
+            Role::Archive => device.identity(&settings.key, &user_id),
+            Role::Supervisor => device.identity(&settings.key.of_supervisor(), &user_id),
+        });
         exchange(settings, device, Request { identity, ..Request::default() }).await?;
     }
     tracing::info!(user = user_id, device = device.id(), "connected to the server");
@@ -127,30 +174,26 @@ async fn enrol(settings: &Settings, device: &Device) -> Result<Recipient, Archiv
 }
 
 async fn exchange(settings: &Settings, device: &Device, request: Request) -> Result<Response, ArchiverError> {
-    let response = server::send(settings, device.id(), request).await?;
+    let response = server::send(settings, device, request).await?;
     if !response.has_device {
         return Err(ArchiverError::Server("the server does not know this device".to_owned()));
     }
     Ok(response)
 }
 
-/// Returns the sealed room key of a message. Anybody can send messages, so one without a valid key is no error.
-fn seal_key(
+/// Returns the room key in a message. Anybody can send messages, so one without a valid key is no error.
+fn decrypt_key(
     settings: &Settings,
     device: &mut Device,
     recipient: &Recipient,
     message: &Message,
-) -> Result<Option<SealedKey>, ArchiverError> {
+) -> Result<Option<(RoomKey, KeyOrigin)>, ArchiverError> {
     let Some((sender_key, olm)) = parse_olm_content(&message.content, recipient) else { return Ok(None) };
     let Some(plaintext) = device.decrypt(&message.sender, sender_key, &olm)? else {
         tracing::debug!(sender = message.sender, "could not decrypt a message");
         return Ok(None);
     };
-    let now = settings.clock.now_ms();
-    let Some((key, origin)) = parse_room_key(&plaintext, &message.sender, sender_key, recipient, now) else {
-        return Ok(None);
-    };
-    Ok(Some(SealedKey::seal(&settings.manifest, &settings.key, &key, origin)?))
+    Ok(parse_room_key(&plaintext, &message.sender, sender_key, recipient, settings.clock.now_ms()))
 }
 
 /// Publishes one-time keys and the fallback key when that is due, and forgets the previous fallback key.

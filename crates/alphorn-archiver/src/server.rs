@@ -5,7 +5,7 @@ use alphorn_model::text::shorten;
 use http::header;
 use serde_json::{Value, json};
 
-use crate::{ArchiverError, Settings};
+use crate::{ArchiverError, Role, Settings, device::Device};
 
 /// The server sends about a mebibyte of messages, which grow when they are quoted.
 const RESPONSE_BYTES_MAX: usize = 16 << 20;
@@ -13,10 +13,11 @@ const RESPONSE_BYTES_MAX: usize = 16 << 20;
 /// Completes a request with time and device, signs it and sends it.
 pub(crate) async fn send(
     settings: &Settings,
-    device_id: &str,
+    device: &Device,
     request: Request,
 ) -> Result<Response, ArchiverError> {
-    let request = Request { time_ms: settings.clock.now_ms(), device_id: device_id.to_owned(), ..request };
+    let (device_id, is_supervisor) = (device.id().to_owned(), device.role() == Role::Supervisor);
+    let request = Request { time_ms: settings.clock.now_ms(), device_id, is_supervisor, ..request };
     let body = json!(request).to_string();
     let request = http::Request::post(format!("{}{PATH}", settings.server_url))
         .header(header::CONTENT_TYPE, "application/json")

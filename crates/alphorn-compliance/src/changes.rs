@@ -4,7 +4,7 @@ use alphorn_domain::{NewEvent, server_access::RESIDENCY};
 use alphorn_engine::{Engine, ReadError, RoomCommand};
 use alphorn_model::{
     Aggregate, Fact, OwnedRoomId, OwnedUserId, Refusal, TimestampMs,
-    compliance::{Class, ComplianceChange, Invitees},
+    compliance::{Archiving, Class, ComplianceChange, Invitees},
     content_checks::ContentRule,
     fact::{AuditAction, ComplianceFact},
     secret,
@@ -69,6 +69,13 @@ pub(crate) struct Plan {
     fact: Option<ComplianceFact>,
     action: AuditAction,
     pub(crate) needs_second_person: bool,
+}
+
+/// Returns true if reviewers get to read a room when `new` replaces its class.
+fn starts_supervision(old: Option<&Class>, new: Option<&Class>) -> bool {
+    let is_supervised =
+        |class: Option<&Class>| class.is_some_and(|class| class.archive == Archiving::Supervised);
+    is_supervised(new) && !is_supervised(old)
 }
 
 fn unknown_room() -> Refusal {
@@ -142,8 +149,9 @@ impl Principal {
         let loses_department =
             |old: &Class| old.departments.iter().any(|name| !class.departments.contains(name));
         // Without a lifetime of the class, its rooms may keep their messages without a limit.
-        let adds_lifetime = old.as_ref().is_some_and(|old| old.lifetime_ms.is_none())
-            && class.lifetime_ms.is_some()
+        let adds_lifetime =
+            old.as_ref().is_some_and(|old| old.lifetime_ms.is_none()) && class.lifetime_ms.is_some();
+        let burdens_rooms = (adds_lifetime || starts_supervision(old.as_ref(), Some(class)))
             && reader.class_rooms_count(id, 1)? > 0;
         Ok(Plan {
             fact: (old.as_ref() != Some(class)).then(|| ComplianceFact::ClassSaved {
@@ -152,7 +160,7 @@ impl Principal {
                 destroy_from,
             }),
             action: self.action("classes.save").on_target(id).with("class", json!(class)),
-            needs_second_person: adds_lifetime
+            needs_second_person: burdens_rooms
                 || old.is_some_and(|old| old.is_lowered_by(Some(class)) || loses_department(&old)),
         })
     }
@@ -205,6 +213,8 @@ impl Principal {
         let shortens = !administers_room
             && self.user().is_some()
             && new.as_ref().and_then(|new| new.lifetime_ms).is_some_and(|new| new < current);
+        let exposes =
+            !administers_room && starts_supervision(old.as_ref().map(|old| &old.class), new.as_ref());
         let loses_rule = old.as_ref().map_or(Ok(false), |old| escapes_rule(reader, old, id, new.as_ref()))?;
         // A room that leaves a class keeps the rest of its delay.
         let before = room.destroy_from.max(old.as_ref().map_or(0, |old| old.destroy_from));
@@ -217,6 +227,7 @@ impl Principal {
             fact: (room.class.as_deref() != id).then_some(fact),
             action: self.action("classes.classify_room").on_target(room_id).with("class", id),
             needs_second_person: shortens
+                || exposes
                 || loses_rule
                 || old.is_some_and(|old| old.class.is_lowered_by(new.as_ref())),
         })

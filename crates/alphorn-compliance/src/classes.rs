@@ -3,7 +3,7 @@
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{
     Aggregate, Fact, RawJson, Refusal, TimestampMs,
-    compliance::{Class, ComplianceChange},
+    compliance::{Archiving, Class, ComplianceChange},
     fact::ComplianceFact,
 };
 use alphorn_store::{CLASSES_MAX, Membership, Reader};
@@ -41,10 +41,14 @@ struct ArchiveSummary {
     user_id: String,
     /// The number of officers who can open the archive together.
     officers_needed: u64,
+    /// The account that is a member of every supervised room, or null if the server has none.
+    supervisor_id: Option<String>,
 }
 
 fn archive_summary(reader: &Reader<'_>) -> Result<Option<ArchiveSummary>, ReadError> {
+    let supervisor_id = reader.supervisor_user()?;
     Ok(reader.archive()?.map(|setup| ArchiveSummary {
+        supervisor_id,
         officers_needed: setup.manifest["threshold"].as_u64().unwrap_or(0),
         user_id: setup.user_id,
     }))
@@ -134,6 +138,10 @@ fn check_archiving(reader: &Reader<'_>, class: &Class) -> Result<(), ReadError> 
         "no archiver has connected yet: see `alphorn archive run`"
     } else if !reader.has_room_journal()? {
         "this server has no journal: see `alphorn journal plan`"
+    } else if class.archive == Archiving::Supervised
+        && reader.supervision()?.is_none_or(|supervision| supervision.rules.reviewers.is_empty())
+    {
+        "no archiver reads supervised rooms: see `alphorn archive add-supervisor`"
     } else {
         return Ok(());
     };

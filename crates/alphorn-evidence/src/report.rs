@@ -165,7 +165,7 @@ fn lines(
     forwarding: Option<Forwarding>,
 ) -> Result<Vec<Line>, ReadError> {
     let mut lines = operation::availability(reader, period)?;
-    let sources: [Source; 13] = [
+    let sources: [Source; 14] = [
         operation::restores,
         operation::drills,
         operation::upgrades,
@@ -175,6 +175,7 @@ fn lines(
         records::erasures,
         records::journal,
         records::archive,
+        records::supervision,
         governance::access_review,
         governance::administrators,
         governance::audit_log,

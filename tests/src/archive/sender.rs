@@ -1,4 +1,4 @@
-//! A client that encrypts with Megolm, and shares its keys only with the archive.
+//! A client that encrypts with Megolm, and shares its keys only with the archive and the supervisor.
 
 use std::{
     collections::{BTreeMap, HashMap},
@@ -20,8 +20,9 @@ use crate::{User, failure::fail, user::new_transaction_id};
 
 const CLIENT: &str = "/_matrix/client/v3";
 
-/// An Olm session with a device of the archive.
+/// An Olm session with a device of the archiver.
 struct Channel {
+    user: String,
     session: Session,
     identity_key: String,
     signing_key: String,
@@ -102,19 +103,28 @@ impl Sender {
 
     /// Sends the archive the key of the room's next messages.
     pub async fn share_key(&mut self, room: &str) {
+        self.share_key_with(ARCHIVE_USER, room).await;
+    }
+
+    /// Like [`Sender::share_key`], for any user.
+    pub async fn share_key_with(&mut self, user: &str, room: &str) {
         let key = self.room_key(room);
-        self.send_to_archive("m.room_key", &key).await;
+        self.send_to(user, "m.room_key", &key).await;
     }
 
     /// Sends an event to all devices of the archive, encrypted with Olm. Returns the contents that were sent, by device.
     pub async fn send_to_archive(&mut self, event_type: &str, content: &Value) -> Value {
-        self.open_channels().await;
+        self.send_to(ARCHIVE_USER, event_type, content).await
+    }
+
+    async fn send_to(&mut self, user: &str, event_type: &str, content: &Value) -> Value {
+        self.open_channels(user).await;
         let (keys, mut messages) = (self.account.identity_keys(), Map::new());
-        for (device, channel) in &mut self.channels {
+        for (device, channel) in self.channels.iter_mut().filter(|(_, channel)| channel.user == user) {
             let event = json!({
                 "type": event_type, "content": content, "sender": self.user.user_id, "sender_device": self.user.device_id,
                 "keys": { "ed25519": keys.ed25519.to_base64() },
-                "recipient": ARCHIVE_USER, "recipient_keys": { "ed25519": channel.signing_key },
+                "recipient": user, "recipient_keys": { "ed25519": channel.signing_key },
             });
             let ciphertext =
                 json!({ channel.identity_key.as_str(): or_fail(channel.session.encrypt(event.to_string())) });
@@ -123,26 +133,30 @@ impl Sender {
             messages.insert(device.clone(), content);
         }
         let messages = Value::Object(messages);
-        self.send_raw(&messages).await;
+        self.send_raw_to(user, &messages).await;
         messages
     }
 
     /// Sends the archive `m.room.encrypted` events with these contents, by device.
     pub async fn send_raw(&self, messages: &Value) {
-        let path = format!("{CLIENT}/sendToDevice/m.room.encrypted/{}", new_transaction_id());
-        self.user.put(&path, json!({ "messages": { ARCHIVE_USER: messages } })).await.expect_ok();
+        self.send_raw_to(ARCHIVE_USER, messages).await;
     }
 
-    async fn open_channels(&mut self) {
-        let query = json!({ "device_keys": { ARCHIVE_USER: [] } });
+    async fn send_raw_to(&self, user: &str, messages: &Value) {
+        let path = format!("{CLIENT}/sendToDevice/m.room.encrypted/{}", new_transaction_id());
+        self.user.put(&path, json!({ "messages": { user: messages } })).await.expect_ok();
+    }
+
+    async fn open_channels(&mut self, user: &str) {
+        let query = json!({ "device_keys": { user: [] } });
         let found = self.user.post(&format!("{CLIENT}/keys/query"), query).await.expect_ok();
-        for (device, keys) in found["device_keys"][ARCHIVE_USER].as_object().into_iter().flatten() {
+        for (device, keys) in found["device_keys"][user].as_object().into_iter().flatten() {
             if self.channels.contains_key(device) {
                 continue;
             }
             let [identity_key, signing_key] =
                 ["curve25519", "ed25519"].map(|kind| text(&keys["keys"][format!("{kind}:{device}")]));
-            let claimed = text(&self.claim(device).await["key"]);
+            let claimed = text(&self.claim_of(user, device).await["key"]);
             let [identity, claimed] =
                 [&identity_key, &claimed].map(|key| or_fail(Curve25519PublicKey::from_base64(key)));
             let session = or_fail(self.account.create_outbound_session(
@@ -150,19 +164,25 @@ impl Sender {
                 identity,
                 claimed,
             ));
-            self.channels.insert(device.clone(), Channel { session, identity_key, signing_key });
+            self.channels.insert(
+                device.clone(),
+                Channel { user: user.to_owned(), session, identity_key, signing_key },
+            );
         }
     }
 
     /// Claims a key of a device of the archive. It waits for a new device to publish its keys.
     pub async fn claim(&self, device: &str) -> Value {
+        self.claim_of(ARCHIVE_USER, device).await
+    }
+
+    async fn claim_of(&self, user: &str, device: &str) -> Value {
         let deadline = Instant::now() + TIMEOUT;
         while Instant::now() < deadline {
-            let claim = json!({ "one_time_keys": { ARCHIVE_USER: { device: "signed_curve25519" } } });
+            let claim = json!({ "one_time_keys": { user: { device: "signed_curve25519" } } });
             let claimed = self.user.post(&format!("{CLIENT}/keys/claim"), claim).await.expect_ok();
-            if let Some(key) = claimed["one_time_keys"][ARCHIVE_USER][device]
-                .as_object()
-                .and_then(|keys| keys.values().next())
+            if let Some(key) =
+                claimed["one_time_keys"][user][device].as_object().and_then(|keys| keys.values().next())
             {
                 return key.clone();
             }

@@ -100,7 +100,7 @@ const ISO_27001: Mapping = Mapping {
         ("incidents", "5.26"),
         ("incident_reports", "5.5"),
         ("continuity_plan", "5.30"),
-        ("holds journal archive", "5.33"),
+        ("holds journal archive supervision", "5.33"),
         ("training", "6.3"),
         ("erasures", "8.10"),
         ("restores", "8.13"),

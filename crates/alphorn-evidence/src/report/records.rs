@@ -1,7 +1,7 @@
 //! The lines about what is kept and what is erased.
 
 use alphorn_engine::ReadError;
-use alphorn_store::{AuditEntry, Reader};
+use alphorn_store::{AuditEntry, Reader, ReviewTotals};
 
 use super::line::{COUNTED_MAX, Line, Period, count};
 use crate::quarter::format_duration;
@@ -71,4 +71,29 @@ pub(super) fn archive(reader: &Reader<'_>, _: &Period) -> Result<Line, ReadError
     let mut line = line.measured(figure).with([("messages", messages), ("without_key", missing)]);
     line.add_record("the gaps that the archive lists".to_owned());
     Ok(line)
+}
+
+pub(super) fn supervision(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadError> {
+    let source =
+        "The archiver counts what it reads and selects; the server records each decision of a reviewer";
+    let mut line = Line::new("supervision", "Were the messages of supervised rooms reviewed?", source);
+    if reader.supervisor_user()?.is_none() {
+        return Ok(line.unchecked("The server has no supervised rooms."));
+    }
+    line.actions(reader, period, "review.change_rules")?;
+    line.actions(reader, period, "review.escalate")?;
+    let ReviewTotals { messages, unreadable, items, left_out, cleared, escalated } =
+        reader.review_totals(period.from, period.until.saturating_sub(1))?;
+    let open = reader.open_review_items("")?;
+    let figure = format!(
+        "Messages examined: {messages}. Not readable: {unreadable}. Queued for review: {items}. Selected, but not queued: \
+         {left_out}. Cleared: {cleared}. Escalated: {escalated}. Open when this report was made: {open}."
+    );
+    let read =
+        [("messages", messages), ("unreadable", unreadable), ("queued", items), ("left_out", left_out)];
+    Ok(line.measured(figure).with(read).with([
+        ("cleared", cleared),
+        ("escalated", escalated),
+        ("open", open),
+    ]))
 }

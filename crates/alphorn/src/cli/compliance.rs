@@ -99,6 +99,10 @@ pub(crate) enum ClassRequest {
         /// Archive the rooms, so that several officers together can open them.
         #[arg(long, requires = "days")]
         archive: bool,
+        /// Archive the rooms, and let reviewers read selected messages. Every member sees that.
+        #[arg(long, requires = "days")]
+        #[serde(default)]
+        supervise: bool,
         /// Label that a site needs to hold the rooms; can be repeated.
         #[arg(long, value_name = "LABEL")]
         residency: Vec<String>,

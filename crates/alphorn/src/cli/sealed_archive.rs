@@ -31,6 +31,12 @@ pub(crate) enum ArchiveCommand {
         #[arg(long, default_value_t = 45, value_name = "SECONDS", value_parser = clap::value_parser!(u8).range(1..=50))]
         grace_seconds: u8,
     },
+    /// Create the account with which the archiver reads supervised rooms. This cannot be undone.
+    AddSupervisor {
+        /// Username of the account.
+        #[arg(long, default_value = "compliance", value_name = "NAME")]
+        username: String,
+    },
     /// Receive room keys and seal them. Run this on a machine that the server's administrators do not control.
     Run(ArchiverOptions),
     /// Show how many messages could be opened, and which lack a key.
@@ -75,6 +81,9 @@ pub(crate) struct ArchiverOptions {
     /// Directory for the archiver's state. Never copy it, and never restore it from a backup.
     #[arg(long, value_name = "DIR")]
     pub(crate) state_dir: PathBuf,
+    /// Also read supervised rooms. The file names the reviewers and the word lists.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) supervision: Option<PathBuf>,
     /// Further certificate authorities, in PEM format.
     #[arg(long, value_name = "FILE")]
     pub(crate) ca_file: Option<PathBuf>,
@@ -86,6 +95,8 @@ pub(crate) struct ArchiverOptions {
 pub(crate) enum ArchiveRequest {
     /// Installs the archive.
     Install { manifest: String, username: String, language: alphorn_model::alert::Language, grace_ms: u64 },
+    /// Creates the supervisor.
+    AddSupervisor { username: String },
     /// Records the proof of a share.
     RecordProof { proof: String },
     /// Changes nothing.

@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use alphorn_archive_keys::{ArchiverKey, Ceremony, Manifest, Officer, Share};
+use alphorn_archiver::{Rules, RulesFile};
 use alphorn_egress::{Destinations, Egress};
 use alphorn_model::{Clock as _, SystemClock};
 use anyhow::Context as _;
@@ -39,6 +40,9 @@ pub(crate) fn sealed_archive(
             language: config.alerts.language,
             grace_ms: u64::from(*grace_seconds) * 1_000,
         },
+        ArchiveCommand::AddSupervisor { username } => {
+            ArchiveRequest::AddSupervisor { username: username.clone() }
+        }
         ArchiveCommand::RecordProof { proof } => ArchiveRequest::RecordProof { proof: proof.clone() },
         ArchiveCommand::Status => ArchiveRequest::Status,
     };
@@ -51,6 +55,18 @@ fn read_secret(path: &Path) -> anyhow::Result<Zeroizing<Vec<u8>>> {
 
 fn read_manifest(path: &Path) -> anyhow::Result<Manifest> {
     Ok(Manifest::parse(&read_secret(path)?)?)
+}
+
+fn read_rules(path: &Path) -> anyhow::Result<Rules> {
+    let text = std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
+    let invalid = |problem: String| anyhow::anyhow!("{} is invalid: {problem}", path.display());
+    let file = toml::from_str::<RulesFile>(&text).map_err(|error| {
+        // The complete error quotes the line, which can have words of a list.
+        let start = error.span().map_or(0, |span| span.start);
+        let line = text.bytes().take(start).filter(|byte| *byte == b'\n').count() + 1;
+        invalid(format!("line {line}: {}", error.message()))
+    })?;
+    file.check().map_err(invalid)
 }
 
 fn ceremony(output: Output, out: &Path, officers: &[String], threshold: u8) -> anyhow::Result<()> {
@@ -114,6 +130,7 @@ fn run(config: &Config, options: &ArchiverOptions) -> anyhow::Result<()> {
         key.public_key() == manifest.archiver_key,
         "the key and the manifest are from different ceremonies"
     );
+    let supervision = options.supervision.as_deref().map(read_rules).transpose()?;
     let authorities =
         options.ca_file.as_ref().map(std::fs::read).transpose().context("cannot read --ca-file")?;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
@@ -124,6 +141,7 @@ fn run(config: &Config, options: &ArchiverOptions) -> anyhow::Result<()> {
         manifest,
         key,
         folder: folder.root().to_owned(),
+        supervision,
         egress: Egress::new(Destinations::All, alphorn_archiver::TIMEOUT, authorities.as_deref())?,
         clock: Arc::new(SystemClock),
     }));
@@ -171,5 +189,23 @@ fn describe(status: &Value) -> String {
             items(status, "gaps").map(gap).collect(),
         ));
     }
+    parts.extend(describe_supervision(&status["supervision"]));
     parts.join("\n")
+}
+
+fn describe_supervision(supervision: &Value) -> Option<String> {
+    supervision.as_object()?;
+    let state = if is(supervision, "is_archiver_silent") {
+        "No archiver reads them. See `alphorn archive run --supervision`."
+    } else if is(supervision, "is_queue_full") {
+        "The review queue is full, so new messages wait."
+    } else {
+        "An archiver reads them."
+    };
+    let [user, open, messages, unreadable] =
+        ["user_id", "open", "messages", "unreadable"].map(|field| text(supervision, field));
+    Some(format!(
+        "Supervised rooms have the member {user}. {state}\n\
+         Open items: {open}. Messages in the last 30 days: {messages}. Not readable: {unreadable}.\n"
+    ))
 }

@@ -59,10 +59,14 @@ pub(super) async fn class(engine: &Engine, request: ClassRequest) -> Result<Valu
             }
             return Ok(json!(caller.disposal().await?));
         }
-        ClassRequest::Save { id, name, days, local, archive, residency, departments, dry_run } => {
+        ClassRequest::Save { id, name, days, local, archive, supervise, residency, departments, dry_run } => {
             let lifetime_ms = days.map(|days| u64::from(days) * DAY_MS);
             let invitees = if local { Invitees::Local } else { Invitees::Anyone };
-            let archive = if archive { Archiving::Sealed } else { Archiving::None };
+            let archive = match (supervise, archive) {
+                (true, _) => Archiving::Supervised,
+                (false, true) => Archiving::Sealed,
+                (false, false) => Archiving::None,
+            };
             let class = Class { name, lifetime_ms, invitees, residency, departments, archive };
             (ComplianceChange::SaveClass { class_id: id, class }, dry_run)
         }

@@ -1,0 +1,90 @@
+//! The endpoints of reviewers, below `/_alphorn/v1/archive/review`.
+
+use alphorn_engine::{Engine, ReadError};
+use alphorn_http::{ApiBuilder, ApiError, App, Path, PersonClient, Result, openapi::Empty};
+use alphorn_model::{Aggregate, fact::Actor, review::ReviewOutcome};
+use alphorn_store::Reader;
+use axum::extract::FromRequestParts;
+use http::{Method, request::Parts};
+use schemars::JsonSchema;
+use serde::{Deserialize, de::DeserializeOwned};
+
+use super::{
+    queue::{NewDecision, Queue, ReviewContext, ReviewList},
+    require_supervision,
+};
+
+const BODY_BYTES_MAX: usize = 8 << 10;
+
+pub(crate) fn add_routes(api: ApiBuilder) -> ApiBuilder {
+    let about_list = "Lists the open items of the review queue with the oldest first, or decided ones with the latest first. \
+                      For reviewers.";
+    let about_context = "Returns the messages around an item. For reviewers.";
+    let about_decision = "Clears or escalates an item, and records that in the audit log. For reviewers.";
+    api.with_body_limit(BODY_BYTES_MAX)
+        .on(Method::GET, "/review/items", ("review.listItems", about_list), list)
+        .on(Method::GET, "/review/items/{item_id}/context", ("review.getContext", about_context), context)
+        .on(Method::PUT, "/review/items/{item_id}/decision", ("review.decide", about_decision), decide)
+}
+
+/// A person who is signed in, and the parameters of the path. [`Queue::open`] checks the role.
+struct Caller<P = ()> {
+    engine: Engine,
+    user: String,
+    actor: Actor,
+    path: P,
+}
+
+impl<P: DeserializeOwned + Send> FromRequestParts<App> for Caller<P> {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
+        let PersonClient(client) = PersonClient::from_request_parts(parts, app).await?;
+        let Path(path) = Path::from_request_parts(parts, app).await?;
+        // A decision counts as cheap, because each item has only one.
+        app.limit_compliance_request(&client, true)?;
+        Ok(Self { engine: app.engine().clone(), user: client.user.to_string(), actor: client.actor(), path })
+    }
+}
+
+/// Selects a page of items.
+#[derive(Deserialize, JsonSchema)]
+struct ItemFilter {
+    /// Without it, the open items are listed.
+    outcome: Option<ReviewOutcome>,
+    /// The `next` of the previous page.
+    from: Option<i64>,
+}
+
+/// No item has the position 0.
+fn item_id(text: &str) -> i64 {
+    text.parse().unwrap_or(0)
+}
+
+async fn list(caller: Caller, filter: ItemFilter, _: Empty) -> Result<ReviewList> {
+    let Caller { engine, user, .. } = caller;
+    let now = engine.now_ms();
+    Ok(engine.read(move |reader| Queue::open(reader, &user)?.list(filter.outcome, filter.from, now)).await?)
+}
+
+async fn context(caller: Caller<String>, _: Empty, _: Empty) -> Result<ReviewContext> {
+    let Caller { engine, user, path, .. } = caller;
+    Ok(engine.read(move |reader| Queue::open(reader, &user)?.context(item_id(&path))).await?)
+}
+
+fn supervisor_for(reader: &Reader<'_>, user: &str) -> std::result::Result<String, ReadError> {
+    Queue::open(reader, user)?;
+    Ok(require_supervision(reader)?.user_id)
+}
+
+async fn decide(caller: Caller<String>, _: Empty, decision: NewDecision) -> Result<Empty> {
+    let Caller { engine, user, actor, path } = caller;
+    // Roles belong to another aggregate. People without the role must not delay the archiver by taking its lock.
+    engine.read_barrier().await?;
+    let name = user.clone();
+    let supervisor = engine.read(move |reader| supervisor_for(reader, &name)).await?;
+    let change = engine.decide(Aggregate::User(supervisor), move |reader| {
+        Ok((Queue::open(reader, &user)?.decide(&actor, item_id(&path), &decision)?, ()))
+    });
+    Ok(Box::pin(change).await.map(|()| Empty {})?)
+}
