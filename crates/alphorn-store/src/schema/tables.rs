@@ -336,8 +336,6 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
     ),
     (
         "reports",
-        "review_excerpts",
-        "review_items",
         "pos INTEGER PRIMARY KEY, id TEXT NOT NULL, reporter TEXT NOT NULL, room TEXT, event TEXT, user TEXT, \
          reason TEXT, score INTEGER, ts INTEGER NOT NULL, resolved_at INTEGER, resolved_by TEXT, note TEXT",
     ),
@@ -748,6 +746,8 @@ pub(super) const WITH_ROW_ID: &[&str] = &[
     "holds",
     "profiles",
     "reports",
+    "review_excerpts",
+    "review_items",
     "search_pending",
     "server_keys",
     "to_device",
