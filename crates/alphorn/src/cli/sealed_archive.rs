@@ -28,7 +28,7 @@ pub(crate) enum ArchiveCommand {
         #[arg(long, default_value = "archive", value_name = "NAME")]
         username: String,
         /// Time after which a message without a key counts as a gap.
-        #[arg(long, default_value_t = 45, value_name = "SECONDS", value_parser = clap::value_parser!(u8).range(1..=50))]
+        #[arg(long, default_value_t = 30, value_name = "SECONDS", value_parser = clap::value_parser!(u8).range(1..=50))]
         grace_seconds: u8,
     },
     /// Create the account with which the archiver reads supervised rooms. This cannot be undone.
