@@ -59,7 +59,7 @@ async fn a_shutdown_continues_after_a_crash_and_purges_by_default() {
     shut_down(&root, "v1", &room, json!({ "purge": false })).await.expect_ok();
     // Without `block`, people can come back.
     let details = root.get(&format!("{ADMIN}/rooms/{}", segment(&room))).await.expect_ok();
-    assert_eq!(details["closed"], false);
+    assert_eq!(details["room"]["closed"], false);
     alice.join(&room).await;
 
     let started =
