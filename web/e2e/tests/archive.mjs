@@ -18,8 +18,15 @@ async function submit(page, name) {
     await page.getByRole("dialog").waitFor({ state: "detached" });
 }
 
-/** Holds a ceremony, and starts archiver and journal. Returns a function that runs commands. */
-export async function setUpArchive(server) {
+function startArchiver(server, ...options) {
+    const file = (name) => join(server.folder, name);
+    const keys = ["--manifest", file("ceremony/archive.json"), "--key", file("ceremony/archiver.key")];
+    const words = ["archive", "run", "--server", server.api, "--state-dir", file("archiver"), ...keys, ...options];
+    server.guests.push(spawn(program(), words, { stdio: "ignore" }));
+}
+
+/** Holds a ceremony, and starts the journal and the archiver, with further options. Returns a function that runs commands. */
+export async function setUpArchive(server, ...options) {
     const file = (name) => join(server.folder, name);
     const command = async (...words) =>
         JSON.parse(await run(program(), ["--json", "--data-dir", file("data"), ...words]));
@@ -28,9 +35,7 @@ export async function setUpArchive(server) {
     );
     await command("archive", "ceremony", "--out", file("ceremony"), ...officers);
     await command("archive", "install", file("ceremony/archive.json"), "--grace-seconds", "1");
-    const keys = ["--manifest", file("ceremony/archive.json"), "--key", file("ceremony/archiver.key")];
-    const options = ["archive", "run", "--server", server.api, "--state-dir", file("archiver"), ...keys];
-    server.guests.push(spawn(program(), options, { stdio: "ignore" }));
+    startArchiver(server, ...options);
     mkdirSync(file("journal"));
     await command("journal", "plan", "--to", file("journal"));
     await until("the archiver has connected", async () => (await command("archive", "status")).archive.archivers[0]);

@@ -51,6 +51,7 @@ import type panel from "./panel.en.json";
 import type pictures from "./pictures.en.json";
 import type records from "./records.en.json";
 import type recovery from "./recovery.en.json";
+import type review from "./review.en.json";
 import type rooms from "./rooms.en.json";
 import type saved from "./saved.en.json";
 import type search from "./search.en.json";
@@ -114,6 +115,7 @@ export interface Catalogue {
     pictures: typeof pictures;
     records: typeof records;
     recovery: typeof recovery;
+    review: typeof review;
     rooms: typeof rooms;
     saved: typeof saved;
     search: typeof search;

@@ -21,6 +21,10 @@ export const roomClasses = new WritableStore<Readonly<Record<string, Schemas["Ro
 /** The sealed archive. Null if the server has none, or has not answered. */
 export const archive = new WritableStore<Schemas["ArchiveSummary"] | null>(null);
 
+/** Whether a user is the archive's account or the supervisor. */
+export const isArchiveAccount = (summary: Schemas["ArchiveSummary"] | null, userId: string): boolean =>
+    summary?.user_id === userId || summary?.supervisor_id === userId;
+
 /** Returns null if the server does not answer. */
 function get<T>(client: MatrixClient, path: string): Promise<T | null> {
     return request<T>(client, "GET", path, undefined, undefined, PREFIX).catch(() => null);

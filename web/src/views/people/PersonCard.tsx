@@ -2,7 +2,7 @@
 import { Copy, Mail, MessageSquare, Phone } from "lucide-react";
 import { Suspense, useMemo } from "react";
 import { lazy } from "../lazy.tsx";
-import { archive } from "../../client/compliance/status.ts";
+import { archive, isArchiveAccount } from "../../client/compliance/status.ts";
 import { IgnoredStore, People } from "../../client/people/people.ts";
 import { workLine } from "../../model/colleagues.ts";
 import { phoneUrl } from "../../model/organisation.ts";
@@ -35,10 +35,10 @@ const SHARED_ROOMS_SHOWN = 6;
 
 export default function Card(props: OpenCard & { onClose: () => void }) {
     const sealed = useStore(archive);
-    if (sealed?.user_id !== props.userId) return <PersonCard {...props} />;
+    if (!sealed || !isArchiveAccount(sealed, props.userId)) return <PersonCard {...props} />;
     return (
         <Suspense fallback={null}>
-            <ArchiveCard archive={sealed} onClose={props.onClose} />
+            <ArchiveCard archive={sealed} userId={props.userId} onClose={props.onClose} />
         </Suspense>
     );
 }

@@ -1,5 +1,5 @@
-/** Says below the header of an archived room how long it is kept, and who can open it. */
-import { Archive } from "lucide-react";
+/** Says below the header of an archived room how long it is kept, and who can open or read it. */
+import { Archive, Eye } from "lucide-react";
 import { useEffect } from "react";
 import { archive, fetchRoomClass, roomClasses } from "../../client/compliance/status.ts";
 import { useStore } from "../../design/useStore.ts";
@@ -15,7 +15,20 @@ export default function ArchiveNotice({ room: { id, members, encrypted } }: { ro
     // The number of members changes when the archive joins or leaves.
     useEffect(() => void (members > 0 && fetchRoomClass(sdk, id)), [sdk, id, members]);
     const rules = useStore(roomClasses)[id]?.class;
-    const count = useStore(archive)?.officers_needed;
+    const { officers_needed: count, supervisor_id } = useStore(archive) ?? {};
+    // This client sends its keys to the members, whatever the server says about the class.
+    const supervisor = supervisor_id ? sdk.getRoom(id)?.getMember(supervisor_id)?.membership : undefined;
+    if (rules?.archive === "supervised" || supervisor === "join" || supervisor === "invite")
+        return (
+            <p className="row sm bridged" role="note">
+                <Eye className="i s" aria-hidden="true" />
+                <span className="grow">
+                    <b>{t("classes.supervised")}.</b>{" "}
+                    {rules?.lifetime_ms &&
+                        `${t("classes.lifetime", { time: formatClassLifetime(rules.lifetime_ms, language) })}.`}
+                </span>
+            </p>
+        );
     if (rules?.archive !== "sealed" || !rules.lifetime_ms || !count) return null;
     const officers = count === 3 ? t("records.threeOpen") : t("records.officersOpen", { count });
     return (

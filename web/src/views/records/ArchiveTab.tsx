@@ -15,6 +15,7 @@ import { ErrorLine } from "../ErrorLine.tsx";
 import { useRoom } from "../rooms/useRoom.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { JournalSection } from "./JournalSection.tsx";
+import { SupervisionFacts } from "./review/SupervisionFacts.tsx";
 import { REFRESH_MS } from "./useRecords.ts";
 
 type Installed = ArchiveSchemas["InstalledArchive"];
@@ -43,6 +44,12 @@ export function ArchiveTab({ isManager }: { isManager: boolean }) {
                         </section>
                     )}
                     <Archivers archive={value.archive} />
+                    {value.supervision && (
+                        <section className="card al-box al-narrow">
+                            <h2>{t("review.supervision")}</h2>
+                            <SupervisionFacts status={value.supervision} />
+                        </section>
+                    )}
                     <JournalSection />
                     <Shares archive={value.archive} isManager={isManager} />
                 </>

@@ -62,7 +62,7 @@ export function ClassesPage({ proposals }: { proposals: readonly Schemas["Propos
                 <ClassDialog
                     listed={editing === "new" ? undefined : editing}
                     onReview={setChange}
-                    hasArchive={!!value?.archive}
+                    archive={value?.archive}
                     onClose={() => setEditing(null)}
                 />
             )}
@@ -106,12 +106,12 @@ const listOf = (text: string): string[] => [...new Set(text.split(",").map((one)
 interface DialogProps {
     /** Missing for a new class, which has no rooms and is saved without a review. */
     listed?: Listed;
-    hasArchive: boolean;
+    archive: Schemas["ClassList"]["archive"] | undefined;
     onReview: (change: Change) => void;
     onClose: () => void;
 }
 
-function ClassDialog({ listed, hasArchive, onReview, onClose }: DialogProps) {
+function ClassDialog({ listed, archive, onReview, onClose }: DialogProps) {
     const t = useTranslation();
     const language = useLanguage();
     const api = useRecords();
@@ -119,7 +119,8 @@ function ClassDialog({ listed, hasArchive, onReview, onClose }: DialogProps) {
     const [id] = useState(() => listed?.class_id ?? `class-${Date.now().toString(36)}`);
     const [name, setName] = useState(old?.name ?? "");
     const [lifetime, setLifetime] = useState(old?.lifetime_ms ?? null);
-    const [isArchived, setArchived] = useState(old?.archive === "sealed");
+    const [isArchived, setArchived] = useState((old?.archive ?? "none") !== "none");
+    const [isSupervised, setSupervised] = useState(old?.archive === "supervised");
     const [isLocal, setLocal] = useState(old?.invitees === "local");
     const [residency, setResidency] = useState(old?.residency?.join(", ") ?? "");
     const [departments, setDepartments] = useState(old?.departments?.join(", ") ?? "");
@@ -129,7 +130,7 @@ function ClassDialog({ listed, hasArchive, onReview, onClose }: DialogProps) {
     const rules: Schemas["Class"] = {
         name: name.trim(),
         lifetime_ms: lifetime,
-        archive: isArchived ? "sealed" : "none",
+        archive: isArchived ? (isSupervised ? "supervised" : "sealed") : "none",
         invitees: isLocal ? "local" : "anyone",
         residency: old?.residency ?? listOf(residency),
         departments: listOf(departments),
@@ -161,10 +162,16 @@ function ClassDialog({ listed, hasArchive, onReview, onClose }: DialogProps) {
                 ]}
                 onChange={setLifetime}
             />
-            {hasArchive && (
+            {archive && (
                 <div>
                     <Checkbox label={t("classes.archived")} checked={isArchived} onChange={setArchived} />
                     <p className="hint">{t("records.archivedHint")}</p>
+                </div>
+            )}
+            {isArchived && archive?.supervisor_id && (
+                <div>
+                    <Checkbox label={t("classes.supervised")} checked={isSupervised} onChange={setSupervised} />
+                    <p className="hint">{t("review.supervisedHint")}</p>
                 </div>
             )}
             <Checkbox label={t("classes.local")} checked={isLocal} onChange={setLocal} />

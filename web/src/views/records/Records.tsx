@@ -9,6 +9,7 @@ import {
     ShieldCheck,
     Gavel,
     ListChecks,
+    MessageSquareText,
     ScanText,
     UserCheck,
     Users,
@@ -42,6 +43,7 @@ import { REFRESH_MS, useRecords } from "./useRecords.ts";
 import "../alerts/alertCard.css";
 import "../alerts/alerts.css";
 
+const ReviewPage = lazy(() => import("./review/ReviewPage.tsx"));
 const AuditorPages = lazy(() => language.loadNamespace("admin").then(() => import("./evidence/AuditorPages.tsx")));
 
 export default function Records({ section }: { section?: string }) {
@@ -96,6 +98,7 @@ function Sections({ section, roles, isAdministrator }: SectionsProps) {
                         {isManager && link("classes", "records.classes", Archive)}
                         {(isManager || roles.auditor) && link("archive", "records.archive", Vault)}
                         {(isManager || roles.reviewer) && link("cases", "records.cases", FolderSearch)}
+                        {roles.reviewer && link("review", "review.title", MessageSquareText)}
                         {isManager && link("rules", "contentRules.title", ScanText)}
                         {isManager && link("checks", "contentRules.checks", ListChecks)}
                         {isManager && link("proposals", "records.proposals", UserCheck, proposals?.length)}
@@ -112,6 +115,11 @@ function Sections({ section, roles, isAdministrator }: SectionsProps) {
             {current === "classes" && <ClassesPage proposals={proposals ?? []} />}
             {current === "archive" && <ArchiveTab isManager={isManager} />}
             {current === "cases" && <CasesPage />}
+            {current === "review" && (
+                <Suspense>
+                    <ReviewPage />
+                </Suspense>
+            )}
             {current === "rules" && <ContentRulesPage proposals={proposals ?? []} />}
             {current === "checks" && <ContentChecksPage />}
             {current === "proposals" && <ProposalsPage proposals={proposals} error={error} />}

@@ -23,7 +23,8 @@ export function useClassRules(): (rules: Schemas["Class"]) => string {
             lifetime_ms
                 ? t("classes.lifetime", { time: formatClassLifetime(lifetime_ms, language) })
                 : t("classes.noLifetime"),
-            archive === "sealed" && t("classes.archived"),
+            archive && archive !== "none" && t("classes.archived"),
+            archive === "supervised" && t("classes.supervised"),
             invitees === "local" && t("classes.local"),
             residency.length > 0 && t("classes.residency", { labels: formatLabels(residency) }),
         ]

@@ -1,6 +1,6 @@
 /** The site of a person, or a mark with the server name if that is no site. */
 import { Globe, Unplug } from "lucide-react";
-import { archive } from "../../client/compliance/status.ts";
+import { archive, isArchiveAccount } from "../../client/compliance/status.ts";
 import { serverOf, siteOf } from "../../model/sites.ts";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
@@ -12,7 +12,7 @@ export function SiteTag({ userId, always = false }: { userId: string; always?: b
     const t = useTranslation();
     const list = useStore(useClient().sites);
     // Anybody can take the display name of the archive, but not its tag.
-    if (useStore(archive)?.user_id === userId) return <span className="tag">{t("classes.archiveTag")}</span>;
+    if (isArchiveAccount(useStore(archive), userId)) return <span className="tag">{t("classes.archiveTag")}</span>;
     if (!list) return null;
     const site = siteOf(list, userId);
     if (site === list.own && !always) return null;

@@ -1,6 +1,6 @@
 /** A message with avatar, time and delivery status. */
 import { memo, useRef, useState, type KeyboardEvent, type PointerEvent } from "react";
-import { archive } from "../../client/compliance/status.ts";
+import { archive, isArchiveAccount } from "../../client/compliance/status.ts";
 import type { Timeline } from "../../client/timeline/timeline.ts";
 import { isAlertService, isHook } from "../../model/names.ts";
 import { clockTime, exactTime, sameDay, shortDate } from "../../model/time.ts";
@@ -133,7 +133,8 @@ export const Message = memo(function Message({ item, first, last, timeline, hit 
     const phone = useMedia(PHONE);
     const ownUserId = useClient().session.userId;
     // The archive cannot encrypt its notice. The client shows its own text, so that no warning is needed.
-    const isArchiveNotice = useStore(archive)?.user_id === item.sender.id && item.bypassesEncryption;
+    const sealed = useStore(archive);
+    const isArchiveNotice = isArchiveAccount(sealed, item.sender.id) && item.bypassesEncryption;
     const { active, actions, on } = useMessageEvents(item, timeline);
     const state = item.state === "waiting" ? "wait" : item.state === "refused" ? "fail" : "";
     const classes = [
@@ -188,7 +189,9 @@ export const Message = memo(function Message({ item, first, last, timeline, hit 
                 {item.replyTo && <Quote eventId={item.replyTo} timeline={timeline} />}
                 {item.priority === "urgent" && !isAlertService(item.sender.id) && <UrgencyMark urgency="urgent" />}
                 {isArchiveNotice ? (
-                    <p>{t("classes.archiveNotice")}</p>
+                    <p>
+                        {t(sealed?.user_id === item.sender.id ? "classes.archiveNotice" : "classes.supervisedNotice")}
+                    </p>
                 ) : item.priority === "critical" ? (
                     <CriticalCard item={item} timeline={timeline}>
                         <MessageBody item={item} timeline={timeline} />

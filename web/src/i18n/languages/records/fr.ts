@@ -1,5 +1,5 @@
 /** Texts of records. */
-export const words = import.meta.glob<Record<string, unknown>>("../../{records,contentRules,evidence}.fr.json", {
+export const words = import.meta.glob<Record<string, unknown>>("../../{records,contentRules,evidence,review}.fr.json", {
     eager: true,
     import: "default",
 });

@@ -46,6 +46,7 @@ export const STATEMENTS: Record<string, TranslationKey> = {
     erasures: "evidence.lineErasures",
     journal: "evidence.lineJournal",
     archive: "evidence.lineArchive",
+    supervision: "evidence.lineSupervision",
     access_review: "evidence.lineAccessReview",
     administrators: "evidence.lineAdministrators",
     audit_log: "evidence.lineAuditLog",

@@ -1,0 +1,64 @@
+/** One message as a reviewer reads it. It is shown as plain text, so that no markup can hide a part of it. */
+import type { OpenedMessage, Problem, ReviewedEvent } from "../../../client/archive/excerpts.ts";
+import type { TranslationKey } from "../../../i18n/i18n.ts";
+import { dateAndTime } from "../../../model/time.ts";
+import { Signer } from "../../approvals/parts.tsx";
+import { useLanguage, useTranslation } from "../../useTranslation.ts";
+
+const PROBLEMS: Record<Problem, TranslationKey> = {
+    no_key: "review.noKey",
+    damaged: "review.damaged",
+    gone: "review.gone",
+    not_for_you: "review.notForYou",
+    altered: "review.altered",
+};
+
+/** Senders choose the content, so any field can have any type. */
+const field = (value: unknown, name: string): unknown => (value as Record<string, unknown> | null | undefined)?.[name];
+
+function useSummary(event: ReviewedEvent): string {
+    const t = useTranslation();
+    const { type, state_key, content } = event;
+    const body =
+        field(field(content, "m.new_content") ?? content, "body") ?? field(field(content, "m.relates_to"), "key");
+    if (type === "m.room.member" && typeof state_key === "string")
+        return t(field(content, "membership") === "invite" ? "review.invited" : "review.joined", { user: state_key });
+    return typeof body === "string" ? body : t("review.noText");
+}
+
+function Content({ event, withData }: { event: ReviewedEvent; withData: boolean }) {
+    const t = useTranslation();
+    return (
+        <>
+            <p className="rv-text" dir="auto">
+                {useSummary(event)}
+            </p>
+            {withData && (
+                <details className="sm">
+                    <summary>{t("review.allData")}</summary>
+                    <p className="rv-text mono">
+                        {JSON.stringify({ type: event.type, content: event.content }, null, 2)}
+                    </p>
+                </details>
+            )}
+        </>
+    );
+}
+
+export function ReviewedMessage({ message, isSelected }: { message: OpenedMessage; isSelected: boolean }) {
+    const t = useTranslation();
+    const language = useLanguage();
+    const { sender, time, isDeleted, event, problem } = message;
+    return (
+        <div className={isSelected ? "rv-message selected" : "rv-message"} aria-current={isSelected || undefined}>
+            <div className="row wrap sm">
+                {sender && <Signer id={sender} />}
+                {time && <span className="muted">{dateAndTime(time, language)}</span>}
+                {!!field(event?.content, "m.new_content") && <span className="tag">{t("review.edit")}</span>}
+                {isDeleted && <span className="tag">{t("review.deleted")}</span>}
+            </div>
+            {event && <Content event={event} withData={isSelected} />}
+            {problem && <p className="muted">{t(PROBLEMS[problem])}</p>}
+        </div>
+    );
+}
