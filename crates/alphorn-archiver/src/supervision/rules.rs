@@ -10,6 +10,7 @@ use serde_json::Value;
 use super::words;
 
 const REVIEWERS_MAX: usize = 20;
+const USER_BYTES_MAX: usize = 100;
 const WORDS_MAX: usize = 2_000;
 
 /// The longest phrase, and the longest name of a list.
@@ -53,9 +54,13 @@ fn ensure(holds: bool, expected: impl FnOnce() -> String) -> Result<(), String> 
     if holds { Ok(()) } else { Err(format!("expected {}", expected())) }
 }
 
+fn is_short_text(text: &str) -> bool {
+    (1..=TEXT_BYTES_MAX).contains(&text.len()) && !text.contains(char::is_control)
+}
+
 fn check_user(user: &str) -> Result<(), String> {
-    ensure(OwnedUserId::try_from(user).is_ok(), || {
-        format!("a user id such as @name:example.org, found `{user}`")
+    ensure(user.len() <= USER_BYTES_MAX && OwnedUserId::try_from(user).is_ok(), || {
+        format!("a user id of at most {USER_BYTES_MAX} bytes, such as @name:example.org, found `{user}`")
     })
 }
 
@@ -76,10 +81,10 @@ impl RulesFile {
         let mut phrases = Vec::new();
         for (list, entries) in word_lists {
             let expected = || format!("a name and words of 1 to {TEXT_BYTES_MAX} bytes in the list `{list}`");
-            ensure((1..=TEXT_BYTES_MAX).contains(&list.len()), expected)?;
+            ensure(is_short_text(&list), expected)?;
             for phrase in entries {
                 let pattern = words::pattern(&phrase).unwrap_or_default();
-                ensure(!pattern.is_empty() && phrase.len() <= TEXT_BYTES_MAX, expected)?;
+                ensure(!pattern.is_empty() && is_short_text(&phrase), expected)?;
                 phrases.push(Phrase { list: list.clone(), phrase, pattern });
             }
         }

@@ -18,8 +18,13 @@ use super::{
 };
 use crate::ArchiverError;
 
-/// A selection ends after the message with which its excerpts have this size.
-const SELECTION_BYTES_MAX: usize = 256 << 10;
+/// The server accepts 64 KiB from the archiver. A selection ends before a message that could take it above this size.
+const SELECTION_BYTES_MAX: usize = 62 << 10;
+
+/// The largest size of an excerpt without its readers, of a reader without the user id, and of what an item adds.
+const EXCERPT_BYTES_MAX: usize = 3_000;
+const READER_BYTES_MAX: usize = 140;
+const ITEM_BYTES_MAX: usize = 4_000;
 
 /// The reasons of every item are padded to a multiple of this size, so that the server cannot tell a match from a sample.
 const REASONS_BYTES: usize = 1_024;
@@ -72,6 +77,10 @@ impl<'a> Selector<'a> {
     /// Examines messages up to the first one whose key may still arrive. Returns `None` if that is the first of the batch.
     pub(super) fn select(mut self, batch: Batch) -> Result<Option<Selection>, ArchiverError> {
         let Batch { stored_up_to, mut up_to, grace_ms, messages, mut earlier, mut budgets, .. } = batch;
+        let readers_bytes: usize =
+            self.rules.reviewers.keys().map(|user| user.len() + READER_BYTES_MAX).sum();
+        // An item comes with its context, and with the message that it edits.
+        let message_bytes_max = (CONTEXT_BEFORE + 2) * (EXCERPT_BYTES_MAX + readers_bytes) + ITEM_BYTES_MAX;
         for message in messages {
             let outcome = read(self.keys, &message.room_id, &message.event)?;
             let must_wait = matches!(outcome, Err(Problem::NoKey))
@@ -79,7 +88,8 @@ impl<'a> Selector<'a> {
             if must_wait && self.selection.messages == 0 {
                 return Ok(None);
             }
-            if must_wait || self.size_bytes >= SELECTION_BYTES_MAX {
+            if must_wait || (self.size_bytes > 0 && self.size_bytes + message_bytes_max > SELECTION_BYTES_MAX)
+            {
                 up_to = message.event.position.saturating_sub(1);
                 break;
             }
@@ -122,6 +132,9 @@ impl<'a> Selector<'a> {
         self.selection.messages += 1;
         self.selection.unreadable += u32::from(outcome.is_err());
         let reasons = self.reasons(message, outcome);
+        if reasons.apply() {
+            self.size_bytes += json!([event.sender, source]).to_string().len() + 100;
+        }
         if reasons.apply() && *budget > 0 {
             *budget -= 1;
             self.selected.insert(event.position);
@@ -170,7 +183,7 @@ impl<'a> Selector<'a> {
         let readers =
             self.rules.reviewers.iter().filter(|(user, _)| reasons.is_none() || **user != event.sender);
         let excerpt = Excerpt::seal(self.key, readers, content.as_bytes())?;
-        self.size_bytes += excerpt.text.len();
+        self.size_bytes += json!([event.position, room_id, excerpt]).to_string().len();
         self.selection.excerpts.insert(event.position, (room_id.to_owned(), excerpt));
         Ok(())
     }
