@@ -38,8 +38,8 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 /// The pause between rounds when no messages are waiting, so that keys are stored in batches.
 const ROUND_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Sealed keys in one request, which stays below the server's limit for bodies.
-const KEYS_PER_REQUEST: usize = 50;
+/// Sealed keys in one request. The server accepts 64 KiB, and a sender can make an entry about 4 KiB long.
+const KEYS_PER_REQUEST: usize = 12;
 
 /// What the archiver needs.
 pub struct Settings {
