@@ -35,6 +35,8 @@ struct Builder<'a> {
     supervisor: String,
     archive: String,
     now: TimestampMs,
+    /// Outsiders can have any number of accounts and servers, so they must not fill more than half of the queue.
+    admits_outsiders: bool,
     batch: Batch,
     size_bytes: usize,
 }
@@ -59,7 +61,8 @@ pub(crate) fn read_batch(
     let after = after.unwrap_or(stored);
     let mut batch =
         Batch { stored_up_to: stored.0, up_to: after.0, grace_ms: setup.grace_ms, ..Batch::default() };
-    if reader.open_review_items("")? >= OPEN_ITEMS_MAX {
+    let open = reader.open_review_items("")?;
+    if open >= OPEN_ITEMS_MAX {
         return Ok(Batch { is_queue_full: true, ..batch });
     }
     // The previous batch may have ended inside a record.
@@ -70,6 +73,7 @@ pub(crate) fn read_batch(
         supervisor: supervision.user_id,
         archive: setup.user_id,
         now,
+        admits_outsiders: open < OPEN_ITEMS_MAX / 2,
         batch,
         size_bytes: 0,
     };
@@ -139,6 +143,10 @@ impl Builder<'_> {
         server_of(user) == server_of(&self.supervisor)
     }
 
+    fn is_outsider(&self, user: &str) -> Result<bool, ReadError> {
+        Ok(!self.is_local(user) || self.reader.account(user)?.is_some_and(|account| account.guest))
+    }
+
     /// Returns true if a guest or a user of another server is invited, or joins without an invite.
     fn is_outside_contact(
         &self,
@@ -151,7 +159,7 @@ impl Builder<'_> {
         else {
             return Ok(false);
         };
-        if self.is_local(user) && self.reader.account(user)?.is_none_or(|account| !account.guest) {
+        if !self.is_outsider(user)? {
             return Ok(false);
         }
         let before = self.reader.membership_at(room.nid, user, Position(position.0 - 1))?;
@@ -196,8 +204,9 @@ impl Builder<'_> {
             false => (server_of(sender), ITEMS_PER_SERVER_MAX),
         };
         if !self.batch.budgets.contains_key(source) {
-            let open = self.reader.open_review_items_of(source)?;
-            self.batch.budgets.insert(source.to_owned(), items_max.saturating_sub(open));
+            let left = items_max.saturating_sub(self.reader.open_review_items_of(source)?);
+            let is_admitted = self.admits_outsiders || !self.is_outsider(sender)?;
+            self.batch.budgets.insert(source.to_owned(), if is_admitted { left } else { 0 });
         }
         Ok(NewMessage {
             room_id: room.id.to_owned(),

@@ -35,9 +35,11 @@ fn add_texts(field: &str, value: &Value, result: &mut String) {
     match value {
         Value::String(_) | Value::Object(_) if TECHNICAL_FIELDS.contains(&field) => {}
         Value::String(text) => {
-            let words =
-                if field == "formatted_body" { normalise(&without_tags(text)) } else { normalise(text) };
-            result.extend([" ", words.as_str(), " \n"]);
+            result.extend([" ", normalise(text).as_str(), " \n"]);
+            // Not everything between angle brackets is a tag, so both forms are searched.
+            if field == "formatted_body" {
+                result.extend([" ", normalise(&without_tags(text)).as_str(), " \n"]);
+            }
         }
         Value::Array(values) => values.iter().for_each(|value| add_texts(field, value, result)),
         Value::Object(fields) => fields.iter().for_each(|(field, value)| add_texts(field, value, result)),
