@@ -22,6 +22,7 @@ const SLOWEST = [
     "a voice message is recorded",
     "an administrator imports 300 people",
     "an incident ends with a signed report",
+    "an operator sees operation",
     "locked, suspended and promoted",
     "members of a closed room",
     "nothing offers calls",

@@ -137,6 +137,16 @@ async function scene({ server, browser }) {
     await see(page, "This room is archived");
     await say(page, "After the archive");
     await counted(3, 1);
+
+    // The preview of an erasure says what the journal keeps.
+    const paul = await server.as(await server.person("paul"));
+    await paul("POST", "/createRoom", { "io.alphorn.class": (await command("archive", "status")).classes[0].class_id });
+    await command("role", "set", "rita", "--privacy-officer");
+    await page.goto(`${server.url}/settings/privacy`);
+    await page.fill('.settings input[type="search"]', "paul");
+    await page.click('.data-list button:has-text("paul")');
+    await see(page, "The journal has a copy of 1 archived room of this person.");
+    await lookAtBothWidths(page, "archive-erasure", 'p:has-text("The journal has a copy")');
 }
 
 export const tests = {
