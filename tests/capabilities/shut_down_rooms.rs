@@ -1,5 +1,6 @@
 //! Administrators shut rooms down with the tools of Synapse.
 
+use alphorn_tests::archive::{ARCHIVE_USER, Archive, command};
 use alphorn_tests::{Response, Server, User, alerts::until, segment, user::room_path};
 use http::Method;
 use serde_json::{Value, json};
@@ -75,4 +76,18 @@ async fn a_shutdown_continues_after_a_crash_and_purges_by_default() {
     alice.get(&path).await.expect_error(403, "M_FORBIDDEN");
     assert!(!log_contains(&server, "a rumour"));
     check_store(&mut server).await;
+}
+
+#[tokio::test]
+async fn no_account_of_the_archive_can_be_the_creator_of_the_new_room() {
+    let (server, archive) = (Server::start().await, Archive::ceremony());
+    archive.install(&server).await;
+    command(&server, &["archive", "add-supervisor"]).await;
+    let root = administrator(&server).await;
+    let room = root.create_room(json!({})).await;
+    for creator in [ARCHIVE_USER, "@compliance:test.localhost"] {
+        let body = json!({ "new_room_user_id": creator });
+        shut_down(&root, "v1", &room, body).await.expect_error(403, "M_FORBIDDEN");
+    }
+    root.send_text(&room, "The room is still open.").await;
 }

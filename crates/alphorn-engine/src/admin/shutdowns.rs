@@ -52,9 +52,10 @@ fn check_room(reader: &Reader<'_>, room: &str, purge: bool) -> Result<RoomRow, R
 
 /// Returns the profile of a user in whose name a room can be created.
 fn creator_profile(reader: &Reader<'_>, user: &str) -> Result<MemberDetails, ReadError> {
+    crate::archive_account::check_is_not_archive(reader, user)?;
     let is_active =
         reader.account(user)?.is_some_and(|it| !(it.deactivated || it.locked || it.suspended || it.guest));
-    if !is_active || reader.archive_user()?.is_some_and(|archive| archive == user) {
+    if !is_active {
         return Err(Refusal::invalid_param("the creator of the new room needs an active account").into());
     }
     member_details(reader, user)
@@ -65,8 +66,9 @@ impl Admin {
     /// options have one.
     ///
     /// # Errors
-    /// `M_NOT_FOUND` for an unknown room, `M_FORBIDDEN` if it must not be purged, `M_INVALID_PARAM` if it is purged or
-    /// being shut down or the creator has no active account, or that nothing can be written now.
+    /// `M_NOT_FOUND` for an unknown room, `M_FORBIDDEN` if it must not be purged or the creator is an account of the
+    /// archive, `M_INVALID_PARAM` if it is purged or being shut down or the creator has no active account, or that nothing
+    /// can be written now.
     pub async fn shut_down_room(&self, room: &OwnedRoomId, options: ShutdownOptions) -> Result<(), Refusal> {
         let ShutdownOptions { notice, block, purge } = options;
         let mut action = self.action("rooms.shut_down").on_target(room.as_str());
