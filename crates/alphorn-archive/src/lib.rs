@@ -17,7 +17,7 @@ mod texts;
 
 use alphorn_archive_keys::Manifest;
 use alphorn_engine::ReadError;
-use alphorn_model::{ErrorCode, Refusal};
+use alphorn_model::{ErrorCode, Refusal, TimestampMs};
 use alphorn_store::{ArchiveSetup, Reader};
 
 pub use api::routes;
@@ -26,6 +26,9 @@ pub use follower::Follower;
 pub use install::{Installation, add_supervisor, install};
 pub use shares::record_proof;
 pub use status::{ArchiveStatus, status};
+
+/// After this time without a request, an archiver counts as silent.
+const SILENCE_MS: TimestampMs = 15 * 60_000;
 
 /// The refusal for a request that the current state does not allow.
 fn conflict(message: impl Into<String>) -> Refusal {

@@ -9,14 +9,12 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::{
+    SILENCE_MS,
     completeness::{Origin, original_event},
     find_archive,
     review::{SupervisionStatus, supervision_status},
     shares::{ShareStatus, share_status},
 };
-
-/// After this time without a request, an archiver counts as silent.
-pub(crate) const SILENCE_MS: TimestampMs = 15 * 60_000;
 
 /// The latest messages without a key that are listed.
 const GAPS_LISTED_MAX: usize = 500;

@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::OPEN_ITEMS_MAX;
-use crate::status::SILENCE_MS;
+use crate::SILENCE_MS;
 
 const PERIOD_MS: TimestampMs = 29 * 24 * 3_600_000;
 
