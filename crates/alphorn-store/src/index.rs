@@ -43,6 +43,7 @@ mod peeks;
 pub mod privacy;
 mod protection;
 pub mod provisioning;
+mod purged_history;
 pub mod pushers;
 pub mod receipts;
 pub mod recovery;

@@ -11,7 +11,7 @@ use super::{
     Write, events, media, relations, retention, search, sticky_events,
     timeline::{Head, PURGED, WITHDRAWN, mark},
 };
-use crate::{Reader, Result, RoomRow, StoreError};
+use crate::{Reader, Result, StoreError};
 
 /// The state of a purge of history.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -100,11 +100,6 @@ impl Reader<'_> {
         self.all(&sql, (room, limit), history_purge)
     }
 
-    /// Returns true if a class or the journal decides at `now` when the messages of a room are destroyed.
-    pub fn is_history_protected(&self, room: &RoomRow, now: TimestampMs) -> Result<bool> {
-        Ok(self.destroyable_until(room.nid, now)?.is_some() || self.is_room_journalled(room)?)
-    }
-
     /// Returns at most `limit` rows of a timeline in `(after, up_to]`, oldest first.
     pub fn history_rows(
         &self,
@@ -132,29 +127,6 @@ impl Reader<'_> {
     /// Returns the files to which the event at a position refers, as `server/id`.
     pub fn media_used_at(&self, position: Position) -> Result<Vec<String>> {
         self.all("SELECT media FROM media_uses WHERE pos = ?1", [position.0], |row| row.get(0))
-    }
-
-    /// Examines `limit` rows of the purged history between two tokens. `from` is the later one when paging backwards.
-    pub fn purged_page(
-        &self,
-        room: &RoomRow,
-        (from, to): (Position, Position),
-        limit: usize,
-    ) -> Result<PurgedPage> {
-        let Some(purged) = room.purged else { return Ok(PurgedPage::default()) };
-        let is_backwards = from > to;
-        let sql = format!(
-            "SELECT pos, event_id, redacted = {PURGED} AND time > ?5 FROM timeline WHERE room = ?1 AND pos > ?2 \
-             AND pos <= ?3 ORDER BY pos {} LIMIT ?4",
-            if is_backwards { "DESC" } else { "ASC" }
-        );
-        let range = (room.nid, from.min(to).0, from.max(to).min(purged).0, limit, self.cutoff(room.nid)?);
-        let rows: Vec<(i64, String, bool)> = self.all(&sql, range, |row| row.try_into())?;
-        let last = rows.last().filter(|_| rows.len() == limit);
-        let end = last.map(|(pos, ..)| Position(pos - i64::from(is_backwards)));
-        let messages = rows.into_iter().filter(|(.., is_purged)| *is_purged);
-        let messages = messages.filter_map(|(pos, id, _)| Some((Position(pos), id.try_into().ok()?)));
-        Ok(PurgedPage { messages: messages.collect(), end })
     }
 
     /// Returns the position and time of a message whose content can be restored.
