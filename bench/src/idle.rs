@@ -2,12 +2,16 @@
 
 use std::cell::Cell;
 use std::net::{IpAddr, Ipv4Addr};
+use std::path::Path;
 use std::rc::Rc;
 use std::time::{Duration, Instant};
 
-use alphorn_tests::{User, segment};
+use alphorn_tests::{Client, User, segment};
 use anyhow::{Context as _, Result, ensure};
 use clap::Args;
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 use tokio::task::{JoinSet, LocalSet};
 
 use crate::latency::{Latencies, as_float};
@@ -16,8 +20,10 @@ use crate::report::{Goal, Report};
 use crate::target::Target;
 use crate::{TargetArgs, population};
 
-/// Connections from each loopback address, well below its number of ports.
-const PER_SOURCE: usize = 5_000;
+/// Connections from each loopback address, below the server's default limit for an address.
+const PER_SOURCE: usize = 1_000;
+/// Most clients that connect at the same time.
+const CONNECTING_MAX: usize = 50;
 /// The timeout that long polls ask for. The server may use a shorter one.
 const POLL_MS: u64 = 600_000;
 
@@ -36,6 +42,53 @@ pub(crate) struct IdleArgs {
     /// Seconds to idle before the memory is measured.
     #[arg(long, default_value_t = 15)]
     seconds: u64,
+    /// Only create the accounts and rooms. The next run with the same `--store` uses them, also on another machine.
+    #[arg(long, requires = "store")]
+    prepare: bool,
+}
+
+/// The clients, and the room that only the first two of them have joined: its messages must not wake the others.
+struct Population {
+    users: Vec<User>,
+    probe_room: String,
+}
+
+/// The file with a [`Population`].
+#[derive(Deserialize, Serialize)]
+struct SavedPopulation {
+    logins: Vec<Value>,
+    probe_room: String,
+}
+
+impl Population {
+    async fn create(client: &Client, arguments: &IdleArgs) -> Result<Self> {
+        let users = population::users(client, &population::fresh_prefix("i"), arguments.clients).await?;
+        let rooms = population::public_rooms(&users, arguments.clients.div_ceil(arguments.room_size)).await?;
+        let homes = users
+            .iter()
+            .enumerate()
+            .filter_map(|(index, user)| Some((user, rooms.get(index / arguments.room_size)?.as_str())));
+        population::join(homes).await?;
+        let [reader, writer, ..] = users.as_slice() else { anyhow::bail!("fewer than two users") };
+        let probe_room = population::public_rooms(std::slice::from_ref(writer), 1).await?.remove(0);
+        population::join(std::iter::once((reader, probe_room.as_str()))).await?;
+        Ok(Self { users, probe_room })
+    }
+
+    fn save(self, file: Option<&Path>) -> Result<Self> {
+        let Some(file) = file else { return Ok(self) };
+        let login = |user: &User| json!({"user_id": user.user_id, "access_token": user.access_token, "device_id": user.device_id});
+        let logins = self.users.iter().map(login).collect();
+        let saved = SavedPopulation { logins, probe_room: self.probe_room.clone() };
+        std::fs::write(file, serde_json::to_vec(&saved)?)?;
+        Ok(self)
+    }
+
+    fn load(client: &Client, file: &Path) -> Result<Self> {
+        let SavedPopulation { logins, probe_room } = serde_json::from_slice(&std::fs::read(file)?)?;
+        let users = logins.iter().map(|login| User::from_login(client, login)).collect::<Option<_>>();
+        Ok(Self { users: users.context("a saved account is incomplete")?, probe_room })
+    }
 }
 
 /// Runs the measurement.
@@ -44,21 +97,16 @@ pub(crate) async fn run(target: &TargetArgs, arguments: &IdleArgs) -> Result<Rep
         arguments.clients >= 2 && arguments.room_size >= 1,
         "at least two clients and one member per room are needed"
     );
+    let saved = target.store.as_ref().map(|store| store.join(format!("idle-{}.json", arguments.clients)));
     let target = Target::open(target).await?;
     let at_start = target.memory()?;
-    let users = population::users(target.client(), &population::fresh_prefix("i"), arguments.clients).await?;
-    let rooms = population::public_rooms(&users, arguments.clients.div_ceil(arguments.room_size)).await?;
-    let homes = users
-        .iter()
-        .enumerate()
-        .filter_map(|(index, user)| Some((user, rooms.get(index / arguments.room_size)?.as_str())));
-    population::join(homes).await?;
-    // Only the first two clients join the probe room: its messages must not wake the others.
-    let (Some(reader), Some(writer)) = (users.first(), users.get(1)) else {
-        anyhow::bail!("fewer than two users")
+    let Population { users, probe_room } = match saved.as_deref().filter(|file| file.exists()) {
+        Some(file) => Population::load(target.client(), file)?,
+        None => Population::create(target.client(), arguments).await?.save(saved.as_deref())?,
     };
-    let probe_room = population::public_rooms(std::slice::from_ref(writer), 1).await?.remove(0);
-    population::join(std::iter::once((reader, probe_room.as_str()))).await?;
+    if arguments.prepare {
+        return Ok(Report::new("idle: the accounts are ready"));
+    }
     let with_population = target.memory()?;
 
     let local = LocalSet::new();
@@ -103,17 +151,17 @@ async fn measure(
     let polls_ended = Rc::new(Cell::new(0_usize));
     let mut sleepers = JoinSet::new();
     let mut reader = None;
-    for (index, user) in users.iter().enumerate() {
-        let source =
-            IpAddr::V4(Ipv4Addr::new(127, 0, 0, u8::try_from(2 + index / PER_SOURCE).unwrap_or(254)));
-        let client = target.client().separate().from_source(source);
-        let client = client.with_response_timeout(Duration::from_millis(POLL_MS + 30_000));
-        let user = user.with_client(client);
-        let since = first_sync(&user).await?;
-        if index == 0 {
-            reader = Some((user, since));
-        } else {
-            sleepers.spawn_local(poll_forever(user, since, Rc::clone(&polls_ended)));
+    // The members of a room connect together. One after another, each would wake all the others with its presence.
+    for (room, members) in users.chunks(arguments.room_size).enumerate() {
+        let first = room * arguments.room_size;
+        let connecting = members.iter().zip(first..).map(|(user, index)| connect(user, index));
+        let connected: Vec<_> = stream::iter(connecting).buffered(CONNECTING_MAX).try_collect().await?;
+        for (user, since) in connected {
+            if reader.is_none() {
+                reader = Some((user, since));
+            } else {
+                sleepers.spawn_local(poll_forever(user, since, Rc::clone(&polls_ended)));
+            }
         }
     }
     let (reader, mut since) = reader.context("no reader")?;
@@ -170,6 +218,15 @@ async fn probe(
     let seen = events.as_array().is_some_and(|all| all.iter().any(|event| event["content"]["body"] == body));
     ensure!(seen, "the poll returned without the message: {response}");
     Ok((received.saturating_duration_since(sent), population::text(&response, "next_batch")?))
+}
+
+/// Gives a user a connection of its own, and returns it with the token of its first sync.
+async fn connect(user: &User, index: usize) -> Result<(User, String)> {
+    let source = IpAddr::V4(Ipv4Addr::new(127, 0, 0, u8::try_from(2 + index / PER_SOURCE).unwrap_or(254)));
+    let client = user.client().separate().from_source(source);
+    let user = user.with_client(client.with_response_timeout(Duration::from_millis(POLL_MS + 30_000)));
+    let since = first_sync(&user).await?;
+    Ok((user, since))
 }
 
 async fn first_sync(user: &User) -> Result<String> {
