@@ -128,10 +128,10 @@ async def scenario(world):
     print("|---|---|---|---|---|---|---|")
     for member_count in map(int, options.members.split(",")):
         await measure_room(peer, first, member_count, options.events, second)
-        for user in others:
-            await measure_room(peer, user, member_count, min(options.events, 250), None)
     if options.backlog:
         await measure_backlog(world, first, second, options.backlog)
+    for user in others:
+        await measure_room(peer, user, options.synapse, min(options.events, 250), None)
     return True
 
 
@@ -139,6 +139,6 @@ parser = argparse.ArgumentParser(description=__doc__)
 parser.add_argument("--members", default="10000", help="the size of the room; several sizes are separated by commas")
 parser.add_argument("--events", type=int, default=5000, help="messages in transactions of 50; Synapse gets 250")
 parser.add_argument("--backlog", type=int, default=10_000, help="messages that wait during a cut")
-parser.add_argument("--synapse", action="store_true", help="also measure Synapse, which takes minutes")
+parser.add_argument("--synapse", type=int, nargs="?", const=2000, metavar="MEMBERS", help="also measure Synapse, which is slow")
 parser.add_argument("--perf", metavar="FOLDER", help="record each measurement with `perf`, into this folder")
 sites.main(parser, scenario)
