@@ -6,6 +6,7 @@ mod holds;
 mod journal;
 mod purged_history;
 mod random_orders;
+mod stream;
 
 use std::time::{Duration, Instant};
 

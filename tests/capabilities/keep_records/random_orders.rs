@@ -5,7 +5,7 @@ use alphorn_tests::{User, binary::environment};
 use rand::{Rng as _, SeedableRng as _, rngs::StdRng, seq::SliceRandom as _};
 use serde_json::json;
 
-use super::{ADMIN, Attachment, Office, expire, has_message, segment};
+use super::{ADMIN, Attachment, Office, expire, has_message, segment, stream};
 
 /// The orders that share a server. Their steps alternate.
 const ORDERS_PER_SERVER: usize = 50;
@@ -177,6 +177,23 @@ async fn settle(office: &mut Office, orders: &[Order], what: &str) {
     office.wait_for(what, is_settled).await;
 }
 
+/// The stream of a cluster keeps all that was destroyed, until a backup has the log and the stream is trimmed.
+async fn trim_the_stream(office: &mut Office, orders: &[Order]) {
+    let records = stream::records(&office.server);
+    for message in orders.iter().flat_map(|order| &order.messages) {
+        assert!(records.contains(&message.sent.word), "the search must find {}", message.sent.word);
+    }
+    let folder = tempfile::tempdir().unwrap();
+    office.run(&["backup", folder.path().join("backup").to_str().unwrap()]);
+    let is_trimmed = |office: &Office| {
+        office.run(&["cluster", "trim", "--keep-days", "0"]);
+        let records = stream::records(&office.server);
+        let mut destroyed = orders.iter().filter(|order| order.is_due()).flat_map(|order| &order.messages);
+        !destroyed.any(|message| records.contains(&message.sent.word))
+    };
+    office.wait_for("the stream has nothing that was destroyed", is_trimmed).await;
+}
+
 async fn run_on_one_server(count: usize, random: &mut StdRng) {
     let mut office = Office::open().await;
     let (owner, mut orders) = (office.server.register("owner").await, Vec::new());
@@ -206,6 +223,9 @@ async fn run_on_one_server(count: usize, random: &mut StdRng) {
     }
     office.crash().await;
     settle(&mut office, &orders, "what the holds kept is destroyed").await;
+    if office.server.cluster_name().is_some() {
+        trim_the_stream(&mut office, &orders).await;
+    }
     let (log, files) = (office.log(), office.stored_files());
     for message in orders.iter().filter(|order| !order.is_due()).flat_map(|order| &order.messages) {
         assert!(log.contains(&message.sent.word), "{} was not due", message.sent.word);
