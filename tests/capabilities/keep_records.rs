@@ -3,7 +3,7 @@
 mod classes;
 mod content_checks;
 mod holds;
-mod journal;
+pub(crate) mod journal;
 mod purged_history;
 mod random_orders;
 mod stream;

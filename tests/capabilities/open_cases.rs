@@ -4,6 +4,7 @@ mod bank;
 mod exports;
 mod forgeries;
 mod opening;
+mod timestamps;
 
 use alphorn_model::{Clock as _, SystemClock};
 use alphorn_tests::{Response, Server, archive::create_archived_room};

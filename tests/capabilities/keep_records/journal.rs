@@ -1,7 +1,7 @@
 //! The journal of archived rooms. A script that shares no code with the server reads its files. `tests/clients/journal` has
 //! the drills with a cluster and a real S3 server.
 
-mod services;
+pub(crate) mod services;
 
 use std::{
     os::unix::fs::PermissionsExt as _,

@@ -79,14 +79,14 @@ fn openssl(folder: &Path, command: &str) -> bool {
 }
 
 /// A timestamp authority that `openssl ts` runs. It is away at first.
-pub(super) struct Authority {
-    pub(super) url: String,
+pub(crate) struct Authority {
+    pub(crate) url: String,
     folder: TempDir,
     is_open: Arc<AtomicBool>,
 }
 
 impl Authority {
-    pub(super) fn start() -> Self {
+    pub(crate) fn start() -> Self {
         let (folder, is_open) = (tempfile::tempdir().unwrap(), Arc::new(AtomicBool::new(false)));
         let (path, answers) = (folder.path().to_owned(), Arc::clone(&is_open));
         std::fs::write(path.join("tsa.conf"), CONFIGURATION).unwrap();
@@ -103,11 +103,11 @@ impl Authority {
         Self { url, folder, is_open }
     }
 
-    pub(super) fn open(&self) {
+    pub(crate) fn open(&self) {
         self.is_open.store(true, Ordering::SeqCst);
     }
 
-    pub(super) fn certificate(&self) -> PathBuf {
+    pub(crate) fn certificate(&self) -> PathBuf {
         self.folder.path().join("authority.pem")
     }
 }
