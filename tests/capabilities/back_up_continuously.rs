@@ -190,6 +190,29 @@ async fn an_absent_target_is_caught_up_with_and_damage_raises_an_alarm() {
 }
 
 #[tokio::test]
+async fn a_rehearsal_fails_if_the_restored_log_differs_from_the_live_one() {
+    let server = Server::start().await;
+    let root = administrator(&server).await;
+    let room = root.create_room(json!({})).await;
+    let (_folder, path) = start_backups(&server).await;
+    root.send_text(&room, "pay 400").await;
+    let time = now().await;
+    result_of(&server, "backup status --wait").await;
+    let store = rusqlite::Connection::open(server.data_dir().join("alphorn.db")).unwrap();
+    store.busy_timeout(Duration::from_secs(60)).unwrap();
+    let change = "UPDATE log SET body = CAST(replace(CAST(body AS TEXT), 'pay 400', 'pay 900') AS BLOB) \
+                  WHERE instr(CAST(body AS TEXT), 'pay 400')";
+    assert_eq!(store.execute(change, []).unwrap(), 1);
+    drop(store);
+
+    // The backup is intact, so only the server can notice the difference.
+    result_of(&server, &format!("backup rehearse --key {path}/rehearsal.key --at {time}")).await;
+    let status = after_rehearsals(&server, &root, 1).await;
+    assert_eq!(status["rehearsals"][0]["problem"], "the restored log differs from the live one");
+    assert_eq!(status["alarms"], json!(["rehearsal_failed"]));
+}
+
+#[tokio::test]
 async fn the_runbook_works_as_it_is_written() {
     let runbook =
         std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/backups.md")).unwrap();
