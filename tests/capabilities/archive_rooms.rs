@@ -149,7 +149,9 @@ async fn three_officers_open_a_message_and_the_disks_with_two_shares_do_not() {
     }
     for (one, other) in (1..=5).flat_map(|one| (one..=5).map(move |other| (one, other))) {
         assert!(bank.archive.key(&[one, other, other]).is_err(), "shares {one} and {other}");
+        assert!(!bank.archive.opens_without_threshold(&[one, other]), "only {one} and {other} give the key");
     }
+    assert!(bank.archive.opens_without_threshold(&[2, 4, 5]));
     assert_eq!(bank.open_message(&event).await, word);
     let session = bank.anna.session_id(&room);
     let receipt = bank.sealed_key(&session).receipt(&bank.archive.manifest()).unwrap();

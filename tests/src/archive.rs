@@ -141,10 +141,20 @@ impl Archive {
     /// # Errors
     /// If they are too few.
     pub fn key(&self, numbers: &[u8]) -> Result<ArchiveKey, KeyError> {
+        ArchiveKey::combine(&self.manifest(), &self.shares(numbers))
+    }
+
+    /// Returns true if these shares give the key to an attacker, who ignores how many the manifest requires.
+    #[must_use]
+    pub fn opens_without_threshold(&self, numbers: &[u8]) -> bool {
+        let mut manifest = self.manifest();
+        manifest.threshold = 1;
+        ArchiveKey::combine(&manifest, &self.shares(numbers)).is_ok()
+    }
+
+    fn shares(&self, numbers: &[u8]) -> Vec<Share> {
         let read = |number| or_fail(std::fs::read(self.file(&format!("share-{number}.txt"))));
-        let shares: Vec<Share> =
-            numbers.iter().map(|number| or_fail(Share::read(&read(number), None))).collect();
-        ArchiveKey::combine(&self.manifest(), &shares)
+        numbers.iter().map(|number| or_fail(Share::read(&read(number), None))).collect()
     }
 
     /// Gives the archiver rules for supervised rooms, from its next start on.
