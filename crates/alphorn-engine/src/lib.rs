@@ -20,6 +20,7 @@ mod delayed_events;
 mod device_list_updates;
 mod ephemeral;
 mod epochs;
+mod erased;
 mod fair_queue;
 mod faults;
 mod feature_level;

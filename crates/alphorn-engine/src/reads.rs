@@ -5,10 +5,12 @@ use std::time::{Duration, Instant};
 use alphorn_domain::jws::Flaw;
 use alphorn_model::{ErrorCode, Refusal};
 use alphorn_store::{Reader, StoreError};
+use futures_util::future::BoxFuture;
 
 use crate::{
     Engine,
     budget::{Caller, Rate, Subject},
+    erased::{Erased, Query},
     fair_queue::{FairQueue, Turn},
     faults,
 };
@@ -31,8 +33,6 @@ pub(crate) const INLINE_TIME_US: Rate = Rate { per_second: 100_000.0, burst: 10_
 /// What is taken from that time while a read runs, so that a subject occupies only one thread of the runtime.
 const INLINE_DEPOSIT_US: f64 = 1e6;
 
-type Query<T> = dyn FnOnce(&Reader<'_>) -> Result<T, ReadError> + Send;
-
 impl Engine {
     /// Reads from one consistent snapshot, on a thread that may block. Reads of different callers ([`Caller::reader`])
     /// share the server fairly.
@@ -44,14 +44,16 @@ impl Engine {
         &self,
         read: impl FnOnce(&Reader<'_>) -> Result<T, ReadError> + Send + 'static,
     ) -> Result<T, Refusal> {
+        self.read_erased(erase(read)).await?.downcast()
+    }
+
+    fn read_erased(&self, read: Box<Query>) -> BoxFuture<'_, Result<Erased, Refusal>> {
         let subject = Caller::reader();
-        // Boxed, so that the code of both paths is not compiled again for each query.
-        let read: Box<Query<T>> = Box::new(read);
         if let Some(journal) = self.journal().filter(|journal| !journal.is_empty()) {
-            return Box::pin(self.read_overlay(journal, subject, read)).await;
+            return Box::pin(self.read_overlay(journal, subject, read));
         }
         let timeout = if subject == Subject::Server { BACKGROUND_READ_TIMEOUT } else { READ_TIMEOUT };
-        self.read_in_turn(&self.0.read_queue, subject, timeout, read).await
+        self.read_in_turn(&self.0.read_queue, subject, timeout, read)
     }
 
     /// Like [`Engine::read`], for a read that usually takes less time than passing it to another thread. It is tried on
@@ -66,7 +68,7 @@ impl Engine {
         if let Some(result) = self.read_inline(&read) {
             return result;
         }
-        Box::pin(self.read(read)).await
+        self.read(read).await
     }
 
     /// Reads on this thread. `None` if the caller has to wait for a turn, has used up its time, or needs longer.
@@ -96,9 +98,8 @@ impl Engine {
     /// # Errors
     /// Why the store cannot be read.
     pub async fn check_reads(&self) -> Result<(), Refusal> {
-        self.read_in_turn(&self.0.read_queue, Subject::Probes, READ_TIMEOUT, |reader| Ok(reader.applied()?))
-            .await
-            .map(drop)
+        let read: Box<Query> = Box::new(|reader| Ok(Erased::new(reader.applied()?)));
+        self.read_in_turn(&self.0.read_queue, Subject::Probes, READ_TIMEOUT, read).await.map(drop)
     }
 
     /// Reads while an aggregate is locked. These reads have a queue of their own, in which the aggregate is the subject
@@ -108,20 +109,20 @@ impl Engine {
         key: &str,
         read: impl FnOnce(&Reader<'_>) -> Result<T, ReadError> + Send + 'static,
     ) -> Result<T, Refusal> {
-        self.read_in_turn(&self.0.locked_read_queue, Subject::User(key.to_owned()), READ_TIMEOUT, read).await
+        let (queue, subject) = (&self.0.locked_read_queue, Subject::User(key.to_owned()));
+        self.read_in_turn(queue, subject, READ_TIMEOUT, erase(read)).await?.downcast()
     }
 
-    async fn read_in_turn<T: Send + 'static>(
+    fn read_in_turn<'a>(
         &self,
-        queue: &FairQueue,
+        queue: &'a FairQueue,
         subject: Subject,
         timeout: Duration,
-        read: impl FnOnce(&Reader<'_>) -> Result<T, ReadError> + Send + 'static,
-    ) -> Result<T, Refusal> {
+        read: Box<Query>,
+    ) -> BoxFuture<'a, Result<Erased, Refusal>> {
         let (store, clock) = (self.0.store.clone(), self.clock());
-        let result =
-            queue.run_blocking(subject, move || store.read_at(clock.now_ms(), timeout, read)).await?;
-        result.map_err(ReadError::into_refusal)
+        let work = move || store.read_at(clock.now_ms(), timeout, read);
+        Box::pin(async move { queue.run_blocking(subject, work).await?.map_err(ReadError::into_refusal) })
     }
 
     /// Waits for permission to process an image. Accounts share the capacity fairly.
@@ -156,6 +157,12 @@ impl Engine {
     pub fn is_behind(&self) -> bool {
         self.0.log.is_behind()
     }
+}
+
+fn erase<T: Send + 'static>(
+    read: impl FnOnce(&Reader<'_>) -> Result<T, ReadError> + Send + 'static,
+) -> Box<Query> {
+    Box::new(move |reader| read(reader).map(Erased::new))
 }
 
 /// Why a query or a decision on a snapshot returned early.

@@ -8,6 +8,7 @@ use alphorn_model::{
 };
 use alphorn_store::{Account, Reader, TokenOwner};
 use base64::Engine as _;
+use futures_util::future::BoxFuture;
 use lru::LruCache;
 use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
@@ -244,7 +245,12 @@ impl<'a> Sessions<'a> {
         }
     }
 
-    async fn load(self, hash: String) -> Result<Requester, Refusal> {
+    /// Boxed, so that the packages with handlers do not compile it again (decision 0097).
+    fn load(self, hash: String) -> BoxFuture<'a, Result<Requester, Refusal>> {
+        Box::pin(self.load_from_store(hash))
+    }
+
+    async fn load_from_store(self, hash: String) -> Result<Requester, Refusal> {
         let applied = self.engine.notifier().applied();
         let session_hash = hash.clone();
         let session = self.engine.read(move |reader| find_session(reader, &session_hash)).await?;

@@ -11,8 +11,13 @@ use alphorn_model::{
     Aggregate, ErrorCode, Fact, Record, RecordId, Refusal, Seq, journal::JournalEntry, record::RECORD_VERSION,
 };
 use alphorn_store::Reader;
+use futures_util::future::BoxFuture;
 
-use crate::{Engine, ReadError, budget::Caller};
+use crate::{
+    Engine, ReadError,
+    budget::Caller,
+    erased::{Decision, Erased},
+};
 
 /// Attempts of a decision that conflicts with other writers.
 pub(crate) const CONFLICTS_MAX: usize = 50;
@@ -32,9 +37,22 @@ impl Engine {
         aggregate: Aggregate,
         decide: impl Fn(&Reader<'_>) -> Result<(Vec<Fact>, T), ReadError> + Send + Sync + 'static,
     ) -> Result<T, Refusal> {
-        let decide = Arc::new(decide);
+        let decide: Arc<Decision> =
+            Arc::new(move |reader| decide(reader).map(|(facts, value)| (facts, Erased::new(value))));
+        self.decide_boxed(aggregate, decide).await?.downcast()
+    }
+
+    fn decide_boxed(
+        &self,
+        aggregate: Aggregate,
+        decide: Arc<Decision>,
+    ) -> BoxFuture<'_, Result<Erased, Refusal>> {
+        Box::pin(self.decide_erased(aggregate, decide))
+    }
+
+    async fn decide_erased(&self, aggregate: Aggregate, decide: Arc<Decision>) -> Result<Erased, Refusal> {
         if let (Some(journal), Aggregate::Alert(id)) = (self.journal(), &aggregate)
-            && let Some(value) = Box::pin(self.decide_alert(journal, id, decide.clone())).await?
+            && let Some(value) = Box::pin(self.decide_alert(journal, id, Arc::clone(&decide))).await?
         {
             return Ok(value);
         }
@@ -53,13 +71,8 @@ impl Engine {
                     Ok((reader.aggregate_seq(&locked)?, (facts, value)))
                 })
                 .await?;
-            if facts.is_empty() {
+            if self.append_decided(&aggregate, seq, facts).await? {
                 return Ok(value);
-            }
-            match self.append_charged(aggregate.clone(), Some(seq), facts).await? {
-                Outcome::Committed(_) => return Ok(value),
-                Outcome::Conflict => {}
-                other => return Err(refusal_for(&other)),
             }
         }
         tracing::warn!(aggregate = key, "giving up after too many write conflicts");
@@ -77,18 +90,30 @@ impl Engine {
         let key = aggregate.key();
         let guard = self.0.locks.lock(&key).await;
         let decided = self.read_inline(&|reader| Ok((reader.aggregate_seq(&key)?, decide(reader)?)));
-        if let Some((seq, (facts, value))) = decided.transpose()? {
-            if facts.is_empty() {
-                return Ok(value);
-            }
-            match self.append_charged(aggregate.clone(), Some(seq), facts).await? {
-                Outcome::Committed(_) => return Ok(value),
-                Outcome::Conflict => {}
-                other => return Err(refusal_for(&other)),
-            }
+        if let Some((seq, (facts, value))) = decided.transpose()?
+            && self.append_decided(&aggregate, seq, facts).await?
+        {
+            return Ok(value);
         }
         drop(guard);
-        Box::pin(self.decide(aggregate, decide)).await
+        self.decide(aggregate, decide).await
+    }
+
+    /// Appends the facts of a decision, if it has any. Returns false if the aggregate has changed after the record `seq`.
+    async fn append_decided(
+        &self,
+        aggregate: &Aggregate,
+        seq: Seq,
+        facts: Vec<Fact>,
+    ) -> Result<bool, Refusal> {
+        if facts.is_empty() {
+            return Ok(true);
+        }
+        match self.append_charged(aggregate.clone(), Some(seq), facts).await? {
+            Outcome::Committed(_) => Ok(true),
+            Outcome::Conflict => Ok(false),
+            other => Err(refusal_for(&other)),
+        }
     }
 
     /// Appends facts that need no precondition. Returns the sequence number of the record, or 0 if it is in the
@@ -97,15 +122,21 @@ impl Engine {
     /// # Errors
     /// `IO.ALPHORN.WRITES_UNAVAILABLE`.
     pub async fn append_facts(&self, aggregate: Aggregate, facts: Vec<Fact>) -> Result<Seq, Refusal> {
+        self.append_boxed(aggregate, facts).await
+    }
+
+    fn append_boxed(&self, aggregate: Aggregate, facts: Vec<Fact>) -> BoxFuture<'_, Result<Seq, Refusal>> {
         if let (Some(journal), Aggregate::AlertProgress) = (self.journal(), &aggregate)
             && facts.iter().all(JournalEntry::can_contain)
         {
-            return Box::pin(self.append_progress(journal, facts)).await;
+            return Box::pin(self.append_progress(journal, facts));
         }
-        match self.append_charged(aggregate, None, facts).await? {
-            Outcome::Committed(seq) => Ok(seq),
-            other => Err(refusal_for(&other)),
-        }
+        Box::pin(async move {
+            match self.append_charged(aggregate, None, facts).await? {
+                Outcome::Committed(seq) => Ok(seq),
+                other => Err(refusal_for(&other)),
+            }
+        })
     }
 
     /// Checks that this node can write to its own storage, without changing data.

@@ -4,6 +4,7 @@
 use alphorn_engine::budget::Caller;
 use alphorn_model::{ErrorCode, Refusal, UserId};
 use axum::extract::{FromRef, FromRequestParts};
+use futures_util::future::BoxFuture;
 use http::{HeaderMap, Uri, header, request::Parts};
 use serde::Deserialize;
 
@@ -48,7 +49,12 @@ fn query(uri: &Uri) -> Option<TokenQuery> {
     axum::extract::Query::<TokenQuery>::try_from_uri(uri).ok().map(|query| query.0)
 }
 
-async fn identify(app: &App, parts: &Parts, token: &str) -> Result<Client, ApiError> {
+/// Boxed, so that the packages with handlers do not compile it again (decision 0097).
+fn identify<'a>(app: &'a App, parts: &'a Parts, token: &'a str) -> BoxFuture<'a, Result<Client, ApiError>> {
+    Box::pin(identify_token(app, parts, token))
+}
+
+async fn identify_token(app: &App, parts: &Parts, token: &str) -> Result<Client, ApiError> {
     if let Some(service) = app.appservices().by_token(token)? {
         return Box::pin(identify_appservice(app, parts, service)).await;
     }

@@ -15,6 +15,7 @@ use super::{Journal, OUTDATED, Seal};
 use crate::{
     Engine, ReadError,
     budget::{Caller, Subject},
+    erased::{Decision, Erased},
     writes::{CONFLICTS_MAX, refusal_for},
 };
 
@@ -60,12 +61,12 @@ impl Engine {
     }
 
     /// Like [`Engine::decide`]. Returns `None` if the decision has facts that only the log can take.
-    pub(crate) async fn decide_alert<T: Send + 'static>(
+    pub(crate) async fn decide_alert(
         &self,
         journal: &Arc<Journal>,
         id: &str,
-        decide: Arc<Decision<T>>,
-    ) -> Result<Option<T>, Refusal> {
+        decide: Arc<Decision>,
+    ) -> Result<Option<Erased>, Refusal> {
         let aggregate = Aggregate::Alert(id.to_owned());
         let key = aggregate.key();
         // Decisions without the journal can hold the usual lock for as long as they wait for the log.
@@ -134,8 +135,6 @@ impl Engine {
         }
     }
 }
-
-type Decision<T> = dyn Fn(&Reader<'_>) -> Result<(Vec<Fact>, T), ReadError> + Send + Sync;
 
 async fn add_record(journal: &Arc<Journal>, record: Record, steps_taken: usize) -> Result<(), Refusal> {
     let Record { id, aggregate, node, time, facts, .. } = record;
