@@ -4,13 +4,13 @@
 
 use std::time::Duration;
 
-use alphorn_model::Seq;
+use alphorn_model::{Clock as _, Seq, SystemClock};
 use async_nats::{
     Client,
     jetstream::{self, kv},
 };
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
-use futures_util::future::BoxFuture;
+use futures_util::{FutureExt as _, future::BoxFuture};
 use tokio::time::Instant;
 
 use super::{ClusterHandle, Names, keys::Keys};
@@ -23,6 +23,10 @@ const RENEW_INTERVAL: Duration = Duration::from_secs(2);
 
 /// After this time without a successful renewal, the holder stops working, before another node can acquire the lease.
 const LEASE_TIMEOUT: Duration = Duration::from_secs(7);
+
+/// How long a node waits before it works, if it has replaced the entry of a process that may be running. That process
+/// notices the loss with its next renewal.
+const TAKEOVER_DELAY: Duration = Duration::from_secs(4);
 
 /// How often other nodes try to acquire it.
 const ACQUIRE_INTERVAL: Duration = Duration::from_secs(2);
@@ -107,6 +111,48 @@ impl Holder {
     }
 }
 
+/// What a node has seen of a lease.
+#[derive(Debug, Default)]
+struct Observations {
+    /// The highest term.
+    term: u64,
+    /// The last holder that was alive.
+    holder: Option<Holder>,
+}
+
+impl Observations {
+    /// Whether an entry of this holder is in force.
+    fn is_held_by(&mut self, holder: &Holder, is_alive: bool) -> bool {
+        let is_held = is_alive && holder.term >= self.term;
+        self.term = self.term.max(holder.term);
+        if is_held {
+            self.holder = Some(holder.clone());
+        }
+        is_held
+    }
+
+    /// How long to wait after replacing an entry. A holder that was alive and has become silent has stopped its work. Any
+    /// other one may be a process that has just started, and of which this node has not heard yet.
+    fn takeover_delay(&self, replaced: Option<&Holder>) -> Duration {
+        let may_be_working = replaced.is_some() && replaced != self.holder.as_ref();
+        if may_be_working { TAKEOVER_DELAY } else { Duration::ZERO }
+    }
+
+    /// The term of a new holder. A process that has just started may have seen none, so the time is the lowest value.
+    fn next_term(&self, now_ms: u64) -> u64 {
+        now_ms.max(self.term + 1)
+    }
+}
+
+/// A lease that this node has acquired.
+struct Acquisition {
+    store: kv::Store,
+    revision: u64,
+    holder: Holder,
+    /// The time until the work may start.
+    delay: Duration,
+}
+
 /// The leases of a cluster.
 #[derive(Clone)]
 pub struct Leases {
@@ -122,14 +168,17 @@ impl Leases {
 
     /// Runs `work` while this node holds the lease, and drops it when the lease is lost. This never returns.
     pub async fn hold(self, name: &str, work: impl Fn() -> BoxFuture<'static, ()>) {
-        let mut last_term = 0;
+        let mut seen = Observations::default();
         loop {
-            match self.acquire(name, &mut last_term).await {
-                Ok(Some((store, revision, holder))) => {
-                    tracing::info!(name, "acquired lease");
+            match self.acquire(name, &mut seen).await {
+                Ok(Some(Acquisition { store, revision, holder, delay })) => {
+                    let delayed_work = tokio::time::sleep(delay).then(|()| {
+                        tracing::info!(name, "acquired lease");
+                        work()
+                    });
                     tokio::select! {
                         () = self.renew(&store, name, revision, &holder) => tracing::info!(name, "lost lease"),
-                        () = work() => {}
+                        () = delayed_work => {}
                     }
                 }
                 Ok(None) => {}
@@ -143,30 +192,29 @@ impl Leases {
         bucket(self.cluster.client(), self.cluster.names(), name, max_age).await
     }
 
-    /// Whether an entry shows that another node holds the lease now.
-    fn is_held(&self, entry: &kv::Entry, name: &str, last_term: &mut u64) -> bool {
-        let Some(holder) = Holder::decode(&self.cluster.keys, name, &entry.value) else { return false };
-        let newest = holder.term >= *last_term;
-        *last_term = holder.term.max(*last_term);
-        newest && self.cluster.peers.is_alive(&holder.instance)
+    fn holder_of(&self, entry: &kv::Entry, name: &str) -> Option<Holder> {
+        Holder::decode(&self.cluster.keys, name, &entry.value)
     }
 
-    async fn acquire(
-        &self,
-        name: &str,
-        last_term: &mut u64,
-    ) -> Result<Option<(kv::Store, u64, Holder)>, BrokerError> {
+    /// Whether the holder that an entry names has the lease now.
+    fn is_held(&self, holder: &Holder, seen: &mut Observations) -> bool {
+        seen.is_held_by(holder, self.cluster.peers.is_alive(&holder.instance))
+    }
+
+    async fn acquire(&self, name: &str, seen: &mut Observations) -> Result<Option<Acquisition>, BrokerError> {
         // Only the active site does this work.
         if self.cluster.standby().is_some() {
             return Ok(None);
         }
         let store = self.bucket("leases", LEASE_DURATION).await?;
         let entry = store.entry(name).await?.filter(|entry| entry.operation == kv::Operation::Put);
-        if entry.as_ref().is_some_and(|entry| self.is_held(entry, name, last_term)) {
+        let previous = entry.as_ref().and_then(|entry| self.holder_of(entry, name));
+        if previous.as_ref().is_some_and(|previous| self.is_held(previous, seen)) {
             return Ok(None);
         }
         let instance = self.cluster.peers.instance().to_owned();
-        let holder = Holder { node: self.cluster.node(), instance, term: *last_term + 1 };
+        let holder =
+            Holder { node: self.cluster.node(), instance, term: seen.next_term(SystemClock.now_ms()) };
         let text = holder.encode(&self.cluster.keys, name);
         // On a failure, another node was faster or the broker has no quorum, so this is tried again later.
         let acquired = match entry {
@@ -176,13 +224,15 @@ impl Leases {
                 store.update(name, text.into(), entry.revision).await.ok()
             }
         };
-        Ok(acquired.map(|revision| (store, revision, holder)))
+        let delay = seen.takeover_delay(previous.as_ref());
+        Ok(acquired.map(|revision| Acquisition { store, revision, holder, delay }))
     }
 
     /// Renews the lease. Returns when this fails for too long, or another node holds the lease.
     async fn renew(&self, store: &kv::Store, name: &str, mut revision: u64, holder: &Holder) {
         let mut renewed_at = Instant::now();
-        let (text, mut last_term) = (holder.encode(&self.cluster.keys, name), holder.term);
+        let text = holder.encode(&self.cluster.keys, name);
+        let mut seen = Observations { term: holder.term, holder: None };
         while renewed_at.elapsed() < LEASE_TIMEOUT {
             tokio::time::sleep(RENEW_INTERVAL).await;
             let requested_at = Instant::now();
@@ -194,7 +244,8 @@ impl Leases {
                     Ok(Ok(Some(entry))) if entry.operation != kv::Operation::Put => return,
                     Ok(Ok(Some(entry))) => {
                         let is_own = entry.value == text.as_bytes();
-                        if !is_own && self.is_held(&entry, name, &mut last_term) {
+                        let other = self.holder_of(&entry, name).filter(|_| !is_own);
+                        if other.is_some_and(|other| self.is_held(&other, &mut seen)) {
                             return;
                         }
                         // The entry is from this node or invalid, so the next renewal replaces it.
@@ -230,6 +281,29 @@ impl Leases {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    fn holder(instance: &str, term: u64) -> Holder {
+        Holder { node: 2, instance: instance.to_owned(), term }
+    }
+
+    #[test]
+    fn a_restarted_process_has_a_term_that_the_others_accept() {
+        let mut seen = Observations::default();
+        assert!(seen.is_held_by(&holder("before", Observations::default().next_term(1_000)), true));
+        assert!(seen.is_held_by(&holder("other", seen.next_term(1_000)), true));
+        assert!(seen.is_held_by(&holder("after", Observations::default().next_term(11_000)), true));
+        assert!(!seen.is_held_by(&holder("other", 1_001), true), "a captured entry is refused");
+    }
+
+    #[test]
+    fn work_waits_only_for_a_holder_that_may_be_running() {
+        let (mut seen, known, unknown) = (Observations::default(), holder("known", 1), holder("unknown", 2));
+        assert!(seen.is_held_by(&known, true) && !seen.is_held_by(&known, false));
+        assert_eq!(seen.takeover_delay(Some(&known)), Duration::ZERO);
+        assert_eq!(seen.takeover_delay(None), Duration::ZERO);
+        assert!(!seen.is_held_by(&unknown, false));
+        assert!(seen.takeover_delay(Some(&unknown)) > RENEW_INTERVAL);
+    }
 
     #[test]
     fn entries_are_valid_only_for_their_key() {
