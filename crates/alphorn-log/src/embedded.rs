@@ -18,9 +18,12 @@ const QUEUE_MAX: usize = 4_096;
 /// Maximum number of records in one transaction. It limits how long the first record waits for the last.
 const BATCH_MAX: usize = 512;
 
-/// The shortest time between the starts of two commits while several writers are active. Each commit writes the same pages
-/// again, and empties the page caches of all readers. A single writer never waits.
-const BUSY_COMMIT_INTERVAL: Duration = Duration::from_micros(1_500);
+/// How long a record waits for those of other active writers, and how often the queue is checked meanwhile.
+const GATHER_TIMEOUT: Duration = Duration::from_millis(4);
+const GATHER_INTERVAL: Duration = Duration::from_micros(400);
+
+/// Writers are no longer active after this time without a record.
+const BUSY_TIMEOUT: Duration = Duration::from_millis(20);
 
 struct Append {
     record: Arc<Record>,
@@ -76,10 +79,22 @@ impl Log for EmbeddedLog {
     }
 }
 
+/// Waits a moment until the queue has `expected` tasks. Each commit writes the same pages again, and empties the page caches
+/// of all readers, so a busy server needs much less time with few large ones.
+fn gather(tasks: &mpsc::Receiver<Task>, expected: usize) {
+    let deadline = Instant::now() + GATHER_TIMEOUT;
+    while tasks.len() < expected && Instant::now() < deadline {
+        std::thread::sleep(GATHER_INTERVAL);
+    }
+}
+
 fn run(mut sink: impl RecordSink, mut tasks: mpsc::Receiver<Task>) {
-    let mut next_commit = Instant::now();
+    // The number of records that were in progress at the same time, and when that was. A single writer never waits.
+    let (mut concurrent, mut concurrent_at) = (0_usize, Instant::now());
     while let Some(first) = tasks.blocking_recv() {
-        std::thread::sleep(next_commit.saturating_duration_since(Instant::now()));
+        if concurrent_at.elapsed() < BUSY_TIMEOUT {
+            gather(&tasks, concurrent.min(BATCH_MAX).saturating_sub(1));
+        }
         let mut next = Some(first);
         let mut batch = Vec::with_capacity(16);
         let mut checks = Vec::new();
@@ -93,10 +108,13 @@ fn run(mut sink: impl RecordSink, mut tasks: mpsc::Receiver<Task>) {
             }
         }
         if !batch.is_empty() {
-            if batch.len() > 1 {
-                next_commit = Instant::now() + BUSY_COMMIT_INTERVAL;
+            let responses = commit(&mut sink, batch);
+            // Counted before the responses, so that the next record of the same writer is not included.
+            (concurrent, concurrent_at) = (responses.len() + tasks.len(), Instant::now());
+            for (responder, outcome) in responses {
+                // The caller may have stopped waiting.
+                let _result = responder.send(outcome);
             }
-            commit(&mut sink, batch);
         }
         if !checks.is_empty() {
             let outcome = sink.check().map_err(to_log_error);
@@ -107,17 +125,14 @@ fn run(mut sink: impl RecordSink, mut tasks: mpsc::Receiver<Task>) {
     }
 }
 
-fn commit(sink: &mut impl RecordSink, batch: Vec<Append>) {
+fn commit(sink: &mut impl RecordSink, batch: Vec<Append>) -> Vec<(oneshot::Sender<Outcome>, Outcome)> {
     let (records, responders): (Vec<_>, Vec<_>) =
         batch.into_iter().map(|append| (append.record, append.responder)).unzip();
-    let outcomes = match sink.append_batch(records) {
+    let outcomes: Vec<Outcome> = match sink.append_batch(records) {
         Ok(outcomes) => outcomes.into_iter().map(to_outcome).collect(),
         Err(error) => vec![Outcome::NotCommitted(to_log_error(error)); responders.len()],
     };
-    for (responder, outcome) in responders.into_iter().zip(outcomes) {
-        // The caller may have stopped waiting.
-        let _result = responder.send(outcome);
-    }
+    responders.into_iter().zip(outcomes).collect()
 }
 
 const fn to_outcome(outcome: AppendOutcome) -> Outcome {
