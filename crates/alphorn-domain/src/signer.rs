@@ -3,11 +3,14 @@
 
 mod key;
 
+use std::cell::Cell;
+
 use alphorn_model::{Entropy, OwnedServerName};
 use ruma_common::CanonicalJsonObject;
 use ruma_common::room_version_rules::RedactionRules;
 use ruma_common::serde::Base64;
-use ruma_signatures::{Ed25519KeyPairParseError, JsonError};
+use ruma_signatures::{Ed25519KeyPairParseError, JsonError, KeyPair, Signature};
+use sha2::{Digest as _, Sha256};
 use zeroize::Zeroizing;
 
 use crate::ServerSecrets;
@@ -85,7 +88,7 @@ impl Signer {
     /// Signs canonical JSON, and returns the signature in unpadded base64.
     #[must_use]
     pub fn sign_canonical(&self, canonical: &[u8]) -> String {
-        ruma_signatures::KeyPair::sign(&self.key, canonical).base64()
+        self.key.sign(canonical).base64()
     }
 
     /// Signs an object. The signature is added to its `signatures`.
@@ -105,7 +108,8 @@ impl Signer {
         ruma_signatures::sign_event(self.server_name.as_str(), &self.key, event, rules)
     }
 
-    /// Adds the content hash and the signature to an event.
+    /// Adds the content hash and the signature to an event. Returns its reference hash, which covers the same bytes as the
+    /// signature. Specification: Server-Server API, "Calculating the reference hash for an event".
     ///
     /// # Errors
     /// When the event is too large, or a field has the wrong type.
@@ -113,8 +117,23 @@ impl Signer {
         &self,
         event: &mut CanonicalJsonObject,
         rules: &RedactionRules,
-    ) -> Result<(), JsonError> {
-        ruma_signatures::hash_and_sign_event(self.server_name.as_str(), &self.key, event, rules)
+    ) -> Result<[u8; 32], JsonError> {
+        let key = HashingKey { key: &self.key, hash: Cell::default() };
+        ruma_signatures::hash_and_sign_event(self.server_name.as_str(), &key, event, rules)?;
+        Ok(key.hash.get())
+    }
+}
+
+/// A key that keeps the SHA-256 hash of the last message that it has signed.
+struct HashingKey<'a> {
+    key: &'a SigningKey,
+    hash: Cell<[u8; 32]>,
+}
+
+impl KeyPair for HashingKey<'_> {
+    fn sign(&self, message: &[u8]) -> Signature {
+        self.hash.set(Sha256::digest(message).into());
+        self.key.sign(message)
     }
 }
 

@@ -7,6 +7,8 @@ use alphorn_model::fact::{EventFact, Transaction};
 use alphorn_model::{
     Entropy, ErrorCode, EventId, OwnedEventId, OwnedRoomId, OwnedUserId, RawJson, Refusal, sticky,
 };
+use base64::Engine as _;
+use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
 use js_int::Int;
 use ruma_common::room_version_rules::{EventIdFormatVersion, EventsReferenceFormatVersion, RoomVersionRules};
 use ruma_common::{CanonicalJsonObject, CanonicalJsonValue as Json};
@@ -118,17 +120,20 @@ pub(super) fn sign_object(
     if let Some(event_id) = &random_id {
         event.insert("event_id".to_owned(), Json::String(event_id.clone()));
     }
-    ctx.signer.hash_and_sign(&mut event, &rules.redaction).map_err(signing_refusal)?;
-    let text = serde_json::to_string(&event).map_err(|_| Refusal::internal())?;
-    if text.len() > EVENT_BYTES_MAX {
+    let reference_hash = ctx.signer.hash_and_sign(&mut event, &rules.redaction).map_err(signing_refusal)?;
+    let pdu = RawJson::of(&event).map_err(|_| Refusal::internal())?;
+    if pdu.get().len() > EVENT_BYTES_MAX {
         return Err(too_large());
     }
-    let event_id = match random_id {
-        Some(event_id) => event_id,
-        None => format!("${}", ruma_signatures::reference_hash(&event, rules).map_err(signing_refusal)?),
-    };
-    let event_id = EventId::parse(event_id).map_err(|_| Refusal::internal())?;
-    Ok(EventFact::new(event_id, RawJson::from_text(text).map_err(|_| Refusal::internal())?))
+    let event_id = random_id.unwrap_or_else(|| {
+        let alphabet = if rules.event_id_format == EventIdFormatVersion::V2 {
+            &STANDARD_NO_PAD
+        } else {
+            &URL_SAFE_NO_PAD
+        };
+        format!("${}", alphabet.encode(reference_hash))
+    });
+    Ok(EventFact::new(EventId::parse(event_id).map_err(|_| Refusal::internal())?, pdu))
 }
 
 /// Serialises the event in the format of its room version.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use alphorn_domain::{NewRoom, Preset, UserPower};
 use alphorn_model::{ErrorCode, RoomVersionId};
 use ruma_common::CanonicalJsonObject;
-use ruma_signatures::{Verified, verify_event};
+use ruma_signatures::{Verified, reference_hash, verify_event};
 use ruma_state_res::check_pdu_format;
 use serde_json::json;
 
@@ -47,6 +47,13 @@ fn verify_all(room: &Room, version: &RoomVersionId) {
         let object: CanonicalJsonObject = serde_json::from_str(fact.pdu.get()).unwrap();
         check_pdu_format(&object, &rules.event_format).unwrap();
         assert_eq!(verify_event(&keys, &object, &rules).unwrap(), Verified::All, "version {version}");
+        if !object.contains_key("event_id") {
+            assert_eq!(
+                fact.event_id.as_str()[1..],
+                reference_hash(&object, &rules).unwrap(),
+                "version {version}"
+            );
+        }
         let canonical = serde_json::to_string(&object).unwrap();
         assert_eq!(canonical, fact.pdu.get(), "stored in canonical form");
     }
