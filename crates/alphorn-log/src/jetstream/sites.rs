@@ -30,6 +30,9 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a planned promotion waits until all records are replicated.
 const MIRROR_TIMEOUT: Duration = Duration::from_secs(120);
 
+/// How long a check waits for the mirrors. It is shorter than `MIRROR_TIMEOUT`, whose errors say that a log was sealed.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(20);
+
 /// How long a failed request is repeated. Streams refuse requests while they elect a leader, and just after a change.
 const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
 
@@ -193,6 +196,33 @@ impl Cluster {
         let mut promotion = self.finish_promotion(now_ms, mirror_state).await?;
         promotion.planned = planned;
         Ok(promotion)
+    }
+
+    /// Waits until this standby site has the records and files that the other site has now, and until all replicas of its
+    /// log are up to date. It changes nothing.
+    ///
+    /// # Errors
+    /// When this is not a standby site, or the other site does not respond, or this takes too long.
+    pub async fn check_mirrors(&self) -> Result<(), ClusterError> {
+        let source = self.own_log().await?.config.mirror;
+        let source = source.as_ref().and_then(RemoteStream::from_mirror);
+        let source = source.ok_or_else(|| cluster_error("this is not a standby site"))?;
+        let check = async {
+            self.wait_for_mirror(&source).await?;
+            self.wait_for_media_mirror().await?;
+            loop {
+                let replicas = self.own_log().await?.cluster.map(|cluster| cluster.replicas);
+                if replicas.iter().flatten().all(|replica| replica.current && !replica.offline) {
+                    return Ok::<_, ClusterError>(());
+                }
+                tokio::time::sleep(POLL_INTERVAL).await;
+            }
+        };
+        tokio::time::timeout(CHECK_TIMEOUT, Box::pin(check)).await.map_err(|_| {
+            cluster_error(format!(
+                "the log servers of this site have not received all records and files within {CHECK_TIMEOUT:?}"
+            ))
+        })?
     }
 
     async fn own_log(&self) -> Result<Info, ClusterError> {
