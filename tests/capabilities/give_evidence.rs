@@ -104,7 +104,16 @@ async fn evidence_says_what_it_rests_on_and_is_verified_without_the_server() {
         run(&server, command).await;
     }
     let report = evidence(&server).await;
-    for id in ["availability", "restores", "drills", "access_review", "journal", "forwarding", "training"] {
+    for id in [
+        "availability",
+        "restores",
+        "drills",
+        "site_drills",
+        "access_review",
+        "journal",
+        "forwarding",
+        "training",
+    ] {
         assert_eq!(line(&report, id)["basis"], "unchecked", "{id}");
     }
     assert_eq!(line(&report, "holds")["values"], json!({ "placed": 1, "released": 0, "in_force": 1 }));

@@ -8,6 +8,12 @@ use crate::plan::{Kind, Plan};
 /// With fewer nodes, or fewer replicas for a drill of the leader, a cluster cannot spare a machine.
 const MACHINES_MIN: usize = 3;
 
+/// A node of a standby site that lacks more records is behind. Nodes announce their position only about once a second.
+const STANDBY_LAG_RECORDS_MAX: u64 = 5_000;
+
+/// A standby site that has not reached the active one for longer is cut off.
+const STANDBY_SILENCE_SECONDS_MAX: u64 = 30;
+
 /// Something that has to hold before a drill starts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
@@ -34,6 +40,10 @@ pub enum Condition {
     Judge,
     /// The duty officer was told in time.
     DutyOfficer,
+    /// For a change of site, there is one standby site, and it is up to date.
+    Standby,
+    /// For a change of site, an operator promotes the standby site.
+    Operator,
 }
 
 /// A precondition that does not hold.
@@ -58,6 +68,8 @@ pub struct NodeView {
     pub node: u32,
     /// Whether it belongs to the active site.
     pub is_active: bool,
+    /// How it follows the active site, if it is up and belongs to a standby site.
+    pub standby: Option<StandbyView>,
     /// Whether it is up and follows the log.
     pub is_current: bool,
     /// Whether it has applied other records than the observer.
@@ -66,9 +78,22 @@ pub struct NodeView {
     pub version: String,
 }
 
+/// A node of a standby site.
+#[derive(Debug, Clone)]
+pub struct StandbyView {
+    /// The name of its site.
+    pub site: String,
+    /// The number of records that it has not applied yet.
+    pub lag_records: u64,
+    /// The time since its site last reached the active one, if it ever has.
+    pub silence_seconds: Option<u64>,
+}
+
 /// The cluster, as one node sees it.
 #[derive(Debug, Clone, Default)]
 pub struct ClusterView {
+    /// The site of the observer.
+    pub site: String,
     /// All nodes, including those that are down.
     pub nodes: Vec<NodeView>,
     /// The number of replicas of the log.
@@ -92,16 +117,37 @@ impl ClusterView {
 
     /// The node that a drill hits. `count` is the number of earlier drills of this kind.
     pub(crate) fn target(&self, kind: Kind, count: usize) -> Option<u32> {
-        if kind == Kind::KillLeader {
-            return self.leader;
+        match kind {
+            Kind::KillLeader => return self.leader,
+            Kind::ChangeSite => return None,
+            Kind::DrainNode | Kind::KillNode => {}
         }
         let nodes = self.active_nodes();
         nodes.get(count.checked_rem(nodes.len())?).copied()
     }
 
-    fn node_problem(&self) -> Option<String> {
+    /// The site that can take over, or why there is none.
+    pub(crate) fn standby_site(&self) -> Result<&str, String> {
+        let mut site = None;
+        for NodeView { node, standby, .. } in self.nodes.iter().filter(|node| !node.is_active) {
+            let standby = standby.as_ref().ok_or_else(|| format!("node {node} does not follow this site"))?;
+            if standby.silence_seconds.is_none_or(|seconds| seconds > STANDBY_SILENCE_SECONDS_MAX) {
+                return Err(format!("the site of node {node} does not reach this one"));
+            }
+            if standby.lag_records > STANDBY_LAG_RECORDS_MAX {
+                return Err(format!("node {node} lacks {} records", standby.lag_records));
+            }
+            if *site.get_or_insert(standby.site.as_str()) != standby.site {
+                return Err("expected one standby site, found several".to_owned());
+            }
+        }
+        site.ok_or_else(|| "there is no standby site".to_owned())
+    }
+
+    /// A change of site stops no single node, and its way back starts at a site that can be smaller.
+    fn node_problem(&self, kind: Kind) -> Option<String> {
         let count = self.active_nodes().len();
-        if count < MACHINES_MIN {
+        if count < MACHINES_MIN && kind != Kind::ChangeSite {
             return Some(format!("expected {MACHINES_MIN} nodes, found {count}"));
         }
         let first = self.nodes.first()?;
@@ -115,10 +161,10 @@ impl ClusterView {
     }
 
     pub(crate) fn unmet(&self, kind: Kind, plan: &Plan) -> Vec<Unmet> {
-        let kills_leader = kind == Kind::KillLeader;
+        let (kills_leader, changes_site) = (kind == Kind::KillLeader, kind == Kind::ChangeSite);
         let too_few = (kills_leader && self.replicas < MACHINES_MIN)
             .then(|| format!("expected {MACHINES_MIN} replicas of the log, found {}", self.replicas));
-        let restart = if self.is_supervised {
+        let restart = if self.is_supervised || changes_site {
             (kills_leader && self.leader.is_none())
                 .then_some("Alphorn does not manage the leading log server")
         } else {
@@ -126,7 +172,8 @@ impl ClusterView {
         };
         let (people, people_max) = (self.call_participants, plan.call_participants_max);
         collect([
-            (Condition::Nodes, self.node_problem()),
+            (Condition::Nodes, self.node_problem(kind)),
+            (Condition::Standby, self.standby_site().err().filter(|_| changes_site)),
             (Condition::Replicas, self.replica_problem.clone().or(too_few)),
             (Condition::Maintenance, self.turn.map(|node| format!("node {node} has the turn"))),
             (Condition::Restart, restart.map(str::to_owned)),
@@ -151,6 +198,7 @@ mod tests {
         let node = |node| NodeView {
             node,
             is_active: true,
+            standby: None,
             is_current: true,
             has_other_log: false,
             version: "1".into(),
@@ -181,6 +229,29 @@ mod tests {
             let unmet = cluster.unmet(Kind::KillLeader, &Plan::default());
             assert_eq!(unmet.iter().map(|unmet| unmet.condition).collect::<Vec<_>>(), [expected]);
         }
+    }
+
+    #[test]
+    fn a_change_of_site_needs_one_standby_site_that_is_up_to_date() {
+        let unmet = |second: Option<StandbyView>, third: Option<StandbyView>| {
+            let mut cluster = ClusterView { is_supervised: false, ..healthy() };
+            for (node, standby) in cluster.nodes[1..].iter_mut().zip([second, third]) {
+                (node.is_active, node.standby) = (false, standby);
+            }
+            Vec::from_iter(cluster.unmet(Kind::ChangeSite, &Plan::default()).iter().map(|it| it.condition))
+        };
+        let good = StandbyView { site: "seeburg".into(), lag_records: 5_000, silence_seconds: Some(30) };
+        assert_eq!(unmet(Some(good.clone()), Some(good.clone())), []);
+        for bad in [
+            None,
+            Some(StandbyView { site: "other".into(), ..good.clone() }),
+            Some(StandbyView { lag_records: 5_001, ..good.clone() }),
+            Some(StandbyView { silence_seconds: Some(31), ..good.clone() }),
+            Some(StandbyView { silence_seconds: None, ..good.clone() }),
+        ] {
+            assert_eq!(unmet(Some(good.clone()), bad), [Condition::Standby]);
+        }
+        assert_eq!(healthy().standby_site().unwrap_err(), "there is no standby site");
     }
 
     #[test]

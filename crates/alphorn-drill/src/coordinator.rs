@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 
 use crate::{
     drill::{Drill, Outcome, Stage},
+    plan::Kind,
     service::{Drills, IDLE_INTERVAL, STEP_INTERVAL, wait},
     situation::{Situation, missing_approval},
     state::{RESULT, State},
@@ -37,12 +38,17 @@ impl Drills {
     async fn step(&self) -> Result<Duration, Refusal> {
         let (state, now) = (self.state().await?, self.engine.now_ms());
         let Some(drill) = state.drill.clone() else { return self.follow_schedule(&state).await };
-        let mut expired = drill.clone();
-        expired.expire(now);
+        let mut next = drill.clone();
+        // Only a node of the active site runs the coordinator.
+        if let Some(machine) = &self.machine {
+            next.notice_active_site(&machine.site(), now);
+        }
+        next.expire(now);
         match drill.stage {
-            _ if expired != drill => self.advance(drill, expired).await?,
+            _ if next != drill => self.advance(drill, next).await?,
             Stage::Requested => self.announce(state, drill).await?,
             Stage::Announced if now >= drill.due_ms => self.call_judge(drill).await?,
+            Stage::Ready if drill.kind == Kind::ChangeSite => self.permit_site_change(drill).await?,
             Stage::Finished => self.publish(state, drill).await?,
             _ => {}
         }
@@ -139,6 +145,7 @@ impl Drills {
         let change = self.change(move |_, state| {
             if state.drill.take_if(|current| *current == drill).is_some() && drill.start.is_some() {
                 *state.counts.entry(drill.kind).or_default() += 1;
+                state.sites.record(&result);
             }
             Ok((Some(action.clone()), ()))
         });

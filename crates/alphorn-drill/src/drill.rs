@@ -11,6 +11,7 @@ use crate::{
     conditions::{Condition, Unmet},
     plan::Kind,
     protocol::{Report, Task, Totals},
+    sites::SiteChange,
 };
 
 /// A drill that is this late does not start, because nobody expects it any more.
@@ -19,6 +20,8 @@ pub(crate) const DELAY_MS_MAX: u64 = 15 * 60_000;
 const JUDGE_TIMEOUT_MS: u64 = 60_000;
 /// The time for the node to inject the fault, after the judge has begun.
 const START_TIMEOUT_MS: u64 = 30_000;
+/// The time for the operator's command to promote the standby site.
+const PROMOTION_TIMEOUT_MS: u64 = 60_000;
 /// The time for the machine to be up to date again.
 const RETURN_TIMEOUT_MS: u64 = 5 * 60_000;
 /// The time for the judge to report its totals.
@@ -75,6 +78,8 @@ pub struct DrillResult {
     pub outcome: Outcome,
     /// The node that was chosen.
     pub node: Option<u32>,
+    /// The direction of a change of site.
+    pub site_change: Option<SiteChange>,
     /// The source of the watcher that judged.
     pub judge: Option<String>,
     /// The longest time without an acknowledged write (RTO).
@@ -108,6 +113,7 @@ pub(crate) struct Drill {
     pub(crate) told: Vec<String>,
     pub(crate) told_at_ms: Option<TimestampMs>,
     pub(crate) node: Option<u32>,
+    pub(crate) site_change: Option<SiteChange>,
     /// The source of the judge, and its room.
     judge: Option<(String, String)>,
     /// When the fault was injected, and by which run of the node.
@@ -132,6 +138,7 @@ impl Drill {
             told: Vec::new(),
             told_at_ms: None,
             node: None,
+            site_change: None,
             judge: None,
             start: None,
             is_stopped: false,
@@ -168,6 +175,17 @@ impl Drill {
         true
     }
 
+    /// Notes that a site is active. If the drill changes to it, the judge can finish.
+    pub(crate) fn notice_active_site(&mut self, site: &str, now: TimestampMs) {
+        let Some(change) = &mut self.site_change else { return };
+        if change.to == site && self.start.is_some() {
+            change.has_happened = true;
+            if self.stage == Stage::Running {
+                self.enter(Stage::Judging, now);
+            }
+        }
+    }
+
     /// Ends a stage that has lasted too long.
     pub(crate) fn expire(&mut self, now: TimestampMs) {
         let age_ms = now.saturating_sub(self.since_ms);
@@ -181,6 +199,13 @@ impl Drill {
             }
             Stage::Ready if age_ms > START_TIMEOUT_MS => {
                 self.skip_for(Condition::Nodes, "the chosen node has not begun", now);
+            }
+            Stage::Running if self.kind == Kind::ChangeSite && age_ms > PROMOTION_TIMEOUT_MS => {
+                self.skip_for(
+                    Condition::Operator,
+                    "`alphorn drill promote` has not promoted the standby site",
+                    now,
+                );
             }
             Stage::Running if age_ms > RETURN_TIMEOUT_MS => {
                 self.node_missing = true;
@@ -234,7 +259,8 @@ impl Drill {
     }
 
     const fn outcome(&self) -> Outcome {
-        match (self.start.is_some(), self.measurement) {
+        let lacks_promotion = matches!(self.site_change, Some(SiteChange { has_happened: false, .. }));
+        match (self.start.is_some() && !lacks_promotion, self.measurement) {
             (false, _) if self.is_stopped => Outcome::Cancelled,
             (false, _) => Outcome::Skipped,
             _ if self.exceeded_limit || self.node_missing => Outcome::Failed,
@@ -253,6 +279,7 @@ impl Drill {
             at_ms: self.start.as_ref().map_or(self.since_ms, |(at, _)| *at),
             outcome: self.outcome(),
             node: self.node,
+            site_change: self.site_change.clone(),
             judge: self.judge.as_ref().map(|(source, _)| source.clone()),
             pause_ms: self.measurement.map(|(pause_ms, _)| pause_ms),
             limit_ms: self.limit_ms,

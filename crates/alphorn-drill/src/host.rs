@@ -71,6 +71,9 @@ pub trait Machine: Send + Sync + 'static {
     /// The number of the node.
     fn node(&self) -> u32;
 
+    /// The name of its site. The first site has none.
+    fn site(&self) -> String;
+
     /// Observes the cluster.
     fn observe(&self) -> BoxFuture<'_, Result<ClusterView, String>>;
 

@@ -27,11 +27,13 @@ pub enum Kind {
     KillNode,
     /// The log server that leads the log is killed, with the node on its machine.
     KillLeader,
+    /// An operator promotes the standby site.
+    ChangeSite,
 }
 
 impl Kind {
     /// All kinds.
-    pub const ALL: [Self; 3] = [Self::DrainNode, Self::KillNode, Self::KillLeader];
+    pub const ALL: [Self; 4] = [Self::DrainNode, Self::KillNode, Self::KillLeader, Self::ChangeSite];
 
     /// The name in the API and the audit log.
     #[must_use]
@@ -40,6 +42,7 @@ impl Kind {
             Self::DrainNode => "drain_node",
             Self::KillNode => "kill_node",
             Self::KillLeader => "kill_leader",
+            Self::ChangeSite => "change_site",
         }
     }
 
@@ -132,6 +135,8 @@ impl Plan {
             Kind::DrainNode => 600,
             Kind::KillNode => 500,
             Kind::KillLeader => 7_100,
+            // Half a second for the promotion, and two seconds until a load balancer has checked the nodes again.
+            Kind::ChangeSite => 2_500,
         })
     }
 

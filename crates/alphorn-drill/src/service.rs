@@ -173,6 +173,10 @@ impl Drills {
     /// If a precondition is not met, another drill is in progress, or nothing can be written.
     pub async fn request(&self, kind: Kind) -> Result<u64, Refusal> {
         let (host, cluster, now) = (Arc::clone(&self.host), self.observe().await, self.engine.now_ms());
+        if let (Kind::ChangeSite, Err(why)) = (kind, &cluster) {
+            // A standby site cannot decide anything, and would only report that it is behind.
+            return Err(conflict(format!("the drill cannot start: {why}")));
+        }
         let change = self.change(move |reader, state| {
             if state.drill.is_some() {
                 return Err(conflict("another drill is announced or in progress").into());

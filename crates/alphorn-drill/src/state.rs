@@ -12,6 +12,7 @@ use serde_json::{Map, json};
 use crate::{
     drill::{DELAY_MS_MAX, Drill},
     plan::{Kind, Plan},
+    sites::SiteHistory,
 };
 
 /// The name of the setting.
@@ -36,6 +37,7 @@ pub(crate) struct State {
     /// Where results are published.
     pub(crate) room: Option<OwnedRoomId>,
     pub(crate) drill: Option<Drill>,
+    pub(crate) sites: SiteHistory,
 }
 
 impl State {

@@ -11,7 +11,8 @@ use crate::{
     conditions::Unmet,
     drill::{DrillResult, Stage},
     plan::{Kind, Plan},
-    state::{RESULT, State},
+    sites::{SiteChange, SiteStatus},
+    state::{APPROVALS_NEEDED, RESULT, State},
 };
 
 /// The most results in a status: those of a year.
@@ -50,6 +51,8 @@ pub struct CurrentDrill {
     pub due_ms: TimestampMs,
     /// The node that it hits, once that is chosen.
     pub node: Option<u32>,
+    /// The direction of a change of site, once the operator may promote the standby site.
+    pub site_change: Option<SiteChange>,
 }
 
 /// The plan, the approvals and the results.
@@ -65,6 +68,8 @@ pub struct Status {
     pub current: Option<CurrentDrill>,
     /// The latest results, newest first.
     pub results: Vec<DrillResult>,
+    /// Whether the change of site and back is due.
+    pub sites: SiteStatus,
     /// Whether the caller can approve drills.
     pub can_approve: bool,
 }
@@ -90,8 +95,10 @@ impl Status {
         let entries = reader.audit_before(&filter, None, RESULTS_MAX, RESULTS_MAX)?.0.into_iter();
         let results =
             entries.filter_map(|entry| serde_json::from_value(Value::Object(entry.action.details)).ok());
+        let is_approved = state.approvers(reader, Kind::ChangeSite)?.len() >= APPROVALS_NEEDED;
         Ok(Self {
             kinds,
+            sites: state.sites.status(is_approved, now),
             next: state.next_slot(now).map(|(kind, at_ms)| NextDrill { kind, at_ms }),
             current: state.drill.map(|drill| CurrentDrill {
                 id: drill.id,
@@ -99,6 +106,7 @@ impl Status {
                 stage: drill.stage,
                 due_ms: drill.due_ms,
                 node: drill.node,
+                site_change: drill.site_change,
             }),
             results: results.collect(),
             can_approve,

@@ -91,6 +91,18 @@ const INCIDENT_OPENED: Text = [
     "Un incident a été ouvert.",
     "È stato aperto un incidente.",
 ];
+const RETURN_MISSING: Text = [
+    "The change back is still to come.",
+    "Der Wechsel zurück steht noch aus.",
+    "Le retour reste à effectuer.",
+    "Resta da eseguire il rientro.",
+];
+const ROUND_TRIP: Text = [
+    "Both directions have passed.",
+    "Der Wechsel ist in beide Richtungen gelungen.",
+    "Le basculement a réussi dans les deux sens.",
+    "Il passaggio è riuscito in entrambe le direzioni.",
+];
 
 const fn future(kind: Kind) -> Text {
     match kind {
@@ -111,6 +123,12 @@ const fn future(kind: Kind) -> Text {
             "Der führende Rechner wird abrupt gestoppt.",
             "la machine principale sera arrêtée brutalement.",
             "la macchina principale sarà arrestata bruscamente.",
+        ],
+        Kind::ChangeSite => [
+            "the standby site will take over.",
+            "Der Ersatzstandort wird den Betrieb übernehmen.",
+            "le site de secours prendra le relais.",
+            "subentrerà la sede di riserva.",
         ],
     }
 }
@@ -134,6 +152,12 @@ const fn past(kind: Kind) -> Text {
             "Der führende Rechner wurde abrupt gestoppt.",
             "la machine principale a été arrêtée brutalement.",
             "la macchina principale è stata arrestata bruscamente.",
+        ],
+        Kind::ChangeSite => [
+            "the standby site took over.",
+            "Der Ersatzstandort hat den Betrieb übernommen.",
+            "le site de secours a pris le relais.",
+            "è subentrata la sede di riserva.",
         ],
     }
 }
@@ -206,6 +230,18 @@ const fn reason(condition: Condition) -> Text {
             "La personne de garde n’a pas été prévenue à temps.",
             "La persona di turno non è stata avvisata in tempo.",
         ],
+        Condition::Standby => [
+            "No standby site is ready to take over.",
+            "Kein Ersatzstandort ist zur Übernahme bereit.",
+            "Aucun site de secours n’est prêt à prendre le relais.",
+            "Nessuna sede di riserva è pronta a subentrare.",
+        ],
+        Condition::Operator => [
+            "Nobody switched to the standby site.",
+            "Niemand hat auf den Ersatzstandort umgeschaltet.",
+            "Personne n’a basculé sur le site de secours.",
+            "Nessuno ha attivato la sede di riserva.",
+        ],
     }
 }
 
@@ -260,6 +296,9 @@ pub fn result_sentence(result: &DrillResult, plan: &Plan, language: Language) ->
         Outcome::Unknown => Some(text(UNKNOWN)),
         Outcome::Stopped => Some(text(STOPPED)),
         Outcome::Failed => Some(text(INCIDENT_OPENED)),
+        Outcome::Passed => {
+            result.site_change.as_ref().map(|it| text(if it.is_return { ROUND_TRIP } else { RETURN_MISSING }))
+        }
         _ => None,
     });
     heading(result.at_ms, plan, language) + &sentences.join(" ")

@@ -6,6 +6,7 @@ mod line;
 mod mappings;
 mod operation;
 mod records;
+mod site_drills;
 
 use alphorn_engine::ReadError;
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, fact::EvidenceFact, release};
@@ -165,9 +166,10 @@ fn lines(
     forwarding: Option<Forwarding>,
 ) -> Result<Vec<Line>, ReadError> {
     let mut lines = operation::availability(reader, period)?;
-    let sources: [Source; 14] = [
+    let sources: [Source; 15] = [
         operation::restores,
         operation::drills,
+        site_drills::site_drills,
         operation::upgrades,
         operation::incidents,
         operation::incident_reports,

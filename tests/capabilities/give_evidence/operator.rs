@@ -120,3 +120,22 @@ async fn an_operator_approves_drills_until_an_access_review_removes_the_role() {
     assert_eq!(line(&evidence(&server).await, "administrators")["values"]["with_roles"], 1);
     check_store(&mut server).await;
 }
+
+#[tokio::test]
+async fn an_approved_change_of_site_is_overdue_until_it_has_passed() {
+    let server = super::start("").await;
+    let (root, otto) = (administrator(&server).await, operator(&server).await);
+    let is_overdue =
+        async || root.get(&format!("{DRILLS}/status")).await.expect_ok()["sites"]["is_overdue"].take();
+    assert_eq!(is_overdue().await, false);
+    assert_eq!(line(&evidence(&server).await, "site_drills")["values"], json!({}));
+    for user in [&root, &otto] {
+        user.post(&format!("{DRILLS}/approve"), json!({ "kind": "change_site", "terms": 0 }))
+            .await
+            .expect_ok();
+    }
+    assert_eq!(is_overdue().await, true);
+    let report = evidence(&server).await;
+    let sites = line(&report, "site_drills");
+    assert!(sites["basis"] == "unchecked" && sites["values"]["overdue"] == 1, "{sites}");
+}

@@ -118,3 +118,28 @@ fn a_stopped_drill_never_passes_and_hides_no_failure() {
         assert_eq!(drill.result().outcome, outcome);
     }
 }
+
+#[test]
+fn a_change_of_site_passes_only_if_the_standby_site_has_become_active() {
+    let to = "seeburg".to_owned();
+    let change = SiteChange { from: String::new(), to, is_return: true, has_happened: false };
+    let running = Drill { kind: Kind::ChangeSite, site_change: Some(change), ..at(Stage::Running) };
+    let mut drill = running.clone();
+    drill.notice_active_site("", NOW);
+    drill.expire(NOW + PROMOTION_TIMEOUT_MS + 1);
+    assert_eq!((drill.result().outcome, drill.unmet[0].condition), (Outcome::Skipped, Condition::Operator));
+
+    let mut drill = running.clone();
+    assert!(drill.stop(NOW));
+    drill.hear("watcher", Some(&report(300, Some(0))), NOW);
+    assert_eq!(drill.result().outcome, Outcome::Cancelled);
+
+    for (pause_ms, outcome) in [(900, Outcome::Passed), (14_201, Outcome::Failed)] {
+        let mut drill = running.clone();
+        drill.hear("watcher", Some(&report(pause_ms, None)), NOW);
+        drill.notice_active_site("seeburg", NOW);
+        drill.hear("watcher", Some(&report(pause_ms, Some(0))), NOW);
+        assert_eq!(drill.result().outcome, outcome);
+        assert_eq!(sentence(&drill, Language::En).contains("Both directions"), outcome == Outcome::Passed);
+    }
+}

@@ -105,7 +105,8 @@ pub(super) fn restores(reader: &Reader<'_>, period: &Period) -> Result<Line, Rea
 pub(super) fn drills(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadError> {
     let source = "Self-drills in production, judged by a watcher on another machine";
     let mut line = Line::new("drills", "Does the service survive the failure of a machine?", source);
-    let results = line.actions(reader, period, "drill.result")?;
+    let mut results = line.actions(reader, period, "drill.result")?;
+    results.retain(|one| one.action.target.as_deref() != Some(super::site_drills::KIND));
     let with_outcome = |name: &str| {
         let has =
             |one: &&AuditEntry| one.action.details.get("outcome").is_some_and(|outcome| outcome == name);

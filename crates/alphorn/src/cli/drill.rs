@@ -12,13 +12,17 @@ pub(crate) enum DrillCommand {
     Plan(DrillPlanOptions),
     /// Tell the duty officer of a drill, which starts when the notice is over.
     Now {
-        /// The fault: drain-node, kill-node or kill-leader.
+        /// The fault: drain-node, kill-node, kill-leader or change-site.
         #[arg(value_parser = kind)]
         kind: Kind,
         /// Wait for the result, and fail unless the drill has passed.
         #[arg(long)]
         wait: bool,
     },
+    /// At the standby site: wait for the announced drill change-site, promote this site, and show the result.
+    ///
+    /// Without this command, that drill changes nothing.
+    Promote,
     /// Cancel the announced drill, or end its fault.
     Stop,
 }
@@ -58,7 +62,7 @@ pub(crate) const WEEKDAYS: [&str; 7] =
 
 fn kind(text: &str) -> Result<Kind, String> {
     let found = Kind::ALL.into_iter().find(|kind| kind.as_str() == text.replace('-', "_"));
-    found.ok_or_else(|| "expected drain-node, kill-node or kill-leader".to_owned())
+    found.ok_or_else(|| "expected drain-node, kill-node, kill-leader or change-site".to_owned())
 }
 
 fn weekday(text: &str) -> Result<i8, String> {

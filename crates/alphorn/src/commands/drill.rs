@@ -1,5 +1,7 @@
 //! `alphorn drill`: plans, starts and stops self-drills.
 
+mod promote;
+
 use std::path::Path;
 use std::time::Duration;
 
@@ -28,6 +30,7 @@ pub(crate) fn drill(config: &Config, output: Output, command: &DrillCommand) -> 
     match command {
         DrillCommand::Plan(options) => runtime.block_on(plan(&config.data_dir, output, options)),
         DrillCommand::Now { kind, wait } => runtime.block_on(now(&config.data_dir, output, *kind, *wait)),
+        DrillCommand::Promote => runtime.block_on(Box::pin(promote::promote(config, output))),
         DrillCommand::Stop => runtime.block_on(stop(&config.data_dir, output)),
     }
 }
@@ -91,6 +94,12 @@ fn describe(status: &Status, readiness: &[Readiness]) -> String {
         lines.push(format!("\n{}: usual pause {seconds} s, approved by {people}", name(kind.kind)));
         lines.extend(readiness.unmet.iter().map(|unmet| format!("  cannot start: {}", unmet.detail)));
     }
+    let sites = &status.sites;
+    lines.extend(
+        sites.round_trip_at_ms.map(|at| format!("  both directions last passed at {}", plan.format(at))),
+    );
+    lines.extend(sites.awaits_return.then(|| "  the change back is still to come".to_owned()));
+    lines.extend(sites.is_overdue.then(|| "  overdue: change the site and back every 92 days".to_owned()));
     lines.push(String::new());
     let results = status.results.iter().take(RESULTS_SHOWN).map(|result| describe_result(result, plan));
     lines.join("\n") + &results.map(|text| format!("\n{text}")).collect::<String>()
@@ -104,30 +113,41 @@ fn describe_result(result: &DrillResult, plan: &Plan) -> String {
 }
 
 async fn now(data_dir: &Path, output: Output, kind: Kind, wait: bool) -> anyhow::Result<()> {
+    anyhow::ensure!(
+        !(wait && kind == Kind::ChangeSite),
+        "this site will not get the result: leave out --wait, and run `alphorn drill promote` at the standby site"
+    );
     let Status { plan, .. } = send(data_dir, DrillRequest::Status).await?;
     let id: u64 = send(data_dir, DrillRequest::Now { kind }).await?;
     if !(wait && output.json) {
         let seconds = plan.notice_seconds;
+        let hint = match kind {
+            Kind::ChangeSite => "Run `alphorn drill promote` at the standby site before then.\n",
+            _ => "",
+        };
         output.print(&json!({ "id": id, "notice_seconds": seconds }), |_| {
-            format!("The duty officer is told now, and the drill starts in {seconds} s. `alphorn drill stop` cancels it.\n")
+            format!("The duty officer is told now, and the drill starts in {seconds} s. `alphorn drill stop` cancels it.\n{hint}")
         })?;
     }
-    if wait {
-        let result = wait_for_result(data_dir, id).await?;
-        output.print(&json!(result), |_| describe_result(&result, &plan))?;
-        anyhow::ensure!(result.outcome == Outcome::Passed, "the drill has not passed");
-    }
+    if wait { report(data_dir, output, id).await } else { Ok(()) }
+}
+
+/// Waits for the result of a drill, prints it, and fails unless the drill has passed.
+async fn report(data_dir: &Path, output: Output, id: u64) -> anyhow::Result<()> {
+    let (result, plan) = wait_for_result(data_dir, id).await?;
+    output.print(&json!(result), |_| describe_result(&result, &plan))?;
+    anyhow::ensure!(result.outcome == Outcome::Passed, "the drill has not passed");
     Ok(())
 }
 
-async fn wait_for_result(data_dir: &Path, id: u64) -> anyhow::Result<DrillResult> {
+async fn wait_for_result(data_dir: &Path, id: u64) -> anyhow::Result<(DrillResult, Plan)> {
     let mut failures = 0;
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
         match send::<Status>(data_dir, DrillRequest::Status).await {
             Ok(status) => {
                 if let Some(result) = status.results.into_iter().find(|result| result.id == id) {
-                    return Ok(result);
+                    return Ok((result, status.plan));
                 }
                 failures = 0;
             }

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use alphorn_client_calls::Calls;
 use alphorn_cluster::{DRILL_HOLDER, Machines, Maintenance, Members, Obstacle};
-use alphorn_drill::{ClusterView, Kind, Machine, NodeView};
+use alphorn_drill::{ClusterView, Kind, Machine, NodeView, StandbyView};
 use futures_util::{FutureExt as _, future::BoxFuture};
 use rustix::process::{Signal, getpid, kill_process};
 use tokio::sync::Notify;
@@ -60,6 +60,13 @@ impl OwnMachine {
         behind.map_or(Ok(()), |server| Err(Obstacle::Replica(server)))
     }
 
+    fn standby(&self, node: u32) -> Option<StandbyView> {
+        let status = self.members.nodes().into_iter().find(|status| status.node == node)?;
+        let standby = status.standby?;
+        let lag_records = self.members.cluster().applied().saturating_sub(status.applied).max(standby.lag);
+        Some(StandbyView { site: status.site, lag_records, silence_seconds: standby.heard_s_ago })
+    }
+
     async fn view(&self) -> Result<ClusterView, Obstacle> {
         let (machines, cluster) = (self.machines(), self.members.cluster());
         let replica_problem = despite_lag(|| self.check_replicas()).await.err().map(|why| why.to_string());
@@ -71,11 +78,13 @@ impl OwnMachine {
         let other_participants: usize =
             self.members.other_calls().borrow().iter().map(|(_, contact)| contact.load.participants).sum();
         Ok(ClusterView {
+            site: self.site(),
             // The turn of a node that was removed has ended.
             turn: turn.filter(|turn| nodes.iter().any(|node| node.node == *turn)),
             nodes: Vec::from_iter(nodes.into_iter().map(|node| NodeView {
                 node: node.node,
                 is_active: node.site == cluster.site(),
+                standby: self.standby(node.node).filter(|_| node.is_current),
                 is_current: node.is_current,
                 has_other_log: node.has_same_log == Some(false),
                 version: node.version,
@@ -119,8 +128,15 @@ impl Machine for OwnMachine {
         self.members.cluster().node()
     }
 
+    fn site(&self) -> String {
+        self.members.cluster().site().to_owned()
+    }
+
     fn observe(&self) -> BoxFuture<'_, Result<ClusterView, String>> {
         async {
+            if self.members.cluster().standby().is_some() {
+                return Err("this is a standby site, and drills start at the active one".to_owned());
+            }
             let view = tokio::time::timeout(OBSERVE_TIMEOUT, Box::pin(self.view())).await;
             view.map_err(|_| "the log servers do not respond".to_owned())?.map_err(|why| why.to_string())
         }
@@ -150,6 +166,7 @@ impl Machine for OwnMachine {
                 fault::inject(&self.data_dir, duration).map_err(|error| format!("{error:#}"))?;
             }
             Kind::KillNode => {}
+            Kind::ChangeSite => return Err("only an operator changes the site".to_owned()),
         }
         kill_process(getpid(), Signal::KILL).map_err(|error| error.to_string())?;
         // The first process of a container cannot kill itself with a signal.
