@@ -3,6 +3,7 @@
 mod folder;
 mod html;
 mod mail;
+mod pdf;
 mod transcript;
 
 use std::path::Path;
@@ -152,6 +153,7 @@ impl CaseFile {
             let name = transcript.name();
             folder.write(&format!("html/{name}.html"), html::page(request, &transcript).as_bytes())?;
             folder.write(&format!("eml/{name}.eml"), &mail::message(request, &transcript)?)?;
+            folder.write(&format!("pdf/{name}.pdf"), &pdf::document(request, &transcript))?;
             names.push((transcript.room, name));
             Ok(())
         };

@@ -219,10 +219,11 @@ pub(super) fn check_exports(bank: &Bank) {
             );
         });
     }
-    for forgery in flipped_files("html")
-        .chain(flipped_files("eml"))
-        .chain([added("html/new.html"), added("problems.jsonl")])
-    {
+    for forgery in flipped_files("html").chain(flipped_files("eml")).chain(flipped_files("pdf")).chain([
+        added("html/new.html"),
+        added("pdf/new.pdf"),
+        added("problems.jsonl"),
+    ]) {
         with_forgery(bank, &forgery, || {
             assert!(is_valid(Views::Ignore) && !is_valid(Views::Compare), "{}", forgery.0);
         });

@@ -15,7 +15,7 @@ use super::bank::{Bank, parse_lines, result};
 use super::forgeries;
 
 const MESSAGE: &str = "m.room.message";
-const MARKUP: &str = "<script>alert(1)</script>\r\nBcc: spy@example.org\n\u{1b}[2J";
+const MARKUP: &str = "<script>alert(1)</script>\r\nBcc: spy@example.org\n\u{1b}[2J) Tj 中😀";
 
 /// Texts that nobody may learn from the case.
 pub(super) const OUTSIDE: [&str; 4] = ["yesterdayword", "tomorrowword", "otherroomword", "uploadword"];
@@ -132,12 +132,31 @@ mails = [email.message_from_binary_file(open(path, 'rb'), policy=email.policy.st
 print(json.dumps(dict(headers=[name for mail in mails for name in mail], text=''.join(mail.get_body().get_content() for mail in mails),
     files=[hashlib.sha256(part.get_content()).hexdigest() for mail in mails for part in mail.iter_attachments()])))";
 
+/// Reads the text of the PDF files through their maps from glyphs to Unicode, after it has checked their tables of objects.
+const READ_DOCUMENTS: &str = r"
+import glob, json, re, sys
+rows = []
+for path in sorted(glob.glob(sys.argv[1])):
+    pdf = open(path, 'rb').read()
+    offsets = re.findall(rb'(\d{10}) 00000 n ', pdf[int(pdf.split()[-2]):])
+    assert offsets and all(pdf[int(at):].startswith(b'%d 0 obj' % number) for number, at in enumerate(offsets, 1))
+    unicode = dict(re.findall(rb'<(\w{4})> <(\w{4})>', pdf))
+    rows += [''.join(chr(int(unicode[code], 16)) for code in re.findall(b'....', row)) for row in re.findall(rb'<(\w+)> Tj', pdf)]
+print(json.dumps('\n'.join(rows)))";
+
 fn check_views(bank: &Bank, records: &Records) {
     let html = String::from_utf8(all_bytes(&bank.file("export/html"))).unwrap();
     let mails =
         Command::new("python3").args(["-I", "-c", READ_MAILS]).arg(bank.file("export/eml/*.eml")).output();
     let mails = result(&mails.unwrap());
     let mail = mails["text"].as_str().unwrap();
+    let documents = Command::new("python3")
+        .args(["-I", "-c", READ_DOCUMENTS])
+        .arg(bank.file("export/pdf/*.pdf"))
+        .output();
+    let documents = result(&documents.unwrap());
+    let pdf = documents.as_str().unwrap();
+    assert!(pdf.contains("\n> Bcc: spy") && pdf.contains(") Tj [U+4E2D][U+1F600]"), "{pdf}");
     for part in [
         "Buy 400 Nestlé",
         "Sell 400 Nestlé",
@@ -149,6 +168,7 @@ fn check_views(bank: &Bank, records: &Records) {
         "no key",
     ] {
         assert!(html.contains(part) && mail.contains(part), "{part} is missing:\n{html}\n{mail}");
+        assert!(pdf.contains(part), "{part} is missing:\n{pdf}");
     }
     assert!(
         html.contains("&lt;script&gt;") && !html.contains("<script") && !html.contains('\u{1b}'),

@@ -1,4 +1,4 @@
-//! The packages of others that the program contains: from Cargo, from npm for the web client, and two C libraries.
+//! The packages of others that the program contains: from Cargo, from npm for the web client, two C libraries, and a font.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -35,8 +35,22 @@ pub(super) fn collect(checkout: &Checkout) -> Result<Vec<Component>> {
     let mut components = of_cargo(checkout)?;
     components.extend(of_npm(checkout)?);
     components.extend(of_c(checkout, &components)?);
+    components.push(font(checkout));
     components.sort();
     Ok(components)
+}
+
+/// The font of the PDF files in the export of a case.
+fn font(checkout: &Checkout) -> Component {
+    Component {
+        url: "pkg:generic/dejavu-sans-mono@2.37".to_owned(),
+        name: "dejavu-sans-mono".to_owned(),
+        version: "2.37".to_owned(),
+        licence: Some("Bitstream-Vera".to_owned()),
+        checksum: None,
+        dependencies: BTreeSet::new(),
+        folder: Some(checkout.root().join("crates/alphorn-cases/font")),
+    }
 }
 
 #[derive(Deserialize)]

@@ -17,9 +17,9 @@ pub(crate) const PROOFS: &str = "proofs.jsonl";
 pub(super) const EVENTS: &str = "events.jsonl";
 pub(crate) const FILES: &str = "files";
 
-const SUBFOLDERS: [&str; 3] = ["eml", FILES, "html"];
+const SUBFOLDERS: [&str; 4] = ["eml", FILES, "html", "pdf"];
 
-/// Whether a verification includes the files that only present the records: pages, mails, instructions and the script.
+/// Whether a verification includes the files that only present the records: pages, PDF files, mails, instructions and the script.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Views {
     /// They must be exactly as this program writes them.

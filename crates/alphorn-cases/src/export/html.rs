@@ -88,7 +88,9 @@ pub(super) fn index(Summary { coverage, contents }: &Summary, transcripts: &[(us
         let limits = room.limits(request.until_ms);
         parts.extend(limits.iter().map(|limit| format!("<p class=\"note\">{limit}</p>\n")));
         let names = transcripts.iter().filter(|(room, _)| *room == place);
-        parts.extend(names.map(|(_, name)| format!("<p><a href=\"html/{name}.html\">{name}</a></p>\n")));
+        parts.extend(names.map(|(_, name)| {
+            format!("<p><a href=\"html/{name}.html\">{name}</a> (<a href=\"pdf/{name}.pdf\">PDF/A</a>)</p>\n")
+        }));
     }
     document(&format!("Case {}", request.id), &parts.concat())
 }

@@ -1,4 +1,4 @@
-//! The events of one room and day, in the words that pages and mails share.
+//! The events of one room and day, in the words that pages, PDF files and mails share.
 
 use alphorn_model::TimestampMs;
 use serde_json::Value;

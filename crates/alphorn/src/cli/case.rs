@@ -24,7 +24,7 @@ pub(crate) enum CaseCommand {
         #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=100_000))]
         limit: u32,
     },
-    /// Write events, pages, e-mails, files and proofs into a folder.
+    /// Write events, pages, PDF/A, e-mails, files and proofs into a folder.
     Export {
         /// The case file.
         case: PathBuf,
@@ -41,7 +41,7 @@ pub(crate) enum CaseCommand {
         /// The trust file, with the keys of the journal and of the people who approve cases.
         #[arg(long, value_name = "FILE")]
         trust: PathBuf,
-        /// Verify only proofs, events and files. Use it if another version of this program wrote the pages and e-mails.
+        /// Verify only proofs, events and files. Use it if another version of this program wrote the other files.
         #[arg(long)]
         records_only: bool,
     },

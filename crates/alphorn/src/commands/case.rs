@@ -201,7 +201,7 @@ fn verify(output: Output, dir: &Path, trust: &Path, records_only: bool) -> anyho
     output.print(&json!(summary), |_| {
         format!(
             "The export is valid{}.\n{}{}Timestamps:   {} of {} heads have one; verify.py checks their signatures\n",
-            if records_only { ", but its pages and e-mails were not checked" } else { "" },
+            if records_only { ", but its pages, PDF files and e-mails were not checked" } else { "" },
             describe_scope(&summary.coverage),
             describe_contents(&summary),
             summary.coverage.timestamps,
