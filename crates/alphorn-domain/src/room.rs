@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use alphorn_model::fact::{EventFact, Placement, RoomFact};
 use alphorn_model::{EventId, OwnedEventId, OwnedRoomId, OwnedUserId, RoomId, RoomVersionId, UserId};
-use ruma_common::room_version_rules::RoomVersionRules;
+use ruma_common::room_version_rules::{EventIdFormatVersion, RoomVersionRules};
 
 pub use self::power::{PowerLevels, UserPower};
 
@@ -279,6 +279,18 @@ impl RoomState {
             | RoomFact::HoleOpened { .. }
             | RoomFact::HoleNarrowed { .. }
             | RoomFact::HistoryExtended { .. } => {}
+        }
+    }
+
+    /// Like [`RoomState::apply`], for the fact of an event without state key that [`crate::decide_event`] has just built
+    /// from this state. Its place in the room is known, so it is not parsed again.
+    pub fn apply_new_message(&mut self, fact: &RoomFact) {
+        match fact {
+            // In versions 1 and 2, the next event needs the hash of this one.
+            RoomFact::Event(event) if self.rules.event_id_format != EventIdFormatVersion::V1 => {
+                self.extremities.append_next(event.event_id.clone());
+            }
+            other => self.apply(other),
         }
     }
 

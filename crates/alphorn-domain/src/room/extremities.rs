@@ -46,6 +46,13 @@ impl Extremities {
         sort(&mut self.entries);
     }
 
+    /// Adds an event that refers to [`Extremities::next_prev_events`], and has [`Extremities::next_depth`].
+    pub(crate) fn append_next(&mut self, event_id: OwnedEventId) {
+        let next = Extremity { event_id, depth: self.next_depth(), reference_hash: None };
+        self.entries.splice(..self.entries.len().min(PREV_EVENTS_MAX), [next]);
+        sort(&mut self.entries);
+    }
+
     /// Sets the reference hash of an event that is already in the set.
     pub(crate) fn set_reference_hash(&mut self, event: &Pdu) {
         if event.reference_hash.is_some()

@@ -124,7 +124,11 @@ impl Room {
     ) -> Result<OwnedEventId, Refusal> {
         let event = NewEvent::new(user(sender), event_type, None, raw(content));
         let decision = self.decide(|state, ctx| decide_event(state, event, ctx));
-        self.accept(decision)
+        let mut unparsed = self.state.clone();
+        let event_id = self.accept(decision)?;
+        unparsed.apply_new_message(self.facts.last().unwrap());
+        assert_eq!(unparsed.extremities(), self.state.extremities());
+        Ok(event_id)
     }
 
     pub(crate) fn set(

@@ -107,7 +107,12 @@ impl DecidedBatch {
                 }
                 for fact in facts {
                     if let Fact::Room(fact) = &fact {
-                        room.state.apply(fact);
+                        match &request.command {
+                            RoomCommand::Event(event) if event.state_key.is_none() => {
+                                room.state.apply_new_message(fact);
+                            }
+                            _ => room.state.apply(fact),
+                        }
                         size_bytes += approximate_size(fact);
                     }
                     self.facts.push(fact);
