@@ -45,6 +45,7 @@ mod protection;
 pub mod provisioning;
 mod purged_history;
 pub mod pushers;
+pub mod queued_invites;
 pub mod receipts;
 pub mod recovery;
 mod redactions;

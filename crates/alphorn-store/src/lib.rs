@@ -61,6 +61,7 @@ pub use index::{
     privacy::{Erasure, KeepRules, PersonEntry},
     provisioning::{DirectoryState, LinkedGroup, LinkedPerson, ScimToken},
     pushers::{PushRoute, StoredPusher},
+    queued_invites::QueuedInvite,
     receipts::StoredReceipt,
     recovery::{Consent, EndReason, StoredRequest, StoredSealedKeys},
     relations::{AnnotationQuery, Relation, RelationQuery, ThreadSummary},

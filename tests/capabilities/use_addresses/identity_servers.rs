@@ -11,6 +11,9 @@ use ed25519_dalek::{Signer as _, SigningKey};
 use serde_json::{Value, json};
 
 use super::{CLIENT, service::Service};
+use crate::admin_api::{ADMIN, administrator};
+use crate::back_up_continuously::result_of;
+use crate::purge_history::{check_store, log_contains};
 
 const KEY: [u8; 32] = [7; 32];
 
@@ -147,9 +150,32 @@ async fn an_invite_by_address_waits_for_the_site_of_the_inviter() {
             .await
             .expect_status(status);
     }
+    let root = administrator(&sites[1]).await;
+    assert_eq!(root.get(&format!("{ADMIN}/settings")).await.expect_ok()["changed"], json!([]));
     sites[1].kill();
     sites.heal(0, 1);
     sites[1].start_again().await;
     let path = room_path(&room, &format!("state/m.room.member/{}", bob.user_id));
     until("the invite arrives", async || alice.get(&path).await.json()["membership"] == "invite").await;
+}
+
+#[tokio::test]
+async fn an_erasure_removes_an_invite_that_waits() {
+    let (service, config) = start_service(Arc::new(AtomicBool::new(true))).await;
+    let mut sites = Sites::builder(2).config(&config).start().await;
+    let alice = sites[0].register("alice").await;
+    let (bob, carl) = (sites[1].register("bob").await, sites[1].register("carl").await);
+    let room = alice.create_room(json!({ "invite": [carl.user_id] })).await;
+    let invite = json!({ "id_server": service.host, "id_access_token": "t", "medium": "email", "address": "b@example.org" });
+    alice.post(&room_path(&room, "invite"), invite).await.expect_ok();
+    carl.join(&room).await;
+    sites.cut(0, 1);
+    let claim = json!({ "room_id": room, "sender": alice.user_id, "mxid": bob.user_id, "signed": signed(&KEY, &bob, &alice) });
+    sites[1].post("/_matrix/federation/v1/3pid/onbind", json!({ "invites": [claim] })).await.expect_ok();
+    let is_emptied = |server: &Server| log_contains(server, r#""claim":"""#);
+    assert!(log_contains(&sites[1], "invite_queued") && !is_emptied(&sites[1]));
+
+    result_of(&sites[1], "person erase bob --yes --reason Request").await;
+    until("the invite is erased", async || is_emptied(&sites[1])).await;
+    check_store(&mut sites[1]).await;
 }

@@ -80,6 +80,8 @@ pub const DECLARATIONS: &[Declaration] = &[
     own("account.field_imported", Profile).shows("key value").erases("value"),
     own("account.threepid_changed", Profile).shows("medium address validated_at").erases("address"),
     own("account.binding_changed", Profile).shows("medium address id_server bound").erases("address"),
+    own("account.invite_queued", Profile).shows("room").erases("id room claim"),
+    own("account.invite_dequeued", Profile).erases("id"),
     own("account.device_created", Devices).shows("device display_name").erases("display_name"),
     own("account.device_renamed", Devices).shows("device display_name").erases("display_name"),
     own("account.device_deleted", Devices).shows("device"),

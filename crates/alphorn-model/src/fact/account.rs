@@ -227,6 +227,20 @@ pub enum AccountFact {
         /// Whether it is bound now.
         bound: bool,
     },
+    /// An invite by address waits until the inviter's server turns it into an invite of this account.
+    InviteQueued {
+        /// A hash that identifies it.
+        id: String,
+        /// The room id.
+        room: String,
+        /// What the identity server has signed, sealed.
+        claim: String,
+    },
+    /// An invite by address no longer waits.
+    InviteDequeued {
+        /// The hash that identifies it.
+        id: String,
+    },
     /// A device began or ceased to follow a room without joining it. Specification: MSC2753.
     PeekChanged {
         /// The device id.

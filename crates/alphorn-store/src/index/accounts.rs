@@ -314,6 +314,8 @@ fn apply_account_part(write: &Write<'_>, fact: &AccountFact) -> Result<()> {
         AccountFact::BindingChanged { medium, address, id_server, bound } => {
             super::bindings::set(write, id_server, medium, address, *bound)
         }
+        AccountFact::InviteQueued { id, room, claim } => super::queued_invites::add(write, id, room, claim),
+        AccountFact::InviteDequeued { id } => super::queued_invites::remove(write, id),
         AccountFact::PeekChanged { device, room, peeking } => {
             super::peeks::set(write, device, room.as_str(), *peeking)
         }
@@ -392,6 +394,7 @@ pub(super) fn delete_data(write: &Write<'_>, erase: bool) -> Result<()> {
         "compliance_roles",
         "rota_feeds",
         "invitation_mails",
+        "queued_invites",
     ] {
         write.run(&format!("DELETE FROM {table} WHERE user = ?1"), [write.subject])?;
     }

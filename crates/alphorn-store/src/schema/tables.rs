@@ -202,6 +202,11 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
         "user TEXT, id_server TEXT, medium TEXT, address TEXT, orphaned INTEGER NOT NULL, \
          PRIMARY KEY (user, id_server, medium, address)",
     ),
+    // Invites by address that wait for the server of the inviter. `claim` is sealed.
+    (
+        "queued_invites",
+        "user TEXT, id TEXT, room_id TEXT NOT NULL, claim TEXT NOT NULL, PRIMARY KEY (user, id)",
+    ),
     (
         "peeks",
         "user TEXT, device TEXT, room_id TEXT, pos INTEGER NOT NULL, PRIMARY KEY (user, device, room_id)",

@@ -1,20 +1,19 @@
 //! Invites that wait for the server of their inviter. If this server is in the room, it can check the signature itself. It
 //! then stores the invite and responds to the identity server, so that a site which is cut off loses none. Each invite is a
-//! sealed setting.
+//! fact of the invited account, so a deactivation ends it and an erasure removes it.
 
 use std::time::Duration;
 
-use alphorn_engine::{Engine, ReadError, token_hash};
+use alphorn_engine::{Engine, token_hash};
 use alphorn_http::App;
-use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, fact::AdministrationFact};
-use alphorn_store::Reader;
+use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, fact::AccountFact, feature_level};
 use futures_util::future::join_all;
-use serde_json::{Map, Value, json};
+use serde_json::json;
 
 use super::{Claim, forward};
 
-/// The start of the names of the settings, and the purpose of their seal.
-const PREFIX: &str = "bound_invite.";
+/// The purpose of the seal.
+const PURPOSE: &str = "queued invite";
 
 /// Most invites that wait, and most of one room. Further ones are forwarded while the identity server waits.
 const QUEUED_MAX: usize = 100;
@@ -24,49 +23,41 @@ const QUEUED_PER_ROOM_MAX: usize = 10;
 const LIFETIME_MS: TimestampMs = 7 * 86_400_000;
 const INTERVAL: Duration = Duration::from_secs(15);
 
-fn setting(name: &str, value: Value) -> Fact {
-    Fact::Administration(AdministrationFact::SettingsChanged {
-        changes: Map::from_iter([(name.to_owned(), value)]),
-    })
-}
-
-fn queued(reader: &Reader<'_>) -> Result<Map<String, Value>, ReadError> {
-    let mut settings = reader.settings()?;
-    settings.retain(|name, _| name.starts_with(PREFIX));
-    Ok(settings)
-}
-
 /// Stores an invite for another server, and starts to forward it. Returns false if the caller has to exchange it.
 pub(super) async fn add(app: &App, claim: &Claim) -> Result<bool, Refusal> {
     let (engine, now) = (app.engine(), app.engine().now_ms());
-    let own = engine.server_name().to_string();
+    let (own, user) = (engine.server_name().to_string(), claim.mxid.to_string());
     if claim.sender.server_name() == own.as_str() || !claim.is_well_formed() {
         return Ok(false);
     }
-    let of_room = format!("{PREFIX}{}.", token_hash(claim.room_id.as_str()));
-    let name = format!("{of_room}{}", token_hash(&json!([claim.signed["token"], claim.mxid]).to_string()));
+    let id = token_hash(&json!([claim.room_id, claim.signed["token"], claim.mxid]).to_string());
     let sealed =
-        engine.signer().secrets().seal(PREFIX, json!([claim, now]).to_string().as_bytes(), engine.entropy());
-    let (checked, key) = (claim.clone(), name.clone());
-    let decided = engine.decide(Aggregate::Server, move |reader| {
-        let Some(room) = reader.room(checked.room_id.as_str())? else { return Ok((Vec::new(), false)) };
-        let waiting = queued(reader)?;
-        let is_accepted = reader.is_server_in_room(room.nid, &own)?
+        engine.signer().secrets().seal(PURPOSE, json!([claim, now]).to_string().as_bytes(), engine.entropy());
+    let (checked, key) = (claim.clone(), id.clone());
+    let decided = engine.decide(Aggregate::User(user.clone()), move |reader| {
+        let room_id = checked.room_id.as_str();
+        let Some(room) = reader.room(room_id)? else { return Ok((Vec::new(), false)) };
+        let waiting = reader.queued_invites(QUEUED_MAX)?;
+        let is_accepted = reader.feature_level()? >= feature_level::SECOND
+            && reader.account(checked.mxid.as_str())?.is_some_and(|account| !account.deactivated)
+            && reader.is_server_in_room(room.nid, &own)?
             && matches!(checked.open_invite(reader), Ok(Some(_)))
-            && !waiting.contains_key(&key)
+            && waiting.iter().all(|other| other.id != key)
             && waiting.len() < QUEUED_MAX
-            && waiting.keys().filter(|other| other.starts_with(&of_room)).count() < QUEUED_PER_ROOM_MAX;
-        Ok((Vec::from_iter(is_accepted.then(|| setting(&key, sealed.as_str().into()))), is_accepted))
+            && waiting.iter().filter(|other| other.room_id == room_id).count() < QUEUED_PER_ROOM_MAX;
+        let fact =
+            AccountFact::InviteQueued { id: key.clone(), room: room_id.to_owned(), claim: sealed.clone() };
+        Ok((Vec::from_iter(is_accepted.then_some(Fact::Account(fact))), is_accepted))
     });
     let is_queued = decided.await?;
     if is_queued {
-        tokio::spawn(attempt(app.clone(), name, Some((claim.clone(), now))));
+        tokio::spawn(attempt(app.clone(), user, id, Some((claim.clone(), now))));
     }
     Ok(is_queued)
 }
 
 /// Forwards an invite, and removes it unless a later attempt may succeed. `None` is one that cannot be read.
-async fn attempt(app: App, name: String, entry: Option<(Claim, TimestampMs)>) {
+async fn attempt(app: App, user: String, id: String, entry: Option<(Claim, TimestampMs)>) {
     if let Some((claim, since)) = entry
         && let Err(error) = forward(&app, &claim).await
     {
@@ -76,23 +67,25 @@ async fn attempt(app: App, name: String, entry: Option<(Claim, TimestampMs)>) {
         }
         tracing::info!(room = %claim.room_id, refusal = %error.0, "the inviter's server did not take an invite");
     }
-    if let Err(refusal) =
-        app.engine().append_facts(Aggregate::Server, vec![setting(&name, Value::Null)]).await
-    {
+    let fact = Fact::Account(AccountFact::InviteDequeued { id });
+    if let Err(refusal) = app.engine().append_facts(Aggregate::User(user), vec![fact]).await {
         tracing::warn!(%refusal, "could not remove a forwarded invite");
     }
 }
 
-fn open(engine: &Engine, sealed: &Value) -> Option<(Claim, TimestampMs)> {
-    serde_json::from_slice(&engine.signer().secrets().open(PREFIX, sealed.as_str()?)?).ok()
+fn open(engine: &Engine, sealed: &str) -> Option<(Claim, TimestampMs)> {
+    serde_json::from_slice(&engine.signer().secrets().open(PURPOSE, sealed)?).ok()
 }
 
 /// Forwards the invites whose first attempt has failed, until the future is dropped. Only one node of a cluster runs this.
 pub async fn forward_queued_invites(app: App) {
     loop {
+        // Invites for several accounts at the same moment can exceed the limit.
+        let waiting = app.engine().read(|reader| Ok(reader.queued_invites(2 * QUEUED_MAX)?)).await;
         let mut attempts = Vec::new();
-        for (name, sealed) in app.engine().read(queued).await.unwrap_or_default() {
-            attempts.push(attempt(app.clone(), name, open(app.engine(), &sealed)));
+        for invite in waiting.unwrap_or_default() {
+            let entry = open(app.engine(), &invite.claim);
+            attempts.push(attempt(app.clone(), invite.user, invite.id, entry));
         }
         join_all(attempts).await;
         tokio::time::sleep(INTERVAL).await;
