@@ -16,7 +16,7 @@ fn status_path(started: &Value) -> String {
     format!("{SYNAPSE}/v1/purge_history_status/{}", started["purge_id"].as_str().unwrap())
 }
 
-async fn completes(root: &User, started: &Value) {
+pub(crate) async fn completes(root: &User, started: &Value) {
     let path = status_path(started);
     until("the purge is complete", async || root.get(&path).await.expect_ok()["status"] == "complete").await;
 }

@@ -3,13 +3,14 @@
 
 use alphorn_domain::graph::VerifiedEvent;
 use alphorn_model::{
-    Fact, OwnedEventId, Refusal,
+    Fact, OwnedEventId, Position, Refusal,
     fact::{GraphDetails, Placement, RoomFact},
 };
 
 use super::{
     arrival::{Verdict, event_fact, received},
     handle::GraphHandle,
+    purged::without_deleted,
     room_graph::{RoomGraph, State},
 };
 use crate::ReadError;
@@ -46,8 +47,10 @@ impl GraphHandle<'_> {
             {
                 return Ok((Vec::new(), ()));
             }
-            let (mut facts, _) = add(graph, &backfill.events, Placement::Backfilled)?;
-            let (missing, visibility) = (backfill.missing.clone(), backfill.visibility.clone());
+            let (events, missing) =
+                without_deleted(graph, Position::EARLIEST, &backfill.events, &backfill.missing)?;
+            let (mut facts, _) = add(graph, &events, Placement::Backfilled)?;
+            let visibility = backfill.visibility.clone();
             facts.push(Fact::Room(RoomFact::HistoryExtended { missing, visibility }));
             Ok((facts, ()))
         })
@@ -58,8 +61,12 @@ impl GraphHandle<'_> {
     ///
     /// # Errors
     /// See [`GraphHandle`].
-    pub async fn add_missed(self, events: Vec<VerifiedEvent>) -> Result<Vec<Verdict>, Refusal> {
-        self.in_records(events, |event| event, |graph, events| add(graph, events, Placement::Missed)).await
+    pub async fn add_missed(self, events: Vec<VerifiedEvent>) -> Result<(), Refusal> {
+        let decide = |graph: &RoomGraph<'_>, events: &[VerifiedEvent]| {
+            let (events, _) = without_deleted(graph, Position::END, events, &[])?;
+            add(graph, &events, Placement::Missed).map(|(facts, _)| (facts, Vec::<()>::new()))
+        };
+        self.in_records(events, |event| event, decide).await.map(drop)
     }
 }
 

@@ -12,6 +12,7 @@ use super::{
     handle::GraphHandle,
     history::add,
     placement::Placer,
+    purged::without_deleted,
     room_graph::{RoomGraph, State},
     state::change_of,
 };
@@ -70,6 +71,7 @@ impl GraphHandle<'_> {
             if current.is_none_or(|current| current.edge != hole.edge || current.missing != hole.missing) {
                 return Ok((Vec::new(), ()));
             }
+            let (events, missing) = without_deleted(graph, hole.edge, &events, &missing)?;
             let allowed = allowed_events(graph, &events, &trusted)?;
             let ((mut facts, _), mut free) =
                 (add(graph, &allowed, Placement::Backfilled)?, hole.edge.0 - hole.position.0);

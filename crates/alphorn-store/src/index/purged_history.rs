@@ -2,13 +2,26 @@
 
 use alphorn_model::{Position, TimestampMs};
 
-use super::{history_purges::PurgedPage, timeline::PURGED};
+use super::{
+    history_purges::{PurgeStatus, PurgedPage},
+    timeline::PURGED,
+};
 use crate::{Reader, Result, RoomRow};
 
 impl Reader<'_> {
     /// Returns true if a class or the journal decides at `now` when the messages of a room are destroyed.
     pub fn is_history_protected(&self, room: &RoomRow, now: TimestampMs) -> Result<bool> {
         Ok(self.destroyable_until(room.nid, now)?.is_some() || self.is_room_journalled(room)?)
+    }
+
+    /// Returns the time up to which permanent purges have deleted the messages that are missing at a place of a timeline.
+    /// A purge that has passed the place, or that ends before an event, has deleted all of them.
+    pub fn history_deleted_until(&self, room: i64, place: Position) -> Result<Option<TimestampMs>> {
+        let sql = "SELECT max(iif(done > ?2 OR until_ms IS NULL, ?3, until_ms)) FROM history_purges \
+                   INDEXED BY history_purges_permanent WHERE permanent AND room = ?1 AND up_to >= ?2 \
+                   AND (status <> ?4 OR done > ?2)";
+        let row = (room, place.0, i64::MAX, PurgeStatus::Failed as i64);
+        Ok(self.one(sql, row, |row| row.get::<_, Option<TimestampMs>>(0))?.flatten())
     }
 
     /// Examines `limit` rows of the purged history between two tokens. `from` is the later one when paging backwards.

@@ -94,6 +94,7 @@ CREATE INDEX IF NOT EXISTS rooms_shut ON rooms (nid) WHERE closed > 0;
 CREATE INDEX IF NOT EXISTS rooms_to_empty ON rooms (nid) WHERE closed = 2 AND (joined > 0 OR invited > 0);
 CREATE INDEX IF NOT EXISTS rooms_aging ON rooms (nid) WHERE lifetime IS NOT NULL;
 CREATE INDEX IF NOT EXISTS rooms_by_oldest ON rooms (oldest) WHERE oldest IS NOT NULL AND lifetime IS NULL;
+CREATE INDEX IF NOT EXISTS history_purges_permanent ON history_purges (room, up_to) WHERE permanent;
 CREATE INDEX IF NOT EXISTS history_purges_active ON history_purges (room) WHERE status = 0;
 CREATE INDEX IF NOT EXISTS shutdowns_active ON shutdowns (room) WHERE active = 1;
 CREATE INDEX IF NOT EXISTS rooms_to_purge ON rooms (nid) WHERE purge = 1;
