@@ -1,9 +1,15 @@
 //! Rooms that this server joined through another one: the state that it received, and where its history ends.
 
+use std::collections::BTreeMap;
+
 use alphorn_model::{EventId, OwnedEventId, Position};
 
-use super::{Write, members, members::Membership, state, timeline::Head};
+use super::{Write, holds, members, members::Membership, remote_people, room_servers, state, timeline::Head};
 use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
+
+/// From this number of changes on, a join gets a larger page cache, of this size in KiB.
+const LARGE_STATE: usize = 20_000;
+const LARGE_CACHE_KIB: i64 = 32 << 10;
 
 /// How this server came into a room of others.
 #[derive(Debug, Clone)]
@@ -53,8 +59,91 @@ pub(super) fn stage(write: &Write<'_>, nid: i64, join: &EventId, events: &[Owned
         let Some((fact, _)) = reader.event_fact(position)? else { continue };
         let Ok(head) = Head::parse(&fact) else { continue };
         let Some(key) = head.state_key.as_deref() else { continue };
-        let row = (nid, join.as_str(), &*head.kind, key, position.0, head.content().membership);
-        write.run("INSERT OR REPLACE INTO staged_state VALUES (?1, ?2, ?3, ?4, ?5, ?6)", row)?;
+        // An erasure would not find the name of a local user here.
+        let is_remote = head.kind == "m.room.member" && reader.account(key)?.is_none();
+        let name = is_remote.then(|| remote_people::joined_name(head.raw_content())).flatten();
+        let row = (nid, join.as_str(), &*head.kind, key, position.0, head.content().membership, name);
+        write.run("INSERT OR REPLACE INTO staged_state VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)", row)?;
+    }
+    Ok(())
+}
+
+/// An entry of the current state that a join sets or removes.
+struct Change {
+    kind: String,
+    key: String,
+    event: Option<Position>,
+    membership: Option<Membership>,
+    name: Option<String>,
+}
+
+/// Returns the entries that a join sets, in the order of the tables, and then those that it removes.
+fn changes(write: &Write<'_>, nid: i64, join: &EventId) -> Result<Vec<Change>> {
+    let change = |row: &rusqlite::Row<'_>| -> rusqlite::Result<Change> {
+        Ok(Change {
+            kind: row.get(0)?,
+            key: row.get(1)?,
+            event: row.get::<_, Option<i64>>(2)?.map(Position),
+            membership: row.get::<_, Option<String>>(3)?.as_deref().and_then(Membership::parse),
+            name: row.get(4)?,
+        })
+    };
+    let order = |one: &Change, other: &Change| (&one.kind, &one.key).cmp(&(&other.kind, &other.key));
+    let sql = "SELECT s.kind, s.state_key, s.event, s.membership, s.name FROM staged_state s LEFT JOIN current_state c \
+               ON c.room = s.room AND c.kind = s.kind AND c.state_key = s.state_key \
+               WHERE s.room = ?1 AND s.join_id = ?2 AND c.event IS NOT s.event ORDER BY s.event";
+    let mut changes = write.reader().all(sql, (nid, join.as_str()), change)?;
+    changes.sort_by(order);
+    let sql = "SELECT c.kind, c.state_key, NULL, NULL, NULL FROM current_state c WHERE c.room = ?1 AND NOT EXISTS \
+               (SELECT 1 FROM staged_state s WHERE s.room = ?1 AND s.join_id = ?2 AND s.event = c.event) \
+               ORDER BY c.kind, c.state_key";
+    let mut removed = write.reader().all(sql, (nid, join.as_str()), change)?;
+    removed.retain(|old| changes.binary_search_by(|new| order(new, old)).is_err());
+    changes.append(&mut removed);
+    Ok(changes)
+}
+
+/// Changes the current state. Most entries are new members of other servers. Only the first of each server and membership has
+/// effects on other tables, so the further ones are inserted and counted together.
+fn apply_changes(write: &Write<'_>, nid: i64, changes: &[Change]) -> Result<()> {
+    let (reader, mut further) = (write.reader(), BTreeMap::<(&str, i64), i64>::new());
+    for Change { kind, key, event, membership, name } in changes {
+        state::set(write, nid, kind, key, *event)?;
+        if kind != "m.room.member" {
+            state::refresh(write, nid, kind)?;
+            continue;
+        }
+        let is_remote = reader.account(key)?.is_none();
+        if is_remote {
+            remote_people::set_words(write, nid, key, name.as_deref())?;
+        }
+        let group = (room_servers::server_of(key), membership.unwrap_or(Membership::Leave).number());
+        if is_remote
+            && let Some((event, count)) = event.zip(further.get_mut(&group))
+            && write.run(
+                "INSERT OR IGNORE INTO members (room, user, membership, pos, since, put_out) \
+                 VALUES (?1, ?2, ?3, ?4, ?5, 0)",
+                (nid, key, group.1, event.0, write.pos.0),
+            )? > 0
+        {
+            holds::add_member(write, nid, key)?;
+            *count += 1;
+        } else {
+            members::replace(write, nid, key, *membership, *event)?;
+            further.entry(group).or_insert(0);
+        }
+    }
+    for ((server, membership), count) in further.into_iter().filter(|(_, count)| *count > 0) {
+        let of = |kind: Membership| if kind.number() == membership { count } else { 0 };
+        write.run(
+            "UPDATE rooms SET joined = joined + ?2, invited = invited + ?3 WHERE nid = ?1",
+            (nid, of(Membership::Join), of(Membership::Invite)),
+        )?;
+        write.run(
+            "UPDATE room_servers SET members = members + ?5 WHERE room = ?1 AND until = ?2 AND membership = ?3 \
+             AND server = ?4",
+            (nid, room_servers::OPEN, membership, server, count),
+        )?;
     }
     Ok(())
 }
@@ -67,31 +156,16 @@ pub(super) fn enter(
     depth: u64,
     missing: &[OwnedEventId],
 ) -> Result<()> {
-    let changes = write.reader().all(
-        "SELECT s.kind, s.state_key, s.event, s.membership FROM staged_state s LEFT JOIN current_state c \
-         ON c.room = s.room AND c.kind = s.kind AND c.state_key = s.state_key \
-         WHERE s.room = ?1 AND s.join_id = ?2 AND c.event IS NOT s.event UNION ALL \
-         SELECT c.kind, c.state_key, NULL, NULL FROM current_state c WHERE c.room = ?1 AND NOT EXISTS (SELECT 1 \
-         FROM staged_state s WHERE s.room = ?1 AND s.join_id = ?2 AND s.kind = c.kind AND s.state_key = c.state_key)",
-        (nid, join.as_str()),
-        |row| {
-            let membership = row.get::<_, Option<String>>(3)?.as_deref().and_then(Membership::parse);
-            let event = row.get::<_, Option<i64>>(2)?.map(Position);
-            Ok((row.get::<_, String>(0)?, row.get::<_, String>(1)?, event, membership))
-        },
-    )?;
-    super::remote_people::index_members(
-        write,
-        nid,
-        changes.iter().map(|(kind, key, event, _)| (kind, key, *event)),
-    )?;
-    for (kind, key, event, membership) in changes {
-        state::set(write, nid, &kind, &key, event)?;
-        if kind == "m.room.member" {
-            members::replace(write, nid, &key, membership, event)?;
-        } else {
-            state::refresh(write, nid, &kind)?;
-        }
+    let changes = changes(write, nid, join)?;
+    if changes.len() < LARGE_STATE {
+        apply_changes(write, nid, &changes)?;
+    } else {
+        // Otherwise almost each row of an index would write one page and read another.
+        let usual: i64 = write.connection.pragma_query_value(None, "cache_size", |row| row.get(0))?;
+        write.connection.pragma_update(None, "cache_size", -LARGE_CACHE_KIB)?;
+        let applied = apply_changes(write, nid, &changes);
+        write.connection.pragma_update(None, "cache_size", usual)?;
+        applied?;
     }
     // Backfilled events precede the whole timeline, so only a first join can have them.
     let is_first = write.run("DELETE FROM extremities WHERE room = ?1", [nid])? == 0;

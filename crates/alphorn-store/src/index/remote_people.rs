@@ -184,12 +184,17 @@ pub(super) fn index_member(write: &Write<'_>, nid: i64, user: &str, content: &st
     if write.reader().account(user)?.is_some() {
         return Ok(());
     }
-    let content: serde_json::Value = serde_json::from_str(content).unwrap_or_default();
-    let text = |field: &str| content.get(field).and_then(serde_json::Value::as_str).unwrap_or_default();
-    set_words(write, nid, user, (text("membership") == "join").then(|| text("displayname")))
+    set_words(write, nid, user, joined_name(content).as_deref())
 }
 
-/// Like [`index_member`], for the changes `(type, state key, event)` that state resolution or a join selected.
+/// Returns the display name in the content of a join, which may be empty; `None` for other memberships.
+pub(super) fn joined_name(content: &str) -> Option<String> {
+    let content: serde_json::Value = serde_json::from_str(content).unwrap_or_default();
+    let text = |field: &str| content.get(field).and_then(serde_json::Value::as_str).unwrap_or_default();
+    (text("membership") == "join").then(|| text("displayname").to_owned())
+}
+
+/// Like [`index_member`], for the changes `(type, state key, event)` that state resolution selected.
 pub(super) fn index_members<'a>(
     write: &Write<'_>,
     nid: i64,
@@ -209,7 +214,7 @@ pub(super) fn index_members<'a>(
 }
 
 /// Replaces the words of a name. Without a name, the user cannot be found.
-fn set_words(write: &Write<'_>, room: i64, user: &str, name: Option<&str>) -> Result<()> {
+pub(super) fn set_words(write: &Write<'_>, room: i64, user: &str, name: Option<&str>) -> Result<()> {
     write.run("DELETE FROM remote_words WHERE room = ?1 AND user = ?2", (room, user))?;
     let Some(name) = name else { return Ok(()) };
     let localpart = user.split(':').next().unwrap_or_default();

@@ -305,6 +305,7 @@ pub(super) fn begin_purge(write: &Write<'_>, nid: i64) -> Result<()> {
         "UPDATE rooms SET purge = 1, expired = 0, class = NULL, destroy_from = 0 WHERE nid = ?1",
         [nid],
     )?;
+    write.run("DELETE FROM staged_state WHERE room = ?1", [nid])?;
     Ok(())
 }
 

@@ -66,10 +66,11 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
         "line INTEGER NOT NULL, kind TEXT NOT NULL, state_key TEXT NOT NULL, step INTEGER NOT NULL, \
          event INTEGER NOT NULL, PRIMARY KEY (line, kind, state_key, step)",
     ),
+    // The state of a join that is not complete. `name` is the display name of a joined member without an account here.
     (
         "staged_state",
         "room INTEGER NOT NULL, join_id TEXT NOT NULL, kind TEXT NOT NULL, state_key TEXT NOT NULL, \
-         event INTEGER NOT NULL, membership TEXT, PRIMARY KEY (room, join_id, kind, state_key)",
+         event INTEGER NOT NULL, membership TEXT, name TEXT, PRIMARY KEY (room, join_id, event)",
     ),
     // Rooms that this server joined through another one. `pos` is from the first join, `depth` from the last.
     (
