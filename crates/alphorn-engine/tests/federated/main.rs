@@ -159,7 +159,7 @@ async fn run(seed: u64, version: RoomVersionId) {
                 "seed {seed}"
             );
         }
-        server.check_members();
+        server.check_members(&(0..SERVERS).map(|at| user(at, 0)).collect::<Vec<_>>());
     }
     network.servers.into_iter().for_each(Server::check_rebuild);
 }

@@ -220,13 +220,14 @@ impl Server {
         })
     }
 
-    /// Checks that the table of members agrees with the current state.
-    pub(crate) fn check_members(&self) {
+    /// Checks that the table of members agrees with the current state, and has those whom nobody has removed.
+    pub(crate) fn check_members(&self, never_removed: &[OwnedUserId]) {
         let events = self.current_state().into_iter().map(|id| self.event(&id).pdu);
         let expected: BTreeSet<_> = events
             .filter(|pdu| pdu.membership() == Some("join"))
             .filter_map(|pdu| pdu.state_key.clone())
             .collect();
+        assert!(never_removed.iter().all(|user| expected.contains(user.as_str())), "{expected:?}");
         let members =
             self.read(|reader, room| Ok(reader.members_with_membership(room, Membership::Join, 100)?));
         assert_eq!(members.into_iter().map(|member| member.user).collect::<BTreeSet<_>>(), expected);
