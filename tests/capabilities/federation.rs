@@ -6,6 +6,7 @@ mod files;
 mod forged_events;
 mod history;
 mod journal;
+mod large_rooms;
 mod links;
 mod moves;
 mod other_software;

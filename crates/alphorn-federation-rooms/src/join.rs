@@ -1,63 +1,47 @@
 //! Sends a join to a server that is in the room, and stores the state that it returns. Users see the whole room or nothing
 //! of it. Specification: Server-Server API, "Joining Rooms", "Restricted rooms".
 
-use std::collections::{BTreeMap, HashSet};
-
 use alphorn_domain::{
     HistoryVisibility,
-    graph::{StateKey, UnverifiedEvent, VerifiedEvent, sort_topologically},
-    server_access::{RESIDENCY, residency_labels},
+    graph::{UnverifiedEvent, VerifiedEvent},
 };
-use alphorn_engine::{graph::Verdict, view::EventHead};
+use alphorn_engine::view::EventHead;
+use alphorn_http::federation::FederationError;
 use alphorn_model::{OwnedEventId, Refusal, UserId, json::text_at};
 use serde::Deserialize;
 use serde_json::Value;
 
 use crate::{
-    backfill::select_history,
+    backfill::{SETTING, select_history},
     fetch::{FetchError, Peer},
+    join_state::{CREATE, JoinResponse, JoinState},
     verification::{RawEvent, refusal_for},
 };
 
 /// Most requests for the events that were sent while this server was not in the room.
 const MISSED_REQUESTS_MAX: usize = 10;
 
-/// The response of `send_join`.
-#[derive(Deserialize)]
-struct JoinResponse {
-    state: Vec<RawEvent>,
-    #[serde(default)]
-    auth_chain: Vec<RawEvent>,
-    event: Option<RawEvent>,
-    #[serde(default)]
-    members_omitted: bool,
-}
-
-type State = BTreeMap<StateKey, VerifiedEvent>;
-
-fn content(state: &State, event_type: &str) -> Value {
-    let event = state.get(&(event_type.to_owned(), String::new()));
-    event.and_then(|event| serde_json::from_str(event.pdu.content.get()).ok()).unwrap_or_default()
-}
-
 impl Peer<'_> {
     pub(crate) async fn join(self, join: VerifiedEvent) -> Result<OwnedEventId, FetchError> {
         let graph = self.shared.engine().graph(&self.room.id);
         graph.open(&self.room.version).await?;
-        let response: JoinResponse = self.send_membership("send_join", &join).await?;
+        let (body, is_version_1) = self.send_membership("send_join", &join).await?;
+        let parsed = self.shared.compute(move || JoinResponse::parse(&body, is_version_1)).await?;
+        let mut response = parsed
+            .map_err(|error| FederationError::InvalidResponse(self.server.to_owned(), error.to_string()))?;
         if response.members_omitted {
             return Err(FetchError::Incomplete("the other server left out the members of the room"));
         }
-        let join = self.with_authorisation(join, response.event).await?;
+        let join = self.with_authorisation(join, response.event.take()).await?;
         let event_id = join.pdu.event_id.clone();
-        let state = self.store_state(&join, response.state, response.auth_chain).await?;
+        let state = Box::pin(self.store_state(&event_id, response)).await?;
         self.check_creation(&state)?;
         let mut older = Vec::new();
         if let Err(error) = self.add_missed(&join, &state, &mut older).await {
             tracing::info!(room = %self.room.id, ?error, "could not fetch the events since this server left the room");
         }
-        let ids = state.into_iter().map(|(key, event)| (key, event.pdu.event_id.clone())).collect();
-        let entry = self.shared.with_checked_invites(self.room, Box::pin(graph.enter(join.clone(), ids)));
+        let entry =
+            self.shared.with_checked_invites(self.room, Box::pin(graph.enter(join.clone(), state.entries)));
         if !entry.await? && !self.place_with_gaps(vec![join]).await?.is_empty() {
             return Err(FetchError::Incomplete(
                 "the other server does not provide the events before the join",
@@ -106,40 +90,9 @@ impl Peer<'_> {
         event.with_signatures(signer, &signed.signatures).map_err(refusal_for)
     }
 
-    /// Verifies and stores the events of the response. Returns the state without the events that are invalid or rejected.
-    async fn store_state(
-        self,
-        join: &VerifiedEvent,
-        state: Vec<RawEvent>,
-        mut auth_chain: Vec<RawEvent>,
-    ) -> Result<State, FetchError> {
-        let in_state: HashSet<_> = state.iter().map(|event| event.get()).collect();
-        auth_chain.retain(|event| !in_state.contains(event.get()));
-        let mut state = self.shared.keep_valid(self.room, self.server, state).await?;
-        state.retain(|event| event.pdu.event_id != join.pdu.event_id);
-        for residency in state.iter().filter(|event| event.pdu.is_state(RESIDENCY, "")) {
-            let content: Value = serde_json::from_str(residency.pdu.content.get()).unwrap_or_default();
-            self.shared.check_own_labels(residency_labels(&content))?;
-        }
-        let mut events = self.shared.keep_valid(self.room, self.server, auth_chain).await?;
-        events.extend(state.iter().cloned());
-        let events = self.shared.compute(move || sort_topologically(events)).await?;
-        let verdicts = self.shared.engine().graph(&self.room.id).add_outliers(events.clone()).await?;
-        let accepted = events.iter().zip(verdicts).filter(|(_, verdict)| *verdict == Verdict::Accepted);
-        let accepted: HashSet<_> = accepted.map(|(event, _)| &event.pdu.event_id).collect();
-        let mut entries = State::new();
-        for event in state.into_iter().filter(|event| accepted.contains(&event.pdu.event_id)) {
-            let Some(key) = event.pdu.key() else { continue };
-            let event_id = event.pdu.event_id.clone();
-            if entries.insert(key, event).is_some_and(|other| other.pdu.event_id != event_id) {
-                return Err(FetchError::Incomplete("the state of the room has two events for one entry"));
-            }
-        }
-        Ok(entries)
-    }
-
-    fn check_creation(self, state: &State) -> Result<(), FetchError> {
-        let create = content(state, "m.room.create");
+    fn check_creation(self, state: &JoinState) -> Result<(), FetchError> {
+        let create = state.content(CREATE).and_then(|content| serde_json::from_str(content.get()).ok());
+        let create: Value = create.unwrap_or_default();
         let version = create.get("room_version").map_or(Some("1"), Value::as_str);
         if create.is_null() || version != Some(self.room.version.as_str()) {
             return Err(FetchError::Incomplete(
@@ -155,10 +108,9 @@ impl Peer<'_> {
     async fn add_missed(
         self,
         join: &VerifiedEvent,
-        state: &State,
+        state: &JoinState,
         older: &mut Vec<VerifiedEvent>,
     ) -> Result<(), FetchError> {
-        const SETTING: &str = "m.room.history_visibility";
         let is_shared = |content| {
             matches!(
                 HistoryVisibility::from_content(content),
@@ -178,8 +130,7 @@ impl Peer<'_> {
                 .map(|depth| (depth, content)))
         });
         let Some((left_at, setting)) = read.await? else { return Ok(()) };
-        let now = state.get(&(SETTING.to_owned(), String::new())).map(|event| &*event.pdu.content);
-        if !is_shared(setting.as_deref()) || !is_shared(now) {
+        if !is_shared(setting.as_deref()) || !is_shared(state.content(SETTING)) {
             return Ok(());
         }
         let (mut missed, mut wanted) = (Vec::new(), join.pdu.prev_events.clone());

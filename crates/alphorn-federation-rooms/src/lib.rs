@@ -13,6 +13,7 @@ mod gaps;
 mod held;
 mod holes;
 mod join;
+mod join_state;
 mod membership;
 mod outliers;
 mod purged;

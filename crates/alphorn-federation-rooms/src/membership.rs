@@ -11,11 +11,9 @@ use alphorn_engine::{RemoteMembership, view::EventHead};
 use alphorn_http::federation::{FederationError, FederationRequest, encode_component};
 use alphorn_model::{OwnedEventId, OwnedServerName, RawJson, Refusal, ServerName, UserId};
 use alphorn_store::Membership;
+use bytes::Bytes;
 use ruma_common::CanonicalJsonObject;
-use serde::{
-    Deserialize,
-    de::{DeserializeOwned, IgnoredAny},
-};
+use serde::Deserialize;
 use serde_json::json;
 
 use crate::{
@@ -141,7 +139,7 @@ impl SharedRooms {
         let stripped_state = match request.membership {
             Membership::Join => return Box::pin(peer.join(event)).await,
             Membership::Knock => peer.send_knock(&event).await?,
-            _ => peer.send_membership::<IgnoredAny>("send_leave", &event).await.map(|_| Vec::new())?,
+            _ => peer.send_membership("send_leave", &event).await.map(|_| Vec::new())?,
         };
         let event_id = event.pdu.event_id.clone();
         self.engine().graph(&room.id).set_unverified_membership(&room.version, event, stripped_state).await?;
@@ -278,23 +276,24 @@ impl Peer<'_> {
         format!("{}/{}", self.path(endpoint), encode_component(&event.pdu.event_id))
     }
 
-    /// Sends a join or a leave. Old servers have only version 1 of the endpoint.
-    pub(crate) async fn send_membership<T: DeserializeOwned + Send + 'static>(
+    /// Sends a join or a leave. Returns the response, and true if it is one of version 1, the only one of old servers.
+    pub(crate) async fn send_membership(
         self,
         endpoint: &str,
         event: &VerifiedEvent,
-    ) -> Result<T, FetchError> {
+    ) -> Result<(Bytes, bool), FetchError> {
         let request = |version| {
             self.for_state(FederationRequest::put(
                 self.event_path(&format!("{version}/{endpoint}"), event),
                 &*event.json,
             ))
         };
-        match self.request(request("v2")).await {
-            Err(FetchError::Remote(error)) if error.is_unsupported() => {
-                Ok(self.request::<(u16, T)>(request("v1")).await?.1)
+        let federation = &self.shared.federation;
+        match federation.fetch_bytes(self.server, request("v2")).await {
+            Err(error) if error.is_unsupported() => {
+                Ok((federation.fetch_bytes(self.server, request("v1")).await?, true))
             }
-            result => result,
+            result => Ok((result?, false)),
         }
     }
 

@@ -205,8 +205,15 @@ impl dyn Federation {
         let unreachable = |why: String| FederationError::Unreachable(destination.to_owned(), why);
         let exchange = async {
             let (head, body) = self.exchange(destination, &request).await?.into_parts();
-            let body = Limited::new(body, request.response_bytes_max).collect().await;
-            let body = body.map_err(|error| unreachable(error.to_string()))?.to_bytes();
+            // Collecting the frames first would need twice the memory of a room's state.
+            let (mut frames, mut body) = (Limited::new(body, request.response_bytes_max), Vec::new());
+            while let Some(frame) = frames.frame().await {
+                let frame = frame.map_err(|error| unreachable(error.to_string()))?;
+                if let Some(data) = frame.data_ref() {
+                    body.extend_from_slice(data);
+                }
+            }
+            let body = Bytes::from(body);
             match head.status.as_u16() {
                 200 => Ok(body),
                 status => Err(FederationError::from_response(destination, status, &body)),
