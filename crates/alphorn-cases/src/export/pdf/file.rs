@@ -177,10 +177,10 @@ pub(super) fn write(title: &str, pages: &[Page<'_>]) -> Vec<u8> {
         (b"%PDF-1.7\n%\xe2\xe3\xcf\xd3\n".to_vec(), vec![0; FIRST_PAGE - 1 + 2 * pages.len()]);
     let (mut objects, mut glyphs, mut kids) = (Objects { bytes, offsets }, Glyphs::default(), String::new());
     for (number, page) in (FIRST_PAGE..).step_by(2).zip(pages) {
-        // A calibrated colour space needs no ICC profile.
+        // A calibrated colour space needs no ICC profile. With another white point, Poppler shows grey with a tint.
         let entries = format!(
             "/Type /Page /Parent {PAGES} 0 R /MediaBox [0 0 595 842] /Contents {} 0 R /Resources << /Font << /F {FONT} 0 R >> \
-             /ColorSpace << /Grey [/CalGray << /WhitePoint [0.9505 1 1.089] /Gamma 2.2 >>] >> >>",
+             /ColorSpace << /Grey [/CalGray << /WhitePoint [1 1 1] /Gamma 2.2 >>] >> >>",
             number + 1
         );
         objects.add(number, &entries, None);
