@@ -4,6 +4,7 @@ import argparse
 import asyncio
 import contextlib
 import itertools
+import json
 import os
 import re
 import time
@@ -16,6 +17,7 @@ from users import eventually, path
 TIMEOUT_S = 900
 CONFLICTS = 20
 IDLE_S = 4
+FLOOD_TRANSACTIONS = 60
 
 
 async def until_quiet(node):
@@ -83,12 +85,60 @@ async def measure_forks(peer, user, room, size, fork_count):
     await receive(peer, user, room, f"{size}: {fork_count} forks of 41 events with {CONFLICTS} conflicts", batches, fork_count)
 
 
+@contextlib.asynccontextmanager
+async def longest_delay(site, what, deliver, pause_s):
+    """Repeats `deliver()` meanwhile, and prints the longest time that it took."""
+
+    async def repeat():
+        while not is_done:
+            started = time.monotonic()
+            await deliver()
+            delays.append(time.monotonic() - started)
+            await asyncio.sleep(pause_s)
+
+    is_done, delays = False, []
+    task = asyncio.create_task(repeat())
+    yield
+    is_done = True
+    await task
+    print(f"| {site} | {what}, the slowest of {len(delays)} | {max(delays):.2f} s | | | | |")
+
+
+async def measure_join(peer, user, room):
+    """Measures a join, and checks that the room has all members."""
+    count = len(room.members())
+    async with measured(user.site, f"{count:,} members: join ({len(room.prepared_state) / 1e6:.1f} MB)", count):
+        await user.join(room.id, peer)
+    only_summary = {"room": {"rooms": [room.id], "state": {"lazy_load_members": True}, "timeline": {"limit": 1}}}
+    synced = await user.call("GET", path("sync", filter=json.dumps(only_summary)))
+    found = synced["rooms"]["join"][room.id]["summary"]["m.joined_member_count"]
+    ensure(found == count + 1, f"the room has {found} members")
+
+
+async def measure_large_join(peer, user, member_count):
+    """Measures a join on a server that has done nothing else, and how long a message in another room waits meanwhile."""
+    room, other = peer.create_room(member_count), await user.create_room("12")
+    async with longest_delay(user.site, "a local message during that join", lambda: user.say(other, "text"), 0.5):
+        await measure_join(peer, user, room)
+
+
+async def measure_flood(peer, user, room, second):
+    """Measures how long the message of one site takes while another one sends full transactions without a pause."""
+
+    async def deliver():
+        await user.sees(other, await second.say(other, "text"))
+
+    other = await user.create_room("12")
+    await second.join(other, user.site)
+    flood = [peer.transaction(user.site, [room.message() for _ in range(50)]) for _ in range(FLOOD_TRANSACTIONS)]
+    async with longest_delay(user.site, "the message of a site while another one floods", deliver, 0.05):
+        for send in flood:
+            await send()
+
+
 async def measure_room(peer, user, member_count, event_count, second):
     room, size = peer.create_room(member_count), f"{member_count:,} members"
-    async with measured(user.site, f"{size}: join ({len(room.prepared_state) / 1e6:.1f} MB)", member_count):
-        await user.join(room.id, peer)
-    members = (await user.call("GET", path("rooms", room.id, "joined_members")))["joined"]
-    ensure(len(members) == member_count + 1, f"the room has {len(members)} members")
+    await measure_join(peer, user, room)
     batches = [[room.message() for _ in range(50)] for _ in range(event_count // 50)]
     await receive(peer, user, room, f"{size}: {len(batches)} transactions of 50 messages", batches)
     batches = [[room.message()] for _ in range(event_count // 5)]
@@ -103,6 +153,7 @@ async def measure_room(peer, user, member_count, event_count, second):
     if second:
         async with measured(user.site, f"{size}: serve the join of another site", member_count):
             await second.join(room.id, user.site)
+        await measure_flood(peer, user, room, second)
 
 
 async def measure_backlog(world, sender, receiver, count):
@@ -120,25 +171,28 @@ async def measure_backlog(world, sender, receiver, count):
 
 async def scenario(world):
     options, peer = world.options, Peer(world)
-    servers = [sites.Alphorn(world, "alphorn"), sites.Alphorn(world, "second")]
+    servers = [sites.Alphorn(world, label) for label in ["alphorn", "second", "fresh"]]
     servers += [sites.Synapse(world, "synapse")] if options.synapse else []
     await world.start()
-    first, second, *others = [await site.register("anna") for site in servers]
+    first, second, fresh, *others = [await site.register("anna") for site in servers]
     print("| server | work | wall time | processor time | for each | new connections | peak memory |")
     print("|---|---|---|---|---|---|---|")
-    for member_count in map(int, options.members.split(",")):
+    for member_count in filter(None, map(int, options.members.split(","))):
         await measure_room(peer, first, member_count, options.events, second)
     if options.backlog:
         await measure_backlog(world, first, second, options.backlog)
+    if options.large:
+        await measure_large_join(peer, fresh, options.large)
     for user in others:
         await measure_room(peer, user, options.synapse, min(options.events, 250), None)
     return True
 
 
-parser = argparse.ArgumentParser(description=__doc__)
+parser = argparse.ArgumentParser(description=__doc__, epilog="A size of 0 leaves a measurement out.")
 parser.add_argument("--members", default="10000", help="the size of the room; several sizes are separated by commas")
 parser.add_argument("--events", type=int, default=5000, help="messages in transactions of 50; Synapse gets 250")
 parser.add_argument("--backlog", type=int, default=10_000, help="messages that wait during a cut")
-parser.add_argument("--synapse", type=int, nargs="?", const=2000, metavar="MEMBERS", help="also measure Synapse, which is slow")
+parser.add_argument("--large", type=int, default=100_000, metavar="MEMBERS", help="a further room that is only joined")
+parser.add_argument("--synapse", type=int, nargs="?", const=10_000, metavar="MEMBERS", help="also measure Synapse, which is slow")
 parser.add_argument("--perf", metavar="FOLDER", help="record each measurement with `perf`, into this folder")
 sites.main(parser, scenario)

@@ -58,6 +58,9 @@ class Room:
         """As in a real room, the alphabetical order of the members is not the order of their joins."""
         return f"@{zlib.crc32(str(name).encode()) % 4096:03x}.{name}:{self.peer.name}"
 
+    def members(self):
+        return [user for kind, user in self.state if kind == MEMBER]
+
     def template(self, sender, kind, content, key=None):
         needed = [(POWER, ""), (MEMBER, sender)] + ([(RULES, "")] if kind == MEMBER else [])
         event = {"type": kind, "sender": sender, "content": content, "origin_server_ts": now_ms()}
