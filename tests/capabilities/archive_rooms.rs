@@ -253,7 +253,7 @@ async fn a_class_is_archived_only_when_its_messages_and_keys_will_be_kept() {
     assert!(
         refusal(&["archive", "install", other.file("archive.json").to_str().unwrap()])
             .await
-            .contains("cannot be replaced")
+            .contains("another key is installed")
     );
 }
 

@@ -4,6 +4,7 @@ mod bank;
 mod exports;
 mod forgeries;
 mod opening;
+mod replaced_keys;
 mod timestamps;
 
 use alphorn_model::{Clock as _, SystemClock};

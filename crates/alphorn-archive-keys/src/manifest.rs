@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use vodozemac::pk_encryption::Message;
 
-use crate::{KeyError, Result, encrypt_to, join_parts, sha256_hex};
+use crate::{EarlierKey, KeyError, Result, ShareSignature, encrypt_to, join_parts, sha256_hex};
 
 /// Most shares of a key.
 const SHARES_MAX: usize = 20;
@@ -24,6 +24,12 @@ pub struct Manifest {
     pub threshold: u8,
     /// The shares, numbered from 1.
     pub shares: Vec<ShareEntry>,
+    /// The keys that the archive had before, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub earlier_keys: Vec<EarlierKey>,
+    /// The signatures with which officers of the previous key have agreed to this one.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub signatures: Vec<ShareSignature>,
 }
 
 /// What is public about a share.

@@ -37,6 +37,10 @@ pub struct Request {
     pub device_id: String,
     /// Whether that is a device of the supervisor, and not of the archive's account.
     pub is_supervisor: bool,
+    /// The fingerprint of the archiver's manifest. The server stores no key that was sealed with another one than its own.
+    pub fingerprint: String,
+    /// The archiver's manifest, if it has replaced another one. The server takes it over if that one is its own.
+    pub manifest: Option<Manifest>,
     /// Creates the device, unless it exists.
     pub identity: Option<Identity>,
     /// Publishes keys for new Olm sessions.

@@ -112,3 +112,50 @@ fn a_receipt_holds_only_for_its_entry_and_archiver() {
     other.session_data.receipt = sealed.session_data.receipt;
     assert!(other.receipt(&ceremony.manifest).is_err());
 }
+
+fn replace(old: &Manifest, files: &[ShareFile], count: usize) -> Result<Replacement> {
+    let shares: Vec<Share> =
+        files[..count].iter().map(|file| Share::read(&file.content, None).unwrap()).collect();
+    Replacement::hold((old, &shares), &officers(3), 2, 5)
+}
+
+#[test]
+fn a_new_key_opens_what_all_earlier_keys_have_sealed_and_not_the_reverse() {
+    let first = ceremony();
+    let second = replace(&first.manifest, &first.shares, 3).unwrap();
+    let third = replace(&second.manifest, &second.shares, 2).unwrap();
+    let keys = [
+        (&first.manifest, &first.shares),
+        (&second.manifest, &second.shares),
+        (&third.manifest, &third.shares),
+    ];
+    for (opener, (manifest, files)) in keys.iter().enumerate() {
+        let shares: Vec<Share> = files.iter().map(|file| Share::read(&file.content, None).unwrap()).collect();
+        let key = ArchiveKey::combine(manifest, &shares).unwrap();
+        for (sealer, (manifest, _)) in keys.iter().enumerate() {
+            let opened = key.open_secret(&manifest.seal_secret(&[9; 32]).unwrap());
+            assert_eq!(opened.is_ok(), sealer <= opener, "key {opener}, secret {sealer}");
+        }
+    }
+    assert!(first.manifest.check_successor(&third.manifest).is_err());
+}
+
+#[test]
+fn only_enough_officers_replace_a_key_and_nobody_alters_the_result() {
+    let old = ceremony();
+    assert!(replace(&old.manifest, &old.shares, 2).is_err());
+    let new = replace(&old.manifest, &old.shares, 3).unwrap().manifest;
+    assert_eq!(old.manifest.check_successor(&new).unwrap().len(), 3);
+    let changes: [fn(&mut Manifest); 5] = [
+        |new| new.signatures.truncate(2),
+        |new| new.signatures[2] = new.signatures[0].clone(),
+        |new| new.public_key = ceremony().manifest.public_key,
+        |new| new.shares[0].officer.push('x'),
+        |new| new.earlier_keys[0].sealed_key.clear(),
+    ];
+    for (index, change) in changes.iter().enumerate() {
+        let mut changed = new.clone();
+        change(&mut changed);
+        assert!(old.manifest.check_successor(&changed).is_err(), "change {index}");
+    }
+}

@@ -22,7 +22,7 @@ use serde_json::Value;
 
 use crate::{
     entries::{entry_id, first_sender},
-    raw_json, require_archive, review,
+    raw_json, replacement, require_archive, review,
 };
 
 /// How far the clocks of archiver and server may differ. A request can be repeated for so long, without any effect.
@@ -104,6 +104,9 @@ async fn respond(app: App, user: String, manifest: Manifest, request: Request) -
     };
     // Another node may have delivered the keys, and this one must know their rooms.
     engine.read_barrier().await?;
+    if let Some(new) = request.manifest.clone().filter(|_| !request.is_supervisor) {
+        replacement::take_over(engine, &user, &device, new).await?;
+    }
     let (name, now) = (user.clone(), engine.now_ms());
     let decision = engine
         .decide(Aggregate::User(user.clone()), move |reader| decide(reader, &name, &request, &keys, now));
@@ -151,6 +154,9 @@ fn decide(
     keys: &[NewKey],
     now: TimestampMs,
 ) -> Result<(Vec<Fact>, bool), ReadError> {
+    if !request.is_supervisor {
+        replacement::check_fingerprint(reader, &request.fingerprint)?;
+    }
     let (device, archivers) = (&request.device_id, reader.archivers_of(user)?);
     let known = archivers.iter().find(|archiver| archiver.device == *device);
     let mut facts = Vec::new();

@@ -2,7 +2,6 @@
 
 use std::{sync::Arc, time::Duration};
 
-use alphorn_archive_keys::Manifest;
 use alphorn_engine::{Engine, ReadError, archive_accounts};
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, OwnedRoomId, Refusal, RoomVersionId, Seq,
@@ -15,6 +14,7 @@ use crate::{
     completeness::{Findings, examine},
     find_archive,
     notices::Notices,
+    require_archive,
     shares::share_status,
     status::is_archiver_silent,
 };
@@ -64,18 +64,15 @@ impl Follower {
 
     /// Runs until the future is dropped.
     pub async fn run(self, engine: Engine) {
-        let (setup, manifest) = loop {
+        let setup = loop {
             match engine.read(find_archive).await {
-                Ok(Some(archive)) => break archive,
+                Ok(Some((setup, _))) => break setup,
                 Ok(None) => self.changed.notified().await,
                 Err(_) => sleep(RETRY_INTERVAL).await,
             }
         };
         let notices = Notices::new(engine.clone(), setup.clone(), self.room_version.clone());
-        tokio::join!(
-            Box::pin(self.sweep_rooms(&engine)),
-            Box::pin(check_messages(&engine, &setup, &manifest, notices)),
-        );
+        tokio::join!(Box::pin(self.sweep_rooms(&engine)), Box::pin(check_messages(&engine, &setup, notices)),);
     }
 
     async fn sweep_rooms(&self, engine: &Engine) {
@@ -135,13 +132,13 @@ async fn place(engine: &Engine, room: &str) -> Result<(), Refusal> {
     }
 }
 
-async fn check_messages(engine: &Engine, setup: &ArchiveSetup, manifest: &Manifest, mut notices: Notices) {
+async fn check_messages(engine: &Engine, setup: &ArchiveSetup, mut notices: Notices) {
     let pause = Duration::from_millis((setup.grace_ms / 9).clamp(100, 5_000));
     let (mut examined, mut alarms_at) = (0, 0);
     loop {
         if engine.now_ms().abs_diff(alarms_at) >= ALARM_INTERVAL_MS {
             alarms_at = engine.now_ms();
-            if let Err(error) = raise_alarms(engine, manifest, &mut notices).await {
+            if let Err(error) = raise_alarms(engine, &mut notices).await {
                 tracing::warn!(%error, "could not check the archiver and the shares");
             }
         }
@@ -198,19 +195,20 @@ async fn check_next(
     decision.await
 }
 
-async fn raise_alarms(engine: &Engine, manifest: &Manifest, notices: &mut Notices) -> Result<(), Refusal> {
-    let (copy, now) = (manifest.clone(), engine.now_ms());
+async fn raise_alarms(engine: &Engine, notices: &mut Notices) -> Result<(), Refusal> {
+    let now = engine.now_ms();
     let state = engine.read(move |reader| {
+        let (_, manifest) = require_archive(reader)?;
         let is_needed = reader.classes()?.iter().any(|stored| !stored.class.archive.is_none());
-        let proved = share_status(reader, &copy, now)?.iter().filter(|share| share.is_current).count();
-        Ok((is_needed && is_archiver_silent(reader, now)?, proved))
+        let proved = share_status(reader, &manifest, now)?.iter().filter(|share| share.is_current).count();
+        Ok((is_needed && is_archiver_silent(reader, now)?, proved, manifest.threshold))
     });
-    let (is_silent, proved) = state.await?;
+    let (is_silent, proved, threshold) = state.await?;
     if is_silent {
         notices.archiver_silent().await?;
     }
-    if proved <= usize::from(manifest.threshold) {
-        notices.shares_unproved(proved, manifest.threshold).await?;
+    if proved <= usize::from(threshold) {
+        notices.shares_unproved(proved, threshold).await?;
     }
     Ok(())
 }

@@ -15,7 +15,7 @@ use crate::{conflict, find_archive, raw_json, require_archive, texts::Texts};
 /// Marks the account as that of a program, which lists of people leave out.
 const OWNER: &str = "io.alphorn.archive";
 
-/// The choices of an installation. None of them can be changed afterwards.
+/// The choices of an installation. Only the manifest can be replaced afterwards.
 #[derive(Debug, Clone)]
 pub struct Installation {
     /// The content of `archive.json`.
@@ -42,7 +42,10 @@ pub async fn install(engine: &Engine, installation: Installation) -> Result<(), 
     let decision =
         admin.execute(Aggregate::User(user.clone()), action, move |reader| match find_archive(reader)? {
             Some((_, installed)) if installed == manifest => Ok((Vec::new(), ())),
-            Some(_) => Err(conflict("another archive is installed, and its key cannot be replaced").into()),
+            Some(_) => Err(conflict(
+                "another key is installed. To replace it, run `alphorn archive replace-key` with its officers, and give \
+                 the new archive.json to the archiver",
+            ).into()),
             None if reader.account(&user)?.is_some() || is_service(&user, &user) => Err(conflict(format!(
                 "{user} exists already and is not the archive: choose another with --username"
             ))

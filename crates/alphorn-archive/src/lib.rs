@@ -10,6 +10,7 @@ mod figures;
 mod follower;
 mod install;
 mod notices;
+mod replacement;
 mod review;
 mod shares;
 mod status;

@@ -10,7 +10,7 @@ use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::require_archive;
+use crate::{conflict, require_archive};
 
 const DAY_MS: TimestampMs = 24 * 3_600_000;
 
@@ -69,6 +69,9 @@ pub async fn record_proof(engine: &Engine, actor: Actor, proof: &str) -> Result<
     let admin = engine.admin(actor);
     let action = admin.action("archive.prove_share").with("share", number);
     let decision = admin.execute(Aggregate::User(setup.user_id), action, move |reader| {
+        if require_archive(reader)?.1 != manifest {
+            return Err(conflict("the key of this share was replaced").into());
+        }
         let is_known =
             reader.share_proofs()?.iter().any(|(other, time)| *other == number && *time >= proved_ms);
         let proved = Fact::Archive(ArchiveFact::ShareProved { number, proved_at: proved_ms });

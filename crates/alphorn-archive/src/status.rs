@@ -46,6 +46,8 @@ struct InstalledArchive {
     officers_needed: u8,
     /// The shares of the key.
     shares: Vec<ShareStatus>,
+    /// The keys that the archive had before, starting with the latest. The current key opens what they have sealed.
+    earlier_keys: Vec<ReplacedKey>,
     /// Whether more shares were proved in the last year than are needed.
     has_spare_share: bool,
     /// The archivers, starting with the one that was seen last.
@@ -54,6 +56,15 @@ struct InstalledArchive {
     is_archiver_silent: bool,
     /// The number of sealed room keys.
     keys: u64,
+}
+
+/// A key that was replaced. Its shares still open what was sealed with it.
+#[derive(Debug, Serialize, JsonSchema)]
+struct ReplacedKey {
+    /// The fingerprint that its shares show.
+    fingerprint: String,
+    /// When the ceremony that replaced it was held.
+    replaced_at_ms: TimestampMs,
 }
 
 /// A device of the archive.
@@ -113,7 +124,14 @@ pub async fn status(engine: &Engine) -> Result<ArchiveStatus, Refusal> {
         let Some((setup, manifest)) = find_archive(reader)? else { return Ok(ArchiveStatus::default()) };
         let shares = share_status(reader, &manifest, now)?;
         let archivers = reader.archivers()?.into_iter();
+        let earlier_keys = manifest.earlier_keys.iter().rev();
         let archive = InstalledArchive {
+            earlier_keys: earlier_keys
+                .map(|key| ReplacedKey {
+                    fingerprint: key.fingerprint.clone(),
+                    replaced_at_ms: key.replaced_ms,
+                })
+                .collect(),
             fingerprint: manifest.fingerprint(),
             officers_needed: manifest.threshold,
             has_spare_share: shares.iter().filter(|share| share.is_current).count()

@@ -158,7 +158,10 @@ async fn enrol(
     device: &Device,
     account: Option<&str>,
 ) -> Result<Recipient, ArchiverError> {
-    let Response { user_id, has_device, .. } = server::send(settings, device, Request::default()).await?;
+    // The server may not know yet that the key was replaced, or it was restored from an older backup.
+    let is_replacement = device.role() == Role::Archive && !settings.manifest.earlier_keys.is_empty();
+    let first = Request { manifest: is_replacement.then(|| settings.manifest.clone()), ..Request::default() };
+    let Response { user_id, has_device, .. } = server::send(settings, device, first).await?;
     if let Some(account) = account.filter(|account| *account != user_id) {
         return Err(ArchiverError::Server(format!("the supervisor of the server is not {account}")));
     }

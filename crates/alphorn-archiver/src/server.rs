@@ -10,14 +10,15 @@ use crate::{ArchiverError, Role, Settings, device::Device};
 /// The server sends about a mebibyte of messages, which grow when they are quoted.
 const RESPONSE_BYTES_MAX: usize = 16 << 20;
 
-/// Completes a request with time and device, signs it and sends it.
+/// Completes a request with time, device and fingerprint, signs it and sends it.
 pub(crate) async fn send(
     settings: &Settings,
     device: &Device,
     request: Request,
 ) -> Result<Response, ArchiverError> {
     let (device_id, is_supervisor) = (device.id().to_owned(), device.role() == Role::Supervisor);
-    let request = Request { time_ms: settings.clock.now_ms(), device_id, is_supervisor, ..request };
+    let (time_ms, fingerprint) = (settings.clock.now_ms(), settings.manifest.fingerprint());
+    let request = Request { time_ms, device_id, is_supervisor, fingerprint, ..request };
     let body = json!(request).to_string();
     let request = http::Request::post(format!("{}{PATH}", settings.server_url))
         .header(header::CONTENT_TYPE, "application/json")

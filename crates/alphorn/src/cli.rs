@@ -38,7 +38,7 @@ pub(crate) use migration::{ArchiveOptions, ExportFormat, ExportOptions, ImportOp
 pub(crate) use on_call::{ChangeOptions, RotaRequest, SourceRequest, WebhookRequest};
 pub(crate) use person::PersonCommand;
 pub(crate) use room_journal::JournalCommand;
-pub(crate) use sealed_archive::{ArchiveCommand, ArchiveRequest, ArchiverOptions};
+pub(crate) use sealed_archive::{ArchiveCommand, ArchiveRequest, ArchiverOptions, ReplaceKeyOptions};
 pub(crate) use support::{BundleOptions, SupportCommand};
 pub(crate) use upgrade::{RestartOptions, UpgradeCommand};
 

@@ -228,6 +228,7 @@ pub const DECLARATIONS: &[Declaration] = &[
     impersonal("evidence.deadline_reminded"),
     // --- sealed archive
     unfiled("archive.installed", LegalHolds),
+    unfiled("archive.key_replaced", LegalHolds),
     impersonal("archive.archiver_seen"),
     impersonal("archive.share_proved"),
     impersonal("archive.checked"),

@@ -39,6 +39,13 @@ pub enum ArchiveFact {
         /// The text that the archive sends to each room that it joins.
         notice: String,
     },
+    /// Officers replaced the archive's key. Proofs of the old shares no longer count.
+    KeyReplaced {
+        /// The public result of their ceremony.
+        manifest: RawJson,
+        /// The text that the archive sends to each room that it joins from now on.
+        notice: String,
+    },
     /// An archiver made a request.
     ArchiverSeen {
         /// Its device.

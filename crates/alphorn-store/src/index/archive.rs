@@ -164,6 +164,13 @@ pub(super) fn apply(write: &Write<'_>, fact: &ArchiveFact) -> Result<()> {
             write.run("INSERT INTO archive VALUES (0, ?1, ?2, ?3, ?4, ?5) ON CONFLICT DO NOTHING", row)?;
             write.run("INSERT INTO archive_checks VALUES (0, ?1) ON CONFLICT DO NOTHING", [write.seq])?;
         }
+        ArchiveFact::KeyReplaced { manifest, notice } => {
+            write.run(
+                "UPDATE archive SET manifest = ?1, notice = ?2 WHERE id = 0",
+                (manifest.get(), notice),
+            )?;
+            write.run("DELETE FROM archive_shares", [])?;
+        }
         ArchiveFact::ArchiverSeen { device, upload } => {
             write
                 .run("INSERT OR REPLACE INTO archivers VALUES (?1, ?2, ?3)", (device, write.time, upload))?;

@@ -20,6 +20,8 @@ pub(crate) enum ArchiveCommand {
         #[arg(long, default_value_t = 3)]
         threshold: u8,
     },
+    /// Create a new key for other officers, with enough shares of the old one. Run this on a machine without network.
+    ReplaceKey(ReplaceKeyOptions),
     /// Give the server the manifest of a ceremony, and create the archive's account. This cannot be undone.
     Install {
         /// The file archive.json.
@@ -62,8 +64,34 @@ pub(crate) enum ArchiveCommand {
 impl ArchiveCommand {
     /// Whether the command runs on a machine that has no server and no configuration.
     pub(crate) const fn is_standalone(&self) -> bool {
-        matches!(self, Self::Ceremony { .. } | Self::Run(_) | Self::CheckShare { .. })
+        matches!(self, Self::Ceremony { .. } | Self::ReplaceKey(_) | Self::Run(_) | Self::CheckShare { .. })
     }
+}
+
+/// Options of `archive replace-key`.
+#[derive(Clone, Debug, Args)]
+pub(crate) struct ReplaceKeyOptions {
+    /// The file archive.json of the key that is replaced.
+    #[arg(long, value_name = "FILE")]
+    pub(crate) manifest: PathBuf,
+    /// New directory for the new manifest and the new shares.
+    #[arg(long, value_name = "DIR")]
+    pub(crate) out: PathBuf,
+    /// Officer who receives a new share: on paper, or encrypted to a recipient of age. Repeat it for each officer.
+    #[arg(long = "officer", value_name = "NAME[=RECIPIENT]", required = true)]
+    pub(crate) officers: Vec<String>,
+    /// Number of new shares that open the archive. The default is that of the old key.
+    #[arg(long)]
+    pub(crate) threshold: Option<u8>,
+    /// The file of an old share; can be repeated. Without it, the command asks each officer in turn.
+    #[arg(long = "share", value_name = "FILE")]
+    pub(crate) shares: Vec<PathBuf>,
+    /// An identity file of age that opens an encrypted share; can be repeated.
+    #[arg(long = "identity", value_name = "FILE")]
+    pub(crate) identities: Vec<PathBuf>,
+    /// Do not ask whether to replace the key.
+    #[arg(long, requires = "shares")]
+    pub(crate) yes: bool,
 }
 
 /// Options of `archive run`.

@@ -4,7 +4,7 @@ mod delivery;
 
 use std::fs::File;
 use std::io::{self, BufReader, Read as _, Write as _};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use alphorn_archive_keys::{ArchiveKey, Manifest, Share};
 use alphorn_cases::{CaseFile, Coverage, Inspection, Match, Summary, Trust, Views, one_line, utc_time};
@@ -83,14 +83,14 @@ fn describe_contents(Summary { contents, .. }: &Summary) -> String {
 }
 
 /// Writes to standard error, so that standard output has only the result.
-fn tell(text: &str) -> anyhow::Result<()> {
+pub(super) fn tell(text: &str) -> anyhow::Result<()> {
     Ok(io::stderr().write_all(text.as_bytes())?)
 }
 
-fn ask(question: &str) -> anyhow::Result<String> {
+pub(super) fn ask(question: &str) -> anyhow::Result<String> {
     tell(question)?;
     let mut answer = String::new();
-    ensure!(io::stdin().read_line(&mut answer)? > 0, "the case was not opened");
+    ensure!(io::stdin().read_line(&mut answer)? > 0, "the input has ended, so nothing was done");
     Ok(answer.trim().to_owned())
 }
 
@@ -141,6 +141,18 @@ fn ask_for_shares(manifest: &Manifest) -> anyhow::Result<Vec<Share>> {
     Ok(shares)
 }
 
+/// Reads the shares in some files, or asks for them if there are none.
+pub(super) fn collect_shares(
+    files: &[PathBuf],
+    identities: &[PathBuf],
+    manifest: &Manifest,
+) -> anyhow::Result<Vec<Share>> {
+    if files.is_empty() {
+        return ask_for_shares(manifest);
+    }
+    files.iter().map(|path| read_share(path, identities, manifest)).collect()
+}
+
 fn open(output: Output, options: &OpenOptions) -> anyhow::Result<()> {
     // A core dump would write the key of the archive to a disk.
     set_dumpable_behavior(DumpableBehavior::NotDumpable)?;
@@ -153,12 +165,7 @@ fn open(output: Output, options: &OpenOptions) -> anyhow::Result<()> {
         alphorn_cases::inspect(bundle()?, &trust, &manifest).context("the bundle is not valid")?;
     show(&inspection, &manifest)?;
     ensure!(options.yes || ask("Type yes to open this case: ")? == "yes", "the case was not opened");
-    let shares = if options.shares.is_empty() {
-        ask_for_shares(&manifest)?
-    } else {
-        let shares = options.shares.iter().map(|path| read_share(path, &options.identities, &manifest));
-        shares.collect::<anyhow::Result<_>>()?
-    };
+    let shares = collect_shares(&options.shares, &options.identities, &manifest)?;
     let key = ArchiveKey::combine(&manifest, &shares)?;
     drop(shares);
     let approved = (&trust, &inspection.coverage.approval);

@@ -4,17 +4,20 @@ use std::os::unix::fs::DirBuilderExt as _;
 use std::path::Path;
 use std::sync::Arc;
 
-use alphorn_archive_keys::{ArchiverKey, Ceremony, Manifest, Officer, Share};
+use alphorn_archive_keys::{ArchiverKey, Ceremony, Manifest, Officer, Replacement, Share, ShareFile};
 use alphorn_archiver::{Rules, RulesFile};
+use alphorn_cases::one_line;
 use alphorn_egress::{Destinations, Egress};
 use alphorn_model::{Clock as _, SystemClock};
 use anyhow::Context as _;
+use rustix::process::{DumpableBehavior, set_dumpable_behavior};
 use serde_json::{Value, json};
 use zeroize::Zeroizing;
 
+use super::case::{ask, collect_shares, tell};
 use super::show::{is, items, table, text, timestamp};
 use super::{Output, execute};
-use crate::cli::{ArchiveCommand, ArchiveRequest, ArchiverOptions};
+use crate::cli::{ArchiveCommand, ArchiveRequest, ArchiverOptions, ReplaceKeyOptions};
 use crate::config::Config;
 use crate::control_request::ControlRequest;
 use crate::data_dir::{DataDir, write_file};
@@ -30,6 +33,7 @@ pub(crate) fn sealed_archive(
         ArchiveCommand::Ceremony { out, officers, threshold } => {
             return ceremony(output, out, officers, *threshold);
         }
+        ArchiveCommand::ReplaceKey(options) => return replace_key(output, options),
         ArchiveCommand::Run(options) => return run(config, options),
         ArchiveCommand::CheckShare { share, manifest, identity } => {
             return check_share(output, share, manifest, identity.as_deref());
@@ -69,26 +73,67 @@ fn read_rules(path: &Path) -> anyhow::Result<Rules> {
     file.check().map_err(invalid)
 }
 
-fn ceremony(output: Output, out: &Path, officers: &[String], threshold: u8) -> anyhow::Result<()> {
+fn parse_officers(officers: &[String]) -> Vec<Officer> {
     let officer = |text: &String| match text.split_once('=') {
         Some((name, recipient)) => {
             Officer { name: name.to_owned(), recipient: Some(recipient.trim().to_owned()) }
         }
         None => Officer { name: text.clone(), recipient: None },
     };
-    let officers: Vec<Officer> = officers.iter().map(officer).collect();
-    let Ceremony { manifest, archiver_key, shares } =
-        Ceremony::hold(&officers, threshold, SystemClock.now_ms())?;
+    officers.iter().map(officer).collect()
+}
+
+/// Writes the shares and the manifest to a new directory, and returns the file and the officer of each share.
+fn write_ceremony(out: &Path, manifest: &Manifest, shares: &[ShareFile]) -> anyhow::Result<Vec<[String; 2]>> {
     // An existing directory could contain the shares of an earlier ceremony.
     let created = std::fs::DirBuilder::new().mode(0o700).create(out);
     created.with_context(|| format!("cannot create the directory {}", out.display()))?;
-    for share in &shares {
+    for share in shares {
         write_file(&out.join(&share.name), &share.content, 0o600)?;
     }
-    write_file(&out.join("archiver.key"), archiver_key.text().as_bytes(), 0o600)?;
     write_file(&out.join("archive.json"), format!("{:#}\n", json!(manifest)).as_bytes(), 0o644)?;
-    let rows: Vec<_> =
-        shares.iter().zip(officers).map(|(share, officer)| [share.name.clone(), officer.name]).collect();
+    let rows = shares.iter().zip(&manifest.shares);
+    Ok(rows.map(|(share, entry)| [share.name.clone(), entry.officer.clone()]).collect())
+}
+
+fn replace_key(output: Output, options: &ReplaceKeyOptions) -> anyhow::Result<()> {
+    // A core dump would write the keys of the archive to a disk.
+    set_dumpable_behavior(DumpableBehavior::NotDumpable)?;
+    anyhow::ensure!(!options.out.exists(), "{} exists already", options.out.display());
+    let (old, officers) = (read_manifest(&options.manifest)?, parse_officers(&options.officers));
+    let threshold = options.threshold.unwrap_or(old.threshold);
+    tell(&format!("Old key:      {}\n", old.fingerprint()))?;
+    for Officer { name, recipient } in &officers {
+        let medium = recipient.as_ref().map_or("on paper", |_| "encrypted");
+        tell(&format!("New officer:  {} ({medium})\n", one_line(name)))?;
+    }
+    tell(&format!("Any {threshold} of them will be able to open the whole archive.\n"))?;
+    anyhow::ensure!(
+        options.yes || ask("Type yes to replace the key: ")? == "yes",
+        "the key was not replaced"
+    );
+    let old_shares = collect_shares(&options.shares, &options.identities, &old)?;
+    let Replacement { manifest, shares } =
+        Replacement::hold((&old, &old_shares), &officers, threshold, SystemClock.now_ms())?;
+    let rows = write_ceremony(&options.out, &manifest, &shares)?;
+    let result = json!({ "fingerprint": manifest.fingerprint(), "threshold": threshold, "shares": rows });
+    output.print(&result, |result| {
+        format!(
+            "The new fingerprint of the archive is {}. Any {threshold} new shares open it.\n\n{}\n\
+             Give each officer their share, and delete it here.\n\
+             Give every archiver the new archive.json, and restart it. It keeps archiver.key, and tells the server.\n\
+             Destroy the old shares when the server shows the new fingerprint, and all new shares are proved.\n",
+            text(result, "fingerprint"),
+            table(["FILE", "OFFICER"], rows)
+        )
+    })
+}
+
+fn ceremony(output: Output, out: &Path, officers: &[String], threshold: u8) -> anyhow::Result<()> {
+    let Ceremony { manifest, archiver_key, shares } =
+        Ceremony::hold(&parse_officers(officers), threshold, SystemClock.now_ms())?;
+    let rows = write_ceremony(out, &manifest, &shares)?;
+    write_file(&out.join("archiver.key"), archiver_key.text().as_bytes(), 0o600)?;
     let result = json!({ "fingerprint": manifest.fingerprint(), "threshold": threshold, "shares": rows });
     output.print(&result, |result| {
         format!(
@@ -174,6 +219,11 @@ fn describe(status: &Value) -> String {
         [text(share, "number"), text(share, "officer"), proved]
     };
     parts.push(table(["SHARE", "OFFICER", "PROVED"], items(archive, "shares").map(share).collect()));
+    let replaced = |key: &Value| [text(key, "fingerprint"), timestamp(key, "replaced_at_ms")];
+    if items(archive, "earlier_keys").next().is_some() {
+        parts
+            .push(table(["EARLIER KEY", "REPLACED"], items(archive, "earlier_keys").map(replaced).collect()));
+    }
     let archiver = |archiver: &Value| [text(archiver, "device_id"), timestamp(archiver, "seen_at_ms")];
     parts.push(table(["ARCHIVER", "SEEN"], items(archive, "archivers").map(archiver).collect()));
     let class = |class: &Value| {
