@@ -1,6 +1,7 @@
 //! Reviewers request cases, two others approve them, officers open them, and anybody verifies their export.
 
 mod bank;
+mod earlier_messages;
 mod exports;
 mod forgeries;
 mod opening;

@@ -25,6 +25,12 @@ pub const KEYS_MAX: usize = 200;
 /// The longest time for which the server waits for messages.
 pub const WAIT_MS_MAX: u64 = 20_000;
 
+/// The largest key bundle that the server gives to the archiver. That is enough for about 20,000 sessions.
+pub const BUNDLE_BYTES_MAX: u64 = 8 << 20;
+
+/// Most sessions in one request for samples.
+pub const SAMPLES_MAX: usize = 100;
+
 const PURPOSE: &str = "alphorn archiver request";
 
 /// A request of the archiver.
@@ -51,6 +57,41 @@ pub struct Request {
     pub fetch: Option<Fetch>,
     /// A request about supervised rooms.
     pub review: Option<ReviewRequest>,
+    /// A request about the keys of earlier messages.
+    pub earlier: Option<EarlierRequest>,
+}
+
+/// What the archiver needs when a member passes on the keys of messages from before a room was archived.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum EarlierRequest {
+    /// Asks for an encrypted key bundle. The server sends it only if the room lacks keys.
+    Bundle {
+        /// The room.
+        room_id: String,
+        /// The member who has uploaded it.
+        sender: String,
+        /// Its `mxc://` URI.
+        url: String,
+    },
+    /// Asks for the first message without a key that each of some keys would open.
+    Samples {
+        /// The room.
+        room_id: String,
+        /// The id and the first index of each key.
+        sessions: Vec<(String, u32)>,
+    },
+}
+
+/// An encrypted message with which the archiver checks a key.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct Sample {
+    /// Its session.
+    pub session_id: String,
+    /// The user who sent it.
+    pub sender: String,
+    /// The field `ciphertext` of its content.
+    pub ciphertext: String,
 }
 
 /// The signed public keys of the archive's account and of one device, in the formats of the Client-Server API.
@@ -103,6 +144,11 @@ pub struct Response {
     pub has_more: bool,
     /// The response to [`ReviewRequest::Fetch`].
     pub batch: Option<Batch>,
+    /// The response to [`EarlierRequest::Bundle`], in base64.
+    pub bundle: Option<String>,
+    /// The response to [`EarlierRequest::Samples`].
+    #[serde(default)]
+    pub samples: Vec<Sample>,
 }
 
 /// A to-device message of the type `m.room.encrypted`.

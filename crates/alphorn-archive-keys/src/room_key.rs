@@ -1,6 +1,7 @@
 //! Keys of Megolm sessions. Specification: Client-Server API, "m.megolm.v1.aes-sha2".
 
 use hkdf::Hkdf;
+use hmac::{Hmac, Mac};
 use serde::Serialize;
 use serde_json::Value;
 use sha2::Sha256;
@@ -10,13 +11,17 @@ use vodozemac::{
 };
 use zeroize::Zeroizing;
 
-use crate::{KeyError, Result, sha256_hex};
+use crate::{KeyError, Result, parse_signing_key, sha256_hex};
 
 /// The algorithm of encrypted events in rooms.
 pub const MEGOLM: &str = "m.megolm.v1.aes-sha2";
 
 /// The place of the ratchet in an exported session key, after the version and the index.
 const RATCHET: std::ops::Range<usize> = 5..133;
+
+/// The lengths of the code and of the signature at the end of a message.
+const MAC_BYTES: usize = 8;
+const SIGNATURE_BYTES: usize = 64;
 
 /// What decrypts one message, and no other one of its session.
 #[derive(Serialize)]
@@ -92,12 +97,35 @@ impl RoomKey {
         self.0.advance_to(index)
     }
 
+    /// Derives the AES key, the HMAC key and the initialisation vector of a message.
+    fn keys_at(&mut self, index: u32) -> Option<Zeroizing<[u8; 80]>> {
+        let exported = Zeroizing::new(self.0.export_at(index)?.to_bytes());
+        let mut keys = Zeroizing::new([0_u8; 80]);
+        Hkdf::<Sha256>::new(None, exported.get(RATCHET)?).expand(b"MEGOLM_KEYS", keys.as_mut_slice()).ok()?;
+        Some(keys)
+    }
+
+    /// Checks an imported key, which nobody has signed, against the code of a signed message. It decrypts nothing.
+    ///
+    /// Returns the key from that message on. Its earlier part is dropped, because the message does not prove it.
+    #[must_use]
+    pub fn proved_by(mut self, ciphertext: &str) -> Option<Self> {
+        let message = MegolmMessage::from_base64(ciphertext).ok()?;
+        let bytes = message.to_bytes();
+        let signed = bytes.get(..bytes.len().checked_sub(SIGNATURE_BYTES)?)?;
+        let (covered, code) = signed.split_at_checked(signed.len().checked_sub(MAC_BYTES)?)?;
+        parse_signing_key(&self.session_id())?.verify(signed, message.signature()).ok()?;
+        let keys = self.keys_at(message.message_index())?;
+        let mac = <Hmac<Sha256> as Mac>::new_from_slice(keys.get(32..64)?).ok()?;
+        mac.chain_update(covered).verify_truncated_left(code).ok()?;
+        self.advance_to(message.message_index());
+        Some(self)
+    }
+
     /// Derives the key of the message in the `ciphertext` of an event, without checking that message.
     pub fn message_key(&mut self, ciphertext: &str) -> Option<MessageKey> {
         let message = MegolmMessage::from_base64(ciphertext).ok()?;
-        let exported = Zeroizing::new(self.0.export_at(message.message_index())?.to_bytes());
-        let mut keys = Zeroizing::new([0_u8; 80]);
-        Hkdf::<Sha256>::new(None, exported.get(RATCHET)?).expand(b"MEGOLM_KEYS", keys.as_mut_slice()).ok()?;
+        let keys = self.keys_at(message.message_index())?;
         Some(MessageKey {
             aes_key: base64_encode(keys.get(..32)?),
             aes_iv: base64_encode(keys.get(64..)?),

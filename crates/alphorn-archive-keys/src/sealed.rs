@@ -18,7 +18,7 @@ const RECEIPT_PURPOSE: &str = "alphorn archive receipt";
 pub struct SealedKey {
     /// The index of the first message that the key opens.
     pub first_message_index: u32,
-    /// Always 0: the archiver takes no forwarded keys.
+    /// Always 0. The receipt says whether a member passed the key on.
     pub forwarded_count: u32,
     /// Always false: the archiver verifies no devices.
     pub is_verified: bool,
@@ -58,8 +58,11 @@ pub struct Receipt {
     pub session_id: String,
     /// The index of the first message that the key opens.
     pub first_index: u32,
-    /// The user who sent the key.
+    /// The user who sent the key. If it was passed on, this is the user who wrote its messages, according to the server.
     pub sender: String,
+    /// The member who passed it on as a key of earlier messages.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub passed_on_by: Option<String>,
     /// The device that the sender named.
     pub sender_device: Option<String>,
     /// The Curve25519 key of the device that sent the key.
@@ -75,8 +78,10 @@ pub struct Receipt {
 pub struct KeyOrigin {
     /// The room.
     pub room_id: String,
-    /// The user who sent the key.
+    /// The user who sent the key, or who wrote its messages if it was passed on.
     pub sender: String,
+    /// The member who passed it on as a key of earlier messages.
+    pub passed_on_by: Option<String>,
     /// The device that the sender named.
     pub sender_device: Option<String>,
     /// The Curve25519 key of the device.
@@ -129,6 +134,7 @@ impl SealedKey {
             session_id: key.session_id(),
             first_index: key.first_index(),
             sender: origin.sender,
+            passed_on_by: origin.passed_on_by,
             sender_device: origin.sender_device,
             sender_key: origin.sender_key,
             received_ms: origin.received_ms,

@@ -22,6 +22,7 @@ fn seal(ceremony: &Ceremony, session: &GroupSession) -> SealedKey {
     let origin = KeyOrigin {
         room_id: "!room".to_owned(),
         sender: "@anna:example.org".to_owned(),
+        passed_on_by: None,
         sender_device: None,
         sender_key: "curve".to_owned(),
         signing_key: "ed".to_owned(),
@@ -158,4 +159,24 @@ fn only_enough_officers_replace_a_key_and_nobody_alters_the_result() {
         change(&mut changed);
         assert!(old.manifest.check_successor(&changed).is_err(), "change {index}");
     }
+}
+
+#[test]
+fn only_a_message_of_its_session_proves_an_imported_key() {
+    let [mut session, mut other] = [(); 2].map(|()| GroupSession::new(SessionConfig::version_1()));
+    let exported = RoomKey::from_session_key(&session.session_key().to_base64()).unwrap().export();
+    let [first, second] = [(); 2].map(|()| session.encrypt("{}").to_base64());
+    let proved = |key: &str, message: &str| RoomKey::import(key).unwrap().proved_by(message);
+    let from_second = proved(&exported, &second).unwrap();
+    assert_eq!((proved(&exported, &first).unwrap().first_index(), from_second.first_index()), (0, 1));
+    assert!(proved(&from_second.export(), &first).is_none());
+    assert!(proved(&exported, &other.encrypt("{}").to_base64()).is_none());
+    let flip = |text: &str, index: usize| {
+        let mut bytes = vodozemac::base64_decode(text).unwrap();
+        let index = index.min(bytes.len() - 20);
+        bytes[index] ^= 1;
+        base64_encode(bytes)
+    };
+    assert!(proved(&flip(&exported, 10), &first).is_none(), "a false ratchet");
+    assert!(proved(&exported, &flip(&first, usize::MAX)).is_none(), "a false signature");
 }

@@ -1,34 +1,49 @@
 //! The API under `/_alphorn/v1/archive`.
 
+use std::sync::Arc;
+
 use alphorn_archive_keys::protocol;
 use alphorn_engine::Engine;
-use alphorn_http::{ApiBuilder, ApiError, App, PersonClient, Result, openapi::Empty};
+use alphorn_http::{ApiBuilder, ApiError, App, Path, PersonClient, Result, openapi::Empty};
+use alphorn_media::MediaRepository;
 use alphorn_model::{Refusal, compliance::ComplianceRoles, fact::Actor};
-use axum::{Router, extract::FromRequestParts, routing::post};
+use axum::{Extension, Router, extract::FromRequestParts, routing::post};
 use http::{Method, request::Parts};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::{ArchiveStatus, exchange::exchange, review};
+use crate::{
+    ArchiveStatus,
+    earlier::{self, EarlierMessagesOfMember},
+    exchange::exchange,
+    review,
+};
 
 const BASE: &str = "/_alphorn/v1/archive";
 
 const BODY_BYTES_MAX: usize = 4 << 10;
 
 /// Returns the routes of this package.
-pub fn routes() -> Router<App> {
+pub fn routes(media: Arc<MediaRepository>) -> Router<App> {
     let about_status = "Returns the completeness of the archive, for records managers and auditors.";
     let about_proof = "Records that an officer still has their share, for records managers.";
+    let about_earlier = "Counts the encrypted messages from before a room was archived, for its members.";
     let api = ApiBuilder::new(BASE)
         .with_body_limit(BODY_BYTES_MAX)
         .on(Method::GET, "/status", ("archive.getStatus", about_status), status)
-        .on(Method::POST, "/proofs", ("archive.recordProof", about_proof), record_proof);
+        .on(Method::POST, "/proofs", ("archive.recordProof", about_proof), record_proof)
+        .on(
+            Method::GET,
+            "/rooms/{room_id}/earlier",
+            ("archive.getEarlierMessages", about_earlier),
+            earlier_messages,
+        );
     review::add_routes(api)
         .finish(
             "Alphorn archive API",
             "The sealed archive of encrypted rooms, and the review queue. Every call can be repeated safely.",
         )
-        .route(protocol::PATH, post(exchange))
+        .route(protocol::PATH, post(exchange).layer(Extension(media)))
 }
 
 /// A person who is signed in.
@@ -49,6 +64,24 @@ impl FromRequestParts<App> for Person {
     }
 }
 
+/// A person who is signed in, and the room of the path.
+struct Visitor {
+    engine: Engine,
+    user: String,
+    room_id: String,
+}
+
+impl FromRequestParts<App> for Visitor {
+    type Rejection = ApiError;
+
+    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
+        let PersonClient(client) = PersonClient::from_request_parts(parts, app).await?;
+        let Path(room_id) = Path::<String>::from_request_parts(parts, app).await?;
+        app.limit_compliance_request(&client, true)?;
+        Ok(Self { engine: app.engine().clone(), user: client.user.to_string(), room_id })
+    }
+}
+
 /// The proof of a share.
 #[derive(Deserialize, JsonSchema)]
 struct NewProof {
@@ -61,6 +94,12 @@ async fn status(person: Person, _: Empty, _: Empty) -> Result<ArchiveStatus> {
         return Err(Refusal::forbidden("only records managers and auditors can see the archive").into());
     }
     Ok(crate::status(&person.engine).await?)
+}
+
+async fn earlier_messages(visitor: Visitor, _: Empty, _: Empty) -> Result<EarlierMessagesOfMember> {
+    let Visitor { engine, user, room_id } = visitor;
+    let now = engine.now_ms();
+    Ok(engine.read(move |reader| earlier::of_member(reader, &room_id, &user, now)).await?)
 }
 
 async fn record_proof(person: Person, _: Empty, body: NewProof) -> Result<Empty> {

@@ -181,7 +181,7 @@ fn has_joined(reader: &Reader<'_>, nid: i64) -> Result<bool, ReadError> {
 }
 
 /// Returns the session of an encrypted event, and the index of the event in it.
-fn session_of(content: &Value) -> Option<(String, u32)> {
+pub(crate) fn session_of(content: &Value) -> Option<(String, u32)> {
     let session = content["session_id"].as_str().filter(|id| id.len() == SESSION_ID_BYTES)?;
     let index = message_index(content["ciphertext"].as_str()?).filter(|_| content["algorithm"] == MEGOLM)?;
     Some((session.to_owned(), index))

@@ -1,6 +1,6 @@
 //! `POST /_alphorn/v1/archive/exchange`: the only way to act as the archive's account, or as the supervisor.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use alphorn_archive_keys::{
     Manifest, SealedKey,
@@ -11,16 +11,18 @@ use alphorn_archive_keys::{
 };
 use alphorn_engine::{ReadError, Topic};
 use alphorn_http::{App, Json, RawBody, Result};
+use alphorn_media::MediaRepository;
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, RawJson, Refusal, TimestampMs,
     fact::{AccountFact, Actor, AdministrationFact, ArchiveFact, AuditAction, KeysFact},
 };
 use alphorn_store::{ARCHIVE_BACKUP_VERSION, Member, Membership, Reader, server_of};
-use axum::extract::State;
+use axum::{Extension, extract::State};
 use http::{HeaderMap, header};
 use serde_json::Value;
 
 use crate::{
+    earlier,
     entries::{entry_id, first_sender},
     raw_json, replacement, require_archive, review,
 };
@@ -48,12 +50,15 @@ struct NewKey {
     room: String,
     session: String,
     sender: String,
+    /// The sender, or the member who has passed the key on.
+    source: String,
     first_index: u32,
     entry: RawJson,
 }
 
 pub(crate) async fn exchange(
     State(app): State<App>,
+    Extension(media): Extension<Arc<MediaRepository>>,
     headers: HeaderMap,
     RawBody(body): RawBody,
 ) -> Result<Json<Response>> {
@@ -74,7 +79,7 @@ pub(crate) async fn exchange(
         false => setup.user_id,
     };
     // A task of its own has the budgets of the server. Otherwise one sender could use up those of the archiver.
-    let task = tokio::spawn(respond(app, user, manifest, request));
+    let task = tokio::spawn(respond(app, media, user, manifest, request));
     Ok(Json(task.await.map_err(|_| Refusal::internal())??))
 }
 
@@ -82,7 +87,7 @@ fn check(request: &Request, now: TimestampMs) -> Result<(), Refusal> {
     if request.time_ms.abs_diff(now) > CLOCK_DIFFERENCE_MS_MAX {
         return Err(Refusal::forbidden("the clocks of archiver and server differ by more than five minutes"));
     }
-    if (request.is_supervisor && !request.keys.is_empty())
+    if (request.is_supervisor && (!request.keys.is_empty() || request.earlier.is_some()))
         || (!request.is_supervisor && request.review.is_some())
     {
         return Err(Refusal::invalid_param("only the archive seals keys, and only the supervisor reads"));
@@ -95,7 +100,13 @@ fn check(request: &Request, now: TimestampMs) -> Result<(), Refusal> {
     Ok(())
 }
 
-async fn respond(app: App, user: String, manifest: Manifest, request: Request) -> Result<Response, Refusal> {
+async fn respond(
+    app: App,
+    media: Arc<MediaRepository>,
+    user: String,
+    manifest: Manifest,
+    request: Request,
+) -> Result<Response, Refusal> {
     let (engine, device, fetch) = (app.engine(), request.device_id.clone(), request.fetch);
     let keys = request.keys.iter().map(|key| new_key(&manifest, key)).collect::<Result<Vec<_>, _>>()?;
     let empty_up_to = match request.review {
@@ -104,6 +115,10 @@ async fn respond(app: App, user: String, manifest: Manifest, request: Request) -
     };
     // Another node may have delivered the keys, and this one must know their rooms.
     engine.read_barrier().await?;
+    if let Some(request) = request.earlier.clone() {
+        let response = Box::pin(earlier::respond(engine, &media, request)).await?;
+        return Ok(Response { user_id: user, has_device: true, ..response });
+    }
     if let Some(new) = request.manifest.clone().filter(|_| !request.is_supervisor) {
         replacement::take_over(engine, &user, &device, new).await?;
     }
@@ -140,6 +155,7 @@ fn new_key(manifest: &Manifest, key: &SealedKey) -> Result<NewKey, Refusal> {
     Ok(NewKey {
         room: receipt.room_id,
         session: receipt.session_id,
+        source: receipt.passed_on_by.unwrap_or_else(|| receipt.sender.clone()),
         sender: receipt.sender,
         first_index: receipt.first_index,
         entry: raw_json(key)?,
@@ -252,7 +268,7 @@ fn accepted_keys(
         let Some(room) = reader.room(&key.room)? else { continue };
         let archive = reader.member(room.nid, user)?.filter(|member| member.membership != Membership::Invite);
         if !is_recent(reader, archive, now)?
-            || !is_recent(reader, reader.member(room.nid, &key.sender)?, now)?
+            || !is_recent(reader, reader.member(room.nid, &key.source)?, now)?
         {
             continue;
         }
@@ -300,7 +316,7 @@ fn read_messages(reader: &Reader<'_>, user: String, device: &str) -> Result<(Res
         messages,
         up_to: queued.up_to,
         has_more: queued.up_to < applied,
-        batch: None,
+        ..Response::default()
     };
     Ok((response, is_empty))
 }

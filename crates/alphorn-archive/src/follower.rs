@@ -8,11 +8,14 @@ use alphorn_model::{
     fact::{ArchiveFact, ComplianceFact},
 };
 use alphorn_store::{ArchiveSetup, Membership, Reader};
-use tokio::{sync::Notify, time::sleep};
+use tokio::{
+    sync::{Notify, mpsc},
+    time::sleep,
+};
 
 use crate::{
     completeness::{Findings, examine},
-    find_archive,
+    earlier, find_archive,
     notices::Notices,
     require_archive,
     shares::share_status,
@@ -32,6 +35,9 @@ const RECORDS_PER_CHECKPOINT: Seq = 10_000;
 
 /// How often the follower looks for a silent archiver and for old proofs of shares.
 const ALARM_INTERVAL_MS: u64 = 60_000;
+
+/// The queue of rooms whose earlier messages may have to be counted.
+type ToCount = mpsc::Sender<String>;
 
 /// Keeps the archive in its rooms, counts the messages that lack a key, and tells people about them.
 #[derive(Clone)]
@@ -72,12 +78,17 @@ impl Follower {
             }
         };
         let notices = Notices::new(engine.clone(), setup.clone(), self.room_version.clone());
-        tokio::join!(Box::pin(self.sweep_rooms(&engine)), Box::pin(check_messages(&engine, &setup, notices)),);
+        let (to_count, waiting) = mpsc::channel(earlier::WAITING_MAX);
+        tokio::join!(
+            Box::pin(self.sweep_rooms(&engine, &to_count)),
+            Box::pin(check_messages(&engine, &setup, notices, &to_count)),
+            Box::pin(earlier::count_rooms(&engine, &setup.user_id, &to_count, waiting)),
+        );
     }
 
-    async fn sweep_rooms(&self, engine: &Engine) {
+    async fn sweep_rooms(&self, engine: &Engine, to_count: &ToCount) {
         loop {
-            match sweep(engine).await {
+            match sweep(engine, to_count).await {
                 Ok(()) => drop(tokio::time::timeout(SWEEP_INTERVAL, self.changed.notified()).await),
                 Err(error) => {
                     tracing::warn!(%error, "could not place the archive in its rooms, retrying");
@@ -89,20 +100,20 @@ impl Follower {
 }
 
 /// Lets the archive join the archived rooms that it is not in, and leave the others.
-async fn sweep(engine: &Engine) -> Result<(), Refusal> {
+async fn sweep(engine: &Engine, to_count: &ToCount) -> Result<(), Refusal> {
     let mut next = Some(0);
     while let Some(after) = next {
         let (rooms, last) = engine.read(move |reader| misplaced_rooms(reader, after)).await?;
         for room in &rooms {
-            place(engine, room).await?;
+            place(engine, room, to_count).await?;
         }
         next = last;
     }
     Ok(())
 }
 
-/// Returns some rooms in which the membership of the archive or the supervisor does not fit the class, and the last room that
-/// was examined.
+/// Returns some rooms in which the membership of the archive or the supervisor does not fit the class, or whose earlier
+/// messages are not counted, and the last room that was examined.
 fn misplaced_rooms(reader: &Reader<'_>, after: i64) -> Result<(Vec<String>, Option<i64>), ReadError> {
     let (mut misplaced, mut last) = (Vec::new(), None);
     for room in reader.rooms_after(after, ROOMS_PER_READ)? {
@@ -115,15 +126,20 @@ fn misplaced_rooms(reader: &Reader<'_>, after: i64) -> Result<(Vec<String>, Opti
                 break;
             }
         }
+        if class.is_some() && earlier::uncounted(reader, &room.room_id)?.is_some() {
+            misplaced.push(room.room_id.clone());
+        }
         last = Some(room.nid);
     }
     Ok((misplaced, last))
 }
 
 /// Fails only if a retry can help.
-async fn place(engine: &Engine, room: &str) -> Result<(), Refusal> {
+async fn place(engine: &Engine, room: &str, to_count: &ToCount) -> Result<(), Refusal> {
     let Ok(room) = OwnedRoomId::try_from(room) else { return Ok(()) };
-    match Box::pin(engine.place_archive(&room)).await {
+    let result = Box::pin(engine.place_archive(&room)).await;
+    drop(to_count.try_send(room.to_string()));
+    match result {
         Err(refusal) if refusal.code != ErrorCode::WritesUnavailable => {
             tracing::warn!(%room, %refusal, "the archive could not enter or leave a room");
             Ok(())
@@ -132,7 +148,7 @@ async fn place(engine: &Engine, room: &str) -> Result<(), Refusal> {
     }
 }
 
-async fn check_messages(engine: &Engine, setup: &ArchiveSetup, mut notices: Notices) {
+async fn check_messages(engine: &Engine, setup: &ArchiveSetup, mut notices: Notices, to_count: &ToCount) {
     let pause = Duration::from_millis((setup.grace_ms / 9).clamp(100, 5_000));
     let (mut examined, mut alarms_at) = (0, 0);
     loop {
@@ -142,7 +158,7 @@ async fn check_messages(engine: &Engine, setup: &ArchiveSetup, mut notices: Noti
                 tracing::warn!(%error, "could not check the archiver and the shares");
             }
         }
-        match check_next(engine, setup, &mut notices, examined).await {
+        match check_next(engine, setup, &mut notices, examined, to_count).await {
             Ok((up_to, true)) => examined = up_to,
             Ok((up_to, false)) => {
                 examined = up_to;
@@ -162,6 +178,7 @@ async fn check_next(
     setup: &ArchiveSetup,
     notices: &mut Notices,
     examined: Seq,
+    to_count: &ToCount,
 ) -> Result<(Seq, bool), Refusal> {
     let (archive, now) = (setup.clone(), engine.now_ms());
     let found = engine.read(move |reader| {
@@ -177,7 +194,7 @@ async fn check_next(
         notices.archiver_silent().await?;
     }
     for room in &findings.rooms_to_place {
-        place(engine, room).await?;
+        place(engine, room, to_count).await?;
     }
     let Findings { up_to, has_more, messages, gaps, .. } = findings;
     if messages.is_empty() && up_to < recorded + RECORDS_PER_CHECKPOINT {

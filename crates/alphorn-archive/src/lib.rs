@@ -4,6 +4,7 @@
 
 mod api;
 mod completeness;
+mod earlier;
 mod entries;
 mod exchange;
 mod figures;

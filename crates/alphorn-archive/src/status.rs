@@ -11,6 +11,7 @@ use serde::Serialize;
 use crate::{
     SILENCE_MS,
     completeness::{Origin, original_event},
+    earlier::{self, EarlierMessages},
     find_archive,
     review::{SupervisionStatus, supervision_status},
     shares::{ShareStatus, share_status},
@@ -31,6 +32,8 @@ pub struct ArchiveStatus {
     classes: Vec<ClassCompleteness>,
     /// The latest 500 messages without a key, grouped by device and room, newest first.
     gaps: Vec<GapGroup>,
+    /// Up to 100 rooms with encrypted messages from before they were archived, starting with those that lack the most keys.
+    earlier: Vec<EarlierMessages>,
     /// The supervision, or null if the server has no supervisor.
     supervision: Option<SupervisionStatus>,
 }
@@ -151,6 +154,7 @@ pub async fn status(engine: &Engine) -> Result<ArchiveStatus, Refusal> {
             archive: Some(archive),
             classes: classes(reader)?,
             gaps: gaps(reader)?,
+            earlier: earlier::list(reader)?,
             supervision,
         })
     });

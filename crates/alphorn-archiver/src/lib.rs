@@ -4,12 +4,13 @@
 //! Each round has this order, so that a kill at any moment loses no key:
 //!
 //! 1. The archiver fetches to-device messages, and decrypts them in memory.
-//! 2. The server stores the sealed keys.
+//! 2. The server stores the sealed keys, and those of the key bundles that the messages name.
 //! 3. The archiver saves its Olm state, which can no longer decrypt these messages.
 //! 4. The next request lets the server delete them.
 //!
 //! With [`Rules`], it also reads supervised rooms, as a device of another account (`docs/supervision.md`).
 
+mod bundles;
 mod device;
 mod files;
 mod room_key;
@@ -21,10 +22,13 @@ use std::{path::PathBuf, sync::Arc, time::Duration};
 use alphorn_archive_keys::{
     ArchiverKey, KeyError, KeyOrigin, Manifest, RoomKey, SealedKey,
     protocol::{Fetch, Message, Request, Response, WAIT_MS_MAX},
+    vodozemac::Curve25519PublicKey,
 };
 use alphorn_egress::{Egress, EgressError};
 use alphorn_model::{Clock, TimestampMs};
+use zeroize::Zeroizing;
 
+use bundles::{Importer, Offer};
 use device::Device;
 pub use room_key::{Recipient, parse_olm_content, parse_room_key};
 pub use supervision::{Rules, RulesFile};
@@ -125,20 +129,25 @@ async fn receive_keys(
     let recipient = enrol(settings, &device, None).await?;
     // This is not saved. After a restore of the server, it would delete messages that were never read.
     let mut processed_up_to = 0;
-    let mut published_at = None;
+    let (mut published_at, mut importer) = (None, Importer::default());
     loop {
         // The first round does not wait, so that a new device soon has keys.
         let wait_ms = if published_at.is_some() { WAIT_MS_MAX } else { 0 };
         let fetch = Some(Fetch { processed_up_to, wait_ms });
         let response = exchange(settings, &device, Request { fetch, ..Request::default() }).await?;
-        let mut keys = Vec::new();
+        let (mut keys, mut offers, now) = (Vec::new(), Vec::new(), settings.clock.now_ms());
         for message in &response.messages {
-            if let Some((key, origin)) = decrypt_key(settings, &mut device, &recipient, message)? {
-                keys.push(SealedKey::seal(&settings.manifest, &settings.key, &key, origin)?);
+            let Some((sender_key, plaintext)) = decrypt(&mut device, &recipient, message)? else { continue };
+            match parse_room_key(&plaintext, &message.sender, sender_key, &recipient, now) {
+                Some((key, origin)) => {
+                    keys.push(SealedKey::seal(&settings.manifest, &settings.key, &key, origin)?)
+                }
+                None => offers.extend(Offer::parse(&plaintext, &message.sender, sender_key, &recipient, now)),
             }
         }
-        for keys in keys.chunks(KEYS_PER_REQUEST) {
-            exchange(settings, &device, Request { keys: keys.to_vec(), ..Request::default() }).await?;
+        store_keys(settings, &device, &keys).await?;
+        for offer in &offers {
+            Box::pin(importer.import(settings, &device, offer)).await?;
         }
         device.save_sessions()?;
         processed_up_to = response.up_to;
@@ -184,6 +193,30 @@ async fn exchange(settings: &Settings, device: &Device, request: Request) -> Res
     Ok(response)
 }
 
+async fn store_keys(settings: &Settings, device: &Device, keys: &[SealedKey]) -> Result<(), ArchiverError> {
+    for keys in keys.chunks(KEYS_PER_REQUEST) {
+        exchange(settings, device, Request { keys: keys.to_vec(), ..Request::default() }).await?;
+    }
+    Ok(())
+}
+
+/// The identity key of the device that sent an Olm message, and the decrypted event.
+type Decrypted = (Curve25519PublicKey, Zeroizing<Vec<u8>>);
+
+/// Anybody can send messages, so one that cannot be decrypted is no error.
+fn decrypt(
+    device: &mut Device,
+    recipient: &Recipient,
+    message: &Message,
+) -> Result<Option<Decrypted>, ArchiverError> {
+    let Some((sender_key, olm)) = parse_olm_content(&message.content, recipient) else { return Ok(None) };
+    let Some(plaintext) = device.decrypt(&message.sender, sender_key, &olm)? else {
+        tracing::debug!(sender = message.sender, "could not decrypt a message");
+        return Ok(None);
+    };
+    Ok(Some((sender_key, plaintext)))
+}
+
 /// Returns the room key in a message. Anybody can send messages, so one without a valid key is no error.
 fn decrypt_key(
     settings: &Settings,
@@ -191,11 +224,7 @@ fn decrypt_key(
     recipient: &Recipient,
     message: &Message,
 ) -> Result<Option<(RoomKey, KeyOrigin)>, ArchiverError> {
-    let Some((sender_key, olm)) = parse_olm_content(&message.content, recipient) else { return Ok(None) };
-    let Some(plaintext) = device.decrypt(&message.sender, sender_key, &olm)? else {
-        tracing::debug!(sender = message.sender, "could not decrypt a message");
-        return Ok(None);
-    };
+    let Some((sender_key, plaintext)) = decrypt(device, recipient, message)? else { return Ok(None) };
     Ok(parse_room_key(&plaintext, &message.sender, sender_key, recipient, settings.clock.now_ms()))
 }
 

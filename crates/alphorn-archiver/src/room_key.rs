@@ -32,7 +32,7 @@ pub fn parse_olm_content(content: &str, recipient: &Recipient) -> Option<(Curve2
 }
 
 /// Returns a text that can be an identifier.
-fn identifier(value: &Value) -> Option<String> {
+pub(crate) fn identifier(value: &Value) -> Option<String> {
     let text =
         value.as_str().filter(|text| (1..=255).contains(&text.len()) && !text.contains(char::is_control));
     text.map(str::to_owned)
@@ -52,19 +52,34 @@ pub fn parse_room_key(
     let Value::String(session_key) = event.pointer_mut("/content/session_key")?.take() else { return None };
     let key = RoomKey::from_session_key(&Zeroizing::new(session_key)).ok()?;
     let is_valid = event["type"] == "m.room_key"
-        && event["sender"] == sender
-        && event["recipient"] == recipient.user_id
-        && event["recipient_keys"]["ed25519"] == recipient.signing_key
+        && is_addressed(&event, sender, recipient)
         && event["content"]["algorithm"] == MEGOLM
         && event["content"]["session_id"] == key.session_id();
-    let origin = KeyOrigin {
+    let origin = origin_of(&event, sender_key, received_ms)?;
+    is_valid.then_some((key, origin))
+}
+
+/// Returns true if a decrypted event names the sender that the server names, and this device.
+pub(crate) fn is_addressed(event: &Value, sender: &str, recipient: &Recipient) -> bool {
+    event["sender"] == sender
+        && event["recipient"] == recipient.user_id
+        && event["recipient_keys"]["ed25519"] == recipient.signing_key
+}
+
+/// Returns the room and the device that a decrypted event names.
+pub(crate) fn origin_of(
+    event: &Value,
+    sender_key: Curve25519PublicKey,
+    received_ms: TimestampMs,
+) -> Option<KeyOrigin> {
+    Some(KeyOrigin {
         room_id: identifier(&event["content"]["room_id"])?,
         sender: identifier(&event["sender"])?,
+        passed_on_by: None,
         sender_device: identifier(&event["sender_device_keys"]["device_id"])
             .or_else(|| identifier(&event["sender_device"])),
         sender_key: sender_key.to_base64(),
         signing_key: parse_signing_key(event["keys"]["ed25519"].as_str()?)?.to_base64(),
         received_ms,
-    };
-    is_valid.then_some((key, origin))
+    })
 }

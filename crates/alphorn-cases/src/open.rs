@@ -1,6 +1,7 @@
 //! What officers do with a bundle: they inspect it without their shares, and then open it.
 
 use std::{
+    collections::BTreeSet,
     fs::{self, OpenOptions},
     io::BufRead,
     os::unix::fs::OpenOptionsExt as _,
@@ -32,6 +33,8 @@ pub struct Inspection {
     pub coverage: Coverage,
     /// When the archiver received the first and the last of the room keys. The server cannot change these times.
     pub keys_received_ms: Option<(TimestampMs, TimestampMs)>,
+    /// The members who have passed on keys of messages from before a room was archived. These keys are not among the above.
+    pub passed_on_by: BTreeSet<String>,
 }
 
 /// Reads the first line of a bundle or of the proofs, and returns it with the checker for the others.
@@ -58,12 +61,17 @@ pub fn inspect(bundle: impl BufRead, trust: &Trust, manifest: &Manifest) -> Resu
     let (mut checker, _) = start(&mut lines, trust)?;
     lines.one(sealed_secret)?;
     let mut keys_received_ms: Option<(TimestampMs, TimestampMs)> = None;
+    let mut passed_on_by = BTreeSet::new();
     lines.rest(|line| match line {
         Line::Chain(signed) => checker.chain(&signed),
         Line::Head(head) => checker.head(&head),
         Line::Entry(entry) => checker.entry(&entry.proven).map(drop),
         Line::Key { sealed, .. } => {
-            if let Ok(time) = sealed.receipt(manifest).map(|receipt| receipt.received_ms) {
+            let Ok(receipt) = sealed.receipt(manifest) else { return Ok(()) };
+            if let Some(member) = receipt.passed_on_by {
+                passed_on_by.insert(member);
+            } else {
+                let time = receipt.received_ms;
                 let (first, last) = keys_received_ms.unwrap_or((time, time));
                 keys_received_ms = Some((first.min(time), last.max(time)));
             }
@@ -72,7 +80,7 @@ pub fn inspect(bundle: impl BufRead, trust: &Trust, manifest: &Manifest) -> Resu
         Line::SealedFile(_) | Line::SealedData(_) => Ok(()),
         Line::Case(_) | Line::Secret(_) | Line::File(_) | Line::End {} => Err(MISPLACED.into()),
     })?;
-    Ok(Inspection { coverage: checker.finish()?, keys_received_ms })
+    Ok(Inspection { coverage: checker.finish()?, keys_received_ms, passed_on_by })
 }
 
 /// Decrypts the events of a bundle into a new case file. `approval` is what the officers have seen. The proofs are checked

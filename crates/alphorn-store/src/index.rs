@@ -18,6 +18,7 @@ pub mod delayed_events;
 pub mod device_lists;
 pub mod devices;
 pub mod directory;
+pub mod earlier_messages;
 pub mod entered_rooms;
 pub mod epochs;
 mod events;

@@ -43,6 +43,7 @@ pub use index::{
     device_lists::DeviceLists,
     devices::{Device, OpenIdToken, TokenOwner},
     directory::{RegistrationToken, ReportRow},
+    earlier_messages::EarlierCount,
     entered_rooms::EnteredRoom,
     epochs::Epoch,
     evidence::{AccessDecision, IncidentReporting, RecordedReport, StoredDeclaration},

@@ -124,7 +124,7 @@ fn routes(
 ) -> Router<App> {
     Router::new()
         .merge(alphorn_admin::routes(Arc::clone(&media), host))
-        .merge(alphorn_archive::routes())
+        .merge(alphorn_archive::routes(Arc::clone(&media)))
         .merge(alphorn_client_account::routes())
         .merge(alphorn_client_calls::routes(calls))
         .merge(alphorn_client_keys::routes())

@@ -36,7 +36,7 @@ fn hex(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-fn text(body: &str) -> Value {
+pub(super) fn text(body: &str) -> Value {
     json!({ "msgtype": "m.text", "body": body })
 }
 
@@ -54,7 +54,7 @@ async fn boundary() -> u64 {
 }
 
 /// Encrypts and uploads a file, and returns the content of its message.
-async fn encrypted_file(bank: &Bank, sender: &Sender, file: &[u8]) -> Value {
+pub(super) async fn encrypted_file(bank: &Bank, sender: &Sender, file: &[u8]) -> Value {
     let (key, iv) = (rand::random::<[u8; 32]>(), (u128::from(rand::random::<u64>()) << 64).to_be_bytes());
     std::fs::write(bank.file("upload"), file).unwrap();
     let mut openssl = Command::new("openssl");

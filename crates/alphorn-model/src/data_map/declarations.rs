@@ -232,6 +232,7 @@ pub const DECLARATIONS: &[Declaration] = &[
     impersonal("archive.archiver_seen"),
     impersonal("archive.share_proved"),
     impersonal("archive.checked"),
+    impersonal("archive.earlier_messages_counted"),
     impersonal("archive.supervisor_installed"),
     unfiled("archive.review_rules_changed", LegalHolds),
     impersonal("archive.messages_read"),

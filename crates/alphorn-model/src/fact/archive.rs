@@ -69,6 +69,15 @@ pub enum ArchiveFact {
         /// Those of them that lack a key.
         gaps: Vec<KeyGap>,
     },
+    /// A part of a room's timeline from before the archive joined was searched for encrypted messages.
+    EarlierMessagesCounted {
+        /// The room id.
+        room: String,
+        /// The last position that was examined.
+        up_to: Position,
+        /// The position, the id of the session and the index in it of each message.
+        messages: Vec<(Position, String, u32)>,
+    },
     /// The account became the supervisor: the member whose keys the archiver uses to read supervised rooms.
     SupervisorInstalled {
         /// The text that it sends to each room that it joins.

@@ -8,7 +8,7 @@ use alphorn_model::{
 use serde::Deserialize;
 
 use super::{
-    Write,
+    Write, earlier_messages,
     protection::{json_column, to_json},
     review,
 };
@@ -189,6 +189,9 @@ pub(super) fn apply(write: &Write<'_>, fact: &ArchiveFact) -> Result<()> {
             }
             gaps.iter().try_for_each(|gap| open_gap(write, gap))?;
         }
+        ArchiveFact::EarlierMessagesCounted { room, up_to, messages } => {
+            earlier_messages::add(write, room, *up_to, messages)?;
+        }
         ArchiveFact::SupervisorInstalled { notice } => review::install(write, notice)?,
         ArchiveFact::ReviewRulesChanged { rules } => review::set_rules(write, rules)?,
         ArchiveFact::MessagesRead { up_to, messages, unreadable } => {
@@ -226,6 +229,7 @@ pub(super) fn close_gaps(write: &Write<'_>, sessions: &[(String, String, RawJson
     for (room, session, entry) in sessions {
         super::room_journal::add_receipt(write, room)?;
         let Some(first) = first_index(entry) else { continue };
+        earlier_messages::close_gaps(write, room, session, first)?;
         let closed: Vec<(String, u64)> = reader.all(
             &format!("SELECT class, count(*) {GAPS} GROUP BY class"),
             (room, session, first),

@@ -107,6 +107,8 @@ CREATE INDEX IF NOT EXISTS media_deleted ON media (id) WHERE deleted = 1;
 CREATE INDEX IF NOT EXISTS media_hidden ON media (id) WHERE deleted = 2;
 CREATE INDEX IF NOT EXISTS former_media_uses_by_media ON former_media_uses (media, pos);
 CREATE INDEX IF NOT EXISTS archive_gaps_by_session ON archive_gaps (room, session, message_index);
+CREATE INDEX IF NOT EXISTS archive_earlier_gaps_by_session ON archive_earlier_gaps (room, session, message_index);
+CREATE INDEX IF NOT EXISTS archive_earlier_rooms_by_missing ON archive_earlier_rooms (missing, messages, room);
 CREATE INDEX IF NOT EXISTS review_excerpts_by_room ON review_excerpts (room, pos);
 CREATE INDEX IF NOT EXISTS review_items_by_state ON review_items (state, pos, sender);
 CREATE INDEX IF NOT EXISTS review_items_open ON review_items (source, pos) WHERE state = 0;

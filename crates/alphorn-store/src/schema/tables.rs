@@ -707,6 +707,15 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
         "pos INTEGER PRIMARY KEY, room TEXT NOT NULL, session TEXT NOT NULL, message_index INTEGER NOT NULL, \
          class TEXT NOT NULL",
     ),
+    // The messages from before the archive joined a room: how far they are counted, and those that lack a key.
+    (
+        "archive_earlier_rooms",
+        "room TEXT PRIMARY KEY, up_to INTEGER NOT NULL, messages INTEGER NOT NULL, missing INTEGER NOT NULL",
+    ),
+    (
+        "archive_earlier_gaps",
+        "pos INTEGER PRIMARY KEY, room TEXT NOT NULL, session TEXT NOT NULL, message_index INTEGER NOT NULL",
+    ),
     // One row each: the account that reads in supervised rooms, and how far it has read.
     ("supervisor", "id INTEGER PRIMARY KEY, user TEXT NOT NULL, notice TEXT NOT NULL"),
     ("review_progress", "id INTEGER PRIMARY KEY, pos INTEGER NOT NULL, rules TEXT NOT NULL"),

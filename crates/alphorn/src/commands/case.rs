@@ -94,10 +94,16 @@ pub(super) fn ask(question: &str) -> anyhow::Result<String> {
     Ok(answer.trim().to_owned())
 }
 
-fn show(Inspection { coverage, keys_received_ms }: &Inspection, manifest: &Manifest) -> anyhow::Result<()> {
+fn show(
+    Inspection { coverage, keys_received_ms, passed_on_by }: &Inspection,
+    manifest: &Manifest,
+) -> anyhow::Result<()> {
     tell(&describe_scope(coverage))?;
     if let Some((first, last)) = *keys_received_ms {
         tell(&format!("Room keys:    received from {} to {}\n", utc_time(first), utc_time(last)))?;
+    }
+    for member in passed_on_by {
+        tell(&format!("Passed on:    keys of earlier messages, by {}\n", one_line(member)))?;
     }
     tell(&format!("Archive:      {}\n", manifest.fingerprint()))?;
     let expires_at = coverage.approval.request.expires_at;

@@ -239,6 +239,14 @@ fn describe(status: &Value) -> String {
             items(status, "gaps").map(gap).collect(),
         ));
     }
+    let earlier = |room: &Value| {
+        let more = if is(room, "is_counted") { "" } else { " so far" };
+        [text(room, "room_id"), text(room, "messages") + more, text(room, "missing")]
+    };
+    if items(status, "earlier").next().is_some() {
+        let rows = items(status, "earlier").map(earlier).collect();
+        parts.push(table(["ROOM", "MESSAGES FROM BEFORE IT WAS ARCHIVED", "WITHOUT KEY"], rows));
+    }
     parts.extend(describe_supervision(&status["supervision"]));
     parts.join("\n")
 }
