@@ -1,7 +1,8 @@
 // The client sends the sealed archive its keys, and says so in the room.
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { mkdirSync } from "node:fs";
+import { once } from "node:events";
+import { copyFileSync, mkdirSync } from "node:fs";
 import { join } from "node:path";
 import * as rust from "@matrix-org/matrix-sdk-crypto-wasm";
 import { inOrganisation, program, run, say, signIn, until } from "../harness.mjs";
@@ -50,6 +51,35 @@ async function isCrossSigned(keys, person, archive) {
     await machine.markRequestAsSent(request.id, request.type, JSON.stringify(keys));
     const devices = (await machine.getUserDevices(new rust.UserId(archive))).devices();
     return devices.length === 1 && devices[0].isCrossSignedByOwner();
+}
+
+/** The client asks before it sends the archive the key of a message from before the room was archived. */
+async function passOnEarlierKeys(page, command) {
+    const missing = async () => (await command("archive", "status")).earlier[0].missing;
+    await see(page, "The archive lacks the key of 1 earlier message.");
+    await lookAtBothWidths(page, "archive-earlier");
+    await press(page, "Pass on…");
+    await lookAtBothWidths(page, "archive-earlier-question");
+    await accessible(page, "keys of earlier messages");
+    assert.equal(await missing(), 1);
+    await submit(page, "Pass on keys");
+    await until("the archive has the key of the earlier message", async () => (await missing()) === 0);
+}
+
+/** Replaces the key with three old shares, and restarts the archiver with the new manifest. */
+async function replaceKey(server) {
+    const file = (name) => join(server.folder, name);
+    const shares = [1, 2, 3].map((number) => `--share=${file(`ceremony/share-${number}.txt`)}`);
+    const officers = ["Ada Roth", "Fritz Amrein", "Gina Conti"].map((name) => `--officer=${name}`);
+    const files = ["--manifest", file("ceremony/archive.json"), "--out", file("new")];
+    const words = ["archive", "replace-key", ...files, ...shares, ...officers, "--threshold=2", "--yes"];
+    const [, fingerprint] = (await run(program(), words)).match(/The new fingerprint of the archive is (.*?)\./);
+    copyFileSync(file("new/archive.json"), file("ceremony/archive.json"));
+    const archiver = server.guests.find(({ spawnargs }) => spawnargs.includes("--state-dir"));
+    archiver.kill();
+    await once(archiver, "exit");
+    startArchiver(server);
+    return fingerprint;
 }
 
 async function scene({ server, browser }) {
@@ -137,6 +167,24 @@ async function scene({ server, browser }) {
     await see(page, "This room is archived");
     await say(page, "After the archive");
     await counted(3, 1);
+    await passOnEarlierKeys(page, command);
+
+    const fingerprint = await replaceKey(server);
+    await until(
+        "the server has the new key",
+        async () => (await command("archive", "status")).archive.fingerprint === fingerprint,
+    );
+    await open(page, "Records");
+    await open(page, "Archive");
+    await see(page, `Fingerprint: ${fingerprint}`);
+    await see(page, "2 of these 3 officers together can open the archive.");
+    await see(page, "Its shares still open what was sealed with it.");
+    await lookAtBothWidths(page, "archive-replaced", 'section.card:has-text("Earlier key")');
+    await lookAtBothWidths(
+        page,
+        "archive-earlier-rooms",
+        'section.card:has(h2:text-is("Earlier messages")):has-text("Older desk")',
+    );
 
     // The preview of an erasure says what the journal keeps.
     const paul = await server.as(await server.person("paul"));

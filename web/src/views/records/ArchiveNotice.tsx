@@ -7,8 +7,28 @@ import { formatClassLifetime } from "../../model/messageLifetime.ts";
 import type { RoomSummary } from "../../model/roomSummary.ts";
 import { useClient } from "../ClientContext.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
+import { EarlierKeys } from "./EarlierKeys.tsx";
 
-export default function ArchiveNotice({ room: { id, members, encrypted } }: { room: RoomSummary }) {
+export default function ArchiveNotice({ room }: { room: RoomSummary }) {
+    const archiving = useStore(roomClasses)[room.id]?.class?.archive;
+    const summary = useStore(archive);
+    return (
+        <>
+            <Rules room={room} />
+            {room.encrypted && summary && (archiving === "sealed" || archiving === "supervised") && (
+                <EarlierKeys
+                    key={room.id}
+                    roomId={room.id}
+                    members={room.members}
+                    archive={summary.user_id}
+                    officers={summary.officers_needed}
+                />
+            )}
+        </>
+    );
+}
+
+function Rules({ room: { id, members, encrypted } }: { room: RoomSummary }) {
     const t = useTranslation();
     const language = useLanguage();
     const { sdk } = useClient();

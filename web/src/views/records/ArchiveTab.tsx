@@ -43,6 +43,15 @@ export function ArchiveTab({ isManager }: { isManager: boolean }) {
                             ))}
                         </section>
                     )}
+                    {value.earlier.length > 0 && (
+                        <section className="card al-box al-narrow">
+                            <h2>{t("records.earlier")}</h2>
+                            <p className="sm muted">{t("records.earlierHint")}</p>
+                            {value.earlier.map((earlier) => (
+                                <Earlier key={earlier.room_id} earlier={earlier} />
+                            ))}
+                        </section>
+                    )}
                     <Archivers archive={value.archive} />
                     {value.supervision && (
                         <section className="card al-box al-narrow">
@@ -116,6 +125,26 @@ function Gap({ gap }: { gap: ArchiveSchemas["GapGroup"] }) {
     );
 }
 
+function Earlier({ earlier }: { earlier: ArchiveSchemas["EarlierMessages"] }) {
+    const t = useTranslation();
+    const language = useLanguage();
+    const { room_id, messages, missing, is_counted } = earlier;
+    const room = useRoom(room_id);
+    return (
+        <div>
+            <p className="ell">
+                <b>
+                    <Name of={room?.name ?? room_id} />
+                </b>
+            </p>
+            <p>
+                {t("records.couldBeOpened", { share: completeness(messages, missing, language), count: messages })}{" "}
+                {missing > 0 && t("records.lackKey", { count: missing })} {!is_counted && t("records.earlierCounting")}
+            </p>
+        </div>
+    );
+}
+
 function Archivers({ archive }: { archive: Installed }) {
     const t = useTranslation();
     const language = useLanguage();
@@ -164,6 +193,11 @@ function Shares({ archive, isManager }: { archive: Installed; isManager: boolean
                 </p>
             ))}
             <p className="sm muted">{t("records.fingerprint", { fingerprint: archive.fingerprint })}</p>
+            {archive.earlier_keys.map(({ fingerprint, replaced_at_ms }) => (
+                <p key={fingerprint} className="sm muted">
+                    {t("records.keyReplaced", { fingerprint, time: dateAndTime(replaced_at_ms, language) })}
+                </p>
+            ))}
             {proof !== null && (
                 <FormDialog
                     title={t("records.recordProof")}
