@@ -243,7 +243,7 @@ const LAYERS: &[Layer] = &[
     },
     Layer {
         package: "alphorn-archive",
-        may_use: &[BELOW_HANDLERS, &["alphorn-archive-keys"]],
+        may_use: &[BELOW_HANDLERS, &["alphorn-media", "alphorn-archive-keys"]],
         never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
     },
     // A client on another machine, without access to engine or store.
