@@ -26,8 +26,8 @@ use vodozemac::{
 pub use archiver_key::ArchiverKey;
 pub use ceremony::{ArchiveKey, Ceremony, Officer, ShareFile};
 pub use excerpt::{Envelope, Excerpt, encrypted_part};
-pub use manifest::{Manifest, ShareEntry};
-pub use replacement::{EarlierKey, Replacement, ShareSignature};
+pub use manifest::{EarlierKey, Manifest, ShareEntry, ShareSignature};
+pub use replacement::Replacement;
 pub use room_key::{DecryptedEvent, MEGOLM, MessageKey, RoomKey, message_index};
 pub use sealed::{BACKUP_ALGORITHM, KeyOrigin, Receipt, SealedKey, SessionData, SignedReceipt};
 pub use share::{Share, ShareProof};

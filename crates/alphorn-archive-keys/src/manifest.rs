@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use vodozemac::pk_encryption::Message;
 
-use crate::{EarlierKey, KeyError, Result, ShareSignature, encrypt_to, join_parts, sha256_hex};
+use crate::{KeyError, Result, encrypt_to, join_parts, sha256_hex};
 
 /// Most shares of a key.
 const SHARES_MAX: usize = 20;
@@ -43,6 +43,28 @@ pub struct ShareEntry {
     pub sha256: String,
     /// The Ed25519 key that is derived from the share, and signs proofs of it.
     pub proof_key: String,
+}
+
+/// A key that the archive had before.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct EarlierKey {
+    /// The fingerprint of its manifest.
+    pub fingerprint: String,
+    /// Its public part.
+    pub public_key: String,
+    /// When the ceremony that replaced it was held, in milliseconds since the Unix epoch.
+    pub replaced_ms: u64,
+    /// Its private part, encrypted to the current key.
+    pub sealed_key: String,
+}
+
+/// An officer's agreement to a new key.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ShareSignature {
+    /// The number of their share of the previous key.
+    pub number: u8,
+    /// The signature of the new manifest without its signatures, made with the key that is derived from that share.
+    pub signature: String,
 }
 
 /// Checks how many shares there are, and how many of them open the archive.

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::{
-    ArchiveKey, KeyError, Manifest, Officer, Result, Share, ShareEntry, ShareFile,
+    ArchiveKey, EarlierKey, KeyError, Manifest, Officer, Result, Share, ShareEntry, ShareFile,
+    ShareSignature,
     ceremony::{deal, share_files},
     is_signed, signed_bytes,
 };
@@ -16,28 +16,6 @@ const PURPOSE: &str = "alphorn archive key replacement";
 
 /// Most replacements of one archive's key. The manifest has to fit into a request of the archiver.
 const EARLIER_KEYS_MAX: usize = 100;
-
-/// A key that the archive had before.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct EarlierKey {
-    /// The fingerprint of its manifest.
-    pub fingerprint: String,
-    /// Its public part.
-    pub public_key: String,
-    /// When the ceremony that replaced it was held, in milliseconds since the Unix epoch.
-    pub replaced_ms: u64,
-    /// Its private part, encrypted to the current key.
-    pub sealed_key: String,
-}
-
-/// An officer's agreement to a new key.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ShareSignature {
-    /// The number of their share of the previous key.
-    pub number: u8,
-    /// The signature of the new manifest without its signatures, made with the key that is derived from that share.
-    pub signature: String,
-}
 
 /// The results of a ceremony that replaces the key. The archiver keeps its own key.
 pub struct Replacement {
