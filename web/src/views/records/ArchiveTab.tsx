@@ -181,7 +181,7 @@ function Shares({ archive, isManager }: { archive: Installed; isManager: boolean
             {!archive.has_spare_share && <p className="al-note urgent">{t("records.sharesUnproved")}</p>}
             {archive.shares.map(({ number, officer, proved_at_ms, is_proved, is_current }) => (
                 <p key={number} className="row wrap">
-                    <span className="grow">
+                    <span>
                         {number}. <Name of={officer} />
                     </span>
                     {!is_current && <span className="tag urgent">{t("records.proofDue")}</span>}
