@@ -6,6 +6,7 @@ import { program, run, signIn } from "../harness.mjs";
 import { look } from "../look.mjs";
 
 const ROW = 'li[data-kind="kill_leader"]';
+const SITE_ROW = 'li[data-kind="change_site"]';
 
 export const tests = {
     "failover drills: an administrator and an officer approve one, until its terms change": async (world) => {
@@ -31,6 +32,11 @@ export const tests = {
         await b.click(`${ROW} button:has-text("Approve")`);
         await act(b, "Approve");
         await a.waitForSelector(`${ROW} .tag:text-is("Approved")`);
+        for (const page of [a, b]) {
+            await page.click(`${SITE_ROW} button:has-text("Approve")`);
+            await act(page, "Approve");
+        }
+        await b.waitForSelector(`${SITE_ROW} .tag:text-is("Overdue")`);
         await look(b, "drills");
         await accessible(b, "drills");
 

@@ -36,9 +36,10 @@ export default function Drills() {
     const { value, failure, load } = useAdminResource("", () => fetchDrillStatus(client), REFRESH_MS);
     const readiness = useAdminResource("", () => fetchReadiness(client), READINESS_REFRESH_MS).value;
     if (!value) return failure && <ErrorLine error={errorMessage(failure)} />;
-    // Each kind shows its own approvals.
+    // Each kind shows its own approvals, and only one kind needs a standby site.
     const unmet = new Map(readiness?.kinds.flatMap((kind) => kind.unmet).map((one) => [one.condition, one]));
     unmet.delete("approval");
+    const lacksStandby = unmet.delete("standby");
     return (
         <div className="drills">
             {failure && <ErrorLine error={errorMessage(failure)} />}
@@ -49,7 +50,7 @@ export default function Drills() {
                 {!value.current && <Obstacles unmet={[...unmet.values()]} />}
                 <ul className="drill-rows">
                     {value.kinds.map((kind) => (
-                        <Kind key={kind.kind} kind={kind} status={value} onChange={load} />
+                        <Kind key={kind.kind} kind={kind} status={value} lacksStandby={lacksStandby} onChange={load} />
                     ))}
                 </ul>
             </section>
@@ -64,14 +65,16 @@ function Current({ drill, onChange }: { drill: CurrentDrill; onChange: () => Pro
     const client = useClient();
     const language = useLanguage();
     const action = useAsyncAction();
+    const changesSite = drill.kind === "change_site";
+    const stage = changesSite && drill.stage === "running" ? "drills.stagePromoting" : STAGES[drill.stage];
     const canStop = drill.stage !== "judging" && drill.stage !== "finished";
     return (
         <div className="card drill-row drill-current" role="status">
             <div className="grow">
                 <b>{t("drills.current", { kind: t(KINDS[drill.kind].name) })}</b>
-                <div className="sm">{t(STAGES[drill.stage], { time: formatDateTime(drill.due_ms, language) })}</div>
+                <div className="sm">{t(stage, { time: formatDateTime(drill.due_ms, language) })}</div>
                 <ErrorLine error={action.error} />
-                {action.error && <div className="sm">{t("drills.endsByItself")}</div>}
+                {action.error && !changesSite && <div className="sm">{t("drills.endsByItself")}</div>}
             </div>
             {canStop && (
                 <Button
@@ -123,7 +126,31 @@ function Obstacles({ unmet }: { unmet: Unmet[] }) {
     );
 }
 
-function Kind({ kind, status, onChange }: { kind: KindStatus; status: DrillStatus; onChange: () => Promise<void> }) {
+function Sites({ sites, lacksStandby }: { sites: DrillStatus["sites"]; lacksStandby: boolean }) {
+    const t = useTranslation();
+    const language = useLanguage();
+    const at = sites.round_trip_at_ms;
+    const sentences = [
+        typeof at === "number" && t("drills.roundTrip", { date: formatDate(at, language) }),
+        sites.awaits_return && t("drills.awaitsReturn"),
+        lacksStandby && t("drills.unmetStandby"),
+    ];
+    return (
+        <div className="sm">
+            {sites.is_overdue && <span className="tag urgent">{t("drills.overdue")}</span>}{" "}
+            {sentences.filter(Boolean).join(" ")}
+        </div>
+    );
+}
+
+interface KindProps {
+    kind: KindStatus;
+    status: DrillStatus;
+    lacksStandby: boolean;
+    onChange: () => Promise<void>;
+}
+
+function Kind({ kind, status, lacksStandby, onChange }: KindProps) {
     const t = useTranslation();
     const client = useClient();
     const language = useLanguage();
@@ -156,6 +183,7 @@ function Kind({ kind, status, onChange }: { kind: KindStatus; status: DrillStatu
                             names: kind.approved_by.map((user) => displayNameOf(client, user)).join(", "),
                         })}
                 </div>
+                {kind.kind === "change_site" && <Sites sites={status.sites} lacksStandby={lacksStandby} />}
                 <ErrorLine error={withdrawal.error} />
             </div>
             {status.can_approve && (

@@ -5,6 +5,7 @@ export const KINDS = {
     drain_node: { name: "drills.drainNode", effect: "drills.drainNodeEffect", past: "drills.drainNodePast" },
     kill_node: { name: "drills.killNode", effect: "drills.killNodeEffect", past: "drills.killNodePast" },
     kill_leader: { name: "drills.killLeader", effect: "drills.killLeaderEffect", past: "drills.killLeaderPast" },
+    change_site: { name: "drills.changeSite", effect: "drills.changeSiteEffect", past: "drills.changeSitePast" },
 } as const;
 
 export const STAGES = {
@@ -39,6 +40,8 @@ export const CONDITIONS = {
     incidents: "drills.unmetIncidents",
     judge: "drills.unmetJudge",
     duty_officer: "drills.unmetDutyOfficer",
+    standby: "drills.unmetStandby",
+    operator: "drills.unmetOperator",
 } as const;
 
 /** It is rounded up, as in the server's messages, so that a pause never looks shorter than it was. */

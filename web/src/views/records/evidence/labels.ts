@@ -39,6 +39,7 @@ export const STATEMENTS: Record<string, TranslationKey> = {
     availability: "evidence.lineAvailability",
     restores: "evidence.lineRestores",
     drills: "evidence.lineDrills",
+    site_drills: "evidence.lineSiteDrills",
     upgrades: "evidence.lineUpgrades",
     incidents: "evidence.lineIncidents",
     incident_reports: "evidence.lineIncidentReports",
