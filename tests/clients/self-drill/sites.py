@@ -1,0 +1,314 @@
+"""A change of site and back as self-drills: two sites on loopback addresses, a load balancer and a real watcher."""
+
+import json
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+from contextlib import ExitStack
+from pathlib import Path
+
+import outside
+from machines import wait_for
+from people import CLIENT, request
+
+DRILLS = "/_alphorn/v1/drills"
+NETWORK = f"127.77.{os.getpid() % 250}"
+TOLERANCE_SECONDS = 0.3
+outside.PUBLIC_ADDRESS, outside.WATCHER = f"{NETWORK}.254", "lo"
+PUBLIC_URL = f"http://{outside.PUBLIC_ADDRESS}:8008"
+
+
+def passed(text):
+    print(f"ok - {text}")
+
+
+class Program:
+    """A program with a configuration file and a log."""
+
+    def __init__(self, folder, name, configuration, command):
+        self.file, self.log, self.process = folder / f"{name}.conf", folder / f"{name}.log", None
+        self.file.write_text(configuration)
+        self.file.chmod(0o600)
+        self.command = [*command, "--config", self.file]
+
+    def start(self):
+        with open(self.log, "a") as log:
+            self.process = subprocess.Popen(self.command, stdout=log, stderr=log)
+
+    def kill(self):
+        if self.process:
+            self.process.kill()
+            self.process.wait()
+
+
+def log_server(folder, domain, number, numbers, other_site):
+    remotes = [{"urls": [f"nats://{NETWORK}.{other}:7422" for other in other_site]}] if other_site else []
+    configuration = {
+        "server_name": f"log{number}",
+        "listen": f"{NETWORK}.{number}:4222",
+        "max_payload": 8 << 20,
+        "jetstream": {"store_dir": f"{folder}/log{number}", "domain": domain},
+        "cluster": {"name": domain, "listen": f"{NETWORK}.{number}:6222", "routes": [f"nats://{NETWORK}.{one}:6222" for one in numbers]},
+        "leafnodes": {"listen": f"{NETWORK}.{number}:7422", "remotes": remotes},
+    }
+    return Program(folder, f"log{number}", json.dumps(configuration, indent=1), [os.environ["ALPHORN_NATS_SERVER"]])
+
+
+class Node(Program):
+    def __init__(self, folder, site, number, log_servers):
+        self.address, self.data = f"{NETWORK}.{number}", folder / f"node{number}"
+        configuration = f"""data_dir = "{self.data}"
+server_name = "example.org"
+public_base_url = "{PUBLIC_URL}"
+listeners = [{{ address = "{self.address}:8008", tls = false }}]
+registration.mode = "open"
+passwords = {{ memory_kib = 64, iterations = 1 }}
+calls.listen = "{self.address}:0"
+[cluster]
+nats = {[f"nats://{NETWORK}.{one}:4222" for one in log_servers]}
+node = {number}
+secret = "{"7f" * 32}"
+{f'site = "{site}"' if site else ""}
+"""
+        super().__init__(folder, f"node{number}", configuration, [os.environ["ALPHORN_BIN"], "serve"])
+
+    def begin(self, command):
+        words = [os.environ["ALPHORN_BIN"], "--config", self.file, *command.split()]
+        return subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+
+    def attempt(self, command):
+        process = self.begin(command)
+        output, errors = process.communicate(timeout=300)
+        return process.returncode == 0, output + errors
+
+    def json(self, command):
+        process = self.begin(f"--json {command}")
+        output, errors = process.communicate(timeout=300)
+        assert process.returncode == 0, f"{command}: {output}{errors}"
+        return json.loads(output)
+
+    def refusal(self, command):
+        has_worked, text = self.attempt(command)
+        assert not has_worked, f"{command}: {text}"
+        return text.strip()
+
+    def responds(self, path):
+        return request(self, "GET", path)[0] == 200
+
+
+class Site:
+    def __init__(self, folder, name, domain, numbers, node_count, other_site):
+        self.name, self.domain = name, domain
+        self.log_servers = [log_server(folder, domain, number, numbers, other_site) for number in numbers]
+        self.nodes = [Node(folder, name, number, numbers) for number in numbers[:node_count]]
+        self.first = self.nodes[0]
+
+    def start_nodes(self, path):
+        for node in self.nodes:
+            node.start()
+        wait_for(f"{path} at {self.domain}", lambda: all(node.responds(path) for node in self.nodes))
+
+    def follow(self, active, options=""):
+        """The steps of docs/self-drill.md."""
+        for node in self.nodes:
+            node.kill()
+            shutil.rmtree(node.data, ignore_errors=True)
+        of = f"--of {active.name}" if active.name else ""
+        self.first.json(f"cluster standby {of} --domain {active.domain} {options}")
+        self.start_nodes("/readable")
+
+
+class Service:
+    address = outside.PUBLIC_ADDRESS
+
+    def __init__(self, folder, cleanup):
+        self.active = Site(folder, "", "headquarters", [1, 2, 3], 3, [])
+        self.standby = Site(folder, "seeburg", "seeburg", [4, 5, 6], 2, [1, 2, 3])
+        self.nodes, self.tokens = self.active.nodes + self.standby.nodes, {}
+        for program in self.active.log_servers + self.standby.log_servers + self.nodes:
+            cleanup.callback(program.kill)
+        for server in self.active.log_servers + self.standby.log_servers:
+            server.start()
+        first = self.active.first
+        wait_for("the log", lambda: first.attempt("cluster init")[0])
+        self.active.start_nodes("/ready")
+        self.balancer = outside.LoadBalancer(self.nodes)
+        for name in ["anna", "mirjam", "judge"]:
+            account = {"username": name, "password": outside.PASSWORD, "auth": {"type": "m.login.dummy"}}
+            self.tokens[name] = self.call(None, "POST", f"{CLIENT}/register", account)["access_token"]
+        first.json("user admin anna")
+        first.json("alert roles mirjam --sender critical --officer --planner")
+        step = {"audience": [{"kind": "person", "id": "@mirjam:example.org"}], "wait_seconds": 3600}
+        template = {"severity": "urgent", "title": "Outage", "answers": ["Seen"], "lifetime_seconds": 86400, "steps": [step]}
+        self.call("mirjam", "PUT", "/_alphorn/v1/alerts/templates/it", template)
+        token = first.json("source save watcher --template it --format watcher --heartbeat 3600 --from mirjam")["token"]
+        watcher = Program(folder, "watcher", self.watcher_configuration(folder, token), [os.environ["ALPHORN_BIN"], "watch"])
+        cleanup.callback(watcher.kill)
+        watcher.start()
+        (folder / "backups").mkdir()
+        for command in [f"plan --to {folder}/backups --keys {folder}/keys", "status --wait", f"rehearse --key {folder}/keys/rehearsal.key"]:
+            assert (outcome := first.attempt(f"backup {command}"))[0], outcome
+        # Twelve processes share the test machine, so the limit is higher than the reference value.
+        terms = first.json("drill plan --notice 5s --usual-pause change-site=15")["plan"]["terms"]
+        for name in ["anna", "mirjam"]:
+            self.call(name, "POST", f"{DRILLS}/approve", {"kind": "change_site", "terms": terms})
+
+    def watcher_configuration(self, folder, token):
+        return f"""data_dir = "{folder}/watcher"
+public_base_url = "{PUBLIC_URL}"
+alerts.sms_prefixes = ["+417"]
+alerts.sms_gateways = [{{ name = "None", url = "http://{self.address}:9/", format = "form", body = "to={{digits}}&text={{text}}" }}]
+[watch]
+nodes = {[f"http://{node.address}:8008" for node in self.nodes]}
+token = "{token}"
+recipients = ["+41795550100"]
+username = "judge"
+password = "{outside.PASSWORD}"
+"""
+
+    def call(self, name, method, path, body=None):
+        """Repeats the request while no site can serve it."""
+
+        def attempt():
+            status, response = request(self, method, path, self.tokens.get(name), body, timeout=30)
+            assert status in (0, 200, 429, 503), f"{method} {path}: {status} {response}"
+            return status == 200 and [response]
+
+        return wait_for(path, attempt)[0]
+
+    def status(self):
+        return self.call("anna", "GET", f"{DRILLS}/status")
+
+    def evidence(self):
+        return next(line for line in self.active.first.json("evidence")["evidence"]["lines"] if line["id"] == "site_drills")
+
+    def wait_until_unmet(self, expected):
+        def unmet():
+            self.unmet = next(one for one in self.active.first.json("drill plan")["readiness"] if one["kind"] == "change_site")["unmet"]
+            return [one["condition"] for one in self.unmet] == expected
+
+        wait_for(f"unmet preconditions {expected}", unmet)
+
+    def announce(self):
+        self.wait_until_unmet([])
+        return self.active.first.json("drill now change-site")["id"]
+
+    def result(self, drill):
+        return wait_for("the result", lambda: [one for one in self.status()["results"] if one["id"] == drill], 300)[0]
+
+    def published(self):
+        """The last result in the room of drills. Anna also has a room for alerts."""
+        texts = []
+        for room in self.call("anna", "GET", f"{CLIENT}/joined_rooms")["joined_rooms"]:
+            events = self.call("anna", "GET", f"{CLIENT}/rooms/{room}/messages?dir=b&limit=20")["chunk"]
+            texts += [(event["origin_server_ts"], event["content"].get("body", "")) for event in events]
+        return max(text for text in texts if re.match(r"\w+day \d\d:\d\d: ", text[1]))[1]
+
+    def check_unchanged(self):
+        wait_for("the active site", lambda: all(node.responds("/ready") for node in self.active.nodes))
+        assert not any(node.responds("/ready") for node in self.standby.nodes)
+
+    def change(self):
+        """Changes the site, and turns the previous one into the standby site. Returns the result."""
+        drill = self.announce()
+        with outside.Capture() as capture:
+            has_passed, text = self.standby.first.attempt("drill promote")
+            result = self.result(drill)
+        assert has_passed == (result["outcome"] == "passed") and self.published() in text, (text, result)
+        self.active, self.standby = self.standby, self.active
+        change = result["site_change"]
+        assert change and (change["from"], change["to"], change["has_happened"]) == (self.standby.name, self.active.name, True), result
+        wait_for("the new site", lambda: all(node.responds("/ready") for node in self.active.nodes))
+        assert not any(node.responds("/ready") for node in self.standby.nodes)
+        captured = capture.longest_pause()
+        assert abs(result["pause_ms"] / 1000 - captured) <= TOLERANCE_SECONDS, (result, captured)
+        assert self.active.first.json("cluster lost")["records"] == 0
+        passed(f"{self.published()} (reported {result['pause_ms']} ms, captured {captured * 1000:.0f} ms, {result['acknowledged']} messages)")
+        assert "does not follow this site" in self.active.first.refusal("drill now change-site")
+        self.standby.follow(self.active, "--discard-ended-log")
+        return result
+
+
+def preconditions(service):
+    active, standby = service.active, service.standby
+    service.wait_until_unmet(["standby"])
+    assert "there is no standby site" in active.first.refusal("drill now change-site")
+    standby.follow(active)
+    service.wait_until_unmet([])
+    standby.nodes[1].kill()
+    service.wait_until_unmet(["nodes", "standby"])
+    passed(active.first.refusal("drill now change-site"))
+    standby.nodes[1].start()
+    for command, reason in [("drill now change-site", "this is a standby site"), ("drill promote", "no change of site is announced")]:
+        assert reason in (refusal := standby.first.refusal(command)), refusal
+        passed(refusal)
+    assert service.status()["sites"]["is_overdue"] and service.evidence()["values"]["overdue"] == 1
+
+
+def no_change(service):
+    active, standby = service.active, service.standby
+    standby.log_servers[2].kill()
+    drill = service.announce()
+    assert "not a standby site" in active.first.refusal("drill promote")
+    assert "this site was not promoted" in (refusal := standby.first.refusal("drill promote")), refusal
+    result = service.result(drill)
+    assert result["outcome"] == "skipped", result
+    service.check_unchanged()
+    passed(f"a log server of the standby site is down: {refusal} {service.published()}")
+    standby.log_servers[2].start()
+
+    drill = service.announce()
+    result = service.result(drill)
+    assert (result["outcome"], [one["condition"] for one in result["unmet"]]) == ("skipped", ["operator"]), result
+    service.check_unchanged()
+    passed(f"without the operator: {service.published()}")
+
+    drill = service.announce()
+    command = standby.first.begin("drill promote")
+    assert "Waiting for the drill" in (line := command.stderr.readline()), line
+    service.call("mirjam", "POST", f"{DRILLS}/stop", {})
+    assert "cancelled" in command.communicate(timeout=300)[0] and command.returncode != 0
+    service.check_unchanged()
+    passed(f"stopped while the command waits: {service.published()}")
+
+
+def there_and_back(service):
+    for is_return in (False, True):
+        result = service.change()
+        assert (result["outcome"], result["lost"], result["site_change"]["is_return"]) == ("passed", 0, is_return), result
+        sites, line = service.status()["sites"], service.evidence()
+        assert (sites["awaits_return"], sites["is_overdue"], line["values"]["overdue"]) == (not is_return,) * 3, (sites, line)
+        passed(line["figure"])
+
+
+def loss(service):
+    service.balancer.swallowed = "public-5"
+    result = service.change()
+    assert (result["outcome"], result["lost"]) == ("failed", 1), result
+    assert service.evidence()["values"]["lost"] == 1 and not service.status()["sites"]["awaits_return"]
+    service.wait_until_unmet(["alerts", "incidents"])
+    passed("a proxy acknowledges a message and drops it: the drill fails, and opens an incident at the new site")
+
+
+def main():
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    with ExitStack() as cleanup:
+        folder, service = Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="alphorn-site-drill-"))), None
+        try:
+            service = Service(folder, cleanup)
+            for part in [preconditions, there_and_back, no_change, loss]:
+                part(service)
+        except Exception:
+            for log in sorted(folder.glob("[nw]*.log")):
+                lines = [line for line in log.read_text().splitlines() if "request failed" not in line]
+                print(f"--- {log.name}", *lines[-10:], sep="\n")
+            print(f"--- unmet: {getattr(service, 'unmet', None)}")
+            raise
+
+
+if __name__ == "__main__":
+    main()
