@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use alphorn_drill::{CurrentDrill, Kind, Stage, Status};
-use alphorn_log::jetstream::Cluster;
+use alphorn_log::jetstream::{Cluster, ClusterError};
 use alphorn_model::{Clock as _, SystemClock};
 use anyhow::Context as _;
 
@@ -27,7 +27,7 @@ pub(super) async fn promote(config: &Config, output: Output) -> anyhow::Result<(
     let drill = find_drill(data_dir).await?;
     let name = config.server_name.clone().unwrap_or_default();
     let cluster = Cluster::connect(crate::cluster::settings(&config.cluster, &name)?).await?;
-    cluster.check_mirrors().await.context(NOT_PROMOTED)?;
+    check_mirrors(&cluster).await.context(NOT_PROMOTED)?;
     let note = |text: &str| {
         if !output.json {
             eprintln!("{text}");
@@ -38,7 +38,7 @@ pub(super) async fn promote(config: &Config, output: Output) -> anyhow::Result<(
     );
     if wait_for_permission(config, drill).await.context(NOT_PROMOTED)? {
         // The other site's log cannot be opened again, so everything that could delay the promotion is checked first.
-        cluster.check_mirrors().await.context(NOT_PROMOTED)?;
+        check_mirrors(&cluster).await.context(NOT_PROMOTED)?;
         if wait_for_permission(config, drill).await.context(NOT_PROMOTED)? {
             let promotion = cluster.promote(false, SystemClock.now_ms()).await;
             promotion.context(
@@ -48,6 +48,14 @@ pub(super) async fn promote(config: &Config, output: Output) -> anyhow::Result<(
         }
     }
     report(data_dir, output, drill).await
+}
+
+/// Refusals would otherwise be shown as failed requests to NATS.
+async fn check_mirrors(cluster: &Cluster) -> anyhow::Result<()> {
+    cluster.check_mirrors().await.map_err(|error| match error {
+        ClusterError::Refused(reason) => anyhow::anyhow!("{reason} (see `alphorn cluster status`)"),
+        error => error.into(),
+    })
 }
 
 async fn current(data_dir: &Path) -> anyhow::Result<Option<CurrentDrill>> {
