@@ -123,6 +123,33 @@ impl Drills {
         change.await
     }
 
+    /// Checks the preconditions again while the judge writes, and lets `alphorn drill promote` continue.
+    async fn permit_site_change(&self, drill: Drill) -> Result<(), Refusal> {
+        let (host, cluster, now) = (Arc::clone(&self.host), self.observe().await, self.engine.now_ms());
+        let run = self.engine.record_prefix().to_owned();
+        let change = self.change(move |reader, state| {
+            if state.drill.as_ref() != Some(&drill) {
+                return Ok((None, ()));
+            }
+            let situation = Situation { host: &*host, cluster: &cluster, now };
+            let (unmet, mut drill) = (situation.unmet_at_start(reader, state, &drill)?, drill.clone());
+            let sites = cluster.as_ref().ok().and_then(|view| Some((&view.site, view.standby_site().ok()?)));
+            let mut action = None;
+            if let Some((from, to)) = sites.filter(|_| unmet.is_empty()) {
+                drill.site_change = Some(state.sites.next_change(from, to));
+                drill.start = Some((now, run.clone()));
+                drill.enter(Stage::Running, now);
+                let start = AuditAction::new(Actor::server(), "drill.start").on_target(drill.kind.as_str());
+                action = Some(start.with("site", to));
+            } else {
+                drill.skip(unmet, now);
+            }
+            state.drill = Some(drill);
+            Ok((action, ()))
+        });
+        change.await
+    }
+
     /// Opens the incident and sends the message before it records the result, so that a crash loses neither.
     async fn publish(&self, state: State, drill: Drill) -> Result<(), Refusal> {
         let (result, language) = (drill.result(), self.host.language());

@@ -11,7 +11,6 @@ use crate::{
     conditions::{Condition, Unmet},
     plan::Kind,
     protocol::{Report, Task, Totals},
-    sites::SiteChange,
 };
 
 /// A drill that is this late does not start, because nobody expects it any more.
@@ -63,6 +62,19 @@ pub enum Outcome {
     Cancelled,
     /// A precondition was not met.
     Skipped,
+}
+
+/// The direction of a drill that changes the site.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct SiteChange {
+    /// The site that was active before. The first site has no name.
+    pub from: String,
+    /// The standby site.
+    pub to: String,
+    /// Whether the previous change went in the opposite direction, and has passed.
+    pub is_return: bool,
+    /// Whether the standby site has become the active one.
+    pub has_happened: bool,
 }
 
 /// The result of a drill.

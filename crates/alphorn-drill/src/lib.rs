@@ -22,11 +22,11 @@ mod texts;
 
 pub use api::routes;
 pub use conditions::{ClusterView, Condition, NodeView, StandbyView, Unmet};
-pub use drill::{DrillResult, Outcome, Stage};
+pub use drill::{DrillResult, Outcome, SiteChange, Stage};
 pub use host::{Host, Machine};
 pub use judge::{Judge, JudgeSettings};
 pub use plan::{Kind, LIMIT_MS_MAX, Plan, PlanChange, Slot};
 pub use service::Drills;
-pub use sites::{SiteChange, SiteStatus};
+pub use sites::SiteStatus;
 pub use status::{CurrentDrill, KindStatus, NextDrill, Readiness, Status};
 pub use texts::result_sentence;

@@ -1,36 +1,14 @@
 //! Drills that change the site (`docs/decisions/0101`). Each direction is a drill of its own. The server checks and records
 //! it, and the judge measures it, but only an operator's command promotes the standby site.
 
-use std::sync::Arc;
-
-use alphorn_model::{
-    Refusal, TimestampMs,
-    fact::{Actor, AuditAction},
-};
+use alphorn_model::TimestampMs;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    drill::{Drill, DrillResult, Outcome, Stage},
-    service::Drills,
-    situation::Situation,
-};
+use crate::drill::{DrillResult, Outcome, SiteChange};
 
 /// A change of site and back is due after the longest quarter.
 const INTERVAL_MS: u64 = 92 * 86_400_000;
-
-/// The direction of a drill that changes the site.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct SiteChange {
-    /// The site that was active before. The first site has no name.
-    pub from: String,
-    /// The standby site.
-    pub to: String,
-    /// Whether the previous change went in the opposite direction, and has passed.
-    pub is_return: bool,
-    /// Whether the standby site has become the active one.
-    pub has_happened: bool,
-}
 
 /// What the earlier changes of site have shown.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,7 +31,7 @@ pub struct SiteStatus {
 }
 
 impl SiteHistory {
-    fn next_change(&self, from: &str, to: &str) -> SiteChange {
+    pub(crate) fn next_change(&self, from: &str, to: &str) -> SiteChange {
         let is_return = self.outward.as_ref().is_some_and(|last| last.from == to && last.to == from);
         SiteChange { from: from.to_owned(), to: to.to_owned(), is_return, has_happened: false }
     }
@@ -77,39 +55,10 @@ impl SiteHistory {
     }
 }
 
-impl Drills {
-    /// Checks the preconditions again while the judge writes, and lets `alphorn drill promote` continue.
-    pub(crate) async fn permit_site_change(&self, drill: Drill) -> Result<(), Refusal> {
-        let (host, cluster, now) = (Arc::clone(&self.host), self.observe().await, self.engine.now_ms());
-        let run = self.engine.record_prefix().to_owned();
-        let change = self.change(move |reader, state| {
-            if state.drill.as_ref() != Some(&drill) {
-                return Ok((None, ()));
-            }
-            let situation = Situation { host: &*host, cluster: &cluster, now };
-            let (unmet, mut drill) = (situation.unmet_at_start(reader, state, &drill)?, drill.clone());
-            let sites = cluster.as_ref().ok().and_then(|view| Some((&view.site, view.standby_site().ok()?)));
-            let mut action = None;
-            if let Some((from, to)) = sites.filter(|_| unmet.is_empty()) {
-                drill.site_change = Some(state.sites.next_change(from, to));
-                drill.start = Some((now, run.clone()));
-                drill.enter(Stage::Running, now);
-                let start = AuditAction::new(Actor::server(), "drill.start").on_target(drill.kind.as_str());
-                action = Some(start.with("site", to));
-            } else {
-                drill.skip(unmet, now);
-            }
-            state.drill = Some(drill);
-            Ok((action, ()))
-        });
-        change.await
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plan::Kind;
+    use crate::{drill::Drill, plan::Kind};
 
     fn finish(history: &mut SiteHistory, (from, to): (&str, &str), outcome: Outcome, at_ms: TimestampMs) {
         let change =

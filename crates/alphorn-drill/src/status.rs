@@ -9,9 +9,9 @@ use serde_json::Value;
 
 use crate::{
     conditions::Unmet,
-    drill::{DrillResult, Stage},
+    drill::{DrillResult, SiteChange, Stage},
     plan::{Kind, Plan},
-    sites::{SiteChange, SiteStatus},
+    sites::SiteStatus,
     state::{APPROVALS_NEEDED, RESULT, State},
 };
 
