@@ -2,10 +2,13 @@
 
 import argparse
 import asyncio
+import itertools
 import random
+import re
 import statistics
 import time
 from collections import Counter
+from pathlib import Path
 
 import sites
 from encryption import Device
@@ -28,13 +31,17 @@ WAVES_MAX = 4
 # A server can replace its key 30 times.
 ROTATIONS_MAX = 30
 TO_DEVICE = "io.alphorn.drill"
+NUMBERS = itertools.count()
+LOG_LINES_MAX = 40
 
 
 class Round:
     """A new room. Each site has an anchor, who stays in it and is asked afterwards, and visitors, who come and go."""
 
     def __init__(self, world, users, seed, totals):
-        self.world, self.users, self.seed, self.totals, self.random = world, users, seed, totals, random.Random(seed)
+        self.world, self.users, self.totals, self.random = world, users, totals, random.Random(seed)
+        # Texts are also transaction ids, so they must differ when a seed is repeated.
+        self.name = f"{seed}.{next(NUMBERS)}"
         self.anchors = {site: users[site][0] for site in world.sites}
         self.visitors = [user for site in world.sites for user in users[site][1:]]
         self.version, self.faults = self.random.choice(["10", "11", "12", "12"]), []
@@ -152,7 +159,7 @@ class Round:
             await asyncio.sleep(chance.uniform(0, 2 * self.world.options.duration / self.world.options.actions))
             (action,) = chance.choices(list(ACTIONS), list(ACTIONS.values()))
             user = chance.choice([self.anchors[site], *self.users[site]])
-            arguments = action, user, f"{self.seed}-{site}-{number}", random.Random(chance.random())
+            arguments = action, user, f"{self.name}-{site}-{number}", random.Random(chance.random())
             tasks.append(asyncio.create_task(attempt(*arguments)))
         return tasks
 
@@ -269,6 +276,19 @@ class Round:
         return duration_s
 
 
+def print_logs(world, room, failure):
+    """Prints what the servers have logged about the events that a failure names, and their warnings about its room."""
+    events = re.findall(r"\$[\w-]{43}", str(failure))
+    for node in [node for site in world.sites for node in site.nodes]:
+        lines = [
+            line
+            for line in Path(f"{node.folder}.log").read_text(errors="replace").splitlines()
+            if any(event in line for event in events) or (str(room) in line and re.search("WARN|ERROR|could not", line))
+        ]
+        for line in lines[-LOG_LINES_MAX:]:
+            print(f"#   {node.name}: {line[:600]}")
+
+
 async def scenario(world):
     options, totals, durations, failed = world.options, Counter(), [], []
     ensure(set(options.faults.split(",")) <= set(FAULTS), f"the faults are {FAULTS}")
@@ -284,7 +304,7 @@ async def scenario(world):
         anchor.keys = Device(anchor)
         await anchor.keys.publish()
     deadline = time.monotonic() + options.seconds
-    for seed in range(options.seed, options.seed + options.rounds):
+    for seed in [options.seed + (0 if options.same_seed else number) for number in range(options.rounds)]:
         if time.monotonic() > deadline:
             break
         current = Round(world, users, seed, totals)
@@ -295,6 +315,7 @@ async def scenario(world):
             failed.append(seed)
             print(f"not ok - seed {seed}: {', '.join(current.faults)}\n#   {failure}")
             print(f"#   room {current.room}, version {current.version}, from {current.home}; {current.late} joins late")
+            print_logs(world, current.room, failure)
         totals.update(f"fault {name}" for name, _ in current.plans)
         for node in [node for site in world.sites for node in site.nodes if node.clock_offset_s]:
             await node.kill()
@@ -310,6 +331,7 @@ async def scenario(world):
 
 parser = argparse.ArgumentParser(description=__doc__)
 parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="of the first round; each round adds one")
+parser.add_argument("--same-seed", action="store_true", help="repeat the first seed in all rounds")
 parser.add_argument("--rounds", type=int, default=100)
 parser.add_argument("--seconds", type=float, default=float("inf"), help="start no round after this time")
 parser.add_argument("--cluster", action="store_true", help="make one site a cluster of three nodes")
