@@ -257,3 +257,22 @@ async fn a_third_server_cannot_empty_a_message_by_passing_it_on_first() {
     sites.heal(0, 1);
     until("the original arrives", async || texts(&anna, &room).await == ["fire"]).await;
 }
+
+#[tokio::test]
+async fn a_long_branch_does_not_displace_a_previous_event_from_the_missing_ones() {
+    let sites = Sites::builder(1).with_peer().start().await;
+    let anna = sites[0].register("anna").await;
+    let eve = Member::join(&sites, &anna).await;
+    for number in 1..=6 {
+        anna.send_text(&eve.room, &format!("long {number}")).await;
+    }
+    eve.send(&[&eve.event(&eve.join, "short", &json!({"depth": 3})).1]).await;
+    let merge = anna.send_text(&eve.room, "merge").await;
+
+    let path = format!("/_matrix/federation/v1/get_missing_events/{}", segment(&eve.room));
+    let body = json!({"earliest_events": [eve.join], "latest_events": [merge], "limit": 4});
+    let response = eve.peer.post(&path, body).await.expect_ok();
+    let events = response["events"].as_array().unwrap().iter();
+    let texts: Vec<_> = events.map(|event| event["content"]["body"].as_str().unwrap()).collect();
+    assert_eq!(texts, ["short", "long 4", "long 5", "long 6"]);
+}

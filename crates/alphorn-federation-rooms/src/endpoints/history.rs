@@ -69,6 +69,25 @@ pub(super) async fn backfill(
     transaction(&rooms, &read.await?)
 }
 
+/// Replaces the last of the deepest events by those previous events that are not among them. Otherwise a long branch would
+/// displace the end of a short one, and Synapse drops an event if the response lacks one of its previous events.
+fn with_previous(mut deepest: Vec<RawJson>, previous: Vec<RawJson>, limit: usize) -> Vec<RawJson> {
+    let contains =
+        |events: &[RawJson], event: &RawJson| events.iter().any(|other| other.get() == event.get());
+    let mut others_max = limit.saturating_sub(previous.len());
+    deepest.retain(|event| {
+        if contains(&previous, event) {
+            return true;
+        }
+        let has_space = others_max > 0;
+        others_max = others_max.saturating_sub(1);
+        has_space
+    });
+    let displaced: Vec<_> = previous.into_iter().filter(|event| !contains(&deepest, event)).collect();
+    deepest.extend(displaced);
+    deepest
+}
+
 pub(super) async fn missing_events(
     State(rooms): State<SharedRooms>,
     Path(room): Path<OwnedRoomId>,
@@ -91,13 +110,17 @@ pub(super) async fn missing_events(
     body.latest_events.truncate(EVENTS_MAX);
     let read = rooms.read_for_member(&room, request.origin, move |_, _, view| {
         let from = view.previous_events(&body.latest_events)?;
-        let known = body.earliest_events.into_iter().chain(body.latest_events).collect();
-        view.history(
-            from,
-            known,
-            body.min_depth.unwrap_or(0),
-            body.limit.unwrap_or(MISSING_EVENTS).min(EVENTS_MAX),
-        )
+        let mut known: HashSet<_> = body.earliest_events.into_iter().chain(body.latest_events).collect();
+        let (min_depth, limit) =
+            (body.min_depth.unwrap_or(0), body.limit.unwrap_or(MISSING_EVENTS).min(EVENTS_MAX));
+        let deepest = view.history(from.clone(), known.clone(), min_depth, limit)?;
+        let mut previous = Vec::new();
+        for id in from {
+            if previous.len() < limit && known.insert(id.clone()) {
+                previous.extend(view.history(vec![id], HashSet::new(), min_depth, 1)?);
+            }
+        }
+        Ok(with_previous(deepest, previous, limit))
     });
     JsonResponse::from_value(&Response { events: read.await?.into_iter().rev().collect() })
 }
