@@ -186,12 +186,16 @@ async fn a_device_that_withholds_a_key_is_named_until_it_sends_it() {
     bank.anna.share_key(&room).await;
     bank.anna.send_text(&room, "third").await;
     bank.counted(3, 2).await;
+    // This copy arrives when the archive has a key of its session already.
+    let copy = anna.get(&room_path(&room, &format!("event/{first}"))).await.expect_ok()["content"].take();
+    anna.send(&room, "m.room.encrypted", copy).await;
+    bank.counted(4, 3).await;
     bank.anna.send_to_archive("m.room_key", &from_start).await;
-    assert_eq!(bank.counted(3, 0).await["gaps"], json!([]));
+    assert_eq!(bank.counted(4, 0).await["gaps"], json!([]));
     assert_eq!(bank.open_message(&first).await, "first");
 
     anna.send(&room, "m.room.encrypted", json!({ "algorithm": "unknown" })).await;
-    bank.counted(4, 1).await;
+    bank.counted(5, 1).await;
     bank.archive.kill_archiver();
     bank.server.stop().await;
     command(&bank.server, &["store", "check"]).await;
