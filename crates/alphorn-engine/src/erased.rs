@@ -3,19 +3,10 @@
 
 use std::any::Any;
 
-use alphorn_model::{Fact, Refusal};
-use alphorn_store::Reader;
-
-use crate::ReadError;
+use alphorn_model::Refusal;
 
 /// A value whose type only the caller knows.
 pub(crate) struct Erased(Box<dyn Any + Send>);
-
-/// A query on a snapshot.
-pub(crate) type Query = dyn FnOnce(&Reader<'_>) -> Result<Erased, ReadError> + Send;
-
-/// A decision on a snapshot: the facts to append, and the result for the caller.
-pub(crate) type Decision = dyn Fn(&Reader<'_>) -> Result<(Vec<Fact>, Erased), ReadError> + Send + Sync;
 
 impl Erased {
     pub(crate) fn new<T: Send + 'static>(value: T) -> Self {

@@ -10,7 +10,7 @@ use futures_util::future::BoxFuture;
 use crate::{
     Engine,
     budget::{Caller, Rate, Subject},
-    erased::{Erased, Query},
+    erased::Erased,
     fair_queue::{FairQueue, Turn},
     faults,
 };
@@ -32,6 +32,9 @@ pub(crate) const INLINE_TIME_US: Rate = Rate { per_second: 100_000.0, burst: 10_
 
 /// What is taken from that time while a read runs, so that a subject occupies only one thread of the runtime.
 const INLINE_DEPOSIT_US: f64 = 1e6;
+
+/// A query on a snapshot.
+type Query = dyn FnOnce(&Reader<'_>) -> Result<Erased, ReadError> + Send;
 
 impl Engine {
     /// Reads from one consistent snapshot, on a thread that may block. Reads of different callers ([`Caller::reader`])

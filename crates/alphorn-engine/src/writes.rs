@@ -13,11 +13,7 @@ use alphorn_model::{
 use alphorn_store::Reader;
 use futures_util::future::BoxFuture;
 
-use crate::{
-    Engine, ReadError,
-    budget::Caller,
-    erased::{Decision, Erased},
-};
+use crate::{Engine, ReadError, budget::Caller, erased::Erased};
 
 /// Attempts of a decision that conflicts with other writers.
 pub(crate) const CONFLICTS_MAX: usize = 50;
@@ -25,6 +21,9 @@ pub(crate) const CONFLICTS_MAX: usize = 50;
 /// How long a record with an unknown outcome is appended again: longer than a replicated log needs to elect a leader, and
 /// shorter than clients wait.
 const UNKNOWN_OUTCOME_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// A decision on a snapshot: the facts to append, and the result for the caller.
+pub(crate) type Decision = dyn Fn(&Reader<'_>) -> Result<(Vec<Fact>, Erased), ReadError> + Send + Sync;
 
 impl Engine {
     /// Decides on a snapshot of the store how one aggregate changes, and appends the facts. The decision is repeated

@@ -15,8 +15,8 @@ use super::{Journal, OUTDATED, Seal};
 use crate::{
     Engine, ReadError,
     budget::{Caller, Subject},
-    erased::{Decision, Erased},
-    writes::{CONFLICTS_MAX, refusal_for},
+    erased::Erased,
+    writes::{CONFLICTS_MAX, Decision, refusal_for},
 };
 
 /// How long a record waits for the log.
