@@ -99,7 +99,7 @@ async fn history_that_was_never_fetched_does_not_arrive_after_its_deletion() {
 #[tokio::test]
 async fn a_hole_in_deleted_history_is_not_filled() {
     // Over a slow link, a branch that a join does not follow leaves a hole.
-    let mut sites = Sites::builder(3).slow_links().start().await;
+    let sites = Sites::builder(3).slow_links().start().await;
     let root = administrator(&sites[2]).await;
     let (anna, ben, carl) =
         (sites[0].register("anna").await, sites[1].register("ben").await, sites[2].register("carl").await);
