@@ -163,15 +163,20 @@ async fn an_absent_target_is_caught_up_with_and_damage_raises_an_alarm() {
         let name = file.file_stem().unwrap().to_string_lossy().into_owned();
         matches!(name.split('-').collect::<Vec<_>>().as_slice(), [_, _, after, last] if after != last)
     };
-    let victim = files_below(&target.join("segments")).into_iter().find(has_records).unwrap();
+    let segments = files_below(&target.join("segments"));
+    let victim = segments.iter().find(|file| has_records(file)).unwrap();
+    // A restore to that time does not need the last segment, but a rehearsal also checks it.
+    let last = segments.iter().rfind(|file| has_records(file)).unwrap();
     let rehearse = format!("backup rehearse --key {path}/rehearsal.key --at {time}");
-    let mut bytes = std::fs::read(&victim).unwrap();
-    *bytes.last_mut().unwrap() ^= 1;
-    std::fs::write(&victim, bytes).unwrap();
-    assert!(error_of(&server, &rehearse).await.contains("it is damaged"));
-    std::fs::remove_file(&victim).unwrap();
+    for file in [last, victim] {
+        let mut bytes = std::fs::read(file).unwrap();
+        *bytes.last_mut().unwrap() ^= 1;
+        std::fs::write(file, bytes).unwrap();
+        assert!(error_of(&server, &rehearse).await.contains("it is damaged"));
+    }
+    std::fs::remove_file(victim).unwrap();
     assert!(error_of(&server, &rehearse).await.contains("lacks the records"));
-    let status = after_rehearsals(&server, &root, 2).await;
+    let status = after_rehearsals(&server, &root, 3).await;
     assert_eq!(
         (&status["alarms"], &status["last_success_at_ms"]),
         (&json!(["rehearsal_failed"]), &Value::Null)
