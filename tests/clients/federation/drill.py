@@ -32,7 +32,7 @@ WAVES_MAX = 4
 ROTATIONS_MAX = 30
 TO_DEVICE = "io.alphorn.drill"
 NUMBERS = itertools.count()
-LOG_LINES_MAX = 40
+LOG_LINES_MAX = 15
 
 
 class Round:
