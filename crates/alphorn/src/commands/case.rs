@@ -131,6 +131,11 @@ fn ask_for_shares(manifest: &Manifest) -> anyhow::Result<Vec<Share>> {
     let mut shares: Vec<Share> = Vec::new();
     while shares.len() < usize::from(manifest.threshold) {
         let path = ask(&format!("File of share {} of {}: ", shares.len() + 1, manifest.threshold))?;
+        // An officer may have typed the share itself, which no error must repeat.
+        if !Path::new(&path).exists() {
+            tell("error: there is no such file. If the share is on paper, type it into a file first.\n")?;
+            continue;
+        }
         let identity =
             if path.ends_with(".age") { vec![ask("Identity file that opens it: ")?] } else { Vec::new() };
         match read_share(Path::new(&path), &identity, manifest) {
