@@ -1,0 +1,144 @@
+"""The three commands on bare Debian machines. While people write, one of them gets a clone, an older disk, and an empty one."""
+
+import signal
+import sys
+import tempfile
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from machines import BRIDGE, NETWORK, Machine, build_packages, host, wait_for
+from people import Writer, request
+
+SECONDS_MAX = 600
+DATA = "/var/lib/alphorn"
+SERVICES = "alphorn-log alphorn"
+# A log server counts every ten seconds, and the others remember how far it was.
+COUNTING_SECONDS = 25
+
+
+def passed(text):
+    print(f"ok - {text}")
+
+
+def is_ready(machine):
+    return request(machine, "GET", "/ready")[0] == 200
+
+
+def has_logged(machine, service, text):
+    return text in machine.run(f"journalctl --unit {service} --output cat")
+
+
+def has_nats(machine):
+    return machine.attempt("grep -qsx nats-server /proc/[0-9]*/comm")[0]
+
+
+def wait_for_cluster(machines):
+    """Returns the names of the log servers."""
+    wait_for("all nodes", lambda: all(map(is_ready, machines)))
+    status = wait_for("all replicas", lambda: (found := machines[0].json("cluster status")).get("any_machine_can_fail") and found)
+    return {one["address"]: one["log_server"] for one in status["machines"]}
+
+
+def wait_for_writes(writers):
+    counts = [len(writer.acknowledged) + 10 for writer in writers]
+    wait_for("messages", lambda: all(len(writer.acknowledged) >= count for writer, count in zip(writers, counts)))
+
+
+def three_commands(machines):
+    begin, first = time.monotonic(), machines[0]
+    first.run("echo 'alphorn alphorn/server-name string example.org' | debconf-set-selections")
+    for machine in machines:
+        machine.install("this")
+    wait_for("the first server", lambda: is_ready(first))
+    tokens = first.json(f"cluster create --address {first.address}")["tokens"]
+    for machine, token in zip(machines[1:], tokens):
+        machine.run(f"alphorn cluster join {first.address} --token {token}")
+    names, seconds = wait_for_cluster(machines), time.monotonic() - begin
+    assert seconds < SECONDS_MAX, f"it took {seconds:.0f} s"
+    passed(f"{seconds:.0f} s after the first installation began, any machine can fail")
+    return names
+
+
+def start_from_copy(machine, copy):
+    machine.run(f"systemctl stop {SERVICES}; rm -r {DATA}; tar -xf {copy} -C /; chown -R alphorn: {DATA}; systemctl start --no-block {SERVICES}")
+
+
+def clone(machines, twin, copy, writers):
+    twin.install("this")
+    machines[2].run(f"systemctl stop {SERVICES}; tar -cf {copy} {DATA}; systemctl start {SERVICES}")
+    wait_for_cluster(machines)
+    start_from_copy(twin, copy)
+    wait_for("the refusal of the log server", lambda: has_logged(twin, "alphorn-log", "this address must belong to this machine"))
+    wait_for("the refusal of the node", lambda: has_logged(twin, "alphorn", "same number"))
+    wait_for_writes(writers)
+    assert not has_nats(twin) and not is_ready(twin) and all(map(has_nats, machines))
+    twin.run(f"systemctl stop {SERVICES}")
+    # Neither node can know that it is the original, so both may fence themselves.
+    original = "continues" if is_ready(machines[2]) else "needs a restart"
+    machines[2].run("systemctl restart alphorn")
+    wait_for_cluster(machines)
+    passed(f"a clone at another address gets no log server and serves nobody; the original node {original}")
+
+
+def older_disk(third, copy, writers):
+    time.sleep(COUNTING_SECONDS)
+    start_from_copy(third, copy)
+    wait_for("the refusal of the older disk", lambda: has_logged(third, "alphorn-log", "older than it was") or has_nats(third))
+    wait_for_writes(writers)
+    assert not has_nats(third), "the log server runs with an older disk"
+    passed("the log server does not start with an older disk")
+
+
+def empty_disk(machines, names):
+    first, _, third = machines
+    third.run(f"systemctl stop {SERVICES}; find {DATA} -mindepth 1 -delete")
+    token = wait_for("the token", lambda: first.json("cluster replace 3").get("token"))
+    third.run(f"alphorn cluster join {first.address} --token {token}")
+    new = wait_for_cluster(machines)
+    assert [address for address in names if names[address] != new[address]] == [third.address], (names, new)
+    passed("with an empty disk, the machine joins as a new log server")
+
+
+def scenario(machines, twin):
+    names, copy = three_commands(machines), "/mnt/alphorn-backup/copy.tar"
+    writers = [Writer(machines, f"anna{number}", number) for number in (0, 2)]
+    clone(machines, twin, copy, writers)
+    older_disk(machines[2], copy, writers)
+    empty_disk(machines, names)
+    wait_for_writes(writers)
+    for writer in writers:
+        writer.stop()
+    for writer in writers:
+        for machine in machines:
+            last = f"/_matrix/client/v3/rooms/{writer.room}/event/{writer.acknowledged[-1][0]}"
+            wait_for("the last message", lambda: request(machine, "GET", last, writer.token)[0] == 200)
+            writer.check(machine)
+    passed(f"each node has all {sum(len(writer.acknowledged) for writer in writers)} messages once")
+
+
+def main():
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
+    machines = []
+    with tempfile.TemporaryDirectory(prefix="alphorn-cluster-") as folder, ThreadPoolExecutor(4) as pool:
+        folder = Path(folder)
+        build_packages(folder)
+        (folder / "shared").mkdir()
+        host("ip", "link", "add", BRIDGE, "type", "bridge")
+        try:
+            host("ip", "addr", "add", f"{NETWORK}.254/24", "dev", BRIDGE)
+            host("ip", "link", "set", BRIDGE, "up")
+            for number in (1, 2, 3, 4):
+                machines.append(Machine(folder, number, None, folder / "shared"))
+            list(pool.map(Machine.connect, machines))
+            scenario(machines[:3], machines[3])
+        except AssertionError:
+            for machine in machines:
+                print(f"--- machine {machine.number}\n{machine.attempt('journalctl --lines 25 --unit alphorn --unit alphorn-log')[1]}")
+            raise
+        finally:
+            list(pool.map(Machine.end, machines))
+            host("ip", "link", "del", BRIDGE)
+
+
+main()
