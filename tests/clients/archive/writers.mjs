@@ -229,9 +229,14 @@ export class WebWriter {
 
     /** The target must be this person's last message. */
     async edit(target, text) {
-        await this.#message(target).waitFor();
-        await this.page.press(".cmp textarea", "ArrowUp");
-        await this.page.waitForSelector(".cmp.editing");
+        // The key does nothing unless the field is empty and the message is readable, so it may have to be repeated.
+        const isEditing = async () => {
+            if (await this.page.isVisible(".cmp.editing")) return true;
+            await this.#message(target).filter({ hasText: "kauft" }).waitFor();
+            await this.page.press(".cmp textarea", "ArrowUp");
+            return this.page.isVisible(".cmp.editing");
+        };
+        await until("the editor of the web client", isEditing, 500);
         return this.say(text);
     }
 
