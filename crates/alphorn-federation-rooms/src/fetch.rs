@@ -68,16 +68,20 @@ impl From<FetchError> for Refusal {
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct Events {
+    #[serde(deserialize_with = "crate::bounded_list::deserialize")]
     pub(crate) pdus: Vec<RawEvent>,
+    #[serde(deserialize_with = "crate::bounded_list::deserialize")]
     events: Vec<RawEvent>,
+    #[serde(deserialize_with = "crate::bounded_list::deserialize")]
     pub(crate) auth_chain: Vec<RawEvent>,
 }
 
 /// The response of `/state_ids`.
 #[derive(Deserialize)]
 pub(crate) struct StateIds {
+    #[serde(deserialize_with = "crate::bounded_list::deserialize")]
     pub(crate) pdu_ids: Vec<OwnedEventId>,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "crate::bounded_list::deserialize")]
     pub(crate) auth_chain_ids: Vec<OwnedEventId>,
 }
 

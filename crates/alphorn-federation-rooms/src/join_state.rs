@@ -52,9 +52,9 @@ impl JoinResponse {
     pub(crate) fn parse(body: &Bytes, is_version_1: bool) -> serde_json::Result<Self> {
         #[derive(Deserialize)]
         struct Fields<'a> {
-            #[serde(borrow)]
+            #[serde(borrow, deserialize_with = "crate::bounded_list::deserialize")]
             state: Vec<&'a RawValue>,
-            #[serde(borrow, default)]
+            #[serde(borrow, default, deserialize_with = "crate::bounded_list::deserialize")]
             auth_chain: Vec<&'a RawValue>,
             event: Option<RawEvent>,
             #[serde(default)]

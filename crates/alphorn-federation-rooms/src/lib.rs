@@ -3,6 +3,7 @@
 //! The engine decides where each event belongs; this package only moves and verifies events.
 
 mod backfill;
+mod bounded_list;
 mod contents;
 mod delivery;
 mod digests;
