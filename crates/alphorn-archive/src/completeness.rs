@@ -13,7 +13,7 @@ use alphorn_model::{
 use alphorn_store::{ArchiveSetup, Membership, Reader};
 use serde_json::Value;
 
-use crate::entries::{entry_id, first_sender};
+use crate::{earlier::known_owner, entries::entry_id};
 
 /// Records that are examined in one step.
 const RECORDS_MAX: usize = 200;
@@ -141,7 +141,7 @@ impl Findings {
                 continue;
             }
             let (session, index) = session_of(&event["content"]).unwrap_or_default();
-            let first = first_sender(reader, room_id, &session)?;
+            let first = known_owner(reader, room_id, &session)?;
             let session = entry_id(&session, event["sender"].as_str().unwrap_or_default(), first.as_deref());
             let has_key = reader.has_sealed_key(room_id, &session, index)?;
             // The room may have got its class after the message.

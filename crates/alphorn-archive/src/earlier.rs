@@ -83,7 +83,11 @@ fn parse(event: &StoredEvent) -> Value {
 }
 
 /// Returns the user to whom a session belongs, as far as earlier steps or sealed keys tell.
-fn known_owner(reader: &Reader<'_>, room_id: &str, session: &str) -> Result<Option<String>, ReadError> {
+pub(crate) fn known_owner(
+    reader: &Reader<'_>,
+    room_id: &str,
+    session: &str,
+) -> Result<Option<String>, ReadError> {
     if let Some(sender) = first_sender(reader, room_id, session)? {
         return Ok(Some(sender));
     }
