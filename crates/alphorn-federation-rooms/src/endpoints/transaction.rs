@@ -30,9 +30,9 @@ const ROOMS_AT_ONCE: usize = 8;
 
 #[derive(Deserialize)]
 struct Transaction {
-    #[serde(default)]
+    #[serde(default, deserialize_with = "crate::bounded_list::deserialize")]
     pdus: Vec<RawEvent>,
-    #[serde(default)]
+    #[serde(default, deserialize_with = "crate::bounded_list::deserialize")]
     edus: Vec<RawEvent>,
 }
 
