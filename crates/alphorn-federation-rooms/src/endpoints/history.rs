@@ -69,6 +69,9 @@ pub(super) async fn backfill(
     transaction(&rooms, &read.await?)
 }
 
+/// Most previous events that a response gets in addition to the deepest ones: as many as one event can have.
+const PREVIOUS_MAX: usize = 20;
+
 /// Replaces the last of the deepest events by those previous events that are not among them. Otherwise a long branch would
 /// displace the end of a short one, and Synapse drops an event if the response lacks one of its previous events.
 fn with_previous(mut deepest: Vec<RawJson>, previous: Vec<RawJson>, limit: usize) -> Vec<RawJson> {
@@ -116,7 +119,7 @@ pub(super) async fn missing_events(
         let deepest = view.history(from.clone(), known.clone(), min_depth, limit)?;
         let mut previous = Vec::new();
         for id in from {
-            if previous.len() < limit && known.insert(id.clone()) {
+            if previous.len() < limit.min(PREVIOUS_MAX) && known.insert(id.clone()) {
                 previous.extend(view.history(vec![id], HashSet::new(), min_depth, 1)?);
             }
         }
