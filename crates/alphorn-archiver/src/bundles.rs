@@ -144,7 +144,7 @@ async fn download(
         match ask(settings, device, request.clone()).await {
             Ok(response) => return Ok(response.bundle),
             Err(error) => {
-                tracing::warn!(sender = offer.origin.sender, %error, "could not download a key bundle")
+                tracing::warn!(sender = offer.origin.sender, %error, "could not download a key bundle");
             }
         }
         exchange(settings, device, Request::default()).await?;

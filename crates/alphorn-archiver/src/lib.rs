@@ -140,7 +140,7 @@ async fn receive_keys(
             let Some((sender_key, plaintext)) = decrypt(&mut device, &recipient, message)? else { continue };
             match parse_room_key(&plaintext, &message.sender, sender_key, &recipient, now) {
                 Some((key, origin)) => {
-                    keys.push(SealedKey::seal(&settings.manifest, &settings.key, &key, origin)?)
+                    keys.push(SealedKey::seal(&settings.manifest, &settings.key, &key, origin)?);
                 }
                 None => offers.extend(Offer::parse(&plaintext, &message.sender, sender_key, &recipient, now)),
             }

@@ -162,6 +162,7 @@ const fn past(kind: Kind) -> Text {
     }
 }
 
+#[expect(clippy::too_many_lines, reason = "a table of texts")]
 const fn reason(condition: Condition) -> Text {
     match condition {
         Condition::Approval => [

@@ -152,7 +152,7 @@ impl JoinState {
                 return Err(FetchError::Incomplete("the state of the room has two events for one entry"));
             }
             None if event.pdu.is_state(CREATE, "") || event.pdu.is_state(SETTING, "") => {
-                self.settings.push(event)
+                self.settings.push(event);
             }
             _ => {}
         }
