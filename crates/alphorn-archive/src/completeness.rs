@@ -13,7 +13,7 @@ use alphorn_model::{
 use alphorn_store::{ArchiveSetup, Membership, Reader};
 use serde_json::Value;
 
-use crate::{earlier::known_owner, entries::entry_id};
+use crate::entries::{entry_id, known_owner};
 
 /// Records that are examined in one step.
 const RECORDS_MAX: usize = 200;

@@ -15,7 +15,7 @@ use tokio::{sync::mpsc, time::sleep};
 
 use crate::{
     completeness::session_of,
-    entries::{entry_id, first_sender},
+    entries::{entry_id, known_owner},
 };
 
 pub(crate) use bundles::respond;
@@ -80,19 +80,6 @@ pub(crate) fn uncounted(reader: &Reader<'_>, room_id: &str) -> Result<Option<(Me
 
 fn parse(event: &StoredEvent) -> Value {
     serde_json::from_str(event.pdu.get()).unwrap_or_default()
-}
-
-/// Returns the user to whom a session belongs, as far as earlier steps or sealed keys tell.
-pub(crate) fn known_owner(
-    reader: &Reader<'_>,
-    room_id: &str,
-    session: &str,
-) -> Result<Option<String>, ReadError> {
-    if let Some(sender) = first_sender(reader, room_id, session)? {
-        return Ok(Some(sender));
-    }
-    let Some(first) = reader.earlier_gaps(room_id, session, 0, 1)?.pop() else { return Ok(None) };
-    Ok(reader.event_at(first)?.and_then(|event| parse(&event)["sender"].as_str().map(str::to_owned)))
 }
 
 /// Examines the next events of a room. Returns the position after which it began, and the fact.

@@ -4,6 +4,21 @@
 use alphorn_archive_keys::{Receipt, SealedKey};
 use alphorn_engine::{ReadError, token_hash};
 use alphorn_store::Reader;
+use serde_json::Value;
+
+/// Returns the user to whom a session belongs, as far as sealed keys or earlier messages tell.
+pub(crate) fn known_owner(
+    reader: &Reader<'_>,
+    room_id: &str,
+    session: &str,
+) -> Result<Option<String>, ReadError> {
+    if let Some(sender) = first_sender(reader, room_id, session)? {
+        return Ok(Some(sender));
+    }
+    let Some(first) = reader.earlier_gaps(room_id, session, 0, 1)?.pop() else { return Ok(None) };
+    let event = reader.event_at(first)?.and_then(|event| serde_json::from_str::<Value>(event.pdu.get()).ok());
+    Ok(event.and_then(|event| event["sender"].as_str().map(str::to_owned)))
+}
 
 /// Returns who sent the key that is stored under the id of a session.
 pub(crate) fn first_sender(

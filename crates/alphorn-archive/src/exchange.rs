@@ -21,7 +21,11 @@ use axum::{Extension, extract::State};
 use http::{HeaderMap, header};
 use serde_json::Value;
 
-use crate::{earlier, entries::entry_id, raw_json, replacement, require_archive, review};
+use crate::{
+    earlier,
+    entries::{entry_id, known_owner},
+    raw_json, replacement, require_archive, review,
+};
 
 /// How far the clocks of archiver and server may differ. A request can be repeated for so long, without any effect.
 const CLOCK_DIFFERENCE_MS_MAX: TimestampMs = 5 * 60_000;
@@ -271,7 +275,7 @@ fn accepted_keys(
         let in_request =
             best.get(&(key.room.as_str(), key.session.clone())).map(|first| first.sender.clone());
         // Otherwise a member could claim the session of earlier messages, and close their gaps without opening them.
-        let first = earlier::known_owner(reader, &key.room, &key.session)?.or(in_request);
+        let first = known_owner(reader, &key.room, &key.session)?.or(in_request);
         let name = (key.room.as_str(), entry_id(&key.session, &key.sender, first.as_deref()));
         if !reader.has_sealed_key(&key.room, &name.1, key.first_index)?
             && best.get(&name).is_none_or(|other| key.first_index < other.first_index)
