@@ -266,7 +266,9 @@ impl RoomState {
             RoomFact::Event(event) => self.apply_event(event),
             RoomFact::DirectoryVisibility { public } => self.published = *public,
             RoomFact::ClosureChanged { closed, .. } => self.closed = *closed,
-            RoomFact::StateResolved { .. } | RoomFact::Entered { .. } => self.reload = true,
+            RoomFact::StateResolved { .. }
+            | RoomFact::StagedStateApplied { .. }
+            | RoomFact::Entered { .. } => self.reload = true,
             // Decisions do not depend on messages or history.
             RoomFact::Expired { .. }
             | RoomFact::PurgeBegan {}

@@ -4,6 +4,7 @@
 mod arrival;
 mod early;
 mod entry;
+mod entry_parts;
 mod handle;
 mod history;
 mod holes;

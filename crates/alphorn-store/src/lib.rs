@@ -44,7 +44,7 @@ pub use index::{
     devices::{Device, OpenIdToken, TokenOwner},
     directory::{RegistrationToken, ReportRow},
     earlier_messages::EarlierCount,
-    entered_rooms::EnteredRoom,
+    entered_rooms::{EnteredRoom, StagedChange},
     epochs::Epoch,
     evidence::{AccessDecision, IncidentReporting, RecordedReport, StoredDeclaration},
     graph::GraphEvent,

@@ -10,6 +10,7 @@ use alphorn_model::{
 
 use super::{
     arrival::{Verdict, event_fact, received},
+    entry_parts,
     handle::GraphHandle,
     room_graph::RoomGraph,
 };
@@ -47,34 +48,68 @@ impl GraphHandle<'_> {
     /// # Errors
     /// `M_FORBIDDEN` if the state does not allow the join or belongs to another room; see also [`GraphHandle`].
     pub async fn enter(self, join: VerifiedEvent, state: JoinState) -> Result<bool, Refusal> {
-        let (state, own) = (Arc::new(state), self.engine.server_name().clone());
-        let ids = self.in_log_order(state.values().cloned().collect()).await?;
+        let (join_id, own) = (join.pdu.event_id.clone(), self.engine.server_name().clone());
+        let (ids, count) = (self.in_log_order(state.values().cloned().collect()).await?, state.len());
+        let state = Arc::new(state);
         for events in ids.chunks(STAGED_PER_RECORD_MAX) {
-            let staged = RoomFact::StateStaged { join: join.pdu.event_id.clone(), events: events.to_vec() };
-            self.decide(move |_| Ok((vec![Fact::Room(staged.clone())], ()))).await?;
-        }
-        self.decide(move |graph| {
-            if graph.reader.is_server_in_room(graph.row.nid, own.as_str())? {
-                return Ok((Vec::new(), false));
+            let staged = RoomFact::StateStaged { join: join_id.clone(), events: events.to_vec() };
+            if !self.decide_step(&join, &state, move |_| Ok(vec![Fact::Room(staged.clone())])).await? {
+                return Ok(false);
             }
-            check_join(graph, &join, &state)?;
-            let pdu = &join.pdu;
+        }
+        drop(ids);
+        let plan = self.decide(move |graph| {
+            Ok((Vec::new(), entry_parts::plan(graph.reader, graph.row.nid, &join_id, &own)?))
+        });
+        for part in plan.await? {
+            if !self.decide_step(&join, &state, move |_| Ok(vec![Fact::Room(part.clone())])).await? {
+                return Ok(false);
+            }
+        }
+        let event = join.clone();
+        self.decide_step(&join, &state, move |graph| {
+            let pdu = &event.pdu;
+            if graph.reader.staged_count(graph.row.nid, pdu.event_id.as_str())? != count {
+                return Err(
+                    Refusal::writes_unavailable("another user joined and left at the same time").into()
+                );
+            }
             let entered = RoomFact::Entered {
                 join: pdu.event_id.clone(),
                 depth: pdu.depth,
                 missing: pdu.prev_events.clone(),
             };
-            Ok((vec![Fact::Room(entered), event_fact(&join, Placement::Timeline, received())], true))
+            Ok(vec![Fact::Room(entered), event_fact(&event, Placement::Timeline, received())])
+        })
+        .await
+    }
+
+    /// Decides a record of a join, if that is still allowed. Returns false, and writes nothing, if this server is in the room.
+    async fn decide_step(
+        self,
+        join: &VerifiedEvent,
+        state: &Arc<JoinState>,
+        decide: impl Fn(&RoomGraph<'_>) -> Result<Vec<Fact>, ReadError> + Send + Sync + 'static,
+    ) -> Result<bool, Refusal> {
+        let (join, state, own) = (join.clone(), Arc::clone(state), self.engine.server_name().clone());
+        self.decide(move |graph| {
+            if graph.reader.is_server_in_room(graph.row.nid, own.as_str())? {
+                return Ok((Vec::new(), false));
+            }
+            check_join(graph, &join, &state)?;
+            Ok((decide(graph)?, true))
         })
         .await
     }
 
     /// Sorts stored events by their position. Otherwise the store would decode all their records for each part of a state.
-    async fn in_log_order(self, ids: Vec<OwnedEventId>) -> Result<Vec<OwnedEventId>, Refusal> {
+    async fn in_log_order(self, mut ids: Vec<OwnedEventId>) -> Result<Vec<OwnedEventId>, Refusal> {
         if ids.len() <= STAGED_PER_RECORD_MAX {
             return Ok(ids);
         }
         let read = self.engine.read(move |reader| {
+            // In this order, each page of the index is read once.
+            ids.sort_unstable();
             let mut positions = Vec::with_capacity(ids.len());
             for id in ids {
                 positions.push((reader.fact_position(id.as_str())?, id));
@@ -131,9 +166,6 @@ fn check_join(graph: &RoomGraph<'_>, join: &VerifiedEvent, state: &JoinState) ->
     };
     if graph.row.closed {
         return Err(closed());
-    }
-    if graph.reader.staged_count(graph.row.nid, join.pdu.event_id.as_str())? != state.len() {
-        return Err(Refusal::writes_unavailable("another user joined and left at the same time").into());
     }
     match graph.authorise(&join.pdu)? {
         Ok(_) => {}

@@ -51,6 +51,7 @@ pub const DECLARATIONS: &[Declaration] = &[
     impersonal("room.opened"),
     unfiled("room.state_resolved", Category::Rooms),
     impersonal("room.state_staged"),
+    impersonal("room.staged_state_applied"),
     impersonal("room.entered"),
     impersonal("room.history_extended"),
     impersonal("room.hole_opened"),

@@ -133,12 +133,19 @@ pub enum RoomFact {
         /// The changes.
         changes: Vec<StateChange>,
     },
-    /// A part of the state for a join through another server was stored. It has no effect until [`RoomFact::Entered`].
+    /// A part of the state for a join through another server was stored. It does not change the current state.
     StateStaged {
         /// The join event.
         join: OwnedEventId,
         /// The state events, which are stored already.
         events: Vec<OwnedEventId>,
+    },
+    /// Staged entries became current ahead of [`RoomFact::Entered`], while no user can see the state of the room.
+    StagedStateApplied {
+        /// The join event.
+        join: OwnedEventId,
+        /// The positions of the state events.
+        events: Vec<Position>,
     },
     /// This server joined the room through another one. The staged state replaces the current state, and the join event
     /// follows as the only forward extremity.

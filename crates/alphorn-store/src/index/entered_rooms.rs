@@ -1,14 +1,14 @@
 //! Rooms that this server joined through another one: the state that it received, and where its history ends.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use alphorn_model::{EventId, OwnedEventId, Position};
 
 use super::{Write, holds, members, members::Membership, remote_people, room_servers, state, timeline::Head};
 use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
-/// From this number of changes on, a join gets a larger page cache, of this size in KiB.
-const LARGE_STATE: usize = 20_000;
+/// From this number of changes on, a record gets a larger page cache, of this size in KiB.
+const LARGE_STATE: usize = 1_000;
 const LARGE_CACHE_KIB: i64 = 32 << 10;
 
 /// How this server came into a room of others.
@@ -20,6 +20,41 @@ pub struct EnteredRoom {
     pub depth: u64,
     /// The events that precede the known history. Empty if that is complete.
     pub missing: Vec<OwnedEventId>,
+}
+
+/// An entry of the current state that a join sets or removes.
+#[derive(Debug)]
+pub struct StagedChange {
+    /// The type of the entry.
+    pub kind: String,
+    /// Its state key.
+    pub key: String,
+    /// Its new event; `None` if it is removed.
+    pub event: Option<Position>,
+    /// The membership in that event.
+    pub membership: Option<Membership>,
+    name: Option<String>,
+}
+
+impl StagedChange {
+    /// Returns about how many rows the change writes: state, history and member, and one for each word of a name.
+    #[must_use]
+    pub fn rows(&self) -> usize {
+        3 + self.name.as_deref().map_or(0, |name| remote_people::words_of(&self.key, name).count())
+    }
+}
+
+const STAGED: &str =
+    "SELECT kind, state_key, event, membership, name FROM staged_state WHERE room = ?1 AND join_id = ?2";
+
+fn staged_change(row: &rusqlite::Row<'_>) -> rusqlite::Result<StagedChange> {
+    Ok(StagedChange {
+        kind: row.get(0)?,
+        key: row.get(1)?,
+        event: Some(Position(row.get(2)?)),
+        membership: row.get::<_, Option<String>>(3)?.as_deref().and_then(Membership::parse),
+        name: row.get(4)?,
+    })
 }
 
 impl Reader<'_> {
@@ -43,6 +78,38 @@ impl Reader<'_> {
     pub fn staged_count(&self, room: i64, join: &str) -> Result<usize> {
         let sql = "SELECT count(*) FROM staged_state WHERE room = ?1 AND join_id = ?2";
         Ok(self.one(sql, (room, join), |row| row.get(0))?.unwrap_or(0))
+    }
+
+    /// Returns the entries that a join still has to set, in the order of the tables, and then those that it removes.
+    pub fn staged_changes(&self, room: i64, join: &str) -> Result<Vec<StagedChange>> {
+        // The tables have different orders, so joining them in SQL would read a page for each row.
+        let sql = "SELECT event FROM current_state WHERE room = ?1";
+        let mut outdated: HashSet<i64> =
+            self.all(sql, [room], |row| row.get::<_, i64>(0))?.into_iter().collect();
+        let mut changes: Vec<StagedChange> = Vec::new();
+        self.all(&format!("{STAGED} ORDER BY event"), (room, join), |row| {
+            if !outdated.remove(&row.get::<_, i64>(2)?) {
+                changes.push(staged_change(row)?);
+            }
+            Ok(())
+        })?;
+        let order =
+            |one: &StagedChange, other: &StagedChange| (&one.kind, &one.key).cmp(&(&other.kind, &other.key));
+        changes.sort_by(order);
+        if outdated.is_empty() {
+            return Ok(changes);
+        }
+        let sql = "SELECT kind, state_key, event, NULL, NULL FROM current_state WHERE room = ?1 ORDER BY kind, state_key";
+        let mut removed: Vec<StagedChange> = Vec::new();
+        self.all(sql, [room], |row| {
+            if outdated.contains(&row.get::<_, i64>(2)?) {
+                removed.push(StagedChange { event: None, ..staged_change(row)? });
+            }
+            Ok(())
+        })?;
+        removed.retain(|old| changes.binary_search_by(|new| order(new, old)).is_err());
+        changes.append(&mut removed);
+        Ok(changes)
     }
 }
 
@@ -68,46 +135,33 @@ pub(super) fn stage(write: &Write<'_>, nid: i64, join: &EventId, events: &[Owned
     Ok(())
 }
 
-/// An entry of the current state that a join sets or removes.
-struct Change {
-    kind: String,
-    key: String,
-    event: Option<Position>,
-    membership: Option<Membership>,
-    name: Option<String>,
+/// Makes staged entries current. If another join has ended meanwhile, they are gone, and nothing changes.
+pub(super) fn apply_staged(write: &Write<'_>, nid: i64, join: &EventId, events: &[Position]) -> Result<()> {
+    let (reader, sql) = (write.reader(), format!("{STAGED} AND event = ?3"));
+    let mut changes: Vec<StagedChange> = Vec::new();
+    for event in events {
+        changes.extend(reader.one(&sql, (nid, join.as_str(), event.0), staged_change)?);
+    }
+    apply_with_cache(write, nid, &changes)
 }
 
-/// Returns the entries that a join sets, in the order of the tables, and then those that it removes.
-fn changes(write: &Write<'_>, nid: i64, join: &EventId) -> Result<Vec<Change>> {
-    let change = |row: &rusqlite::Row<'_>| -> rusqlite::Result<Change> {
-        Ok(Change {
-            kind: row.get(0)?,
-            key: row.get(1)?,
-            event: row.get::<_, Option<i64>>(2)?.map(Position),
-            membership: row.get::<_, Option<String>>(3)?.as_deref().and_then(Membership::parse),
-            name: row.get(4)?,
-        })
-    };
-    let order = |one: &Change, other: &Change| (&one.kind, &one.key).cmp(&(&other.kind, &other.key));
-    let sql = "SELECT s.kind, s.state_key, s.event, s.membership, s.name FROM staged_state s LEFT JOIN current_state c \
-               ON c.room = s.room AND c.kind = s.kind AND c.state_key = s.state_key \
-               WHERE s.room = ?1 AND s.join_id = ?2 AND c.event IS NOT s.event ORDER BY s.event";
-    let mut changes = write.reader().all(sql, (nid, join.as_str()), change)?;
-    changes.sort_by(order);
-    let sql = "SELECT c.kind, c.state_key, NULL, NULL, NULL FROM current_state c WHERE c.room = ?1 AND NOT EXISTS \
-               (SELECT 1 FROM staged_state s WHERE s.room = ?1 AND s.join_id = ?2 AND s.event = c.event) \
-               ORDER BY c.kind, c.state_key";
-    let mut removed = write.reader().all(sql, (nid, join.as_str()), change)?;
-    removed.retain(|old| changes.binary_search_by(|new| order(new, old)).is_err());
-    changes.append(&mut removed);
-    Ok(changes)
+fn apply_with_cache(write: &Write<'_>, nid: i64, changes: &[StagedChange]) -> Result<()> {
+    if changes.len() < LARGE_STATE {
+        return apply_changes(write, nid, changes);
+    }
+    // Otherwise almost each row of an index would write one page and read another.
+    let usual: i64 = write.connection.pragma_query_value(None, "cache_size", |row| row.get(0))?;
+    write.connection.pragma_update(None, "cache_size", -LARGE_CACHE_KIB)?;
+    let applied = apply_changes(write, nid, changes);
+    write.connection.pragma_update(None, "cache_size", usual)?;
+    applied
 }
 
 /// Changes the current state. Most entries are new members of other servers. Only the first of each server and membership has
 /// effects on other tables, so the further ones are inserted and counted together.
-fn apply_changes(write: &Write<'_>, nid: i64, changes: &[Change]) -> Result<()> {
+fn apply_changes(write: &Write<'_>, nid: i64, changes: &[StagedChange]) -> Result<()> {
     let (reader, mut further) = (write.reader(), BTreeMap::<(&str, i64), i64>::new());
-    for Change { kind, key, event, membership, name } in changes {
+    for StagedChange { kind, key, event, membership, name } in changes {
         state::set(write, nid, kind, key, *event)?;
         if kind != "m.room.member" {
             state::refresh(write, nid, kind)?;
@@ -156,17 +210,8 @@ pub(super) fn enter(
     depth: u64,
     missing: &[OwnedEventId],
 ) -> Result<()> {
-    let changes = changes(write, nid, join)?;
-    if changes.len() < LARGE_STATE {
-        apply_changes(write, nid, &changes)?;
-    } else {
-        // Otherwise almost each row of an index would write one page and read another.
-        let usual: i64 = write.connection.pragma_query_value(None, "cache_size", |row| row.get(0))?;
-        write.connection.pragma_update(None, "cache_size", -LARGE_CACHE_KIB)?;
-        let applied = apply_changes(write, nid, &changes);
-        write.connection.pragma_update(None, "cache_size", usual)?;
-        applied?;
-    }
+    let changes = write.reader().staged_changes(nid, join.as_str())?;
+    apply_with_cache(write, nid, &changes)?;
     // Backfilled events precede the whole timeline, so only a first join can have them.
     let is_first = write.run("DELETE FROM extremities WHERE room = ?1", [nid])? == 0;
     write.run("DELETE FROM staged_state WHERE room = ?1", [nid])?;

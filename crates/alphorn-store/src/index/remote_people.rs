@@ -213,12 +213,17 @@ pub(super) fn index_members<'a>(
     Ok(())
 }
 
+/// Returns the words by which a user with a name can be found.
+pub(super) fn words_of(user: &str, name: &str) -> impl Iterator<Item = String> {
+    let localpart = user.split(':').next().unwrap_or_default();
+    name_words(localpart).into_iter().chain(name_words(name))
+}
+
 /// Replaces the words of a name. Without a name, the user cannot be found.
 pub(super) fn set_words(write: &Write<'_>, room: i64, user: &str, name: Option<&str>) -> Result<()> {
     write.run("DELETE FROM remote_words WHERE room = ?1 AND user = ?2", (room, user))?;
     let Some(name) = name else { return Ok(()) };
-    let localpart = user.split(':').next().unwrap_or_default();
-    for word in name_words(localpart).into_iter().chain(name_words(name)) {
+    for word in words_of(user, name) {
         write.run("INSERT OR IGNORE INTO remote_words VALUES (?1, ?2, ?3)", (room, user, word))?;
     }
     Ok(())

@@ -275,6 +275,9 @@ pub(super) fn apply(write: &Write<'_>, nid: i64, fact: &RoomFact) -> Result<bool
         RoomFact::StateStaged { join, events } => {
             entered_rooms::stage(write, nid, join, events).map(|()| false)
         }
+        RoomFact::StagedStateApplied { join, events } => {
+            entered_rooms::apply_staged(write, nid, join, events).map(|()| false)
+        }
         RoomFact::Entered { join, depth, missing } => {
             entered_rooms::enter(write, nid, join, *depth, missing).map(|()| true)
         }
