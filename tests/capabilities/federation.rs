@@ -11,6 +11,7 @@ mod links;
 mod moves;
 mod other_software;
 mod outages;
+mod properties;
 mod purges;
 mod refusals;
 mod rooms;

@@ -7,7 +7,7 @@ use super::outages::{ephemeral, mark_read, shared_room};
 
 const KEYS: &str = "/_matrix/client/v3/keys";
 
-async fn upload_keys(user: &User) {
+pub(super) async fn upload_keys(user: &User) {
     let device_keys = json!({
         "user_id": user.user_id, "device_id": user.device_id, "algorithms": [], "signatures": {},
         "keys": {format!("ed25519:{}", user.device_id): "identity"},
@@ -20,7 +20,7 @@ async fn upload_keys(user: &User) {
     user.post(&format!("{KEYS}/upload"), body).await.expect_ok();
 }
 
-async fn query(user: &User, owner: &User) -> Value {
+pub(super) async fn query(user: &User, owner: &User) -> Value {
     user.post(&format!("{KEYS}/query"), json!({"device_keys": {&owner.user_id: []}})).await.expect_ok()
 }
 

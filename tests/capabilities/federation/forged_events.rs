@@ -15,10 +15,10 @@ use super::rooms::{has_membership, join_via, texts};
 const EVE: &str = "@eve:peer.test";
 
 /// A member of a room of version 10 on the peer.
-struct Member {
+pub(super) struct Member {
     peer: Peer,
-    room: String,
-    join: String,
+    pub(super) room: String,
+    pub(super) join: String,
     auth_events: Vec<String>,
 }
 
@@ -33,7 +33,7 @@ fn sign(peer: &Peer, mut event: Value) -> (String, Value) {
 }
 
 impl Member {
-    async fn join(sites: &Sites, owner: &User) -> Self {
+    pub(super) async fn join(sites: &Sites, owner: &User) -> Self {
         let (peer, room) =
             (sites.peer(0), owner.create_room(json!({"preset": "public_chat", "room_version": "10"})).await);
         let path = format!("/_matrix/federation/v1/make_join/{}/{EVE}?ver=10", segment(&room));
@@ -58,7 +58,7 @@ impl Member {
     }
 
     /// Returns a message after `previous`. `fields` replace those of the event.
-    fn event(&self, previous: &str, text: &str, fields: &Value) -> (String, Value) {
+    pub(super) fn event(&self, previous: &str, text: &str, fields: &Value) -> (String, Value) {
         let mut event = json!({
             "room_id": self.room, "sender": EVE, "type": "m.room.message", "content": {"body": text}, "depth": 100,
             "origin_server_ts": 1_700_000_000_000_u64, "prev_events": [previous], "auth_events": self.auth_events,
@@ -67,7 +67,7 @@ impl Member {
         sign(&self.peer, event)
     }
 
-    async fn send(&self, events: &[&Value]) {
+    pub(super) async fn send(&self, events: &[&Value]) {
         self.peer.put("/_matrix/federation/v1/send/1", json!({"pdus": events})).await.expect_ok();
     }
 }

@@ -22,7 +22,7 @@ pub(super) async fn send_to_device(sender: &User, recipient: &str, content: Valu
 }
 
 /// Returns the contents of the to-device messages that wait for a user.
-async fn inbox(user: &User) -> Vec<Value> {
+pub(super) async fn inbox(user: &User) -> Vec<Value> {
     items(&user.sync(None).await["to_device"]["events"]).map(|event| event["content"].clone()).collect()
 }
 
