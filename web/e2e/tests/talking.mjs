@@ -19,6 +19,24 @@ export async function conversation({ server, browser }, devices = {}) {
     return { a, b, anna, beat };
 }
 
+/** Delays the next decryption, as a slow disk does. Returns whether the text stays meanwhile. Runs in the page. */
+function staysDuringSlowDecryption(text) {
+    const { get } = IDBObjectStore.prototype;
+    let stays = true;
+    const check = () => (stays &&= document.querySelector(".msg.own")?.textContent.includes(text));
+    new MutationObserver(check).observe(document.body, { childList: true, subtree: true });
+    return new Promise((resolve) => {
+        IDBObjectStore.prototype.get = function (key) {
+            if (this.name.startsWith("inbound_group_sessions")) {
+                IDBObjectStore.prototype.get = get;
+                for (let count = 0; count < 3000; count++) this.count();
+                this.count().onsuccess = () => setTimeout(() => resolve(stays), 500);
+            }
+            return get.call(this, key);
+        };
+    });
+}
+
 export const tests = {
     "two users exchange encrypted messages and see read receipts": async (world) => {
         const { a, b } = await conversation(world);
@@ -34,6 +52,27 @@ export const tests = {
             sent.length >= 2 && sent.every((event) => event.type === "m.room.encrypted"),
             "the server has no plain text",
         );
+    },
+
+    "a sent message stays visible while its echo is decrypted": async ({ server, browser }) => {
+        const anna = await server.person("anna");
+        const call = await server.as(anna);
+        const encryption = { type: "m.room.encryption", content: { algorithm: "m.megolm.v1.aes-sha2" } };
+        await call("POST", "/createRoom", { name: "Notes", initial_state: [encryption] });
+        const a = await browser.visit(server);
+        await signIn(a, anna);
+        await a.click('.rrow:has-text("Notes")');
+        let hold;
+        const held = new Promise((resolve) => (hold = resolve));
+        await a.context().route("**/send/m.room.encrypted/*", hold, { times: 1 });
+        await a.fill(".cmp textarea", "Still here.");
+        await a.press(".cmp textarea", "Enter");
+        const request = await held;
+        await a.waitForSelector('.msg.own:has-text("Still here.")');
+        const stays = a.evaluate(staysDuringSlowDecryption, "Still here.");
+        await a.evaluate(() => 0);
+        await request.continue();
+        assert.ok(await stays, "the message has disappeared");
     },
 
     "a chat and its draft are available after a reload": async (world) => {

@@ -335,7 +335,8 @@ export class AlphornClient {
             const eventId = event.getId();
             if (!room || !eventId || event.getSender() !== this.session.userId || typeof txnId !== "string") return;
             const done = (): void => this.outbox.confirmEcho(eventId, txnId);
-            void Promise.resolve(event.getDecryptionPromise()).then(done, done);
+            // The SDK has not begun to decrypt the event yet.
+            void this.sdk.decryptEventIfNeeded(event).then(done, done);
         });
     }
 
