@@ -2,6 +2,7 @@
 
 mod archiver;
 mod metrics;
+mod mistakes;
 mod rooms;
 mod supervision;
 

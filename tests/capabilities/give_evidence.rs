@@ -91,7 +91,7 @@ async fn an_auditor_reads_logs_evidence_and_settings_and_nothing_else() {
     aude.post(&format!("{API}/access-review"), json!({ "decisions": [] })).await.expect_status(403);
     anna.post(&format!("{quarter}/export"), json!({ "format": "html" })).await.expect_status(403);
     aude.get(&format!("{API}/quarters/2999-1")).await.expect_status(400);
-    run(&server, "role set aude").await;
+    run(&server, "role set aude --remove-others").await;
     aude.get(&readable[0]).await.expect_status(403);
 }
 
@@ -100,7 +100,9 @@ async fn evidence_says_what_it_rests_on_and_is_verified_without_the_server() {
     let mut server = start("").await;
     let root = administrator(&server).await;
     server.register("anna").await;
-    for command in ["role set root --privacy-officer", "role set root", "hold place Meier --person anna"] {
+    for command in
+        ["role set root --privacy-officer", "role set root --remove-others", "hold place Meier --person anna"]
+    {
         run(&server, command).await;
     }
     let report = evidence(&server).await;

@@ -28,6 +28,18 @@ pub struct RoleList {
     holders: Vec<RoleHolder>,
 }
 
+impl RoleList {
+    /// The roles of a person, including those that a lock suspends.
+    #[must_use]
+    pub fn of(&self, user: &str) -> ComplianceRoles {
+        self.holders
+            .iter()
+            .find(|holder| holder.user_id == user)
+            .map(|holder| holder.roles)
+            .unwrap_or_default()
+    }
+}
+
 impl Principal {
     fn is_admin(&self, reader: &Reader<'_>) -> Result<bool, ReadError> {
         let Some(user) = self.user() else { return Ok(true) };

@@ -88,7 +88,7 @@ async fn of_all_endpoints_the_role_opens_only_those_for_operation() {
             "{path}: {page}"
         );
     }
-    run(&server, "role set otto --auditor").await;
+    run(&server, "role set otto --auditor --remove-others").await;
     for path in pages() {
         otto.get(path).await.expect_status(403);
     }
@@ -115,8 +115,8 @@ async fn an_operator_approves_drills_until_an_access_review_removes_the_role() {
     // The role adds nothing to the rights of an administrator, so the evidence does not report the combination.
     run(&server, "role set root --operator").await;
     assert_eq!(line(&evidence(&server).await, "administrators")["values"]["with_roles"], 0);
-    run(&server, "role set root --auditor").await;
-    run(&server, "role set root --operator").await;
+    run(&server, "role set root --auditor --remove-others").await;
+    run(&server, "role set root --operator --remove-others").await;
     assert_eq!(line(&evidence(&server).await, "administrators")["values"]["with_roles"], 1);
     check_store(&mut server).await;
 }

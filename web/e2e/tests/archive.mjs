@@ -189,7 +189,7 @@ async function scene({ server, browser }) {
     // The preview of an erasure says what the journal keeps.
     const paul = await server.as(await server.person("paul"));
     await paul("POST", "/createRoom", { "io.alphorn.class": (await command("archive", "status")).classes[0].class_id });
-    await command("role", "set", "rita", "--privacy-officer");
+    await command("role", "set", "rita", "--privacy-officer", "--remove-others");
     await page.goto(`${server.url}/settings/privacy`);
     await page.fill('.settings input[type="search"]', "paul");
     await page.click('.data-list button:has-text("paul")');

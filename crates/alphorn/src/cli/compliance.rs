@@ -12,7 +12,7 @@ use super::backup::time;
 pub(crate) enum RoleRequest {
     /// List the people with a role.
     List,
-    /// Replace the roles of a person. Without options, they are removed.
+    /// Set the roles of a person. Name all that they should have.
     Set {
         /// Username or user id.
         name: String,
@@ -32,6 +32,10 @@ pub(crate) enum RoleRequest {
         #[arg(long)]
         #[serde(default)]
         operator: bool,
+        /// Remove the roles that are not named.
+        #[arg(long)]
+        #[serde(default)]
+        remove_others: bool,
     },
 }
 

@@ -138,6 +138,11 @@ fn ask_for_shares(manifest: &Manifest) -> anyhow::Result<Vec<Share>> {
         }
         let identity =
             if path.ends_with(".age") { vec![ask("Identity file that opens it: ")?] } else { Vec::new() };
+        // The same applies to the secret key in an identity.
+        if identity.iter().any(|path| !Path::new(path).exists()) {
+            tell("error: there is no such identity file.\n")?;
+            continue;
+        }
         match read_share(Path::new(&path), &identity, manifest) {
             Ok(share) if shares.iter().any(|other| other.number() == share.number()) => {
                 tell("This share was read already.\n")?;

@@ -3,7 +3,7 @@
 use alphorn_compliance::Principal;
 use alphorn_engine::Engine;
 use alphorn_model::compliance::{Archiving, Class, ComplianceChange, ComplianceRoles, Hold, Invitees};
-use alphorn_model::{Refusal, fact::Actor, secret};
+use alphorn_model::{ErrorCode, Refusal, fact::Actor, secret};
 use serde_json::{Value, json};
 
 use super::user_id;
@@ -15,17 +15,41 @@ fn principal(engine: &Engine) -> Principal {
     Principal::new(engine.clone(), Actor::command_line())
 }
 
+fn check_roles_remain(user: &str, old: ComplianceRoles, new: ComplianceRoles) -> Result<(), Refusal> {
+    let options = [
+        ("--records-manager", old.records_manager && !new.records_manager),
+        ("--privacy-officer", old.privacy_officer && !new.privacy_officer),
+        ("--auditor", old.auditor && !new.auditor),
+        ("--reviewer", old.reviewer && !new.reviewer),
+        ("--operator", old.operator && !new.operator),
+    ];
+    let lost: Vec<_> =
+        options.into_iter().filter_map(|(option, is_lost)| is_lost.then_some(option)).collect();
+    if lost.is_empty() {
+        return Ok(());
+    }
+    let message = format!("{user} has other roles: add {} to keep them, or --remove-others", lost.join(" "));
+    Err(Refusal::new(ErrorCode::InvalidParam, message))
+}
+
 pub(super) async fn role(engine: &Engine, request: RoleRequest) -> Result<Value, Refusal> {
     let caller = principal(engine);
-    if let RoleRequest::Set { name, records_manager, privacy_officer, auditor, reviewer, operator } = request
+    if let RoleRequest::Set {
+        name,
+        records_manager,
+        privacy_officer,
+        auditor,
+        reviewer,
+        operator,
+        remove_others,
+    } = request
     {
         let user = user_id(engine.server_name(), &name)?.to_string();
-        caller
-            .set_roles(
-                user,
-                ComplianceRoles { records_manager, privacy_officer, auditor, reviewer, operator },
-            )
-            .await?;
+        let roles = ComplianceRoles { records_manager, privacy_officer, auditor, reviewer, operator };
+        if !remove_others {
+            check_roles_remain(&user, caller.roles().await?.of(&user), roles)?;
+        }
+        caller.set_roles(user, roles).await?;
     }
     Ok(json!(caller.roles().await?))
 }
