@@ -31,8 +31,9 @@ export class Withholding {
     /** Sends one message as a new person, because a sender is named only once an hour. Returns the probe. */
     async send(room) {
         const person = await this.cluster.person(`withholder${this.probes.length + 1}`);
-        await this.cluster.call(person, "POST", `${CLIENT}/join/${room.id}`, {});
-        const writer = await JsWriter.start(this.cluster.urls[0], person);
+        // On a busy machine, a request can also fail between two faults.
+        await until("the join", () => this.cluster.call(person, "POST", `${CLIENT}/join/${room.id}`, {}), 1000);
+        const writer = await until("the sign-in", () => JsWriter.start(this.cluster.urls[0], person), 1000);
         // This is the setting "Never send encrypted messages to unverified sessions".
         writer.user.crypto.globalBlacklistUnverifiedDevices = !this.isSabotaged;
         await writer.open(room);
