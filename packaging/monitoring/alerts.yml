@@ -146,6 +146,14 @@ groups:
           summary: "The standby site {{ $labels.site }} lacks {{ $value }} records"
           runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornstandbylags
 
+      - alert: AlphornLogNotTrimmed
+        expr: max by (job) (alphorn_cluster_trim_overdue_seconds) > 86400
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: "Deleted content remains on the log servers of {{ $labels.job }}"
+          runbook_url: file:///usr/share/doc/alphorn/runbooks.md#alphornlognottrimmed
+
       - alert: AlphornStorageFull
         expr: |
           alphorn_storage_free_bytes <= alphorn_storage_reserve_bytes

@@ -3,6 +3,7 @@
 mod alerts;
 mod calls;
 mod clock;
+mod clones;
 mod cluster_conversion;
 mod delayed_events;
 mod disk_full;
@@ -12,3 +13,4 @@ mod nats;
 mod nodes;
 mod snapshots;
 mod three_machines;
+mod trimming;

@@ -12,7 +12,7 @@ use alphorn_store::{
     maintenance::{self, DatabaseProbe},
 };
 
-use crate::snapshot::{self, FetchedSnapshot};
+use crate::snapshot::{self, FetchedSnapshot, SnapshotError};
 
 /// The file that tells the next start why the store must be quarantined.
 const QUARANTINE_MARKER: &str = "store-distrusted";
@@ -24,6 +24,9 @@ const QUARANTINED_MAX: usize = 3;
 const INCOMING_SUFFIX: &str = ".incoming";
 /// How long to wait for a description of the cluster's log. Without it, the node continues with the store that it has.
 const LOG_STATE_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long a node waits until its site's mirror has the records of a snapshot from the active site, and how often it asks.
+const MIRROR_TIMEOUT: Duration = Duration::from_secs(30 * 60);
+const MIRROR_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Why a node has no store with which it can start.
 #[derive(Debug, thiserror::Error)]
@@ -165,8 +168,11 @@ impl StoreBootstrap<'_> {
     ) -> Result<(), BootstrapError> {
         let incoming = with_suffix(self.database, INCOMING_SUFFIX);
         let minimum = (applied + 1).max(log.first.saturating_sub(1));
-        let fetched =
+        let mut fetched =
             snapshot::fetch(cluster.client(), cluster.names(), self.secret, minimum, &incoming).await;
+        if need == SnapshotNeed::Required && matches!(fetched, Ok(None)) {
+            fetched = Box::pin(self.fetch_from_active_site(cluster, log, minimum, &incoming)).await;
+        }
         let FetchedSnapshot { node, applied: snapshot_applied, bytes, confirmations } = match fetched {
             Ok(Some(fetched)) => fetched,
             other => {
@@ -193,6 +199,29 @@ impl StoreBootstrap<'_> {
             "starting with a snapshot of another node's store"
         );
         Ok(())
+    }
+
+    /// The first node of a standby site has no other source for the records that were trimmed.
+    async fn fetch_from_active_site(
+        &self,
+        cluster: &Cluster,
+        log: &Description,
+        minimum: Seq,
+        target: &Path,
+    ) -> Result<Option<FetchedSnapshot>, SnapshotError> {
+        let names = log.source.as_deref().and_then(|stream| cluster.names().of_stream(stream));
+        let Some(names) = names else { return Ok(None) };
+        let fetched = snapshot::fetch(cluster.client(), &names, self.secret, minimum, target).await?;
+        let Some(fetched) = fetched else { return Ok(None) };
+        // A node whose store is ahead of its log fences itself.
+        tracing::info!(applied = fetched.applied, "waiting until this site has the records of the snapshot");
+        let mirrored = async {
+            while !matches!(cluster.describe().await, Ok(Some(log)) if log.last >= fetched.applied) {
+                tokio::time::sleep(MIRROR_INTERVAL).await;
+            }
+        };
+        tokio::time::timeout(MIRROR_TIMEOUT, mirrored).await.map_err(|_| SnapshotError::Timeout)?;
+        Ok(Some(fetched))
     }
 
     /// Renames the store. Nothing is deleted.

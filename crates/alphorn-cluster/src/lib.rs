@@ -13,6 +13,7 @@ mod manager;
 mod media;
 mod members;
 mod monitoring;
+mod number_claim;
 mod sliding_sync;
 mod snapshot;
 mod trim;
@@ -30,4 +31,4 @@ pub use members::{CallContact, CallLoad, Members, NodeRelease, NodeStatus, Pendi
 pub use monitoring::{ReplicaCount, count_replicas, exchange_measurements};
 pub use sliding_sync::{ReplicatedConnections, replicate_connections};
 pub use snapshot::{SnapshotError, serve_snapshots};
-pub use trim::{report_positions, trim_log};
+pub use trim::{Trimmer, report_positions};

@@ -11,6 +11,7 @@ use async_nats::jetstream::context::GetStreamErrorKind;
 use async_nats::jetstream::object_store::{
     DeleteErrorKind, GetErrorKind, ObjectInfo, ObjectMetadata, ObjectStore,
 };
+use async_nats::jetstream::stream::DirectGetErrorKind;
 use async_nats::jetstream::{self, ErrorCode};
 use futures_util::future::BoxFuture;
 use futures_util::{FutureExt as _, StreamExt as _};
@@ -22,6 +23,9 @@ const OBJECT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Minimum speed at which an object is stored.
 const BYTES_PER_SECOND_MIN: u64 = 1 << 20;
+
+/// Most descriptions of objects that a standby site examines at a time.
+const DESCRIPTIONS_MAX: usize = 50_000;
 
 /// The object store of a cluster. It is created on first use.
 #[derive(Debug, Clone)]
@@ -104,6 +108,33 @@ impl SharedMedia {
             chunks.map(|chunk| chunk.map(|chunk| chunk.payload.clone()).map_err(std::io::Error::other));
         Ok(Box::new(StreamReader::new(chunks)))
     }
+}
+
+/// Removes the contents of deleted files at a standby site, whose mirror learns of a deletion but keeps the chunks. `cursor` is
+/// the last message that was examined.
+pub(crate) async fn purge_deleted_files(
+    client: &Client,
+    names: &Names,
+    cursor: &mut u64,
+) -> Result<(), async_nats::Error> {
+    let stream = jetstream::new(client.clone()).get_stream(names.media_stream()).await?;
+    let bucket = names.media_bucket();
+    for _ in 0..DESCRIPTIONS_MAX {
+        let message =
+            match stream.direct_get_next_for_subject(format!("$O.{bucket}.M.>"), Some(*cursor + 1)).await {
+                Err(error) if error.kind() == DirectGetErrorKind::NotFound => break,
+                found => found?,
+            };
+        // A wildcard would select the chunks of all files.
+        if let Ok(object) = serde_json::from_slice::<ObjectInfo>(&message.payload)
+            && object.deleted
+            && object.nuid.bytes().all(|byte| byte.is_ascii_alphanumeric())
+        {
+            stream.purge().filter(format!("$O.{bucket}.C.{}", object.nuid)).await?;
+        }
+        *cursor = message.sequence;
+    }
+    Ok(())
 }
 
 impl SharedStore for SharedMedia {

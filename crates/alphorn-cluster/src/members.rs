@@ -15,6 +15,8 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 use tokio::time::{Instant, MissedTickBehavior};
 
+use crate::number_claim::NumberClaim;
+
 /// How often a node announces itself.
 const ANNOUNCE_INTERVAL: Duration = Duration::from_secs(2);
 /// A node without an announcement for this long is not ready.
@@ -125,6 +127,9 @@ struct NodeAnnouncement {
     restart: Option<PendingRestart>,
     #[serde(default)]
     quiet_ms: u64,
+    /// A fenced node has none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    claim: Option<NumberClaim>,
 }
 
 const fn first_level() -> u32 {
@@ -203,6 +208,8 @@ pub struct Members {
     cluster: ClusterHandle,
     engine: Engine,
     run: Arc<str>,
+    started_at: Instant,
+    has_address: bool,
     url: Option<Arc<str>>,
     peers: Arc<Mutex<BTreeMap<u32, PeerState>>>,
     ready_urls: Arc<watch::Sender<Vec<String>>>,
@@ -216,10 +223,12 @@ pub struct Members {
 
 impl Members {
     /// Starts with this node only. `url` is its public URL, and `leaving` becomes true when the node is about to stop.
+    /// `has_address` says that this machine has the address that the cluster knows for this node.
     pub fn new(
         cluster: ClusterHandle,
         engine: Engine,
         url: Option<&str>,
+        has_address: bool,
         leaving: watch::Receiver<bool>,
     ) -> Self {
         let run = secret::alphanumeric(engine.entropy(), 12).into();
@@ -227,6 +236,8 @@ impl Members {
             cluster,
             engine,
             run,
+            started_at: Instant::now(),
+            has_address,
             url: url.map(|url| url.trim_end_matches('/').into()),
             peers: Arc::default(),
             ready_urls: Arc::new(watch::channel(Vec::new()).0),
@@ -330,6 +341,7 @@ impl Members {
     fn announcement(&self) -> NodeAnnouncement {
         let (standby, applied) = (self.cluster.standby(), self.cluster.applied());
         let (restart, quiet_ms) = self.upgrade.lock().clone();
+        let claim = self.claim();
         NodeAnnouncement {
             site: self.cluster.site().to_owned(),
             epoch: self.engine.epochs().current(),
@@ -347,7 +359,13 @@ impl Members {
             now_ms: self.engine.now_ms(),
             version: release::version().to_owned(),
             calls: self.own_calls.borrow().clone(),
+            claim,
         }
+    }
+
+    fn claim(&self) -> Option<NumberClaim> {
+        let uptime_ms = u64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(u64::MAX);
+        (!self.cluster.is_fenced()).then_some(NumberClaim { has_address: self.has_address, uptime_ms })
     }
 
     async fn announce(&self, channel: &Channel) {
@@ -364,10 +382,7 @@ impl Members {
         let Ok(announcement) = serde_json::from_str::<NodeAnnouncement>(announcement) else { return false };
         if announcement.node == self.cluster.node() {
             if *announcement.run != *self.run {
-                let url = announcement.url.as_deref().unwrap_or("unknown address");
-                self.cluster.fence(&format!(
-                    "another node ({url}) has the same number: give each node its own `cluster.node`"
-                ));
+                self.handle_duplicate(&announcement);
             }
             return false;
         }
@@ -384,6 +399,18 @@ impl Members {
         let is_new_peer = known.is_none_or(|known| known.run != announcement.run);
         peers.insert(announcement.node, PeerState { announcement, received_at: Instant::now() });
         is_new_peer
+    }
+
+    fn handle_duplicate(&self, other: &NodeAnnouncement) {
+        let Some(claim) = other.claim else { return };
+        let url = other.url.as_deref().unwrap_or("unknown address");
+        if self.claim().is_some_and(|own| own.outranks(claim)) {
+            tracing::warn!(url, "another process has the number of this node, and must stop");
+        } else {
+            self.cluster.fence_as_duplicate(&format!(
+                "another node ({url}) has the same number: give each node its own `cluster.node`"
+            ));
+        }
     }
 
     fn check_clock(&self, known: Option<&NodeAnnouncement>, announcement: &NodeAnnouncement) {
@@ -437,6 +464,19 @@ impl Members {
         let awake = peers.values().filter(|peer| peer.is_awake()).map(|peer| &peer.announcement);
         let others = awake.map(|node| (node.node, node.applied));
         std::iter::once((self.cluster.node(), self.cluster.applied())).chain(others).collect()
+    }
+
+    /// Returns true if another node of the active site is up, and can provide a snapshot.
+    pub(crate) fn has_active_peer(&self) -> bool {
+        let peers = self.peers.lock();
+        let mut awake = peers.values().filter(|peer| peer.is_awake()).map(|peer| &peer.announcement);
+        awake.any(|node| node.claim.is_some() && node.lag.is_none())
+    }
+
+    /// Flushes the records that this node has applied to its disk.
+    pub(crate) async fn flush_store(&self) -> std::io::Result<()> {
+        let store = self.engine.store().clone();
+        tokio::task::spawn_blocking(move || store.flush()).await?
     }
 
     /// The status of all known nodes, ordered by number.

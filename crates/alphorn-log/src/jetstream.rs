@@ -312,6 +312,12 @@ impl ClusterHandle {
         self.health.digest_at(seq)
     }
 
+    /// Whether this node is fenced.
+    #[must_use]
+    pub fn is_fenced(&self) -> bool {
+        self.health.is_fenced()
+    }
+
     /// Whether this node is fenced because its store is damaged or differs from those of other nodes.
     #[must_use]
     pub fn is_store_quarantined(&self) -> bool {
@@ -321,6 +327,14 @@ impl ClusterHandle {
     /// Fences this node: it must not write until an administrator has solved the problem.
     pub fn fence(&self, reason: &str) {
         self.health.fence(reason);
+    }
+
+    /// Fences this node because another one has its number. Its channels send nothing more, because their messages would
+    /// count as those of the other one.
+    pub fn fence_as_duplicate(&self, reason: &str) {
+        if self.peers.silence() {
+            self.health.fence(reason);
+        }
     }
 }
 

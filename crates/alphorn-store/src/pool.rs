@@ -107,6 +107,17 @@ impl Store {
         &self.0.path
     }
 
+    /// Makes all commits so far survive a power failure, also if the store was not opened as durable. Blocks the thread.
+    ///
+    /// # Errors
+    /// If the disk fails, or during the initial load.
+    pub fn flush(&self) -> std::io::Result<()> {
+        // Checkpoints flush the database itself. Closing a file releases its locks, but SQLite has none on this one.
+        let mut write_ahead_log = self.0.path.clone().into_os_string();
+        write_ahead_log.push("-wal");
+        std::fs::File::open(write_ahead_log)?.sync_data()
+    }
+
     /// Returns true if no record after `seq` has changed a pusher. It can also return false without a change.
     #[must_use]
     pub fn are_pushers_unchanged(&self, seq: Seq) -> bool {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use alphorn_alerts::Alerts;
-use alphorn_cluster::{Members, replicate_ephemeral};
+use alphorn_cluster::{Members, Trimmer, replicate_ephemeral};
 use alphorn_engine::{DeleteBlob, Engine, OtherClocks, supervise};
 use alphorn_log::jetstream::ClusterHandle;
 use alphorn_log::jetstream::leases::Leases;
@@ -157,6 +157,29 @@ pub(crate) fn start_alerts(alerts: Alerts, engine: &Engine, link: Option<&Cluste
     tokio::spawn(after_unmute(alphorn_alerts::run_sender(alerts.clone())));
     let leases = link.cloned().map(Leases::new);
     start_on_one_node(ALERTS, engine, leases.as_ref(), move |_| alphorn_alerts::run(alerts.clone()));
+}
+
+/// Starts to trim the log of a cluster.
+pub(crate) fn start_trimming(
+    config: &Config,
+    engine: &Engine,
+    members: Option<&Members>,
+    alerts: &Alerts,
+    metrics: &Metrics,
+) {
+    let Some(members) = members else { return };
+    let trimmer = Trimmer {
+        members: members.clone(),
+        clock: engine.clock(),
+        keep_days: config.cluster.trim_after_days,
+        alerts: Arc::new(alerts.clone()),
+        overdue_seconds: Arc::clone(&metrics.trim_overdue_seconds),
+    };
+    let trimmer = Arc::new(trimmer);
+    tokio::spawn(supervise_unmuted("trimming", move || {
+        let trimmer = Arc::clone(&trimmer);
+        async move { trimmer.run().await }
+    }));
 }
 
 /// Runs a task when the server is not mute. After a restore, followers would record failures, or delete what has expired.

@@ -497,9 +497,12 @@ pub(crate) enum ClusterCommand {
     Authenticate,
     /// Trim old records from the cluster log.
     Trim {
-        /// Number of most recent days whose records are preserved.
-        #[arg(long, default_value_t = 14)]
-        keep_days: u32,
+        /// Number of most recent days whose records are preserved. By default, `cluster.trim_after_days`.
+        #[arg(long)]
+        keep_days: Option<u32>,
+        /// Keep no records for the node with this number, which was removed. If it returns, it fetches a snapshot.
+        #[arg(long, value_name = "NUMBER")]
+        forget_node: Vec<u32>,
     },
     /// Turn this stopped node into a standalone server.
     Leave {

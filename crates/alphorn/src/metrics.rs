@@ -15,7 +15,7 @@ mod process;
 mod room_journal;
 mod upgrade;
 
-use std::sync::atomic::AtomicU64;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 use std::sync::{Arc, OnceLock, Weak};
 
 use alphorn_client_calls::Calls;
@@ -56,6 +56,8 @@ pub(crate) struct Metrics {
     pub(crate) directory: Arc<alphorn_directory::Health>,
     /// The state of an upgrade, as it was last read.
     pub(crate) upgrade: parking_lot::Mutex<alphorn_admin::UpgradeStatus>,
+    /// How long ago the oldest record on the log servers should have been deleted.
+    pub(crate) trim_overdue_seconds: Arc<AtomicU64>,
     log: log::LogMetrics,
     /// The media server for calls, if it runs.
     calls: OnceLock<Calls>,
@@ -105,6 +107,7 @@ impl Metrics {
             room_journal: parking_lot::Mutex::default(),
             directory: Arc::default(),
             upgrade: parking_lot::Mutex::default(),
+            trim_overdue_seconds: Arc::default(),
             calls: OnceLock::new(),
             appservices: OnceLock::new(),
             federation: OnceLock::new(),
@@ -175,7 +178,7 @@ impl Metrics {
         backup::register(&mut current, &self.backup.lock());
         room_journal::register(&mut current, &self.room_journal.lock());
         directory::register(&mut current, &self.directory);
-        cluster::register(&mut current, nodes);
+        cluster::register(&mut current, nodes, self.trim_overdue_seconds.load(Relaxed));
         upgrade::register(&mut current, &self.upgrade.lock());
         if let Some(calls) = self.calls.get() {
             calls::register(&mut current, &calls.statistics());

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use alphorn_client_calls::Calls;
-use alphorn_cluster::Members;
+use alphorn_cluster::{Members, report_positions};
 use alphorn_engine::{Engine, report_panics, supervise};
 use alphorn_log::jetstream::ClusterHandle;
 use alphorn_model::{Clock, OwnedServerName, SystemClock, SystemEntropy};
@@ -29,6 +29,7 @@ use crate::federation::Federation;
 use crate::health::{self, Condition, HealthState, SelfCheck};
 use crate::http_server::{self, HttpServer};
 use crate::identity::{self, SigningKey};
+use crate::log_server::node_connection::has_own_address;
 use crate::metrics::{Metrics, with_metrics};
 use crate::monitor::Monitor;
 use crate::router;
@@ -122,6 +123,7 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
     let sender = journal::start(config, folder, key, &backend, &metrics).await?;
     let alerts = alerts::service(config, key, &engine, sender)?;
     background::start_alerts(alerts.clone(), &engine, cluster);
+    background::start_trimming(config, &engine, members.as_ref(), &alerts, &metrics);
     let backups = backup::start(config, &backend, &media, &alerts, &metrics);
     let room_journal = room_journal::start(config, &backend, &media, &alerts, members.as_ref(), &metrics);
     let appservices = Appservices::start(config, &engine, cluster).await?;
@@ -263,19 +265,12 @@ async fn leave_calls(calls: Option<Calls>, duration: Duration) {
 /// Starts the exchange of status with the other nodes of a cluster.
 fn members(config: &Config, backend: &Backend, leaving: watch::Receiver<bool>) -> Option<Members> {
     let url = config.cluster.node_url.as_deref();
-    let members = Members::new(backend.cluster.clone()?, backend.engine.clone(), url, leaving);
-    let run = members.clone();
-    tokio::spawn(async move { supervise("members", || run.clone().run()).await });
     let cluster = backend.cluster.clone()?;
-    let reporter = (cluster.clone(), members.clone());
-    tokio::spawn(async move {
-        supervise("positions", || alphorn_cluster::report_positions(reporter.0.clone(), reporter.1.clone()))
-            .await;
-    });
-    if config.cluster.trim_after_days > 0 {
-        let keep = Duration::from_secs(u64::from(config.cluster.trim_after_days) * 24 * 3600);
-        tokio::spawn(alphorn_cluster::trim_log(cluster, backend.engine.clock(), keep));
-    }
+    let members =
+        Members::new(cluster, backend.engine.clone(), url, has_own_address(&config.data_dir), leaving);
+    let (run, reporter) = (members.clone(), members.clone());
+    tokio::spawn(async move { supervise("members", || run.clone().run()).await });
+    tokio::spawn(async move { supervise("positions", || report_positions(reporter.clone())).await });
     Some(members)
 }
 

@@ -73,12 +73,20 @@ def clone(machines, twin, copy, writers):
     wait_for("the refusal of the node", lambda: has_logged(twin, "alphorn", "same number"))
     wait_for_writes(writers)
     assert not has_nats(twin) and not is_ready(twin) and all(map(has_nats, machines))
-    twin.run(f"systemctl stop {SERVICES}")
-    # Neither node can know that it is the original, so both may fence themselves.
-    original = "continues" if is_ready(machines[2]) else "needs a restart"
-    machines[2].run("systemctl restart alphorn")
+    assert not has_logged(machines[2], "alphorn", "node fenced"), "the original is fenced"
     wait_for_cluster(machines)
-    passed(f"a clone at another address gets no log server and serves nobody; the original node {original}")
+    passed("a clone at another address gets no log server and serves nobody; the original node continues")
+    machines[2].run("systemctl stop alphorn")
+    twin.run("systemctl restart alphorn")
+    wait_for("the clone, without the original", lambda: is_ready(twin))
+    time.sleep(2)
+    machines[2].run("systemctl start alphorn")
+    wait_for("the refusal of the running clone", lambda: not is_ready(twin))
+    wait_for_writes(writers)
+    assert not has_logged(machines[2], "alphorn", "node fenced"), "the original is fenced"
+    wait_for_cluster(machines)
+    twin.run(f"systemctl stop {SERVICES}")
+    passed("the clone is also refused if it has started before the original")
 
 
 def older_disk(third, copy, writers):

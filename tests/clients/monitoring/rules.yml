@@ -135,6 +135,15 @@ tests:
     promql_expr_test:
       - { expr: *firing, eval_time: 9m, exp_samples: [] }
       - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="AlphornStandbyLags"}', value: 1 }] }
+  - name: the log cannot be trimmed
+    interval: 1m
+    input_series:
+      - { series: 'alphorn_cluster_trim_overdue_seconds{job="alphorn",instance="n1"}', values: 85800+60x60 }
+      - { series: 'up{job="alphorn",instance="n1"}', values: 1x99 }
+      - { series: 'alphorn_readable{job="alphorn",instance="n1"}', values: 1x99 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 39m, exp_samples: [] }
+      - { expr: *firing, eval_time: 45m, exp_samples: [{ labels: '{alertname="AlphornLogNotTrimmed"}', value: 1 }] }
   - name: only the reserve is left
     interval: 1m
     input_series:

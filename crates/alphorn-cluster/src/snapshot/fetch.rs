@@ -23,6 +23,8 @@ use super::{
 const BROADCAST_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// Timeout of a request to one node.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
+/// Timeout of a request for a chunk. The chunks in flight may share a slow link between two sites.
+const CHUNK_TIMEOUT: Duration = Duration::from_secs(30);
 /// How often a request to one node is sent before it fails.
 const ATTEMPTS: usize = 6;
 /// Timeout for the creation of a snapshot.
@@ -122,10 +124,12 @@ impl SnapshotFetcher<'_> {
     /// Sends a request to one node, repeatedly if necessary.
     async fn request(&self, node: u32, kind: RequestKind) -> Result<Vec<u8>, SnapshotError> {
         let mut failure = SnapshotError::Timeout;
+        let timeout = if matches!(kind, RequestKind::Chunk(_)) { CHUNK_TIMEOUT } else { RESPONSE_TIMEOUT };
         for _ in 0..ATTEMPTS {
             let (context, request) = self.encrypt(kind.clone())?;
-            let response = self.client.request(node_subject(self.names, node), request.into());
-            match tokio::time::timeout(RESPONSE_TIMEOUT, response).await {
+            let request = async_nats::Request::new().payload(request.into()).timeout(Some(timeout));
+            let response = self.client.send_request(node_subject(self.names, node), request);
+            match tokio::time::timeout(timeout, response).await {
                 Ok(Ok(message)) => return self.cipher.decrypt(&context, &message.payload),
                 Ok(Err(error)) => failure = nats(error),
                 Err(_) => failure = SnapshotError::Timeout,

@@ -92,7 +92,8 @@ impl SnapshotServer {
     }
 
     async fn respond(self: &Arc<Self>, message: &Message) {
-        let Some(reply) = message.reply.clone() else { return };
+        // A fenced node may have wrong data, or the number of another node.
+        let Some(reply) = message.reply.clone().filter(|_| !self.cluster.is_fenced()) else { return };
         match self.handle(message).await {
             Ok(Some(response)) => {
                 if let Err(error) = self.cluster.client().publish(reply, response.into()).await {

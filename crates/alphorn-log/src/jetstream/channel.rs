@@ -9,7 +9,7 @@ use std::{
     collections::HashMap,
     sync::{
         Arc,
-        atomic::{AtomicU64, Ordering::Relaxed},
+        atomic::{AtomicBool, AtomicU64, Ordering::Relaxed},
     },
     time::Duration,
 };
@@ -49,6 +49,7 @@ pub(super) struct Peers {
     known: Arc<Mutex<HashMap<String, Peer>>>,
     /// The number of instances that were verified.
     verified: Arc<watch::Sender<u64>>,
+    is_silent: Arc<AtomicBool>,
 }
 
 impl Peers {
@@ -58,7 +59,13 @@ impl Peers {
             started_at: Instant::now(),
             known: Arc::default(),
             verified: Arc::new(watch::channel(0).0),
+            is_silent: Arc::default(),
         }
+    }
+
+    /// Lets this instance send no more messages. Returns false if it was silent already.
+    pub(super) fn silence(&self) -> bool {
+        !self.is_silent.swap(true, Relaxed)
     }
 
     /// The instance id of this node.
@@ -194,8 +201,11 @@ impl Channel {
         self.peers.verified.subscribe()
     }
 
-    /// Encodes a message for the other nodes; `None` if the body cannot be serialised.
+    /// Encodes a message for the other nodes; `None` if the body cannot be serialised, or this node must be silent.
     pub fn encode(&self, body: &impl Serialize) -> Option<Vec<u8>> {
+        if self.peers.is_silent.load(Relaxed) {
+            return None;
+        }
         let body = RawJson::of(body).ok()?;
         let (from, knows) = (self.peers.instance().to_owned(), self.peers.known_instances());
         let count = self.sent_count.fetch_add(1, Relaxed) + 1;

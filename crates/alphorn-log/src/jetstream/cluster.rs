@@ -65,6 +65,8 @@ pub struct Description {
     pub replicas: Vec<Replica>,
     /// The replication state; `None` if this is not a standby site.
     pub standby: Option<Standby>,
+    /// The stream that a standby site mirrors.
+    pub source: Option<String>,
     /// Whether it was sealed because another site was promoted.
     pub is_sealed: bool,
 }
@@ -257,6 +259,7 @@ pub(super) fn describe(info: &Info) -> Description {
         bytes: info.state.bytes,
         replicas,
         standby: stream::standby(info),
+        source: info.config.mirror.as_ref().map(|mirror| mirror.name.clone()),
         is_sealed: info.config.sealed,
     }
 }

@@ -202,8 +202,8 @@ impl Leases {
     }
 
     async fn acquire(&self, name: &str, seen: &mut Observations) -> Result<Option<Acquisition>, BrokerError> {
-        // Only the active site does this work.
-        if self.cluster.standby().is_some() {
+        // Only the active site does this work. A fenced node would keep the others from it.
+        if self.cluster.standby().is_some() || self.cluster.is_fenced() {
             return Ok(None);
         }
         let store = self.bucket("leases", LEASE_DURATION).await?;
@@ -228,12 +228,12 @@ impl Leases {
         Ok(acquired.map(|revision| Acquisition { store, revision, holder, delay }))
     }
 
-    /// Renews the lease. Returns when this fails for too long, or another node holds the lease.
+    /// Renews the lease. Returns when this fails for too long, another node holds the lease, or this one is fenced.
     async fn renew(&self, store: &kv::Store, name: &str, mut revision: u64, holder: &Holder) {
         let mut renewed_at = Instant::now();
         let text = holder.encode(&self.cluster.keys, name);
         let mut seen = Observations { term: holder.term, holder: None };
-        while renewed_at.elapsed() < LEASE_TIMEOUT {
+        while renewed_at.elapsed() < LEASE_TIMEOUT && !self.cluster.is_fenced() {
             tokio::time::sleep(RENEW_INTERVAL).await;
             let requested_at = Instant::now();
             let update = store.update(name, text.clone().into(), revision);

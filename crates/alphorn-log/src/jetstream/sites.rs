@@ -52,7 +52,7 @@ impl RemoteStream {
         Some(Self { stream: stream.to_owned(), domain: domain.to_owned() })
     }
 
-    fn from_mirror(mirror: &Source) -> Option<Self> {
+    pub(super) fn from_mirror(mirror: &Source) -> Option<Self> {
         let prefix = mirror.external.as_ref()?.api_prefix.as_str();
         let domain = prefix.strip_prefix("$JS.")?.strip_suffix(".API")?;
         Some(Self { stream: mirror.name.clone(), domain: domain.to_owned() })
@@ -62,7 +62,7 @@ impl RemoteStream {
         jetstream::with_domain(client.clone(), &self.domain)
     }
 
-    async fn info(&self, client: &Client) -> Result<Info, String> {
+    pub(super) async fn info(&self, client: &Client) -> Result<Info, String> {
         let found =
             tokio::time::timeout(RESPONSE_TIMEOUT, self.context(client).get_stream(&self.stream)).await;
         let found =
@@ -150,6 +150,11 @@ fn cluster_error(reason: impl fmt::Display) -> ClusterError {
     ClusterError::Refused(reason.to_string())
 }
 
+/// Returns true if a mirror lacks records that the other site trimmed while the two were cut off.
+pub(super) const fn has_gap(log: &Info) -> bool {
+    log.state.messages > 0 && log.state.first_sequence + log.state.messages <= log.state.last_sequence
+}
+
 fn media_subjects(names: &Names) -> Vec<String> {
     let bucket = names.media_bucket();
     vec![format!("$O.{bucket}.C.>"), format!("$O.{bucket}.M.>")]
@@ -158,12 +163,17 @@ fn media_subjects(names: &Names) -> Vec<String> {
 impl Cluster {
     /// Promotes this standby site. If the other site still responds, its log is sealed first, and all its records are
     /// replicated. If it does not respond, `other_is_gone` must confirm that it is not in use. An interrupted promotion
-    /// can be repeated.
+    /// can be repeated. `applied` is the last record in the store of a node of this site.
     ///
     /// # Errors
-    /// When this is not a standby site, or the other site does not respond and `other_is_gone` is false, or a broker
-    /// refuses.
-    pub async fn promote(&self, other_is_gone: bool, now_ms: TimestampMs) -> Result<Promotion, ClusterError> {
+    /// When this is not a standby site, or it lacks trimmed records, or the other site does not respond and `other_is_gone`
+    /// is false, or a broker refuses.
+    pub async fn promote(
+        &self,
+        other_is_gone: bool,
+        applied: Seq,
+        now_ms: TimestampMs,
+    ) -> Result<Promotion, ClusterError> {
         let info = self.own_log().await?;
         let Some(source) = &info.config.mirror else {
             return match info.config.metadata.contains_key(PROMOTING) {
@@ -173,6 +183,7 @@ impl Cluster {
         };
         let previous = RemoteStream::from_mirror(source)
             .ok_or_else(|| cluster_error("the configuration of this site's mirror is invalid"))?;
+        Box::pin(self.check_complete(&info, (!other_is_gone).then_some(&previous), applied)).await?;
         let patience = if other_is_gone { Duration::ZERO } else { RESPONSE_TIMEOUT };
         let sealed = retry(patience, || seal(self.client(), &previous)).await;
         let planned = match sealed {
@@ -196,6 +207,33 @@ impl Cluster {
         let mut promotion = self.finish_promotion(now_ms, mirror_state).await?;
         promotion.planned = planned;
         Ok(promotion)
+    }
+
+    /// Checks that a store and the mirror have all records between them. After a promotion, the nodes of the other site are
+    /// fenced, and nobody could provide the trimmed ones.
+    async fn check_complete(
+        &self,
+        mirror: &Info,
+        source: Option<&RemoteStream>,
+        applied: Seq,
+    ) -> Result<(), ClusterError> {
+        let first = mirror.state.first_sequence;
+        if first > applied + 1 {
+            return Err(cluster_error(format!(
+                "this site's log begins at record {first}, but this node has only {applied} records: start it, so that it \
+                 fetches a snapshot, or run this command on a node that serves reads"
+            )));
+        }
+        let source_first = match source {
+            Some(source) => source.info(self.client()).await.map_or(0, |log| log.state.first_sequence),
+            None => 0,
+        };
+        if has_gap(mirror) || source_first > mirror.state.last_sequence + 1 {
+            return Err(cluster_error(
+                "this site has missed records that the other site has trimmed: see \"Trimming the log\" in docs/cluster.md",
+            ));
+        }
+        Ok(())
     }
 
     /// Waits until this standby site has the records and files that the other site has now, and until all replicas of its
@@ -382,6 +420,12 @@ impl Cluster {
             ));
         }
         let last = info.state.last_sequence;
+        if info.state.first_sequence > first {
+            return Err(cluster_error(format!(
+                "records {first} to {last} were not replicated, and the previous site has trimmed some of them: keep the \
+                 databases of its nodes and its backup, which contain them"
+            )));
+        }
         let context = previous.context(self.client());
         let stream =
             retry(RETRY_TIMEOUT, || context.get_stream(&previous.stream)).await.map_err(cluster_error)?;

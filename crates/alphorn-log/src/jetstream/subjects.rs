@@ -35,6 +35,12 @@ impl Names {
         format!("ALPHORN_{}", self.site_name)
     }
 
+    /// The names of the site of this cluster whose log is in `stream`.
+    #[must_use]
+    pub fn of_stream(&self, stream: &str) -> Option<Self> {
+        Some(Self { cluster: self.cluster.clone(), site_name: stream.strip_prefix("ALPHORN_")?.to_owned() })
+    }
+
     /// A wildcard for all subjects of the log.
     #[must_use]
     pub fn log(&self) -> String {

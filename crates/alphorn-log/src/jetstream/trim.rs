@@ -1,5 +1,6 @@
 //! Trims the log: deletes records from the broker that every node and the last backup have, and that are older than a
 //! configured time. The stores of the nodes keep them. A node that lacks them starts from a snapshot of another node.
+//! Deletions are not mirrored, so a standby site trims its own log, but never further than the active site.
 //!
 //! If all records of a subject are deleted, the broker accepts a record that expects to be the first of its aggregate.
 //! The stores then void it, and its writer receives a conflict as usual.
@@ -9,7 +10,10 @@ use std::time::Duration;
 use alphorn_model::{Seq, TimestampMs};
 use async_nats::{
     Client,
-    jetstream::{self, stream::Stream},
+    jetstream::{
+        self,
+        stream::{Info, Stream},
+    },
 };
 use futures_util::TryStreamExt as _;
 
@@ -17,6 +21,7 @@ use super::{
     Cluster, ClusterError, ClusterHandle, Names,
     keys::Keys,
     leases::{self, BrokerError, decode_number, encode_number},
+    sites::{RemoteStream, has_gap},
 };
 
 /// The bucket with the positions of all nodes.
@@ -39,14 +44,61 @@ pub enum TrimOutcome {
         first: Seq,
     },
     /// Nothing was deleted, for this reason.
-    Skipped(&'static str),
+    Skipped(String),
 }
 
-/// Returns the last record that all nodes and the newest backup have, or the reason why nothing can be deleted.
-fn find_trim_limit(positions: &[Seq], backup: Option<Seq>) -> Result<Seq, &'static str> {
-    let slowest_node = positions.iter().min().ok_or("no node has reported its position yet")?;
-    let backup = backup.ok_or("no backup has been created with `alphorn backup` on a node yet")?;
-    Ok(backup.min(*slowest_node))
+/// The last record that may be deleted, and why no later one may.
+type Limit = (Seq, String);
+
+fn position_key(node: u32) -> String {
+    format!("node{node}")
+}
+
+/// The limit that the slowest node sets.
+async fn node_limit(client: &Client, names: &Names, keys: &Keys) -> Result<Limit, BrokerError> {
+    let store = leases::bucket(client, names, POSITIONS_BUCKET, NODE_EXPIRY).await?;
+    let mut limits = Vec::new();
+    let nodes: Vec<String> = store.keys().await?.try_collect().await?;
+    for key in nodes {
+        if let Some(bytes) = store.get(&key).await? {
+            // An invalid position is treated as a node without any records.
+            let position = decode_number(keys, &key, &bytes).unwrap_or(0);
+            limits.push((
+                position,
+                format!("node {} lacks the oldest records", key.trim_start_matches("node")),
+            ));
+        }
+    }
+    Ok(limits.into_iter().min().unwrap_or_else(|| (0, "no node has reported its position yet".to_owned())))
+}
+
+async fn backup_limit(client: &Client, names: &Names, keys: &Keys) -> Result<Limit, BrokerError> {
+    let cursors = leases::bucket(client, names, leases::CURSORS_BUCKET, Duration::ZERO).await?;
+    Ok(match cursors.get(BACKUP_KEY).await?.and_then(|bytes| decode_number(keys, BACKUP_KEY, &bytes)) {
+        Some(position) => (position, "the newest backup lacks the oldest records".to_owned()),
+        None => (0, "the cluster has no backup".to_owned()),
+    })
+}
+
+async fn find_limit(client: &Client, names: &Names, keys: &Keys, log: &Info) -> Result<Limit, BrokerError> {
+    if log.config.sealed {
+        return Ok((0, "the log is sealed, because another site was promoted".to_owned()));
+    }
+    let nodes = node_limit(client, names, keys).await?;
+    let Some(mirror) = &log.config.mirror else {
+        let backup = backup_limit(client, names, keys).await?;
+        return Ok(if backup.0 <= nodes.0 { backup } else { nodes });
+    };
+    let source = RemoteStream::from_mirror(mirror).ok_or("the configuration of the mirror is invalid")?;
+    let active_site = match source.info(client).await {
+        Ok(info) => (
+            info.state.first_sequence.saturating_sub(1),
+            "the active site still has the oldest records".to_owned(),
+        ),
+        Err(_) => (0, "the active site does not respond".to_owned()),
+    };
+    // A site that was forgotten while it was cut off has a gap. Its nodes fetch snapshots only once the log begins after it.
+    Ok(if has_gap(log) || active_site.0 <= nodes.0 { active_site } else { nodes })
 }
 
 async fn trim(
@@ -56,40 +108,21 @@ async fn trim(
     keep: Duration,
     now: TimestampMs,
 ) -> Result<TrimOutcome, BrokerError> {
-    let context = jetstream::new(client.clone());
-    let stream = context.get_stream(names.stream()).await?;
+    let stream = jetstream::new(client.clone()).get_stream(names.stream()).await?;
     let info = stream.cached_info();
-    if info.config.mirror.is_some() {
-        return Ok(TrimOutcome::Skipped("this is the log of a standby site"));
-    }
     let (first, last) = (info.state.first_sequence, info.state.last_sequence);
-    let store = leases::bucket(client, names, POSITIONS_BUCKET, NODE_EXPIRY).await?;
-    let mut positions = Vec::new();
-    let nodes: Vec<String> = store.keys().await?.try_collect().await?;
-    for node in nodes {
-        if let Some(bytes) = store.get(&node).await? {
-            // An invalid position is treated as a node without any records.
-            positions.push(decode_number(keys, &node, &bytes).unwrap_or(0));
-        }
-    }
-    let backup =
-        leases::bucket(client, names, leases::CURSORS_BUCKET, Duration::ZERO).await?.get(BACKUP_KEY).await?;
-    let backup = backup.and_then(|bytes| decode_number(keys, BACKUP_KEY, &bytes));
-    let trim_limit = match find_trim_limit(&positions, backup) {
-        Ok(trim_limit) => trim_limit,
-        Err(reason) => return Ok(TrimOutcome::Skipped(reason)),
-    };
+    let time = now.saturating_sub(u64::try_from(keep.as_millis()).unwrap_or(u64::MAX));
     // One record must remain, so that the broker still knows the position of the log.
-    let limit = trim_limit.min(last.saturating_sub(1));
-    if first == 0 || limit < first {
-        return Ok(TrimOutcome::Skipped("a node or the newest backup still needs the oldest records"));
-    }
-    let keep_ms = u64::try_from(keep.as_millis()).unwrap_or(u64::MAX);
-    let Some(last_trimmed) = newest_before(&stream, first, limit, now.saturating_sub(keep_ms)).await? else {
-        return Ok(TrimOutcome::Skipped("no record is old enough"));
+    let Some(last_due) = newest_before(&stream, first.max(1), last.saturating_sub(1), time).await? else {
+        return Ok(TrimOutcome::Skipped("no record is old enough".to_owned()));
     };
-    let response = stream.purge().sequence(last_trimmed + 1).await?;
-    Ok(TrimOutcome::Trimmed { records: response.purged, first: last_trimmed + 1 })
+    let (limit, reason) = Box::pin(find_limit(client, names, keys, info)).await?;
+    if limit < first {
+        return Ok(TrimOutcome::Skipped(reason));
+    }
+    let first = limit.min(last_due) + 1;
+    let response = stream.purge().sequence(first).await?;
+    Ok(TrimOutcome::Trimmed { records: response.purged, first })
 }
 
 /// Returns the newest record between `first` and `limit` that was stored at or before `time`.
@@ -102,8 +135,10 @@ async fn newest_before(
     let (mut low, mut high) = (first, limit + 1);
     while low < high {
         let middle = low + (high - low) / 2;
-        let stored = stream.direct_get(middle).await?.time.unix_timestamp_nanos() / 1_000_000;
-        if stored <= i128::from(time) {
+        // The record may be in a gap, or another node may just have deleted it.
+        let next = stream.direct_get_next_for_subject(">", Some(middle)).await?;
+        let stored = next.time.unix_timestamp_nanos() / 1_000_000;
+        if next.sequence > middle || stored <= i128::from(time) {
             low = middle + 1;
         } else {
             high = middle;
@@ -120,7 +155,7 @@ impl ClusterHandle {
     pub async fn publish_positions(&self, positions: &[(u32, Seq)]) -> Result<(), BrokerError> {
         let store = leases::bucket(&self.client, &self.names, POSITIONS_BUCKET, NODE_EXPIRY).await?;
         for (node, applied) in positions {
-            let key = format!("node{node}");
+            let key = position_key(*node);
             let text = encode_number(&self.keys, &key, *applied);
             store.put(key, text.into()).await?;
         }
@@ -151,6 +186,16 @@ impl Cluster {
         result.await.map_err(|error| ClusterError::Refused(error.to_string()))
     }
 
+    /// Stops keeping records for a node, until it reports its position again.
+    ///
+    /// # Errors
+    /// When the broker does not accept it.
+    pub async fn forget_position(&self, node: u32) -> Result<(), ClusterError> {
+        let store = leases::bucket(self.client(), self.names(), POSITIONS_BUCKET, NODE_EXPIRY).await;
+        let store = store.map_err(|error| ClusterError::Refused(error.to_string()))?;
+        store.delete(position_key(node)).await.map_err(|error| ClusterError::Refused(error.to_string()))
+    }
+
     /// See [`ClusterHandle::trim`].
     ///
     /// # Errors
@@ -158,19 +203,5 @@ impl Cluster {
     pub async fn trim(&self, keep: Duration, now: TimestampMs) -> Result<TrimOutcome, ClusterError> {
         let trimmed = trim(self.client(), self.names(), &self.settings().keys, keep, now).await;
         trimmed.map_err(|error| ClusterError::Refused(error.to_string()))
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn records_that_a_node_or_the_backup_lacks_are_not_deleted() {
-        assert_eq!(find_trim_limit(&[500, 70, 300], Some(400)), Ok(70));
-        assert_eq!(find_trim_limit(&[500, 700], Some(400)), Ok(400));
-        assert!(find_trim_limit(&[500, 700], None).is_err(), "no backup");
-        assert!(find_trim_limit(&[], Some(400)).is_err(), "no node");
-        assert_eq!(find_trim_limit(&[500, 0], Some(400)), Ok(0), "a node without records");
     }
 }

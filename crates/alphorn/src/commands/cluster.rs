@@ -77,7 +77,9 @@ pub(crate) fn cluster(
             }
             ClusterCommand::Lost { to } => sites::lost(config, output, to.as_deref()).await,
             ClusterCommand::Authenticate => authenticate(config, output).await,
-            ClusterCommand::Trim { keep_days } => trim(config, output, *keep_days).await,
+            ClusterCommand::Trim { keep_days, forget_node } => {
+                Box::pin(trim(config, output, *keep_days, forget_node)).await
+            }
             ClusterCommand::Leave { without_files } => leave(config, output, *without_files).await,
         }
     })
@@ -256,16 +258,27 @@ async fn authenticate(config: &Config, output: Output) -> anyhow::Result<()> {
     })
 }
 
-/// Trims the log now. With `cluster.trim_after_days`, this happens automatically.
-async fn trim(config: &Config, output: Output, keep_days: u32) -> anyhow::Result<()> {
+/// Trims the log now, as the nodes do every ten minutes.
+async fn trim(
+    config: &Config,
+    output: Output,
+    keep_days: Option<u32>,
+    removed_nodes: &[u32],
+) -> anyhow::Result<()> {
+    let configured = (config.cluster.trim_after_days > 0).then_some(config.cluster.trim_after_days);
+    let keep_days =
+        keep_days.or(configured).context("expected --keep-days, because `cluster.trim_after_days` is 0")?;
     let cluster = Cluster::connect(node::settings(&config.cluster, "")?).await?;
+    for node in removed_nodes {
+        cluster.forget_position(*node).await?;
+    }
     let keep = Duration::from_secs(u64::from(keep_days) * 24 * 3600);
     let trimmed = cluster.trim(keep, SystemClock.now_ms()).await?;
     let result = match &trimmed {
         TrimOutcome::Trimmed { records, first } => json!({ "records": records, "first": first }),
         TrimOutcome::Skipped(why) => json!({ "records": 0, "why": why }),
     };
-    output.print(&result, |_| match trimmed {
+    output.print(&result, |_| match &trimmed {
         TrimOutcome::Trimmed { records, first } => {
             format!("Deleted {records} records. The log now starts with record {first}.\n")
         }

@@ -113,7 +113,7 @@ fn preview(result: &Value) -> String {
         "Erasure of {}\n\nWhat is removed:\n{}\nWhat remains:\n{}{}\
          - What other people wrote, and the copies that other devices, sites and bridges have.\n\n\
          What is deferred:\n{}\n{backups}\nSingle copies have it until you delete them, and a cluster's log servers \
-         until the log is trimmed.\n\n",
+         until the log is trimmed, by default after 7 days.\n\n",
         text(person, "user_id"),
         list(true),
         list(false),

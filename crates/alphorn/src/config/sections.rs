@@ -224,8 +224,8 @@ pub(crate) struct Cluster {
     /// A node that lacks more records than this, and more than it already has, fetches a snapshot of another node's
     /// database instead of reading the records from the log.
     pub(crate) copy_from_records: u64,
-    /// Days after which records are deleted from the NATS servers, once every node and the latest `alphorn backup` have
-    /// them. The nodes keep them in their databases. 0: never.
+    /// Days after which records are deleted from the NATS servers, once every node and the latest backup have them. The
+    /// nodes keep them in their databases. 0: never, so that the NATS servers also keep what was destroyed or erased.
     pub(crate) trim_after_days: u32,
     /// URL at which clients and load balancers reach this node directly, for example `https://node1.example.org`.
     pub(crate) node_url: Option<String>,
@@ -258,7 +258,7 @@ impl Default for Cluster {
             node: 1,
             secret: None,
             copy_from_records: 20_000,
-            trim_after_days: 0,
+            trim_after_days: 7,
             node_url: None,
             leave_seconds: 3,
             private_network: false,

@@ -1,6 +1,7 @@
-//! Lets a running node use log servers that joined after it was started.
+//! What a node learns from the list of machines: log servers that joined after it was started, and its own address.
 
-use std::path::PathBuf;
+use std::net::TcpListener;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use alphorn_log::jetstream::ClusterHandle;
@@ -8,6 +9,12 @@ use alphorn_log::jetstream::ClusterHandle;
 use super::files::LocalCluster;
 
 const INTERVAL: Duration = Duration::from_secs(3);
+
+/// Whether this machine has the address with which it joined the cluster. A clone usually has another one.
+pub(crate) fn has_own_address(data_dir: &Path) -> bool {
+    let Ok(Some(cluster)) = LocalCluster::read(data_dir) else { return false };
+    cluster.own().is_some_and(|own| TcpListener::bind((own.address, 0)).is_ok())
+}
 
 /// Follows the list of machines, which the log server's process stores. Never ends, unless the NATS servers are not managed
 /// by Alphorn.

@@ -3,6 +3,7 @@
 use alphorn_cluster::NodeStatus;
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::family::Family;
+use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::registry::Registry;
 
 use super::UnsignedGauge;
@@ -19,7 +20,15 @@ struct StandbyLabels {
 }
 
 /// Registers the current values. A single server has none.
-pub(super) fn register(registry: &mut Registry, nodes: &[NodeStatus]) {
+pub(super) fn register(registry: &mut Registry, nodes: &[NodeStatus], trim_overdue_seconds: u64) {
+    if nodes.is_empty() {
+        return;
+    }
+    registry.register(
+        "alphorn_cluster_trim_overdue_seconds",
+        "How long ago the oldest record on the log servers should have been deleted",
+        ConstGauge::new(trim_overdue_seconds),
+    );
     let ready = Family::<NodeLabels, UnsignedGauge>::default();
     let last_sequence = Family::<NodeLabels, UnsignedGauge>::default();
     let lag = Family::<StandbyLabels, UnsignedGauge>::default();

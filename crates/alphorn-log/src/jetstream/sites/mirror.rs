@@ -65,6 +65,8 @@ impl Cluster {
                     "this site's log is not sealed, or the other site's log does not continue it",
                 ));
             }
+            // The numbers of lost records were used again, so the backups of the old log say nothing about the new one.
+            Box::pin(retry(RETRY_TIMEOUT, || self.record_backup(0))).await?;
             self.delete_stream(&self.names().stream()).await?;
         }
         let mut metadata = info.config.metadata.clone();
@@ -80,11 +82,23 @@ impl Cluster {
         };
         // The files come first, because nodes rely on them as soon as the log exists.
         retry(RETRY_TIMEOUT, || self.mirror_media(&source_names, domain, replicas, discard_ended)).await?;
+        let is_trimmed = info.state.first_sequence > 1;
         let info = match existing.filter(|_| is_mirror) {
             Some(existing) => existing,
             None => self.create_stream(config).await?,
         };
+        if is_trimmed {
+            retry(CONSENSUS_TIMEOUT, || self.check_mirror_has_records()).await?;
+        }
         Ok(cluster::describe(&info))
+    }
+
+    /// Only the first record of a mirror shows its nodes that they need a snapshot.
+    async fn check_mirror_has_records(&self) -> Result<(), ClusterError> {
+        match self.own_log().await?.state.messages {
+            0 => Err(cluster_error("no record has arrived from the other site: run this command again")),
+            _ => Ok(()),
+        }
     }
 
     /// Returns the log of the other site, after checking that it can be mirrored.

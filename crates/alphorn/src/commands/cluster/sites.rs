@@ -8,10 +8,12 @@ use std::path::Path;
 use alphorn_log::jetstream::{Cluster, LostRecord, Promotion};
 use alphorn_model::fact::RoomFact;
 use alphorn_model::{Aggregate, Clock as _, Fact, SystemClock};
+use alphorn_store::maintenance;
 use anyhow::Context as _;
 use serde_json::{Value, json};
 
 use super::Output;
+use crate::backend::DATABASE;
 use crate::cluster as node;
 use crate::config::Config;
 
@@ -58,7 +60,9 @@ pub(super) async fn standby(
 }
 
 pub(super) async fn promote(config: &Config, output: Output, other_is_gone: bool) -> anyhow::Result<()> {
-    let promotion = connect(config).await?.promote(other_is_gone, SystemClock.now_ms()).await?;
+    let cluster = connect(config).await?;
+    let applied = maintenance::last_record_at(&config.data_dir.join(DATABASE)).unwrap_or(0);
+    let promotion = cluster.promote(other_is_gone, applied, SystemClock.now_ms()).await?;
     let result = json!({
         "epoch": promotion.epoch, "last": promotion.last, "planned": promotion.planned,
         "known_missing": promotion.known_missing, "other_site_silent_s": promotion.last_contact.map(|elapsed| elapsed.as_secs()),

@@ -40,7 +40,9 @@ pub(super) async fn promote(config: &Config, output: Output) -> anyhow::Result<(
         // The other site's log cannot be opened again, so everything that could delay the promotion is checked first.
         check_mirrors(&cluster).await.context(NOT_PROMOTED)?;
         if wait_for_permission(config, drill).await.context(NOT_PROMOTED)? {
-            let promotion = cluster.promote(false, SystemClock.now_ms()).await;
+            let applied =
+                alphorn_store::maintenance::last_record_at(&data_dir.join(crate::backend::DATABASE));
+            let promotion = cluster.promote(false, applied.unwrap_or(0), SystemClock.now_ms()).await;
             promotion.context(
                 "the promotion has not finished, and perhaps no site can write: run `alphorn cluster promote` here",
             )?;
