@@ -9,9 +9,12 @@ import tempfile
 import time
 import urllib.parse
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
-from harness import CLIENT, Server, free_port, request, spawn, tool, until
+from buckets import KEY_ID, SECRET, claim_locks
+from clusters import cloned, in_background, lost_site, slow_link, untrimmed
+from harness import CLIENT, PASSWORD, Server, free_port, kill, request, spawn, tool, until
 
 FOLDER = Path(tempfile.mkdtemp(prefix="alphorn-neglect-"))
 CLOSED_PORT = 9
@@ -24,10 +27,10 @@ def start(name, config=""):
     return Server(FOLDER, name, config).start().sign_in()
 
 
-def small_disk(name):
+def small_disk(name, size="400m"):
     disk = FOLDER / f"{name}-disk"
     disk.mkdir()
-    tool("mount", "-t", "tmpfs", "-o", "size=400m", "tmpfs", disk)
+    tool("mount", "-t", "tmpfs", "-o", f"size={size}", "tmpfs", disk)
     (disk / "data").mkdir()
     (FOLDER / name).symlink_to(disk / "data")
     return disk
@@ -54,14 +57,34 @@ def keep_writing(server):
     return room
 
 
+def other_site(port):
+    return f"""federation.enabled = true
+federation.site_listeners = []
+[federation.sites.'other.test']
+addresses = ['127.0.0.1:{port}']
+mutual_tls = false
+keys = {{ 'ed25519:a' = 'O2onvM62pC1io6jQKm8Nc2UyFXcd4kOmOsBIoYtZ2ik' }}
+"""
+
+
+def configure(server, old, new):
+    server.config.write_text(server.config.read_text().replace(old, new))
+
+
+def listen_with_tls(server):
+    port = free_port()
+    configure(server, "tls = false }]", f"tls = false }}, {{ address = '127.0.0.1:{port}', tls = true }}]")
+    return port
+
+
 def healthy():
     """It has its own disk, because other programs can fill that of the machine."""
-    small_disk("healthy")
+    small_disk("healthy", "4g")
     server = start("healthy", "limits.disk_reserve_bytes = 1000000\n")
     _, _, key = back_up(server)
     assert "problem" not in server.rehearse(key)
     keep_writing(server)
-    return server, []
+    return [server], []
 
 
 def records():
@@ -82,7 +105,7 @@ def records():
         target.rename(target.with_suffix(".away"))
     archiver.kill()
     server.say(room, "text")
-    return server, ["BackupLags", "RehearsalMissing", "JournalAtRisk", "ArchiverSilent", "ArchiveHasGaps"]
+    return [server], ["BackupLags", "RehearsalMissing", "JournalAtRisk", "ArchiverSilent", "ArchiveHasGaps"]
 
 
 def alone():
@@ -95,19 +118,11 @@ def alone():
     server = Server(FOLDER, "alone", f"""appservices.files = ['{FOLDER}/bridge.yaml']
 tls = {{ cert_file = '{FOLDER}/cert.pem', key_file = '{FOLDER}/key.pem' }}
 directory.ldap = {{ urls = ['ldap://127.0.0.1:{CLOSED_PORT}'], bind_dn = 'cn=a', bind_password = 'b', base_dn = 'dc=c' }}
-[federation]
-enabled = true
-site_listeners = []
-[federation.sites.'other.test']
-addresses = ['127.0.0.1:{CLOSED_PORT}']
-mutual_tls = false
-keys = {{ 'ed25519:a' = 'O2onvM62pC1io6jQKm8Nc2UyFXcd4kOmOsBIoYtZ2ik' }}
-""")
-    listeners = f"tls = false }}, {{ address = '127.0.0.1:{free_port()}', tls = true }}]"
-    server.config.write_text(server.config.read_text().replace("tls = false }]", listeners))
+{other_site(CLOSED_PORT)}""")
+    listen_with_tls(server)
     server.start().sign_in()
     server.say(server.room(), "text")
-    return server, ["DirectoryFails", "BridgeFails", "SiteUnreachable", "CertificateExpires", "BackupMissing"]
+    return [server], ["DirectoryFails", "BridgeFails", "SiteUnreachable", "CertificateExpires", "BackupMissing"]
 
 
 def restored():
@@ -119,7 +134,7 @@ def restored():
     server.run("restore", "--at", "latest", "--key", key)
     server.start()
     fill(disk, 0.1)
-    return server, ["Muted", "StorageLow"]
+    return [server], ["Muted", "StorageLow"]
 
 
 def full():
@@ -127,7 +142,7 @@ def full():
     disk, server = small_disk("full"), start("full", "limits.disk_reserve_bytes = 50000000\n")
     keep_writing(server)
     fill(disk, 0)
-    return server, ["RequestsFail", "BudgetBurnsSlowly"]
+    return [server], ["RequestsFail", "BudgetBurnsSlowly"]
 
 
 def crowded():
@@ -142,7 +157,7 @@ def crowded():
         connections[:] = [socket.create_connection(("127.0.0.1", server.port)) for _ in range(35)]
 
     chores.append(connect)
-    return server, ["ConnectionsHigh", "UpgradeOverdue"]
+    return [server], ["ConnectionsHigh", "UpgradeOverdue"]
 
 
 def crashing():
@@ -156,12 +171,101 @@ def crashing():
             times.append(time.monotonic())
 
     chores.append(crash)
-    return server, ["RestartsRepeatedly"]
+    return [server], ["RestartsRepeatedly"]
 
 
-def start_prometheus(name, servers):
+def unlocked():
+    """The bucket of the backups only claims Object Lock."""
+    server, port = start("unlocked"), free_port()
+    (FOLDER / "s3/lying").mkdir(parents=True)
+    serve = f"rclone serve s3 s3 --config=/dev/null --auth-key={KEY_ID},{SECRET} --addr=127.0.0.1:{port}"
+    spawn(serve.split(), FOLDER / "s3.log", cwd=FOLDER)
+    until("rclone", lambda: request(port, "GET", "/")[0])
+    server.plan(f"http://127.0.0.1:{claim_locks(port)}/lying")
+    until("the probe", lambda: server.status()["lock_verified"] is False, pause=1)
+    return [server], ["BackupNotLocked"]
+
+
+def leavers():
+    """The identity provider deactivates everybody."""
+    server, users = start("leavers"), "/_alphorn/scim/v2/Users"
+    token = server.call("POST", "/_alphorn/admin/v1/directory/tokens", {"name": "provider"})["token"]
+    headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/scim+json"}
+    for number in range(15):
+        person = {"schemas": ["urn:ietf:params:scim:schemas:core:2.0:User"], "userName": f"person{number}"}
+        created = json.loads(request(server.port, "POST", users, person, headers)[1])
+        request(server.port, "PUT", f"{users}/{created['id']}", person | {"active": False}, headers)
+    return [server], ["DirectoryWaits"]
+
+
+def wrong_clock():
+    """The clock of another site is two minutes behind."""
+    other = Server(FOLDER, "late")
+    configure(other, "example.org", "other.test")
+    port, other.prefix = listen_with_tls(other), ["faketime", "--exclude-monotonic", "-f", "-2m"]
+    other.start()
+    server = start("punctual", f"federation.trusted_ca_file = '{other.data}/tls/ca.pem'\n{other_site(port)}")
+    return [server], ["SiteClockDiffers"]
+
+
+def hanging_disk():
+    """Every two minutes, the calls that lock and read the database hang for longer than a read may take."""
+    server, calls = start("hanging"), "fcntl,pread64"
+    server.say(server.room(), "text")
+
+    def hang():
+        while True:
+            time.sleep(100)
+            options = f"-f -p {server.process.pid} -e trace={calls} -e inject={calls}:delay_enter=20s"
+            strace = spawn(["strace", *options.split()], FOLDER / "strace.log")
+            for _ in range(20):
+                in_background(server.request, "POST", f"{CLIENT}/search", {"search_categories": {"room_events": {"search_term": "text"}}})
+                time.sleep(1)
+            kill(strace)
+
+    in_background(hang)
+    return [server], ["Defect"]
+
+
+def little_memory():
+    """The limit of the server's cgroup is what it uses. The file is an imitation, so the kernel does not enforce it."""
+    server, group = Server(FOLDER, "small"), FOLDER / "cgroup"
+    group.mkdir()
+    server.prefix = ["unshare", "--mount", "--cgroup", "sh", "-c", f'mount --bind {group} /sys/fs/cgroup && exec "$@"', "sh"]
+    pages = Path(f"/proc/{server.start().process.pid}/statm").read_text().split()[1]
+    (group / "memory.max").write_text(str(int(pages) * os.sysconf("SC_PAGESIZE")))
+    return [server], ["MemoryHigh"]
+
+
+def busy():
+    """A script signs in without a pause, at a server with one processor. Nothing else may need that processor."""
+    server = Server(FOLDER, "busy")
+    configure(server, "memory_kib = 64, iterations = 1", "memory_kib = 65536, iterations = 8")
+    server.prefix = ["taskset", "--cpu-list", str(max(os.sched_getaffinity(0)))]
+    server.start().sign_in()
+    login = {"type": "m.login.password", "identifier": {"type": "m.id.user", "user": "anna"}, "password": PASSWORD, "device_id": "SCRIPT"}
+
+    def sign_in():
+        while True:
+            request(server.port, "POST", f"{CLIENT}/login", login)
+
+    in_background(sign_in)
+    return [server], ["ProcessorHigh"]
+
+
+def start_faults(names):
+    """Returns the servers and the expected alerts of each job."""
+    single = healthy, records, alone, restored, full, crowded, crashing, unlocked, leavers, wrong_clock, hanging_disk, little_memory, busy
+    faults = {fault.__name__: fault for fault in single}
+    faults |= {fault.__name__: partial(fault, FOLDER) for fault in (cloned, lost_site, slow_link, untrimmed)}
+    if set(names) - set(faults):
+        sys.exit(f"expected some of {', '.join(faults)}")
+    return {f"alphorn-{name}": faults[name]() for name in names or faults}
+
+
+def start_prometheus(name, jobs):
     """Returns a function that lists the job and name of each alert that fires."""
-    scrapes = [{"job_name": job, "static_configs": [{"targets": [f"127.0.0.1:{server.port}"]}]} for job, server in servers.items()]
+    scrapes = [{"job_name": job, "static_configs": [{"targets": [f"127.0.0.1:{one.port}" for one in servers]}]} for job, servers in jobs.items()]
     rules = str(Path("packaging/monitoring/alerts.yml").resolve())
     config, port = FOLDER / f"{name}.yml", free_port()
     config.write_text(json.dumps({"global": {"scrape_interval": "15s"}, "rule_files": [rules], "scrape_configs": scrapes}))
@@ -179,9 +283,12 @@ def start_prometheus(name, servers):
 
 def main():
     tool("ip", "link", "set", "lo", "up")
-    faults = {f"alphorn-{fault.__name__}": fault() for fault in (healthy, records, alone, restored, full, crowded, crashing)}
-    waiting = {(job, f"Alphorn{name}") for job, (_, names) in faults.items() for name in names} | {("blind", "AlphornMetricsMissing")}
-    watchers = [start_prometheus("watching", {job: server for job, (server, _) in faults.items()}), start_prometheus("blind", {})]
+    faults = start_faults(sys.argv[1:])
+    waiting = {(job, f"Alphorn{name}") for job, (_, names) in faults.items() for name in names}
+    watchers = [start_prometheus("watching", {job: servers for job, (servers, _) in faults.items()})]
+    if not sys.argv[1:]:
+        waiting.add(("blind", "AlphornMetricsMissing"))
+        watchers.append(start_prometheus("blind", {}))
     begin, seen = time.monotonic(), set()
     print(f"# waiting for {len(waiting)} alerts, in {FOLDER}")
     while waiting and (minutes := (time.monotonic() - begin) / 60) < MINUTES_MAX:
@@ -197,7 +304,8 @@ def main():
     problems += [f"{job}: {name} fired" for job, name in sorted(seen) if job == "alphorn-healthy"]
     if problems:
         sys.exit("\n".join(f"not ok - {problem}" for problem in problems))
-    print("ok - no alert fired for the healthy server")
+    if "alphorn-healthy" in faults:
+        print("ok - no alert fired for the healthy server")
     shutil.rmtree(FOLDER, ignore_errors=True)
 
 
