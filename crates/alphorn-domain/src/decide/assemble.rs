@@ -1,6 +1,8 @@
 //! Builds and signs an event. Specification: room versions, "Event format", "Event IDs"; Server-Server API, "Signing
 //! Events".
 
+mod message;
+
 use std::sync::Arc;
 
 use alphorn_model::fact::{EventFact, Transaction};
@@ -106,6 +108,9 @@ pub(super) fn sign_event(
     draft: Draft,
     ctx: &Context<'_>,
 ) -> Result<EventFact, Refusal> {
+    if message::is_supported(rules, &draft) {
+        return message::sign(&draft, ctx.signer);
+    }
     sign_object(rules, serialize_event(rules, draft)?, ctx)
 }
 
