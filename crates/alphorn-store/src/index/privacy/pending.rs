@@ -1,6 +1,8 @@
 //! Messages wait in the order of the log before they are added to the files of their senders. Otherwise, each commit would
 //! write one more page for each sender (decision 0057).
 
+use std::collections::{BTreeMap, btree_map::Entry};
+
 use alphorn_model::{Record, Seq, TimestampMs, data_map::Category};
 use rusqlite::Connection;
 
@@ -14,6 +16,10 @@ const FACTS_PER_RECORD_MAX: usize = 4;
 /// The waiting messages of people with an account.
 const MESSAGES: &str = "FROM person_pending p CROSS JOIN accounts a ON a.user = p.user";
 const ROOM: &str = "(SELECT nid FROM rooms WHERE room_id = p.room_id)";
+
+/// The number of a person's last filed message. People without an account have no row.
+const LAST_NUMBER: &str = "SELECT coalesce((SELECT number FROM person_facts WHERE user = ?1 AND category = ?2 \
+                           ORDER BY pos DESC LIMIT 1), 0) FROM accounts WHERE user = ?1";
 
 pub(super) fn add(
     connection: &Connection,
@@ -41,12 +47,31 @@ pub(super) fn file_if_due(connection: &Connection, seq: Seq, record: &Record) ->
 
 /// Moves the messages that wait to the files of their senders.
 pub(super) fn file(connection: &Connection) -> Result<()> {
-    let sql = format!(
-        "INSERT OR IGNORE INTO person_facts SELECT p.user, ?1, p.pos, \
-         row_number() OVER (PARTITION BY p.user ORDER BY p.pos) + coalesce((SELECT number FROM person_facts \
-         WHERE user = p.user AND category = ?1 ORDER BY pos DESC LIMIT 1), 0), {ROOM}, p.time, 1 {MESSAGES}"
-    );
-    connection.prepare_cached(&sql)?.execute([Category::Messages as u8])?;
+    let (reader, category) = (Reader::new(connection, None), Category::Messages as u8);
+    let mut by_user = BTreeMap::<String, Vec<(i64, Option<String>, i64)>>::new();
+    reader.all("SELECT user, pos, room_id, time FROM person_pending ORDER BY pos", [], |row| {
+        by_user.entry(row.get(0)?).or_default().push((row.get(1)?, row.get(2)?, row.get(3)?));
+        Ok(())
+    })?;
+    let mut nids = BTreeMap::<Option<String>, Option<i64>>::new();
+    let mut insert =
+        connection.prepare_cached("INSERT OR IGNORE INTO person_facts VALUES (?1, ?2, ?3, ?4, ?5, ?6, 1)")?;
+    for (user, messages) in by_user {
+        let Some(last) = reader.one(LAST_NUMBER, (&user, category), |row| row.get::<_, i64>(0))? else {
+            continue;
+        };
+        for ((pos, room_id, time), number) in messages.into_iter().zip(last + 1..) {
+            let nid = match nids.entry(room_id) {
+                Entry::Occupied(known) => *known.get(),
+                Entry::Vacant(new) => {
+                    let nid = reader
+                        .one("SELECT nid FROM rooms WHERE room_id = ?1", [new.key()], |row| row.get(0))?;
+                    *new.insert(nid)
+                }
+            };
+            insert.execute((&user, category, pos, number, nid, time))?;
+        }
+    }
     connection.prepare_cached("DELETE FROM person_pending")?.execute([])?;
     Ok(())
 }
