@@ -21,6 +21,7 @@ pub mod directory;
 pub mod earlier_messages;
 pub mod entered_rooms;
 pub mod epochs;
+mod event_sequence;
 mod events;
 pub mod evidence;
 mod filters;
@@ -81,6 +82,7 @@ use alphorn_model::{
 use rusqlite::{Connection, ErrorCode, Params};
 
 use crate::{Result, StoreError};
+use event_sequence::EventSequence;
 
 /// Where a fact comes from.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -160,65 +162,77 @@ pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Resul
     };
     // Removing expired contents is no activity in the room.
     let (mut room, mut bumped, mut told) = (None, None, false);
+    let mut sequence = EventSequence::default();
     for (index, fact) in record.facts.iter().enumerate() {
         let (pos, time, node) = (Position::new(seq, index), record.time, record.node);
         let write = Write { connection, seq, pos, time, node, subject, origin: Origin::Log };
+        if !matches!(fact, Fact::Room(RoomFact::Event(_))) {
+            sequence.finish(connection)?;
+        }
         outgoing::add_key_change(&write, fact)?;
-        match fact {
-            Fact::Room(fact) => {
-                let nid = match room {
-                    Some(nid) => nid,
-                    None => *room.insert(rooms::nid_for_write(&write, fact)?),
-                };
-                told |= !fact.is_removal();
-                if rooms::apply(&write, nid, fact)? {
-                    bumped = Some(write.pos.0);
-                }
-                if let RoomFact::Event(event) = fact {
-                    outgoing::add_event(&write, nid, event)?;
-                }
+        if let Fact::Room(fact) = fact {
+            let nid = match room {
+                Some(nid) => nid,
+                None => *room.insert(rooms::nid_for_write(&write, fact)?),
+            };
+            told |= !fact.is_removal();
+            if rooms::apply(&write, nid, fact, &mut sequence)? {
+                bumped = Some(write.pos.0);
             }
-            Fact::Account(fact) => accounts::apply(&write, fact)?,
-            Fact::SignIn(fact) => sign_in::apply(&write, fact)?,
-            Fact::Keys(fact) => keys::apply(&write, fact)?,
-            Fact::RemoteKeys(fact) => remote_devices::apply(&write, fact)?,
-            Fact::Directory(fact) => directory::apply(&write, fact)?,
-            Fact::Media(fact) => media::apply(&write, fact)?,
-            Fact::Log(fact) => epochs::apply(&write, fact)?,
-            Fact::Recovery(fact) => recovery::apply(&write, fact)?,
-            Fact::DelayedEvent(fact) => delayed_events::apply(&write, fact)?,
-            Fact::Approval(fact) => approvals::apply(&write, fact)?,
-            Fact::Appservice(fact) => appservices::apply(&write, fact)?,
-            Fact::ServerKeys(fact) => server_keys::apply(&write, fact)?,
-            Fact::Group(fact) => groups::apply(&write, fact)?,
-            Fact::Provisioning(fact) => provisioning::apply(&write, fact)?,
-            Fact::Alert(fact) => alerts::apply_alert(&write, fact)?,
-            Fact::AlertProgress(fact) => alerts::apply_progress(&write, fact)?,
-            Fact::AlertSetup(fact) => alerts::apply_setup(&write, fact)?,
-            Fact::Journal(_) => {}
-            Fact::Evidence(fact) => evidence::apply(&write, fact)?,
-            Fact::Privacy(fact) => privacy::apply(&write, fact)?,
-            Fact::Import(fact) => migration::apply(&write, &record.aggregate, fact)?,
-            Fact::Incident(fact) => alerts::apply_incident(&write, fact)?,
-            Fact::Cap(fact) => alerts::apply_cap(&write, fact)?,
-            Fact::Rota(fact) => alerts::apply_rota(&write, fact)?,
-            Fact::Source(fact) => alerts::apply_source(&write, fact)?,
-            Fact::Hook(fact) => hooks::apply(&write, fact)?,
-            Fact::Webhook(fact) => alerts::apply_webhook(&write, fact)?,
-            Fact::Identity(fact) => identities::apply(&write, fact)?,
-            Fact::Compliance(fact) => compliance::apply(&write, fact)?,
-            Fact::Archive(fact) => archive::apply(&write, fact)?,
-            Fact::Mail(fact) => invitation_mails::apply(&write, fact)?,
-            Fact::Administration(AdministrationFact::Acted(act)) => audit::append(&write, act)?,
-            Fact::Administration(AdministrationFact::SettingsChanged { changes }) => {
-                settings::change(&write, changes)?;
+            if let RoomFact::Event(event) = fact {
+                outgoing::add_event(&write, nid, event, &mut sequence)?;
             }
+        } else {
+            apply_other_fact(&write, record, fact)?;
         }
         security_log::add(&write, record, fact)?;
     }
+    sequence.finish(connection)?;
     if let Some(nid) = room.filter(|_| told) {
         let sql = "UPDATE rooms SET head = ?2, bumped = coalesce(?3, bumped) WHERE nid = ?1";
         connection.prepare_cached(sql)?.execute((nid, Position::end_of(seq).0, bumped))?;
+    }
+    Ok(())
+}
+
+/// Applies a fact that is not a [`RoomFact`].
+fn apply_other_fact(write: &Write<'_>, record: &Record, fact: &Fact) -> Result<()> {
+    match fact {
+        Fact::Account(fact) => accounts::apply(write, fact)?,
+        Fact::SignIn(fact) => sign_in::apply(write, fact)?,
+        Fact::Keys(fact) => keys::apply(write, fact)?,
+        Fact::RemoteKeys(fact) => remote_devices::apply(write, fact)?,
+        Fact::Directory(fact) => directory::apply(write, fact)?,
+        Fact::Media(fact) => media::apply(write, fact)?,
+        Fact::Log(fact) => epochs::apply(write, fact)?,
+        Fact::Recovery(fact) => recovery::apply(write, fact)?,
+        Fact::DelayedEvent(fact) => delayed_events::apply(write, fact)?,
+        Fact::Approval(fact) => approvals::apply(write, fact)?,
+        Fact::Appservice(fact) => appservices::apply(write, fact)?,
+        Fact::ServerKeys(fact) => server_keys::apply(write, fact)?,
+        Fact::Group(fact) => groups::apply(write, fact)?,
+        Fact::Provisioning(fact) => provisioning::apply(write, fact)?,
+        Fact::Alert(fact) => alerts::apply_alert(write, fact)?,
+        Fact::AlertProgress(fact) => alerts::apply_progress(write, fact)?,
+        Fact::AlertSetup(fact) => alerts::apply_setup(write, fact)?,
+        Fact::Room(_) | Fact::Journal(_) => {}
+        Fact::Evidence(fact) => evidence::apply(write, fact)?,
+        Fact::Privacy(fact) => privacy::apply(write, fact)?,
+        Fact::Import(fact) => migration::apply(write, &record.aggregate, fact)?,
+        Fact::Incident(fact) => alerts::apply_incident(write, fact)?,
+        Fact::Cap(fact) => alerts::apply_cap(write, fact)?,
+        Fact::Rota(fact) => alerts::apply_rota(write, fact)?,
+        Fact::Source(fact) => alerts::apply_source(write, fact)?,
+        Fact::Hook(fact) => hooks::apply(write, fact)?,
+        Fact::Webhook(fact) => alerts::apply_webhook(write, fact)?,
+        Fact::Identity(fact) => identities::apply(write, fact)?,
+        Fact::Compliance(fact) => compliance::apply(write, fact)?,
+        Fact::Archive(fact) => archive::apply(write, fact)?,
+        Fact::Mail(fact) => invitation_mails::apply(write, fact)?,
+        Fact::Administration(AdministrationFact::Acted(act)) => audit::append(write, act)?,
+        Fact::Administration(AdministrationFact::SettingsChanged { changes }) => {
+            settings::change(write, changes)?;
+        }
     }
     Ok(())
 }

@@ -80,6 +80,11 @@ impl Reader<'_> {
         Ok(self.one(sql, (room, join), |row| row.get(0))?.unwrap_or(0))
     }
 
+    /// Returns true if a join has begun to store its state, and no join has ended since.
+    pub fn has_staged_state(&self, room: i64) -> Result<bool> {
+        Ok(self.one("SELECT 1 FROM staged_state WHERE room = ?1 LIMIT 1", [room], |_| Ok(()))?.is_some())
+    }
+
     /// Returns the entries that a join still has to set, in the order of the tables, and then those that it removes.
     pub fn staged_changes(&self, room: i64, join: &str) -> Result<Vec<StagedChange>> {
         // The tables have different orders, so joining them in SQL would read a page for each row.
@@ -164,7 +169,7 @@ fn apply_changes(write: &Write<'_>, nid: i64, changes: &[StagedChange]) -> Resul
     for StagedChange { kind, key, event, membership, name } in changes {
         state::set(write, nid, kind, key, *event)?;
         if kind != "m.room.member" {
-            state::refresh(write, nid, kind)?;
+            state::refresh(write, nid, kind, key)?;
             continue;
         }
         let is_remote = reader.account(key)?.is_none();

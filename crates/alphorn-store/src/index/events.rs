@@ -6,8 +6,8 @@ use alphorn_model::{
 };
 
 use super::{
-    Write, alerts, graph, media, members, redactions, relations, retention, search, state, state_lines,
-    sticky_events,
+    EventSequence, Write, alerts, graph, media, members, redactions, relations, retention, search, state,
+    state_lines, sticky_events,
     timeline::{self, Head},
     transactions,
 };
@@ -27,18 +27,24 @@ const BUMP_EVENT_TYPES: [&str; 9] = [
 ];
 
 /// Applies an event. Returns true if it moves the room up in room lists.
-pub(super) fn apply(write: &Write<'_>, nid: i64, fact: &EventFact) -> Result<bool> {
+pub(super) fn apply(
+    write: &Write<'_>,
+    nid: i64,
+    fact: &EventFact,
+    sequence: &mut EventSequence,
+) -> Result<bool> {
     let head = Head::parse(fact).map_err(|why| StoreError::Record { seq: write.seq, why })?;
+    sequence.is_local &= head.state_key.is_none() && fact.resolved.is_empty();
     let Some(position) = graph::insert(write, nid, fact, &head)? else {
-        return connect(write, nid, fact, &head).map(|()| false);
+        return connect(write, nid, fact, &head, sequence).map(|()| false);
     };
     if let Some(transaction) = &fact.transaction {
-        let what = head.redacted_event().unwrap_or_else(|| head.kind.to_string());
-        transactions::store(write, nid, transaction, &what)?;
+        transactions::store(write, nid, transaction, head.redacted_event().as_deref().unwrap_or(&head.kind))?;
+        sequence.delete_old_transactions(write)?;
     }
     state_lines::apply(write, fact, position)?;
     let bumps = match fact.placement {
-        Placement::Timeline | Placement::Early => append(write, nid, fact, &head)?,
+        Placement::Timeline | Placement::Early => append(write, nid, fact, &head, sequence)?,
         Placement::Backfilled | Placement::Missed => {
             let time = head.origin_server_ts.unwrap_or(0).min(write.time);
             insert_history(&Write { pos: position, time, ..*write }, nid, fact, &head)?;
@@ -55,23 +61,35 @@ pub(super) fn apply(write: &Write<'_>, nid: i64, fact: &EventFact) -> Result<boo
 }
 
 /// Gives an early message its state. It stays in the timeline whatever its verdict is, because clients have it.
-fn connect(write: &Write<'_>, nid: i64, fact: &EventFact, head: &Head<'_>) -> Result<()> {
+fn connect(
+    write: &Write<'_>,
+    nid: i64,
+    fact: &EventFact,
+    head: &Head<'_>,
+    sequence: &mut EventSequence,
+) -> Result<()> {
     if fact.graph.as_ref().is_none_or(|graph| graph.before.is_none()) {
         return Ok(());
     }
     let Some(position) = graph::release_early(write, nid, fact.event_id.as_str())? else { return Ok(()) };
     state_lines::apply(write, fact, position)?;
     if fact.placement == Placement::Connected {
-        move_extremities(write, nid, fact, head)?;
+        sequence.move_extremities(write, nid, fact, head)?;
         state::resolve(write, nid, &fact.resolved)?;
     }
     Ok(())
 }
 
 /// Appends an event to the timeline, as forward extremity unless it is early.
-fn append(write: &Write<'_>, nid: i64, fact: &EventFact, head: &Head<'_>) -> Result<bool> {
+fn append(
+    write: &Write<'_>,
+    nid: i64,
+    fact: &EventFact,
+    head: &Head<'_>,
+    sequence: &mut EventSequence,
+) -> Result<bool> {
     if fact.placement != Placement::Early {
-        move_extremities(write, nid, fact, head)?;
+        sequence.move_extremities(write, nid, fact, head)?;
     }
     timeline::append(write, nid, fact, head)?;
     sticky_events::apply(write, nid, fact, head)?;
@@ -79,7 +97,7 @@ fn append(write: &Write<'_>, nid: i64, fact: &EventFact, head: &Head<'_>) -> Res
     if head.state_key.is_some() {
         set_state(write, nid, fact, head)?;
     } else {
-        retention::message_added(write, nid)?;
+        sequence.add_message(write, nid)?;
         super::self_destructs::apply(write, fact)?;
         alerts::note_reply(write, nid, &head.sender, None)?;
     }
@@ -111,7 +129,7 @@ fn set_state(write: &Write<'_>, nid: i64, fact: &EventFact, head: &Head<'_>) -> 
     if head.kind == "m.room.member" {
         return members::apply(write, nid, key, head);
     }
-    state::refresh(write, nid, &head.kind)
+    state::refresh(write, nid, &head.kind, key)
 }
 
 /// Indexes the relation, words and files of an event. Returns false if it edits a deleted message.
@@ -122,30 +140,4 @@ pub(super) fn index_content(write: &Write<'_>, nid: i64, fact: &EventFact, head:
     search::apply(write, nid, head)?;
     media::add_uses(write, head)?;
     Ok(true)
-}
-
-/// Replaces the previous events by the new one as forward extremity.
-fn move_extremities(write: &Write<'_>, nid: i64, fact: &EventFact, head: &Head<'_>) -> Result<()> {
-    // An imported history can have gaps, each of which would leave an extremity.
-    if fact.original_time.is_some() {
-        write.run("DELETE FROM extremities WHERE room = ?1", [nid])?;
-    }
-    let mut previous = head.previous();
-    previous.extend(fact.graph.iter().flat_map(|graph| &graph.superseded).map(ToString::to_string));
-    // Usually the event follows the only extremity, and one statement is enough.
-    if let [previous] = &previous[..] {
-        let sql =
-            "UPDATE OR REPLACE extremities SET event_id = ?3, depth = ?4 WHERE room = ?1 AND event_id = ?2";
-        if write.run(sql, (nid, previous, fact.event_id.as_str(), head.depth))? > 0 {
-            return Ok(());
-        }
-    }
-    for previous in previous {
-        write.run("DELETE FROM extremities WHERE room = ?1 AND event_id = ?2", (nid, previous))?;
-    }
-    write.run(
-        "INSERT OR REPLACE INTO extremities VALUES (?1, ?2, ?3)",
-        (nid, fact.event_id.as_str(), head.depth),
-    )?;
-    Ok(())
 }

@@ -7,7 +7,7 @@ use alphorn_model::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{Write, membership::Membership, room_servers::server_of, timeline::Head};
+use super::{EventSequence, Write, membership::Membership, room_servers::server_of, timeline::Head};
 use crate::{Reader, Result, StoreError};
 
 /// The type of the state event that marks a room as urgent, with `"priority": "urgent"`.
@@ -245,11 +245,17 @@ fn is_local(write: &Write<'_>, user: &str) -> Result<bool> {
 }
 
 /// Adds an event, after it was applied.
-pub(super) fn add_event(write: &Write<'_>, room: i64, fact: &EventFact) -> Result<()> {
+pub(super) fn add_event(
+    write: &Write<'_>,
+    room: i64,
+    fact: &EventFact,
+    sequence: &mut EventSequence,
+) -> Result<()> {
     if !fact.is_outgoing() {
         return Ok(());
     }
-    let is_shared = is_shared(write, room)?;
+    let is_shared = !sequence.is_local && is_shared(write, room)?;
+    sequence.is_local = !is_shared;
     if !is_shared && !fact.pdu.get().contains("\"m.room.member\"") {
         return Ok(());
     }

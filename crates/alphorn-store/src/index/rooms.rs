@@ -2,7 +2,9 @@
 
 use alphorn_model::{Position, TimestampMs, fact::RoomFact};
 
-use super::{Write, entered_rooms, events, history_purges, holes, retention, shutdowns, state};
+use super::{
+    EventSequence, Write, entered_rooms, events, history_purges, holes, retention, shutdowns, state,
+};
 use crate::{Reader, Result, StoreError, markers::Kind, query_cache::QueryKey};
 
 /// A room's row.
@@ -231,7 +233,12 @@ pub(super) fn nid_for_write(write: &Write<'_>, fact: &RoomFact) -> Result<i64> {
 }
 
 /// Applies a fact of a room. Returns true if it moves the room up in room lists.
-pub(super) fn apply(write: &Write<'_>, nid: i64, fact: &RoomFact) -> Result<bool> {
+pub(super) fn apply(
+    write: &Write<'_>,
+    nid: i64,
+    fact: &RoomFact,
+    sequence: &mut EventSequence,
+) -> Result<bool> {
     match fact {
         RoomFact::Opened { .. } => Ok(false),
         RoomFact::DirectoryVisibility { public } => {
@@ -269,7 +276,8 @@ pub(super) fn apply(write: &Write<'_>, nid: i64, fact: &RoomFact) -> Result<bool
             history_purges::restore(write, nid, event).map(|()| false)
         }
         RoomFact::Event(event) => {
-            events::apply(&Write { time: event.original_time.unwrap_or(write.time), ..*write }, nid, event)
+            let write = Write { time: event.original_time.unwrap_or(write.time), ..*write };
+            events::apply(&write, nid, event, sequence)
         }
         RoomFact::StateResolved { changes } => state::resolve(write, nid, changes).map(|()| false),
         RoomFact::StateStaged { join, events } => {

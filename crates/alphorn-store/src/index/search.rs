@@ -4,8 +4,6 @@
 //! The index writes a new segment in every commit that changes it. Short messages therefore wait in the table
 //! `search_pending`, and are indexed together. A search examines both.
 
-use std::fmt::Write as _;
-
 use alphorn_model::{
     Position, Seq,
     text::{fold, is_in_word},
@@ -187,10 +185,8 @@ fn pairs(letters: &[&str]) -> Vec<String> {
 fn tokens(room: i64, text: &str) -> String {
     let folded = fold(text);
     let mut tokens = String::with_capacity(folded.len() * 2);
-    let mut push = |token: &str| {
-        // Writing to a string cannot fail.
-        let _ok = write!(tokens, "{room}_{token} ");
-    };
+    let prefix = format!("{room}_");
+    let mut push = |token: &str| tokens.extend([prefix.as_str(), token, " "]);
     for run in runs(&folded) {
         match run {
             Run::Word(word) => push(word),

@@ -222,15 +222,17 @@ pub(super) fn resolve(write: &Write<'_>, room: i64, changes: &[StateChange]) -> 
             let membership = reader.membership_at(room, key, write.pos)?;
             members::replace(write, room, key, membership, event)?;
         } else {
-            refresh(write, room, kind)?;
+            refresh(write, room, kind, key)?;
         }
     }
     Ok(())
 }
 
-/// Updates what is derived from the current state events of a type, except for memberships.
-pub(super) fn refresh(write: &Write<'_>, room: i64, kind: &str) -> Result<()> {
+/// Updates what is derived from an entry of the current state, except for memberships.
+pub(super) fn refresh(write: &Write<'_>, room: i64, kind: &str, key: &str) -> Result<()> {
     match kind {
+        // Otherwise many small events could each cause the work for a large one.
+        _ if !key.is_empty() => Ok(()),
         "m.room.join_rules" | "m.room.history_visibility" => user_directory::refresh_open(write, room),
         "m.room.name" | "m.room.canonical_alias" => refresh_words(write, room),
         _ if retention::is_retention_event(kind) => retention::refresh(write, room),

@@ -56,19 +56,25 @@ impl Reader<'_> {
     }
 }
 
-/// Stores the transaction of the event that is being applied, and deletes old ones. Their age is computed from the time of
-/// records, so that every node and every rebuild deletes the same ones.
+/// Stores the transaction of the event that is being applied.
 pub(super) fn store(write: &Write<'_>, room: i64, transaction: &Transaction, what: &str) -> Result<()> {
     write.run(
         "INSERT OR REPLACE INTO transactions VALUES (?1, ?2, ?3)",
         (key(transaction, room, what), write.pos.0, write.time),
     )?;
+    Ok(())
+}
+
+/// Deletes a few old transactions, and returns false if there were none. Their age is computed from the time of records, so
+/// that every node and every rebuild deletes the same ones.
+pub(super) fn delete_old(write: &Write<'_>) -> Result<bool> {
     let before = write.time.saturating_sub(LIFETIME_MS);
     // Usually there are no old ones, and this check is much faster than the deletion.
-    if write.reader().one(FIND_OLD, [before], |_| Ok(()))?.is_some() {
+    let has_old = write.reader().one(FIND_OLD, [before], |_| Ok(()))?.is_some();
+    if has_old {
         write.run(DELETE_OLD, (before, DELETED_MAX))?;
     }
-    Ok(())
+    Ok(has_old)
 }
 
 /// Ends all transactions of a device of the aggregate's user.

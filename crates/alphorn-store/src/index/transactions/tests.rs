@@ -21,6 +21,7 @@ fn write(connection: &Connection, seq: u64, time: TimestampMs) -> Write<'_> {
 /// Sends a message in the record with the number `time`.
 fn send(connection: &Connection, time: TimestampMs, id: &str) {
     store(&write(connection, time, time), 7, &transaction(id), "m.room.message").unwrap();
+    delete_old(&write(connection, time, time)).unwrap();
 }
 
 fn find(connection: &Connection, transaction: &Transaction, room: i64, what: &str) -> Option<u64> {
