@@ -52,12 +52,15 @@ impl Shared {
         origin: OwnedServerName,
         read: impl FnOnce(&Reader<'_>, &StoredRoom, &ServerView<'_>) -> Result<T, ReadError> + Send + 'static,
     ) -> Result<T, Refusal> {
-        let server = origin.clone();
+        let (server, own) = (origin.clone(), self.engine().server_name().clone());
         let read = self.read_room(id, move |reader, federation, stored| {
             // Other servers do not learn whether a room exists.
             let outside = || Refusal::forbidden("your server is not in this room");
             let stored = stored.ok_or_else(outside)?;
-            if !reader.is_server_in_room(stored.nid, origin.as_str())? {
+            // During a join, the state is a mixture of two, which can allow what both of them deny.
+            let is_joining = reader.has_staged_state(stored.nid)?
+                && !reader.is_server_in_room(stored.nid, own.as_str())?;
+            if is_joining || !reader.is_server_in_room(stored.nid, origin.as_str())? {
                 return Err(outside().into());
             }
             federation.check_room_access(reader, stored.nid, &origin)?;
