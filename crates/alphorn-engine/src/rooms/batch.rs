@@ -1,12 +1,9 @@
 //! Deciding a batch of commands against one snapshot of the store.
 
-use std::{
-    collections::HashMap,
-    panic::{AssertUnwindSafe, catch_unwind},
-};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use alphorn_model::{
-    Fact, OwnedEventId, OwnedUserId, Position, Refusal, Seq,
+    Fact, OwnedEventId, Position, Refusal, Seq,
     fact::{EventFact, RoomFact},
 };
 use alphorn_store::{Reader, StoreError};
@@ -89,15 +86,12 @@ impl DecidedBatch {
         size_max: usize,
     ) {
         let mut size_bytes = 0;
-        let mut event_by_transaction: HashMap<TransactionKey, OwnedEventId> = HashMap::new();
         for request in requests {
             if size_bytes > BATCH_BYTES_MAX || self.responses.len() >= size_max || self.panicked {
                 self.undecided.push(request);
                 continue;
             }
-            let transaction = transaction_key(&request.command);
-            if let Some(event) = transaction.as_ref().and_then(|key| event_by_transaction.get(key)) {
-                let event = event.clone();
+            if let Some(event) = self.find_repeated(&request.command) {
                 self.responses.push((request, Ok(Effect::Event(event))));
                 continue;
             }
@@ -119,11 +113,17 @@ impl DecidedBatch {
                 }
                 effect
             });
-            if let (Some(key), Ok(Effect::Event(event))) = (transaction, &result) {
-                event_by_transaction.insert(key, event.clone());
-            }
             self.responses.push((request, result));
         }
+    }
+
+    /// Returns the event of an earlier command of this batch with the same transaction.
+    fn find_repeated(&self, command: &RoomCommand) -> Option<OwnedEventId> {
+        let key = transaction_key(command)?;
+        self.responses.iter().find_map(|(earlier, result)| match result {
+            Ok(Effect::Event(event)) if transaction_key(&earlier.command) == Some(key) => Some(event.clone()),
+            _ => None,
+        })
     }
 
     /// Decides one command, and charges its sender for the facts.
@@ -184,12 +184,10 @@ impl DecidedBatch {
     }
 }
 
-/// Identifies repeated requests: user, device, transaction id, and what is sent.
-type TransactionKey = (OwnedUserId, String, String, String);
-
-fn transaction_key(command: &RoomCommand) -> Option<TransactionKey> {
+/// Identifies repeated requests: transaction id, device, user, and what is sent.
+fn transaction_key(command: &RoomCommand) -> Option<[&str; 4]> {
     let (transaction, sent) = command.transaction()?;
-    Some((transaction.user.clone(), transaction.device.clone(), transaction.id.clone(), sent.to_owned()))
+    Some([transaction.id.as_str(), transaction.device.as_str(), transaction.user.as_str(), sent])
 }
 
 fn approximate_size(fact: &RoomFact) -> usize {

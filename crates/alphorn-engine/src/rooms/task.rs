@@ -32,17 +32,17 @@ const BUSY_TIMEOUT: Duration = Duration::from_millis(50);
 /// Adds the waiting commands to a batch, and waits a moment until there are `expected` ones. Every record costs a commit and
 /// a sync response for each member, so a busy room needs much less time with few large records.
 async fn gather(batch: &mut Vec<Request>, commands: &mut mpsc::Receiver<Request>, expected: usize) {
-    let deadline = Instant::now() + GATHER_TIMEOUT;
-    while batch.len() < BATCH_MAX {
-        let next = match commands.try_recv() {
-            Err(_) if batch.len() < expected => {
-                tokio::time::timeout_at(deadline, commands.recv()).await.ok().flatten()
-            }
-            next => next.ok(),
-        };
-        let Some(next) = next else { return };
-        batch.push(next);
-    }
+    let gathering = async {
+        while batch.len() < BATCH_MAX {
+            let next = match commands.try_recv() {
+                Err(_) if batch.len() < expected => commands.recv().await,
+                next => next.ok(),
+            };
+            let Some(next) = next else { return };
+            batch.push(next);
+        }
+    };
+    let _incomplete = tokio::time::timeout(GATHER_TIMEOUT, gathering).await;
 }
 
 /// Processes the commands of a room until it is idle.
