@@ -79,6 +79,27 @@ async fn connections_continue_as_usual_after_a_long_wait() {
 }
 
 #[tokio::test]
+async fn a_small_body_can_arrive_in_parts() {
+    let server = Server::start().await;
+    let alice = server.register("alice").await;
+    let path = format!("/_matrix/client/v3/profile/{}/displayname", segment(&alice.user_id));
+    let mut connection = BufReader::new(TcpStream::connect(server.address()).await.unwrap());
+    for split in [0, 5, 20] {
+        let body = format!(r#"{{"displayname":"{split:02}"}}"#);
+        let (first, rest) = body.split_at(split);
+        let start = format!(
+            "PUT {path} HTTP/1.1\r\nhost: a\r\nauthorization: Bearer {}\r\ncontent-length: 20\r\n\r\n{first}",
+            alice.access_token
+        );
+        connection.write_all(start.as_bytes()).await.unwrap();
+        sleep(Duration::from_millis(200)).await;
+        connection.write_all(rest.as_bytes()).await.unwrap();
+        read_response(&mut connection).await;
+        assert_eq!(alice.get(&path).await.expect_ok().to_string(), body);
+    }
+}
+
+#[tokio::test]
 async fn the_late_rest_of_a_refused_body_is_not_taken_for_a_request() {
     let server = Server::start().await;
     let mut stream = TcpStream::connect(server.address()).await.unwrap();

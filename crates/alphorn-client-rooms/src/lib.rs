@@ -40,6 +40,7 @@ pub fn routes() -> Router<App> {
         .nest("/_matrix/client/v1", routes_v1())
         .nest("/_matrix/federation/v1", directory::routes_federation().merge(spaces::routes_federation()))
         .merge(spaces)
+        .merge(send::message_routes())
         .merge(send::delayed::routes())
 }
 

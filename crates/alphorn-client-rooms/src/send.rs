@@ -21,12 +21,18 @@ use serde::Deserialize;
 pub(crate) fn routes() -> Router<App> {
     Router::new()
         .route("/rooms/{room_id}/send/{event_type}", post(send_event::without_transaction))
-        .route("/rooms/{room_id}/send/{event_type}/{txn_id}", put(send_event::put))
         .route("/rooms/{room_id}/redact/{event_id}", post(redact::without_transaction))
         .route("/rooms/{room_id}/redact/{event_id}/{txn_id}", put(redact::redact))
         .route("/rooms/{room_id}/state/{event_type}", put(set_state::without_key))
         .route("/rooms/{room_id}/state/{event_type}/", put(set_state::without_key))
         .route("/rooms/{room_id}/state/{event_type}/{state_key}", put(set_state::with_key))
+}
+
+/// Returns the routes of the most frequent write. They have whole paths, because a nested route parses its URI twice.
+pub(crate) fn message_routes() -> Router<App> {
+    Router::new()
+        .route("/_matrix/client/v3/rooms/{room_id}/send/{event_type}/{txn_id}", put(send_event::put))
+        .route("/_matrix/client/r0/rooms/{room_id}/send/{event_type}/{txn_id}", put(send_event::put))
 }
 
 /// The query parameters of a request that sends an event.

@@ -5,8 +5,12 @@ use std::{sync::Arc, time::Duration};
 
 use alphorn_engine::budget::{Caller, Pool, PoolShare, Subject};
 use alphorn_model::{ErrorCode, Refusal};
-use axum::extract::Request;
+use axum::{
+    body::{Body, HttpBody as _},
+    extract::Request,
+};
 use bytes::{Bytes, BytesMut};
+use futures_util::{FutureExt as _, StreamExt as _, stream};
 use http::HeaderMap;
 use http_body_util::BodyExt as _;
 
@@ -17,6 +21,9 @@ const UNAUTHENTICATED_BODY_BYTES_MAX: usize = 64 * 1024;
 
 /// The largest body of a request of another server: a transaction with 50 events and 100 EDUs of maximum size.
 const SERVER_BODY_BYTES_MAX: usize = 13 << 20;
+
+/// A body up to this size needs no share if it has arrived, because it is parsed without waiting.
+const SMALL_BODY_BYTES: usize = 8 * 1024;
 
 /// How long it may take to receive a body.
 const BODY_TIMEOUT: Duration = Duration::from_secs(300);
@@ -50,10 +57,13 @@ impl BodyMemory {
 /// # Errors
 /// `M_TOO_LARGE`; `M_NOT_JSON` if the body is incomplete; `M_LIMIT_EXCEEDED` if there is no memory for it.
 pub(crate) async fn receive(
-    request: Request,
+    mut request: Request,
     memory: &BodyMemory,
     bytes_max: usize,
-) -> Result<(Bytes, PoolShare<Subject>), ApiError> {
+) -> Result<(Bytes, Option<PoolShare<Subject>>), ApiError> {
+    if let Some(body) = take_arrived(request.body_mut(), bytes_max.min(SMALL_BODY_BYTES)) {
+        return Ok((body, None));
+    }
     let caller = Caller::current();
     let is_unauthenticated = caller.as_ref().is_some_and(|caller| caller.user().is_none());
     let bytes_max =
@@ -61,7 +71,20 @@ pub(crate) async fn receive(
     let subject = caller.map_or(Subject::Unauthenticated, |caller| caller.subject());
     let pool = if is_unauthenticated { &memory.unauthenticated } else { &memory.users };
     let timeout = if is_unauthenticated { UNAUTHENTICATED_BODY_TIMEOUT } else { BODY_TIMEOUT };
-    receive_within(request, pool, &subject, bytes_max, timeout).await
+    // Boxed, because the future of each handler would otherwise have its size.
+    let (body, share) = Box::pin(receive_within(request, pool, &subject, bytes_max, timeout)).await?;
+    Ok((body, Some(share)))
+}
+
+/// Returns a body of at most `bytes_max` that has arrived in one piece. Any other body can still be read from its start.
+fn take_arrived(body: &mut Body, bytes_max: usize) -> Option<Bytes> {
+    let size = usize::try_from(body.size_hint().exact()?).ok().filter(|size| *size <= bytes_max)?;
+    let first = body.frame().now_or_never()??.map(|frame| frame.into_data().unwrap_or_default());
+    if body.is_end_stream() && first.as_ref().is_ok_and(|data| data.len() == size) {
+        return first.ok();
+    }
+    *body = Body::from_stream(stream::iter([first]).chain(std::mem::take(body).into_data_stream()));
+    None
 }
 
 /// Like [`receive`], for another server. Its signature covers the body, so its network is charged.

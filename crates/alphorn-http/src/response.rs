@@ -3,9 +3,12 @@
 use alphorn_engine::ReadError;
 use alphorn_model::{ErrorCode, Refusal};
 use axum::response::{IntoResponse, Response};
-use http::{HeaderName, HeaderValue, StatusCode, header};
+use http::{HeaderMap, HeaderValue, StatusCode, header};
 use serde::Serialize;
 use serde_json::{Map, Value};
+
+/// The number of headers that a response has after the middleware.
+const USUAL_HEADERS: usize = 8;
 
 /// The result of a handler.
 pub type Result<T = JsonResponse, E = ApiError> = std::result::Result<T, E>;
@@ -113,7 +116,9 @@ pub(crate) fn json_response(status: StatusCode, value: &impl Serialize) -> Respo
 }
 
 fn with_type(status: StatusCode, body: Vec<u8>) -> Response {
-    const JSON: (HeaderName, HeaderValue) =
-        (header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
-    (status, [JSON], body).into_response()
+    let mut response = Response::new(axum::body::Body::from(body));
+    *response.status_mut() = status;
+    *response.headers_mut() = HeaderMap::with_capacity(USUAL_HEADERS);
+    response.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
+    response
 }

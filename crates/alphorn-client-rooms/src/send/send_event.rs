@@ -7,10 +7,16 @@ use alphorn_http::{App, Client, JsonBody, JsonResponse, Path, Query, Result};
 use alphorn_model::fact::Transaction;
 use alphorn_model::{OwnedEventId, OwnedRoomId, RawJson, Refusal};
 use axum::extract::State;
-use serde_json::{Map, Value, json};
+use serde::Serialize;
+use serde_json::{Map, Value};
 
 use super::delayed::{self, NewDelayedEvent};
 use super::{SendQuery, check_may_send, tombstone, transaction};
+
+#[derive(Serialize)]
+struct SendResponse {
+    event_id: OwnedEventId,
+}
 
 pub(super) async fn put(
     State(app): State<App>,
@@ -68,7 +74,7 @@ async fn send_event(
         RoomCommand::Event(NewEvent { transaction, timestamp_ms, sticky_ms, ..event })
     };
     let sent = app.engine().room(&room).execute(command).await?;
-    JsonResponse::from_value(&json!({ "event_id": sent.event_id }))
+    JsonResponse::from_value(&SendResponse { event_id: sent.event_id })
 }
 
 /// Converts a redaction that was sent as an ordinary event.
