@@ -67,7 +67,7 @@ pub struct Trimmer {
     pub members: Members,
     /// The clock.
     pub clock: Arc<dyn Clock>,
-    /// For how many days records are kept; 0 for ever.
+    /// For how many days records are kept; 0 keeps them permanently.
     pub keep_days: u32,
     /// Reaches the administrators.
     pub alerts: Arc<dyn AdministratorAlerts>,

@@ -112,8 +112,7 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
     let mut backend =
         Backend::open(folder, config, name, key, Arc::clone(&clock), Arc::clone(&metrics)).await?;
     alphorn_backup::Backups::follow_mute(&backend.engine).await?;
-    let (stop, stopping) = watch::channel(false);
-    let (leave, leaving) = watch::channel(false);
+    let ((stop, stopping), (leave, leaving)) = (watch::channel(false), watch::channel(false));
     let members = members(config, &backend, leaving.clone());
     let health = health_state(config, &prepared, &metrics, &backend, members.clone(), leaving)?;
     let monitor = Monitor::new(config, &backend.engine, &health, &prepared.certificates);
