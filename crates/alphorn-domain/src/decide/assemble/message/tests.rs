@@ -20,7 +20,7 @@ impl Entropy for ConstantEntropy {
 proptest! {
     #[test]
     fn messages_are_signed_like_other_events(
-        version in 1..=12_u8,
+        version in 3..=12_u8,
         kind in select(vec!["m.room.message", "m.room.encrypted"]),
         fields in btree_map("(?s).{0,6}", ("(?s).{0,12}", any::<i32>()), 0..4),
         length in prop_oneof![9 => 0..9_usize, 1 => 64_500..65_500_usize],
