@@ -160,3 +160,26 @@ async fn users_who_receive_the_same_event_get_their_own_details() {
     alice.redact(&room, &event).await;
     assert!(!joined(&bob).await.to_string().contains("regretted"));
 }
+
+#[tokio::test]
+async fn the_presence_of_many_strangers_does_not_displace_that_of_a_colleague() {
+    let server = Server::start().await;
+    let (alice, bob) = (server.register("alice").await, server.register("bob").await);
+    bob.join(&alice.create_room(json!({"preset": "public_chat"})).await).await;
+    let since = next_batch(&alice).await;
+    let go_online = async |user: &User| {
+        let path = format!("/_matrix/client/v3/presence/{}/status", user.user_id);
+        user.put(&path, json!({"presence": "online", "status_msg": "on the ward"})).await.expect_ok();
+    };
+    go_online(&bob).await;
+    for number in 0..510 {
+        go_online(&server.register(&format!("stranger{number}")).await).await;
+    }
+
+    let sync = alice.sync_with(Some(&since), "set_presence=offline").await;
+    let senders: Vec<_> =
+        sync["presence"]["events"].as_array().unwrap().iter().map(|event| event["sender"].as_str()).collect();
+    assert_eq!(senders, [Some(bob.user_id.as_str())]);
+    let next = alice.sync_with(sync["next_batch"].as_str(), "set_presence=offline").await;
+    assert!(next["presence"]["events"][0].is_null(), "{next}");
+}

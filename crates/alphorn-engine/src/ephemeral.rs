@@ -180,11 +180,23 @@ impl EphemeralState {
         let presence_by_user = self.presence_by_user.read();
         let changes = self.presence_order.read();
         changes
-            .range(since + 1..)
+            .range(since.saturating_add(1)..)
             .rev()
             .filter_map(|(_, user)| Some((user.clone(), presence_by_user.get(user)?.clone())))
             .take(limit)
             .collect()
+    }
+
+    /// Returns true if the presence of more than `count` users changed after the change `since`.
+    #[must_use]
+    pub fn has_more_presence_changes(&self, since: u64, count: usize) -> bool {
+        self.presence_order.read().range(since.saturating_add(1)..).nth(count).is_some()
+    }
+
+    /// The presence of a user, if it changed after the change `since`.
+    #[must_use]
+    pub fn changed_presence(&self, user: &str, since: u64) -> Option<Presence> {
+        self.presence_by_user.read().get(user).filter(|presence| presence.version > since).cloned()
     }
 
     /// Records that a device syncs, with the presence that it sets. Returns true if the user's presence changed; the

@@ -15,18 +15,19 @@ const MEMBERS_MAX: usize = 200;
 /// The maximum number of presence changes to examine for one response, the newest first.
 const CHANGES_MAX: usize = 500;
 
+/// With more changes on the server than this, it is faster to examine the members of the user's rooms.
+const FEW_CHANGES: usize = 32;
+
+/// The maximum number of those members to examine for one response, in the smallest rooms first.
+const CONTACTS_MAX: usize = 2_000;
+
 impl ClassicContext<'_> {
     /// Returns the presence of users who share a room with the user, if it changed since the client's token or if they
     /// share a room only since then.
     pub(super) fn presence_events(&self) -> ReadResult<Vec<Value>> {
         let user = self.user.as_str();
         let ephemeral = self.engine.ephemeral();
-        let mut changes = BTreeMap::new();
-        for (other, presence) in ephemeral.presence_since(self.ephemeral_since().unwrap_or(0), CHANGES_MAX) {
-            if other == user || self.reader.share_room(user, &other)? {
-                changes.insert(other, presence);
-            }
-        }
+        let mut changes = self.presence_changes()?;
         let own = self.since.is_none().then(|| user.to_owned());
         for other in self.new_room_members()?.into_iter().chain(own) {
             if let Some(presence) = ephemeral.presence(&other) {
@@ -38,6 +39,31 @@ impl ClassicContext<'_> {
         changes.retain(|other, _| filter.matches("m.presence", other) && !ignored.contains(other));
         let now_ms = self.engine.now_ms();
         Ok(changes.into_iter().map(|(other, presence)| event(&other, presence, now_ms)).collect())
+    }
+
+    /// Returns the presence that changed since the client's token. Members of rooms that exceed [`CONTACTS_MAX`] are found
+    /// only among the newest changes of the server.
+    fn presence_changes(&self) -> ReadResult<BTreeMap<String, Presence>> {
+        let (user, since) = (self.user.as_str(), self.ephemeral_since().unwrap_or(0));
+        let ephemeral = self.engine.ephemeral();
+        let mut changes = BTreeMap::new();
+        if ephemeral.has_more_presence_changes(since, FEW_CHANGES) {
+            let (contacts, is_complete) = self.reader.contacts(user, CONTACTS_MAX)?;
+            for other in contacts.into_iter().chain([user.to_owned()]) {
+                if let Some(presence) = ephemeral.changed_presence(&other, since) {
+                    changes.insert(other, presence);
+                }
+            }
+            if is_complete {
+                return Ok(changes);
+            }
+        }
+        for (other, presence) in ephemeral.presence_since(since, CHANGES_MAX) {
+            if other == user || changes.contains_key(&other) || self.reader.share_room(user, &other)? {
+                changes.insert(other, presence);
+            }
+        }
+        Ok(changes)
     }
 
     /// Returns users with whom the user shares a room since the client's token.

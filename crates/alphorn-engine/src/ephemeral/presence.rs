@@ -179,6 +179,8 @@ impl Presence {
             self.devices.sort_unstable_by_key(|device| std::cmp::Reverse(device.last_sync_ms));
             self.devices.truncate(DEVICES_MAX - 1);
         }
+        // Most users have one device, and a vector would reserve space for four.
+        self.devices.reserve_exact(1);
         self.devices.push_mut(device)
     }
 }

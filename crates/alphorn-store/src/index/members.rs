@@ -232,6 +232,27 @@ impl Reader<'_> {
         )
     }
 
+    /// Returns the members of a user's smallest rooms, up to `limit` memberships, and whether these are all of the rooms. Users
+    /// appear once for each room.
+    pub fn contacts(&self, user: &str, limit: usize) -> Result<(Vec<String>, bool)> {
+        let rooms = self.all(
+            "SELECT r.nid, r.joined FROM members m INDEXED BY members_by_user JOIN rooms r ON r.nid = m.room \
+             WHERE m.user = ?1 AND m.membership = 0 ORDER BY r.joined LIMIT ?2",
+            (user, limit + 1),
+            |row| Ok((row.get::<_, i64>(0)?, row.get::<_, usize>(1)?)),
+        )?;
+        let sql =
+            "SELECT user FROM members INDEXED BY members_by_kind WHERE room = ?1 AND membership = 0 LIMIT ?2";
+        let mut users = Vec::new();
+        for (room, joined) in rooms {
+            if users.len() + joined > limit {
+                return Ok((users, false));
+            }
+            users.extend(self.all(sql, (room, limit), |row| row.get::<_, String>(0))?);
+        }
+        Ok((users, true))
+    }
+
     /// Returns true if two users share a room.
     pub fn share_room(&self, one: &str, other: &str) -> Result<bool> {
         self.one(
