@@ -3,7 +3,7 @@
 use alphorn_model::{Aggregate, Record, Seq};
 use rusqlite::{Connection, OptionalExtension as _};
 
-use crate::{Reader, Result, index};
+use crate::{Reader, Result, index, transaction_filter::TransactionFilter};
 
 /// Returns the last accepted record of an aggregate.
 pub(crate) fn head(connection: &Connection, aggregate: &Aggregate) -> Result<Seq> {
@@ -25,13 +25,18 @@ pub(crate) fn precondition_holds(connection: &Connection, record: &Record) -> Re
 }
 
 /// Updates the derived tables with an accepted record.
-pub(crate) fn derive(connection: &Connection, seq: Seq, record: &Record) -> Result<()> {
+pub(crate) fn derive(
+    connection: &Connection,
+    seq: Seq,
+    record: &Record,
+    transactions: Option<&TransactionFilter>,
+) -> Result<()> {
     connection
         .prepare_cached(
             "INSERT INTO aggregates VALUES (?1, ?2) ON CONFLICT (key) DO UPDATE SET seq = excluded.seq",
         )?
         .execute((record.aggregate.key(), seq))?;
-    index::apply(connection, seq, record)?;
+    index::apply(connection, seq, record, transactions)?;
     index::privacy::add_record(connection, seq, record, true)?;
     index::search::index_pending(connection, seq)
 }
@@ -46,7 +51,7 @@ pub(crate) fn mark_rejected(connection: &Connection, seq: Seq, record: &Record) 
 /// Applies a record of the log table again. Rejected records are rejected again.
 pub(crate) fn replay(connection: &Connection, seq: Seq, record: &Record) -> Result<()> {
     if precondition_holds(connection, record)? {
-        derive(connection, seq, record)
+        derive(connection, seq, record, None)
     } else {
         mark_rejected(connection, seq, record)
     }

@@ -13,7 +13,10 @@ use alphorn_model::{Aggregate, Record, Seq};
 use lru::LruCache;
 use parking_lot::Mutex;
 
-use crate::{markers::Markers, outlier_cache::OutlierCache, query_cache::QueryCache};
+use crate::{
+    markers::Markers, outlier_cache::OutlierCache, query_cache::QueryCache,
+    transaction_filter::TransactionFilter,
+};
 
 /// Most records in the cache. Together with [`BYTES_MAX`] this limits its memory.
 const RECORDS_MAX: NonZeroUsize = NonZeroUsize::MIN.saturating_add(4095);
@@ -26,6 +29,7 @@ pub(crate) struct Caches {
     pub(crate) records: RecordCache,
     pub(crate) queries: QueryCache,
     pub(crate) markers: Arc<Markers>,
+    pub(crate) transactions: TransactionFilter,
 }
 
 impl Caches {
@@ -35,6 +39,7 @@ impl Caches {
             records: RecordCache::new(),
             queries: QueryCache::new(),
             markers: Arc::new(Markers::new(applied)),
+            transactions: TransactionFilter::default(),
         }
     }
 }

@@ -81,7 +81,7 @@ use alphorn_model::{
 };
 use rusqlite::{Connection, ErrorCode, Params};
 
-use crate::{Result, StoreError};
+use crate::{Result, StoreError, transaction_filter::TransactionFilter};
 use event_sequence::EventSequence;
 
 /// Where a fact comes from.
@@ -106,6 +106,8 @@ pub(crate) struct Write<'a> {
     /// The id of the record's aggregate, such as the room or user.
     pub(crate) subject: &'a str,
     pub(crate) origin: Origin,
+    /// The filter that readers use. It is absent during a rebuild, and for facts that are no events.
+    pub(crate) transactions: Option<&'a TransactionFilter>,
 }
 
 impl Write<'_> {
@@ -152,7 +154,12 @@ fn subject_of(aggregate: &Aggregate) -> &str {
 }
 
 /// Updates the derived tables with one record.
-pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Result<()> {
+pub(crate) fn apply(
+    connection: &Connection,
+    seq: Seq,
+    record: &Record,
+    transactions: Option<&TransactionFilter>,
+) -> Result<()> {
     let subject = match &record.aggregate {
         Aggregate::Journal => return alerts::apply_journal(connection, seq, record),
         Aggregate::Alert(_) | Aggregate::AlertProgress if !alerts::note_record(connection, &record.id.0)? => {
@@ -165,7 +172,7 @@ pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Resul
     let mut sequence = EventSequence::default();
     for (index, fact) in record.facts.iter().enumerate() {
         let (pos, time, node) = (Position::new(seq, index), record.time, record.node);
-        let write = Write { connection, seq, pos, time, node, subject, origin: Origin::Log };
+        let write = Write { connection, seq, pos, time, node, subject, origin: Origin::Log, transactions };
         if !matches!(fact, Fact::Room(RoomFact::Event(_))) {
             sequence.finish(connection)?;
         }
@@ -188,6 +195,7 @@ pub(crate) fn apply(connection: &Connection, seq: Seq, record: &Record) -> Resul
         security_log::add(&write, record, fact)?;
     }
     sequence.finish(connection)?;
+    // This also sets the change marker for the new events of the timeline.
     if let Some(nid) = room.filter(|_| told) {
         let sql = "UPDATE rooms SET head = ?2, bumped = coalesce(?3, bumped) WHERE nid = ?1";
         connection.prepare_cached(sql)?.execute((nid, Position::end_of(seq).0, bumped))?;

@@ -21,6 +21,7 @@ mod query_cache;
 mod reader;
 mod rebuild;
 mod schema;
+mod transaction_filter;
 mod writer;
 
 pub use index::{

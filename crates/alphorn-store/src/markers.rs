@@ -145,6 +145,11 @@ impl Markers {
             for (change, body) in
                 [("INSERT", mark("new")), ("UPDATE", mark("old") + &mark("new")), ("DELETE", mark("old"))]
             {
+                // A record that adds events also moves the head of their room. A trigger would make SQLite copy each page
+                // before each insertion.
+                if (*table, change) == ("timeline", "INSERT") {
+                    continue;
+                }
                 connection.execute_batch(&format!(
                     "CREATE TEMP TRIGGER IF NOT EXISTS {table}_{kind}_{change} AFTER {change} ON main.{table} \
                      BEGIN {body} END"

@@ -124,6 +124,13 @@ impl Store {
         self.0.caches.markers.is_unchanged(Kind::Pushers.of_server(), seq)
     }
 
+    /// Returns true if no record after `seq` has changed the row or the timeline of a room. It can also return false without a
+    /// change.
+    #[must_use]
+    pub fn is_room_unchanged(&self, nid: i64, seq: Seq) -> bool {
+        self.0.caches.markers.is_unchanged(Kind::Room.of_room(nid), seq)
+    }
+
     /// Returns true if no record after `seq` has changed the outgoing index. It can also return false without a change.
     #[must_use]
     pub fn is_outgoing_unchanged(&self, seq: Seq) -> bool {
@@ -165,7 +172,6 @@ impl Store {
             return Err(StoreError::Inconsistent("the connection was not opened".to_owned()).into());
         };
         deadline.set(time_max);
-        execute_cached(connection, "BEGIN")?;
         let reader = Reader::new(connection, Some(&self.0.caches)).until(deadline);
         read(&match now {
             Some(now) => reader.at(now),

@@ -13,8 +13,8 @@ use bytes::Bytes;
 use rusqlite::{CachedStatement, Connection, OptionalExtension as _, Params, Row};
 
 use crate::{
-    Result, StoreError, cache::Caches, deadline::Deadline, markers::Marker, outlier_cache::TimedEvent,
-    query_cache::QueryKey,
+    Result, StoreError, cache::Caches, connection::execute_cached, deadline::Deadline, markers::Marker,
+    outlier_cache::TimedEvent, query_cache::QueryKey,
 };
 
 /// Most outliers that one read adds to their cache, so that a list of all members does not displace the others.
@@ -66,6 +66,11 @@ impl<'a> Reader<'a> {
         Self { deadline: Some(deadline), ..self }
     }
 
+    /// The caches of the store, unless this is a reader of the writer or of maintenance.
+    pub(crate) const fn caches(&self) -> Option<&'a Caches> {
+        self.shared
+    }
+
     /// Ends the read if its deadline has passed. For loops that do much work between two queries.
     ///
     /// # Errors
@@ -88,6 +93,10 @@ impl<'a> Reader<'a> {
 
     pub(crate) fn statement(&self, sql: &str) -> Result<CachedStatement<'_>> {
         self.check_time()?;
+        // Reads of the pool begin their transaction with their first query, and some have none.
+        if self.shared.is_some() && self.connection.is_autocommit() {
+            execute_cached(self.connection, "BEGIN")?;
+        }
         Ok(self.connection.prepare_cached(sql)?)
     }
 
@@ -153,6 +162,17 @@ impl<'a> Reader<'a> {
         query: impl FnOnce() -> Result<Option<T>>,
     ) -> Result<Option<T>> {
         Ok(self.cached(key, &[marker], || query().map(Vec::from_iter))?.first().cloned())
+    }
+
+    /// Returns the cached rows of a query if no record has changed them since. This does not begin the snapshot, which can
+    /// therefore have other rows.
+    pub(crate) fn cached_now<T: Send + Sync + 'static>(
+        &self,
+        key: &QueryKey,
+        marker: Marker,
+    ) -> Option<Arc<Vec<T>>> {
+        let caches = self.shared?;
+        caches.queries.get(key, |read_at| caches.markers.is_unchanged(marker, read_at))
     }
 
     /// Returns the last record in this snapshot.

@@ -96,6 +96,7 @@ impl Writer {
     ) -> Result<Self> {
         let applied = Reader::new(&connection, None).applied()?;
         caches.markers.watch(&connection)?;
+        caches.transactions.load(&connection)?;
         Ok(Self {
             connection,
             caches,
@@ -135,7 +136,7 @@ impl Writer {
             let body = encode(seq, record)?;
             store_body(&self.connection, seq, &body)?;
             self.caches.markers.begin_record(seq);
-            derive(&self.connection, seq, record)?;
+            derive(&self.connection, seq, record, Some(&self.caches.transactions))?;
             batch.applied = seq;
             batch.outcomes.push(AppendOutcome::Committed(seq));
             batch.records.push((seq, Arc::clone(record), body.len()));
@@ -217,7 +218,7 @@ impl Writer {
         let mut outcomes = Vec::with_capacity(records.len());
         for entry in records {
             self.caches.markers.begin_record(entry.seq);
-            outcomes.extend(open.add(&self.connection, entry)?);
+            outcomes.extend(open.add(&self.connection, &self.caches, entry)?);
         }
         if more && self.is_initial_load() {
             // Without commits, pages are only written when the cache is full.
@@ -291,6 +292,9 @@ impl Writer {
         if notified.is_err() {
             tracing::error!("the store's observer panicked");
         }
+        if let Err(error) = self.caches.transactions.drop_expired(&self.connection) {
+            tracing::warn!(%error, "could not check which transactions have expired");
+        }
         if self.truncate_at.is_some_and(|seq| seq <= self.applied) {
             let is_empty = truncate_wal(&self.connection).unwrap_or(false);
             self.truncate_at = (!is_empty).then_some(self.applied + TRUNCATE_RETRY_RECORDS);
@@ -325,13 +329,19 @@ impl Writer {
         let rebuilt = rebuild(&self.connection, progress);
         // The triggers were dropped with their tables.
         self.caches.markers.watch(&self.connection)?;
+        self.caches.transactions.load(&self.connection)?;
         rebuilt
     }
 }
 
 impl OpenTransaction {
     /// Applies a record, unless it is applied already.
-    fn add(&mut self, connection: &Connection, entry: &LogEntry) -> Result<Option<ApplyOutcome>> {
+    fn add(
+        &mut self,
+        connection: &Connection,
+        caches: &Caches,
+        entry: &LogEntry,
+    ) -> Result<Option<ApplyOutcome>> {
         let LogEntry { seq, record, body } = entry;
         let seq = *seq;
         if seq <= self.last {
@@ -345,7 +355,7 @@ impl OpenTransaction {
         store_body(connection, seq, body)?;
         self.digest = chain(&self.digest, seq, body);
         if accepted {
-            derive(connection, seq, record)?;
+            derive(connection, seq, record, Some(&caches.transactions))?;
             self.records.push((seq, Arc::clone(record), body.len()));
         } else {
             mark_rejected(connection, seq, record)?;
@@ -388,7 +398,11 @@ fn recent(connection: &Connection, after: Seq) -> Result<Vec<(Seq, RecordId)>> {
 
 /// Serialises a record.
 fn encode(seq: Seq, record: &Record) -> Result<Vec<u8>> {
-    serde_json::to_vec(record).map_err(|error| StoreError::Record { seq, why: error.to_string() })
+    // A message has about this size.
+    let mut body = Vec::with_capacity(record.facts.len() * 1_200);
+    serde_json::to_writer(&mut body, record)
+        .map_err(|error| StoreError::Record { seq, why: error.to_string() })?;
+    Ok(body)
 }
 
 /// Adds the body of a record to the log table.

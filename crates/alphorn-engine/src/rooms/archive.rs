@@ -185,7 +185,7 @@ fn is_protected(reader: &Reader<'_>, accounts: &[ArchiveAccount], event_id: &str
 /// Refuses to remove the archive or the supervisor from a room whose class requires them, to bring them into another one, and
 /// to send messages without them.
 pub(super) fn check(reader: &Reader<'_>, room: &LoadedRoom, command: &RoomCommand) -> Result<(), ReadError> {
-    if reader.archive_user()?.is_none() {
+    if !reader.has_archive()? {
         return Ok(());
     }
     let class = archived_class(reader, room.nid)?.map(|stored| stored.class);

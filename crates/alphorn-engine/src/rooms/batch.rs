@@ -60,9 +60,14 @@ impl DecidedBatch {
         size_max: usize,
     ) -> Self {
         let mut decided = Self::default();
+        // Most messages need no query. If another node writes to the room meanwhile, the log refuses their record.
+        let is_message = |request: &Request| matches!(&request.command, RoomCommand::Event(event) if event.state_key.is_none());
+        let is_current =
+            batch.iter().all(is_message) && engine.store().is_room_unchanged(room.nid, room.head);
         let mut requests = batch.into_iter();
         let read = engine.store().read_at(engine.now_ms(), READ_TIMEOUT, |reader| {
-            decided.outdated = reader.aggregate_seq(&aggregate_key(room.state.room_id()))? != room.head;
+            decided.outdated =
+                !is_current && reader.aggregate_seq(&aggregate_key(room.state.room_id()))? != room.head;
             if decided.outdated {
                 decided.undecided.extend(&mut requests);
             } else {

@@ -184,6 +184,9 @@ pub(crate) fn add_record(
     record: &Record,
     is_accepted: bool,
 ) -> Result<()> {
+    // One query is faster than an update for each fact that finds nothing.
+    let has_erasures =
+        Reader::new(connection, None).one("SELECT 1 FROM erasures LIMIT 1", [], |_| Ok(()))?.is_some();
     for (index, fact) in record.facts.iter().enumerate() {
         let pos = Position::new(seq, index).0;
         let (room, time) = match (fact, &record.aggregate) {
@@ -206,7 +209,7 @@ pub(crate) fn add_record(
                 .execute((&subject.user, category as u8, pos, room, time, subject.is_erasable))?;
             }
             // Imports and other sites can bring data back. Invites do not count, because anybody can send them.
-            if subject.is_erasable && subject.category != Category::Rooms {
+            if has_erasures && subject.is_erasable && subject.category != Category::Rooms {
                 let sql = "UPDATE erasures SET due = ?2 WHERE user = ?1";
                 connection.prepare_cached(sql)?.execute((&subject.user, pos))?;
             }

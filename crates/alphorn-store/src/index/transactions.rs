@@ -46,11 +46,15 @@ impl Reader<'_> {
         room: i64,
         what: &str,
     ) -> Result<Option<Position>> {
+        let key = key(transaction, room, what);
+        if self.caches().is_some_and(|caches| !caches.transactions.may_contain(&key)) {
+            return Ok(None);
+        }
         // A new device can have the id of a deleted one, and does not continue its transactions.
         self.one(
             "SELECT t.pos FROM transactions t WHERE t.key = ?1 AND NOT EXISTS ( \
              SELECT 1 FROM deleted_devices d WHERE d.user = ?2 AND d.device = ?3 AND d.pos > t.pos)",
-            (key(transaction, room, what), transaction.user.as_str(), &transaction.device),
+            (key, transaction.user.as_str(), &transaction.device),
             |row| row.get(0).map(Position),
         )
     }
@@ -58,10 +62,11 @@ impl Reader<'_> {
 
 /// Stores the transaction of the event that is being applied.
 pub(super) fn store(write: &Write<'_>, room: i64, transaction: &Transaction, what: &str) -> Result<()> {
-    write.run(
-        "INSERT OR REPLACE INTO transactions VALUES (?1, ?2, ?3)",
-        (key(transaction, room, what), write.pos.0, write.time),
-    )?;
+    let key = key(transaction, room, what);
+    if let Some(filter) = write.transactions {
+        filter.add(&key, write.time);
+    }
+    write.run("INSERT OR REPLACE INTO transactions VALUES (?1, ?2, ?3)", (key, write.pos.0, write.time))?;
     Ok(())
 }
 

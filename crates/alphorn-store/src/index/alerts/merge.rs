@@ -41,7 +41,16 @@ pub(in crate::index) fn apply_journal(connection: &Connection, seq: Seq, record:
     let mut entry = None;
     for (index, fact) in record.facts.iter().enumerate() {
         let (pos, time, node) = (Position::new(seq, index), record.time, record.node);
-        let write = Write { connection, seq, pos, time, node, subject: "", origin: Origin::Journal };
+        let write = Write {
+            connection,
+            seq,
+            pos,
+            time,
+            node,
+            subject: "",
+            origin: Origin::Journal,
+            transactions: None,
+        };
         match (fact, entry) {
             (Fact::Journal(JournalFact::EntryBegan(header)), _) => {
                 entry = note_record(connection, &header.id)?.then_some(header);
@@ -77,8 +86,16 @@ pub(crate) fn merge(
     fact: &Fact,
 ) -> Result<()> {
     let subject = header.alert.as_deref().unwrap_or_default();
-    let write =
-        Write { connection, seq: pos.seq(), pos, time: header.time, node: header.node, subject, origin };
+    let write = Write {
+        connection,
+        seq: pos.seq(),
+        pos,
+        time: header.time,
+        node: header.node,
+        subject,
+        origin,
+        transactions: None,
+    };
     match fact {
         Fact::Alert(fact) => merge_alert(&write, header.steps_taken, fact),
         Fact::AlertProgress(fact) => merge_progress(&write, fact),

@@ -7,6 +7,7 @@ use crate::schema;
 
 fn write(connection: &Connection, seq: Seq) -> Write<'_> {
     Write {
+        transactions: None,
         connection,
         seq,
         node: 1,

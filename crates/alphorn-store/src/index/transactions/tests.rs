@@ -15,7 +15,7 @@ fn transaction(id: &str) -> Transaction {
 
 fn write(connection: &Connection, seq: u64, time: TimestampMs) -> Write<'_> {
     let (origin, pos) = (crate::index::Origin::Log, Position::new(seq, 0));
-    Write { connection, seq, node: 1, origin, pos, time, subject: "@alice:here.test" }
+    Write { connection, seq, node: 1, origin, pos, time, subject: "@alice:here.test", transactions: None }
 }
 
 /// Sends a message in the record with the number `time`.
