@@ -50,7 +50,7 @@ impl Account {
         let routes = Router::new()
             .merge(alphorn_client_account::routes())
             .merge(alphorn_client_sync::routes(&alphorn_client_sync::Connections::default()));
-        let router = alphorn_http::with_middleware(routes, app);
+        let router = alphorn_http::with_middleware(routes, app, |_| |_: &axum::response::Response| ());
         let body =
             json!({"username": "u0", "password": "a long password", "auth": {"type": "m.login.dummy"}});
         let body = runtime.block_on(request(&router, "POST", "/_matrix/client/v3/register", "", Some(&body)));

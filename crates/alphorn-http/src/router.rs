@@ -18,17 +18,26 @@ use crate::{
     response_memory::{self, ResponseMemory},
 };
 
-/// Adds the middleware to the routes.
-pub fn with_middleware(routes: Router<App>, app: App) -> Router {
+/// Adds the middleware to the routes. `observe` sees each request, and its result sees the response. That is cheaper than a
+/// further layer, which axum copies for each request.
+pub fn with_middleware<F: FnOnce(&Response) + Send + 'static>(
+    routes: Router<App>,
+    app: App,
+    observe: impl Fn(&Request) -> F + Clone + Send + Sync + 'static,
+) -> Router {
     let routes = routes.fallback(unrecognised_endpoint).method_not_allowed_fallback(method_not_allowed);
     let state = Arc::new((app.clone(), response_memory::new()));
     let routes = middleware::wrap(routes, move |request, next| {
+        let finish = observe(&request);
         let response = if request.method() == Method::OPTIONS {
             Either::Left(std::future::ready(StatusCode::NO_CONTENT.into_response()))
         } else {
             Either::Right(handle(Arc::clone(&state), request, next))
         };
-        response.map(add_cors_headers)
+        response.map(move |response| {
+            finish(&response);
+            add_cors_headers(response)
+        })
     });
     routes.with_state(app)
 }
@@ -79,6 +88,8 @@ fn add_cors_headers(mut response: Response) -> Response {
             HeaderValue::from_static("ETag, Retry-After, Content-Disposition, Date"),
         ),
     ];
+    // The listener adds further headers. Without this, the map would grow twice.
+    response.headers_mut().reserve(10);
     for (name, value) in CORS_HEADERS {
         response.headers_mut().insert(name, value);
     }

@@ -28,7 +28,7 @@ use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::registry::Registry;
 
 pub(crate) use archive::observe_archive;
-pub(crate) use http::with_metrics;
+pub(crate) use http::{observe_request, with_metrics};
 pub(crate) use log::TimedLog;
 pub(crate) use node::{ClusterState, NodeState, StorageSpace};
 pub(crate) use prometheus_text::CONTENT_TYPE;

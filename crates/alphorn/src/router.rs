@@ -19,7 +19,7 @@ use crate::cluster::SlidingSyncConnections;
 use crate::config::{self, Config, PeopleDirectory, RegistrationMode};
 use crate::federation::{self, Federation};
 use crate::host_stats::HostStats;
-use crate::metrics::Metrics;
+use crate::metrics::{Metrics, observe_request, with_metrics};
 use crate::{outgoing, proxy_probe};
 
 /// What endpoints use in addition to the engine.
@@ -63,8 +63,8 @@ pub(crate) fn router(
         tokio::spawn(alphorn_cluster::replicate_connections(members.cluster(), connections));
     }
     metrics.set_appservices(&appservices.registry);
-    let push_metrics = Arc::clone(&metrics);
-    let machine = Arc::new(HostStats::new(config, engine.clone(), members.cloned(), calls.clone(), metrics));
+    let host = HostStats::new(config, engine.clone(), members.cloned(), calls.clone(), Arc::clone(&metrics));
+    let machine = Arc::new(host);
     let clock = engine.clock();
     let calls_path = calls.as_ref().map(|_| alphorn_client_calls::SERVICE);
     let nodes = members.map(Members::ready_urls);
@@ -77,7 +77,7 @@ pub(crate) fn router(
         Shutdown::new(stopping),
         appservices.for_endpoints(),
     );
-    let federation_routes = federation.start(config, &app, members, &push_metrics)?;
+    let federation_routes = federation.start(config, &app, members, &metrics)?;
     let sweep = (app.clone(), Arc::clone(&media));
     tokio::spawn(async move {
         let sweep = || alphorn_client_media::collect_garbage_regularly(sweep.0.clone(), Arc::clone(&sweep.1));
@@ -93,7 +93,7 @@ pub(crate) fn router(
     let routes = routes.merge(alphorn_journal::routes(room_journal.clone()));
     let routes = routes.merge(alphorn_cases::routes(Arc::new(room_journal)));
     let push_server = crate::push::start(config, &app, alerts.clone(), members);
-    push_metrics.set_push_server(push_server.statistics());
+    metrics.set_push_server(push_server.statistics());
     let routes = routes.merge(alphorn_push_server::routes(push_server));
     let routes = routes.merge(alphorn_alerts::routes(alerts)).merge(alphorn_drill::routes(drills));
     let routes = routes.merge(alphorn_compliance::routes(Arc::clone(&media))).merge(evidence.routes(&app));
@@ -111,7 +111,9 @@ pub(crate) fn router(
         None => routes,
     };
     let routes = routes.merge(alphorn_signin::token_routes(sign_in));
-    Ok(alphorn_http::with_middleware(routes, app).merge(web).merge(proxy_probe::routes(config.proxy_header)))
+    let pages = with_metrics(web.merge(proxy_probe::routes(config.proxy_header)), Arc::clone(&metrics));
+    Ok(alphorn_http::with_middleware(routes, app, move |request| observe_request(&metrics, request))
+        .merge(pages))
 }
 
 /// Returns the routes of all packages of layer 4.

@@ -148,7 +148,7 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
         router::router(config, engine, parts, stopping.clone(), members.as_ref(), Arc::clone(&metrics))?;
     let check = Arc::clone(&health.check);
     let challenges = start_acme(config, &prepared, &metrics, stopping.clone())?;
-    let router = with_metrics(api.merge(challenges).merge(health::routes(health)), Arc::clone(&metrics));
+    let router = api.merge(with_metrics(challenges.merge(health::routes(health)), Arc::clone(&metrics)));
     let commands = upgrade::start(loaded, &backend.engine, members.as_ref(), &metrics).await?;
     let server = HttpServer::new(router, config, metrics, stopping.clone())?;
     server.share_with_calls(call_server.clone());

@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use alphorn_http::middleware;
 use axum::Router;
-use axum::extract::MatchedPath;
+use axum::extract::{MatchedPath, Request};
+use axum::response::Response;
 use futures_util::FutureExt as _;
 use http::{Method, StatusCode};
 use prometheus_client::encoding::EncodeLabelSet;
@@ -81,23 +82,34 @@ impl RequestMetrics {
 /// Adds metrics and log lines to all requests of a router.
 pub(crate) fn with_metrics(router: Router, metrics: Arc<Metrics>) -> Router {
     middleware::wrap(router, move |request, next| {
-        let (metrics, method) = (Arc::clone(&metrics), request.method().clone());
-        let route = request.extensions().get::<MatchedPath>().cloned();
-        let group = endpoint_group(route.as_ref().map(MatchedPath::as_str));
-        let (in_flight, start) = (metrics.requests.track(group), Instant::now());
-        let is_write = group == "send" && method == Method::PUT;
-        let write = is_write.then(|| metrics.objectives.begin_write(start));
+        let finish = observe_request(&metrics, &request);
         next.run(request).map(move |response| {
-            let (duration, status) = (start.elapsed(), response.status());
-            metrics.requests.record(group, status.as_u16(), duration);
-            if let Some(write) = write {
-                metrics.objectives.end_write(write, status, duration);
-            }
-            drop(in_flight);
-            log_request(&method, route.as_ref().map_or("no route", MatchedPath::as_str), status, duration);
+            finish(&response);
             response
         })
     })
+}
+
+/// Starts to measure a request. Returns the function that counts and logs its response.
+pub(crate) fn observe_request(
+    metrics: &Arc<Metrics>,
+    request: &Request,
+) -> impl FnOnce(&Response) + Send + use<> {
+    let (metrics, method) = (Arc::clone(metrics), request.method().clone());
+    let route = request.extensions().get::<MatchedPath>().cloned();
+    let group = endpoint_group(route.as_ref().map(MatchedPath::as_str));
+    let (in_flight, start) = (metrics.requests.track(group), Instant::now());
+    let is_write = group == "send" && method == Method::PUT;
+    let write = is_write.then(|| metrics.objectives.begin_write(start));
+    move |response: &Response| {
+        let (duration, status) = (start.elapsed(), response.status());
+        metrics.requests.record(group, status.as_u16(), duration);
+        if let Some(write) = write {
+            metrics.objectives.end_write(write, status, duration);
+        }
+        drop(in_flight);
+        log_request(&method, route.as_ref().map_or("no route", MatchedPath::as_str), status, duration);
+    }
 }
 
 fn log_request(method: &Method, route: &str, status: StatusCode, duration: Duration) {

@@ -217,5 +217,5 @@ fn router(folder: &TempDir, stopping: watch::Receiver<bool>) -> Result<Router> {
         .merge(alphorn_client_media::routes(Arc::new(MediaRepository::new(storage, MediaConfig::default()))))
         .merge(alphorn_client_rooms::routes())
         .merge(alphorn_client_sync::routes(&alphorn_client_sync::Connections::default()));
-    Ok(alphorn_http::with_middleware(routes, app))
+    Ok(alphorn_http::with_middleware(routes, app, |_| |_: &axum::response::Response| ()))
 }
