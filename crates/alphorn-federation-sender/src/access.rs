@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use alphorn_domain::server_access::{RESIDENCY, SERVER_ACL, is_allowed_by_acl, residency_labels};
 use alphorn_engine::{Engine, ReadError, view::EventHead};
 use alphorn_http::federation::Federation;
-use alphorn_model::{Position, ServerName};
+use alphorn_model::{Position, ServerName, compliance::Invitees};
 use alphorn_store::{Membership, Reader, StoredEvent};
 use serde_json::Value;
 
@@ -75,6 +75,11 @@ impl<'a> Access<'a> {
     pub(crate) fn allows_event(&mut self, event: &StoredEvent) -> Result<bool, ReadError> {
         if self.has_room(event.room)? {
             return Ok(true);
+        }
+        // No event marks the change of a class.
+        if self.reader.room_class(event.room)?.is_some_and(|stored| stored.class.invitees == Invitees::Local)
+        {
+            return Ok(false);
         }
         let labels = self.federation.site(self.server).map_or(&[][..], |site| &site.labels);
         let is_held = |label: &str| labels.iter().any(|held| held == label);

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use alphorn_tests::{Server, User, user::room_path};
+use alphorn_tests::{Server, User, alerts::until, archive::command, sites::Sites, user::room_path};
 use http::Method;
 use serde_json::{Value, json};
 
@@ -193,4 +193,26 @@ async fn hidden_files_cannot_fill_the_disk() {
     let refused = anna.raw(Method::POST, "/_matrix/media/v3/upload", &[], "c".repeat(900).into()).await;
     assert_eq!(refused.json()["errcode"], "M_RESOURCE_LIMIT_EXCEEDED");
     office.check_store().await;
+}
+
+#[tokio::test]
+async fn other_servers_receive_nothing_after_a_class_has_become_local() {
+    let sites = Sites::start(2).await;
+    let (anna, ben) = (sites[0].register("anna").await, sites[1].register("ben").await);
+    command(&sites[0], &["class", "save", "care", "--name", "Care"]).await;
+    let ward = anna.create_room(json!({ "io.alphorn.class": "care", "invite": [ben.user_id] })).await;
+    let canteen = anna.create_room(json!({ "invite": [ben.user_id] })).await;
+    ben.join(&ward).await;
+    ben.join(&canteen).await;
+    anna.send_text(&ward, "before").await;
+    until("the first message arrives", async || shows(&ben, &ward, "before").await).await;
+
+    command(&sites[0], &["class", "save", "care", "--name", "Care", "--local"]).await;
+    anna.send_text(&ward, "after").await;
+    // Events leave in the order of the log, and the second of these needs a later transaction.
+    for text in ["soup", "cake"] {
+        anna.send_text(&canteen, text).await;
+        until("a later message arrives", async || shows(&ben, &canteen, text).await).await;
+    }
+    assert!(!shows(&ben, &ward, "after").await);
 }
