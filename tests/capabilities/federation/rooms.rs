@@ -255,6 +255,8 @@ async fn a_labelled_room_reaches_only_sites_with_the_label() {
         (sites[0].register("anna").await, sites[1].register("ben").await, sites[2].register("carl").await);
     let room = anna.create_room(json!({"preset": "public_chat"})).await;
     join_via(&carl, "join", &room, 0).await.expect_ok();
+    // Other software enforces only this entry.
+    assert_eq!(carl.state(&room, "m.room.power_levels", "").await["events"]["io.alphorn.residency"], 100);
     let path = room_path(&room, "state/io.alphorn.residency/");
     anna.put(&path, json!({"labels": ["eu"]})).await.expect_error(403, "M_FORBIDDEN");
     anna.put(&path, json!({"labels": ["ch"]})).await.expect_ok();

@@ -72,6 +72,8 @@ pub(super) fn power_levels(
             "m.room.tombstone": if creators_are_privileged { 150 } else { 100 },
             "m.room.server_acl": 100,
             "m.room.encryption": 100,
+            // Other servers know only this entry, and not the rule that the residency needs the level of the ACL.
+            "io.alphorn.residency": 100,
             // Everybody can take part in calls. Specification: MSC4143.
             "org.matrix.msc3401.call.member": 0,
         },
