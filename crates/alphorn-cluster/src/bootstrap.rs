@@ -11,6 +11,7 @@ use alphorn_store::{
     StoreError,
     maintenance::{self, DatabaseProbe},
 };
+use tokio::time::Instant;
 
 use crate::snapshot::{self, FetchedSnapshot, SnapshotError};
 
@@ -24,7 +25,7 @@ const QUARANTINED_MAX: usize = 3;
 const INCOMING_SUFFIX: &str = ".incoming";
 /// How long to wait for a description of the cluster's log. Without it, the node continues with the store that it has.
 const LOG_STATE_TIMEOUT: Duration = Duration::from_secs(5);
-/// How long a node waits until its site's mirror has the records of a snapshot from the active site, and how often it asks.
+/// How long a node waits for a mirror that receives no records, and how often it asks.
 const MIRROR_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 const MIRROR_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -215,12 +216,8 @@ impl StoreBootstrap<'_> {
         let Some(fetched) = fetched else { return Ok(None) };
         // A node whose store is ahead of its log fences itself.
         tracing::info!(applied = fetched.applied, "waiting until this site has the records of the snapshot");
-        let mirrored = async {
-            while !matches!(cluster.describe().await, Ok(Some(log)) if log.last >= fetched.applied) {
-                tokio::time::sleep(MIRROR_INTERVAL).await;
-            }
-        };
-        tokio::time::timeout(MIRROR_TIMEOUT, mirrored).await.map_err(|_| SnapshotError::Timeout)?;
+        let last_record = || async move { cluster.describe().await.ok().flatten().map(|log| log.last) };
+        wait_for_mirror(fetched.applied, MIRROR_TIMEOUT, last_record).await?;
         Ok(Some(fetched))
     }
 
@@ -245,6 +242,24 @@ impl StoreBootstrap<'_> {
         remove_marker(self.database)?;
         tracing::warn!(why, renamed_to = %target.display(), "store quarantined: rebuilding it from the cluster");
         Ok(())
+    }
+}
+
+/// Waits until a mirror has the record `target`. A slow link can need hours, so only time without progress counts.
+async fn wait_for_mirror<F: Future<Output = Option<Seq>>>(
+    target: Seq,
+    timeout: Duration,
+    mut last_record: impl FnMut() -> F,
+) -> Result<(), SnapshotError> {
+    let (mut highest, mut deadline) = (0, Instant::now() + timeout);
+    loop {
+        match tokio::time::timeout(timeout, last_record()).await {
+            Ok(Some(last)) if last >= target => return Ok(()),
+            Ok(Some(last)) if last > highest => (highest, deadline) = (last, Instant::now() + timeout),
+            _ if Instant::now() >= deadline => return Err(SnapshotError::Timeout),
+            _ => {}
+        }
+        tokio::time::sleep(MIRROR_INTERVAL).await;
     }
 }
 
@@ -330,6 +345,17 @@ mod tests {
         assert_eq!(need(&log(101, 100), 100), SnapshotNeed::None, "the log is empty");
         assert_eq!(need(&log(101, 100), 0), SnapshotNeed::Required, "all records were trimmed");
         assert_eq!(need(&log(0, 0), 0), SnapshotNeed::None);
+    }
+
+    #[tokio::test]
+    async fn a_node_waits_as_long_as_its_mirror_makes_progress() {
+        let mut records = 1..;
+        let slow = wait_for_mirror(4, MIRROR_INTERVAL, || std::future::ready(records.next())).await;
+        assert!(slow.is_ok());
+        for last in [Some(3), None] {
+            let stalled = wait_for_mirror(4, MIRROR_INTERVAL, || std::future::ready(last)).await;
+            assert!(matches!(stalled, Err(SnapshotError::Timeout)));
+        }
     }
 
     #[test]
