@@ -19,6 +19,7 @@ use http::Method;
 use crate::transport::Transport;
 
 pub use operations::{Backlog, Difference, Operations, repair_room};
+pub use sites::{SiteStatus, site_statuses};
 
 const BASE: &str = "/_alphorn/v1/federation";
 

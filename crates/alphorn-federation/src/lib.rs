@@ -19,7 +19,7 @@ mod signatures;
 mod tls;
 mod transport;
 
-pub use api::{Backlog, Difference, Operations, repair_room, routes};
+pub use api::{Backlog, Difference, Operations, SiteStatus, repair_room, routes, site_statuses};
 pub use client::Client;
 pub use compression::with_compression;
 pub use health::Statistics;

@@ -55,7 +55,7 @@ pub(crate) use doctor::doctor;
 pub(crate) use drill::drill;
 pub(crate) use evidence::evidence;
 pub(crate) use federation::{
-    check_sites, create_authority, issue_certificate, print_entry, resume_writing, rotate_key,
+    check_sites, create_authority, issue_certificate, print_entry, print_sites, resume_writing, rotate_key,
 };
 pub(crate) use incident::{cap, incident, verify_report};
 pub(crate) use log::log;

@@ -195,6 +195,8 @@ pub(crate) enum ControlRequest {
     },
     /// Lets people write in shared rooms after a restore.
     ResumeWriting,
+    /// Returns the state of the other sites.
+    FederationStatus,
     /// Resolves the state of a shared room again.
     RoomRepair {
         /// The room id.

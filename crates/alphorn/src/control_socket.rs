@@ -122,6 +122,7 @@ async fn respond(
 ) -> Response {
     let ControlSocket { engine, passwords, federation } = &control_socket;
     let outcome = match request {
+        ControlRequest::FederationStatus => federation.status().await.map_err(Into::into),
         ControlRequest::RoomRepair { room } => {
             federation.repair_room(engine, &room).await.map_err(Into::into)
         }

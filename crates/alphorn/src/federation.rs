@@ -34,6 +34,7 @@ pub(crate) const RATES: [(&str, Rate); 3] = [
 /// What listeners and the control socket need from federation.
 pub(crate) struct Federation {
     site_tls: Option<Arc<SiteTls>>,
+    transport: OnceLock<Arc<Transport>>,
     operations: OnceLock<Arc<dyn Operations>>,
 }
 
@@ -53,7 +54,7 @@ impl Federation {
                 site_tls = Some(SiteTls::load(name, ca, cert, key)?);
             }
         }
-        Ok(Self { site_tls, operations: OnceLock::new() })
+        Ok(Self { site_tls, transport: OnceLock::new(), operations: OnceLock::new() })
     }
 
     /// Returns the TLS of the listeners for sites, if there are any.
@@ -108,8 +109,20 @@ impl Federation {
         tokio::spawn(crate::background::after_unmute(rooms.clone().run()));
         let routes = rooms.routes();
 
+        self.transport.get_or_init(|| Arc::clone(&transport));
         let operations = self.operations.get_or_init(|| Arc::new(Subsystems { rooms, sender }));
         Ok(routes.merge(alphorn_federation::routes(Some((transport, Arc::clone(operations))))))
+    }
+
+    /// `alphorn federation status`
+    pub(crate) async fn status(&self) -> Result<Value, Refusal> {
+        let (Some(transport), Some(operations)) = (self.transport.get(), self.operations.get()) else {
+            return Err(Refusal::forbidden(
+                "the server runs without federation; enable it, and restart the server",
+            ));
+        };
+        let sites = alphorn_federation::site_statuses(transport, &**operations).await?;
+        Ok(json!({ "sites": sites }))
     }
 
     /// `alphorn room repair`

@@ -188,6 +188,7 @@ fn administer(cli: &Cli) -> anyhow::Result<()> {
         Command::Federation(FederationCommand::RotateKey { now }) => {
             commands::rotate_key(&config, output, *now)
         }
+        Command::Federation(FederationCommand::Status) => commands::print_sites(&config, output),
         Command::Federation(FederationCommand::Resume) => commands::resume_writing(&config, output),
         Command::Store(StoreCommand::Rebuild) => commands::rebuild(&config, output),
         Command::Store(StoreCommand::Check) => commands::check(&config, output),

@@ -22,6 +22,15 @@ async fn wait_for_site(user: &User, list: &str, condition: impl Fn(&Value) -> bo
     }
 }
 
+/// Repeats a command until it prints a text.
+async fn wait_for_output(server: &Server, arguments: &[&str], text: &str) {
+    until(text, async || {
+        let output = server.run_async(arguments).await;
+        String::from_utf8_lossy(&output.stdout).contains(text)
+    })
+    .await;
+}
+
 #[tokio::test]
 async fn a_cut_is_noticed_without_traffic() {
     let sites = Sites::builder(2).labels(1, &["ch"]).config("metrics.enabled = true").start().await;
@@ -44,6 +53,31 @@ async fn a_cut_is_noticed_without_traffic() {
     assert!(metrics.contains("alphorn_federation_site_up{site=\"site1.test\"} 0"), "{metrics}");
     sites.heal(0, 1);
     wait_for_site(&alice, "sites", |site| site["unreachable_since"].is_null()).await;
+}
+
+#[tokio::test]
+async fn the_command_line_shows_a_cut_and_the_waiting_events() {
+    let mut sites = Sites::start(2).await;
+    let (alice, bob) = (sites[0].register("alice").await, sites[1].register("bob").await);
+    let room = alice.create_room(json!({ "invite": [bob.user_id] })).await;
+    bob.join(&room).await;
+    wait_for_output(&sites[0], &["federation", "status"], "site1.test  reachable").await;
+    wait_for_output(&sites[0], &["doctor"], "the server reaches site1.test").await;
+    wait_for_output(&sites[0], &["federation", "check"], "Restart a server").await;
+
+    sites.cut(0, 1);
+    alice.send_text(&room, "this waits").await;
+    wait_for_output(&sites[0], &["federation", "status"], "site1.test  cut off since").await;
+    wait_for_output(&sites[0], &["doctor"], "the server does not reach site1.test").await;
+    until("the event is counted", async || {
+        let status = alphorn_tests::archive::command(&sites[0], &["federation", "status"]).await;
+        status["sites"][0]["backlog"]["events"].as_u64() > Some(0)
+    })
+    .await;
+
+    sites[0].kill();
+    let refusal = sites[0].run_async(&["federation", "status"]).await;
+    assert!(String::from_utf8_lossy(&refusal.stderr).contains("start the server"), "{refusal:?}");
 }
 
 #[tokio::test]

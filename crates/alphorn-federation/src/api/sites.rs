@@ -30,7 +30,7 @@ pub(super) struct OwnSite {
 }
 
 /// Another site.
-#[derive(Serialize, JsonSchema)]
+#[derive(Debug, Serialize, JsonSchema)]
 pub(super) struct OtherSite {
     /// The server name.
     server: String,
@@ -56,8 +56,8 @@ pub(super) struct SiteList {
 }
 
 /// Another site, with the details for administrators.
-#[derive(Serialize, JsonSchema)]
-pub(super) struct SiteStatus {
+#[derive(Debug, Serialize, JsonSchema)]
+pub struct SiteStatus {
     #[serde(flatten)]
     site: OtherSite,
     /// Whether both sides present certificates of the sites' authority.
@@ -130,23 +130,36 @@ pub(super) async fn status(
 ) -> Result<Json<Status>> {
     client.require_admin()?;
     let (mode, own) = own_site(&app, subsystem.as_ref().map(|(transport, _)| &**transport));
-    let mut sites = Vec::new();
-    if let Some((transport, operations)) = &subsystem {
-        for entry in &transport.client.settings.sites {
-            let server = &entry.site.server;
-            let health = transport.client.health(server);
-            sites.push(SiteStatus {
-                site: other_site(entry, &health),
-                mutual_tls: entry.has_mutual_tls,
-                last_response_at: health.last_response_at,
-                last_error: health.problem.or(health.last_error),
-                clock_skew_ms: health.clock_skew_ms,
-                backlog: operations.backlog(server).await?,
-                differences: operations.differences(server),
-            });
-        }
-    }
+    let sites = match &subsystem {
+        Some((transport, operations)) => site_statuses(transport, &**operations).await?,
+        None => Vec::new(),
+    };
     Ok(Json(Status { mode, own, sites }))
+}
+
+/// Returns the state of all other sites.
+///
+/// # Errors
+/// If the events that wait for a site cannot be counted.
+pub async fn site_statuses(
+    transport: &Transport,
+    operations: &dyn Operations,
+) -> std::result::Result<Vec<SiteStatus>, Refusal> {
+    let mut sites = Vec::new();
+    for entry in &transport.client.settings.sites {
+        let server = &entry.site.server;
+        let health = transport.client.health(server);
+        sites.push(SiteStatus {
+            site: other_site(entry, &health),
+            mutual_tls: entry.has_mutual_tls,
+            last_response_at: health.last_response_at,
+            last_error: health.problem.or(health.last_error),
+            clock_skew_ms: health.clock_skew_ms,
+            backlog: operations.backlog(server).await?,
+            differences: operations.differences(server),
+        });
+    }
+    Ok(sites)
 }
 
 pub(super) async fn repair(

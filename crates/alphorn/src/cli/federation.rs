@@ -41,4 +41,6 @@ pub(crate) enum FederationCommand {
     },
     /// After a restore, let people write in shared rooms without waiting for the other sites.
     Resume,
+    /// Show which sites the running server reaches, and the events that wait for them.
+    Status,
 }

@@ -6,6 +6,7 @@ mod certificate;
 mod cluster;
 mod machine;
 mod proxy;
+mod sites;
 pub(super) mod upgrade;
 
 use alphorn_operation::support::Filter;
@@ -59,6 +60,7 @@ fn examine(config: &Config) -> anyhow::Result<Vec<Finding>> {
     let mut findings = vec![address::name(name.as_deref()), machine::server(running)];
     if let (Some(name), true) = (&name, running) {
         findings.extend(runtime.block_on(address::check(config, name)));
+        findings.extend(runtime.block_on(sites::check(config, name)));
     }
     findings.extend(certificate::acme_failure(config));
     findings.extend(runtime.block_on(machine::ports(config, running)));

@@ -19,12 +19,13 @@ use serde_json::{Value, json};
 use time::{Duration, OffsetDateTime};
 use zeroize::Zeroizing;
 
-use super::{Output, execute};
+use super::{Output, execute, show};
 use crate::addresses::outward_addresses;
 use crate::backend::DATABASE;
 use crate::config::Config;
 use crate::config::federation::host_and_port;
 use crate::control_request::ControlRequest;
+use crate::control_socket::client;
 use crate::data_dir::{make_private_folder, write_file};
 use crate::federation::Federation;
 use crate::identity;
@@ -108,9 +109,15 @@ pub(crate) fn issue_certificate(output: Output, dir: &Path, server: &str, days: 
 
 /// Reads the identity of this server, also while it runs.
 fn signing_keys(config: &Config) -> anyhow::Result<SigningKeys> {
-    const UNNAMED: &str = "this server has no name and key yet; start it once";
-    let name = identity::existing_server_name(&config.data_dir)?.context(UNNAMED)?;
-    let key = identity::existing_signing_key(&config.data_dir)?.context(UNNAMED)?;
+    let missing = || {
+        format!(
+            "{} contains no server name or no signing key. Start the server and finish its setup, which creates them. If \
+             you have done that, give this command the same --config or --data-dir as the server",
+            config.data_dir.display()
+        )
+    };
+    let name = identity::existing_server_name(&config.data_dir)?.with_context(missing)?;
+    let key = identity::existing_signing_key(&config.data_dir)?.with_context(missing)?;
     let first = Signer::from_seed(name, &key.version, &key.seed).context("the signing key is invalid")?;
     let (keys, database) = (SigningKeys::new(first.into()), config.data_dir.join(DATABASE));
     if database.exists() {
@@ -228,7 +235,47 @@ pub(crate) fn check_sites(config: &Config, output: Output, only: Option<&str>) -
         }
         sites.push(json!({ "server": server, "steps": steps }));
     }
+    text.push_str(
+        "\nThis check reads the configuration file. Restart a server after a change of its table of sites.\n\
+         `alphorn federation status` shows the sites of the running server.\n",
+    );
     output.print(&json!({ "sites": sites }), |_| text)?;
     anyhow::ensure!(problems == 0, "{problems} of the checks failed");
     Ok(())
+}
+
+/// Asks the running server for the state of the other sites.
+pub(super) async fn request_status(config: &Config) -> anyhow::Result<Value> {
+    let stream = client::connect(&config.data_dir).await?.context("start the server to see the sites")?;
+    client::send(stream, &ControlRequest::FederationStatus).await
+}
+
+/// `alphorn federation status`
+pub(crate) fn print_sites(config: &Config, output: Output) -> anyhow::Result<()> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    output.print(&runtime.block_on(request_status(config))?, |status| {
+        let rows: Vec<_> = show::items(status, "sites").map(site_row).collect();
+        if rows.is_empty() {
+            return "The server knows no other sites. Restart it after a change of its table of sites.\n"
+                .to_owned();
+        }
+        show::table(["SITE", "STATE", "WAITING EVENTS", "OLDEST", "ERROR"], rows)
+    })
+}
+
+fn site_row(site: &Value) -> [String; 5] {
+    let state = if site["unreachable_since"].is_u64() {
+        format!("cut off since {}", show::timestamp(site, "unreachable_since"))
+    } else if site["last_response_at"].is_u64() {
+        "reachable".to_owned()
+    } else {
+        "no response yet".to_owned()
+    };
+    [
+        show::text(site, "server"),
+        state,
+        show::text(&site["backlog"], "events"),
+        show::timestamp(&site["backlog"], "oldest_at"),
+        show::text(site, "last_error"),
+    ]
 }

@@ -76,6 +76,7 @@ pub(crate) async fn handle(engine: &Engine, passwords: &Passwords, request: Cont
         ControlRequest::ResumeWriting => {
             admin_of(engine).resume_writing().await.map(|resumed| json!({ "resumed": resumed }))
         }
+        ControlRequest::FederationStatus => Err(Refusal::forbidden("start the server to see the sites")),
         ControlRequest::RoomRepair { .. } => Err(Refusal::forbidden("start the server to repair a room")),
     };
     outcome.map_err(Into::into)
