@@ -21,6 +21,9 @@ if [ "${for_tests:-}" = true ]; then
   # Independent verifiers check signatures and timestamps of the journal.
   need openssl || packages+=(openssl)
   [ -e /usr/share/zoneinfo/Europe/Zurich ] || packages+=(tzdata)
+  # Drills change the clock of a node.
+  compgen -G '/usr/lib/*/faketime/libfaketime.so.1' >/dev/null || [ -e /usr/lib/faketime/libfaketime.so.1 ] ||
+    [ -e "${ALPHORN_FAKETIME:-}" ] || packages+=(libfaketime)
 fi
 
 if [ ${#packages[@]} -gt 0 ]; then

@@ -12,7 +12,7 @@ use alphorn_tests::nats::ClusterBuilder;
 use alphorn_tests::nodes::{Nodes, NodesBuilder, STREAM};
 use alphorn_tests::user::room_path;
 use base64::{Engine as _, engine::general_purpose::STANDARD};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::nats::client::NatsClient;
 
@@ -68,6 +68,26 @@ async fn trim(site: &Nodes, options: &[&str]) -> String {
     result["why"].as_str().unwrap_or_default().to_owned()
 }
 
+/// Returns how late the trimming is, according to the first node of a site.
+async fn overdue_s(site: &Nodes) -> i64 {
+    let metrics = String::from_utf8(site.node(0).get("/metrics").await.bytes.to_vec()).unwrap();
+    let overdue = metrics.lines().find_map(|line| line.strip_prefix("alphorn_cluster_trim_overdue_seconds "));
+    overdue.unwrap().parse().unwrap()
+}
+
+async fn log_info(site: &Nodes) -> Value {
+    let mut client = NatsClient::connect(site.nats.address(0), site.nats.credentials(), None).await.unwrap();
+    client.request(&format!("$JS.API.STREAM.INFO.{STREAM}"), None, "{}").await.unwrap()
+}
+
+fn fake_clock() -> Option<FakeClock> {
+    let clock = FakeClock::find();
+    if clock.is_none() {
+        println!("skipped: requires libfaketime (`apt install libfaketime`)");
+    }
+    clock
+}
+
 struct FastClock {
     clock: FakeClock,
     offset_s: i64,
@@ -87,10 +107,7 @@ impl FastClock {
 
 #[tokio::test]
 async fn both_sites_trim_after_a_week_or_say_what_prevents_it() {
-    let Some(clock) = FakeClock::find() else {
-        println!("skipped: requires libfaketime (`apt install libfaketime`)");
-        return;
-    };
+    let Some(clock) = fake_clock() else { return };
     let builder = Nodes::builder().nodes(2).env(0, &clock.environment()).env(1, &clock.environment());
     let first = Box::pin(active_site(builder.clone())).await;
     let mut second = Box::pin(standby_site(builder, &first)).await;
@@ -120,9 +137,7 @@ async fn both_sites_trim_after_a_week_or_say_what_prevents_it() {
     .await;
     assert_eq!(trim(&first, &[]).await, "the newest backup lacks the oldest records");
     assert!(has(&first, STREAM, "after the backup").await && has(&second, MIRROR, "after the backup").await);
-    let metrics = String::from_utf8(second.node(0).get("/metrics").await.bytes.to_vec()).unwrap();
-    let overdue = metrics.lines().find_map(|line| line.strip_prefix("alphorn_cluster_trim_overdue_seconds "));
-    assert!(overdue.unwrap().parse::<i64>().unwrap() > DAY_S, "{overdue:?}");
+    assert!(overdue_s(&second).await > DAY_S);
 
     second.kill(0);
     let missed = send(&alice, &room, "without the standby node").await;
@@ -170,4 +185,83 @@ async fn a_standby_site_that_is_added_after_trimming_has_everything() {
         second.wait_for_all_nodes(&alice, path).await;
     }
     assert_eq!(second.check_store(0), Ok(()));
+}
+
+#[tokio::test]
+async fn a_site_that_has_missed_trimmed_records_is_not_promoted() {
+    let mut first = Box::pin(active_site(Nodes::builder().nodes(1))).await;
+    let mut second = Box::pin(standby_site(Nodes::builder(), &first)).await;
+    let alice = first.register("alice").await;
+    let room = alice.create_room(json!({})).await;
+    second.wait_for_all_nodes(&alice, &send(&alice, &room, "before the gap").await).await;
+    second.kill(0);
+    second.nats.terminate(0).await;
+
+    send(&alice, &room, "in the gap").await;
+    // A node reports its position when it starts.
+    first.restart(0).await;
+    back_up(&first).await;
+    until("the log is trimmed", async || {
+        trim(&first, &["--forget-node=2"]).await;
+        !has(&first, STREAM, "in the gap").await
+    })
+    .await;
+    send(&alice.with_client(first.client(0)), &room, "after the gap").await;
+    second.nats.restart(0).await;
+    until("the mirror continues", async || has(&second, MIRROR, "after the gap").await).await;
+    assert!(has(&second, MIRROR, "before the gap").await && !has(&second, MIRROR, "in the gap").await);
+
+    for arguments in [&["cluster", "promote"][..], &["cluster", "promote", "--other-site-is-gone"][..]] {
+        let refusal = second.node(0).run_async(arguments).await;
+        let text = String::from_utf8_lossy(&refusal.stderr);
+        assert!(!refusal.status.success() && text.contains("has missed records"), "{refusal:?}");
+    }
+    assert_eq!(log_info(&first).await["config"]["sealed"], false);
+}
+
+#[tokio::test]
+async fn the_backup_of_a_discarded_log_does_not_allow_trimming() {
+    let mut first = Box::pin(active_site(Nodes::builder().nodes(1))).await;
+    let second = Box::pin(standby_site(Nodes::builder(), &first)).await;
+    first.register("alice").await.create_room(json!({})).await;
+    back_up(&first).await;
+    first.kill(0);
+    command(second.node(0), &["cluster", "promote"]).await;
+
+    let standby =
+        ["cluster", "standby", "--of=second", "--domain=second", "--replicas=1", "--discard-ended-log"];
+    command(first.node(0), &standby).await;
+    command(first.node(0), &["cluster", "promote"]).await;
+    assert_eq!(trim(&first, &[]).await, "the newest backup lacks the oldest records");
+}
+
+#[tokio::test]
+async fn the_only_node_of_the_active_site_does_not_trim() {
+    let Some(clock) = fake_clock() else { return };
+    let builder = Nodes::builder().nodes(1).env(0, &clock.environment());
+    let first = Box::pin(active_site(builder.clone())).await;
+    first.register("alice").await.create_room(json!({})).await;
+    let _second = Box::pin(standby_site(builder, &first)).await;
+    back_up(&first).await;
+
+    // The metric changes after each attempt to trim. The standby node has reported its position before the last one.
+    let mut time = FastClock { clock, offset_s: 0 };
+    for round in 1..=3 {
+        time.offset_s += 8 * DAY_S;
+        time.run_until("the node has tried", async || overdue_s(&first).await > (8 * round - 7) * DAY_S)
+            .await;
+    }
+    assert_eq!(log_info(&first).await["state"]["first_seq"], 1);
+}
+
+#[tokio::test]
+async fn a_slow_clock_of_another_node_does_not_hide_that_trimming_is_late() {
+    let (Some(own), Some(slow)) = (fake_clock(), fake_clock()) else { return };
+    let builder = Nodes::builder().nodes(2).env(0, &own.environment()).env(1, &slow.environment());
+    let site = Box::pin(active_site(builder)).await;
+    site.register("alice").await;
+    own.set(30 * DAY_S).unwrap();
+    // This clock gains less than a week before the timeout.
+    let mut time = FastClock { clock: slow, offset_s: 0 };
+    time.run_until("the delay is reported", async || overdue_s(&site).await > 20 * DAY_S).await;
 }

@@ -48,11 +48,24 @@ async fn add_members(eve: &Member, anna: &User, prefix: &str) {
     }
 }
 
+fn open_store(server: &Server) -> Connection {
+    Connection::open_with_flags(server.data_dir().join("alphorn.db"), OpenFlags::SQLITE_OPEN_READ_ONLY)
+        .unwrap()
+}
+
+/// Checks that the peer cannot read a room of the second site whose join is incomplete, although it has members there.
+async fn check_hidden_from_servers(sites: &Sites, room: &str) {
+    let path = format!("/_matrix/federation/v1/get_missing_events/{}", segment(room));
+    let response = sites.peer(1).post(&path, json!({"earliest_events": [], "latest_events": []})).await;
+    let sql = "SELECT EXISTS (SELECT 1 FROM staged_state)";
+    if open_store(&sites[1]).query_row(sql, [], |row| row.get::<_, bool>(0)).unwrap() {
+        assert_eq!(response.json()["error"], "your server is not in this room");
+    }
+}
+
 /// Kills a server when a join has added rows to a table, or has ended, and starts it again. No API shows how far a join is.
 async fn kill_during_join(server: &mut Server, user: &User, room: &str, table: &str, rows: i64) {
-    let store =
-        Connection::open_with_flags(server.data_dir().join("alphorn.db"), OpenFlags::SQLITE_OPEN_READ_ONLY)
-            .unwrap();
+    let store = open_store(server);
     let sql = format!("SELECT count(*) FROM {table}");
     let count = || store.query_row(&sql, [], |row| row.get::<_, i64>(0)).unwrap();
     let before = count();
@@ -128,6 +141,7 @@ async fn a_kill_during_a_join_leaves_the_whole_room_or_none() {
             if check_whole_or_none([&ben, &outsider], room, prefix, whole).await {
                 break;
             }
+            check_hidden_from_servers(&sites, room).await;
         }
         network.end_faults();
         join_via(&ben, "join", room, 0).await.expect_ok();
