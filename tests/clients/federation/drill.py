@@ -47,7 +47,7 @@ class Round:
         self.version, self.faults = self.random.choice(["10", "11", "12", "12"]), []
         self.home, self.late = self.random.sample(world.sites, 2)
         # Messages by their unique texts: the sender and the time of the request, or the sender and the receiver.
-        self.messages, self.to_device = {}, {}
+        self.messages, self.to_device, self.leavers = {}, {}, set()
         self.removed, self.joined_at, self.restored, self.room = set(), {}, None, None
         names = self.random.choices(world.options.faults.split(","), k=self.random.randint(1, 3))
         self.plans = [(name, random.Random(self.random.random())) for name in dict.fromkeys(names)]
@@ -136,6 +136,7 @@ class Round:
             leaver = chance.choice(self.users[user.site][1:])
             # Synapse can put a user's leave and message on different branches.
             self.removed |= {leaver} if isinstance(user.site, sites.Synapse) else set()
+            self.leavers.add(leaver)
             await leaver.act(room, "leave")
         elif action == "topic":
             await user.set_state(room, "m.room.topic", {"topic": text})
@@ -237,6 +238,8 @@ class Round:
                 continue
             if sender in self.removed and (sender.site not in lacking or sender.site is self.restored):
                 counts["soft-failed: the sender was removed at the same time"] += 1
+            elif sender in self.leavers and all(isinstance(site, sites.Synapse) and site.has_soft_failed(self.room, text) for site in lacking):
+                counts["soft-failed: Synapse has the message, but learned of the sender's leave first"] += 1
             elif sender.site is self.restored and len(lacking) == len(self.world.sites):
                 counts["lost with the data after the backup"] += 1
             elif lacking == [self.late] and isinstance(self.late, sites.Synapse) and sent_at < self.joined_at[self.late]:

@@ -1,12 +1,14 @@
 """Starts sites on simulated machines: single servers, clusters and Synapse."""
 
 import asyncio
+import contextlib
 import ctypes
 import glob
 import hashlib
 import json
 import os
 import shutil
+import sqlite3
 import sys
 import tempfile
 import time
@@ -255,6 +257,13 @@ class Synapse(Site):
         self.write_key(node.folder / "signing.key")
         node.command = [sys.executable, "-m", "synapse.app.homeserver", "-c", "homeserver.yaml"]
         await node.start()
+
+    def has_soft_failed(self, room, text):
+        """Returns whether a message has arrived and was soft-failed. Members cannot see that."""
+        query = "SELECT json, internal_metadata FROM event_json WHERE room_id = ?"
+        with contextlib.closing(sqlite3.connect(f"file:{self.nodes[0].folder}/homeserver.db?mode=ro", uri=True)) as database:
+            events = [map(json.loads, row) for row in database.execute(query, [room])]
+        return any(event["content"].get("body") == text and metadata.get("soft_failed") for event, metadata in events)
 
 
 class World:
