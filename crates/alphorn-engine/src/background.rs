@@ -1,6 +1,6 @@
 //! Periodic background work: typing and presence timeouts, account follow-ups, device lists, closed rooms.
 
-use std::time::Duration;
+use std::{collections::HashSet, time::Duration};
 
 use alphorn_store::Membership;
 
@@ -11,6 +11,9 @@ const TYPING_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Presence is checked at every tenth of these checks.
 const TYPING_CHECKS_PER_PRESENCE_CHECK: u32 = 10;
+
+/// The number of users whose rooms are read at once.
+const USERS_PER_READ: usize = 16;
 
 impl Engine {
     /// Runs all background tasks until the future is dropped. The program calls this once.
@@ -33,9 +36,32 @@ impl Engine {
             self.ephemeral().expire_typing(now);
             checks = checks.wrapping_add(1);
             if checks.is_multiple_of(TYPING_CHECKS_PER_PRESENCE_CHECK) {
-                for user in self.ephemeral().update_presence(now) {
-                    self.notify_rooms_of(user).await;
+                self.notify_of_presence_timeouts(self.ephemeral().update_presence(now)).await;
+            }
+        }
+    }
+
+    /// Notifies the rooms of users who have become idle or gone offline, each room once. After a restart, all members of a room
+    /// become idle together, and each would otherwise wake all the others.
+    async fn notify_of_presence_timeouts(&self, users: Vec<String>) {
+        let mut notified = HashSet::new();
+        for users in users.chunks(USERS_PER_READ) {
+            let users = users.to_vec();
+            let topics = self.read(move |reader| {
+                let mut topics = Vec::new();
+                for user in users {
+                    let rooms = reader.room_ids_with_membership(&user, Membership::Join)?;
+                    topics.extend(rooms.iter().map(|room| Topic::room(room)));
+                    topics.extend(rooms.is_empty().then(|| Topic::user(&user)));
                 }
+                Ok(topics)
+            });
+            match topics.await {
+                Ok(topics) => {
+                    let new = topics.iter().filter(|topic| notified.insert(Topic::clone(topic)));
+                    new.for_each(|topic| self.notifier().notify(topic));
+                }
+                Err(error) => tracing::warn!(%error, "could not notify users who share a room"),
             }
         }
     }
