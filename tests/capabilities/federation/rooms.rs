@@ -358,3 +358,31 @@ async fn aliases_and_the_directory_follow_a_remote_upgrade_and_guests_are_refuse
     assert_eq!(ben.get(&entry(new)).await.expect_ok()["visibility"], "public");
     assert_eq!(ben.get(&entry(&old)).await.expect_ok()["visibility"], "private");
 }
+
+#[tokio::test]
+async fn a_site_that_returns_through_one_that_is_behind_shows_messages_of_members_it_knew() {
+    let sites = Sites::start(3).await;
+    let (anna, vito) = (sites[0].register("anna").await, sites[0].register("vito").await);
+    let (ben, dora) = (sites[1].register("ben").await, sites[1].register("dora").await);
+    let room = anna.create_room(json!({"preset": "public_chat"})).await;
+    join_via(&sites[2].register("carl").await, "join", &room, 0).await.expect_ok();
+    sites.cut(0, 2);
+    join_via(&ben, "join", &room, 0).await.expect_ok();
+    vito.join(&room).await;
+    has_same_state(&anna, &ben, &room).await;
+    anna.post(&room_path(&room, "kick"), json!({"user_id": ben.user_id})).await.expect_ok();
+    section(&ben, "leave", &room).await;
+    sites.cut(0, 1);
+    vito.send_text(&room, "meanwhile").await;
+
+    // The state of this site has no membership of Vito.
+    join_via(&dora, "join", &room, 2).await.expect_ok();
+    sites.heal(0, 1);
+    sites.heal(0, 2);
+    let path = room_path(&room, &format!("state/m.room.member/{}", segment(&dora.user_id)));
+    until("the join arrives", async || anna.get(&path).await.status == 200).await;
+    let since = Instant::now();
+    anna.send_text(&room, "welcome").await;
+    receives(&dora, &room, since, &["meanwhile", "welcome"]).await;
+    has_same_state(&anna, &dora, &room).await;
+}

@@ -227,7 +227,9 @@ impl<'a> Placer<'a> {
         }
         // After a gap, the current state can lack the join of the sender. A ban survives the resolution.
         let mut current = Cow::Borrowed(&self.current);
-        if before.is_reported {
+        if before.is_reported
+            || (before.description.is_some() && self.lacks_membership(&event.pdu, &before.state)?)
+        {
             current.to_mut().apply(&self.graph.resolve(&self.current, std::slice::from_ref(&before.state))?);
         }
         if before.description.is_some()
@@ -244,6 +246,22 @@ impl<'a> Placer<'a> {
             return Ok(Verdict::SoftFailed("the sender's server has too many forks in this room".to_owned()));
         }
         Ok(Verdict::Accepted)
+    }
+
+    /// Returns true if this server has accepted a newer membership of an event's sender than the current state has. That happens
+    /// when it joins a room again through a server that is behind, because the state of that server replaces its own.
+    fn lacks_membership(&self, event: &Pdu, before: &State) -> Result<bool, ReadError> {
+        if self.graph.reader.entered_room(self.graph.row.nid)?.is_none() {
+            return Ok(false);
+        }
+        let key = ("m.room.member".to_owned(), event.sender.to_string());
+        let Some(membership) = self.graph.event_in(before, &key)? else { return Ok(false) };
+        let current = self.graph.event_in(&self.current, &key)?;
+        Ok(current.is_none_or(|current| current.depth < membership.depth)
+            && self
+                .graph
+                .node(&membership.event_id)?
+                .is_some_and(|node| node.placement != Placement::SoftFailed))
     }
 
     pub(super) fn satisfies_policy(&self, event: &VerifiedEvent) -> Result<bool, ReadError> {
