@@ -80,7 +80,8 @@ fn add_authors(reader: &Reader<'_>, line: &mut Line, watcher: &str) -> Result<()
 }
 
 pub(super) fn restores(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadError> {
-    let source = "Rehearsals on another machine, whose results the server compares with its log";
+    let source =
+        "Rehearsals by a holder of the rehearsal key, whose results the server compares with its log";
     let mut line = Line::new("restores", "Can backups be restored?", source);
     let successes = line.actions(reader, period, "backup.rehearsal")?;
     let (passed, failed) =
@@ -92,7 +93,7 @@ pub(super) fn restores(reader: &Reader<'_>, period: &Period) -> Result<Line, Rea
     let ends = times.iter().skip(1).chain([&period.until]);
     let gap_ms = times.iter().zip(ends).map(|(start, end)| end.saturating_sub(*start)).max().unwrap_or(0);
     let mut figure = format!(
-        "Rehearsals passed: {passed}. Failed: {failed}. Longest time without a successful one: {}.",
+        "Rehearsals passed: {passed}. Failed: {failed}. Longest part of the period without a successful one: {}.",
         format_duration(gap_ms)
     );
     if let Some(longest_ms) = successes.iter().filter_map(|one| detail(one, "duration_ms")).max() {
