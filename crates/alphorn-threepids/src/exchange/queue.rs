@@ -7,7 +7,7 @@ use std::time::Duration;
 use alphorn_engine::{Engine, token_hash};
 use alphorn_http::App;
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, fact::AccountFact, feature_level};
-use futures_util::{FutureExt as _, future::join_all};
+use futures_util::future::join_all;
 use serde_json::json;
 
 use super::{Claim, forward};
@@ -22,10 +22,6 @@ const QUEUED_PER_ROOM_MAX: usize = 10;
 /// How long an invite waits, and the pause between the attempts.
 const LIFETIME_MS: TimestampMs = 7 * 86_400_000;
 const INTERVAL: Duration = Duration::from_secs(15);
-
-/// The pause before the first attempt, so that the identity server has its response before the invite appears. A test of SyTest
-/// depends on that order.
-const FIRST_DELAY: Duration = Duration::from_millis(300);
 
 /// Stores an invite for another server, and starts to forward it. Returns false if the caller has to exchange it.
 pub(super) async fn add(app: &App, claim: &Claim) -> Result<bool, Refusal> {
@@ -55,8 +51,7 @@ pub(super) async fn add(app: &App, claim: &Claim) -> Result<bool, Refusal> {
     });
     let is_queued = decided.await?;
     if is_queued {
-        let first = attempt(app.clone(), user, id, Some((claim.clone(), now)));
-        tokio::spawn(tokio::time::sleep(FIRST_DELAY).then(move |()| first));
+        tokio::spawn(attempt(app.clone(), user, id, Some((claim.clone(), now))));
     }
     Ok(is_queued)
 }
