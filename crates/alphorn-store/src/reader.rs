@@ -13,8 +13,8 @@ use bytes::Bytes;
 use rusqlite::{CachedStatement, Connection, OptionalExtension as _, Params, Row};
 
 use crate::{
-    Result, StoreError, cache::Caches, connection::execute_cached, deadline::Deadline, markers::Marker,
-    outlier_cache::TimedEvent, query_cache::QueryKey,
+    Result, StoreError, cache::Caches, deadline::Deadline, markers::Marker, outlier_cache::TimedEvent,
+    query_cache::QueryKey,
 };
 
 /// Most outliers that one read adds to their cache, so that a list of all members does not displace the others.
@@ -95,7 +95,7 @@ impl<'a> Reader<'a> {
         self.check_time()?;
         // Reads of the pool begin their transaction with their first query, and some have none.
         if self.shared.is_some() && self.connection.is_autocommit() {
-            execute_cached(self.connection, "BEGIN")?;
+            self.connection.prepare_cached("BEGIN")?.execute([])?;
         }
         Ok(self.connection.prepare_cached(sql)?)
     }

@@ -5,7 +5,7 @@ use alphorn_model::TimestampMs;
 use parking_lot::Mutex;
 use rusqlite::Connection;
 
-use crate::{Reader, Result};
+use crate::Result;
 
 /// The size of a generation: 2 MiB. With a million keys, about 1% of new transactions still need a query.
 const WORDS: usize = 1 << 18;
@@ -67,11 +67,14 @@ impl TransactionFilter {
     pub(crate) fn load(&self, connection: &Connection) -> Result<()> {
         let mut older = Generation::default();
         let sql = "SELECT key, time FROM transactions ORDER BY time DESC LIMIT ?1";
-        let rows = Reader::new(connection, None).all(sql, [LOADED_MAX], |row| {
-            older.add(row.get_ref(0)?.as_blob()?, row.get(1)?);
-            Ok(())
-        })?;
-        if rows.len() == LOADED_MAX {
+        let mut statement = connection.prepare(sql)?;
+        let mut rows = statement.query([LOADED_MAX])?;
+        let mut count = 0;
+        while let Some(row) = rows.next()? {
+            older.add(row.get_ref(0)?.as_blob().map_err(rusqlite::Error::from)?, row.get(1)?);
+            count += 1;
+        }
+        if count == LOADED_MAX {
             older.words.fill(u64::MAX);
         }
         *self.0.lock() = Generations { older, current: Generation::default(), keys_since_check: 0 };
@@ -102,7 +105,7 @@ impl TransactionFilter {
         let latest = generations.older.latest;
         drop(generations);
         let sql = "SELECT 1 FROM transactions WHERE time <= ?1 LIMIT 1";
-        if Reader::new(connection, None).one(sql, [latest], |_| Ok(()))?.is_none() {
+        if !connection.prepare_cached(sql)?.exists([latest])? {
             let mut generations = self.0.lock();
             generations.older = std::mem::take(&mut generations.current);
         }

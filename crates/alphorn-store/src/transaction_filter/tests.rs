@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::{Store, Writer};
+use crate::{Reader, Store, Writer};
 
 const HOUR_MS: u64 = 3_600_000;
 
