@@ -106,7 +106,7 @@ pub(crate) struct Write<'a> {
     /// The id of the record's aggregate, such as the room or user.
     pub(crate) subject: &'a str,
     pub(crate) origin: Origin,
-    /// The filter that readers use. It is absent during a rebuild, and for facts that are no events.
+    /// The filter that readers use. It is absent during a rebuild, and for facts of an emergency journal.
     pub(crate) transactions: Option<&'a TransactionFilter>,
 }
 

@@ -3,6 +3,7 @@
 //!
 //! Triggers of the writing connection set the markers, so no statement can forget one, and a marker is set before readers
 //! see the change. Keys share a fixed number of markers. A marker can therefore be too high, but never too low.
+//! Only insertions into the timeline have no trigger: their record must also update the row of the room.
 
 use std::{
     hash::{DefaultHasher, Hash as _, Hasher as _},
