@@ -23,11 +23,16 @@ spec:
             - sh
             - -c
             - |
+              refuse() { echo "The cluster cannot spare a pod: $1."; exit 1; }
+              # Some builds of BusyBox crash with the timeout option of wget.
+              get() { timeout 10 wget -q -O - "$1"; }
               for pod in 1 2 3; do
+                url=http://{{ include "alphorn.name" . }}-$pod.{{ include "alphorn.domain" . }}
                 for probe in 8222/healthz 8008/ready; do
-                  url=http://{{ include "alphorn.name" . }}-$pod.{{ include "alphorn.domain" . }}:$probe
-                  wget -q -T 10 -t 1 -O /dev/null "$url" || { echo "The cluster cannot spare a pod: $url fails."; exit 1; }
+                  get "$url:$probe" >/dev/null || refuse "$url:$probe fails"
                 done
+                # A log server with a new disk is healthy, but stays empty until its old name is removed.
+                get "$url:8222/jsz" | grep -q '"streams": *[1-9]' || refuse "pod $pod has no replica of the log"
               done
           resources: { requests: { cpu: 10m, memory: 16Mi }, limits: { memory: 64Mi } }
           {{- include "alphorn.container" . | nindent 10 }}
