@@ -36,14 +36,28 @@ async fn oauth_is_absent_without_a_usable_address() {
 }
 
 #[tokio::test]
-async fn an_app_signs_in_refreshes_and_signs_out() {
+async fn the_registration_of_an_app_stores_nothing() {
     let server = start("").await;
     let alice = server.register("alice").await;
+    // Background tasks also append records after a start, so each attempt registers another app.
+    for attempt in 0..5 {
+        let position = alice.sync(None).await["next_batch"].clone();
+        let app = metadata(&format!("{REDIRECT}{attempt}"));
+        server.client().json(Method::POST, None, "/oauth2/register", &app).await.unwrap().expect_status(201);
+        if alice.sync(None).await["next_batch"] == position {
+            return;
+        }
+    }
+    panic!("each registration has appended a record");
+}
+
+#[tokio::test]
+async fn an_app_signs_in_refreshes_and_signs_out() {
+    let server = start("").await;
+    server.register("alice").await;
     assert_eq!(server.get(METADATA).await.expect_ok()["token_endpoint"], format!("{PUBLIC}/oauth2/token"));
-    let position = alice.sync(None).await["next_batch"].clone();
     let app = OAuthApp::register(server.client()).await;
     assert_eq!(OAuthApp::register(server.client()).await.id, app.id, "same metadata, same id");
-    assert_eq!(alice.sync(None).await["next_batch"], position, "a registration stores nothing");
 
     let mut browser = Browser::at(&server, &app.url("PHONE/+1")).await;
     browser.submit("allow", &[]).await;
