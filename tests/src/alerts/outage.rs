@@ -205,7 +205,13 @@ pub async fn lose_majority(people: usize) {
     }
     assert!(
         texts(&providers, "Fire").values().all(|count| *count == 2),
-        "expected one alert and one withdrawal"
+        "expected one alert and one withdrawal: {:#?}",
+        providers
+            .sms
+            .messages("Fire")
+            .into_iter()
+            .map(|sms| format!("{} {} {:?}", sms.to, sms.id, sms.text))
+            .collect::<Vec<_>>()
     );
     assert!(texts(&providers, "Storm").values().all(|count| *count == 1));
     nodes.check_store(0).unwrap();
