@@ -1,7 +1,9 @@
 //! Access-token authentication, with a bounded cache.
 //! Specification: Client-Server API, "Client authentication".
 
-use std::{num::NonZeroUsize, sync::Arc};
+mod cache;
+
+use std::sync::Arc;
 
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, OwnedUserId, Refusal, TimestampMs, UserId, fact::AccountFact, secret,
@@ -9,14 +11,14 @@ use alphorn_model::{
 use alphorn_store::{Account, Reader, TokenOwner};
 use base64::Engine as _;
 use futures_util::future::BoxFuture;
-use lru::LruCache;
 use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 
+use self::cache::TokenCache;
 use crate::{Engine, Notifier, ReadError};
 
-/// Sessions in the cache.
-const SESSIONS_CACHED: NonZeroUsize = NonZeroUsize::MIN.saturating_add(19_999);
+/// Most sessions in the cache. Long polls return in turn, so with more clients than this, almost every one would miss.
+const SESSIONS_CACHED: usize = 200_000;
 
 /// Lifetime of access tokens that can be refreshed.
 pub(crate) const ACCESS_TOKEN_LIFETIME_MS: TimestampMs = 5 * 60 * 1_000;
@@ -104,7 +106,7 @@ fn is_well_formed(token: &str) -> bool {
     })
 }
 
-type RequestersByToken = Mutex<LruCache<String, Requester>>;
+type RequestersByToken = Mutex<TokenCache<Requester>>;
 
 /// Recently used sessions by the hash of their token. A change of an account removes its sessions.
 pub(crate) struct SessionCache(Arc<RequestersByToken>, tokio::sync::Mutex<WriteCheck>);
@@ -114,21 +116,13 @@ type WriteCheck = (TimestampMs, bool);
 
 impl SessionCache {
     pub(crate) fn new(notifier: &Notifier) -> Self {
-        let cache: Arc<RequestersByToken> = Arc::new(Mutex::new(LruCache::new(SESSIONS_CACHED)));
+        let cache: Arc<RequestersByToken> = Arc::new(Mutex::new(TokenCache::new(SESSIONS_CACHED)));
         let requesters = Arc::clone(&cache);
         notifier.add_record_hook(move |record| {
             if let Aggregate::User(user) = &record.aggregate
                 && record.facts.iter().any(invalidates_session)
             {
-                let mut requesters = requesters.lock();
-                let outdated: Vec<_> = requesters
-                    .iter()
-                    .filter(|(_, requester)| requester.user.as_str() == user)
-                    .map(|(hash, _)| hash.clone())
-                    .collect();
-                for hash in outdated {
-                    requesters.pop(&hash);
-                }
+                requesters.lock().invalidate(user);
             }
         });
         Self(cache, tokio::sync::Mutex::default())
@@ -231,7 +225,7 @@ impl<'a> Sessions<'a> {
     /// Those of [`Sessions::authenticate`].
     pub async fn revalidate(self, requester: &Requester) -> Result<(), Refusal> {
         let hash = &requester.token_hash;
-        if requester.appservice.is_some() || self.engine.0.sessions.0.lock().contains(hash) {
+        if requester.appservice.is_some() || self.engine.0.sessions.0.lock().get(hash).is_some() {
             return Ok(());
         }
         match self.load(hash.clone()).await {
@@ -251,9 +245,9 @@ impl<'a> Sessions<'a> {
     }
 
     async fn load_from_store(self, hash: String) -> Result<Requester, Refusal> {
-        let applied = self.engine.notifier().applied();
+        let before_read = self.engine.0.sessions.0.lock().generation();
         let session_hash = hash.clone();
-        let session = self.engine.read(move |reader| find_session(reader, &session_hash)).await?;
+        let session = self.engine.read_short(move |reader| find_session(reader, &session_hash)).await?;
         let Some(StoredSession { owner, account, replaced_tokens }) = session else {
             return Err(
                 Refusal::new(ErrorCode::UnknownToken, "unknown access token").with("soft_logout", false)
@@ -283,12 +277,14 @@ impl<'a> Sessions<'a> {
             owner: account.appservice,
             expires_at: owner.expires_at,
         };
-        // A record applied since the read may have ended this session. Then it must not be cached.
-        let mut cache = self.engine.0.sessions.0.lock();
-        if cacheable && self.engine.notifier().applied() == applied {
-            cache.put(hash, requester.clone());
+        if cacheable {
+            self.engine.0.sessions.0.lock().insert(
+                requester.user.as_str(),
+                &hash,
+                requester.clone(),
+                before_read,
+            );
         }
-        drop(cache);
         Ok(requester)
     }
 
