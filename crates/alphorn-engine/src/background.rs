@@ -1,6 +1,6 @@
 //! Periodic background work: typing and presence timeouts, account follow-ups, device lists, closed rooms.
 
-use std::{collections::HashSet, time::Duration};
+use std::time::Duration;
 
 use alphorn_store::Membership;
 
@@ -36,41 +36,33 @@ impl Engine {
             self.ephemeral().expire_typing(now);
             checks = checks.wrapping_add(1);
             if checks.is_multiple_of(TYPING_CHECKS_PER_PRESENCE_CHECK) {
-                self.notify_of_presence_timeouts(self.ephemeral().update_presence(now)).await;
+                for users in self.ephemeral().update_presence(now).chunks(USERS_PER_READ) {
+                    self.queue_presence(users.to_vec()).await;
+                }
             }
+            self.0.presence_queue.flush(self.notifier(), self.now_ms());
         }
     }
 
-    /// Notifies the rooms of users who have become idle or gone offline, each room once. After a restart, all members of a room
-    /// become idle together, and each would otherwise wake all the others.
-    async fn notify_of_presence_timeouts(&self, users: Vec<String>) {
-        let mut notified = HashSet::new();
-        for users in users.chunks(USERS_PER_READ) {
-            let users = users.to_vec();
-            let topics = self.read(move |reader| {
-                let mut topics = Vec::new();
-                for user in users {
-                    let rooms = reader.room_ids_with_membership(&user, Membership::Join)?;
-                    topics.extend(rooms.iter().map(|room| Topic::room(room)));
-                    topics.extend(rooms.is_empty().then(|| Topic::user(&user)));
-                }
-                Ok(topics)
-            });
-            match topics.await {
-                Ok(topics) => {
-                    let new = topics.iter().filter(|topic| notified.insert(Topic::clone(topic)));
-                    new.for_each(|topic| self.notifier().notify(topic));
-                }
-                Err(error) => tracing::warn!(%error, "could not notify users who share a room"),
-            }
-        }
-    }
-
-    /// Notifies everybody who shares a room with a user of a change that is not in the log of these rooms.
+    /// Notifies everybody who shares a room with a user that the user's presence has changed. A busy node does so later.
     pub async fn notify_rooms_of(&self, user: String) {
         self.notifier().notify(&Topic::user(&user));
-        match self.read(move |reader| Ok(reader.room_ids_with_membership(&user, Membership::Join)?)).await {
-            Ok(rooms) => rooms.iter().for_each(|room| self.notifier().notify(&Topic::room(room))),
+        self.queue_presence(vec![user]).await;
+        self.0.presence_queue.flush(self.notifier(), self.now_ms());
+    }
+
+    async fn queue_presence(&self, users: Vec<String>) {
+        let topics = self.read(move |reader| {
+            let mut topics = Vec::new();
+            for user in users {
+                let rooms = reader.room_ids_with_membership(&user, Membership::Join)?;
+                topics.extend(rooms.iter().map(|room| Topic::room(room)));
+                topics.extend(rooms.is_empty().then(|| Topic::user(&user)));
+            }
+            Ok(topics)
+        });
+        match topics.await {
+            Ok(topics) => self.0.presence_queue.add(topics),
             Err(error) => tracing::warn!(%error, "could not notify users who share a room"),
         }
     }

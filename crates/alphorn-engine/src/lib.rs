@@ -38,6 +38,7 @@ mod locks;
 mod member_details;
 mod notifier;
 mod passwords;
+mod presence_queue;
 mod public_keys;
 pub mod push;
 mod reads;
@@ -153,6 +154,7 @@ struct Inner {
     journal: OnceLock<Arc<Journal>>,
     sessions: sessions::SessionCache,
     ephemeral: EphemeralState,
+    presence_queue: presence_queue::PresenceQueue,
     unread: unread::UnreadCounts,
     shared_events: view::SharedEvents,
     record_count: AtomicU64,
@@ -192,6 +194,7 @@ impl Engine {
             journal: OnceLock::new(),
             sessions: sessions::SessionCache::new(&notifier),
             ephemeral: EphemeralState::new(node_run(&record_prefix), Arc::clone(&notifier)),
+            presence_queue: presence_queue::PresenceQueue::new(),
             unread: unread::UnreadCounts::default(),
             shared_events: view::SharedEvents::default(),
             record_count: AtomicU64::new(0),

@@ -203,6 +203,10 @@ impl Notifier {
         self.subscribers.lock().by_topic.values().map(HashMap::len).sum()
     }
 
+    pub(crate) fn count_subscribers_of(&self, topic: &Topic) -> usize {
+        self.subscribers.lock().by_topic.get(topic).map_or(0, HashMap::len)
+    }
+
     fn notify_members(&self, changes: &[StateChange]) {
         for (_, user, _) in changes.iter().filter(|(kind, ..)| kind == "m.room.member") {
             self.notify(&Topic::user(user));
