@@ -22,7 +22,8 @@ pub use trusted_clock::{OtherClocks, TrustedClock};
 /// The least pause between two rounds.
 const ROUND_INTERVAL: Duration = Duration::from_secs(5);
 
-/// The pause is at least this many times as long as the last round, so that retention needs little of the server's time.
+/// The pause is at least this many times as long as the shorter of the last two rounds, so that retention needs little of the
+/// server's time. A single round that has waited for a disk or an election must not stop retention for an hour.
 const PAUSE_FACTOR: u32 = 100;
 
 /// Rooms in one read.
@@ -113,6 +114,7 @@ impl Engine {
     async fn run_expiry(&self, delete_blob: DeleteBlob, other_clocks: OtherClocks) {
         let mut clock: Option<TrustedClock> = None;
         let mut sweep = Sweep { delete_blob, now: 0, brake: Brake::default(), hidden_after: String::new() };
+        let mut last_duration = Duration::ZERO;
         loop {
             let started = Instant::now();
             let round = self.delete_expired(&mut sweep, &mut clock, &other_clocks);
@@ -121,7 +123,8 @@ impl Engine {
                 false
             });
             if !more {
-                tokio::time::sleep(ROUND_INTERVAL.max(started.elapsed() * PAUSE_FACTOR)).await;
+                let previous = std::mem::replace(&mut last_duration, started.elapsed());
+                tokio::time::sleep(ROUND_INTERVAL.max(previous.min(last_duration) * PAUSE_FACTOR)).await;
             }
         }
     }
