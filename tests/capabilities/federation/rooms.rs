@@ -361,21 +361,51 @@ async fn aliases_and_the_directory_follow_a_remote_upgrade_and_guests_are_refuse
 
 #[tokio::test]
 async fn a_site_that_returns_through_one_that_is_behind_shows_messages_of_members_it_knew() {
+    Box::pin(return_through_lagging_site(MissedChange::Join)).await;
+}
+
+#[tokio::test]
+async fn a_site_that_returns_through_one_that_is_behind_shows_messages_by_power_levels_it_knew() {
+    Box::pin(return_through_lagging_site(MissedChange::PowerLevel)).await;
+}
+
+/// What allows Vito to write, and is unknown to the third site.
+#[derive(PartialEq)]
+enum MissedChange {
+    Join,
+    PowerLevel,
+}
+
+async fn return_through_lagging_site(change: MissedChange) {
     let sites = Sites::start(3).await;
     let (anna, vito) = (sites[0].register("anna").await, sites[0].register("vito").await);
     let (ben, dora) = (sites[1].register("ben").await, sites[1].register("dora").await);
     let room = anna.create_room(json!({"preset": "public_chat"})).await;
+    let require_level = async |level: u8| {
+        let path = room_path(&room, "state/m.room.power_levels/");
+        let mut levels = anna.get(&path).await.expect_ok();
+        levels["events_default"] = level.into();
+        anna.put(&path, levels).await.expect_ok();
+    };
+    if change == MissedChange::PowerLevel {
+        vito.join(&room).await;
+        require_level(10).await;
+    }
     join_via(&sites[2].register("carl").await, "join", &room, 0).await.expect_ok();
     sites.cut(0, 2);
     join_via(&ben, "join", &room, 0).await.expect_ok();
-    vito.join(&room).await;
+    if change == MissedChange::PowerLevel {
+        require_level(0).await;
+    } else {
+        vito.join(&room).await;
+    }
     has_same_state(&anna, &ben, &room).await;
     anna.post(&room_path(&room, "kick"), json!({"user_id": ben.user_id})).await.expect_ok();
     section(&ben, "leave", &room).await;
     sites.cut(0, 1);
     vito.send_text(&room, "meanwhile").await;
 
-    // The state of this site has no membership of Vito.
+    // The state of this site does not allow Vito to write.
     join_via(&dora, "join", &room, 2).await.expect_ok();
     sites.heal(0, 1);
     sites.heal(0, 2);

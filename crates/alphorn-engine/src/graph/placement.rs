@@ -10,7 +10,7 @@ use std::{
 
 use alphorn_domain::{
     Pdu,
-    graph::{StateChanges, VerifiedEvent, check_by_state},
+    graph::{StateChanges, VerifiedEvent, auth_keys, check_by_state},
 };
 use alphorn_model::{
     EventId, Fact, OwnedEventId,
@@ -228,7 +228,7 @@ impl<'a> Placer<'a> {
         // After a gap, the current state can lack the join of the sender. A ban survives the resolution.
         let mut current = Cow::Borrowed(&self.current);
         if before.is_reported
-            || (before.description.is_some() && self.lacks_membership(&event.pdu, &before.state)?)
+            || (before.description.is_some() && self.lacks_auth_state(&event.pdu, &before.state)?)
         {
             current.to_mut().apply(&self.graph.resolve(&self.current, std::slice::from_ref(&before.state))?);
         }
@@ -248,20 +248,24 @@ impl<'a> Placer<'a> {
         Ok(Verdict::Accepted)
     }
 
-    /// Returns true if this server has accepted a newer membership of an event's sender than the current state has. That happens
-    /// when it joins a room again through a server that is behind, because the state of that server replaces its own.
-    fn lacks_membership(&self, event: &Pdu, before: &State) -> Result<bool, ReadError> {
+    /// Returns true if this server has accepted a newer membership, power level or join rule for an event than the current state
+    /// has. That happens when it joins a room again through a server that is behind, whose state replaces its own.
+    fn lacks_auth_state(&self, event: &Pdu, before: &State) -> Result<bool, ReadError> {
         if self.graph.reader.entered_room(self.graph.row.nid)?.is_none() {
             return Ok(false);
         }
-        let key = ("m.room.member".to_owned(), event.sender.to_string());
-        let Some(membership) = self.graph.event_in(before, &key)? else { return Ok(false) };
-        let current = self.graph.event_in(&self.current, &key)?;
-        Ok(current.is_none_or(|current| current.depth < membership.depth)
-            && self
-                .graph
-                .node(&membership.event_id)?
-                .is_some_and(|node| node.placement != Placement::SoftFailed))
+        for key in &auth_keys(&self.graph.rules, event) {
+            if let Some(known) = self.graph.event_in(before, key)?
+                && self.graph.event_in(&self.current, key)?.is_none_or(|current| current.depth < known.depth)
+                && self
+                    .graph
+                    .node(&known.event_id)?
+                    .is_some_and(|node| node.placement != Placement::SoftFailed)
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     pub(super) fn satisfies_policy(&self, event: &VerifiedEvent) -> Result<bool, ReadError> {
