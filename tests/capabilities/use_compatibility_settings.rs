@@ -121,3 +121,21 @@ async fn a_member_who_joins_again_gets_the_room_in_the_next_sync() {
         assert_eq!(next["rooms"]["join"][&room].is_object(), is_enabled, "{next}");
     }
 }
+
+#[tokio::test]
+async fn the_event_stream_continues_once_after_the_last_sync() {
+    for is_enabled in [false, true] {
+        let config = format!("[compatibility]\nevents_follow_sync = {is_enabled}");
+        let server = Server::builder().config(&config).start().await;
+        let alice = server.register("alice").await;
+        let room = alice.create_room(json!({})).await;
+        alice.send_text(&room, "before the sync").await;
+        alice.sync(None).await;
+        alice.send_text(&room, "after the sync").await;
+        for is_expected in [is_enabled, false] {
+            let events = alice.get("/_matrix/client/v3/events").await.expect_ok().to_string();
+            assert_eq!(events.contains("after the sync"), is_expected, "{events}");
+            assert!(!events.contains("before the sync"), "{events}");
+        }
+    }
+}

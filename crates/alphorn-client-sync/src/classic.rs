@@ -18,6 +18,7 @@ use std::sync::Arc;
 
 use alphorn_engine::{Engine, Topic};
 use alphorn_http::{App, Client, JsonResponse, Query, Result};
+use alphorn_model::Seq;
 use alphorn_store::Reader;
 use axum::{Extension, Router, extract::State, routing::get};
 
@@ -54,13 +55,17 @@ async fn sync(
     }
     to_device::acknowledge(engine, &client, request.since).await?;
     let deadline = request.can_wait().then_some(deadline);
-    let json = long_poll(&app, &client, &request, deadline).await?;
+    let (json, seq) = long_poll(&app, &client, &request, deadline).await?;
+    if app.config().events_follow_sync {
+        app.sync_positions().record(&client, seq);
+    }
     app.pending_joins().wait_until_sent(&client.user).await;
     Ok(JsonResponse::new(json))
 }
 
 impl Poll for SyncRequest {
-    type Response = String;
+    /// The JSON, and the last record that it covers.
+    type Response = (String, Seq);
 
     fn topics(&self, reader: &Reader<'_>) -> ReadResult<Vec<Topic>> {
         let mut topics = long_poll::topics_of_user(reader, self.user.as_str())?;
@@ -72,7 +77,9 @@ impl Poll for SyncRequest {
         Ok(topics)
     }
 
-    fn respond(&self, engine: &Engine, reader: &Reader<'_>) -> ReadResult<PollResponse<String>> {
-        ClassicContext::new(engine, reader, self)?.respond()
+    fn respond(&self, engine: &Engine, reader: &Reader<'_>) -> ReadResult<PollResponse<Self::Response>> {
+        let context = ClassicContext::new(engine, reader, self)?;
+        let PollResponse { response, is_empty } = context.respond()?;
+        Ok(PollResponse { response: (response, context.applied), is_empty })
     }
 }

@@ -22,6 +22,7 @@ use crate::{
     settings::{Registration, Settings},
     shutdown::Shutdown,
     sign_in_rules::SignInRules,
+    sync_positions::SyncPositions,
     uiaa::UiaaSessions,
 };
 
@@ -40,6 +41,7 @@ struct Inner {
     third_parties: OnceLock<Box<dyn Any + Send + Sync>>,
     federation: OnceLock<Arc<dyn Federation>>,
     pending_joins: PendingJoins,
+    sync_positions: SyncPositions,
     last_seen: LastSeenCache,
     failed_sign_ins: FailedSignIns,
     settings: Settings,
@@ -79,6 +81,7 @@ impl App {
             third_parties: OnceLock::new(),
             federation: OnceLock::new(),
             pending_joins: PendingJoins::default(),
+            sync_positions: SyncPositions::default(),
             last_seen: LastSeenCache::default(),
             failed_sign_ins: FailedSignIns::default(),
         }))
@@ -191,6 +194,12 @@ impl App {
     #[must_use]
     pub fn federation(&self) -> Option<&Arc<dyn Federation>> {
         self.0.federation.get()
+    }
+
+    /// Where devices last synced. Empty without the setting `events_follow_sync`.
+    #[must_use]
+    pub fn sync_positions(&self) -> &SyncPositions {
+        &self.0.sync_positions
     }
 
     /// Joins whose responses have not been sent yet.

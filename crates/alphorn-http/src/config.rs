@@ -50,6 +50,8 @@ pub struct HandlerConfig {
     pub mark_unread: bool,
     /// Whether a member who joins again gets the room in the next `/sync`.
     pub repeated_joins: bool,
+    /// Whether `/events` without a token continues after the device's last `/sync`.
+    pub events_follow_sync: bool,
     /// Whether sites copy fallback keys to each other, and use them while they are cut off.
     pub copy_fallback_keys: bool,
     /// In a cluster, the URLs of the nodes that serve clients now.
@@ -100,6 +102,7 @@ impl Default for HandlerConfig {
             synapse_pagination: false,
             mark_unread: false,
             repeated_joins: false,
+            events_follow_sync: false,
             copy_fallback_keys: true,
             email: false,
             nodes: None,

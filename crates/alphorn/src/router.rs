@@ -167,6 +167,7 @@ fn handler_config(config: &Config) -> HandlerConfig {
         synapse_pagination: config.compatibility.synapse_pagination,
         mark_unread: config.compatibility.mark_unread,
         repeated_joins: config.compatibility.repeated_joins,
+        events_follow_sync: config.compatibility.events_follow_sync,
         copy_fallback_keys: config.federation.copy_fallback_keys,
         public_directory_open: !config.rooms.public_directory_requires_auth,
         ..HandlerConfig::default()

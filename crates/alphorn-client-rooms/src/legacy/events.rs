@@ -61,6 +61,9 @@ pub(super) async fn events(State(app): State<App>, client: Client, Query(params)
         sticky: None,
     };
     let from = match params.from.as_deref() {
+        None | Some("") if params.room_id.is_none() => {
+            SyncToken { seq: app.sync_positions().take(&client).map_or(now, |seq| seq.min(now)), ..current }
+        }
         None | Some("" | "END") => current,
         Some(text) => {
             let token = SyncToken::parse(text)

@@ -103,4 +103,6 @@ pub(crate) struct Compatibility {
     pub(crate) mark_unread: bool,
     /// A member who joins a room again gets it in the next `/sync`, for clients that wait for a room after each join.
     pub(crate) repeated_joins: bool,
+    /// The deprecated `/events` without a token continues after the device's last `/sync`, for scripts that use both.
+    pub(crate) events_follow_sync: bool,
 }
