@@ -2,7 +2,10 @@
 //! message only with the key that its own sender sent. So the keys of different senders never replace each other.
 
 use alphorn_archive_keys::{Receipt, SealedKey};
-use alphorn_engine::{ReadError, token_hash};
+use alphorn_engine::{
+    ReadError,
+    sealed_entries::{further_sender_id, replaced_ids},
+};
 use alphorn_store::Reader;
 use serde_json::Value;
 
@@ -38,5 +41,19 @@ pub(crate) fn entry_id(session: &str, sender: &str, first_sender: Option<&str>) 
     if first_sender.is_none_or(|first| first == sender) {
         return session.to_owned();
     }
-    format!("{session}|{}", token_hash(sender))
+    further_sender_id(session, sender)
+}
+
+/// Returns the id under which the present key of an entry is kept when it is replaced. `None` after too many replacements.
+pub(crate) fn next_replaced_id(
+    reader: &Reader<'_>,
+    room: &str,
+    entry_id: &str,
+) -> Result<Option<String>, ReadError> {
+    for id in replaced_ids(entry_id) {
+        if reader.sealed_key(room, &id)?.is_none() {
+            return Ok(Some(id));
+        }
+    }
+    Ok(None)
 }

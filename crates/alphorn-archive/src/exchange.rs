@@ -23,7 +23,7 @@ use serde_json::Value;
 
 use crate::{
     earlier,
-    entries::{entry_id, known_owner},
+    entries::{entry_id, known_owner, next_replaced_id},
     raw_json, replacement, require_archive, review,
 };
 
@@ -283,7 +283,15 @@ fn accepted_keys(
             best.insert(name, key);
         }
     }
-    Ok(best.into_iter().map(|((room, id), key)| (room.to_owned(), id, key.entry.clone())).collect())
+    let mut entries = Vec::new();
+    for ((room, id), key) in best {
+        if let Some(replaced) = reader.sealed_key(room, &id)? {
+            let Some(replaced_id) = next_replaced_id(reader, room, &id)? else { continue };
+            entries.push((room.to_owned(), replaced_id, replaced));
+        }
+        entries.push((room.to_owned(), id, key.entry.clone()));
+    }
+    Ok(entries)
 }
 
 /// Returns true if somebody is in a room, or may have been in it recently.

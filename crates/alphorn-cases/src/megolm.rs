@@ -102,6 +102,16 @@ struct Session {
     sender: String,
 }
 
+impl Session {
+    /// Returns the key at the index of a message, if it decrypts that message.
+    fn key_at(&mut self, message: &MegolmMessage) -> Result<ExportedSessionKey, Problem> {
+        let exported = self.key.export_at(message.message_index()).ok_or(Problem::KeyStartsLater)?;
+        // This checks the signature of the session, which the key of one message cannot.
+        self.key.decrypt(message).or(Err(Problem::Damaged))?;
+        Ok(exported)
+    }
+}
+
 /// The room keys for one segment of the journal. They exist only in memory.
 pub(crate) struct Sessions<'a> {
     manifest: &'a Manifest,
@@ -149,11 +159,15 @@ impl<'a> Sessions<'a> {
         let problem = if keys.is_empty() { Problem::InvalidKey } else { Problem::OtherSender };
         // Otherwise, a member could send an older ciphertext of somebody else again, and so bring it into the period.
         let own = keys.iter_mut().filter(|session| pdu["sender"] == session.sender.as_str());
-        let session = own.min_by_key(|session| session.key.first_known_index()).ok_or(problem)?;
-        let exported = session.key.export_at(message.message_index()).ok_or(Problem::KeyStartsLater)?;
-        // This checks the signature of the session, which the key of one message cannot.
-        session.key.decrypt(&message).or(Err(Problem::Damaged))?;
-        let exported = Zeroizing::new(exported.to_bytes());
+        let mut exported = Err(problem);
+        for session in own {
+            exported = match (exported, session.key_at(&message)) {
+                (Ok(key), _) | (_, Ok(key)) => Ok(key),
+                (Err(Problem::Damaged), _) => Err(Problem::Damaged),
+                (_, Err(problem)) => Err(problem),
+            };
+        }
+        let exported = Zeroizing::new(exported?.to_bytes());
         let ratchet = exported.get(RATCHET).ok_or(Problem::InvalidKey)?;
         let message_key = Hkdf::<Sha256>::extract(None, ratchet).0.to_vec();
         let plaintext = decrypt(pdu, &message_key).ok_or(Problem::Damaged)?;

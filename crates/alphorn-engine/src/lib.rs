@@ -45,6 +45,7 @@ mod reads;
 mod recovery;
 mod retention;
 mod rooms;
+pub mod sealed_entries;
 mod server_access;
 mod sessions;
 mod sign_out;

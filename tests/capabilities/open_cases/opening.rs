@@ -240,3 +240,30 @@ async fn officers_open_exactly_the_approved_scope_and_anybody_verifies_its_expor
     forgeries::check_exports(&bank);
     forgeries::check_bundles(&bank, &records, &bundle, &wide);
 }
+
+#[tokio::test]
+async fn a_false_key_does_not_spoil_the_archived_messages_of_its_sender() {
+    let bank = Bank::open().await;
+    let (anna, ben) = (bank.server.register("anna").await, bank.server.register("ben").await);
+    let room = create_archived_room(&anna, &[&ben]).await;
+    ben.join(&room).await;
+    let mut anna = Sender::new(&anna);
+    let wait_for_keys =
+        async |count: u64| status_when(&bank.server, |status| status["archive"]["keys"] == count).await;
+    anna.send_without_key(&room, MESSAGE, text("index 0")).await;
+    // Ben passes the key on first, so Anna's entry has another id than the session.
+    Sender::new(&ben).send_to_archive("m.room_key", &anna.room_key(&room)).await;
+    wait_for_keys(1).await;
+    anna.share_key(&room).await;
+    let from_ms = boundary().await;
+    anna.send_text(&room, "regretted").await;
+    let period = (from_ms, boundary().await);
+    wait_for_keys(2).await;
+    anna.replace_ratchet(&room);
+    anna.share_key(&room).await;
+    wait_for_keys(3).await;
+
+    let bundle = bank.bundle("desk", &[&room], period).await;
+    let opened = result(&bank.open_case(&bundle, "desk.case", &[1, 2, 3]));
+    assert_eq!([&opened["contents"]["decrypted"], &opened["contents"]["undecrypted"]], [1, 0], "{opened}");
+}

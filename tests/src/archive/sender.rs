@@ -101,6 +101,14 @@ impl Sender {
         json!({ "algorithm": MEGOLM, "room_id": room, "session_id": id, "session_key": key })
     }
 
+    /// Restarts the session of a room at index 0 with another ratchet. Its id and signing key stay.
+    pub fn replace_ratchet(&mut self, room: &str) {
+        let mut pickle = json!(self.session(room).pickle());
+        self.rotate(room);
+        pickle["ratchet"] = json!(self.session(room).pickle())["ratchet"].take();
+        *self.session(room) = GroupSession::from_pickle(or_fail(serde_json::from_value(pickle)));
+    }
+
     /// Sends the archive the key of the room's next messages.
     pub async fn share_key(&mut self, room: &str) {
         self.share_key_with(ARCHIVE_USER, room).await;

@@ -9,6 +9,7 @@ use std::{
 use alphorn_archive_keys::{Manifest, Receipt, SealedKey};
 use alphorn_domain::jws::decode;
 use alphorn_engine::ReadError;
+use alphorn_engine::sealed_entries::{REPLACEMENTS_MAX, further_sender_id, replaced_ids};
 use alphorn_journal_format::{ChainState, Entry, FileContent, Kind, Page, PageQuery, ProvenEntry, Signed};
 use alphorn_model::{ErrorCode, Refusal, TimestampMs, approval::State};
 use alphorn_store::{Reader, StoredCase};
@@ -65,6 +66,26 @@ fn receipt(key: &SealedKey) -> Option<Receipt> {
 
 fn stored_key(reader: &Reader<'_>, room_id: &str, session_id: &str) -> Result<Option<SealedKey>, ReadError> {
     Ok(reader.sealed_key(room_id, session_id)?.and_then(|json| serde_json::from_str(json.get()).ok()))
+}
+
+/// Returns all keys that a sender has sent for a session, or else those of its first sender.
+fn stored_keys(
+    reader: &Reader<'_>,
+    room_id: &str,
+    session_id: &str,
+    sender: &str,
+) -> Result<Vec<SealedKey>, ReadError> {
+    let mut keys = Vec::new();
+    for entry_id in [further_sender_id(session_id, sender), session_id.to_owned()] {
+        for id in std::iter::once(entry_id.clone()).chain(replaced_ids(&entry_id)) {
+            let Some(key) = stored_key(reader, room_id, &id)? else { break };
+            keys.push(key);
+        }
+        if !keys.is_empty() {
+            break;
+        }
+    }
+    Ok(keys)
 }
 
 /// Returns the sealed keys in an entry of the journal.
@@ -250,24 +271,26 @@ impl Bundle {
     async fn write_keys(&mut self, room_id: &str, sessions: Vec<(String, String)>) -> Result<(), Refusal> {
         let room = room_id.to_owned();
         let stored = self.principal.read(move |_, reader| {
-            let with_key = |(id, sender): (String, String)| Ok((stored_key(reader, &room, &id)?, id, sender));
+            let with_key =
+                |(id, sender): (String, String)| Ok((stored_keys(reader, &room, &id, &sender)?, id, sender));
             sessions.into_iter().map(with_key).collect::<Result<Vec<_>, ReadError>>()
         });
         let stored = stored.await?;
         for (stored, session_id, sender) in stored {
             let is_own = |key: &SealedKey| receipt(key).is_some_and(|receipt| receipt.sender == sender);
-            let mut own = stored.clone().filter(is_own);
-            if own.is_none() {
+            let mut own: Vec<_> = stored.iter().filter(|key| is_own(key)).cloned().collect();
+            if own.is_empty() {
                 if self.journal_keys.is_none() {
                     self.journal_keys = Some(self.read_journal_keys(room_id).await?);
                 }
                 let keys =
                     self.journal_keys.as_ref().and_then(|keys| keys.get(&session_id)).into_iter().flatten();
-                own = keys.filter(|key| is_own(key)).min_by_key(|key| key.first_message_index).cloned();
+                // The journal has each replaced key twice.
+                own = keys.filter(|key| is_own(key)).take(2 * REPLACEMENTS_MAX + 1).cloned().collect();
             }
             // The key of another sender lets the officers say why a message is not decrypted.
-            if let Some(key) = own.or(stored) {
-                self.push(Line::Key { session_id, sealed: Box::new(key) }).await?;
+            for key in if own.is_empty() { stored } else { own } {
+                self.push(Line::Key { session_id: session_id.clone(), sealed: Box::new(key) }).await?;
             }
         }
         Ok(())
