@@ -121,7 +121,7 @@ impl Bank {
     /// Runs the script of the export, which uses nothing of Alphorn.
     pub(super) fn verify_with_python(&self) -> Output {
         let mut command = Command::new("python3");
-        command.args(["-I", "export/verify.py", "export", "trust.json"]).current_dir(self.folder.path());
+        command.args(["-E", "export/verify.py", "export", "trust.json"]).current_dir(self.folder.path());
         command.output().unwrap()
     }
 }

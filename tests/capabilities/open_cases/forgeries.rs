@@ -140,6 +140,18 @@ impl Export {
         })
     }
 
+    /// Changes a text, and adds a Python module that ends the script.
+    fn with_module(&self) -> Forgery {
+        let (_, mut files) = self.replaced("Buy 400", "Buy 100");
+        files.push(("hmac.py".to_owned(), b"raise SystemExit".to_vec()));
+        ("a module next to the script".to_owned(), files)
+    }
+
+    /// Hides that a message is not readable.
+    fn with_unnamed_problem(&self) -> Forgery {
+        self.replaced(r#""problem":"no_key""#, r#""problem":null"#)
+    }
+
     /// Ends the room before its last event.
     fn shortened(&self) -> Forgery {
         let last = (0..self.proofs.len()).rfind(|line| self.event_of(*line).is_some()).unwrap();
@@ -198,7 +210,7 @@ pub(super) fn check_exports(bank: &Bank) {
         added("files/new.txt"),
     ];
     samples.extend([export.replaced("Buy 400", "Buy 100"), export.replaced("minutes.txt", "nothing.txt")]);
-    samples.extend(flipped_files("files"));
+    samples.extend(flipped_files("files").chain([export.with_module(), export.with_unnamed_problem()]));
     // An export can have several entries from before the period, of which it needs only the last.
     let needed = (0..count).filter(|line| !export.proofs[*line].contains("\"content\":null"));
     let each_line: Vec<_> = needed

@@ -1,8 +1,13 @@
 """Verifies the export of an Alphorn case. README.txt says what that proves.
 
-usage: python3 verify.py FOLDER TRUST_FILE [CERTIFICATES_OF_THE_TIMESTAMP_AUTHORITY]
+usage: python3 -I verify.py FOLDER TRUST_FILE [CERTIFICATES_OF_THE_TIMESTAMP_AUTHORITY]
 """
-import base64, hashlib, hmac, json, os, re, subprocess, sys, tempfile
+import sys
+
+if not sys.flags.isolated and not getattr(sys.flags, "safe_path", False):
+    del sys.path[0]  # A forger could put a module into the folder of this script.
+
+import base64, hashlib, hmac, json, os, re, subprocess, tempfile
 
 sys.setrecursionlimit(30_000)  # Senders can nest their JSON deeply.
 
@@ -113,12 +118,22 @@ def decrypt(ciphertext, message_key):
     return re.sub("[\r\n]", " ", text.decode(errors="replace"))
 
 
-def check_file(path, event, pdu):
-    """Encrypts a file again, and notes the hash that the journal must have for the upload."""
-    content, relation = event["content"], pdu["content"].get("m.relates_to")
+def visible_content(event, pdu):
+    content, relation = event.get("content"), pdu["content"].get("m.relates_to")
+    content = content if isinstance(content, dict) else {}
     is_edit = pdu["type"] != "m.room.redaction" and isinstance(relation, dict) and relation.get("rel_type") == "m.replace"
     if is_edit and isinstance(relation.get("event_id"), str) and isinstance(content.get("m.new_content"), dict):
         content = content["m.new_content"]
+    return content
+
+
+def names_upload(content):
+    urls = [part.get("url") for part in (content.get("file"), content) if isinstance(part, dict)]
+    return next((url for url in urls if isinstance(url, str)), "").startswith("mxc://")
+
+
+def check_file(path, content):
+    """Encrypts a file again, and notes the hash that the journal must have for the upload."""
     with open(os.path.join(folder, path), "rb") as file:
         data = file.read()
     file = content["file"] if isinstance(content.get("file"), dict) else {}
@@ -137,15 +152,18 @@ def check_event(entry, line):
     require(found, "events.jsonl lacks an event")
     stated, pdu = json.loads(found.split(b',"event":')[0] + b"}"), json.loads(original)
     require(("message_key" in line) + ("problem" in line) == (pdu["type"] == "m.room.encrypted"), "expected a key or a problem")
+    require(line.get("problem", True), "a problem has no name")
     text = decrypt(pdu["content"]["ciphertext"], line["message_key"]) if "message_key" in line else None
     problem = line.get("problem") or (stated["problem"] if stated["problem"] in ("file_missing", "file_damaged") else None)
     fields = dict(room_id=entry["chain"], number=entry["number"], event_id=entry["id"], time_ms=entry["time_ms"],
                   problem=problem, file=stated["file"])
     start = json.dumps(fields, ensure_ascii=False, separators=(",", ":"))[:-1]
     require(found == f'{start},"event":{original},"decrypted":{text or "null"}}}\n'.encode(), "events.jsonl was changed")
+    content = visible_content(json.loads(text or original, parse_int=str), pdu)
+    require(stated["file"] is not None or problem or not names_upload(content), "a file was removed")
     if stated["file"] is not None:
         require(re.fullmatch(rf"files/room-{len(rooms)}-{entry['number']}\.[a-z0-9]+", stated["file"]), "unexpected path")
-        check_file(stated["file"], json.loads(text or original, parse_int=str), pdu)
+        check_file(stated["file"], content)
     rooms[-1]["events"] += 1
     rooms[-1]["not_readable"] += problem is not None
 
