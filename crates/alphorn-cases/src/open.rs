@@ -8,7 +8,7 @@ use std::{
     path::Path,
 };
 
-use alphorn_archive_keys::{ArchiveKey, Manifest};
+use alphorn_archive_keys::{ArchiveKey, Manifest, Receipt};
 use alphorn_domain::jws::{Flaw, ensure};
 use alphorn_model::{TimestampMs, json};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
@@ -23,8 +23,10 @@ use crate::{
     megolm::Sessions,
     message::{ENCRYPTED, parse_leniently},
     seal::Seal,
-    statements::{Approval, Trust},
+    statements::Trust,
 };
+
+const CHANGED: &str = "the bundle has changed since the officers saw its scope";
 
 /// What officers see before they insert their shares.
 #[derive(Debug, Serialize)]
@@ -35,6 +37,18 @@ pub struct Inspection {
     pub keys_received_ms: Option<(TimestampMs, TimestampMs)>,
     /// The members who have passed on keys of messages from before a room was archived. These keys are not among the above.
     pub passed_on_by: BTreeSet<String>,
+}
+
+impl Inspection {
+    /// Returns true if what the officers have seen describes a key.
+    fn covers(&self, receipt: &Receipt) -> bool {
+        match &receipt.passed_on_by {
+            Some(member) => self.passed_on_by.contains(member),
+            None => self
+                .keys_received_ms
+                .is_some_and(|(first, last)| (first..=last).contains(&receipt.received_ms)),
+        }
+    }
 }
 
 /// Reads the first line of a bundle or of the proofs, and returns it with the checker for the others.
@@ -83,20 +97,21 @@ pub fn inspect(bundle: impl BufRead, trust: &Trust, manifest: &Manifest) -> Resu
     Ok(Inspection { coverage: checker.finish()?, keys_received_ms, passed_on_by })
 }
 
-/// Decrypts the events of a bundle into a new case file. `approval` is what the officers have seen. The proofs are checked
+/// Decrypts the events of a bundle into a new case file. `inspection` is what the officers have seen. The proofs are checked
 /// again, because the bundle can have changed since.
 ///
 /// # Errors
 /// Like [`inspect`], and if the case file exists or cannot be written. No case file remains then.
 pub fn open(
     bundle: impl BufRead,
-    (trust, approval): (&Trust, &Approval),
+    (trust, inspection): (&Trust, &Inspection),
     (manifest, key): (&Manifest, &ArchiveKey),
     path: &Path,
 ) -> Result<Summary> {
     let mut lines = Lines::new(bundle);
     let (checker, first) = start(&mut lines, trust)?;
-    ensure(checker.approval() == approval, "the bundle has changed since the officers saw its scope")?;
+    let approval = &inspection.coverage.approval;
+    ensure(checker.approval() == approval, CHANGED)?;
     let secret = key.open_secret(&lines.one(sealed_secret)?)?;
     OpenOptions::new().write(true).create_new(true).mode(0o600).open(path)?;
     let write = || -> Result<Summary> {
@@ -104,7 +119,14 @@ pub fn open(
         writer.add_proof(&first)?;
         let mut opener =
             Opener { checker, writer, sessions: Sessions::new(manifest, key), seal: Seal::new(&secret) };
-        lines.rest(|line| opener.add(line))?;
+        lines.rest(|line| {
+            if let Line::Key { sealed, .. } = &line
+                && let Ok(receipt) = sealed.receipt(manifest)
+            {
+                ensure(inspection.covers(&receipt), CHANGED)?;
+            }
+            opener.add(line)
+        })?;
         Ok(opener.writer.finish(opener.checker.finish()?)?.summary)
     };
     let result = write();

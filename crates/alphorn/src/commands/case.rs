@@ -184,7 +184,7 @@ fn open(output: Output, options: &OpenOptions) -> anyhow::Result<()> {
     let shares = collect_shares(&options.shares, &options.identities, &manifest)?;
     let key = ArchiveKey::combine(&manifest, &shares)?;
     drop(shares);
-    let approved = (&trust, &inspection.coverage.approval);
+    let approved = (&trust, &inspection);
     let summary = alphorn_cases::open(bundle()?, approved, (&manifest, &key), &options.out)
         .context("cannot open the case")?;
     drop(key);
