@@ -142,7 +142,7 @@ impl RoomKey {
             MegolmMessage::from_base64(ciphertext).map_err(|_| KeyError::new("invalid ciphertext"))?;
         let decrypted =
             self.0.decrypt(&message).map_err(|error| KeyError::new(format!("could not decrypt: {error}")))?;
-        let event: Value = serde_json::from_slice(&decrypted.plaintext)
+        let event: Value = alphorn_model::json::parse(&decrypted.plaintext)
             .map_err(|_| KeyError::new("the decrypted event is not JSON"))?;
         if event["room_id"] != room_id {
             return Err(KeyError::new("the event was encrypted for another room"));

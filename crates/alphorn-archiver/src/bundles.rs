@@ -15,7 +15,7 @@ use alphorn_archive_keys::{
     protocol::{BUNDLE_BYTES_MAX, EarlierRequest, Request, Response, SAMPLES_MAX},
     vodozemac::{Curve25519PublicKey, base64_decode},
 };
-use alphorn_model::TimestampMs;
+use alphorn_model::{TimestampMs, json};
 use serde::Deserialize;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
@@ -77,7 +77,7 @@ impl Offer {
         recipient: &Recipient,
         received_ms: TimestampMs,
     ) -> Option<Self> {
-        let event: Value = serde_json::from_slice(plaintext).ok()?;
+        let event: Value = json::parse(plaintext).ok()?;
         if !EVENT_TYPES.contains(&event["type"].as_str()?) || !is_addressed(&event, sender, recipient) {
             return None;
         }

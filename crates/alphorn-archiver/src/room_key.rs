@@ -4,7 +4,7 @@ use alphorn_archive_keys::{
     KeyOrigin, MEGOLM, RoomKey, parse_signing_key,
     vodozemac::{Curve25519PublicKey, olm::OlmMessage},
 };
-use alphorn_model::TimestampMs;
+use alphorn_model::{TimestampMs, json};
 use serde::Deserialize as _;
 use serde_json::Value;
 use zeroize::Zeroizing;
@@ -48,7 +48,7 @@ pub fn parse_room_key(
     recipient: &Recipient,
     received_ms: TimestampMs,
 ) -> Option<(RoomKey, KeyOrigin)> {
-    let mut event: Value = serde_json::from_slice(plaintext).ok()?;
+    let mut event: Value = json::parse(plaintext).ok()?;
     let Value::String(session_key) = event.pointer_mut("/content/session_key")?.take() else { return None };
     let key = RoomKey::from_session_key(&Zeroizing::new(session_key)).ok()?;
     let is_valid = event["type"] == "m.room_key"
