@@ -56,6 +56,8 @@ export interface OpenedMessage {
     sender: string | null;
     time: number | null;
     isDeleted: boolean;
+    /** No signature of the archiver covers the content of such a message. */
+    isUnencrypted: boolean;
     reasons: Reasons | null;
     event: ReviewedEvent | null;
     problem: Problem | null;
@@ -127,6 +129,7 @@ export async function openMessage(
         sender: null,
         time,
         isDeleted: !!event?.is_deleted,
+        isUnencrypted: false,
         reasons: null,
         event: null,
         note: null,
@@ -144,6 +147,7 @@ export async function openMessage(
     return {
         ...closed,
         sender: excerpt.sender,
+        isUnencrypted: !excerpt.key && typeof read !== "string",
         reasons: excerpt.reasons,
         note: note && text(note),
         ...(typeof read === "string" ? { problem: read } : { problem: null, event: read }),

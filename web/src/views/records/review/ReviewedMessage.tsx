@@ -19,11 +19,14 @@ const field = (value: unknown, name: string): unknown => (value as Record<string
 function useSummary(event: ReviewedEvent): string {
     const t = useTranslation();
     const { type, state_key, content } = event;
-    const body =
-        field(field(content, "m.new_content") ?? content, "body") ?? field(field(content, "m.relates_to"), "key");
+    // Clients differ in which of these they show, so a reviewer sees them all.
+    const texts = [field(content, "m.new_content"), content]
+        .flatMap((part) => ["body", "formatted_body", "filename"].map((name) => field(part, name)))
+        .concat(field(field(content, "m.relates_to"), "key"))
+        .filter((text) => typeof text === "string");
     if (type === "m.room.member" && typeof state_key === "string")
         return t(field(content, "membership") === "invite" ? "review.invited" : "review.joined", { user: state_key });
-    return typeof body === "string" ? body : t("review.noText");
+    return [...new Set(texts)].join("\n") || t("review.noText");
 }
 
 function Content({ event, withData }: { event: ReviewedEvent; withData: boolean }) {
@@ -48,13 +51,14 @@ function Content({ event, withData }: { event: ReviewedEvent; withData: boolean 
 export function ReviewedMessage({ message, isSelected }: { message: OpenedMessage; isSelected: boolean }) {
     const t = useTranslation();
     const language = useLanguage();
-    const { sender, time, isDeleted, event, problem } = message;
+    const { sender, time, isDeleted, isUnencrypted, event, problem } = message;
     return (
         <div className={isSelected ? "rv-message selected" : "rv-message"} aria-current={isSelected || undefined}>
             <div className="row wrap sm">
                 {sender && <Signer id={sender} />}
                 {time && <span className="muted">{dateAndTime(time, language)}</span>}
                 {!!field(event?.content, "m.new_content") && <span className="tag">{t("review.edit")}</span>}
+                {isUnencrypted && <span className="tag">{t("review.unencrypted")}</span>}
                 {isDeleted && <span className="tag">{t("review.deleted")}</span>}
             </div>
             {event && <Content event={event} withData={isSelected} />}
