@@ -1,5 +1,6 @@
 //! Federation between sites and other servers.
 
+mod confidentiality;
 mod directories;
 mod encryption;
 mod files;

@@ -17,11 +17,12 @@ pub fn is_allowed_by_acl(content: &Value, server: &ServerName) -> bool {
         return false;
     }
     let host = server.host().to_ascii_lowercase();
-    let is_listed = |field| {
+    let is_listed = |field, host: &str| {
         let mut patterns = alphorn_model::json::items(content, field).filter_map(Value::as_str);
         patterns.any(|pattern| matches_glob(pattern.to_ascii_lowercase().as_bytes(), host.as_bytes()))
     };
-    !is_listed("deny") && is_listed("allow")
+    // A final dot names the same host.
+    !is_listed("deny", &host) && !is_listed("deny", host.trim_end_matches('.')) && is_listed("allow", &host)
 }
 
 /// Returns the labels in the content of a residency event.
@@ -66,6 +67,7 @@ mod tests {
         assert!(!allows(&acl, "evil.example.org"));
         assert!(!allows(&acl, "10.0.0.1"));
         assert!(allows(&json!({ "allow": ["10.0.0.?"], "allow_ip_literals": "no" }), "10.0.0.1"));
+        assert!(!allows(&json!({ "allow": ["*"], "deny": ["evil.org"] }), "evil.org."));
         assert!(!allows(&json!({}), "example.org"));
     }
 }

@@ -162,6 +162,18 @@ impl Shared {
         if event.satisfies_policy(&policy.content, &room.rules) {
             return Ok(event.clone());
         }
+        // The request contains the whole event.
+        let server = policy.server.clone();
+        let access = self.read_room_short(&room.id, move |reader, federation, stored| {
+            federation.check_room_access(reader, stored.ok_or_else(Refusal::internal)?.nid, &server)
+        });
+        access.await.map_err(|refusal| match refusal.code {
+            ErrorCode::Forbidden => Refusal::forbidden(format!(
+                "nobody can write in this room while it excludes its policy server {}",
+                policy.server
+            )),
+            _ => refusal,
+        })?;
         let request = FederationRequest::post("/_matrix/policy/v1/sign".to_owned(), &*event.json);
         let signatures: RawJson =
             self.federation.fetch(&policy.server, request).await.map_err(|error| match error {

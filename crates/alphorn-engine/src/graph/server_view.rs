@@ -78,7 +78,7 @@ impl<'a> ServerView<'a> {
 
     /// Returns true if the history visibility at an event allows the server to read its content.
     fn is_visible(&self, found: &GraphEvent, pdu: &Pdu) -> Result<bool, ReadError> {
-        let (reader, room, at) = (self.graph.reader, self.graph.row.nid, found.event.position);
+        let reader = self.graph.reader;
         if pdu.sender.server_name() == self.server {
             return Ok(true);
         }
@@ -97,6 +97,11 @@ impl<'a> ServerView<'a> {
                 return Ok(false);
             }
         }
+        self.can_read_at(found.event.position)
+    }
+
+    fn can_read_at(&self, at: Position) -> Result<bool, ReadError> {
+        let (reader, room) = (self.graph.reader, self.graph.row.nid);
         let had = |membership| reader.had_member_at(room, self.server.as_str(), membership, at);
         if had(Membership::Join)? {
             return Ok(true);
@@ -190,7 +195,7 @@ impl<'a> ServerView<'a> {
     }
 
     /// Returns the state before an event, with or without memberships. `None` if that is unknown, or the event was
-    /// rejected.
+    /// rejected. Entries from a history that the server may not read are redacted.
     ///
     /// # Errors
     /// If the store fails.
@@ -201,13 +206,17 @@ impl<'a> ServerView<'a> {
         };
         let entries = self.graph.reader.state_in(self.graph.row.nid, before)?.into_iter();
         let positions = entries.filter(|((kind, _), _)| with_members || kind != "m.room.member");
-        let mut auth = alphorn_domain::graph::auth_event_ids(&self.graph.rules, &self.parse(&found)?);
+        let event = self.parse(&found)?;
+        let mut auth = alphorn_domain::graph::auth_event_ids(&self.graph.rules, &event);
+        let sees_all = event.sender.server_name() == self.server || self.can_read_at(found.event.position)?;
         let mut state = Vec::new();
         for id in self.event_ids(positions.map(|(_, position)| position).collect()) {
             let id = id?;
             let Some(found) = self.find(&id)? else { continue };
-            auth.extend(self.parse(&found)?.auth_events);
-            state.push((id, self.json(found, true)?));
+            let entry = self.parse(&found)?;
+            let is_visible = sees_all || self.is_visible(&found, &entry)?;
+            auth.extend(entry.auth_events);
+            state.push((id, self.json(found, is_visible)?));
         }
         Ok(Some(StateResponse { state, auth_chain: self.chain(auth)? }))
     }
