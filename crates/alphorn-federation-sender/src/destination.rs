@@ -37,6 +37,9 @@ const TRANSACTION_DURATION: Duration = Duration::from_secs(5);
 const BYTES_MIN: usize = 6_000;
 const BYTES_MAX: usize = 512 << 10;
 
+/// The largest response to a transaction. It has at most an error message for each of 50 events.
+const RESPONSE_BYTES_MAX: usize = 512 << 10;
+
 /// Receivers can need some time for 50 events.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -249,7 +252,10 @@ impl Destination<'_> {
         let request = FederationRequest::put(format!("/_matrix/federation/v1/send/{id}"), &body);
         let sent = sender
             .federation
-            .fetch_bytes(self.server, FederationRequest { timeout: TIMEOUT, ..request })
+            .fetch_bytes(
+                self.server,
+                FederationRequest { timeout: TIMEOUT, response_bytes_max: RESPONSE_BYTES_MAX, ..request },
+            )
             .await;
         let statistics = &sender.statistics;
         if sent.is_ok() {

@@ -37,6 +37,8 @@ pub(crate) struct BodyMemory {
     users: Arc<Pool<Subject>>,
     unauthenticated: Arc<Pool<Subject>>,
     servers: Arc<Pool<Subject>>,
+    /// For sites that have shown their client certificate.
+    sites: Arc<Pool<Subject>>,
 }
 
 impl BodyMemory {
@@ -48,6 +50,7 @@ impl BodyMemory {
             users: Pool::new((bytes_max / 8).max(body), bytes_max.max(body)),
             unauthenticated: Pool::new((bytes_max / 32).max(1 << 20), (bytes_max / 4).max(1 << 20)),
             servers: Pool::new(2 * SERVER_BODY_BYTES_MAX as u64, 5 * SERVER_BODY_BYTES_MAX as u64),
+            sites: Pool::new(2 * SERVER_BODY_BYTES_MAX as u64, 5 * SERVER_BODY_BYTES_MAX as u64),
         }
     }
 }
@@ -73,6 +76,7 @@ pub(crate) async fn receive(
     let timeout = if is_unauthenticated { UNAUTHENTICATED_BODY_TIMEOUT } else { BODY_TIMEOUT };
     // Boxed, because the future of each handler would otherwise have its size.
     let (body, share) = Box::pin(receive_within(request, pool, &subject, bytes_max, timeout)).await?;
+    share.set_busy(true);
     Ok((body, Some(share)))
 }
 
@@ -87,13 +91,27 @@ fn take_arrived(body: &mut Body, bytes_max: usize) -> Option<Bytes> {
     None
 }
 
-/// Like [`receive`], for another server. Its signature covers the body, so its network is charged.
+/// Like [`receive`], for another server. Its signature covers the body, so its network is charged, and the share stays
+/// idle until the caller has verified that.
 pub(crate) async fn receive_from_server(
     request: Request,
     memory: &BodyMemory,
 ) -> Result<(Bytes, PoolShare<Subject>), ApiError> {
     let subject = Caller::current().map_or(Subject::Unauthenticated, |caller| caller.subject());
-    receive_within(request, &memory.servers, &subject, SERVER_BODY_BYTES_MAX, BODY_TIMEOUT).await
+    let pool = if matches!(subject, Subject::User(_)) { &memory.sites } else { &memory.servers };
+    receive_within(request, pool, &subject, SERVER_BODY_BYTES_MAX, BODY_TIMEOUT).await
+}
+
+/// Waits for a future, unless another request gets the memory of this one.
+pub(crate) async fn unless_revoked<T>(
+    share: &PoolShare<Subject>,
+    future: impl Future<Output = T>,
+) -> Result<T, ApiError> {
+    tokio::select! {
+        biased;
+        () = share.revoked() => Err(rate_limited(RETRY_MS)),
+        output = future => Ok(output),
+    }
 }
 
 async fn receive_within(
@@ -112,7 +130,6 @@ async fn receive_within(
             Err(Refusal::new(ErrorCode::Unknown, "timed out receiving the body").with_status(408).into())
         }
     }?;
-    share.set_busy(true);
     Ok((body, share))
 }
 

@@ -6,12 +6,13 @@ use std::collections::BTreeMap;
 use alphorn_engine::{FALLBACK_KEYS, ReadError};
 use alphorn_http::{App, federation::Edu};
 use alphorn_model::{
-    Aggregate, Fact, Position, Refusal, ServerName, UserId,
+    Aggregate, Fact, OwnedUserId, Position, RawJson, Refusal, ServerName,
     fact::{KeysFact, RemoteKeysFact},
     json,
 };
 use alphorn_store::Reader;
 use futures_util::future::try_join_all;
+use serde::Deserialize;
 use serde_json::Value;
 
 use super::remote_lists::{self, DEVICES_MAX, STREAM_ID_MAX};
@@ -23,9 +24,15 @@ enum Kind {
     FallbackKeys,
 }
 
-/// Applies the updates among the EDUs of a transaction.
+#[derive(Deserialize)]
+struct Head {
+    user_id: OwnedUserId,
+}
+
+/// Applies the updates among the EDUs of a transaction. They are parsed one at a time, because a tree can be a hundred times as
+/// large as its text.
 pub(crate) async fn receive(app: &App, origin: &ServerName, edus: &[Edu]) -> Result<(), Refusal> {
-    let mut by_user = BTreeMap::<String, Vec<(Kind, Value)>>::new();
+    let mut by_user = BTreeMap::<String, Vec<(Kind, RawJson)>>::new();
     for edu in edus {
         let kind = match edu.edu_type.as_str() {
             "m.device_list_update" => Kind::Device,
@@ -33,10 +40,10 @@ pub(crate) async fn receive(app: &App, origin: &ServerName, edus: &[Edu]) -> Res
             FALLBACK_KEYS if remote_lists::copies_fallback_keys(app, origin) => Kind::FallbackKeys,
             _ => continue,
         };
-        let Ok(content) = json::parse::<Value>(edu.content.get().as_bytes()) else { continue };
-        let user = content["user_id"].as_str().and_then(|user| UserId::parse(user).ok());
-        if let Some(user) = user.filter(|user| user.server_name() == origin) {
-            by_user.entry(user.into()).or_default().push((kind, content));
+        if let Ok(Head { user_id }) = json::parse(edu.content.get().as_bytes())
+            && user_id.server_name() == origin
+        {
+            by_user.entry(user_id.into()).or_default().push((kind, edu.content.clone()));
         }
     }
     let writes = by_user.into_iter().map(|(user, updates)| {
@@ -50,7 +57,7 @@ fn decide(
     app: &App,
     reader: &Reader<'_>,
     user: &str,
-    updates: &[(Kind, Value)],
+    updates: &[(Kind, RawJson)],
 ) -> Result<Vec<Fact>, ReadError> {
     if !remote_lists::shares_room(app, reader, user, Position::END)? {
         return Ok(Vec::new());
@@ -64,6 +71,7 @@ fn decide(
     let mut changes =
         Changes { user, stream_id: list.stream_id, devices: devices.collect(), facts: Vec::new() };
     for (kind, content) in updates {
+        let Ok(content) = &json::parse::<Value>(content.get().as_bytes()) else { continue };
         match (kind, content["device_id"].as_str()) {
             (Kind::Device, Some(device)) if !changes.add_device(device, content) => return Ok(vec![stale]),
             (Kind::SigningKeys, _) => {

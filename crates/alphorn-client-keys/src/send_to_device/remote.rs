@@ -39,6 +39,9 @@ const SLOW_LINK_LIMIT: &str = "to-device bytes on slow link";
 /// The maximum size of the messages of a received EDU, after `*` is expanded.
 const RECEIVED_BYTES_MAX: usize = 4 << 20;
 
+/// Most unknown devices in an EDU of a server that is not a site. Each costs queries, and no write budget limits them.
+const UNKNOWN_DEVICES_MAX: usize = 500;
+
 /// A server can invent senders, each with a budget of its own. So those who share no room with the recipient, and are not
 /// from a site, can leave messages only while fewer wait from their server, and from all servers that are not sites: a
 /// number and a size in bytes.
@@ -204,7 +207,7 @@ impl Content {
     /// Returns the valid messages for devices of this server, as far as the limits allow.
     fn deliverable(&self, reader: &Reader<'_>, sites: &[Site]) -> Result<Vec<ToDeviceMessage>, ReadError> {
         let is_site = sites.iter().any(|site| site.server == self.sender.server_name());
-        let (mut messages, mut bytes) = (Vec::new(), 0);
+        let (mut messages, mut bytes, mut unknown) = (Vec::new(), 0, 0);
         for (user, by_device) in self.messages.iter().take(MESSAGES_MAX) {
             let Ok(user) = UserId::parse(user) else { continue };
             let is_stranger = !is_site && !reader.share_room(self.sender.as_str(), user.as_str())?;
@@ -212,7 +215,12 @@ impl Content {
                 if !content.get().starts_with('{') || content.get().len() > MESSAGE_BYTES_MAX {
                     continue;
                 }
-                for device in receiving_devices(reader, user.as_str(), device)? {
+                let devices = receiving_devices(reader, user.as_str(), device)?;
+                unknown += usize::from(devices.is_empty());
+                if !is_site && unknown > UNKNOWN_DEVICES_MAX {
+                    return Ok(messages);
+                }
+                for device in devices {
                     if is_stranger && !self.has_space_for_stranger(reader, sites, &user, &device)? {
                         continue;
                     }

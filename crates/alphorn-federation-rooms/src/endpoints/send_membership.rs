@@ -93,7 +93,7 @@ async fn join(
 ) -> Result<JoinResponse> {
     let event = rooms.accept_membership(id, &request, Membership::Join).await?;
     let (own, origin) = (rooms.engine().server_name().to_string(), request.origin.to_string());
-    let _permit = rooms.state_responses.acquire().await;
+    let _permit = request.wait_for(rooms.state_responses.acquire()).await?;
     let read = rooms.read_for_member(id, request.origin, move |reader, stored, view| {
         let state = view.state_before(&event.pdu.event_id, !omit_members)?;
         let StateResponse { state, auth_chain } =

@@ -37,7 +37,7 @@ struct Transaction {
 }
 
 pub(super) async fn receive(State(rooms): State<SharedRooms>, request: SignedRequest) -> Result {
-    let _turn = rooms.transactions.lock(request.origin.as_str()).await;
+    let _turn = request.wait_for(rooms.transactions.lock(request.origin.as_str())).await?;
     // Each event and EDU is checked by itself, so that one with bad JSON does not block the others permanently.
     let parsed = serde_json::from_slice::<Transaction>(&request.body);
     let Transaction { pdus, edus } = parsed.map_err(|error| Refusal::bad_json(error.to_string()))?;

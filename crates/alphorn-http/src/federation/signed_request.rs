@@ -8,7 +8,10 @@ use http::request::Parts;
 use serde::de::DeserializeOwned;
 
 use super::Federation;
-use crate::{ApiError, App, parse_body, receive_body::receive_from_server};
+use crate::{
+    ApiError, App, parse_body,
+    receive_body::{receive_from_server, unless_revoked},
+};
 
 /// The authenticated server of a request without a body.
 pub struct Origin(pub OwnedServerName);
@@ -20,7 +23,7 @@ pub struct SignedRequest {
     /// The body as it was received.
     pub body: Bytes,
     /// The body counts as memory as long as the handler runs.
-    _memory: PoolShare<Subject>,
+    memory: PoolShare<Subject>,
 }
 
 impl SignedRequest {
@@ -30,6 +33,14 @@ impl SignedRequest {
     /// See [`parse_body`].
     pub async fn json<T: DeserializeOwned>(&self, app: &App) -> Result<T, ApiError> {
         parse_body(app, &self.body).await
+    }
+
+    /// Waits for a lock or a permit.
+    ///
+    /// # Errors
+    /// `M_LIMIT_EXCEEDED` if another request gets the memory of this body meanwhile.
+    pub async fn wait_for<T>(&self, turn: impl Future<Output = T>) -> Result<T, ApiError> {
+        unless_revoked(&self.memory, turn).await
     }
 }
 
@@ -71,7 +82,8 @@ where
         let (parts, body) = request.into_parts();
         federation(&app)?.claimed_origin(&parts)?;
         let (body, memory) = receive_from_server(Request::new(body), app.body_memory()).await?;
-        let origin = authenticate(&app, &parts, &body).await?;
-        Ok(Self { origin, body, _memory: memory })
+        let origin = unless_revoked(&memory, Box::pin(authenticate(&app, &parts, &body))).await??;
+        memory.set_busy(true);
+        Ok(Self { origin, body, memory })
     }
 }
