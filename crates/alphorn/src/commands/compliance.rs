@@ -44,12 +44,14 @@ pub(crate) fn hold(config: &Config, output: Output, request: &HoldRequest) -> an
             table(["ID", "NAME", "ROOMS", "PLACED", "RELEASED"], items(result, "holds").map(row).collect())
         }
         HoldRequest::Place { .. } => format!(
-            "The hold {} is in force in {} rooms since {}.\n",
+            "The hold {} is in force in {} since {}.\n",
             text(result, "hold_id"),
-            result["rooms"],
+            count(&result["rooms"], "room"),
             timestamp(result, "placed_at_ms")
         ),
-        _ => format!("A release would destroy {}, and {} files.\n", amount(result), result["files"]),
+        _ => {
+            format!("A release would destroy {}, and {}.\n", amount(result), count(&result["files"], "file"))
+        }
     })
 }
 
@@ -114,5 +116,9 @@ fn class_row(listed: &Value) -> [String; 8] {
 /// Describes the messages of a preview.
 fn amount(preview: &Value) -> String {
     let bound = if preview["is_partial"] == true { "at least " } else { "" };
-    format!("{bound}{} messages in {} rooms", preview["messages"], preview["rooms"])
+    format!("{bound}{} in {}", count(&preview["messages"], "message"), count(&preview["rooms"], "room"))
+}
+
+fn count(number: &Value, noun: &str) -> String {
+    format!("{number} {noun}{}", if *number == 1 { "" } else { "s" })
 }
