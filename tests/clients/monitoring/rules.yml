@@ -12,6 +12,26 @@ tests:
     promql_expr_test:
       - { expr: &firing 'count by (alertname) (ALERTS{alertstate="firing"}) > bool 0', eval_time: 9m, exp_samples: [] }
       - { expr: *firing, eval_time: 30m, exp_samples: [{ labels: '{alertname="AlphornBudgetBurnsFast"}', value: 1 }] }
+  - name: 2 % are late after three good hours, which only the rate of one hour shows
+    interval: 1m
+    input_series:
+      - { series: 'alphorn_objective_writes_total{job="alphorn",instance="n1",result="on_time"}', values: 0+588x210 }
+      - { series: 'alphorn_objective_writes_total{job="alphorn",instance="n1",result="late"}', values: 0x179 0+12x30 }
+      - { series: 'up{job="alphorn",instance="n1"}', values: 1x210 }
+      - { series: 'alphorn_readable{job="alphorn",instance="n1"}', values: 1x210 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 200m, exp_samples: [] }
+      - { expr: *firing, eval_time: 208m, exp_samples: [{ labels: '{alertname="AlphornBudgetBurnsFast"}', value: 1 }] }
+  - name: 0.5 % are late, which is too much only for six hours
+    interval: 1m
+    input_series:
+      - { series: 'alphorn_objective_writes_total{job="alphorn",instance="n1",result="on_time"}', values: 0+995x40 }
+      - { series: 'alphorn_objective_writes_total{job="alphorn",instance="n1",result="late"}', values: 0x9 0+5x30 }
+      - { series: 'up{job="alphorn",instance="n1"}', values: 1x40 }
+      - { series: 'alphorn_readable{job="alphorn",instance="n1"}', values: 1x40 }
+    promql_expr_test:
+      - { expr: *firing, eval_time: 20m, exp_samples: [] }
+      - { expr: *firing, eval_time: 35m, exp_samples: [{ labels: '{alertname="AlphornBudgetBurnsFast"}', value: 1 }] }
   - name: half of the deliveries are late
     interval: 1m
     input_series:
@@ -26,12 +46,12 @@ tests:
     interval: 1m
     input_series:
       - { series: 'alphorn_objective_writes_total{job="alphorn",instance="n1",result="on_time"}', values: 0+999x99 }
-      - { series: 'alphorn_objective_writes_total{job="alphorn",instance="n1",result="late"}', values: 0+1x99 }
+      - { series: 'alphorn_objective_writes_total{job="alphorn",instance="n1",result="late"}', values: 0x9 0+1x89 }
       - { series: 'up{job="alphorn",instance="n1"}', values: 1x99 }
       - { series: 'alphorn_readable{job="alphorn",instance="n1"}', values: 1x99 }
     promql_expr_test:
-      - { expr: *firing, eval_time: 50m, exp_samples: [] }
-      - { expr: *firing, eval_time: 70m, exp_samples: [{ labels: '{alertname="AlphornBudgetBurnsSlowly"}', value: 1 }] }
+      - { expr: *firing, eval_time: 70m, exp_samples: [] }
+      - { expr: *firing, eval_time: 90m, exp_samples: [{ labels: '{alertname="AlphornBudgetBurnsSlowly"}', value: 1 }] }
   - name: the only node is killed
     interval: 1m
     input_series:
