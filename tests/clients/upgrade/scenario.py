@@ -31,6 +31,11 @@ def runs_next(machine):
     return machine.json("upgrade status").get("version") == NEXT
 
 
+def highest_level(machine):
+    """Programs from before feature levels lack the command."""
+    return machine.json("upgrade status").get("highest_level", 1)
+
+
 def wait_for_writes(writers):
     counts = [len(writer.acknowledged) + 10 for writer in writers]
     wait_for("messages", lambda: all(len(writer.acknowledged) >= count for writer, count in zip(writers, counts)))
@@ -94,6 +99,10 @@ def one_after_another(machines, writers, release):
         wait_for_cluster(machines)
         wait_for_writes(writers)
         if release == "this" and machine is machines[0]:
+            level = highest_level(machine)
+            if level > 1 and level == highest_level(machines[1]):
+                print(f"# the older program has level {level} too, so there is no finalisation that it could prevent")
+                continue
             assert machine.json("upgrade status")["stage"] == "rolling"
             assert "node 2 runs the older version" in machine.refusal("alphorn upgrade finalise --yes")
     passed(f"one after another, to {release}: writes paused for {max(one.longest_pause(start) for one in writers):.1f} s")
