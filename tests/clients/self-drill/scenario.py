@@ -90,6 +90,10 @@ class Site:
         self.token = self.first.json("source save watcher --template it --format watcher --heartbeat 3600 --from mirjam")["token"]
         self.watcher.start(self.token)
 
+    def set_links(self, state):
+        for machine in self.machines:
+            host("ip", "link", "set", f"{BRIDGE}n{machine.number}", state)
+
     def status(self):
         return self.call("ben", "GET", f"{DRILLS}/status")
 
@@ -226,7 +230,8 @@ def after_the_announcement(site):
 def compare(site, result, capture):
     sentence, captured = site.published(), capture.longest_pause()
     published = float(re.search(r"([\d.]+) s without sending", sentence)[1])
-    assert max(abs(published - captured), abs(result["pause_ms"] / 1000 - captured)) <= TOLERANCE_SECONDS, (result, captured)
+    difference = max(abs(published - captured), abs(result["pause_ms"] / 1000 - captured))
+    assert difference <= TOLERANCE_SECONDS, f"the capture differs: {captured:.3f} s, published {published} s, {result}"
     assert result["acknowledged"] == len(capture.acknowledged), (result, len(capture.acknowledged))
     assert {writer for writer, _ in capture.acknowledged} == {"public", "direct"}
     passed(f"{sentence} (reported {result['pause_ms']} ms, captured {captured * 1000:.0f} ms, {result['acknowledged']} messages)")
@@ -285,20 +290,20 @@ def loss(site):
 def unreachable(site):
     """As soon as the leader is dead, all machines lose their network, so that nothing can tell it to end the fault."""
     site.plan("--usual-pause kill-leader=8")
-    links = lambda state: [host("ip", "link", "set", f"{BRIDGE}n{machine.number}", state) for machine in site.machines]
     with Capture() as capture:
         drill = site.begin("kill-leader")
         target = site.wait_for_target()
         node = process_of(target, "alphorn")
         wait_for("the fault", lambda: not has_log_server(target))
         start = time.monotonic()
-        links("down")
+        site.set_links("down")
         wait_for("the log server", lambda: has_log_server(target))
         seconds = time.monotonic() - start
-        assert 10 < seconds < 26 and process_of(target, "alphorn") not in (node, "0"), seconds
+        assert 10 < seconds < 26, f"the fault of 16 s lasted {seconds:.0f} s"
+        assert process_of(target, "alphorn") not in (node, "0")
         assert all(request(machine, "GET", "/health", timeout=1)[0] == 0 for machine in site.machines)
         passed(f"a fault of 16 s is undone after {seconds:.0f} s, while no machine can be reached")
-        links("up")
+        site.set_links("up")
         result = site.result(drill)
     assert (result["outcome"], result["exceeded_limit"], result["lost"]) == ("failed", True, 0), result
     compare(site, result, capture)
@@ -326,9 +331,44 @@ def schedule(site):
     passed(f"on schedule: {site.published()}")
 
 
+def must_fail(part, site, reason):
+    try:
+        part(site)
+    except AssertionError as failure:
+        if not str(failure).startswith(reason):
+            raise
+        passed(f"the sabotage fails the part {part.__name__}: {failure}")
+    else:
+        raise AssertionError(f"the part {part.__name__} has not noticed the sabotage")
+
+
+def wrong_pause(site):
+    site.balancer.hidden_ms = 500
+    must_fail(faults, site, "the capture differs")
+    site.balancer.hidden_ms = 0
+
+
+def wrong_timer(site):
+    """The service reads the duration of a fault when its NATS server has ended. A script around that server changes it first."""
+    program, timer = "/usr/lib/alphorn/nats-server", "/var/lib/alphorn/cluster/drill"
+    script = f'#!/bin/sh\n/usr/lib/programs/nats-server "$@"\ntest ! -e {timer} || printf 120000 >{timer}'
+    for machine in site.machines:
+        machine.run(f"mv {program} /usr/lib/programs\necho '{script}' >{program}\nchmod 755 {program}\nsystemctl restart alphorn-log")
+        wait_for("the log server", lambda: has_log_server(machine))
+        site.wait_until_unmet([])
+    earlier = len(site.status()["results"])
+    must_fail(unreachable, site, "the fault of 16 s lasted")
+    site.set_links("up")
+    wait_for("the result", lambda: len(site.status()["results"]) > earlier, 480)
+    site.close_incident(max(result["id"] for result in site.status()["results"]))
+
+
 def main():
     parts = {part.__name__: part for part in [preconditions, faults, stop, loss, unreachable, unjudged, schedule]}
-    chosen = [parts[name] for name in sys.argv[1:] or parts]
+    if sys.argv[1:] == ["--sabotage"]:
+        chosen = [faults, unreachable, wrong_pause, wrong_timer]
+    else:
+        chosen = [parts[name] for name in sys.argv[1:] or parts]
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     with ExitStack() as cleanup:
         folder = Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="alphorn-self-drill-")))
