@@ -83,7 +83,8 @@ async fn a_server_that_is_not_ready_refuses_a_drill_and_names_each_reason() {
     for reason in ["approval", "rehearsal", "no watcher", "no duty officer"] {
         assert!(refusal.contains(reason), "{refusal}");
     }
-    assert!(run(&server, "drill now change-site").await.unwrap_err().contains("not a cluster"));
+    let refusal = run(&server, "drill now change-site").await.unwrap_err();
+    assert_eq!(refusal.contains("not a cluster"), server.cluster_name().is_none(), "{refusal}");
     assert!(!holds(&root, "nodes").await && holds(&root, "alerts").await);
     assert!(root.get(&format!("{API}/status")).await.expect_ok()["current"].is_null());
 

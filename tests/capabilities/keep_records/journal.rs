@@ -283,12 +283,17 @@ async fn files_stay_as_long_as_the_rooms_of_their_uploader_and_a_missing_one_is_
     Files::flushed(&office.server).await;
     office.wait_for("the second upload is disposed of", |_| !has_word(&journal, "the second upload")).await;
     assert!(has_word(&journal.join("files"), "the first upload"));
-    assert!(has_word(&journal.join("segments"), "\"is_lost\":true"));
+    // A cluster has another copy of the file.
+    let is_cluster = office.server.cluster_name().is_some();
+    assert_eq!(has_word(&journal.join("segments"), "\"is_lost\":true"), !is_cluster);
+    assert_eq!(has_word(&journal.join("files"), "missing bytes"), is_cluster);
 }
 
 #[tokio::test]
 async fn a_restored_server_continues_the_journal_once_an_operator_confirms_it() {
-    let mut server = Server::start().await;
+    // Only the copy of a single server can be restored mute, so this server never uses JetStream.
+    let mut server = Server::builder().prepare().unwrap();
+    server.launch().await.unwrap();
     let (archive, anna) = (Archive::set_up(&server).await, server.register("anna").await);
     let room = anna.create_room(json!({ "io.alphorn.class": ARCHIVED_CLASS })).await;
     slow_down(&server).await;
