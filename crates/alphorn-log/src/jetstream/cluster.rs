@@ -6,6 +6,7 @@ use alphorn_model::{
     Aggregate, Digest, Fact, Record, RecordId, Seq, SystemEntropy, TimestampMs, fact::LogFact,
     record::RECORD_VERSION, release, secret,
 };
+use async_nats::jetstream::context::PublishErrorKind;
 use async_nats::{Client, HeaderMap, header, jetstream, jetstream::stream::Info};
 use bytes::Bytes;
 
@@ -193,8 +194,15 @@ impl Cluster {
         );
         let subject = self.names.aggregate_subject(&record.aggregate);
         let context = jetstream::new(self.client.clone());
-        let sent = context.publish_with_headers(subject, headers, body.into()).await;
-        let stored = sent.map_err(|error| failed(&error))?.await.map_err(|error| failed(&error))?;
+        // Not all servers know the leader of a new stream at once. No other error is retried.
+        let publish = || async {
+            let sent = context.publish_with_headers(subject.clone(), headers.clone(), body.clone().into());
+            match async { sent.await?.await }.await {
+                Err(error) if error.kind() == PublishErrorKind::StreamNotFound => Err(error),
+                result => Ok(result),
+            }
+        };
+        let stored = retry(REQUEST_TIMEOUT, publish).await.flatten().map_err(|error| failed(&error))?;
         Ok(stored.sequence)
     }
 
