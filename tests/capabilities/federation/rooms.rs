@@ -400,8 +400,11 @@ async fn return_through_lagging_site(change: MissedChange) {
         vito.join(&room).await;
     }
     has_same_state(&anna, &ben, &room).await;
+    // An initial sync would omit the room if the kick arrived first.
+    let before = ben.sync(None).await["next_batch"].take();
     anna.post(&room_path(&room, "kick"), json!({"user_id": ben.user_id})).await.expect_ok();
-    section(&ben, "leave", &room).await;
+    until("the kick arrives", async || ben.sync(before.as_str()).await["rooms"]["leave"][&room].is_object())
+        .await;
     sites.cut(0, 1);
     vito.send_text(&room, "meanwhile").await;
 
