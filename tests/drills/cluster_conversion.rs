@@ -55,7 +55,7 @@ async fn a_server_can_become_a_cluster_and_a_standalone_server_again() {
     let nats = Cluster::start(1).await;
     let home = tempfile::tempdir().unwrap();
     // The standalone server.
-    let mut standalone = Server::builder().home(home.path()).start().await;
+    let mut standalone = Server::builder().standalone().home(home.path()).start().await;
     let address = standalone.address();
     let anna = standalone.register("anna").await;
     let room = anna.create_room(json!({"name": "ward"})).await;
@@ -100,7 +100,7 @@ async fn a_server_can_become_a_cluster_and_a_standalone_server_again() {
     success(&node.run(&["store", "check"]));
     assert!(success(&node.run(&["cluster", "leave"])).contains("1 files"));
     drop(node);
-    let standalone = Server::builder().home(home.path()).address(address).start().await;
+    let standalone = Server::builder().standalone().home(home.path()).address(address).start().await;
     success(&standalone.run(&["store", "check"]));
     let anna = anna.with_client(standalone.client().clone());
     assert_eq!(file_size(&anna, &new_file).await, 200_000);

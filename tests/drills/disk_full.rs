@@ -13,7 +13,8 @@ async fn a_full_disk_refuses_writes_until_space_is_available() {
         println!("skipped: requires the right to mount a file system (root)");
         return;
     };
-    let mut server = Server::builder().home(&disk.path().join("home")).start().await;
+    // The log of a cluster would be on another disk.
+    let mut server = Server::builder().standalone().home(&disk.path().join("home")).start().await;
     let alice = server.register("alice").await;
     let room = alice.create_room(json!({ "name": "ward" })).await;
     let mut acknowledged = vec![alice.send_text(&room, "before").await];

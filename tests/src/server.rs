@@ -76,9 +76,16 @@ pub struct ServerBuilder {
     binary: Option<PathBuf>,
     home: Option<PathBuf>,
     address: Option<SocketAddr>,
+    is_standalone: bool,
 }
 
 impl ServerBuilder {
+    /// Uses the log in SQLite even with `ALPHORN_TEST_LOG=jetstream`, for tests of what only a single server does.
+    #[must_use]
+    pub fn standalone(self) -> Self {
+        Self { is_standalone: true, ..self }
+    }
+
     /// Sets the address of the server. Default: a free port on loopback.
     #[must_use]
     pub fn address(self, address: SocketAddr) -> Self {
@@ -130,8 +137,11 @@ impl ServerBuilder {
     /// # Errors
     /// If the server does not start.
     pub async fn try_start(self) -> Result<Server, ServerError> {
+        let is_standalone = self.is_standalone;
         let mut server = self.prepare()?;
-        server.choose_log().await?;
+        if !is_standalone {
+            server.choose_log().await?;
+        }
         server.launch().await?;
         Ok(server)
     }

@@ -291,9 +291,8 @@ async fn files_stay_as_long_as_the_rooms_of_their_uploader_and_a_missing_one_is_
 
 #[tokio::test]
 async fn a_restored_server_continues_the_journal_once_an_operator_confirms_it() {
-    // Only the copy of a single server can be restored mute, so this server never uses JetStream.
-    let mut server = Server::builder().prepare().unwrap();
-    server.launch().await.unwrap();
+    // Only the copy of a single server can be restored mute.
+    let mut server = Server::builder().standalone().start().await;
     let (archive, anna) = (Archive::set_up(&server).await, server.register("anna").await);
     let room = anna.create_room(json!({ "io.alphorn.class": ARCHIVED_CLASS })).await;
     slow_down(&server).await;
