@@ -51,7 +51,10 @@ pub(super) fn result(output: &Output) -> Value {
 
 impl Bank {
     pub(super) async fn open() -> Self {
-        let server = Server::start().await;
+        Self::open_on(Server::start().await).await
+    }
+
+    pub(super) async fn open_on(server: Server) -> Self {
         let archive = Archive::set_up(&server).await;
         let people = ["rita", "remo", "rosa"].map(|name| Person::register(&server, name));
         let people = futures_util::future::join_all(people).await;

@@ -4,7 +4,8 @@ use std::process::Command;
 use std::time::Duration;
 
 use alphorn_model::{Clock as _, SystemClock};
-use alphorn_tests::archive::{Sender, all_bytes, create_archived_room, status_when};
+use alphorn_tests::Server;
+use alphorn_tests::archive::{Sender, all_bytes, command, create_archived_room, status_when};
 use alphorn_tests::user::room_path;
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD_NO_PAD, URL_SAFE_NO_PAD};
@@ -262,6 +263,36 @@ async fn a_false_key_does_not_spoil_the_archived_messages_of_its_sender() {
     anna.replace_ratchet(&room);
     anna.share_key(&room).await;
     wait_for_keys(3).await;
+
+    let bundle = bank.bundle("desk", &[&room], period).await;
+    let opened = result(&bank.open_case(&bundle, "desk.case", &[1, 2, 3]));
+    assert_eq!([&opened["contents"]["decrypted"], &opened["contents"]["undecrypted"]], [1, 0], "{opened}");
+}
+
+#[tokio::test]
+async fn a_false_key_does_not_hide_the_true_one_that_a_restore_has_lost() {
+    let mut bank = Bank::open_on(Server::builder().standalone().start().await).await;
+    let anna = bank.server.register("anna").await;
+    let room = create_archived_room(&anna, &[]).await;
+    let has_key = |status: &Value| status["archive"]["keys"] == 1;
+    let backup = bank.file("backup").display().to_string();
+    command(&bank.server, &["backup", &backup]).await;
+    let mut anna = Sender::new(&anna);
+    let from_ms = boundary().await;
+    anna.send_text(&room, "regretted").await;
+    let period = (from_ms, boundary().await);
+    status_when(&bank.server, has_key).await;
+    command(&bank.server, &["journal", "flush"]).await;
+
+    bank.server.kill();
+    std::fs::remove_dir_all(bank.server.data_dir()).unwrap();
+    command(&bank.server, &["restore", &backup]).await;
+    bank.server.start_again().await;
+    bank.archive.plan_journal(&bank.server).await;
+    status_when(&bank.server, |status| status["archive"]["keys"] == 0).await;
+    anna.replace_ratchet(&room);
+    anna.share_key(&room).await;
+    status_when(&bank.server, has_key).await;
 
     let bundle = bank.bundle("desk", &[&room], period).await;
     let opened = result(&bank.open_case(&bundle, "desk.case", &[1, 2, 3]));

@@ -175,7 +175,7 @@ struct Bundle {
     files: HashSet<String>,
     /// The senders of encrypted events.
     senders: BTreeSet<String>,
-    /// The keys of the current room that only the journal has, by session id. They are read when the store lacks a key.
+    /// The keys of the current room that only the journal has, by session id. They are read at their first use.
     journal_keys: Option<HashMap<String, Vec<SealedKey>>>,
 }
 
@@ -276,17 +276,19 @@ impl Bundle {
             sessions.into_iter().map(with_key).collect::<Result<Vec<_>, ReadError>>()
         });
         let stored = stored.await?;
+        // A sender can replace a key that a restore has lost with a false one.
+        let may_have_lost_keys = self.principal.engine.epochs().lost_records();
         for (stored, session_id, sender) in stored {
             let is_own = |key: &SealedKey| receipt(key).is_some_and(|receipt| receipt.sender == sender);
             let mut own: Vec<_> = stored.iter().filter(|key| is_own(key)).cloned().collect();
-            if own.is_empty() {
+            if own.is_empty() || may_have_lost_keys {
                 if self.journal_keys.is_none() {
                     self.journal_keys = Some(self.read_journal_keys(room_id).await?);
                 }
                 let keys =
                     self.journal_keys.as_ref().and_then(|keys| keys.get(&session_id)).into_iter().flatten();
                 // The journal has each replaced key twice.
-                own = keys.filter(|key| is_own(key)).take(2 * REPLACEMENTS_MAX + 1).cloned().collect();
+                own.extend(keys.filter(|key| is_own(key)).take(2 * REPLACEMENTS_MAX + 1).cloned());
             }
             // The key of another sender lets the officers say why a message is not decrypted.
             for key in if own.is_empty() { stored } else { own } {
@@ -307,8 +309,10 @@ impl Bundle {
                 let lost = self.principal.read(move |_, reader| {
                     let mut lost = Vec::new();
                     for key in batch {
-                        let Some(Receipt { room_id, session_id, .. }) = receipt(&key) else { continue };
-                        if stored_key(reader, &room_id, &session_id)?.as_ref() != Some(&key) {
+                        let Some(Receipt { room_id, session_id, sender, .. }) = receipt(&key) else {
+                            continue;
+                        };
+                        if !stored_keys(reader, &room_id, &session_id, &sender)?.contains(&key) {
                             lost.push((session_id, key));
                         }
                     }
