@@ -218,6 +218,39 @@ async fn a_rehearsal_fails_if_the_restored_log_differs_from_the_live_one() {
 }
 
 #[tokio::test]
+async fn a_lost_damaged_or_wrong_key_raises_the_alarm_at_the_next_rehearsal() {
+    let (server, other) = (Server::start().await, Server::start().await);
+    let root = administrator(&server).await;
+    let ((folder, path), (_other_folder, other_path)) =
+        (start_backups(&server).await, start_backups(&other).await);
+    let key = std::fs::read_to_string(folder.path().join("rehearsal.key")).unwrap();
+    std::fs::write(folder.path().join("damaged.key"), &key[..key.len() - 10]).unwrap();
+    let unusable = [
+        format!("{path}/lost.key --from {path}/target"),
+        format!("{path}/damaged.key"),
+        format!("{other_path}/rehearsal.key --from {path}/target"),
+    ];
+    for (round, key) in unusable.iter().enumerate() {
+        // The repetition adds nothing to the audit log.
+        for _ in 0..2 {
+            assert!(
+                error_of(&server, &format!("backup rehearse --key {key}"))
+                    .await
+                    .contains("the rehearsal failed")
+            );
+            let status = after_rehearsals(&server, &root, 2 * round + 1).await;
+            assert_eq!(status["alarms"], json!(["rehearsal_failed"]), "{key}");
+            assert!(status["rehearsals"][0]["problem"].as_str().unwrap().contains("is lost"), "{status}");
+        }
+        let title = "The rehearsal of a restore has failed";
+        until("the administrator is alerted", async || root.sync(None).await.to_string().contains(title))
+            .await;
+        result_of(&server, &format!("backup rehearse --key {path}/rehearsal.key")).await;
+        assert_eq!(after_rehearsals(&server, &root, 2 * round + 2).await["alarms"], json!([]));
+    }
+}
+
+#[tokio::test]
 async fn the_runbook_works_as_it_is_written() {
     let runbook =
         std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/backups.md")).unwrap();

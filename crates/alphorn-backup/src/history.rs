@@ -52,11 +52,20 @@ pub fn lacks_recent_rehearsal(reader: &Reader<'_>, now: TimestampMs) -> Result<b
 /// # Errors
 /// If the store fails.
 pub fn has_proven_restore(reader: &Reader<'_>, now: TimestampMs) -> Result<bool, StoreError> {
-    let last = |action| Ok::<_, StoreError>(latest(reader, action, 1)?.pop().map(|found| found.entry));
     Ok(has_plan(reader)?
         && !is_paused(reader)?
         && !lacks_recent_rehearsal(reader, now)?
-        && last(REHEARSAL_PASSED)? > last(REHEARSAL_FAILED)?)
+        && !has_last_rehearsal_failed(reader)?)
+}
+
+pub(crate) fn has_last_rehearsal_failed(reader: &Reader<'_>) -> Result<bool, StoreError> {
+    is_later(reader, REHEARSAL_FAILED, REHEARSAL_PASSED)
+}
+
+/// Returns true if an action has happened, and the other one has not happened since.
+fn is_later(reader: &Reader<'_>, action: &str, other: &str) -> Result<bool, StoreError> {
+    let last = |action| Ok::<_, StoreError>(latest(reader, action, 1)?.pop().map(|found| found.entry));
+    Ok(last(action)? > last(other)?)
 }
 
 /// Returns true if the server has a plan of continuous backups.
@@ -70,8 +79,7 @@ pub fn has_plan(reader: &Reader<'_>) -> Result<bool, StoreError> {
 /// Returns true if a restore has brought the plan back, and no operator has confirmed it since. Its keys may have been
 /// replaced later, and the real server may still write to its target.
 pub(crate) fn is_paused(reader: &Reader<'_>) -> Result<bool, StoreError> {
-    let last = |action| Ok::<_, StoreError>(latest(reader, action, 1)?.pop().map(|found| found.entry));
-    Ok(last(RESTORE)? > last(PLAN)?)
+    is_later(reader, RESTORE, PLAN)
 }
 
 /// Returns the entry of the audit log that makes a restored server mute.

@@ -22,20 +22,29 @@ pub struct KeyFile {
     pub target: String,
 }
 
+fn field<'a>(text: &'a str, start: &str) -> Option<&'a str> {
+    text.lines().find_map(|line| line.trim().strip_prefix(start))
+}
+
 impl KeyFile {
     /// Parses the content of a key file.
     ///
     /// # Errors
     /// If it lacks the key or the signer.
     pub fn parse(text: &str) -> Result<Self> {
-        let field = |start| text.lines().find_map(|line| line.trim().strip_prefix(start));
         let identity = text.lines().find_map(|line| line.trim().parse().ok());
         let lacks = |what| BackupError::impossible(format!("the key file lacks a valid line `{what}…`"));
         Ok(Self {
             identity: identity.ok_or_else(|| lacks("AGE-SECRET-KEY-"))?,
-            signer: field(SIGNER).and_then(Hex::parse).ok_or_else(|| lacks(SIGNER))?,
-            target: field(TARGET).unwrap_or_default().to_owned(),
+            signer: field(text, SIGNER).and_then(Hex::parse).ok_or_else(|| lacks(SIGNER))?,
+            target: Self::target_in(text).to_owned(),
         })
+    }
+
+    /// Returns the target that a key file names, even if the rest is damaged. It is empty if the file names none.
+    #[must_use]
+    pub fn target_in(text: &str) -> &str {
+        field(text, TARGET).unwrap_or_default()
     }
 
     /// Returns the content of the file.

@@ -33,7 +33,7 @@ pub use error::BackupError;
 pub use history::{has_plan, has_proven_restore, lacks_recent_rehearsal, restore_action};
 pub use keys::{KeyFile, NewKeys};
 pub use plan::{PlanRequest, check_canary};
-pub use rehearsal::Rehearsal;
+pub use rehearsal::{Rehearsal, report_lost_key};
 pub use report::Report;
 pub use segment::{IdentityFiles, Segment};
 pub use service::{Backups, Host};

@@ -14,6 +14,7 @@ use crate::{
     names::RESULTS,
     report::Report,
     seal::signature_line,
+    target::Target,
     time::{DAY_MS, HOUR_MS},
 };
 
@@ -31,6 +32,16 @@ pub struct Rehearsal<'a> {
 
 pub(crate) fn result_path(report: &Report) -> String {
     format!("{RESULTS}/{:013}.txt", report.finished_at_ms)
+}
+
+/// Tells the server that a rehearsal could not start, because its key is lost or damaged. The result has no signature, and the
+/// server counts every such result as a failure.
+///
+/// # Errors
+/// If the target does not store the result.
+pub async fn report_lost_key(target: &Target, clock: &dyn Clock) -> Result<()> {
+    let path = result_path(&Report { finished_at_ms: clock.now_ms(), ..Report::default() });
+    Ok(target.put(&path, "The rehearsal machine has no usable key.\n".into(), None).await?)
 }
 
 fn random_below(entropy: &dyn Entropy, limit: u64) -> u64 {

@@ -13,7 +13,7 @@ use crate::{
 const MARKER: &str = "alphorn-backups.txt";
 
 /// Objects are encrypted, so the rehearsal machine's user may read them. It writes its results as any user, and only signed
-/// ones count.
+/// ones count as a success.
 const LAYOUT: Layout =
     Layout { marker: MARKER, file_mode: 0o644, folder_mode: 0o755, open_folder: Some(RESULTS) };
 

@@ -27,6 +27,11 @@ def follow_runbook(machine):
             results = lambda: [one.get("problem") for one in machine.json("backup status")["rehearsals"]]
             until("two results", lambda: results() == [None, None], pause=1)
             passed("the unit of the package rehearses as a user of its own")
+            machine.run("rm /etc/alphorn/rehearsal.key && ! systemctl start alphorn-rehearsal")
+            until("the alarm", lambda: "rehearsal_failed" in machine.attempt("alphorn backup status --json")[1], pause=1)
+            machine.run("cp ~/backup-keys/rehearsal.key /etc/alphorn && systemctl start alphorn-rehearsal")
+            until("the end of the alarm", lambda: machine.attempt("alphorn backup status")[0], pause=1)
+            passed("without its key, the unit fails and the server raises the alarm")
             add("before")
             time = format_time(now_ms())
             add("after")

@@ -163,7 +163,7 @@ def damage(folder):
 
 
 def weeks(folder):
-    """The server's clock jumps from day to day, and the rehearsal key is lost."""
+    """The server's clock jumps from day to day, and no rehearsal runs."""
     live, target = start(folder)
     room, copy = live.room(), Server(folder, "copy")
     removed, kept = live.upload(b"removed"), live.upload(b"kept")
@@ -185,7 +185,7 @@ def weeks(folder):
         until("the segment", lambda: (status := live.status())["records"] == status["last_record"] and status["last_segment_at_ms"] > history[-1][1])
         assert ("rehearsal_overdue" in live.status()["alarms"]) == (day >= 2)
     until("the alert", lambda: live.is_alerted("No rehearsal of a restore has succeeded for 48 hours"))
-    passed("without the rehearsal key, the administrator is alerted after 48 hours")
+    passed("without rehearsals, the administrator is alerted after 48 hours")
     assert len(list(target.glob("files/*/*"))) == 1
     copy.prefix = live.prefix
     assert "the backup begins at" in copy.refusal("restore", "--at", format_time(history[4][1]), "--key", key)

@@ -10,7 +10,7 @@ use super::{Follower, Next};
 use crate::{
     error::Result,
     hash::Hex,
-    history::{REHEARSAL_FAILED, REHEARSAL_PASSED, last_rehearsal_at},
+    history::{REHEARSAL_FAILED, REHEARSAL_PASSED, has_last_rehearsal_failed, last_rehearsal_at},
     names::{RESULTS, time_of},
     report::Report,
     seal,
@@ -23,6 +23,18 @@ const RESULT_BYTES_MAX: usize = 8_192;
 
 /// How far the clock of the rehearsal machine may be ahead. Later results wait for their time.
 const CLOCK_SKEW_MS_MAX: u64 = 600_000;
+
+const UNSIGNED: &str =
+    "the key of the rehearsal machine is lost, damaged or outdated, or its result is forged";
+
+fn audit_action(report: &Report) -> Result<AuditAction> {
+    let name = if report.problem.is_none() { REHEARSAL_PASSED } else { REHEARSAL_FAILED };
+    let mut action = AuditAction::new(Actor::script(), name);
+    if let Value::Object(details) = serde_json::to_value(report)? {
+        action.details = details;
+    }
+    Ok(action)
+}
 
 impl Follower {
     pub(super) async fn read_results(&self) -> Result<Next> {
@@ -44,7 +56,8 @@ impl Follower {
             match self.parse_result(&path, &signed) {
                 Some(report) => self.record_result(report, &signed).await?,
                 None => {
-                    tracing::warn!(name, "ignoring a result that no key of the plan has signed");
+                    tracing::warn!(name, "found a result that no key of the plan has signed");
+                    self.record_unsigned_result(name).await?;
                     self.rejected_results.lock().insert(name.clone());
                 }
             }
@@ -78,14 +91,23 @@ impl Follower {
                 report.fail("the restored log differs from the live one");
             }
         }
-        let name = if report.problem.is_none() { REHEARSAL_PASSED } else { REHEARSAL_FAILED };
-        let mut action = AuditAction::new(Actor::script(), name);
-        if let Value::Object(details) = serde_json::to_value(&report)? {
-            action.details = details;
+        self.append_action(audit_action(&report)?.with("signed", String::from_utf8_lossy(signed))).await
+    }
+
+    /// Records a failure, unless the last rehearsal has failed. Others can write such results too, so they must neither fill the
+    /// audit log, nor put text into it, nor hide later results with a time in the future.
+    async fn record_unsigned_result(&self, name: &str) -> Result<()> {
+        if self.engine().read(|reader| Ok(has_last_rehearsal_failed(reader)?)).await? {
+            return Ok(());
         }
-        let fact = Fact::Administration(AdministrationFact::Acted(
-            action.with("signed", String::from_utf8_lossy(signed)),
-        ));
+        let mut report =
+            Report { finished_at_ms: time_of(name).unwrap_or(0).min(self.now()), ..Report::default() };
+        report.fail(UNSIGNED);
+        self.append_action(audit_action(&report)?).await
+    }
+
+    async fn append_action(&self, action: AuditAction) -> Result<()> {
+        let fact = Fact::Administration(AdministrationFact::Acted(action));
         self.engine().append_facts(Aggregate::Server, vec![fact]).await?;
         Ok(())
     }

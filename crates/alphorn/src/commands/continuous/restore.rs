@@ -3,7 +3,9 @@
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use alphorn_backup::{Archive, KeyFile, Rehearsal, RestoredFiles, RestoredLog, Target, check_canary};
+use alphorn_backup::{
+    Archive, KeyFile, Rehearsal, RestoredFiles, RestoredLog, Target, check_canary, report_lost_key,
+};
 use alphorn_media::storage::Storage;
 use alphorn_model::data_map::KnownErasure;
 use alphorn_model::{Clock as _, SystemClock, SystemEntropy, TimestampMs, secret};
@@ -26,20 +28,41 @@ use crate::{cluster, identity};
 
 const FILES_AT_ONCE: usize = 500;
 
-fn open(access: &ArchiveAccess) -> anyhow::Result<(Runtime, Archive)> {
+fn read_key(access: &ArchiveAccess) -> anyhow::Result<KeyFile> {
     let text = std::fs::read_to_string(&access.key).map(Zeroizing::new);
-    let key =
-        KeyFile::parse(&text.with_context(|| format!("cannot read the key {}", access.key.display()))?)?;
-    let location = access.from.as_deref().unwrap_or(&key.target);
+    Ok(KeyFile::parse(&text.with_context(|| format!("cannot read the key {}", access.key.display()))?)?)
+}
+
+/// Opens the target of the option `--from`, or else the one that the key file names.
+fn open_target(access: &ArchiveAccess, named: &str) -> anyhow::Result<(Runtime, Target)> {
+    let location = access.from.as_deref().unwrap_or(named);
     anyhow::ensure!(!location.is_empty(), "the key file names no target: use --from");
     let target = Target::new(&absolute(location)?, s3_access(location)?.as_ref())?;
-    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
+    Ok((tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?, target))
+}
+
+fn open(access: &ArchiveAccess, key: KeyFile) -> anyhow::Result<(Runtime, Archive)> {
+    let (runtime, target) = open_target(access, &key.target)?;
     Ok((runtime, Archive::new(target, key, SystemClock.now_ms())))
+}
+
+/// Reports to the server that the key is unusable, and returns the error for the operator.
+fn fail_without_key(access: &ArchiveAccess, error: &anyhow::Error) -> anyhow::Error {
+    let bytes = Zeroizing::new(std::fs::read(&access.key).unwrap_or_default());
+    let text = Zeroizing::new(String::from_utf8_lossy(&bytes).into_owned());
+    let sent = open_target(access, KeyFile::target_in(&text))
+        .and_then(|(runtime, target)| Ok(runtime.block_on(report_lost_key(&target, &SystemClock))?));
+    match sent {
+        Ok(()) => anyhow::anyhow!("the rehearsal failed, and the server will raise an alarm: {error:#}"),
+        Err(cause) => {
+            anyhow::anyhow!("the rehearsal failed: {error:#}\ncannot report this to the server: {cause:#}")
+        }
+    }
 }
 
 /// `alphorn backup list`
 pub(super) fn list(output: Output, access: &ArchiveAccess) -> anyhow::Result<()> {
-    let (runtime, archive) = open(access)?;
+    let (runtime, archive) = open(access, read_key(access)?)?;
     let periods = runtime.block_on(archive.periods())?;
     output.print(&json!({ "periods": periods }), |_| {
         let line = |period: &alphorn_backup::Period| {
@@ -77,7 +100,7 @@ pub(crate) fn restore_at(
     mut erasures: Vec<KnownErasure>,
 ) -> anyhow::Result<()> {
     let (start, root) = (Instant::now(), &config.data_dir);
-    let (runtime, archive) = open(access)?;
+    let (runtime, archive) = open(access, read_key(access)?)?;
     let (known, warnings) = runtime.block_on(archive.erasures())?;
     erasures.extend(known);
     archive::create_or_check_empty(root)?;
@@ -170,7 +193,8 @@ pub(super) fn rehearse(
     at_ms: Option<TimestampMs>,
     work_dir: &Path,
 ) -> anyhow::Result<()> {
-    let (runtime, archive) = open(access)?;
+    let key = read_key(access).map_err(|error| fail_without_key(access, &error))?;
+    let (runtime, archive) = open(access, key)?;
     let mut rehearsal = Rehearsal::new(&archive, &SystemClock, &SystemEntropy);
     let mut rehearse = || {
         let root =
