@@ -222,7 +222,7 @@ pub(super) fn check_exports(bank: &Bank) {
         with_forgery(bank, forgery, || assert!(!is_valid(Views::Ignore), "Alphorn accepts {}", forgery.0));
     }
     let every_record = std::env::var_os("ALPHORN_EVERY_RECORD").is_some();
-    for forgery in samples.iter().chain(each_line.iter().filter(|_| every_record)) {
+    for forgery in samples.iter().chain(each_line.iter().chain(&flips).filter(|_| every_record)) {
         with_forgery(bank, forgery, || {
             assert!(
                 contains(&bank.verify_with_python().stderr, "not valid"),
