@@ -22,6 +22,19 @@ def b64(text):
     return base64.b64decode(text + "=" * (-len(text) % 4), validate=True)
 
 
+def exact_b64(text):
+    """Refuses other spellings of the same bytes, because no signature covers this text."""
+    data = b64(text)
+    require(base64.urlsafe_b64encode(data).decode().rstrip("=") == text.rstrip("=").replace("+", "-").replace("/", "_"),
+            "a signature or key has an unusual encoding")
+    return data
+
+
+def exact_hex(text):
+    require(re.fullmatch("[0-9a-f]*", text), "a signature or proof has an unusual encoding")
+    return bytes.fromhex(text)
+
+
 def sha256(data):
     return hashlib.sha256(data).hexdigest()
 
@@ -51,10 +64,10 @@ def statement(jws, purpose):
     key = {person["user_id"]: person["key"] for person in trust["people"]}[header["kid"]]
     for name in "self_signing", "device":
         link = signature["header"][name]
-        keys = json.loads(signed(b64(key), link["json"], b64(link["signature"])))
+        keys = json.loads(signed(b64(key), link["json"], exact_b64(link["signature"])))
         require(keys["user_id"] == header["kid"] and (name == "device" or keys["usage"] == [name]), "wrong kind of key")
         [key] = [keys["keys"]["ed25519:" + keys["device_id"]]] if name == "device" else keys["keys"].values()
-    signed(b64(key), signature["protected"] + "." + jws["payload"], b64(signature["signature"]))
+    signed(b64(key), signature["protected"] + "." + jws["payload"], exact_b64(signature["signature"]))
     return header["kid"], json.loads(b64(jws["payload"]))
 
 
@@ -72,13 +85,13 @@ def approved_request(case):
 
 
 def from_journal(document, kind):
-    value = json.loads(signed(bytes.fromhex(trust["journal_key"]), document["text"], bytes.fromhex(document["signature"])))
+    value = json.loads(signed(bytes.fromhex(trust["journal_key"]), document["text"], exact_hex(document["signature"])))
     require(value["type"] == f"alphorn.journal.{kind}.v1" and value["server"] == request["server"], f"expected a {kind}")
     return value
 
 
 def open_head(line):
-    timestamps.append(bool(authority and line["token"]))
+    timestamps.append(bool(line["token"] and authority))
     if timestamps[-1]:
         openssl("ts", "-verify", "-digest", sha256(line["signed"]["text"].encode()), "-in", "token", "-CAfile", authority,
                 token=b64(line["token"]))
@@ -93,11 +106,11 @@ def open_entry(proven, head):
     for sibling in proven["proof"]:
         require(last > 0, "a proof is too long")
         if index % 2 or index == last:
-            node = sha256(bytes.fromhex("01" + sibling + node))
+            node = sha256(exact_hex("01" + sibling + node))
             while index and index % 2 == 0:
                 index, last = index // 2, last // 2
         else:
-            node = sha256(bytes.fromhex("01" + node + sibling))
+            node = sha256(exact_hex("01" + node + sibling))
         index, last = index // 2, last // 2
     require(last == 0 and node == head["root"], "an entry is not in the journal")
     entry = json.loads(proven["entry"])
@@ -109,7 +122,7 @@ def decrypt(ciphertext, message_key):
     """Decrypts a Megolm message. Its key is the pseudorandom key of HKDF (RFC 5869)."""
     message, keys = b64(ciphertext), b""
     for counter in 1, 2, 3:
-        keys += hmac.digest(b64(message_key), keys[-32:] + b"MEGOLM_KEYS" + bytes([counter]), "sha256")
+        keys += hmac.digest(exact_b64(message_key), keys[-32:] + b"MEGOLM_KEYS" + bytes([counter]), "sha256")
     require(hmac.digest(keys[32:64], message[:-72], "sha256")[:8] == message[-72:-64], "a key belongs to another message")
     # A version and two fields of Protocol Buffers precede the encrypted text: the index, and the length.
     encrypted = re.fullmatch(rb"\x03(?:\x08[\x80-\xff]*[\0-\x7f])?\x12[\x80-\xff]*[\0-\x7f](.*)", message[:-72], re.S)
@@ -211,6 +224,8 @@ def take(kind):
     line, text = pending[kind], proofs.readline()
     digest.update(text)
     pending = json.loads(text or "{}")
+    require(not text or text == (json.dumps(pending, ensure_ascii=False, separators=(",", ":")) + "\n").encode(),
+            "a line of proofs.jsonl was changed")
     return line
 
 
