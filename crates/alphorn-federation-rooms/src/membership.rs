@@ -101,7 +101,9 @@ impl SharedRooms {
             .read_room(&request.room, |_, _, stored| Ok(stored.is_some_and(|stored| stored.is_resident)))
             .await?
         {
-            servers.retain(|server| request.via.is_empty() || request.via.contains(server));
+            // A client that names only this server leaves the choice to it.
+            let is_open = request.via.iter().all(|server| server == self.engine().server_name());
+            servers.retain(|server| is_open || request.via.contains(server));
         } else {
             servers.extend(
                 members.iter().filter(|member| !servers.contains(member)).cloned().collect::<Vec<_>>(),

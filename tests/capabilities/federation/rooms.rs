@@ -246,6 +246,16 @@ async fn users_knock_decline_and_join_restricted_rooms_across_sites() {
     join_via(&ben, "join", &restricted, 0).await.expect_error(403, "M_FORBIDDEN");
     join_via(&ben, "join", &space, 0).await.expect_ok();
     join_via(&ben, "join", &restricted, 0).await.expect_ok();
+
+    // Ben's site is now in the room, but has no member who can authorise a join.
+    let levels = room_path(&restricted, "state/m.room.power_levels/");
+    anna.put(&levels, json!({"invite": 50})).await.expect_ok();
+    has_same_state(&anna, &ben, &restricted).await;
+    let carl = sites[1].register("carl").await;
+    join_via(&carl, "join", &space, 0).await.expect_ok();
+    has_membership(&anna, &space, &carl, "join").await;
+    join_via(&carl, "join", &restricted, 1).await.expect_ok();
+    has_membership(&anna, &restricted, &carl, "join").await;
 }
 
 #[tokio::test]
