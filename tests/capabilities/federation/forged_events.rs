@@ -14,7 +14,7 @@ use super::rooms::{has_membership, join_via, texts};
 
 const EVE: &str = "@eve:peer.test";
 
-/// A member of a room of version 10 on the peer.
+/// A member of a room on the peer.
 pub(super) struct Member {
     peer: Peer,
     pub(super) room: String,
@@ -33,14 +33,19 @@ fn sign(peer: &Peer, mut event: Value) -> (String, Value) {
 }
 
 impl Member {
+    /// Joins a new room of version 10.
     pub(super) async fn join(sites: &Sites, owner: &User) -> Self {
-        let (peer, room) =
-            (sites.peer(0), owner.create_room(json!({"preset": "public_chat", "room_version": "10"})).await);
-        let path = format!("/_matrix/federation/v1/make_join/{}/{EVE}?ver=10", segment(&room));
+        let room = owner.create_room(json!({"preset": "public_chat", "room_version": "10"})).await;
+        Self::join_room(sites, owner, room, "").await.0
+    }
+
+    /// Returns the member and the response of `send_join`, which gets `query`.
+    async fn join_room(sites: &Sites, owner: &User, room: String, query: &str) -> (Self, Value) {
+        let peer = sites.peer(0);
+        let path = format!("/_matrix/federation/v1/make_join/{}/{EVE}?ver=10&ver=12", segment(&room));
         let (join, event) = sign(&peer, peer.get(&path).await.expect_ok()["event"].take());
-        peer.put(&format!("/_matrix/federation/v2/send_join/{}/{join}", segment(&room)), event)
-            .await
-            .expect_ok();
+        let path = format!("/_matrix/federation/v2/send_join/{}/{join}{query}", segment(&room));
+        let response = peer.put(&path, event).await.expect_ok();
         let state = owner.get(&room_path(&room, "state")).await.expect_ok();
         let is_auth = |event: &&Value| {
             event["type"] == "m.room.create"
@@ -54,7 +59,7 @@ impl Member {
             .filter(is_auth)
             .map(|event| event["event_id"].as_str().unwrap().to_owned())
             .collect();
-        Self { peer, room, join, auth_events }
+        (Self { peer, room, join, auth_events }, response)
     }
 
     /// Returns a message after `previous`. `fields` replace those of the event.
@@ -97,6 +102,21 @@ async fn forged_and_unauthorised_events_are_not_shown_and_block_nothing() {
     assert_eq!(texts(&anna, room).await, ["mine", "valid"]);
     let after_ban = anna.send_text(room, "private").await;
     eve.peer.get(&format!("/_matrix/federation/v1/event/{after_ban}")).await.expect_error(403, "M_FORBIDDEN");
+}
+
+#[tokio::test]
+async fn an_event_of_version_12_that_names_the_creation_event_is_rejected_and_leaves_no_gap() {
+    let sites = Sites::builder(1).with_peer().start().await;
+    let anna = sites[0].register("anna").await;
+    let room = anna.create_room(json!({"preset": "public_chat", "room_version": "12"})).await;
+    let (mut eve, _) = Member::join_room(&sites, &anna, room.clone(), "").await;
+    let (rejected, names_creation) = eve.event(&eve.join, "names the creation event", &json!({}));
+    eve.auth_events.retain(|id| id[1..] != room[1..]);
+
+    eve.send(&[&names_creation, &eve.event(&rejected, "valid", &json!({})).1]).await;
+
+    // After a gap, the message would be shown only some seconds later.
+    assert_eq!(texts(&anna, &room).await, ["valid"]);
 }
 
 #[tokio::test]

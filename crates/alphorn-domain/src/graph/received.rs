@@ -70,7 +70,11 @@ impl UnverifiedEvent {
         object.remove("unsigned");
         // ruma refuses events of exactly the maximum size, so it checks the event without its signatures.
         let signatures = object.remove_entry("signatures");
-        ruma_state_res::check_pdu_format(&object, &rules.event_format).map_err(format_error)?;
+        // The authorisation rules of version 12 reject an event that names the creation event. Unlike an invalid event, a
+        // rejected one can be the predecessor of others.
+        let mut format = rules.event_format.clone();
+        format.allow_room_create_in_auth_events = true;
+        ruma_state_res::check_pdu_format(&object, &format).map_err(format_error)?;
         object.extend(signatures);
         if object.get("content").and_then(Json::as_object).is_none() {
             return Err(format_error("its content is not an object"));
