@@ -120,6 +120,28 @@ async fn an_event_of_version_12_that_names_the_creation_event_is_rejected_and_le
 }
 
 #[tokio::test]
+async fn a_join_without_members_gets_those_who_name_the_room() {
+    let sites = Sites::builder(1).with_peer().start().await;
+    let anna = sites[0].register("anna").await;
+    for (settings, expected) in [
+        (json!({"preset": "public_chat"}), vec![&anna.user_id]),
+        (json!({"preset": "public_chat", "name": "Ward"}), vec![]),
+    ] {
+        let room = anna.create_room(settings).await;
+
+        let (_, response) = Member::join_room(&sites, &anna, room, "?omit_members=true").await;
+
+        let members = |list: &str| -> Vec<String> {
+            let events = response[list].as_array().unwrap().iter();
+            let members = events.filter(|event| event["type"] == "m.room.member");
+            members.map(|event| event["state_key"].as_str().unwrap().to_owned()).collect()
+        };
+        assert_eq!(members("state").iter().collect::<Vec<_>>(), expected);
+        assert_eq!([members("state"), members("auth_chain")].concat(), [anna.user_id.clone()]);
+    }
+}
+
+#[tokio::test]
 async fn an_acknowledged_event_without_its_past_survives_a_crash() {
     let mut sites = Sites::builder(1).with_peer().start().await;
     let anna = sites[0].register("anna").await;

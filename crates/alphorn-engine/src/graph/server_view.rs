@@ -16,6 +16,9 @@ use crate::{ReadError, view::EventHead};
 /// A response with history ends with the event that exceeds this size.
 const HISTORY_BYTES_MAX: usize = 4 << 20;
 
+/// The number of members from whom clients derive the name of a room.
+const HEROES_MAX: usize = 5;
+
 /// The types of state events that describe a room to a user who is invited or has knocked.
 const DESCRIBING_TYPES: [&str; 8] = [
     "m.room.create",
@@ -194,8 +197,8 @@ impl<'a> ServerView<'a> {
         Ok(chain)
     }
 
-    /// Returns the state before an event, with or without memberships. `None` if that is unknown, or the event was
-    /// rejected. Entries from a history that the server may not read are redacted.
+    /// Returns the state before an event, with all memberships or only those that name the room. `None` if that is
+    /// unknown, or the event was rejected. Entries from a history that the server may not read are redacted.
     ///
     /// # Errors
     /// If the store fails.
@@ -204,13 +207,19 @@ impl<'a> ServerView<'a> {
         let Some((before, found)) = found.and_then(|found| Some((found.before?, found))) else {
             return Ok(None);
         };
-        let entries = self.graph.reader.state_in(self.graph.row.nid, before)?.into_iter();
-        let positions = entries.filter(|((kind, _), _)| with_members || kind != "m.room.member");
+        let mut entries = self.graph.reader.state_in(self.graph.row.nid, before)?;
+        if !with_members {
+            let is_named = entries.keys().any(|(kind, key)| {
+                key.is_empty() && matches!(kind.as_str(), "m.room.name" | "m.room.canonical_alias")
+            });
+            let heroes = if is_named { Vec::new() } else { self.heroes()? };
+            entries.retain(|(kind, key), _| kind != "m.room.member" || heroes.contains(key));
+        }
         let event = self.parse(&found)?;
         let mut auth = alphorn_domain::graph::auth_event_ids(&self.graph.rules, &event);
         let sees_all = event.sender.server_name() == self.server || self.can_read_at(found.event.position)?;
         let mut state = Vec::new();
-        for id in self.event_ids(positions.map(|(_, position)| position).collect()) {
+        for id in self.event_ids(entries.into_values().collect()) {
             let id = id?;
             let Some(found) = self.find(&id)? else { continue };
             let entry = self.parse(&found)?;
@@ -218,7 +227,26 @@ impl<'a> ServerView<'a> {
             auth.extend(entry.auth_events);
             state.push((id, self.json(found, is_visible)?));
         }
-        Ok(Some(StateResponse { state, auth_chain: self.chain(auth)? }))
+        let mut auth_chain = self.chain(auth)?;
+        if !with_members {
+            let in_state: HashSet<_> = state.iter().map(|(id, _)| id).collect();
+            auth_chain.retain(|(id, _)| !in_state.contains(id));
+        }
+        Ok(Some(StateResponse { state, auth_chain }))
+    }
+
+    /// Returns the first users who are joined or invited. Specification: Server-Server API, `omit_members` of `send_join`.
+    fn heroes(&self) -> Result<Vec<String>, ReadError> {
+        let mut members = Vec::new();
+        for membership in [Membership::Join, Membership::Invite] {
+            members.extend(self.graph.reader.members_with_membership(
+                self.graph.row.nid,
+                membership,
+                HEROES_MAX,
+            )?);
+        }
+        members.sort_by_key(|member| member.position);
+        Ok(members.into_iter().take(HEROES_MAX).map(|member| member.user).collect())
     }
 
     fn event_ids(
