@@ -7,12 +7,10 @@ import json
 import random
 import re
 import shutil
-import socket
 import time
 from pathlib import Path
 
 from harness import (
-    CLIENT,
     Server,
     Writer,
     format_time,
@@ -250,49 +248,3 @@ def changes(folder):
     time.sleep(3)
     assert objects == sorted(target.glob("**/*")) and "paused" in copy.attempt("backup", "status").stdout
     passed("a changed plan continues its chain, and restored servers write nothing until their plan is confirmed")
-
-
-def mute(folder):
-    """strace sees each system call that could send a packet."""
-    outside = socket.create_server(("127.0.0.1", 0), backlog=100)
-    port = outside.getsockname()[1]
-    bridge = {"id": "bridge", "url": f"http://127.0.0.1:{port}", "as_token": "a" * 32, "hs_token": "h" * 32}
-    bridge |= {"sender_localpart": "bridge", "namespaces": {"users": [{"regex": "@anna:.*", "exclusive": False}]}}
-    (folder / "bridge.yaml").write_text(json.dumps(bridge))
-    config = (
-        f"egress.allow_private_addresses = true\nappservices.files = ['{folder}/bridge.yaml']\nhooks.internal_hosts = ['127.0.0.1']\n"
-        f"email = {{ server = '127.0.0.1', port = {port}, encryption = 'none', sender = 'alphorn@example.org' }}\n"
-        f"federation = {{ enabled = true, mode = 'open' }}\n"
-    )
-    live, target = start(folder, config)
-    anna = live.token
-    pusher = {"kind": "http", "app_id": "a", "pushkey": "k", "app_display_name": "A", "device_display_name": "D", "lang": "en"}
-    live.call("POST", f"{CLIENT}/pushers/set", pusher | {"data": {"url": f"http://127.0.0.1:{port}/_matrix/push/v1/notify"}})
-    room = live.sign_in("ben").room(invite=["@anna:example.org"])
-    ben, live.token = live.token, anna
-    live.call("POST", f"{CLIENT}/join/{room}", {})
-    hook = {"room_id": room, "url": f"http://127.0.0.1:{port}/", "settings": {"kind": "outgoing", "name": "beds", "trigger": "text"}}
-    live.token = ben
-    live.call("POST", "/_alphorn/v1/integrations/hooks", hook)
-    key, _ = live.plan(target, *FAST)
-    live.wait()
-    live.kill()
-    copy, trace = Server(folder, "copy", config), folder / "trace"
-    copy.restore(key, "latest")
-    copy.prefix = ["strace", "--follow-forks", "--seccomp-bpf", "--output", trace, "--trace=connect,sendto,sendmsg,sendmmsg"]
-    copy.start().token = ben
-    copy.prefix, objects = [], sorted(target.glob("**/*"))
-    # The server finds its own addresses by connecting UDP sockets to the discard port, which sends nothing.
-    attempts = lambda: re.findall(r"sa_family=AF_INET6?, sin6?_port=htons\((?!9\))\d+", trace.read_text())
-    copy.say(room, "text")
-    email = {"client_secret": "secret", "email": "anna@example.org", "send_attempt": 1}
-    copy.request("POST", f"{CLIENT}/account/3pid/email/requestToken", email)
-    for server in [f"127.0.0.1:{port}", "example.invalid"]:
-        for path in [f"{CLIENT}/profile/@carla:{server}", f"/_matrix/client/v1/media/download/{server}/file"]:
-            assert copy.request("GET", path)[0] != 200
-    assert copy.request("GET", "/_matrix/federation/v1/version")[0] == 503
-    time.sleep(10)
-    assert not attempts() and objects == sorted(target.glob("**/*")) and copy.metric("muted") == 1, attempts()
-    copy.run("backup", "unmute")
-    until("connections", lambda: copy.say(room, "text") and len(attempts()) >= 3, pause=1)
-    passed("a restored server with push, e-mail, a webhook, a bridge and federation connects to nothing until it is unmuted")

@@ -10,8 +10,9 @@ from pathlib import Path
 from buckets import locked, unlocked
 from cluster import cluster
 from debian import debian
-from folder import any_second, changes, damage, kills, mute, other_programs, weeks, wrong_clocks
+from folder import any_second, changes, damage, kills, other_programs, weeks, wrong_clocks
 from harness import kill, processes
+from network import mute
 
 ALL = [other_programs, any_second, kills, damage, weeks, wrong_clocks, changes, mute, locked, unlocked, cluster, debian]
 SCENARIOS = {one.__name__: one for one in ALL}
