@@ -15,7 +15,7 @@ from pathlib import Path
 
 import yaml
 
-from network import PASSWORD, Writer, address, check, connect, create_bridge, request, run, wait_for
+from network import PASSWORD, Writer, address, check, connect, create_bridge, remove_log_server, request, run, wait_for
 
 CHART = "packaging/helm/alphorn"
 FOLDER = Path(tempfile.mkdtemp())
@@ -95,6 +95,8 @@ class Pod:
 
     def probe(self, name, kind):
         container = self.containers[name]
+        if "exec" in container[kind]:
+            return self.start(name, container[kind]["exec"]["command"]).wait(container[kind]["timeoutSeconds"]) == 0
         target = container[kind]["httpGet"]
         port = next(one["containerPort"] for one in container["ports"] if one["name"] == target["port"])
         return request(f"http://{address(self.number)}:{port}{target['path']}")
@@ -105,8 +107,9 @@ class Pod:
             if name not in self.processes or self.processes[name].poll() is not None:
                 self.processes[name] = self.start(name)
             try:
-                self.probe(name, "startupProbe")
-            except OSError:
+                if not self.probe(name, "startupProbe"):
+                    return False
+            except (OSError, subprocess.TimeoutExpired):
                 return False
         return self.probe("alphorn", "readinessProbe")
 
@@ -155,6 +158,19 @@ for position in (2, 1, 0):
     time.sleep(NODES["minReadySeconds"])
 print("ok - an update replaces each pod by one with another address", flush=True)
 writer.finish()
+
+old_name = (pods[1].folder / "log/name").read_text().strip()
+pods[1].delete()
+for volume in NODES["volumeClaimTemplates"]:
+    shutil.rmtree(pods[1].folder / volume["metadata"]["name"])
+pods[1] = node(indexes[1], 21)
+wait_for("a healthy log server", lambda: [pods[1].advance()] and request(f"http://{address(21)}:8222/healthz"))
+check("with empty disks, a pod does not become ready", not any(time.sleep(2) or pods[1].advance() for _ in range(15)))
+check("the hook refuses an upgrade meanwhile", hook.start("check").wait() != 0 and "pod 2 has no replica" in (FOLDER / "hook-check.log").read_text())
+wait_for("the removal of the old name", lambda: remove_log_server(address(pods[0].number), SECRET["operator-password"], old_name))
+wait_for("the pod with new disks", pods[1].advance)
+wait_for("the hook allows an upgrade", lambda: hook.start("check").wait() == 0)
+check("it becomes ready with all messages when its old name is removed", writer.received(pods[1].url)[: len(writer.sent)] == writer.sent)
 
 for pod in pods[1:]:
     pod.processes["log-server"].kill()

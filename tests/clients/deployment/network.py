@@ -1,6 +1,7 @@
 """A private network with a Matrix user who writes all the time."""
 
 import json
+import socket
 import ssl
 import subprocess
 import threading
@@ -55,6 +56,16 @@ def request(url, body=None, token="", method=None):
     opener = urllib.request.build_opener(urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=ssl._create_unverified_context()))
     with opener.open(urllib.request.Request(url, data, headers, method=method), timeout=5) as response:
         return response.read()
+
+
+def remove_log_server(host, password, name):
+    """Does what `nats request` does in docs/cluster.md."""
+    login, body = {"user": "operator", "pass": password, "verbose": False}, json.dumps({"peer": name})
+    plain = socket.create_connection((host, 4222), 10)
+    plain.makefile().readline()
+    with ssl._create_unverified_context().wrap_socket(plain) as server:
+        server.sendall(f"CONNECT {json.dumps(login)}\r\nSUB reply 1\r\nPUB $JS.API.SERVER.REMOVE reply {len(body)}\r\n{body}\r\n".encode())
+        return json.loads(next(line for line in server.makefile() if line.startswith("{"))).get("success")
 
 
 class Writer(threading.Thread):

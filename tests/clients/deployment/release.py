@@ -2,14 +2,12 @@
 
 import base64
 import json
-import socket
-import ssl
 import subprocess
 import time
 import zipfile
 
 from kubernetes import FOLDER, add_disks, get, kubectl, start_kubernetes
-from network import PASSWORD, Writer, check, request, run, wait_for
+from network import PASSWORD, Writer, check, remove_log_server, request, run, wait_for
 
 RELEASE = f"alphorn packaging/helm/alphorn --values={FOLDER}/values.yaml"
 NODES = "pods --selector=app.kubernetes.io/component=node"
@@ -62,17 +60,6 @@ def settle(what, tag=1, ready_min=2):
         writer.pause = 0
 
 
-def remove_log_server(name):
-    """Does what `nats request` does in docs/cluster.md."""
-    login = {"user": "operator", "pass": base64.b64decode(get("secret alphorn")["data"]["operator-password"]).decode(), "verbose": False}
-    body = json.dumps({"peer": name})
-    plain = socket.create_connection((get("pod alphorn-1")["status"]["podIP"], 4222), 10)
-    plain.makefile().readline()
-    with ssl._create_unverified_context().wrap_socket(plain) as server:
-        server.sendall(f"CONNECT {json.dumps(login)}\r\nSUB reply 1\r\nPUB $JS.API.SERVER.REMOVE reply {len(body)}\r\n{body}\r\n".encode())
-        return json.loads(next(line for line in server.makefile() if line.startswith("{"))).get("success")
-
-
 writer = None
 start_kubernetes()
 (FOLDER / "values.yaml").write_text(VALUES)
@@ -112,13 +99,18 @@ settle("all pods return after they were deleted at once", ready_min=0)
 name = kubectl("exec --container log-server alphorn-2 -- cat /var/lib/nats/name").strip()
 add_disks(workers[1])
 kubectl("delete pvc/data-alphorn-2 pvc/log-alphorn-2 pod/alphorn-2")
-settle("a pod returns with empty disks")
+wait_for("a healthy log server", lambda: time.sleep(2) or request(f"http://{get('pod alphorn-2')['status'].get('podIP')}:8222/healthz"), 400)
+time.sleep(60)
+check("with empty disks, a pod does not become ready", len(ready_pods()) == 2)
+check_refusal("the budget refuses an eviction meanwhile", f"kubectl drain {workers[0]} --delete-emptydir-data --timeout=4s", "disruption budget")
+kubectl(f"uncordon {workers[0]}")
 check_refusal("the hook refuses an upgrade while it has no replica", f"helm upgrade {RELEASE}", "pre-upgrade hooks failed")
 check("its log says so", "has no replica" in kubectl("logs job/alphorn-check"))
+password = base64.b64decode(get("secret alphorn")["data"]["operator-password"]).decode()
+wait_for("the removal of the old name", lambda: remove_log_server(get("pod alphorn-1")["status"]["podIP"], password, name))
+settle("it becomes ready when its old name is removed")
 streams = lambda: [json.loads(request(f"{url}/jsz"))["streams"] for url in urls(8222)]
-wait_for("the removal of the old name", lambda: remove_log_server(name))
 wait_for("its replicas", lambda: len(set(streams())) == 1 and all(request(f"{url}/healthz") for url in urls(8222)))
-settle("it has all streams after its old name was removed")
 
 writer.urls = urls(8008)
 writer.finish()

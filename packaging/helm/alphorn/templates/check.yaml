@@ -28,11 +28,10 @@ spec:
               get() { timeout 10 wget -q -O - "$1"; }
               for pod in 1 2 3; do
                 url=http://{{ include "alphorn.name" . }}-$pod.{{ include "alphorn.domain" . }}
-                for probe in 8222/healthz 8008/ready; do
-                  get "$url:$probe" >/dev/null || refuse "$url:$probe fails"
-                done
+                get "$url:8222/healthz" >/dev/null || refuse "$url:8222/healthz fails"
                 # A log server with a new disk is healthy, but stays empty until its old name is removed.
                 get "$url:8222/jsz" | grep -q '"streams": *[1-9]' || refuse "pod $pod has no replica of the log"
+                get "$url:8008/ready" >/dev/null || refuse "$url:8008/ready fails"
               done
           resources: { requests: { cpu: 10m, memory: 16Mi }, limits: { memory: 64Mi } }
           {{- include "alphorn.container" . | nindent 10 }}

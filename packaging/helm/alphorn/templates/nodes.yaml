@@ -48,9 +48,17 @@ spec:
             - { name: log, containerPort: 4222 }
             - { name: routes, containerPort: 6222 }
             - { name: log-health, containerPort: 8222 }
-          # The pod counts for updates and the disruption budget only after its replica has caught up.
+          # The pod counts for updates and the disruption budget only after its replica has caught up. A log server with a
+          # new disk is healthy, but has no replica until its old name is removed.
           startupProbe:
-            httpGet: { path: /healthz, port: log-health }
+            exec:
+              command:
+                - sh
+                - -c
+                - |
+                  get() { timeout 2 wget -q -O - "http://127.0.0.1:8222/$1"; }
+                  get "jsz?streams=true" | grep -q '"name": *"ALPHORN_' || { echo "no replica of the log"; exit 1; }
+                  get healthz
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 43200
