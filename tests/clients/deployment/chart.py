@@ -68,7 +68,7 @@ class Pod:
 
     def environment(self, container):
         fields = {"metadata.name": self.name, "metadata.labels['apps.kubernetes.io/pod-index']": self.name.rsplit("-")[-1]}
-        values = {"PATH": "/image:/usr/bin:/usr/sbin"}
+        values = {"PATH": "/usr/bin:/usr/sbin"}
         for variable in container.get("env", []):
             source = variable.get("valueFrom", {})
             if "secretKeyRef" in source:
@@ -81,9 +81,11 @@ class Pod:
 
     def start(self, name, command=None, **options):
         container, root = self.containers[name], self.folder / f"root-{name}"
-        mounts = [(f"/{path}", f"/{path}", "rw") for path in ("usr", "proc", "dev")] + [(FOLDER / "image", "/image", "ro")]
+        mounts = [(f"/{path}", f"/{path}", "rw") for path in ("usr", "proc", "dev")]
         mounts += [(self.volume(one["name"]), one["mountPath"], "ro" if one.get("readOnly") else "rw") for one in container.get("volumeMounts", [])]
         script = [f"mkdir -p {root}{target} && mount --rbind -o {mode} {source} {root}{target}" for source, target, mode in mounts]
+        # The program is where the image has it, without a change to the host's folder.
+        script += [f"mount -t overlay -o lowerdir={FOLDER}/image:/usr/bin overlay {root}/usr/bin"]
         script += [f"ln -sfn usr/{link} {root}/{link}" for link in ("bin", "lib", "lib64")]
         script += [f"mkdir -p {root}/etc && touch {root}/etc/hosts && mount --bind {FOLDER}/hosts {root}/etc/hosts"]
         user = "{runAsUser}:{runAsGroup}".format(**self.spec["securityContext"])
@@ -132,10 +134,11 @@ create_bridge()
 indexes = range(NODES["ordinals"]["start"], NODES["ordinals"]["start"] + NODES["replicas"])
 pods = [node(index, index) for index in indexes]
 job = Pod("job", OBJECTS["Job-create-log"]["spec"]["template"]["spec"], 9)
+assert job.start("choose-program").wait() == 0
 wait_for("the job", lambda: [pod.advance() for pod in pods] and job.start("create-log").wait() == 0)
 wait_for("the pods", lambda: all([pod.advance() for pod in pods]))
 check("three pods become ready", all(pod.probe(name, "livenessProbe") for pod in pods for name in pod.containers))
-check("the job refuses to create the log again", job.start("create-log").wait() != 0)
+check("the job never creates the log again", job.start("create-log").wait() != 0)
 add = pods[0].start("alphorn", ["alphorn", "user", "add", "anna", "--admin", "--password-stdin"], stdin=subprocess.PIPE)
 add.communicate(PASSWORD.encode())
 check("the command of the notes creates an administrator", add.returncode == 0)
@@ -152,6 +155,7 @@ writer = Writer([pod.url for pod in pods])
 for position in (2, 1, 0):
     pods[position].delete()
     check("the hook refuses an upgrade while a pod is down", hook.start("check").wait() != 0)
+    check("the job of a rollback to the first revision succeeds", all(job.start(name).wait() == 0 for name in job.containers))
     pods[position] = node(indexes[position], 11 + position)
     writer.urls[position] = pods[position].url
     wait_for("the new pod", pods[position].advance)

@@ -85,8 +85,7 @@ helm(f"upgrade {RELEASE} --set=image.tag=2")
 settle("an upgrade replaces one pod at a time", tag=2)
 helm("rollback alphorn 1")
 settle("a rollback replaces one pod at a time")
-# The first revision contains this job, which now fails because the log exists.
-kubectl("delete job alphorn-create-log")
+check("the job of the first revision succeeds again", get("job alphorn-create-log")["status"].get("succeeded") == 1)
 
 helm(f"upgrade {RELEASE} --set=config=misspelt=1")
 wait_for("a pod that does not start", lambda: time.sleep(2) or "misspelt" in kubectl("logs alphorn-3", stderr=subprocess.DEVNULL), 400)
