@@ -14,6 +14,7 @@ from pathlib import Path
 import outside
 from machines import wait_for
 from people import CLIENT, request
+from scenario import must_fail
 
 DRILLS = "/_alphorn/v1/drills"
 NETWORK = f"127.77.{os.getpid() % 250}"
@@ -225,7 +226,7 @@ password = "{outside.PASSWORD}"
         wait_for("the new site", lambda: all(node.responds("/ready") for node in self.active.nodes))
         assert not any(node.responds("/ready") for node in self.standby.nodes)
         captured = capture.longest_pause()
-        assert abs(result["pause_ms"] / 1000 - captured) <= TOLERANCE_SECONDS, (result, captured)
+        assert abs(result["pause_ms"] / 1000 - captured) <= TOLERANCE_SECONDS, f"the capture differs: {captured:.3f} s, {result}"
         assert self.active.first.json("cluster lost")["records"] == 0
         passed(f"{self.published()} (reported {result['pause_ms']} ms, captured {captured * 1000:.0f} ms, {result['acknowledged']} messages)")
         assert "does not follow this site" in self.active.first.refusal("drill now change-site")
@@ -294,13 +295,21 @@ def loss(service):
     passed("a proxy acknowledges a message and drops it: the drill fails, and opens an incident at the new site")
 
 
+def wrong_pause(service):
+    service.standby.follow(service.active)
+    service.change()
+    service.balancer.hidden_ms = 500
+    must_fail(Service.change, service, "the capture differs")
+
+
 def main():
+    parts = {(): [preconditions, there_and_back, no_change, loss], ("--sabotage",): [wrong_pause]}[tuple(sys.argv[1:])]
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))
     with ExitStack() as cleanup:
         folder, service = Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="alphorn-site-drill-"))), None
         try:
             service = Service(folder, cleanup)
-            for part in [preconditions, there_and_back, no_change, loss]:
+            for part in parts:
                 part(service)
         except Exception:
             for log in sorted(folder.glob("[nw]*.log")):
