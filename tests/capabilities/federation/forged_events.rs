@@ -142,6 +142,25 @@ async fn a_join_without_members_gets_those_who_name_the_room() {
 }
 
 #[tokio::test]
+async fn the_auth_chain_of_a_rejected_event_reveals_no_hidden_message() {
+    let sites = Sites::builder(1).with_peer().start().await;
+    let anna = sites[0].register("anna").await;
+    let hidden = json!({"type": "m.room.history_visibility", "content": {"history_visibility": "joined"}});
+    let settings = json!({"preset": "public_chat", "room_version": "10", "initial_state": [hidden]});
+    let room = anna.create_room(settings).await;
+    let secret = anna.send_text(&room, "before the join").await;
+    let (mut eve, _) = Member::join_room(&sites, &anna, room.clone(), "").await;
+    eve.auth_events.push(secret);
+    let (rejected, event) = eve.event(&eve.join, "names the secret", &json!({}));
+    eve.send(&[&event]).await;
+
+    let response =
+        eve.peer.get(&format!("/_matrix/federation/v1/event_auth/{}/{rejected}", segment(&room))).await;
+
+    response.expect_error(404, "M_NOT_FOUND");
+}
+
+#[tokio::test]
 async fn an_acknowledged_event_without_its_past_survives_a_crash() {
     let mut sites = Sites::builder(1).with_peer().start().await;
     let anna = sites[0].register("anna").await;

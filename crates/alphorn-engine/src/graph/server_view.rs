@@ -171,12 +171,13 @@ impl<'a> ServerView<'a> {
         Ok(events)
     }
 
-    /// Returns the auth events of an event, recursively.
+    /// Returns the auth events of an event, recursively. `None` if the event is unknown or was rejected.
     ///
     /// # Errors
     /// If the store fails.
     pub fn auth_chain(&self, id: &EventId) -> Result<Option<Vec<(OwnedEventId, RawJson)>>, ReadError> {
-        let found = self.find(id)?;
+        // A rejected event can name any event, also one that the server may not read.
+        let found = self.find(id)?.filter(|found| found.placement != Placement::Rejected);
         found
             .map(|found| {
                 self.chain(alphorn_domain::graph::auth_event_ids(&self.graph.rules, &self.parse(&found)?))
