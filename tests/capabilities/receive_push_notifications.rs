@@ -1,9 +1,12 @@
 //! Devices receive push notifications, and are told when the unread count decreases.
 
+use std::time::Duration;
+
 use alphorn_tests::gateway::Gateway;
 use alphorn_tests::user::room_path;
 use alphorn_tests::{Server, User};
 use serde_json::{Value, json};
+use tokio::{net::TcpListener, time::timeout};
 
 async fn server() -> Server {
     Server::builder().config("[egress]\nallow_private_addresses = true\n").start().await
@@ -48,6 +51,26 @@ async fn a_message_is_pushed_and_reading_it_resets_the_count() {
     let quiet = alice.send(&room, "org.example.quiet", json!({})).await;
     bob.post(&room_path(&room, &format!("receipt/m.read/{quiet}")), json!({})).await.expect_ok();
     gateway.expect_nothing().await;
+}
+
+#[tokio::test]
+async fn a_push_that_the_gateway_has_not_confirmed_is_repeated_after_a_crash() {
+    let mut server = server().await;
+    let gateway = Gateway::start().await.unwrap();
+    let (alice, bob, room) = users_with_push(&server, &gateway).await;
+    let silent = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let mut pusher = gateway.pusher("phone");
+    pusher["data"]["url"] = json!(format!("http://{}/_matrix/push/v1/notify", silent.local_addr().unwrap()));
+    bob.post("/_matrix/client/v3/pushers/set", pusher).await.expect_ok();
+    alice.send_text(&room, "hello").await;
+    let _unanswered = timeout(Duration::from_secs(60), silent.accept()).await.expect("no push");
+    // The cursor is saved once a second.
+    tokio::time::sleep(Duration::from_secs(2)).await;
+
+    server.kill();
+    server.start_again().await;
+
+    assert!(timeout(Duration::from_secs(60), silent.accept()).await.is_ok(), "the push was not repeated");
 }
 
 #[tokio::test]

@@ -23,8 +23,8 @@ use crate::{
 /// Delays between attempts, in seconds. After the last one, the notification is dropped.
 const RETRY_DELAYS_S: [u64; 6] = [1, 5, 20, 60, 300, 900];
 
-/// How long the task of a pusher waits for another notification.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(300);
+/// How long the task of a pusher waits for another notification. Meanwhile it occupies one of the limited queues.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// How long a Web Push service keeps a message for a device that is offline, in seconds (MSC4174).
 const WEB_PUSH_TTL_S: u32 = 172_800;

@@ -1,11 +1,12 @@
 //! Layer 4: push notifications. This follower reads new events from its saved cursor, applies the push rules of the
-//! room's members, and notifies their push gateways and Web Push services. After a restart, notifications that were not
-//! confirmed are sent again. Devices that connect to this server are left to `alphorn-push-server`.
+//! room's members, and notifies their push gateways and Web Push services. After a restart, unconfirmed notifications of
+//! the last two minutes are sent again. Devices that connect to this server are left to `alphorn-push-server`.
 //! Specification: Client-Server API, "Push Notifications"; Push Gateway API.
 
 mod delivery;
 mod notification;
 mod queues;
+mod unconfirmed;
 
 use std::{ops::Range, path::PathBuf, sync::Arc, time::Duration};
 
@@ -22,6 +23,7 @@ use tokio::time::Instant;
 
 use delivery::Deliveries;
 use notification::Notification;
+use unconfirmed::{BatchRef, UnconfirmedBatches};
 
 /// With more bytes than this, notifications are passed on before all records of a batch are processed, to limit memory.
 const NOTIFICATION_BATCH_BYTES_MAX: usize = 4 << 20;
@@ -79,12 +81,16 @@ pub async fn follow(engine: Engine, egress: Arc<Egress>, cursor: Arc<dyn Cursor>
     // The record at which the server had no pusher, if it had none at the last look.
     let mut without_pushers_at = None;
     let (mut saved, mut next_save) = (None, Instant::now());
+    let mut unconfirmed = UnconfirmedBatches::default();
     loop {
         if saved != Some(position) && Instant::now() >= next_save {
-            if let Err(error) = cursor.save(position).await {
+            let confirmed = unconfirmed.oldest(Instant::now()).unwrap_or(position);
+            if saved != Some(confirmed)
+                && let Err(error) = cursor.save(confirmed).await
+            {
                 tracing::warn!(%error, "could not save the push cursor: some pushes may be repeated after a restart");
             }
-            (saved, next_save) = (Some(position), Instant::now() + SAVE_INTERVAL);
+            (saved, next_save) = (Some(confirmed), Instant::now() + SAVE_INTERVAL);
         }
         tokio::select! {
             () = engine.notifier().wait_applied_after(position) => {}
@@ -95,7 +101,8 @@ pub async fn follow(engine: Engine, egress: Arc<Egress>, cursor: Arc<dyn Cursor>
             position = applied;
             continue;
         }
-        match process_batch(&engine, &deliveries, &badges, position).await {
+        let batch = unconfirmed.start(position, Instant::now());
+        match process_batch(&engine, &deliveries, &badges, position, batch).await {
             Ok(Progress { up_to, has_pushers }) => {
                 (position, without_pushers_at) = (up_to, (!has_pushers).then_some(up_to));
             }
@@ -121,6 +128,7 @@ async fn process_batch(
     deliveries: &Deliveries,
     badges: &Arc<Badges>,
     position: Seq,
+    batch: BatchRef,
 ) -> Result<Progress, Refusal> {
     let oldest = engine.now_ms().saturating_sub(EVENT_AGE_MS_MAX);
     let PushRecords { records, up_to, has_pushers } =
@@ -132,7 +140,9 @@ async fn process_batch(
                 Ok(found) => found,
                 Err(_) => (process_record(engine, badges, &records, next_index).await, next_index + 1),
             };
-        found.into_iter().for_each(|notification| deliveries.send(notification));
+        for notification in found {
+            deliveries.send(Notification { _batch: Some(Arc::clone(&batch)), ..notification });
+        }
         next_index = end;
     }
     Ok(Progress { up_to, has_pushers })

@@ -26,6 +26,8 @@ pub(crate) struct Notification {
     /// The event; `None` if the notification only contains counts.
     pub(crate) event_id: Option<String>,
     pub(crate) transport: Transport,
+    /// Keeps the saved cursor before this notification until it is dropped.
+    pub(crate) _batch: Option<crate::unconfirmed::BatchRef>,
 }
 
 impl Notification {
@@ -46,6 +48,7 @@ impl Notification {
             body: found.body(),
             event_id: found.event_id,
             transport,
+            _batch: None,
         }
     }
 }

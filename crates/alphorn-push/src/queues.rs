@@ -16,6 +16,9 @@ const QUEUE_LENGTH_MAX: usize = 50;
 /// Maximum number of pushers with a queue.
 const PUSHERS_MAX: usize = 10_000;
 
+/// Maximum number of queues of one user. A queue can outlive its pusher until its next attempt.
+const USER_QUEUES_MAX: usize = 200;
+
 /// The approximate memory of a notification without its body, in bytes.
 const NOTIFICATION_OVERHEAD_BYTES: u64 = 500;
 
@@ -92,7 +95,8 @@ impl Queues {
         }
         let is_known = self.queue(&key).is_some();
         if !is_known {
-            if self.pushers >= PUSHERS_MAX {
+            let own_queues = self.users.get(&key.user).map_or(0, |pushers| pushers.queues.len());
+            if self.pushers >= PUSHERS_MAX || own_queues >= USER_QUEUES_MAX {
                 return false;
             }
             self.pushers += 1;
@@ -193,6 +197,7 @@ mod tests {
             body: "x".repeat(bytes),
             event_id: None,
             transport: crate::notification::Transport::Gateway,
+            _batch: None,
         }
     }
 
@@ -226,6 +231,15 @@ mod tests {
         assert!(queues.bytes <= 80_000);
         assert_eq!(sizes(&mut queues, "late", "k"), [3_000]);
         assert_eq!(sizes(&mut queues, "u0", "k"), [3_000]);
+    }
+
+    #[test]
+    fn one_user_cannot_occupy_all_queues() {
+        let mut queues = Queues::new(1 << 30);
+        for n in 0..PUSHERS_MAX {
+            queues.put(notification("heavy", &format!("k{n}"), 0));
+        }
+        assert!(queues.put(notification("other", "k", 0)));
     }
 
     #[test]
