@@ -137,7 +137,7 @@ async fn a_join_without_members_gets_those_who_name_the_room() {
             members.map(|event| event["state_key"].as_str().unwrap().to_owned()).collect()
         };
         assert_eq!(members("state").iter().collect::<Vec<_>>(), expected);
-        assert_eq!([members("state"), members("auth_chain")].concat(), [anna.user_id.clone()]);
+        assert_eq!([members("state"), members("auth_chain")].concat(), [anna.user_id.as_str()]);
     }
 }
 
