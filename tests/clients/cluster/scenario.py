@@ -1,5 +1,6 @@
 """The three commands on bare Debian machines. While people write, one of them gets a clone, an older disk, and an empty one."""
 
+import shutil
 import signal
 import sys
 import tempfile
@@ -7,9 +8,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from machines import BRIDGE, NETWORK, Machine, build_packages, host, wait_for
+from machines import BRIDGE, CONFIGURATION, NETWORK, Machine, build_packages, host, wait_for
 from people import Writer, request
 
+PACKAGE = sys.argv[1] if sys.argv[1:] else None
 SECONDS_MAX = 600
 DATA = "/var/lib/alphorn"
 SERVICES = "alphorn-log alphorn"
@@ -22,7 +24,8 @@ def passed(text):
 
 
 def is_ready(machine):
-    return request(machine, "GET", "/ready")[0] == 200
+    """With the settings of the package, only the machine itself reaches this port."""
+    return machine.attempt("curl --fail --silent --max-time 10 http://127.0.0.1:8008/ready")[0]
 
 
 def has_logged(machine, service, text):
@@ -60,12 +63,19 @@ def three_commands(machines):
     return names
 
 
+def configure(machine):
+    """The real package has the default settings, with which the writers could neither register nor write so fast."""
+    if PACKAGE:
+        machine.run(f"cat >/etc/alphorn/alphorn.toml <<'END'\n{CONFIGURATION}END\nsystemctl restart alphorn")
+
+
 def start_from_copy(machine, copy):
     machine.run(f"systemctl stop {SERVICES}; rm -r {DATA}; tar -xf {copy} -C /; chown -R alphorn: {DATA}; systemctl start --no-block {SERVICES}")
 
 
 def clone(machines, twin, copy, writers):
     twin.install("this")
+    configure(twin)
     machines[2].run(f"systemctl stop {SERVICES}; tar -cf {copy} {DATA}; systemctl start {SERVICES}")
     wait_for_cluster(machines)
     start_from_copy(twin, copy)
@@ -110,6 +120,9 @@ def empty_disk(machines, names):
 
 def scenario(machines, twin):
     names, copy = three_commands(machines), "/mnt/alphorn-backup/copy.tar"
+    for machine in machines:
+        configure(machine)
+        wait_for_cluster(machines)
     writers = [Writer(machines, f"anna{number}", number) for number in (0, 2)]
     clone(machines, twin, copy, writers)
     older_disk(machines[2], copy, writers)
@@ -130,14 +143,17 @@ def main():
     machines = []
     with tempfile.TemporaryDirectory(prefix="alphorn-cluster-") as folder, ThreadPoolExecutor(4) as pool:
         folder = Path(folder)
-        build_packages(folder)
+        if PACKAGE:
+            shutil.copy(PACKAGE, folder / "this.deb")
+        else:
+            build_packages(folder)
         (folder / "shared").mkdir()
         host("ip", "link", "add", BRIDGE, "type", "bridge")
         try:
             host("ip", "addr", "add", f"{NETWORK}.254/24", "dev", BRIDGE)
             host("ip", "link", "set", BRIDGE, "up")
             for number in (1, 2, 3, 4):
-                machines.append(Machine(folder, number, None, folder / "shared"))
+                machines.append(Machine(folder, number, None, folder / "shared", is_bare=bool(PACKAGE)))
             list(pool.map(Machine.connect, machines))
             scenario(machines[:3], machines[3])
         except AssertionError:

@@ -70,13 +70,14 @@ def link(source, target):
 
 
 class Machine:
-    def __init__(self, folder, number, older, backups=None):
-        """`backups` is a folder that all machines share."""
+    def __init__(self, folder, number, older, backups=None, is_bare=False):
+        """`backups` is a folder that all machines share. A bare machine gets no programs, because its package has them."""
         self.number, self.address, root = number, f"{NETWORK}.{number}", folder / f"machine{number}"
         root.mkdir()
         host("tar", "--extract", "--numeric-owner", "--file", os.environ["DEBIAN_SYSTEM"], "--directory", root)
-        link(os.environ["ALPHORN_BIN"], root / "usr/lib/programs/alphorn")
-        link(os.environ["ALPHORN_NATS_SERVER"], root / "usr/lib/alphorn/nats-server")
+        if not is_bare:
+            link(os.environ["ALPHORN_BIN"], root / "usr/lib/programs/alphorn")
+            link(os.environ["ALPHORN_NATS_SERVER"], root / "usr/lib/alphorn/nats-server")
         if older:
             link(older, root / "usr/lib/programs/older")
         for package in folder.glob("*.deb"):
