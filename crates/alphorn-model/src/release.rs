@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 pub const FEATURE_LEVEL: u32 = 2;
 
 /// The highest feature level whose kinds of facts never change again: that of the latest release.
-pub const PUBLISHED_LEVEL: u32 = 1;
+pub const PUBLISHED_LEVEL: u32 = 2;
 
 static SIMULATES_NEXT: AtomicBool = AtomicBool::new(false);
 
