@@ -50,6 +50,7 @@ mod preview_links;
 mod preview_rooms;
 mod purge_history;
 mod react_and_reply;
+mod read_every_message;
 mod read_rooms;
 mod receive_push_notifications;
 mod recover_history;

@@ -19,6 +19,7 @@ mod synapse;
 #[cfg(test)]
 mod tests;
 mod tokens;
+mod unreadable;
 mod upgrade;
 mod upgrade_status;
 
@@ -56,6 +57,7 @@ fn api() -> ApiBuilder {
         operation::add,
         settings::add,
         recovery::add,
+        unreadable::add,
         upgrade::add,
     ];
     areas.into_iter().fold(ApiBuilder::new(), |api, add| add(api))

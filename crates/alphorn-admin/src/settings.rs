@@ -30,6 +30,10 @@ const LIFETIME_MS_MAX: u64 = 1 << 53;
 /// The largest integer that JavaScript represents exactly.
 const BYTES_MAX: u64 = 1 << 53;
 
+/// How long a shared computer can be idle before it locks: the default, and the longest time that can be configured.
+const SHARED_LOCK_MINUTES: u64 = 10;
+const SHARED_LOCK_MINUTES_MAX: u64 = 24 * 60;
+
 /// The smallest upload limit that can be configured.
 const UPLOAD_BYTES_MIN: u64 = 1 << 16;
 
@@ -103,6 +107,10 @@ struct Settings {
     recovery_officers: Vec<String>,
     /// Whether people cannot decline history recovery.
     recovery_required: bool,
+    /// Whether a person's password unlocks their encrypted history in the web client.
+    unlock_with_password: bool,
+    /// The idle time after which the web client locks on a shared computer, in minutes.
+    shared_lock_minutes: u64,
     /// The names of settings that override the configuration file.
     changed: Vec<String>,
 }
@@ -125,8 +133,18 @@ fn settings_of(app: &App) -> Settings {
         message_lifetime_max_ms: max,
         recovery_officers: app.settings().strings(RECOVERY_OFFICERS),
         recovery_required: app.settings().boolean(RECOVERY_REQUIRED).unwrap_or(false),
+        unlock_with_password: unlock_with_password(app),
+        shared_lock_minutes: shared_lock_minutes(app),
         changed: app.settings().names(),
     }
+}
+
+fn unlock_with_password(app: &App) -> bool {
+    app.settings().boolean("unlock_with_password").unwrap_or(true)
+}
+
+fn shared_lock_minutes(app: &App) -> u64 {
+    app.settings().number("shared_lock_minutes").unwrap_or(SHARED_LOCK_MINUTES)
 }
 
 async fn show(call: AdminRequest) -> Result<Json<Settings>> {
@@ -180,6 +198,13 @@ struct SettingsChange {
     /// Whether people cannot decline history recovery.
     #[serde(default, deserialize_with = "deserialize_nullable")]
     recovery_required: Option<Option<bool>>,
+    /// Whether a person's password unlocks their encrypted history in the web client. If not, they need a passkey,
+    /// another device, a passphrase or the recovery key.
+    #[serde(default, deserialize_with = "deserialize_nullable")]
+    unlock_with_password: Option<Option<bool>>,
+    /// The idle time after which the web client locks on a shared computer: 1 to 1440 minutes.
+    #[serde(default, deserialize_with = "deserialize_nullable")]
+    shared_lock_minutes: Option<Option<u64>>,
     /// The reason, recorded in the audit log.
     #[serde(default)]
     reason: Option<String>,
@@ -245,6 +270,24 @@ impl SettingsChange {
         }
         changes.extend(self.lifetimes(app)?);
         changes.extend(self.recovery(app)?);
+        changes.extend(self.unlocking()?);
+        Ok(changes)
+    }
+
+    /// Returns changes of how the web client locks and unlocks.
+    fn unlocking(&self) -> Result<Map<String, Value>> {
+        let mut changes = Map::new();
+        if let Some(allowed) = self.unlock_with_password {
+            changes.insert("unlock_with_password".to_owned(), allowed.into());
+        }
+        if let Some(minutes) = self.shared_lock_minutes {
+            if minutes.is_some_and(|minutes| !(1..=SHARED_LOCK_MINUTES_MAX).contains(&minutes)) {
+                let message =
+                    format!("`shared_lock_minutes` must be between 1 and {SHARED_LOCK_MINUTES_MAX}");
+                return Err(Refusal::invalid_param(message).into());
+            }
+            changes.insert("shared_lock_minutes".to_owned(), minutes.into());
+        }
         Ok(changes)
     }
 
@@ -368,6 +411,10 @@ struct Organisation {
     message_of_the_day: Option<String>,
     /// Who can create an account.
     registration_mode: RegistrationMode,
+    /// Whether a person's password unlocks their encrypted history in the web client.
+    unlock_with_password: bool,
+    /// The idle time after which the web client locks on a shared computer, in minutes.
+    shared_lock_minutes: u64,
 }
 
 async fn organisation(call: PublicRequest) -> Result<Json<Organisation>> {
@@ -380,5 +427,7 @@ async fn organisation(call: PublicRequest) -> Result<Json<Organisation>> {
         support_contact: settings.string("support_contact"),
         message_of_the_day: settings.string("message_of_the_day"),
         registration_mode: mode(&call.app),
+        unlock_with_password: unlock_with_password(&call.app),
+        shared_lock_minutes: shared_lock_minutes(&call.app),
     }))
 }

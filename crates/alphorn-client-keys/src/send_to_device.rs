@@ -22,7 +22,7 @@ const MESSAGES_MAX: usize = 5_000;
 const MESSAGES_BYTES_MAX: usize = 8 << 20;
 /// The maximum size of a message in bytes. Other servers accept no larger ones. Specification: "Size limits".
 const MESSAGE_BYTES_MAX: usize = 64 << 10;
-/// Selects all devices of a user.
+/// Selects all devices of a user, including a dehydrated one.
 const ALL_DEVICES: &str = "*";
 
 /// Contents by device id.
@@ -132,7 +132,8 @@ fn receiving_devices(
     device: &str,
 ) -> std::result::Result<Vec<String>, ReadError> {
     if device == ALL_DEVICES {
-        return Ok(reader.devices(user)?.into_iter().map(|device| device.device).collect());
+        let dehydrated = reader.dehydrated_device(user)?.map(|(device, _)| device);
+        return Ok(reader.devices(user)?.into_iter().map(|device| device.device).chain(dehydrated).collect());
     }
     let exists = reader.device(user, device)?.is_some()
         || reader.dehydrated_device(user)?.is_some_and(|(dehydrated, _)| dehydrated == device);

@@ -1,6 +1,7 @@
 //! Reading events and state. Specification: Client-Server API, "Getting events for a room", "Event context".
 
 pub(crate) mod context;
+pub(crate) mod entitlements;
 mod event;
 mod event_at_time;
 mod joined_members;

@@ -23,7 +23,7 @@ mod summary;
 mod upgrade;
 
 use alphorn_http::App;
-use axum::{Extension, Router};
+use axum::{Extension, Router, routing::post};
 
 pub use self_destruct::redact_expired_messages;
 
@@ -39,6 +39,7 @@ pub fn routes() -> Router<App> {
         .nest("/_matrix/client/r0", routes_v3())
         .nest("/_matrix/client/v1", routes_v1())
         .nest("/_matrix/federation/v1", directory::routes_federation().merge(spaces::routes_federation()))
+        .route("/_alphorn/v1/rooms/{room_id}/entitlements", post(history::entitlements::post))
         .merge(spaces)
         .merge(send::message_routes())
         .merge(send::delayed::routes())

@@ -1,9 +1,10 @@
 //! Whether encrypted history survives the loss of all devices. The server has no keys: it only knows whether a key backup
-//! exists, and whether the secret that opens it is stored for a recovery key or for recovery officers.
+//! exists, and whether the secret that opens it is stored for a recovery key, a password, a passkey or
+//! recovery officers.
 
 use alphorn_model::{ErrorCode, Refusal};
 use alphorn_store::Reader;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use crate::{ReadError, recovery::can_officers_open_backup};
 
@@ -37,13 +38,18 @@ pub struct HistoryBackup {
     pub recovery_key_opens_backup: bool,
     /// Whether two recovery officers together can open the key backup.
     pub officers_open_backup: bool,
+    /// Whether the web client has stored the keys under a password. That may be an earlier one.
+    pub password_lock: bool,
+    /// The number of passkeys under which it has stored them.
+    pub passkey_locks: usize,
 }
 
 impl HistoryBackup {
-    /// Returns true if signing out all devices would lose the encrypted history.
+    /// Returns true if signing out all devices would lose the encrypted history of somebody who has forgotten their
+    /// password.
     #[must_use]
     pub const fn lost_by_sign_out(&self) -> bool {
-        let can_open = self.recovery_key_opens_backup || self.officers_open_backup;
+        let can_open = self.recovery_key_opens_backup || self.officers_open_backup || self.passkey_locks > 0;
         self.encrypting_devices > 0 && !(can_open && self.key_backup_version.is_some())
     }
 
@@ -84,7 +90,12 @@ pub fn history_backup(reader: &Reader<'_>, user: &str) -> Result<HistoryBackup, 
         Some(backup) => can_officers_open_backup(reader, user, backup.version)?,
         None => false,
     };
+    let locks = |data_type: &str| -> Result<usize, ReadError> {
+        Ok(account_data(data_type)?.get("encrypted").and_then(Value::as_object).map_or(0, Map::len))
+    };
     Ok(HistoryBackup {
+        password_lock: locks("io.alphorn.keyring.password")? > 0,
+        passkey_locks: locks("io.alphorn.keyring.passkeys")?,
         devices: devices.len(),
         encrypting_devices,
         recovery_key,

@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 
 use alphorn_model::{
-    Aggregate, Fact, Refusal,
+    Aggregate, Fact, RawJson, Refusal,
     fact::{AccountFact, DelayedEventFact, KeysFact},
 };
 use alphorn_store::Reader;
+use serde_json::Value;
 
 use crate::{
     AccountHandle, ReadError, call_membership::ends_call, delayed_events::DELAYED_EVENTS_MAX, push::Pusher,
@@ -34,8 +35,11 @@ pub fn sign_out_facts(
     Ok(facts)
 }
 
-/// Returns the facts that sign out the selected devices of a user, including a dehydrated one, and cancel their delayed
-/// events. `is_selected` also receives the ids of devices that have signed out themselves and left delayed events.
+/// Returns the facts that sign out the selected devices of a user and cancel their delayed events. `is_selected` also
+/// receives the ids of devices that have signed out themselves and left delayed events.
+///
+/// A dehydrated device that the user's identity has signed ends only if it is selected by its id. It is no session, and
+/// the keys of unread messages wait in it.
 ///
 /// # Errors
 /// If the store fails.
@@ -51,7 +55,10 @@ pub fn session_end_facts(
     if !facts.is_empty() {
         facts.push(Fact::Keys(KeysFact::DeviceListChanged {}));
     }
-    if reader.dehydrated_device(user)?.is_some_and(|(device, _)| is_selected(&device)) {
+    if let Some((device, _)) = reader.dehydrated_device(user)?
+        && is_selected(&device)
+        && !(is_selected("") && names_own_identity(reader, user, &device)?)
+    {
         facts.push(Fact::Keys(KeysFact::DehydratedDeviceSet { device: None, data: None }));
     }
     let events =
@@ -62,6 +69,18 @@ pub fn session_end_facts(
         cancelled.map(|event| Fact::DelayedEvent(DelayedEventFact::Ended { id: event.id, sent: false })),
     );
     Ok(facts)
+}
+
+/// Returns true if a device has a signature in the name of the user's self-signing key. Senders verify it.
+fn names_own_identity(reader: &Reader<'_>, user: &str, device: &str) -> Result<bool, ReadError> {
+    let parse = |raw: Option<RawJson>| raw.and_then(|raw| serde_json::from_str::<Value>(raw.get()).ok());
+    let (device, identity) =
+        (parse(reader.device_keys(user, device)?), parse(reader.cross_signing_key(user, "self_signing")?));
+    let signature = || {
+        let key_id = identity.as_ref()?.get("keys")?.as_object()?.keys().next()?;
+        device.as_ref()?.get("signatures")?.get(user)?.get(key_id)
+    };
+    Ok(signature().is_some())
 }
 
 impl AccountHandle<'_> {

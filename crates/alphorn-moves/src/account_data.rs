@@ -21,8 +21,9 @@ const PROFILE_BYTES_MAX: usize = 65_536;
 const NAME_BYTES_MAX: usize = 1_024;
 
 /// How the types start that belong to the identity or the devices of one account.
-const STAYING: [&str; 8] = [
+const STAYING: [&str; 9] = [
     RESERVED_PREFIX,
+    "io.alphorn.keyring.",
     "io.alphorn.recovery",
     "m.secret_storage.",
     "m.cross_signing.",

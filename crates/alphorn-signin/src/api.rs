@@ -4,12 +4,12 @@ mod people;
 
 use std::sync::Arc;
 
-use alphorn_engine::grant_of_device;
+use alphorn_engine::{budget::Caller, grant_of_device};
 use alphorn_http::{
     App, Json, JsonBody, MaybeClient, NonGuestClient, Path, Result,
     openapi::{Document, Empty, OperationInfo, OperationTypes},
 };
-use alphorn_model::Refusal;
+use alphorn_model::{OwnedUserId, Refusal};
 use axum::{
     Extension, Router,
     extract::State,
@@ -19,10 +19,13 @@ use axum::{
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use url::Url;
 
 use crate::{SignIn, confirmation::reset_key, settings::PasswordMode};
 
 const BASE: &str = "/_alphorn/v1/sign-in";
+
+const SIGN_OUT_PURPOSE: &str = "sign-out ticket";
 
 type Service = Extension<Arc<SignIn>>;
 
@@ -39,7 +42,8 @@ impl Api {
         (id, summary): (&'static str, &'static str),
         handler: impl Handler<T, App>,
     ) {
-        let (path, types) = (format!("{BASE}{path}"), OperationTypes::of::<Empty, B, A>(path != "/options"));
+        let needs_token = !["/options", "/sign-out"].contains(&path);
+        let (path, types) = (format!("{BASE}{path}"), OperationTypes::of::<Empty, B, A>(needs_token));
         self.document.add(&method, &path, OperationInfo { id, summary }, &types);
         let filter = MethodFilter::try_from(method).unwrap_or(MethodFilter::GET);
         self.router = std::mem::take(&mut self.router).route(&path, on(filter, handler));
@@ -51,6 +55,8 @@ pub(crate) fn routes() -> Router<App> {
     let info =
         ("ways.getOptions", "Returns the ways to sign in and, with an access token, what the user can do.");
     api.on::<Empty, Options, _>((Method::GET, "/options"), info, options);
+    let info = ("devices.signOutByTicket", "Signs out the device of a ticket, without its access token.");
+    api.on::<SignOut, Empty, _>((Method::POST, "/sign-out"), info, sign_out);
     let info =
         ("devices.getDeviceRequest", "Returns the device that shows this code and waits to be let in.");
     api.on::<Empty, WaitingDevice, _>((Method::GET, "/requests/{code}"), info, device_request);
@@ -101,12 +107,18 @@ struct Options {
     resets_passwords: bool,
     /// Whether the caller's account has a password.
     has_password: bool,
+    /// Whether an administrator has ever set the caller's password, or made a link that does.
+    password_was_reset: bool,
     /// Whether the caller confirms sensitive actions with their password, and not on a page.
     confirms_with_password: bool,
     /// Whether the caller has just allowed a reset of their cross-signing keys.
     reset_confirmed: bool,
     /// Whether the caller can issue one-time codes.
     issues_codes: bool,
+    /// The domain to which passkeys are bound, if this server can have any.
+    passkey_domain: Option<String>,
+    /// Signs the caller's device out, and does nothing else. A shared computer keeps it for a window that is closed.
+    sign_out_ticket: Option<String>,
 }
 
 async fn options(
@@ -117,6 +129,8 @@ async fn options(
     let passwords = service.settings.passwords != PasswordMode::Off;
     let providers = service.providers.iter().map(|provider| provider.settings.name.clone()).collect();
     let mut options = Options { origins: service.origins(), passwords, providers, ..Options::default() };
+    let public_domain = || Url::parse(options.origins.first()?).ok()?.domain().map(str::to_owned);
+    options.passkey_domain = service.settings.passkey_domain.clone().or_else(public_domain);
     if let Some(third_parties) = app.third_parties() {
         options.validates_addresses = third_parties.validates_addresses();
         options.resets_passwords = passwords && third_parties.resets_passwords();
@@ -125,12 +139,38 @@ async fn options(
         let person = service.person(client.user.as_str()).await?;
         let (key, now) = (reset_key(&service, client.user.as_str()), service.engine.now_ms());
         options.has_password = passwords && person.has_password();
+        options.password_was_reset = password_was_reset(&service, client.user.to_string()).await?;
         options.confirms_with_password = service.password_confirms(&person);
         options.reset_confirmed =
             service.engine.read(move |reader| Ok(reader.request_decision(&key, now)?.is_some())).await?;
         options.issues_codes = people::issues_codes(&service, &client).await?;
+        options.sign_out_ticket =
+            Some(service.engine.seal(SIGN_OUT_PURPOSE, &(&client.user, &client.device)));
     }
     Ok(Json(options))
+}
+
+/// Asks the audit log, because an administrator who knows the password can change everything else about the account.
+async fn password_was_reset(service: &SignIn, user: String) -> std::result::Result<bool, Refusal> {
+    let found = service.engine.read(move |reader| {
+        Ok(reader.was_audited(&user, "people.password")?
+            || reader.was_audited(&user, "people.renew_invitation")?)
+    });
+    found.await
+}
+
+#[derive(Deserialize, JsonSchema)]
+struct SignOut {
+    /// The `sign_out_ticket` of the options.
+    ticket: String,
+}
+
+async fn sign_out(Extension(service): Service, JsonBody(body): JsonBody<SignOut>) -> Result<Json<Empty>> {
+    let ticket: Option<(OwnedUserId, String)> = service.engine.open(SIGN_OUT_PURPOSE, &body.ticket);
+    let (user, device) = ticket.ok_or_else(|| Refusal::forbidden("this is not a sign-out ticket"))?;
+    Caller::identify(user.as_str());
+    service.engine.account(&user).log_out(device).await?;
+    Ok(Json(Empty {}))
 }
 
 /// A device that waits to be let in.

@@ -88,8 +88,12 @@ pub(crate) struct PersonHistory {
     key_backup_keys: u64,
     /// Whether two recovery officers together can restore the person's keys.
     recovery_officers: bool,
-    /// Whether signing out all devices would lose the encrypted history, because neither a recovery key nor recovery
-    /// officers can open a key backup.
+    /// Whether a password unlocks the person's keys: the one that they last used in the web client.
+    password: bool,
+    /// The number of passkeys that unlock them.
+    passkeys: usize,
+    /// Whether signing out all devices would lose the encrypted history if the person has forgotten their password,
+    /// because no recovery key, passkey or recovery officers can open a key backup.
     lost_by_sign_out: bool,
 }
 
@@ -101,6 +105,8 @@ impl From<HistoryBackup> for PersonHistory {
             key_backup_version: found.key_backup_version.map(|version| version.to_string()),
             key_backup_keys: found.key_backup_keys,
             recovery_officers: found.officers_open_backup,
+            password: found.password_lock,
+            passkeys: found.passkey_locks,
             lost_by_sign_out: found.lost_by_sign_out(),
         }
     }

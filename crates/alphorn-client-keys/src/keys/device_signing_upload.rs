@@ -6,13 +6,17 @@
 
 use alphorn_engine::ReadError;
 use alphorn_http::{App, Client, JsonBody, JsonResponse, PeerAddr, Result, empty_object};
-use alphorn_model::{Aggregate, ErrorCode, Fact, RawJson, Refusal, fact::KeysFact};
+use alphorn_model::{Aggregate, ErrorCode, Fact, RawJson, Refusal, TimestampMs, fact::KeysFact};
 use alphorn_store::Reader;
 use axum::extract::State;
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use super::cross_signing::{CrossSigningKey, Usage};
 use crate::signed_json;
+
+/// The field of a master key's `unsigned` that says when it replaced another one. Clients that never saw the earlier key
+/// need it to know that an identity was reset.
+const REPLACED_AT: &str = "io.alphorn.replaced_ts";
 
 /// The keys of one upload.
 #[derive(Debug, Clone)]
@@ -66,12 +70,22 @@ fn key(
     }
 }
 
+/// Sets the `unsigned` of a master key, which only the server writes.
+fn with_age(mut key: CrossSigningKey, stored: Option<CrossSigningKey>, now: TimestampMs) -> CrossSigningKey {
+    let unsigned = stored.and_then(|mut stored| match stored.public_key == key.public_key {
+        true => stored.object.remove("unsigned"),
+        false => json!({ REPLACED_AT: now }).try_into().ok(),
+    });
+    key.object.remove("unsigned");
+    key.object.extend(unsigned.map(|unsigned| ("unsigned".to_owned(), unsigned)));
+    key
+}
+
 impl Upload {
     async fn store(&self, app: &App, is_authenticated: bool) -> std::result::Result<UploadResult, Refusal> {
-        let upload = self.clone();
-        app.engine()
-            .decide(Aggregate::User(self.user.clone()), move |reader| upload.decide(reader, is_authenticated))
-            .await
+        let (upload, now) = (self.clone(), app.engine().now_ms());
+        let decide = move |reader: &Reader<'_>| upload.decide(reader, is_authenticated, now);
+        app.engine().decide(Aggregate::User(self.user.clone()), decide).await
     }
 
     fn keys(&self) -> [(Usage, Option<&CrossSigningKey>); 3] {
@@ -86,6 +100,7 @@ impl Upload {
         &self,
         reader: &Reader<'_>,
         is_authenticated: bool,
+        now: TimestampMs,
     ) -> std::result::Result<(Vec<Fact>, UploadResult), ReadError> {
         let stored_master = CrossSigningKey::stored(reader, &self.user, Usage::Master)?;
         self.check(reader, stored_master.as_ref())?;
@@ -99,7 +114,7 @@ impl Upload {
             key.as_ref().map(CrossSigningKey::to_raw).transpose()
         };
         let fact = KeysFact::CrossSigningUploaded {
-            master: raw(&self.master)?,
+            master: raw(&self.master.clone().map(|key| with_age(key, stored_master, now)))?,
             self_signing: raw(&self.self_signing)?,
             user_signing: raw(&self.user_signing)?,
         };

@@ -80,7 +80,7 @@ impl Client {
             name: "Alphorn".to_owned(),
             redirect_uris: Vec::new(),
             is_native: false,
-            has_device_grant: false,
+            has_device_grant: true,
         }
     }
 

@@ -47,6 +47,7 @@ fn use_passkey(page: Page<'_>) -> Markup {
 fn sign_in(page: Page<'_>) -> Response {
     let (flow, service) = (page.flow, &page.context.service);
     let has_providers = !service.providers.is_empty();
+    let is_web_client = matches!(&flow.goal, Goal::Authorize(request) if request.is_web_client);
     let password = html! {
         (username_field(page))
         label { (page.text(Text::Password)) input type="password" name="password" autocomplete="current-password" required; }
@@ -63,7 +64,11 @@ fn sign_in(page: Page<'_>) -> Response {
         @if service.settings.passwords != PasswordMode::Off { (page.form("password", &password)) }
         h2 { (page.text(Text::OtherWays)) }
         (use_passkey(page))
-        @if flow.creates_session() && flow.visitor.is_none() { (page.action("ask_device", Text::UseOtherDevice, "")) }
+        @if flow.creates_session() && flow.visitor.is_none() {
+            // The web client's own code also brings the keys of earlier messages.
+            @if is_web_client { a.button href="/#/phone" { (page.text(Text::UseOtherDevice)) } }
+            @else { (page.action("ask_device", Text::UseOtherDevice, "")) }
+        }
         @if let Goal::Link(code) = &flow.goal {
             a.button href={ "/settings/security?" (encode(&[("link", code.as_deref().unwrap_or_default())])) } {
                 (page.text(Text::ConfirmInWebClient))
@@ -71,7 +76,7 @@ fn sign_in(page: Page<'_>) -> Response {
         }
         (page.link("code", Text::UseOfficerCode))
         @if page.context.offers_registration() && flow.creates_session() { (page.link("register", Text::CreateAccount)) }
-        @if matches!(&flow.goal, Goal::Authorize(request) if request.is_web_client) { (page.action("cancel", Text::Back, "plain")) }
+        @if is_web_client { (page.action("cancel", Text::Back, "plain")) }
     };
     page.render(Text::SignIn, &body)
 }

@@ -107,6 +107,12 @@ impl AuditFilter {
 }
 
 impl Reader<'_> {
+    /// Returns true if the audit log has an action on a target.
+    pub fn was_audited(&self, target: &str, action: &str) -> Result<bool> {
+        let sql = "SELECT 1 FROM audit INDEXED BY audit_by_target WHERE target = ?1 AND action = ?2 LIMIT 1";
+        Ok(self.one(sql, (target, action), |_| Ok(()))?.is_some())
+    }
+
     /// Returns the last entry and its hash, or 0 and the initial hash if there is none.
     pub fn audit_head(&self) -> Result<(u64, String)> {
         let head = self.one("SELECT entry, hash FROM audit ORDER BY entry DESC LIMIT 1", [], |row| {
