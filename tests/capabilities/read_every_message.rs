@@ -98,6 +98,8 @@ async fn entitlements_follow_membership_and_history_visibility() {
         let many = json!({"user_id": cleo.user_id, "event_ids": vec![&ids[0]; 201]});
         anna.post(&path, many).await.expect_error(400, "M_INVALID_PARAM");
 
+        anna.leave(&room).await;
+        assert_eq!(anna.post(&path, body.clone()).await.expect_ok()["events"][&ids[2]], "recipient");
         cleo.leave(&room).await;
         assert_eq!(anna.post(&path, body).await.expect_ok()["events"][&ids[2]], "none");
     }

@@ -55,7 +55,8 @@ pub(crate) async fn post(
         return Err(Refusal::invalid_param(format!("`event_ids` has more than {EVENTS_MAX} entries")).into());
     }
     let response = access::read_as(&app, &client, move |view| {
-        let (room, user) = (VisibleRoom::open_as_member(view, &room)?.row.nid, body.user_id.as_str());
+        // An author who has left may be the only one with a key.
+        let (room, user) = (VisibleRoom::open_for_state(view, &room)?.row.nid, body.user_id.as_str());
         // A key also opens the later messages of its session, so former members get none.
         let is_member = view.reader.membership_at(room, user, Position::END)? == Some(Membership::Join);
         let mut response = Entitlements::default();
