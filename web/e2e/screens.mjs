@@ -149,9 +149,9 @@ async function singleScreens(desk, go) {
         });
         await signIn(first, fresh);
         await first.waitForSelector(".dlg");
-        for (let step = 1; step <= 3; step++) {
+        for (let step = 1; step <= 2; step++) {
             await shot(first, `single-${language}-guide-${step}`);
-            if (step < 3) await first.click(".dlg footer .first").catch(() => undefined);
+            if (step < 2) await first.click(".dlg footer .first").catch(() => undefined);
         }
         await first.context().close();
     }

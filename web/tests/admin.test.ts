@@ -345,6 +345,7 @@ describe("information about the organisation", () => {
             }),
         ).toEqual({
             name: "Spital",
+            lockMinutes: 10,
             emergencyPhone: "4400",
             emergencyChannel: "#notfall:spital.ch",
             supportContact: "IT, 4455",

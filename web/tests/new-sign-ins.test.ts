@@ -18,8 +18,9 @@ test("devices that were added after this one are announced, the oldest first", (
     ]);
 });
 
-test("verified and confirmed devices are not announced", () => {
-    expect(ids([device("this", 5), device("verified", 6, true), device("confirmed", 7)], ["confirmed"])).toEqual([]);
+test("a verified device is announced until it is confirmed, because a stolen password verifies it", () => {
+    const devices = [device("this", 5), device("verified", 6, true), device("confirmed", 7)];
+    expect(ids(devices, ["confirmed"])).toEqual(["verified"]);
 });
 
 test("a sign-in with the id of a known device is announced, even if the device is verified or confirmed", () => {

@@ -88,7 +88,7 @@ test("direct chats only show state events that matter", () => {
 
 test("several messages that cannot be decrypted are one row", () => {
     const locked = (id: string): MessageItem =>
-        message(id, "x", START, { content: { type: "locked", reason: "before-device" } });
+        message(id, "x", START, { content: { type: "locked", reason: "missing-key" } });
     const rows = timelineRows([locked("a"), locked("b"), locked("c"), message("d", "x", START), locked("e")], null);
     expect(rows.map((row) => (row.row === "locked" ? row.items.length : row.row))).toEqual([
         "day",
@@ -96,6 +96,21 @@ test("several messages that cannot be decrypted are one row", () => {
         "message",
         "message",
     ]);
+});
+
+test("a reply has a bubble of its own", () => {
+    const items = [
+        message("a", "x", START),
+        message("b", "x", START, { replyTo: "$bed-12" }),
+        message("c", "x", START),
+    ];
+    expect(kinds(items)).toEqual(["day", "a+", "b+", "c+"]);
+});
+
+test("messages that wait for different people are not one row", () => {
+    const content = { type: "locked", reason: "missing-key" } as const;
+    const rows = timelineRows([message("a", "x", START, { content }), message("b", "y", START, { content })], null);
+    expect(rows.map((row) => row.row)).toEqual(["day", "message", "message"]);
 });
 
 test("equal items remain the same object", () => {

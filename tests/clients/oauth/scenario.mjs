@@ -184,7 +184,7 @@ const steps = {
         console.log(`# the page said so after ${Date.now() - started} ms`);
         await look(app, "provider-silent", { full: true });
         await click(app, "Confirm on another device");
-        const code = await app.textContent(".code");
+        const code = await app.textContent(".sign-in-code");
         await look(app, "other-device", { full: true });
         await accessible(app, "the code for another device");
         await zoe.goto(`${server.url}/settings/security?link=${code}`);
@@ -192,8 +192,6 @@ const steps = {
         await zoe.waitForSelector(`.sign-in-code:has-text("${code}")`);
         await look(zoe, "let-in");
         await click(zoe, "Let it in");
-        await zoe.waitForSelector(".toast");
-        await click(app, "I have confirmed it");
         await app.waitForSelector(".side, .tabs");
     },
 
@@ -229,7 +227,7 @@ const steps = {
         await click(page, "Issue code");
         const code = await page.textContent(".sign-in-code");
         await accessible(page, "the one-time code");
-        await click(app, "Use a passkey, a code or another device");
+        await click(app, "Use a passkey or a code");
         await click(app, "Use a one-time code");
         await app.fill('input[name="username"]', "zoe.muller");
         await app.fill('input[name="code"]', code);

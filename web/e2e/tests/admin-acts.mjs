@@ -123,7 +123,7 @@ export const tests = {
         await a.click('.pane button:has-text("Password")');
         await a.click('.dlg button:has-text("By phone")');
         await a.click('.dlg label:has-text("Sign out all devices")');
-        await a.waitForSelector('.dlg [role="alert"]:has-text("permanently lose")');
+        await a.waitForSelector('.dlg [role="alert"]:has-text("may lose")');
         const { width, height } = a.viewportSize();
         await a.setViewportSize({ width: 360, height: 640 });
         for (const way of ["By link", "By phone"]) {

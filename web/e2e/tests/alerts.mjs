@@ -33,7 +33,7 @@ async function smsGateway(server) {
 }
 
 /** Runs in the page: `sounding()` returns true while a siren plays. */
-function watchSiren() {
+export function watchSiren() {
     const contexts = [];
     globalThis.OscillatorNode = class extends OscillatorNode {
         start() {

@@ -7,7 +7,9 @@ export async function addAuthenticator(page) {
     const session = await page.context().newCDPSession(page);
     await session.send("WebAuthn.enable");
     const options = { protocol: "ctap2", transport: "internal", hasResidentKey: true, hasUserVerification: true };
-    await session.send("WebAuthn.addVirtualAuthenticator", { options: { ...options, isUserVerified: true } });
+    await session.send("WebAuthn.addVirtualAuthenticator", {
+        options: { ...options, isUserVerified: true, hasPrf: true },
+    });
 }
 
 async function passkeyTest({ server, browser }) {

@@ -4,7 +4,7 @@ import { say, signIn, until } from "../harness.mjs";
 import { look } from "../look.mjs";
 import { accessible } from "./accessibility.mjs";
 import { act, section } from "./admin.mjs";
-import { keepKey } from "./security.mjs";
+import { forbidUnlockingByPassword } from "./security.mjs";
 
 const gone = (page, selector) => page.waitForSelector(selector, { state: "detached" });
 
@@ -72,7 +72,6 @@ export const tests = {
         const a = await browser.visit(server, { guide: true });
         await signIn(a, anna);
         await a.click('.dlg footer button:has-text("Skip")');
-        await keepKey(a);
         await a.click('.dlg h2:has-text("Turn on notifications?") >> xpath=../.. >> footer button >> nth=-1');
         await a.waitForSelector('.dlg h2:has-text("Who can help if you lose everything?")');
         await a.waitForSelector('.dlg .officers li:has-text("Nora Keller")');
@@ -97,6 +96,7 @@ export const tests = {
         );
 
         // Somebody who knows the password asks, too. Anna's device notices.
+        await forbidUnlockingByPassword(server);
         const thief = await browser.visit(server, { guide: true });
         await ask(thief, anna);
         await a.waitForSelector('.dlg h2:has-text("Was this you?")');

@@ -19,19 +19,31 @@ export async function keepKey(page) {
     return groups.join(" ");
 }
 
-/** A chat between Anna and Beat. Anna has saved her recovery key. */
+/** Creates the optional recovery key in the settings. */
+export async function createKey(page) {
+    await page.goto(new URL("/settings/security", page.url()).href);
+    await page.click('.settings button:has-text("Create key")');
+    const key = await keepKey(page);
+    await page.waitForSelector('.toast:has-text("Recovery key saved")');
+    await page.click('.rail a:has-text("Chats")');
+    return key;
+}
+
+/** From now on, a device is still locked after signing in with a password. */
+export async function forbidUnlockingByPassword(server) {
+    const admin = await server.admin(await server.person("strict", { admin: true }));
+    await admin("PATCH", "/settings", { unlock_with_password: false });
+}
+
+/** A chat between Anna and Beat. Anna has saved her recovery key, and her further devices need verification. */
 async function annaWithKey({ server, browser }) {
     const anna = await server.person("anna", { shown: "Anna Meier" });
     const beat = await server.person("beat", { shown: "Beat Lüthi" });
     const b = await browser.visit(server);
     await signIn(b, beat);
-    const a = await browser.visit(server, { guide: true });
+    const a = await browser.visit(server);
     await signIn(a, anna);
-    await a.click('.dlg footer button:has-text("Skip")');
-    const key = await keepKey(a);
-    await a.waitForSelector('.toast:has-text("Recovery key saved")');
-    await a.click('.dlg footer button:has-text("Done"), .dlg footer button:has-text("Not now")');
-    await a.waitForSelector(".dlg", { state: "detached" });
+    const key = await createKey(a);
     await a.click('button[aria-label="New chat"]');
     await a.fill('input[name="person"]', "beat");
     await a.click('.dlg footer button:has-text("Start")');
@@ -43,8 +55,11 @@ async function annaWithKey({ server, browser }) {
     await b.waitForSelector('.msg:has-text("Bed 12 is free.")');
     await say(b, "I take it at 15:00.");
     await a.waitForSelector('.msg:has-text("I take it at 15:00.")');
-    // The key is uploaded to the backup shortly afterwards.
-    await a.waitForTimeout(12_000);
+    const token = await server.watcherToken(a);
+    const headers = { Authorization: `Bearer ${token}` };
+    const backup = async () => (await fetch(`${server.api}/_matrix/client/v3/room_keys/version`, { headers })).json();
+    await until("both keys are in the backup", async () => (await backup()).count >= 2);
+    await forbidUnlockingByPassword(server);
     return { a, b, anna, beat, key };
 }
 
@@ -71,7 +86,7 @@ export const tests = {
             // The request fails as long as the page is open.
             await page.goto(`${server.url}/settings/security`, { waitUntil: "commit" });
             await page.unroute(cut);
-            await page.waitForSelector("text=This device is verified, but you have no recovery key.");
+            await page.waitForSelector("text=This device is verified");
             await page.waitForSelector("text=backed up on the server");
             await page.context().close();
         }
@@ -108,7 +123,7 @@ export const tests = {
         const only = await world.browser.visit(world.server);
         await signIn(only, carla);
         await only.goto(`${world.server.url}/settings/security`);
-        await only.waitForSelector("text=This device is verified, but you have no recovery key.");
+        await only.waitForSelector("text=This device is verified");
 
         await world.server.restore();
         await again(later, beat);
@@ -116,7 +131,7 @@ export const tests = {
         const ask = await world.server.as(beat);
         const keys = async (of) => {
             const { device_keys: devices } = await ask("POST", "/keys/query", { device_keys: { [of.id]: [] } });
-            return Object.values(devices[of.id] ?? {});
+            return Object.values(devices[of.id] ?? {}).filter((device) => !device.dehydrated);
         };
         await until("the server has the keys of both devices", async () => (await keys(beat)).length === 2);
         await say(a, "After the restore");
@@ -128,7 +143,7 @@ export const tests = {
             async () => (await signatures()).length === 2,
         );
         await only.goto(`${world.server.url}/settings/security`);
-        await only.waitForSelector("text=This device is verified, but you have no recovery key.");
+        await only.waitForSelector("text=This device is verified");
     },
 
     "security: a second device decrypts older messages with the recovery key": async (world) => {
@@ -140,7 +155,7 @@ export const tests = {
         await second.click('.dlg footer button:has-text("Remind me tomorrow")');
         await second.click(".rrow >> nth=0");
         // Messages that cannot be decrypted say why, and what to do.
-        await second.waitForSelector('.locked:has-text("before you signed in on this device")');
+        await second.waitForSelector('.locked:has-text("Verify this device to read this")');
         await look(second, "locked-messages");
         await second.click('.locked button:has-text("Verify device") >> nth=0');
         await second.click('.dlg button:has-text("Use your recovery key")');
@@ -196,7 +211,6 @@ export const tests = {
             assert.ok(!page.url().includes(token), "the token is out of the address bar");
             await page.fill('input[name="displayname"]', "Carla Rossi");
             await page.click('.dlg footer button:has-text("Next")');
-            await keepKey(page);
             await page.click('.dlg h2:has-text("Turn on notifications?") >> xpath=../.. >> footer button >> nth=-1');
             await page.waitForSelector(".dlg", { state: "detached" });
             await page.goto(`${server.url}/settings/profile`);
@@ -374,10 +388,11 @@ export const tests = {
 
     "security: a passphrase works as well, and without both the identity is reset": async ({ server, browser }) => {
         const anna = await server.person("anna", { shown: "Anna Meier" });
+        await forbidUnlockingByPassword(server);
         const first = await browser.visit(server, { guide: true });
         await signIn(first, anna);
         await first.click('.dlg footer button:has-text("Skip")');
-        await first.click('button:has-text("Use a passphrase instead")');
+        await first.waitForSelector('.dlg h2:has-text("Choose a passphrase")');
         const fields = first.locator('.dlg input[type="password"]');
         await fields.nth(0).fill("short");
         await fields.nth(1).fill("short");
@@ -395,10 +410,12 @@ export const tests = {
 
         const third = await browser.visit(server, { guide: true });
         await signIn(third, anna);
-        await third.click('button:has-text("I have no other device and no recovery key")');
+        await third.click('button:has-text("I have none of these")');
         await third.click('.dlg footer button:has-text("Reset keys")');
         await third.fill('.dlg input[autocomplete="current-password"]', anna.password);
         await third.click('.dlg footer button:has-text("Confirm")');
+        await third.click('.bar button:has-text("Create key")');
+        await third.click('.dlg footer button:has-text("Use a recovery key instead")');
         await keepKey(third);
         await third.waitForSelector('.toast:has-text("Recovery key saved")');
         await third.goto(`${server.url}/settings/security`);

@@ -3,7 +3,7 @@ import { say, signIn, until } from "../harness.mjs";
 import { lookAtBothWidths } from "../look.mjs";
 import { startSites } from "../sites.mjs";
 import { accessible } from "./accessibility.mjs";
-import { keepKey } from "./security.mjs";
+import { createKey } from "./security.mjs";
 
 async function openAccount(page, server) {
     await page.goto(`${server.url}/settings/account`);
@@ -18,12 +18,9 @@ async function confirm(page, person) {
 /** Anna has a recovery key, and a message of her chat with Beat is in her key backup. */
 async function beforeMove(hochmatt, browser) {
     const [anna, beat] = [await hochmatt.person("anna", { shown: "Anna Meier" }), await hochmatt.person("beat")];
-    const [a, b] = await Promise.all([browser.visit(hochmatt, { guide: true }), browser.visit(hochmatt)]);
+    const [a, b] = await Promise.all([browser.visit(hochmatt), browser.visit(hochmatt)]);
     await Promise.all([signIn(a, anna), signIn(b, beat)]);
-    await a.click('.dlg footer button:has-text("Skip")');
-    const key = await keepKey(a);
-    await a.waitForSelector('.toast:has-text("Recovery key saved")');
-    await a.click('.dlg footer button:has-text("Done"), .dlg footer button:has-text("Not now")');
+    const key = await createKey(a);
     await a.click('button[aria-label="New chat"]');
     await a.fill('input[name="person"]', "beat");
     await a.click('.dlg footer button:has-text("Start")');

@@ -1,10 +1,11 @@
 /** The client of the signed-in user: the SDK, and everything that views need in addition. */
 import * as sdk from "matrix-js-sdk";
 import { logger } from "matrix-js-sdk/lib/logger";
+import { loadWithRetry } from "../model/loadWithRetry.ts";
 import { WritableStore } from "../model/store.ts";
 import { Account } from "./session/account.ts";
 import { IncomingMessages } from "./notifications/incomingMessages.ts";
-import { setDeviceCreatedAt, uploadDeviceKeys } from "./encryption/deviceCreatedAt.ts";
+import { uploadDeviceKeys } from "./encryption/deviceKeyUpload.ts";
 import { Devices } from "./session/devices.ts";
 import { Drafts } from "./messages/drafts.ts";
 import { eventSender } from "./messages/sendEvent.ts";
@@ -14,6 +15,7 @@ import { Polls } from "./messages/polls.ts";
 import { MessageFiles } from "./media/messageFiles.ts";
 import { stopSyncOnKeyStoreFailure } from "./encryption/keyPersistence.ts";
 import { deleteRoomListCache, RoomListCache, readRoomListCache } from "./rooms/roomListCache.ts";
+import type { Keyring } from "./keyring/keyring.ts";
 import { Media } from "./media/media.ts";
 import { baseUrl, allowHttpCache, networkFetch, setAuthorizer } from "./network.ts";
 import type { Continuity } from "../continuity/continuity.ts";
@@ -41,6 +43,7 @@ const HOUR_MS = 3_600_000;
 const CRYPTO_PREFIX = "alphorn-crypto";
 const SYNC_STORE = "alphorn-sync";
 const CLEAR_TIMEOUT_MS = 8_000;
+const SAVE_KEYS_TIMEOUT_MS = 10_000;
 const OPEN_TIMELINES_MAX = 12;
 const INITIAL_SYNC_LIMIT = 20;
 const INITIAL_SYNC_LIMIT_MANY_ROOMS = 4;
@@ -69,6 +72,7 @@ export class AlphornClient {
     readonly media: Media;
     readonly files: MessageFiles;
     readonly actions: RoomActions;
+    keyring!: Keyring;
     messages!: Messages;
     polls!: Polls;
     readonly me: WritableStore<OwnProfile>;
@@ -87,6 +91,8 @@ export class AlphornClient {
     drafts!: Drafts;
     outbox!: SessionOutbox;
     readonly #timelines = new Map<string, Timeline>();
+    /** The latest other device of this user that this one has let in or verified. */
+    readonly recognisedDevice = new WritableStore<string | null>(null);
     /** The server has locked this account. */
     readonly locked = new WritableStore(false);
     /** The device is full: the client stops syncing, so that the server keeps new messages. */
@@ -135,7 +141,10 @@ export class AlphornClient {
         this.verifications = new Verifications(
             this.sdk,
             (id) => this.actions.openDirect(id),
-            () => void this.security.onVerifiedByOtherDevice(),
+            (deviceId) => {
+                if (deviceId) this.recognisedDevice.set(deviceId);
+                void this.security.onVerifiedByOtherDevice();
+            },
         );
         this.incomingMessages = new IncomingMessages(this.sdk, (roomId) => this.rooms.find(roomId)?.kind === "person");
         this.notificationSettings = new NotificationSettings(this.sdk);
@@ -193,18 +202,20 @@ export class AlphornClient {
 
     async #start(): Promise<void> {
         const storageKey = Uint8Array.from(this.session.storageKey);
-        await Promise.all([
+        const [{ Keyring }] = await Promise.all([
+            loadWithRetry(() => import("./keyring/keyring.ts")),
             this.sdk.store.startup(),
             this.sdk.initRustCrypto({ cryptoDatabasePrefix: CRYPTO_PREFIX, storageKey }),
         ]);
-        setDeviceCreatedAt(this.session.since ?? 0);
         if (this.session.fresh) await uploadDeviceKeys(this.sdk);
         stopSyncOnKeyStoreFailure(
             this.sdk,
             () => this.#stopped,
             () => void this.#recoverStorage(),
         );
-        this.messages = new Messages(this.sdk, this.outbox, this.files);
+        this.keyring = new Keyring(this.sdk, this.security, this.synced);
+        await this.keyring.start();
+        this.messages = new Messages(this.sdk, this.outbox, this.files, this.keyring);
         this.polls = new Polls(this.sdk, this.outbox);
         this.messages.findInTimelines = (roomId, eventId) => this.#timelines.get(roomId)?.find(eventId);
         this.#watchEchoes();
@@ -227,7 +238,7 @@ export class AlphornClient {
             (_event, user) => user.userId === this.session.userId && this.#updateProfile(),
         );
         this.rooms.start();
-        this.security.start();
+        this.security.start(this.keyring, this.session);
         this.trust.start();
         this.incomingMessages.start();
         this.notificationSettings.start();
@@ -270,7 +281,16 @@ export class AlphornClient {
     timeline(roomId: string, threadId: string | null = null): Timeline {
         const key = threadId ? `${roomId} ${threadId}` : roomId;
         const open = this.#timelines.get(key);
-        const timeline = open ?? new Timeline(this.sdk, roomId, this.outbox, this.messages.pendingDeletions, threadId);
+        const timeline =
+            open ??
+            new Timeline(
+                this.sdk,
+                roomId,
+                this.outbox,
+                this.messages.pendingDeletions,
+                this.keyring.requests,
+                threadId,
+            );
         this.#timelines.delete(key);
         this.#timelines.set(key, timeline);
         const [oldest] = this.#timelines.keys();
@@ -286,6 +306,7 @@ export class AlphornClient {
         this.#stopped = true;
         clearInterval(this.#hourlyTimer);
         await this.#starting?.catch(() => undefined);
+        this.keyring?.stop();
         this.outbox?.stop();
         await this.drafts?.flush();
         await this.#roomListCache?.flush();
@@ -300,8 +321,16 @@ export class AlphornClient {
         await this.sdk.store.destroy().catch(() => undefined);
     }
 
-    /** Signs this device out, if the server answers, and deletes all data on this device. */
+    /** Stores the keys that only this device has. Returns false if the server does not take them in time. */
+    async saveKeys(): Promise<boolean> {
+        const saved = this.keyring?.flush().then(() => true);
+        const late = new Promise<boolean>((resolve) => setTimeout(resolve, SAVE_KEYS_TIMEOUT_MS, false));
+        return Promise.race([saved ?? true, late]).catch(() => false);
+    }
+
+    /** Signs this device out, if the server answers, and deletes all data on this device. Call `saveKeys` first. */
     async signOut(): Promise<void> {
+        this.keyring?.stop();
         await Promise.race([
             this.sdk.logout(true).catch(() => undefined),
             new Promise((resolve) => setTimeout(resolve, 5000)),
@@ -313,6 +342,7 @@ export class AlphornClient {
         this.#stopped = true;
         clearInterval(this.#hourlyTimer);
         await this.#starting?.catch(() => undefined);
+        this.keyring?.stop();
         this.#roomListCache?.stop();
         this.outbox?.stop();
         this.sdk.stopClient();

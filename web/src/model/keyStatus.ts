@@ -1,5 +1,33 @@
 /** What this device can do with the user's keys. The texts must not promise more. Pure. */
 
+/** What unlocks a new device, besides the recovery key and other devices. */
+export interface LockView {
+    /** False until the server has answered. */
+    known: boolean;
+    /** The organisation lets passwords unlock, and the server can check this account's within the client. */
+    canAddPassword: boolean;
+    password: boolean;
+    /** The password of this sign-in is not the one that unlocks. */
+    passwordChanged: boolean;
+    /** The ids of the passkeys that unlock. */
+    passkeys: readonly string[];
+    passkeyDomain: string | null;
+}
+
+export const NO_LOCKS: LockView = {
+    known: false,
+    canAddPassword: false,
+    password: false,
+    passwordChanged: false,
+    passkeys: [],
+    passkeyDomain: null,
+};
+
+/** Returns true if a sign-in on a new device opens the history. */
+export function signInUnlocks({ password, passwordChanged, passkeys }: LockView): boolean {
+    return (password && !passwordChanged) || passkeys.length > 0;
+}
+
 export interface KeyState {
     state: "unknown" | "unverified" | "no-recovery" | "ready";
     recovery: boolean;

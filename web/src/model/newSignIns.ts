@@ -1,4 +1,4 @@
-/** New sign-ins to the account: on other devices, after this one was added, and not confirmed by anybody. Pure. */
+/** New sign-ins to the account: on other devices, after this one was added, and not confirmed here. Pure. */
 
 export interface SignIn {
     id: string;
@@ -7,8 +7,6 @@ export interface SignIn {
     /** When somebody last signed in on it. Later than `createdAt` if the id was used again. */
     signedInAt: number | null;
     isCurrent: boolean;
-    /** The user has verified the device with another one or with the recovery key. Null if it has no encryption keys. */
-    verified: boolean | null;
 }
 
 /** Identifies a sign-in. Somebody who signs in with the id of a confirmed device is announced again. */
@@ -16,17 +14,18 @@ export function signInKey({ id, createdAt, signedInAt }: SignIn): string {
     return signedInAt === createdAt ? id : `${id} ${signedInAt}`;
 }
 
-/** The oldest first. `confirmed` contains the keys of the sign-ins that the user has recognised. */
+/**
+ * The oldest first. `confirmed` contains the keys of the sign-ins that the user has recognised. A verified device is no
+ * exception, because a stolen password verifies it.
+ */
 export function newSignIns<Device extends SignIn>(
     devices: readonly Device[],
     confirmed: ReadonlySet<string>,
 ): Device[] {
     const since = devices.find((one) => one.isCurrent)?.createdAt ?? null;
     if (since === null) return [];
-    // The keys of a verified device say nothing about who signed in with its id later.
-    const isVerified = (one: Device): boolean => one.verified === true && one.signedInAt === one.createdAt;
     return devices
-        .filter((one) => !one.isCurrent && !isVerified(one) && !confirmed.has(signInKey(one)))
+        .filter((one) => !one.isCurrent && !confirmed.has(signInKey(one)))
         .filter((one) => one.signedInAt !== null && one.signedInAt > since)
         .sort((a, b) => a.signedInAt! - b.signedInAt!);
 }

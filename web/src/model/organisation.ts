@@ -8,6 +8,8 @@ export interface Organisation {
     /** Who helps people that cannot sign in. */
     supportContact: string | null;
     message: string | null;
+    /** The idle time after which a shared computer locks. */
+    lockMinutes: number;
 }
 
 export const NO_ORGANISATION: Organisation = {
@@ -16,6 +18,7 @@ export const NO_ORGANISATION: Organisation = {
     emergencyChannel: null,
     supportContact: null,
     message: null,
+    lockMinutes: 10,
 };
 
 const text = (value: unknown, max: number): string | null =>
@@ -32,6 +35,8 @@ export function parseOrganisation(body: unknown): Organisation {
         emergencyChannel: channel !== null && /^[#!]\S+$/u.test(channel) ? channel : null,
         supportContact: text(one.support_contact, 200),
         message: text(one.message_of_the_day, 2000),
+        lockMinutes:
+            Number(one.shared_lock_minutes) > 0 ? Number(one.shared_lock_minutes) : NO_ORGANISATION.lockMinutes,
     };
 }
 

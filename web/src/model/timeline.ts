@@ -78,15 +78,8 @@ export function reuseIfEqual<T>(now: T, before: T | undefined): T {
 
 /** Why a message cannot be decrypted. */
 export type LockedReason =
-    | "waiting"
-    /** It was sent before this device existed. */
-    | "before-device"
-    | "before-joining"
-    | "withheld"
-    /** The sender only encrypts for verified devices. */
-    | "withheld-unverified"
-    | "sender-changed"
-    | "sender-unknown";
+    /** No attempt has ended yet. */
+    "decrypting" | "missing-key" | "before-joining" | "sender-changed" | "sender-unknown";
 
 /** Why a message overrides quiet hours: it mentions everybody, or has a mark. */
 export type Priority = "everybody" | Urgency;
@@ -135,6 +128,8 @@ export interface MessageItem {
     priority: Priority | null;
     state: DeliveryState;
     readCount: number;
+    /** The ids of the members who cannot decrypt this user's message. */
+    unreadableFor?: readonly string[];
     /** The kind of failure, for refused messages. */
     refusal: string | null;
     /** The progress of the upload, from 0 to 1. */
@@ -259,16 +254,22 @@ function pushItem(rows: Row[], item: TimelineItem, before: TimelineItem | null):
         before?.kind === "message" &&
         before.sender.id === item.sender.id &&
         Math.abs(item.at - before.at) < GROUP_MS &&
+        // The quote of a reply would seem to be about the next message, too.
         item.replyTo === null &&
+        before.replyTo === null &&
+        before.unreadableFor?.join() === item.unreadableFor?.join() &&
         before.content.type !== "deleted" &&
         item.content.type !== "deleted";
     if (joins) rows[rows.length - 1] = { ...top, last: false };
     rows.push({ row: "message", key: item.key, item, first: !joins, last: true });
 }
 
-/** Joins a message that cannot be decrypted with the previous ones. Returns false if there are none. */
+/** Joins a message that cannot be decrypted with the sender's previous ones. Returns false if there are none. */
 function pushLocked(rows: Row[], item: MessageItem): boolean {
     const top = rows.at(-1);
+    const before = top?.row === "locked" ? top.items[0] : top?.row === "message" ? top.item : undefined;
+    // The line names the person whose device has the keys.
+    if (before?.sender.id !== item.sender.id) return false;
     if (top?.row === "locked") rows[rows.length - 1] = { ...top, items: [...top.items, item] };
     else if (top?.row === "message" && top.item.content.type === "locked" && top.item.thread === null)
         rows[rows.length - 1] = { row: "locked", key: `locked-${top.key}`, items: [top.item, item] };

@@ -4,6 +4,7 @@ import { Suspense } from "react";
 import { Button } from "../design/Button.tsx";
 import { EmptyState } from "../design/Empty.tsx";
 import { useStore } from "../design/useStore.ts";
+import { language } from "../i18n/i18n.ts";
 import { app } from "./app.ts";
 import { ErrorBoundary, LoadError } from "./ErrorBoundary.tsx";
 import { ClientContext } from "./ClientContext.ts";
@@ -12,6 +13,7 @@ import { lazy } from "./lazy.tsx";
 
 const SignIn = lazy(() => import("./signin/SignIn.tsx"));
 const Shell = lazy(() => import("./shell/Shell.tsx"));
+const SharedComputer = lazy(() => language.loadNamespace("keys").then(() => import("./screenLock/SharedComputer.tsx")));
 
 export function Root() {
     // The policy of the page does not allow style elements.
@@ -54,7 +56,13 @@ function CurrentPage() {
         case "ready":
             return (
                 <ClientContext value={state.client}>
-                    <Shell />
+                    {state.client.session.shared ? (
+                        <SharedComputer>
+                            <Shell />
+                        </SharedComputer>
+                    ) : (
+                        <Shell />
+                    )}
                 </ClientContext>
             );
     }

@@ -12,6 +12,7 @@ import {
     type Credentials,
     type Session,
 } from "../client/session/session.ts";
+import { signOutAbandonedDevice } from "../client/session/sharedComputer.ts";
 import { acquireTabLock, waitForTabLock, type TabLock } from "../client/session/tabLock.ts";
 import { clearBrowserData } from "../client/session/clearBrowserData.ts";
 import { loadWithRetry } from "../model/loadWithRetry.ts";
@@ -102,6 +103,7 @@ class App extends Store<AppState> {
     async #clearAbandonedSession(): Promise<void> {
         const tab = await acquireTabLock(false, () => undefined);
         if (!tab) return this.#waitForOtherTab();
+        await signOutAbandonedDevice();
         await clearBrowserData();
         tab.release();
         location.replace("/");

@@ -2,7 +2,7 @@
 import { MatrixEvent, RoomEvent, type MatrixClient, type Method } from "matrix-js-sdk";
 import { APPROVAL_FIELD } from "../../model/timeline.ts";
 import { Rejection } from "../alerts/api.ts";
-import { Identities } from "../encryption/recovery/identities.ts";
+import { Identities } from "../encryption/identities.ts";
 import { Failure, toFailure } from "../failures.ts";
 import { eventSender } from "../messages/sendEvent.ts";
 import { apiPath } from "../request.ts";

@@ -48,6 +48,17 @@ export interface SecurityView {
 /** How many keys were restored, or why none were. */
 export type KeyRestoreResult = { done: number; total: number } | "no-key" | "failed";
 
+/** What the keyring adds to the life of an identity. */
+export interface KeyringHooks {
+    /** Tries to unlock this device without the user. Returns true if it did. */
+    unlock(): Promise<boolean>;
+    /** Called before the server receives a new user's identity, so that closing the page never loses it. */
+    beforeFirstIdentity(): Promise<void>;
+    /** These two are called while the recovery key is at hand. */
+    readSecretStorage(): Promise<void>;
+    writeSecretStorage(): Promise<void>;
+}
+
 const BACKUP_KEY = "m.megolm_backup.v1";
 
 const NONE: SecurityView = {
@@ -74,6 +85,9 @@ export class Security extends Store<SecurityView> {
     /** The server had lost the keys of this device, and with them its cross-signing signature. */
     #signatureLost = false;
     #restoring: Promise<KeyRestoreResult> | null = null;
+    #keyring!: KeyringHooks;
+    /** The keyring has unlocked this device, and has no key for the current backup if this device has none. */
+    #unlockedBySignIn = false;
 
     constructor(
         private readonly client: MatrixClient,
@@ -83,15 +97,23 @@ export class Security extends Store<SecurityView> {
         super(NONE);
     }
 
-    /** Call this when the crypto store is open. */
-    start(): void {
+    /** Call this when the crypto store is open. A shared computer fetches only the keys that it needs. */
+    start(keyring: KeyringHooks, { shared, fresh }: { shared: boolean; fresh?: boolean }): void {
+        this.#keyring = keyring;
         const soon = (): void => this.#scheduleUpdate();
         this.client.on(CryptoEvent.KeysChanged, soon);
         this.client.on(CryptoEvent.UserTrustStatusChanged, (userId) => userId === this.client.getUserId() && soon());
         this.client.on(CryptoEvent.DevicesUpdated, (users) => users.includes(this.client.getSafeUserId()) && soon());
         this.client.on(CryptoEvent.KeyBackupStatus, soon);
-        this.client.on(CryptoEvent.KeyBackupDecryptionKeyCached, () => void this.restoreKeyBackup());
+        this.client.on(CryptoEvent.KeyBackupDecryptionKeyCached, () =>
+            shared ? soon() : void this.restoreKeyBackup(),
+        );
         this.client.on(ClientEvent.AccountData, (event) => event.getType().startsWith("m.secret_storage") && soon());
+        if (fresh) void this.#update();
+    }
+
+    refresh(): Promise<void> {
+        return this.#update();
     }
 
     /** Call this after the first sync response. */
@@ -117,6 +139,7 @@ export class Security extends Store<SecurityView> {
                 // Never replaces a backup that another device or the recovery key can still decrypt.
                 setupNewKeyBackup: (await crypto.getKeyBackupInfo()) === null,
             });
+            await this.#keyring.writeSecretStorage();
             await this.#update();
         } catch (error) {
             throw toFailure(error);
@@ -139,12 +162,14 @@ export class Security extends Store<SecurityView> {
         try {
             this.keys.add(id, key);
             const crypto = this.#crypto();
+            await this.#keyring.readSecretStorage();
             await crypto.bootstrapCrossSigning({});
             await crypto.loadSessionBackupPrivateKeyFromSecretStorage().catch((error: unknown) => {
                 // The device is verified even if there is no key backup.
                 console.warn("no keys to fetch", error);
             });
             await crypto.checkKeyBackupAndEnable();
+            await this.#keyring.writeSecretStorage();
         } catch (error) {
             throw toFailure(error);
         } finally {
@@ -227,7 +252,10 @@ export class Security extends Store<SecurityView> {
     /** The first device of a user creates the identity automatically. */
     async #createIdentity(): Promise<void> {
         const crypto = this.#crypto();
-        const make = async (send: (auth: null) => Promise<unknown>): Promise<void> => void (await send(null));
+        const make = async (send: (auth: null) => Promise<unknown>): Promise<void> => {
+            await this.#keyring.beforeFirstIdentity();
+            await send(null);
+        };
         // The keys may exist already, if the page was closed before they were uploaded.
         if (!(await uploadPendingIdentity(crypto, make)))
             await crypto.bootstrapCrossSigning({ setupNewCrossSigning: true, authUploadDeviceSigningKeys: make });
@@ -270,7 +298,8 @@ export class Security extends Store<SecurityView> {
     async #isOrphaned(crypto: CryptoApi, backup: KeyBackupInfo): Promise<boolean> {
         if (backup.count !== 0 || (await crypto.isKeyBackupTrusted(backup)).matchesDecryptionKey) return false;
         const inSecretStorage = (await this.client.secretStorage.isStored(BACKUP_KEY)) !== null;
-        return !inSecretStorage && (await this.#countOtherDevices(crypto, this.client.getSafeUserId())) === 0;
+        if (inSecretStorage) return false;
+        return this.#unlockedBySignIn || (await this.#countOtherDevices(crypto, this.client.getSafeUserId())) === 0;
     }
 
     /** Updates run one after the other, because one that runs while the identity is created would be wrong. */
@@ -286,6 +315,8 @@ export class Security extends Store<SecurityView> {
             await crypto.userHasCrossSigningKeys(me, true);
             if (!this.#serverCompared) await this.#compareServer(crypto, me);
             this.#serverCompared = true;
+            if (!(await crypto.getCrossSigningStatus()).privateKeysCachedLocally.masterKey)
+                this.#unlockedBySignIn = await this.#keyring.unlock();
             await this.#compareKeyBackup(crypto);
             const look = (): Promise<DeviceVerificationStatus | null> =>
                 crypto.getDeviceVerificationStatus(me, this.client.getDeviceId()!);
@@ -327,8 +358,8 @@ export class Security extends Store<SecurityView> {
     async #countOtherDevices(crypto: CryptoApi, me: string): Promise<number> {
         const devices = (await crypto.getUserDeviceInfo([me])).get(me) ?? new Map();
         let count = 0;
-        for (const id of devices.keys()) {
-            if (id === this.client.getDeviceId()) continue;
+        for (const [id, { dehydrated }] of devices) {
+            if (id === this.client.getDeviceId() || dehydrated) continue;
             // A signature by the identity is sufficient: this device may not trust the identity yet.
             if ((await crypto.getDeviceVerificationStatus(me, id))?.signedByOwner) count += 1;
         }

@@ -95,7 +95,7 @@ export class Trust {
         return cell;
     }
 
-    /** Reports the members for whom nothing can be encrypted, until the returned function is called. */
+    /** Reports the members who have no device yet, not even a dehydrated one, until the returned function is called. */
     watchMembersWithoutDevices(roomId: string, report: (userIds: string[]) => void): () => void {
         let latest = 0;
         const update = (): void => {

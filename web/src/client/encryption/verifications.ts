@@ -28,21 +28,24 @@ export class Verifications extends Store<VerificationView | null> {
     #scanned: ShowQrCodeCallbacks | null = null;
     #confirmed = false;
     #mismatched = false;
+    /** The user is not asked for a method. */
+    #startsSas = false;
     #code: { for: string; bytes: Uint8Array | null } | null = null;
 
     constructor(
         private readonly client: MatrixClient,
         /** Finds or creates the direct chat with a user. */
         private readonly openDirect: (userId: string) => Promise<string>,
-        private readonly onOwnDeviceVerified: () => void,
+        private readonly onOwnDeviceVerified: (deviceId: string | undefined) => void,
     ) {
         super(null);
     }
 
     start(): void {
         this.client.on(CryptoEvent.VerificationRequestReceived, (request) => {
-            if (this.#request?.pending) this.#queue.push(request);
-            else this.#setRequest(request);
+            if (this.#request?.pending) return void this.#queue.push(request);
+            this.#setRequest(request);
+            if (request.isSelfVerification) this.#acceptIfLocked(request).catch(() => undefined);
         });
     }
 
@@ -53,6 +56,13 @@ export class Verifications extends Store<VerificationView | null> {
         await this.#start(() =>
             deviceId ? crypto.requestDeviceVerification(me, deviceId) : crypto.requestOwnUserVerification(),
         );
+    }
+
+    /** Lets a new device of this user read the history, after both have shown the same emoji. */
+    async unlockOwnDevice(deviceId: string): Promise<void> {
+        await this.requestOwnDevice(deviceId);
+        this.#startsSas = true;
+        this.#onChange();
     }
 
     async requestUser(userId: string): Promise<void> {
@@ -104,6 +114,12 @@ export class Verifications extends Store<VerificationView | null> {
         if (next?.pending) this.#setRequest(next);
     }
 
+    /** The user of a locked device waits for this request, and still has to compare the emoji. */
+    async #acceptIfLocked(request: VerificationRequest): Promise<void> {
+        const { privateKeysCachedLocally: here } = await this.#crypto().getCrossSigningStatus();
+        if (!here.masterKey && this.#request === request) await this.accept();
+    }
+
     async #start(make: () => Promise<VerificationRequest>): Promise<void> {
         try {
             this.close();
@@ -128,6 +144,7 @@ export class Verifications extends Store<VerificationView | null> {
         this.#scanned = null;
         this.#confirmed = false;
         this.#mismatched = false;
+        this.#startsSas = false;
         this.#code = null;
         this.set(null);
     }
@@ -135,13 +152,18 @@ export class Verifications extends Store<VerificationView | null> {
     readonly #onChange = (): void => {
         const request = this.#request;
         if (!request) return;
+        if (request.phase === VerificationPhase.Ready && this.#startsSas) {
+            this.#startsSas = false;
+            this.#code = { for: request.transactionId ?? "", bytes: null };
+            this.startSas().catch(() => undefined);
+        }
         if (request.phase === VerificationPhase.Ready && !this.#code) void this.#generateCode(request);
         const { verifier } = request;
         if (verifier && verifier !== this.#verifier) this.#setVerifier(verifier);
-        const before = this.getSnapshot()?.step;
+        const { step: before, device } = this.getSnapshot() ?? {};
         this.#update();
         if (this.getSnapshot()?.step === "done" && before !== "done" && this.getSnapshot()?.own)
-            this.onOwnDeviceVerified();
+            this.onOwnDeviceVerified(device?.id);
     };
 
     #setVerifier(verifier: Verifier): void {

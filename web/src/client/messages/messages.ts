@@ -1,5 +1,5 @@
 /** Actions on messages: react, edit, delete, pin, forward. Everything is sent through the outbox. */
-import { ClientEvent, ReceiptType, RelationType, type MatrixClient, type MatrixEvent, type Room } from "matrix-js-sdk";
+import { ClientEvent, RelationType, type MatrixClient, type MatrixEvent, type Room } from "matrix-js-sdk";
 import {
     type ComposedPreview,
     editContent,
@@ -23,7 +23,8 @@ import { serverNow } from "../serverTime.ts";
 import type { AttachedFile } from "../../continuity/outbox/item.ts";
 import type { SessionOutbox } from "./outbox.ts";
 import { roomLifetime } from "../rooms/messageLifetime.ts";
-import { usersWhoRead } from "../timeline/readReceipts.ts";
+import type { Keyring } from "../keyring/keyring.ts";
+import { readerships, sendReceipts } from "../timeline/readReceipts.ts";
 import type { Timeline } from "../timeline/timeline.ts";
 
 export interface MessageDraft {
@@ -49,13 +50,13 @@ export class Messages {
     readonly pendingDeletions = new WritableStore<ReadonlySet<string>>(new Set());
     /** Changes with the list of ignored users, so that quotes are loaded again. */
     readonly ignoreListVersion = new WritableStore(0);
-    readonly #readThreads = new Map<string, string>();
     readonly #fetchedMessages = new Map<string, Promise<MessageItem | null>>();
 
     constructor(
         private readonly client: MatrixClient,
         private readonly outbox: SessionOutbox,
         private readonly files: MessageFiles,
+        private readonly keyring: Keyring,
     ) {
         client.on(ClientEvent.AccountData, (event) => {
             if (event.getType() !== "m.ignored_user_list") return;
@@ -240,7 +241,9 @@ export class Messages {
     readBy(roomId: string, eventId: string): Person[] {
         const room = this.client.getRoom(roomId);
         if (!room) return [];
-        const ids = usersWhoRead(room, room.getLiveTimeline().getEvents(), eventId, this.#me);
+        const events = room.getLiveTimeline().getEvents();
+        const [found] = readerships(room, events, this.keyring.requests, (event) => event.getId() === eventId).values();
+        const ids = found?.readers ?? [];
         return ids.map((id) => personOf(room, id)).sort((a, b) => a.name.localeCompare(b.name));
     }
 
@@ -286,14 +289,20 @@ export class Messages {
         return room ? personOf(room, userId).name : localpart(userId);
     }
 
-    /** Marks the newest messages of a thread as read. */
-    async readThread(roomId: string, root: string): Promise<void> {
-        const thread = this.client.getRoom(roomId)?.getThread(root);
-        const newest = thread?.events.findLast((event) => !event.status);
-        const id = newest?.getId();
-        if (!newest || !id || this.#readThreads.get(root) === id) return;
-        this.#readThreads.set(root, id);
-        await this.client.sendReadReceipt(newest, ReceiptType.Read).catch(() => undefined);
+    /** Marks everything in a room or thread as read. */
+    async markRead(roomId: string, threadId: string | null = null): Promise<void> {
+        const room = this.client.getRoom(roomId);
+        const source = threadId ? room?.getThread(threadId) : room;
+        // The first message of a thread is part of the room's timeline.
+        const isHere = (event: MatrixEvent): boolean =>
+            (threadId === null) === (!event.threadRootId || event.threadRootId === event.getId());
+        const events = source?.timeline.filter((event) => !event.status && isHere(event)) ?? [];
+        const newest = events.at(-1)?.getId();
+        if (!room || !source || !newest) return;
+        const isUnreadable = (event: MatrixEvent): boolean => this.keyring.missing.holdsReceipt(event);
+        await sendReceipts(this.client, source, events, isUnreadable).catch(() => undefined);
+        if (!threadId && room.getAccountData("m.fully_read")?.getContent().event_id !== newest)
+            await this.client.setRoomReadMarkers(roomId, newest).catch(() => undefined);
     }
 
     get #me(): string {

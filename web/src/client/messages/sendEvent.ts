@@ -1,6 +1,7 @@
 /** Sends an event with the transaction id under which it was stored, encrypted if the room requires it. */
 import { EventStatus, MatrixEvent, Method, type MatrixClient, type Room } from "matrix-js-sdk";
 import { PRIORITY, urgencyOf } from "../../model/compose.ts";
+import { WRITTEN_AFTER } from "../../model/keyRepair.ts";
 import { Failure } from "../failures.ts";
 import type { Transport } from "../../continuity/outbox/item.ts";
 
@@ -36,15 +37,20 @@ export async function encryptedIfRequired(
     room: Room,
     { type, content, txnId }: { type: string; content: Record<string, unknown>; txnId: string },
 ): Promise<MatrixEvent> {
+    const encrypts = room.hasEncryptionStateEvent() && type !== "m.reaction";
+    const latest = room
+        .getLiveTimeline()
+        .getEvents()
+        .findLast(({ status }) => status === null);
     const event = new MatrixEvent({
         type,
-        content,
+        content: encrypts ? { ...content, [WRITTEN_AFTER]: latest?.getId() } : content,
         room_id: room.roomId,
         event_id: `~${room.roomId}:${txnId}`,
         sender: client.getSafeUserId(),
     });
     event.setStatus(EventStatus.SENDING);
-    if (room.hasEncryptionStateEvent() && type !== "m.reaction") {
+    if (encrypts) {
         const crypto = client.getCrypto() as unknown as EventEncryptor | undefined;
         // Never send unencrypted where encryption is expected.
         if (!crypto) throw new Failure("offline");

@@ -1,5 +1,5 @@
-/** Actions on rooms: open, join, leave, mark as read. */
-import { Preset, ReceiptType, Visibility, type MatrixClient, type MatrixEvent } from "matrix-js-sdk";
+/** Actions on rooms: open, join, leave. */
+import { Preset, Visibility, type MatrixClient } from "matrix-js-sdk";
 import { WritableStore } from "../../model/store.ts";
 import type { Person } from "../../model/timeline.ts";
 import { personOf } from "../timeline/eventToItem.ts";
@@ -102,27 +102,6 @@ export class RoomActions {
             () => true,
             (error: unknown) => (isRemoteFailure(error) ? Promise.reject(toFailure(error)) : false),
         );
-    }
-
-    /** Marks everything as read. Others see the receipt only if this user allows it. */
-    async markRead(roomId: string): Promise<void> {
-        const room = this.client.getRoom(roomId);
-        // The first message of a thread is also part of the room's timeline.
-        const inRoom = (event: MatrixEvent): boolean => !event.threadRootId || event.threadRootId === event.getId();
-        const newest = room
-            ?.getLiveTimeline()
-            .getEvents()
-            .findLast((event) => !event.status && inRoom(event));
-        if (!room || !newest) return;
-        const id = newest.getId()!;
-        if (room.getEventReadUpTo(this.client.getSafeUserId()) === id && room.getRoomUnreadNotificationCount() === 0)
-            return;
-        // The sender must not see "Read" for a message whose key this device never received.
-        const unreadable = newest.decryptionFailureReason?.startsWith("HISTORICAL_MESSAGE");
-        await this.client
-            .sendReadReceipt(newest, unreadable ? ReceiptType.ReadPrivate : ReceiptType.Read)
-            .catch(() => undefined);
-        await this.client.setRoomReadMarkers(roomId, id).catch(() => undefined);
     }
 
     /** The members of a room, sorted by name. */

@@ -10,9 +10,12 @@ import type { Device } from "./devices.ts";
 import { openVault } from "./session.ts";
 
 const CONFIRMED_ENTRY = "confirmed-devices";
+/** Without this entry, the stored list lacks the devices that were verified, because these were not announced. */
+const COMPLETE_ENTRY = "confirmed-devices-complete";
 
 export class NewSignIns extends Store<readonly Device[]> {
     #confirmed: ReadonlySet<string> | null = null;
+    #isComplete = true;
 
     constructor(private readonly client: AlphornClient) {
         super([]);
@@ -28,25 +31,39 @@ export class NewSignIns extends Store<readonly Device[]> {
         synced.subscribe(() => devices.getSnapshot() === null && load());
         void this.#readConfirmed().finally(() => {
             devices.subscribe(() => this.#update());
+            this.client.recognisedDevice.subscribe(() => this.#update());
             this.#update();
         });
     }
 
     /** It was the user who signed in on this device. */
-    async confirm(device: Device): Promise<void> {
+    async confirm(...devices: Device[]): Promise<void> {
         const known = new Set(this.client.devices.getSnapshot()?.map(signInKey));
-        this.#confirmed = new Set([...(this.#confirmed ?? []), signInKey(device)].filter((one) => known.has(one)));
+        const all = [...(this.#confirmed ?? []), ...devices.map(signInKey)];
+        this.#confirmed = new Set(all.filter((one) => known.has(one)));
+        this.#isComplete = true;
         this.#update();
-        await (await openVault()).put(CONFIRMED_ENTRY, [...this.#confirmed]);
+        const vault = await openVault();
+        await vault.put(CONFIRMED_ENTRY, [...this.#confirmed]);
+        await vault.put(COMPLETE_ENTRY, true);
     }
 
     async #readConfirmed(): Promise<void> {
-        const stored = await (await openVault()).get<unknown>(CONFIRMED_ENTRY);
+        const vault = await openVault();
+        const stored = await vault.get<unknown>(CONFIRMED_ENTRY);
         if (Array.isArray(stored)) this.#confirmed = new Set(stored as string[]);
+        this.#isComplete = (await vault.get(COMPLETE_ENTRY)) !== null;
     }
 
     #update(): void {
-        this.set(newSignIns(this.client.devices.getSnapshot() ?? [], this.#confirmed ?? new Set()));
+        const devices = this.client.devices.getSnapshot();
+        const found = newSignIns(devices ?? [], this.#confirmed ?? new Set());
+        const isRecognised = ({ id, verified, createdAt, signedInAt }: Device): boolean =>
+            signedInAt === createdAt &&
+            (id === this.client.recognisedDevice.getSnapshot() || (!this.#isComplete && verified === true));
+        const recognised = found.filter(isRecognised);
+        if (recognised.length > 0 || (devices && !this.#isComplete)) this.confirm(...recognised).catch(() => undefined);
+        else this.set(found);
     }
 }
 

@@ -1,7 +1,10 @@
 /** Signing in on the server's own pages, with the OAuth 2.0 API. The server knows this client and asks for no consent. */
+import { randomBytes, toBase64Url } from "../encryption/bytes.ts";
 import { Failure, toFailure } from "../failures.ts";
 import { baseUrl, networkFetch } from "../network.ts";
 import { serverNow } from "../serverTime.ts";
+import { startDetour, type UnlockCredentials } from "./credentials.ts";
+import { rememberShared } from "./sharedComputer.ts";
 import { fetchSignInOptions, pageUrl } from "./signInOptions.ts";
 
 const CLIENT_ID = "alphorn-web";
@@ -28,6 +31,7 @@ export interface BrowserSignIn {
     /** Proves that the correct password was just entered. */
     ticket?: string;
     user?: string;
+    credentials?: UnlockCredentials;
 }
 
 interface Pending {
@@ -40,17 +44,12 @@ interface Pending {
     path: string;
 }
 
-function base64Url(bytes: Uint8Array): string {
-    return btoa(String.fromCharCode(...bytes))
-        .replace(/\+/g, "-")
-        .replace(/\//g, "_")
-        .replace(/=/g, "");
-}
+export const newDeviceId = (): string => String.fromCharCode(...randomBytes(12).map((byte) => 65 + (byte % 26)));
 
-const randomBytes = (count: number): Uint8Array => crypto.getRandomValues(new Uint8Array(count));
+export const scopeOf = (deviceId: string): string => `urn:matrix:client:api:* urn:matrix:client:device:${deviceId}`;
 
 /** Leaves this page. */
-export async function goToSignInPage({ provider, ticket, user, ...device }: BrowserSignIn): Promise<void> {
+export async function goToSignInPage({ provider, ticket, user, credentials, ...device }: BrowserSignIn): Promise<void> {
     const home = pageUrl(await fetchSignInOptions(), "/");
     // The server sends codes only to addresses that it knows.
     if (home !== `${baseUrl()}/`) return location.assign(home);
@@ -58,21 +57,23 @@ export async function goToSignInPage({ provider, ticket, user, ...device }: Brow
     const known = device.shared ? undefined : device.deviceId;
     const pending: Pending = {
         ...device,
-        state: base64Url(randomBytes(18)),
-        verifier: base64Url(randomBytes(36)),
-        deviceId: known ?? String.fromCharCode(...randomBytes(12).map((byte) => 65 + (byte % 26))),
+        state: toBase64Url(randomBytes(18)),
+        verifier: toBase64Url(randomBytes(36)),
+        deviceId: known ?? newDeviceId(),
         path: location.pathname.startsWith("/invite") ? "/" : location.pathname + location.search,
     };
     localStorage.setItem(PENDING_ENTRY, JSON.stringify(pending));
+    rememberShared(device.shared);
+    startDetour(user ?? "", credentials ?? {});
     const challenge = await crypto.subtle.digest("SHA-256", new TextEncoder().encode(pending.verifier));
     const query = new URLSearchParams({
         response_type: "code",
         response_mode: "fragment",
         client_id: CLIENT_ID,
         redirect_uri: home,
-        scope: `urn:matrix:client:api:* urn:matrix:client:device:${pending.deviceId}`,
+        scope: scopeOf(pending.deviceId),
         state: pending.state,
-        code_challenge: base64Url(new Uint8Array(challenge)),
+        code_challenge: toBase64Url(new Uint8Array(challenge)),
         code_challenge_method: "S256",
         ui_locales: document.documentElement.lang,
         login_hint: user ?? "",
@@ -127,13 +128,18 @@ interface TokenResponse {
     "io.alphorn.device_id": string;
 }
 
-async function requestTokens(fields: Record<string, string>): Promise<Omit<Granted, "shared"> | null> {
+export function postForm(endpoint: "token" | "device", fields: Record<string, string>): Promise<Response> {
     const body = new URLSearchParams({ ...fields, client_id: CLIENT_ID });
-    const response = await networkFetch(`${baseUrl()}/oauth2/token`, { method: "POST", body }).catch(
-        (error: unknown) => {
-            throw toFailure(error);
-        },
-    );
+    return networkFetch(`${baseUrl()}/oauth2/${endpoint}`, { method: "POST", body }).catch((error: unknown) => {
+        throw toFailure(error);
+    });
+}
+
+async function requestTokens(fields: Record<string, string>): Promise<Omit<Granted, "shared"> | null> {
+    return readTokens(await postForm("token", fields));
+}
+
+export async function readTokens(response: Response): Promise<Omit<Granted, "shared"> | null> {
     // 404: the server no longer offers this API.
     if (response.status === 400 || response.status === 404) return null;
     if (!response.ok) throw new Failure("offline");

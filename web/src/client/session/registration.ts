@@ -1,5 +1,6 @@
 /** Creating an account with an administrator's invitation or a registration token. Does not load the SDK. */
 import { Failure, failureOf } from "../failures.ts";
+import { ofPassword } from "./credentials.ts";
 import { requestJson, saveSession, ensureFreeSpace, followPolicy, type Session } from "./session.ts";
 
 export interface Invitee {
@@ -26,7 +27,7 @@ export async function fetchInvitation(code: string): Promise<Invitee> {
 }
 
 export async function acceptInvitation(
-    code: string,
+    { code, userId }: { code: string; userId: string },
     password: string,
     deviceName: string,
     shared: boolean,
@@ -37,9 +38,10 @@ export async function acceptInvitation(
         password,
         initial_device_display_name: deviceName,
     });
-    await followPolicy(answer, { shared, deviceName });
+    const credentials = await ofPassword(password, true);
+    await followPolicy(answer, { shared, deviceName, user: userId, credentials });
     if (status !== 200) throw tokenFailure(status, answer);
-    return saveSession(answer, { shared });
+    return saveSession(answer, { shared, credentials });
 }
 
 export async function isTokenValid(token: string): Promise<boolean> {
@@ -73,7 +75,7 @@ export async function register({ user, password, token, deviceName, shared }: Ne
     await ensureFreeSpace();
     for (let tries = 0; tries < 4; tries++) {
         const { status, answer } = await requestJson("/_matrix/client/v3/register", auth ? { ...body, auth } : body);
-        if (status === 200) return saveSession(answer, { shared });
+        if (status === 200) return saveSession(answer, { shared, credentials: await ofPassword(password, true) });
         const { flows, completed = [], session } = answer as AuthFlows;
         if (status !== 401 || !Array.isArray(flows)) throw failureOf(answer.errcode, answer.retry_after_ms);
         // The only stage that can fail is the token.

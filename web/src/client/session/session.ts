@@ -2,8 +2,9 @@
 import { parseNewHome } from "../../model/moves.ts";
 import { Failure, failureOf, toFailure, MovedFailure } from "../failures.ts";
 import { baseUrl, networkFetch } from "../network.ts";
-import { serverNow } from "../serverTime.ts";
 import { goToSignInPage, returnFromSignInPage, type BrowserSignIn, type Granted, type Tokens } from "./oauth.ts";
+import { endDetour, extendScreenLock, ofPassword, storeCredentials, type UnlockCredentials } from "./credentials.ts";
+import { rememberShared } from "./sharedComputer.ts";
 import { Vault } from "./vault.ts";
 import { createWindowKey, deleteWindowKey, windowKey } from "./windowKey.ts";
 import { clearLocalStorage } from "./clearBrowserData.ts";
@@ -17,8 +18,6 @@ export interface Session extends Tokens {
     shared: boolean;
     /** The session is new: all other data on this device belongs to an earlier session. */
     fresh?: boolean;
-    /** When the user signed in on this device, in server time. */
-    since?: number;
 }
 
 const SESSION_ENTRY = "session";
@@ -114,6 +113,7 @@ export async function signIn({ user, password, shared, deviceName, previousSessi
     // An existing session continues even on a full device.
     if (!previousSession) await ensureFreeSpace();
     const deviceId = previousSession?.deviceId;
+    const digesting = ofPassword(password, false);
     const { status, answer } = await requestJson("/_matrix/client/v3/login", {
         type: "m.login.password",
         identifier: /^[^@]+@/.test(user.trim())
@@ -122,10 +122,11 @@ export async function signIn({ user, password, shared, deviceName, previousSessi
         password,
         ...(deviceId ? { device_id: deviceId } : { initial_device_display_name: deviceName }),
     });
-    if (status === 200) return saveSession(answer, { shared, again: previousSession });
+    const credentials = await digesting;
+    if (status === 200) return saveSession(answer, { shared, credentials, again: previousSession });
     const home = parseNewHome(answer);
     if (home) throw new MovedFailure(home);
-    await followPolicy(answer, { shared, deviceName, deviceId });
+    await followPolicy(answer, { shared, deviceName, deviceId, user, credentials });
     const failure = failureOf(answer.errcode, answer.retry_after_ms);
     throw failure.kind === "forbidden" ? new Failure("wrong-password") : failure;
 }
@@ -142,19 +143,21 @@ export async function followPolicy(refusal: Record<string, unknown>, device: Bro
 /** Stores the session with which the server's own page has sent the browser back. Null if there is none. */
 export async function finishBrowserSignIn(): Promise<Session | null> {
     const granted = await returnFromSignInPage();
-    return granted && storeSession(granted, (await loadSession()) ?? undefined);
+    const credentials = endDetour(granted?.userId);
+    return granted && storeSession(granted, credentials, (await loadSession()) ?? undefined);
 }
 
 /** Stores a response of `/login` or `/register`. */
 export async function saveSession(
     answer: Record<string, unknown>,
-    { shared, again }: { shared: boolean; again?: Session },
+    { shared, credentials, again }: { shared: boolean; credentials: UnlockCredentials; again?: Session },
 ): Promise<Session> {
     const { user_id, device_id, access_token } = answer;
     if (typeof user_id !== "string" || typeof device_id !== "string" || typeof access_token !== "string") {
         throw new Failure("unknown");
     }
-    return storeSession({ userId: user_id, deviceId: device_id, shared, tokens: { accessToken: access_token } }, again);
+    const granted = { userId: user_id, deviceId: device_id, shared, tokens: { accessToken: access_token } };
+    return storeSession(granted, credentials, again);
 }
 
 export async function storeTokens(deviceId: string, tokens: Tokens): Promise<void> {
@@ -162,10 +165,13 @@ export async function storeTokens(deviceId: string, tokens: Tokens): Promise<voi
     if (session?.deviceId === deviceId) await (await openVault()).put(SESSION_ENTRY, { ...session, ...tokens });
 }
 
-async function storeSession({ userId, deviceId, shared, tokens }: Granted, again?: Session): Promise<Session> {
+export async function storeSession(
+    { userId, deviceId, shared, tokens }: Granted,
+    credentials: UnlockCredentials,
+    again?: Session,
+): Promise<Session> {
     const same = again?.userId === userId && again.deviceId === deviceId;
     const storageKey = same ? again.storageKey : [...crypto.getRandomValues(new Uint8Array(32))];
-    const since = same ? again.since : serverNow();
     if (!same && (shared || (await windowKey()))) await resetVault(shared);
     const session: Session = {
         userId,
@@ -174,9 +180,13 @@ async function storeSession({ userId, deviceId, shared, tokens }: Granted, again
         storageKey,
         shared,
         fresh: !same,
-        since,
     };
-    const stored = openVault().then((open) => open.put(SESSION_ENTRY, session));
+    const stored = openVault().then(async (open) => {
+        await storeCredentials(open, credentials);
+        if (shared) await extendScreenLock(open, credentials);
+        await open.put(SESSION_ENTRY, session);
+        rememberShared(shared);
+    });
     await (same ? stored.catch((error: unknown) => console.warn("the session is not kept", error)) : stored);
     // Asks the browser not to delete the data when space runs low. Firefox asks the user, who may never answer.
     if (!shared) void navigator.storage?.persist?.().catch(() => false);

@@ -16,6 +16,10 @@ export interface SignInOptions {
     confirms_with_password: boolean;
     reset_confirmed: boolean;
     issues_codes: boolean;
+    /** An administrator has once set the password, or made a link that does. */
+    password_was_reset?: boolean;
+    passkey_domain?: string | null;
+    sign_out_ticket?: string | null;
 }
 
 /** Null if the server does not answer. */

@@ -39,11 +39,11 @@ export async function windowKey(): Promise<CryptoKey | null> {
 /** From now on stored data is encrypted with this key. */
 export function createWindowKey(): void {
     const bytes = crypto.getRandomValues(new Uint8Array(KEY_BYTES));
-    storage()?.removeItem(LEFT_AT);
+    deleteWindowKey();
     storage()?.setItem(KEY, btoa(String.fromCharCode(...bytes)));
 }
 
+/** Also deletes what the window knows about its locked screen. */
 export function deleteWindowKey(): void {
-    storage()?.removeItem(KEY);
-    storage()?.removeItem(LEFT_AT);
+    for (const name of Object.keys(storage() ?? {})) if (name.startsWith("alphorn.")) storage()?.removeItem(name);
 }

@@ -15,7 +15,6 @@ import type {
     ThreadSummary,
     TimelineItem,
 } from "../../model/timeline.ts";
-import { isBeforeDevice } from "../encryption/deviceCreatedAt.ts";
 import { priorityOf } from "./priority.ts";
 import { APPROVAL_FIELD, withoutTextTricks } from "../../model/timeline.ts";
 import { withoutReplyFallback } from "./preview.ts";
@@ -197,21 +196,14 @@ export function contentOfType(type: string, content: Record<string, unknown>): M
 
 const DECRYPTION_FAILURES: Record<string, LockedReason> = {
     HISTORICAL_MESSAGE_USER_NOT_JOINED: "before-joining",
-    HISTORICAL_MESSAGE_NO_KEY_BACKUP: "before-device",
-    // The key was sent with a later message: the sender did not know this device yet.
-    OLM_UNKNOWN_MESSAGE_INDEX: "before-device",
-    HISTORICAL_MESSAGE_BACKUP_UNCONFIGURED: "before-device",
-    HISTORICAL_MESSAGE_WORKING_BACKUP: "before-device",
-    MEGOLM_KEY_WITHHELD: "withheld",
-    MEGOLM_KEY_WITHHELD_FOR_UNVERIFIED_DEVICE: "withheld-unverified",
     SENDER_IDENTITY_PREVIOUSLY_VERIFIED: "sender-changed",
     UNSIGNED_SENDER_DEVICE: "sender-unknown",
     UNKNOWN_SENDER_DEVICE: "sender-unknown",
 };
 
 function lockedReason(event: MatrixEvent): LockedReason {
-    const known = DECRYPTION_FAILURES[String(event.decryptionFailureReason ?? "")];
-    return known ?? (isBeforeDevice(event.getTs()) ? "before-device" : "waiting");
+    const reason = event.decryptionFailureReason;
+    return reason ? (DECRYPTION_FAILURES[reason] ?? "missing-key") : "decrypting";
 }
 
 export function messageContent(content: Record<string, unknown>): MessageContent {

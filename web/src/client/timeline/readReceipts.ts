@@ -1,41 +1,77 @@
-import type { MatrixEvent, Room } from "matrix-js-sdk";
+/** Who has read which message. A read mark never claims that somebody has read what they could not decrypt. */
+import { ReceiptType, type MatrixClient, type MatrixEvent, type Room, type Thread } from "matrix-js-sdk";
+import type { Readable } from "../../model/store.ts";
 
 const EVENTS_MAX = 400;
 
-/** How many other users have read each of the newest events. */
-export function readCounts(room: Room, events: readonly MatrixEvent[], me: string): Map<MatrixEvent, number> {
-    const found = new Map<MatrixEvent, number>();
+/** What other members have said about the keys that they lack. */
+export interface MissingKeyReports extends Readable<unknown> {
+    /** `locked`: they said so on a locked device, so they may have read the message on another one. */
+    unableToRead(event: MatrixEvent): { userId: string; locked: boolean }[];
+}
+
+export interface Readership {
+    readers: string[];
+    unable: string[];
+}
+
+/** The readership of those among the newest events that `wanted` selects. The most recent readers come first. */
+export function readerships(
+    room: Room,
+    events: readonly MatrixEvent[],
+    reports: MissingKeyReports,
+    wanted: (event: MatrixEvent) => boolean,
+): Map<MatrixEvent, Readership> {
+    const found = new Map<MatrixEvent, Readership>();
     const readers = new Set<string>();
-    for (let index = events.length - 1; index >= 0 && index > events.length - EVENTS_MAX; index--) {
-        const event = events[index]!;
-        addReceipts(room, event, me, readers);
-        found.set(event, readers.size);
-        addAuthor(event, me, readers);
+    /** Those who have written something later, by the event that they have really read. */
+    const authors = new Map<string | undefined, string[]>();
+    const seen = new Set([room.myUserId]);
+    for (const event of events.slice(-EVENTS_MAX).reverse()) {
+        const thread = event.threadRootId ? room.getThread(event.threadRootId) : null;
+        const receipts = [...room.getReceiptsForEvent(event), ...(thread?.getReceiptsForEvent(event) ?? [])];
+        const author = event.isState() ? [] : [event.getSender()!];
+        for (const userId of [...receipts.map((receipt) => receipt.userId), ...author]) {
+            if (seen.has(userId)) continue;
+            seen.add(userId);
+            // The SDK assumes that authors have read everything before their message, but they may lack keys.
+            const source = thread && !event.isThreadRoot ? thread : room;
+            const read = room.hasEncryptionStateEvent() ? sentReceipt(source, userId) : event.getId();
+            authors.set(read, [...(authors.get(read) ?? []), userId]);
+        }
+        for (const userId of authors.get(event.getId()) ?? []) readers.add(userId);
+        if (!wanted(event)) continue;
+        const reported = reports.unableToRead(event).filter(({ userId, locked }) => !locked || !readers.has(userId));
+        const unable = [...new Set(reported.map(({ userId }) => userId))];
+        const isReader = (userId: string): boolean => userId !== event.getSender() && !unable.includes(userId);
+        found.set(event, { readers: [...readers].filter(isReader), unable });
     }
     return found;
 }
 
-/** The most recent readers first. */
-export function usersWhoRead(room: Room, events: readonly MatrixEvent[], eventId: string, me: string): string[] {
-    const readers = new Set<string>();
-    for (let index = events.length - 1; index >= 0; index--) {
-        const event = events[index]!;
-        addReceipts(room, event, me, readers);
-        if (event.getId() === eventId) break;
-        addAuthor(event, me, readers);
-    }
-    return [...readers];
+/** The event of the latest public receipt that a user has sent. */
+function sentReceipt(source: Room | Thread, userId: string): string | undefined {
+    return source.getReadReceiptForUserId(userId, true, ReceiptType.Read)?.eventId;
 }
 
-function addReceipts(room: Room, event: MatrixEvent, me: string, readers: Set<string>): void {
-    for (const { userId } of room.getReceiptsForEvent(event)) if (userId !== me) readers.add(userId);
-    const threadId = event.threadRootId;
-    const thread = threadId ? room.getThread(threadId) : null;
-    for (const { userId } of thread?.getReceiptsForEvent(event) ?? []) if (userId !== me) readers.add(userId);
-}
-
-/** Authors have read everything before their own message. */
-function addAuthor(event: MatrixEvent, me: string, readers: Set<string>): void {
-    const author = event.getSender();
-    if (author && author !== me && !event.isState()) readers.add(author);
+/**
+ * Marks events as read. A receipt covers everything before it, so the one that others see stops before a message that
+ * `isUnreadable` selects.
+ */
+export async function sendReceipts(
+    client: MatrixClient,
+    source: Room | Thread,
+    events: readonly MatrixEvent[],
+    isUnreadable: (event: MatrixEvent) => boolean,
+): Promise<void> {
+    const me = client.getSafeUserId();
+    const sent = sentReceipt(source, me);
+    const unread = events.slice(events.findIndex((event) => event.getId() === sent) + 1);
+    await Promise.all(unread.map((event) => client.decryptEventIfNeeded(event)));
+    const stop = unread.findIndex((event) => event.getSender() !== me && isUnreadable(event));
+    const read = stop === -1 ? unread : unread.slice(0, stop);
+    if (read.some((event) => event.getSender() !== me)) await client.sendReadReceipt(read.at(-1)!, ReceiptType.Read);
+    const newest = unread.at(-1);
+    const seen = source.getReadReceiptForUserId(me, true, ReceiptType.ReadPrivate)?.eventId;
+    if (newest && stop !== -1 && seen !== newest.getId()) await client.sendReadReceipt(newest, ReceiptType.ReadPrivate);
 }

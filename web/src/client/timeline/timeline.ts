@@ -9,7 +9,7 @@ import { roomLifetime, serverLifetimes } from "../rooms/messageLifetime.ts";
 import { serverNow } from "../serverTime.ts";
 import type { PendingEvent, SessionOutbox } from "../messages/outbox.ts";
 import { pendingChangesIn, relationOf, type PendingChanges } from "./pendingChanges.ts";
-import { readCounts } from "./readReceipts.ts";
+import { readerships, type MissingKeyReports, type Readership } from "./readReceipts.ts";
 import { ReactionIndex } from "./reactionIndex.ts";
 import { type TimelineSource, RoomWindow, ThreadWindow } from "./timelineWindow.ts";
 
@@ -78,6 +78,7 @@ export class Timeline extends Store<TimelineView> {
         readonly roomId: string,
         private readonly outbox: SessionOutbox,
         private readonly pendingDeletions: Readable<ReadonlySet<string>>,
+        private readonly reports: MissingKeyReports,
         readonly threadId: string | null = null,
     ) {
         super(EMPTY);
@@ -97,6 +98,7 @@ export class Timeline extends Store<TimelineView> {
         const unwatch = [
             outbox.subscribe(() => this.#scheduleUpdate()),
             pendingDeletions.subscribe(() => this.#scheduleUpdate()),
+            reports.subscribe(() => this.#scheduleUpdate()),
             serverLifetimes.subscribe(() => this.#scheduleUpdate()),
         ];
         this.#unsubscribe = () => {
@@ -310,7 +312,7 @@ export class Timeline extends Store<TimelineView> {
         me: string,
     ): TimelineItem[] {
         for (const event of events) this.#indexReaction(event);
-        const readers = readCounts(room, events, me);
+        const readers = readerships(room, events, this.reports, (event) => event.getSender() === me);
         const items: TimelineItem[] = [];
         const life = roomLifetime(room);
         const from = life === null ? -Infinity : serverNow() - life;
@@ -328,7 +330,7 @@ export class Timeline extends Store<TimelineView> {
                 if (one.txnId === txnId || one.eventId === item.eventId)
                     this.#confirmReceived(one, item.eventId!, unsent);
             items.push(
-                item.kind === "message" ? this.#withPendingChanges(item, pending, readers.get(event) ?? 0, me) : item,
+                item.kind === "message" ? this.#withPendingChanges(item, pending, readers.get(event), me) : item,
             );
         }
         if (life !== null) this.#updateAfter(next);
@@ -360,7 +362,12 @@ export class Timeline extends Store<TimelineView> {
     }
 
     /** Adds reactions, and applies unsent changes. */
-    #withPendingChanges(item: MessageItem, pending: PendingChanges, readCount: number, me: string): MessageItem {
+    #withPendingChanges(
+        item: MessageItem,
+        pending: PendingChanges,
+        readership: Readership | undefined,
+        me: string,
+    ): MessageItem {
         const id = item.eventId ?? "";
         if (item.content.type === "deleted") return item;
         if (pending.redacted.has(id) || this.pendingDeletions.getSnapshot().has(id))
@@ -373,11 +380,12 @@ export class Timeline extends Store<TimelineView> {
             this.client.getIgnoredUsers(),
         );
         const edit = pending.edits.get(id);
-        const read = item.own && readCount > 0;
-        if (reactions.length === 0 && !edit && !read && !this.threadId) return item;
+        const [readCount, unable] = [readership?.readers.length ?? 0, readership?.unable ?? []];
+        if (reactions.length + readCount + unable.length === 0 && !edit && !this.threadId) return item;
         let changed: MessageItem = { ...item, reactions };
         if (this.threadId) changed.thread = null;
-        if (read) changed = { ...changed, state: "read", readCount };
+        if (readCount > 0) changed = { ...changed, state: "read", readCount };
+        if (unable.length > 0) changed.unreadableFor = unable;
         if (edit)
             changed = {
                 ...changed,

@@ -6,7 +6,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{governance,exporting,jump,help}.de.json",
         "!../content*.de.json",
         "!../hooks.de.json",
-        "!../records.de.json",
+        "!../{drills,records,review}.de.json",
         "!../privacy.de.json",
         "!../{move,pictures,recovery,security,settings,notifications}.de.json",
         "!../{alerts,approvals,audit,onCall}.de.json",

@@ -6,7 +6,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{governance,exporting,jump,help}.en.json",
         "!../content*.en.json",
         "!../hooks.en.json",
-        "!../records.en.json",
+        "!../{drills,records,review}.en.json",
         "!../privacy.en.json",
         "!../{move,pictures,recovery,security,settings,notifications}.en.json",
         "!../{alerts,approvals,audit,onCall}.en.json",

@@ -6,7 +6,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{governance,exporting,jump,help}.fr.json",
         "!../content*.fr.json",
         "!../hooks.fr.json",
-        "!../records.fr.json",
+        "!../{drills,records,review}.fr.json",
         "!../privacy.fr.json",
         "!../{move,pictures,recovery,security,settings,notifications}.fr.json",
         "!../{alerts,approvals,audit,onCall}.fr.json",

@@ -6,7 +6,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{governance,exporting,jump,help}.it.json",
         "!../content*.it.json",
         "!../hooks.it.json",
-        "!../records.it.json",
+        "!../{drills,records,review}.it.json",
         "!../privacy.it.json",
         "!../{move,pictures,recovery,security,settings,notifications}.it.json",
         "!../{alerts,approvals,audit,onCall}.it.json",

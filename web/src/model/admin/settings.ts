@@ -16,6 +16,9 @@ export interface StoredSettings {
     message_lifetime_default_ms: number | null;
     /** Missing on nodes of an older version. */
     link_previews?: boolean;
+    /** Both are missing on nodes of an older version. */
+    unlock_with_password?: boolean;
+    shared_lock_minutes?: number;
 }
 
 export interface SettingsForm {
@@ -31,6 +34,8 @@ export interface SettingsForm {
     /** Empty: messages are kept permanently. */
     lifetimeDays: string;
     previews: boolean;
+    passwordUnlocks: boolean;
+    lockMinutes: string;
 }
 
 export type SettingsChange = Partial<{ [Name in keyof StoredSettings]: StoredSettings[Name] | null }>;
@@ -56,10 +61,14 @@ export function toSettingsForm(stored: StoredSettings): SettingsForm {
                 ? String(Math.max(1, Math.round(stored.message_lifetime_default_ms / DAY_MS)))
                 : "",
         previews: stored.link_previews === true,
+        passwordUnlocks: stored.unlock_with_password !== false,
+        lockMinutes: String(stored.shared_lock_minutes ?? ""),
     };
 }
 
-export type SettingsFormErrors = Partial<Record<"phone" | "channel" | "uploadMb" | "storageMb" | "lifetimeDays", true>>;
+export type SettingsFormErrors = Partial<
+    Record<"phone" | "channel" | "uploadMb" | "storageMb" | "lifetimeDays" | "lockMinutes", true>
+>;
 
 export function validateSettingsForm(form: SettingsForm): SettingsFormErrors {
     const wrong: SettingsFormErrors = {};
@@ -73,6 +82,9 @@ export function validateSettingsForm(form: SettingsForm): SettingsFormErrors {
     if (storage !== "" && (!/^\d{1,9}$/.test(storage) || Number(storage) < 1)) wrong.storageMb = true;
     const days = form.lifetimeDays.trim();
     if (days !== "" && (!/^\d{1,5}$/.test(days) || Number(days) < 1)) wrong.lifetimeDays = true;
+    const minutes = form.lockMinutes.trim();
+    if (minutes !== "" && (!/^\d+$/.test(minutes) || Number(minutes) < 1 || Number(minutes) > 1440))
+        wrong.lockMinutes = true;
     return wrong;
 }
 
@@ -94,5 +106,8 @@ export function settingsChange(stored: StoredSettings, form: SettingsForm): Sett
     const days = form.lifetimeDays.trim();
     if (days !== before.lifetimeDays) change.message_lifetime_default_ms = days === "" ? null : Number(days) * DAY_MS;
     if (form.previews !== before.previews) change.link_previews = form.previews;
+    if (form.passwordUnlocks !== before.passwordUnlocks) change.unlock_with_password = form.passwordUnlocks;
+    const minutes = form.lockMinutes.trim();
+    if (minutes !== before.lockMinutes) change.shared_lock_minutes = minutes === "" ? null : Number(minutes);
     return change;
 }

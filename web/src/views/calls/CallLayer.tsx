@@ -1,5 +1,7 @@
 /** Everything about calls that is above the pages: incoming calls, the device check, and the current call. */
+import { useEffect } from "react";
 import { useStore } from "../../design/useStore.ts";
+import { inCall } from "../screenLock/screenLockStore.ts";
 import { ActiveCallView } from "./ActiveCallView.tsx";
 import { useCalls } from "./callsOf.ts";
 import { lobby } from "./callView.ts";
@@ -13,6 +15,7 @@ export default function CallLayer() {
     const active = useStore(calls.active);
     const waiting = useStore(lobby);
     useMissedCalls();
+    useEffect(() => inCall.set(active !== null), [active]);
     return (
         <>
             <IncomingCalls />

@@ -194,7 +194,7 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
                     <AttachmentTiles tiles={tiles} />
                 </Suspense>
             )}
-            {room.encrypted && (text !== "" || attached.length > 0) && (
+            {room.encrypted && (text !== "" || attached.length > 0 || room.preview?.own) && (
                 <ErrorBoundary of="layer">
                     <Suspense fallback={null}>
                         <MissingDevicesHint key={room.id} roomId={room.id} />

@@ -48,14 +48,16 @@ export default function RecoveryLayer({ busy }: { busy: boolean }) {
 /** The keys are here again: the next loss should not need anybody's help. */
 function useRestored(restored: boolean): void {
     const t = useTranslation();
-    const { ownRequest } = recoveryOf(useClient());
+    const client = useClient();
+    const { ownRequest } = recoveryOf(client);
+    const { unlocking } = client.keyring;
     useEffect(() => {
         if (!restored) return;
         ownRequest.acknowledgeRestored();
         recoveryDialog.set(null);
         toasts.show({ title: t("recovery.restored"), text: t("security.deviceDoneText") });
-        securityDialog.set("key");
-    }, [restored, ownRequest, t]);
+        if (!unlocking.getSnapshot().canAddPassword) securityDialog.set("key");
+    }, [unlocking, restored, ownRequest, t]);
 }
 
 /** Notifies an officer who is looking elsewhere. */

@@ -1,83 +1,80 @@
-/** Explains why a message cannot be decrypted, and what to do about it. */
-import { Lock } from "lucide-react";
-import type { LockedReason } from "../../model/timeline.ts";
+/** Explains why a message cannot be decrypted, and whether that will change. */
+import { Hourglass, Lock } from "lucide-react";
+import type { LockedReason, MessageItem } from "../../model/timeline.ts";
+import { serverOf, siteOf } from "../../model/sites.ts";
 import { Button } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { useClient } from "../ClientContext.ts";
+import { useRoomId } from "../timeline/RoomIdContext.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { securityDialog } from "./securityStore.ts";
-import { serverOf, siteOf } from "../../model/sites.ts";
 
-const REASONS: Record<LockedReason, TranslationKey> = {
-    waiting: "security.lockedWaiting",
-    "before-device": "security.lockedBeforeDevice",
+/** Reasons that no key from a colleague changes. */
+const FINAL: Partial<Record<LockedReason, TranslationKey>> = {
     "before-joining": "security.lockedBeforeJoining",
-    withheld: "security.lockedWithheld",
-    "withheld-unverified": "security.lockedUnverified",
     "sender-changed": "security.lockedChanged",
     "sender-unknown": "security.lockedSender",
 };
-/** Reasons that this user can resolve. */
-const RECOVERABLE: readonly LockedReason[] = ["waiting", "before-device", "withheld-unverified"];
 
-interface Props {
-    reason: LockedReason;
-    sender: string;
-    /** The number of messages, if there are several. */
-    count?: number;
+interface Explanation {
+    text: string;
+    /** The key is expected. */
+    waits?: boolean;
+    /** This user can unlock the device. */
+    unlocks?: boolean;
 }
 
-/** Keys from another server are late during a cut. A sender who could not fetch this device's keys withholds them. */
-function useRemoteCause(reason: LockedReason, sender: string): string | null {
+/** `count`: the number of messages, if `item` is the latest of several. */
+export default function DecryptionError({ item, count = 1 }: { item: MessageItem; count?: number }) {
     const t = useTranslation();
-    const list = useStore(useClient().sites);
-    const site = list && siteOf(list, sender);
-    if (!list || site === list.own) return null;
-    const name = site?.name ?? serverOf(sender);
-    if (reason === "withheld") return t("security.lockedRemoteWithheld", { name });
-    if (reason !== "waiting") return null;
-    return t(site?.unreachable_since ? "security.lockedCutOff" : "security.lockedRemote", { name });
-}
-
-export default function DecryptionError({ reason, sender, count = 1 }: Props) {
-    const t = useTranslation();
-    const remoteCause = useRemoteCause(reason, sender);
-    const { security } = useClient();
-    const { state, restoring, backup, canDecryptBackup, otherDevices } = useStore(security);
-    const mendable = RECOVERABLE.includes(reason);
-    const lost = reason === "before-device" && state !== "unverified" && !backup;
-    const why =
-        reason === "waiting" && !canDecryptBackup && otherDevices === 0 ? "security.lockedNotThere" : REASONS[reason];
+    const { text, waits, unlocks } = useExplanation(item);
+    const Icon = waits ? Hourglass : Lock;
     return (
         <div className="locked">
-            <Lock className="i s" aria-hidden="true" />
+            <Icon className="i s" aria-hidden="true" />
             <div>
                 <p>
-                    {count > 1 ? t("timeline.lockedCount", { count }) : t("timeline.locked")}{" "}
-                    <span className="dim">{remoteCause ?? t(lost ? "security.lockedLost" : why)}</span>
-                    {reason === "before-device" && state !== "unverified" && (
-                        <span className="dim"> {t("security.askSender")}</span>
-                    )}
+                    {count > 1 && <span className="dim">{t("timeline.lockedCount", { count })} </span>}
+                    {text}
                 </p>
-                {mendable && state === "unverified" && (
+                {unlocks && (
                     <Button size="small" onClick={() => securityDialog.set("this-device")}>
                         {t("security.confirmDevice")}
-                    </Button>
-                )}
-                {mendable && state !== "unverified" && backup && !canDecryptBackup && (
-                    <Button size="small" onClick={() => securityDialog.set("this-device")}>
-                        {t("security.openKept")}
-                    </Button>
-                )}
-                {mendable && state !== "unverified" && canDecryptBackup && (
-                    <Button size="small" disabled={restoring !== null} onClick={() => void security.restoreKeyBackup()}>
-                        {restoring && restoring.total > 0
-                            ? t("security.fetchingOf", { done: restoring.done, total: restoring.total })
-                            : t("security.fetchAgain")}
                     </Button>
                 )}
             </div>
         </div>
     );
+}
+
+function useExplanation({ content, sender, own, eventId }: MessageItem): Explanation {
+    const t = useTranslation();
+    const { security, keyring, sites, messages } = useClient();
+    const roomId = useRoomId();
+    const { state, backup, canDecryptBackup, otherDevices, recoveryKeyOpensBackup } = useStore(security);
+    const list = useStore(sites);
+    useStore(keyring.missing);
+    const reason = content.type === "locked" ? content.reason : "decrypting";
+    const final = FINAL[reason];
+    if (final) return { text: t(final) };
+    if (state === "unknown" || reason === "decrypting") return { text: t("security.lockedOpening"), waits: true };
+    if (state === "unverified" || (backup && !canDecryptBackup && (otherDevices > 0 || recoveryKeyOpensBackup)))
+        return { text: t("security.lockedHere"), unlocks: true };
+    const gap = keyring.missing.stateOf(eventId ?? "");
+    const { name } = sender;
+    if (!gap) return { text: t("security.lockedDamaged") };
+    if (gap.state === "consent")
+        return { text: t("security.lockedConsent", { name: messages.nameOf(roomId, gap.helper) }), waits: true };
+    if (own)
+        return {
+            text: t(gap.state === "lost" ? "security.lockedOwnLost" : "security.lockedOwn"),
+            waits: gap.state !== "lost",
+        };
+    if (gap.state === "lost")
+        return { text: t(gap.declined ? "security.lockedDeclined" : "security.lockedLost", { name }) };
+    const site = list && siteOf(list, sender.id);
+    if (site?.unreachable_since)
+        return { text: t("security.lockedCutOff", { name: site.name ?? serverOf(sender.id) }), waits: true };
+    return { text: t("security.lockedWaiting", { name }), waits: true };
 }

@@ -1,4 +1,4 @@
-/** Announces that somebody has signed in to the account on another device, until the user has answered. */
+/** Announces that somebody has signed in to the account on another device or asks for keys, until the user has answered. */
 import { MonitorSmartphone } from "lucide-react";
 import { useState } from "react";
 import type { Device } from "../../client/session/devices.ts";
@@ -15,6 +15,7 @@ import { showError } from "../showError.ts";
 import { Trans } from "../Trans.tsx";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
+import { KeyConsent } from "./KeyConsent.tsx";
 
 export default function NewSignIns() {
     const t = useTranslation();
@@ -31,8 +32,15 @@ export default function NewSignIns() {
             setEnded({ device, password });
         });
     };
+    // A device that its sign-in has not unlocked gets the keys from this one.
+    const recognise = async (device: Device): Promise<void> => {
+        await signIns.confirm(device);
+        const isUnlocked = client.security.getSnapshot().state !== "unverified";
+        if (device.verified === false && isUnlocked) await client.verifications.unlockOwnDevice(device.id);
+    };
     return (
         <>
+            <KeyConsent />
             {first && (
                 <section className="bar soft urgent" aria-label={t("security.newSignIn")}>
                     <MonitorSmartphone className="i l" aria-hidden="true" />
@@ -46,7 +54,7 @@ export default function NewSignIns() {
                         {action.error && <span className="error"> {t(action.error)}</span>}
                     </span>
                     <span className="row">
-                        <Button disabled={action.busy} onClick={() => void signIns.confirm(first).catch(showError)}>
+                        <Button disabled={action.busy} onClick={() => void recognise(first).catch(showError)}>
                             {t("recovery.itWasMe")}
                         </Button>
                         <Button variant="critical" disabled={action.busy} onClick={() => void end(first)}>

@@ -2,6 +2,7 @@
 import encodeQR from "qr";
 import { useMemo } from "react";
 import { bytesToText, textToBytes } from "../../model/qr.ts";
+import "./qr.css";
 
 const QUIET = 4;
 

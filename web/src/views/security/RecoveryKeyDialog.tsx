@@ -1,5 +1,6 @@
 /** Shows the new recovery key, and asks for one of its groups. The user can choose a passphrase instead. */
 import { useEffect, useId, useState, type FormEvent, type ReactNode } from "react";
+import { signInUnlocks } from "../../model/keyStatus.ts";
 import { Button } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
 import { Field } from "../../design/Field.tsx";
@@ -23,7 +24,9 @@ interface Props {
 }
 
 export function RecoveryKeyDialog(props: Props) {
-    const [own, setOwn] = useState(false);
+    // Somebody who needs it at every sign-in is better off with words.
+    const locks = useClient().keyring.unlocking.getSnapshot();
+    const [own, setOwn] = useState(!signInUnlocks(locks) && !locks.canAddPassword);
     return own ? (
         <PassphraseDialog {...props} onBack={() => setOwn(false)} />
     ) : (

@@ -1,21 +1,24 @@
-/** Guides new users through profile, recovery key and notifications. Each step can be postponed. */
+/** Guides new users through profile and notifications. Those whose sign-in does not unlock messages also choose a passphrase. */
 import { useId, useState } from "react";
+import { signInUnlocks } from "../../model/keyStatus.ts";
 import { Button } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
+import { useClient } from "../ClientContext.ts";
 import { NotificationPrompt } from "../notifications/NotificationPrompt.tsx";
 import { ProfileForm } from "../settings/ProfileForm.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { RecoveryKeyDialog } from "./RecoveryKeyDialog.tsx";
 import { postponeReminder } from "./securityStore.ts";
 
-const STEPS = 3;
-
 export function SetupGuide({ onClose }: { onClose: () => void }) {
     const t = useTranslation();
     const [step, setStep] = useState(1);
-    const aside = t("security.step", { step, of: STEPS });
+    const { unlocking } = useClient().keyring;
+    const [steps] = useState(signInUnlocks(unlocking.getSnapshot()) ? 2 : 3);
+    const aside = t("security.step", { step, of: steps });
     const form = useId();
     const next = (): void => setStep(step + 1);
+    if (step === steps) return <NotificationPrompt aside={aside} onDone={onClose} />;
     if (step === 2)
         return (
             <RecoveryKeyDialog
@@ -27,15 +30,11 @@ export function SetupGuide({ onClose }: { onClose: () => void }) {
                 }}
             />
         );
-    if (step === 3) return <NotificationPrompt aside={aside} onDone={onClose} />;
     return (
         <Dialog
             title={t("security.guideTitle")}
             closeLabel={t("shell.close")}
-            onClose={() => {
-                postponeReminder();
-                onClose();
-            }}
+            onClose={onClose}
             aside={aside}
             footer={
                 <>

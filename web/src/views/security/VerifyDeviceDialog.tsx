@@ -1,6 +1,7 @@
-/** Verifies a new device with another device or the recovery key. Without both, the identity can be reset. */
-import { KeyRound, MonitorSmartphone } from "lucide-react";
+/** Unlocks a device that its sign-in has not unlocked. If nothing helps, the identity can be reset. */
+import { KeyRound, MonitorSmartphone, RectangleEllipsis, UserRoundKey } from "lucide-react";
 import { useId, useState, type FormEvent } from "react";
+import { askPasskey, ofPassword } from "../../client/session/credentials.ts";
 import { Button } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
 import { Field } from "../../design/Field.tsx";
@@ -8,6 +9,7 @@ import { toasts } from "../../design/Toasts.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
+import { PasswordField } from "../PasswordField.tsx";
 import { AskOfficersButton } from "../recovery/AskOfficersButton.tsx";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useTranslation } from "../useTranslation.ts";
@@ -15,14 +17,13 @@ import { useTranslation } from "../useTranslation.ts";
 interface Props {
     onDone: () => void;
     onLater: () => void;
-    /** Called after the reset: a new recovery key is needed. */
-    onNewKey: () => void;
 }
 
-type Page = "ways" | "key" | "lost";
+type Page = "ways" | "password" | "key" | "lost";
 
 export function VerifyDeviceDialog(props: Props) {
     const [page, setPage] = useState<Page>("ways");
+    if (page === "password") return <UnlockWithPassword {...props} onBack={() => setPage("ways")} />;
     if (page === "key") return <UnlockWithKey {...props} onBack={() => setPage("ways")} />;
     if (page === "lost") return <ResetIdentity {...props} onBack={() => setPage("ways")} />;
     return <VerificationMethods {...props} onPage={setPage} />;
@@ -30,14 +31,21 @@ export function VerifyDeviceDialog(props: Props) {
 
 function VerificationMethods({ onDone, onLater, onPage }: Props & { onPage: (page: Page) => void }) {
     const t = useTranslation();
-    const { security, verifications } = useClient();
+    const { security, verifications, keyring } = useClient();
+    const locks = useStore(keyring.unlocking);
     const { state, otherDevices, recovery } = useStore(security);
     // A verified device may still lack the key of the backup. The same methods provide it, and nothing has to be reset.
     const confirmed = state === "ready" || state === "no-recovery";
-    const action = useAsyncAction();
+    const action = useAsyncAction({ toast: true });
     const ask = async (): Promise<void> => {
         if (await action.run(() => verifications.requestOwnDevice())) onDone();
     };
+    const unlockWithPasskey = async (): Promise<void> => {
+        const passkey = await askPasskey(locks.passkeyDomain, locks.passkeys);
+        if (!passkey) return action.fail("security.passkeyFailed");
+        if (await action.run(() => keyring.unlockWith({ passkey }), t("security.deviceDone"))) onDone();
+    };
+    const offersPassword = locks.password && !confirmed;
     return (
         <Dialog
             title={t(confirmed ? "security.openKept" : "security.deviceTitle")}
@@ -49,10 +57,34 @@ function VerificationMethods({ onDone, onLater, onPage }: Props & { onPage: (pag
                 </Button>
             }
         >
-            <p>{t(confirmed ? "security.openKeptText" : "security.deviceText")}</p>
+            <p>
+                {t(
+                    confirmed
+                        ? "security.openKeptText"
+                        : locks.passwordChanged
+                          ? "security.deviceTextChanged"
+                          : "security.deviceText",
+                )}
+            </p>
             <div className="ways">
+                {offersPassword && (
+                    <Button variant="primary" onClick={() => onPage("password")}>
+                        <RectangleEllipsis className="i l" aria-hidden="true" />
+                        <span>{t(locks.passwordChanged ? "security.withOldPassword" : "security.withPassword")}</span>
+                    </Button>
+                )}
+                {locks.passkeys.length > 0 && !confirmed && (
+                    <Button onClick={() => void unlockWithPasskey()} disabled={action.busy}>
+                        <UserRoundKey className="i l" aria-hidden="true" />
+                        <span>{t("security.withPasskey")}</span>
+                    </Button>
+                )}
                 {otherDevices > 0 && (
-                    <Button variant="primary" onClick={() => void ask()} disabled={action.busy}>
+                    <Button
+                        variant={offersPassword ? "default" : "primary"}
+                        onClick={() => void ask()}
+                        disabled={action.busy}
+                    >
                         <MonitorSmartphone className="i l" aria-hidden="true" />
                         <span>
                             {t("security.withDevice")}
@@ -61,7 +93,10 @@ function VerificationMethods({ onDone, onLater, onPage }: Props & { onPage: (pag
                     </Button>
                 )}
                 {recovery && (
-                    <Button variant={otherDevices > 0 ? "default" : "primary"} onClick={() => onPage("key")}>
+                    <Button
+                        variant={otherDevices > 0 || offersPassword ? "default" : "primary"}
+                        onClick={() => onPage("key")}
+                    >
                         <KeyRound className="i l" aria-hidden="true" />
                         <span>
                             {t("security.withKey")}
@@ -79,6 +114,56 @@ function VerificationMethods({ onDone, onLater, onPage }: Props & { onPage: (pag
                     </Button>
                 </p>
             )}
+        </Dialog>
+    );
+}
+
+function UnlockWithPassword({ onDone, onBack }: Props & { onBack: () => void }) {
+    const t = useTranslation();
+    const { keyring } = useClient();
+    const [label] = useState<"security.oldPassword" | "signin.password">(
+        keyring.unlocking.getSnapshot().passwordChanged ? "security.oldPassword" : "signin.password",
+    );
+    const action = useAsyncAction({ toast: true });
+    const [password, setPassword] = useState("");
+    const form = useId();
+    const submit = async (event: FormEvent): Promise<void> => {
+        event.preventDefault();
+        const unlock = async (): Promise<void> => keyring.unlockWith(await ofPassword(password, false));
+        if (password !== "" && (await action.run(unlock, t("security.deviceDone")))) onDone();
+    };
+    const error = action.error === "errors.wrongPassword" ? "security.passwordWrong" : action.error;
+    return (
+        <Dialog
+            title={t("security.deviceTitle")}
+            closeLabel={t("shell.close")}
+            onClose={onBack}
+            footer={
+                <>
+                    <Button onClick={onBack}>{t("security.back")}</Button>
+                    <Button
+                        variant="primary"
+                        type="submit"
+                        form={form}
+                        disabled={action.busy || password === ""}
+                        busy={action.busy}
+                    >
+                        {t("security.confirm")}
+                    </Button>
+                </>
+            }
+        >
+            <form id={form} onSubmit={(event) => void submit(event)}>
+                <PasswordField
+                    label={t(label)}
+                    name="unlock"
+                    autoComplete="off"
+                    autoFocus
+                    value={password}
+                    onChange={(event) => setPassword(event.target.value)}
+                    error={error && t(error)}
+                />
+            </form>
         </Dialog>
     );
 }
@@ -145,12 +230,12 @@ function UnlockWithKey({ onDone, onBack }: Props & { onBack: () => void }) {
     );
 }
 
-function ResetIdentity({ onNewKey, onLater, onBack }: Props & { onBack: () => void }) {
+function ResetIdentity({ onDone, onLater, onBack }: Props & { onBack: () => void }) {
     const t = useTranslation();
     const { security } = useClient();
     const action = useAsyncAction();
     const start = async (): Promise<void> => {
-        if (await action.run(() => security.resetIdentity())) onNewKey();
+        if (await action.run(() => security.resetIdentity())) onDone();
     };
     return (
         <Dialog

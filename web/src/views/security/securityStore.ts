@@ -5,6 +5,9 @@ export type SecurityDialog = "key" | "this-device" | "guide" | null;
 
 export const securityDialog = new WritableStore<SecurityDialog>(null);
 
+/** The dialog of the first sign-in was shown or is not needed. This outlasts a locked screen. */
+export const firstRunDone = new WritableStore(false);
+
 const STORAGE_KEY = "alphorn.guide";
 const POSTPONE_MS = 20 * 60 * 60 * 1000;
 

@@ -8,7 +8,7 @@ import { useStore } from "../../design/useStore.ts";
 import { app } from "../app.ts";
 import { useClient } from "../ClientContext.ts";
 import MoveSection from "../move/MoveSection.tsx";
-import { SignOutDialog } from "../shell/SignOutDialog.tsx";
+import SignOutDialog from "../shell/SignOutDialog.tsx";
 import { useSignInOptions } from "../signin/useSignInOptions.ts";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useTranslation } from "../useTranslation.ts";

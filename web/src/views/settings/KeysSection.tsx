@@ -2,12 +2,16 @@
 import { CircleCheck, TriangleAlert } from "lucide-react";
 import { useState } from "react";
 import type { KeyRestoreResult } from "../../client/encryption/security.ts";
-import { keyStatus, type KeyStatus } from "../../model/keyStatus.ts";
+import { unlockWithPasswordFromNowOn } from "../../client/keyring/passwords.ts";
+import { askPasskey } from "../../client/session/credentials.ts";
+import { keyStatus, signInUnlocks, type KeyStatus } from "../../model/keyStatus.ts";
 import { Button } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { useClient } from "../ClientContext.ts";
+import { ErrorLine } from "../ErrorLine.tsx";
 import { securityDialog } from "../security/securityStore.ts";
+import { useAsyncAction } from "../useAsyncAction.ts";
 import { useTranslation } from "../useTranslation.ts";
 
 const WORDS: Record<KeyStatus, TranslationKey> = {
@@ -22,23 +26,35 @@ const WORDS: Record<KeyStatus, TranslationKey> = {
 
 export function KeysSection() {
     const t = useTranslation();
-    const { security } = useClient();
+    const client = useClient();
+    const { security, keyring } = client;
     const view = useStore(security);
+    const locks = useStore(keyring.unlocking);
+    const action = useAsyncAction();
     const { backup, canDecryptBackup, restoring } = view;
     const [fetched, setFetched] = useState<KeyRestoreResult | null>(null);
     const status = keyStatus(view);
     const open = canDecryptBackup && status !== "unverified";
+    const bySignIn = open && signInUnlocks(locks);
+    const byPassword = locks.password && !locks.passwordChanged;
+    const addPasskey = async (): Promise<void> => {
+        const passkey = await askPasskey(locks.passkeyDomain);
+        if (passkey) await action.run(() => keyring.addCredentials({ passkey }), t("settings.passkeyUnlocks"));
+        else action.fail("security.passkeyFailed");
+    };
     return (
         <section className="stack">
             <h3>{t("settings.keys")}</h3>
             <p className="row top">
-                {status === "ready" ? (
+                {status === "ready" || bySignIn ? (
                     <CircleCheck className="i ct ok" aria-hidden="true" />
                 ) : (
                     <TriangleAlert className="i ct urgent" aria-hidden="true" />
                 )}
                 <span>
-                    {t(WORDS[status])} {status !== "unknown" && t(backup ? "settings.backupOn" : "settings.backupOff")}
+                    {bySignIn && `${t(byPassword ? "settings.keysByPassword" : "settings.keysByPasskey")} `}
+                    {t(bySignIn && status === "no-recovery" ? "settings.keysSpare" : WORDS[status])}{" "}
+                    {status !== "unknown" && t(backup ? "settings.backupOn" : "settings.backupOff")}
                 </span>
             </p>
             <div className="row wrap">
@@ -53,12 +69,22 @@ export function KeysSection() {
                     </Button>
                 )}
                 {(status === "no-recovery" || status === "recovery-confirms") && (
-                    <Button variant="primary" onClick={() => securityDialog.set("key")}>
+                    <Button variant={bySignIn ? "default" : "primary"} onClick={() => securityDialog.set("key")}>
                         {t("security.makeKey")}
                     </Button>
                 )}
                 {status === "ready" && (
                     <Button onClick={() => securityDialog.set("key")}>{t("settings.newKey")}</Button>
+                )}
+                {open && locks.canAddPassword && !locks.password && (
+                    <Button onClick={() => void action.run(() => unlockWithPasswordFromNowOn(client))}>
+                        {t("settings.addPassword")}
+                    </Button>
+                )}
+                {open && locks.passkeyDomain && (
+                    <Button disabled={action.busy} onClick={() => void addPasskey()}>
+                        {t("settings.addPasskey")}
+                    </Button>
                 )}
                 {open && (
                     <Button
@@ -73,8 +99,9 @@ export function KeysSection() {
                 )}
             </div>
             <p role="status" className="hint">
-                {fetched !== null && restoring === null && restoreResultText(t, fetched)}
+                {fetched !== null && restoring === null && restoreResultText(t, fetched)} {action.done}
             </p>
+            <ErrorLine error={action.error} />
         </section>
     );
 }

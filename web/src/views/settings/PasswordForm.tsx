@@ -1,5 +1,6 @@
 /** Changes the password. */
 import { useState, type FormEvent } from "react";
+import { changePassword } from "../../client/keyring/passwords.ts";
 import { Button } from "../../design/Button.tsx";
 import { Switch } from "../../design/Switch.tsx";
 import { toasts } from "../../design/Toasts.tsx";
@@ -13,7 +14,7 @@ const PASSWORD_MIN = 8;
 /** `current`: the current password, if the user has just entered it. */
 export function PasswordForm({ current, onDone }: { current?: string; onDone?: () => void }) {
     const t = useTranslation();
-    const { account } = useClient();
+    const client = useClient();
     const [one, setOne] = useState("");
     const [two, setTwo] = useState("");
     const [others, setOthers] = useState(true);
@@ -22,7 +23,7 @@ export function PasswordForm({ current, onDone }: { current?: string; onDone?: (
         event.preventDefault();
         if (one.length < PASSWORD_MIN) return action.fail("errors.weakPassword");
         if (one !== two) return action.fail("settings.passwordsDiffer");
-        if (!(await action.run(() => account.changePassword(one, others, current)))) return;
+        if (!(await action.run(() => changePassword(client, one, others, current)))) return;
         setOne("");
         setTwo("");
         toasts.show({ title: t("settings.passwordChanged") });

@@ -1,5 +1,5 @@
 /** The menu of the signed-in user: status, do not disturb, appearance, settings, signing out. */
-import { Bell, BellOff, Bookmark, LogOut, Moon, Settings, Smile, Sun } from "lucide-react";
+import { Bell, BellOff, Bookmark, Lock, LogOut, Moon, Settings, Smile, Sun } from "lucide-react";
 import { Suspense, useState } from "react";
 import { ownStatusOf } from "../../client/people/ownStatus.ts";
 import { serverNow } from "../../client/serverTime.ts";
@@ -7,17 +7,20 @@ import { appearance } from "../../design/appearance.ts";
 import { Menu } from "../../design/Menu.tsx";
 import { Name } from "../../design/Name.tsx";
 import { useStore } from "../../design/useStore.ts";
+import { language as texts } from "../../i18n/i18n.ts";
 import { clockTime } from "../../model/time.ts";
 import { useClient } from "../ClientContext.ts";
 import { lazy } from "../lazy.tsx";
+import { lockScreen } from "../screenLock/screenLockStore.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { StatusText } from "../people/PersonSummary.tsx";
 import { router } from "../router.ts";
 import { showError } from "../showError.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
-import { SignOutDialog } from "./SignOutDialog.tsx";
 
 const StatusDialog = lazy(() => import("./StatusDialog.tsx"));
+
+const SignOutDialog = lazy(() => texts.loadNamespace("keys").then(() => import("./SignOutDialog.tsx")));
 
 const HOUR_MS = 3_600_000;
 const ICON = { className: "i", "aria-hidden": true } as const;
@@ -30,6 +33,7 @@ export function AccountMenu() {
     const status = useStore(ownStatusOf(client));
     const { quiet } = useStore(client.notificationSettings);
     const [dialog, setDialog] = useState<"status" | "sign-out" | null>(null);
+    const opened = useStore(client.storesReady);
     useStore(appearance);
     const dark = document.documentElement.dataset.theme === "dark";
     const muted = quiet.until > serverNow();
@@ -88,6 +92,9 @@ export function AccountMenu() {
                         onSelect: () => router.go({ page: "settings" }),
                     },
                     "line",
+                    ...(client.session.shared
+                        ? [{ label: t("shell.lock"), icon: <Lock {...ICON} />, onSelect: lockScreen }]
+                        : []),
                     {
                         label: t("shell.signOut"),
                         icon: <LogOut {...ICON} />,
@@ -95,8 +102,8 @@ export function AccountMenu() {
                     },
                 ]}
             />
-            {dialog === "sign-out" && <SignOutDialog onClose={() => setDialog(null)} />}
             <Suspense fallback={null}>
+                {dialog === "sign-out" && opened && <SignOutDialog onClose={() => setDialog(null)} />}
                 {dialog === "status" && <StatusDialog onClose={() => setDialog(null)} />}
             </Suspense>
         </>

@@ -1,4 +1,6 @@
-/** Asks before signing out, and warns if nothing else can decrypt the messages. */
+/** Asks before signing out, and warns if messages would be lost with this device. */
+import { useState } from "react";
+import { signInUnlocks } from "../../model/keyStatus.ts";
 import { Button } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
 import { useStore } from "../../design/useStore.ts";
@@ -7,11 +9,29 @@ import { useClient } from "../ClientContext.ts";
 import { clearPostponed, securityDialog } from "../security/securityStore.ts";
 import { useTranslation } from "../useTranslation.ts";
 
-export function SignOutDialog({ onClose }: { onClose: () => void }) {
+export default function SignOutDialog({ onClose }: { onClose: () => void }) {
     const t = useTranslation();
-    const { state, otherDevices, recoveryKeyOpensBackup } = useStore(useClient().security);
-    // This is the last device, and no recovery key can decrypt the messages.
-    const last = (state === "no-recovery" || state === "ready") && !recoveryKeyOpensBackup && otherDevices === 0;
+    const client = useClient();
+    const { state, otherDevices, recoveryKeyOpensBackup } = useStore(client.security);
+    const locks = useStore(client.keyring.unlocking);
+    const [saving, setSaving] = useState<"busy" | "failed" | null>(null);
+    const bySignIn = signInUnlocks(locks);
+    // This is the last device, and nothing else can decrypt the messages.
+    const last =
+        (state === "no-recovery" || state === "ready") &&
+        locks.known &&
+        !bySignIn &&
+        !recoveryKeyOpensBackup &&
+        otherDevices === 0;
+    const signOut = async (): Promise<void> => {
+        if (saving === null) {
+            setSaving("busy");
+            if (!(await client.saveKeys())) return setSaving("failed");
+        }
+        clearPostponed();
+        await app.signOut();
+    };
+    const text = last ? "security.signOutLast" : bySignIn ? "security.signOutSafe" : "shell.signOutText";
     return (
         <Dialog
             title={t("shell.signOutTitle")}
@@ -23,12 +43,11 @@ export function SignOutDialog({ onClose }: { onClose: () => void }) {
                     <Button
                         variant="outline-critical"
                         className="critical"
-                        onClick={() => {
-                            clearPostponed();
-                            void app.signOut();
-                        }}
+                        disabled={saving === "busy"}
+                        busy={saving === "busy"}
+                        onClick={() => void signOut()}
                     >
-                        {t("shell.signOut")}
+                        {t(saving === "failed" ? "security.signOutAnyway" : "shell.signOut")}
                     </Button>
                     {last && (
                         <Button
@@ -44,7 +63,12 @@ export function SignOutDialog({ onClose }: { onClose: () => void }) {
                 </>
             }
         >
-            <p>{t(last ? "security.signOutLast" : "shell.signOutText")}</p>
+            <p>{t(text)}</p>
+            {saving === "failed" && (
+                <p className="notice urgent" role="alert">
+                    {t("security.signOutUnsaved")}
+                </p>
+            )}
         </Dialog>
     );
 }

@@ -148,7 +148,12 @@ function AcceptInvitation({ code, reset, onBack }: { code: string; reset: boolea
         const fault = passwordError(fields, invitee?.passwordMin ?? PASSWORD_MIN);
         if (fault) return action.fail(fault);
         arrive(() =>
-            acceptInvitation(code, String(fields.get("password")), deviceName(), fields.get("shared") === "on"),
+            acceptInvitation(
+                { code, userId: invitee?.userId ?? "" },
+                String(fields.get("password")),
+                deviceName(),
+                fields.get("shared") === "on",
+            ),
         );
     };
     return (

@@ -3,6 +3,7 @@ import { useState, type FormEvent } from "react";
 import { MovedFailure } from "../../client/failures.ts";
 import { goToSignInPage } from "../../client/session/oauth.ts";
 import { ensureFreeSpace, type Session } from "../../client/session/session.ts";
+import { isSharedComputer } from "../../client/session/sharedComputer.ts";
 import { Button } from "../../design/Button.tsx";
 import { Field } from "../../design/Field.tsx";
 import { Name } from "../../design/Name.tsx";
@@ -12,6 +13,7 @@ import { phoneUrl, splitAtPhone } from "../../model/organisation.ts";
 import { app } from "../app.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { errorMessage } from "../errorMessage.ts";
+import { lazy } from "../lazy.tsx";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { organisation } from "../shell/organisationStore.ts";
 import { Trans } from "../Trans.tsx";
@@ -23,17 +25,25 @@ import { Register } from "./Register.tsx";
 import { ResetPassword } from "./ResetPassword.tsx";
 import { useSignInOptions } from "./useSignInOptions.ts";
 
-type Page = { kind: "sign-in" } | { kind: "ask-code" } | InviteLink;
+type Page = { kind: "sign-in" } | { kind: "ask-code" } | { kind: "phone"; shared: boolean } | InviteLink;
+
+const PhoneSignIn = lazy(() => import("./PhoneSignIn.tsx"));
+
+/** The server's sign-in page leads to `/#/phone`. */
+function firstPage(): Page {
+    if (location.hash === "#/phone") return { kind: "phone", shared: isSharedComputer() };
+    return parseInviteLink(location.hash) ?? { kind: "sign-in" };
+}
 
 export default function SignIn({ ended, again }: { ended: boolean; again?: Session }) {
-    const [page, setPage] = useState<Page>(() => parseInviteLink(location.hash) ?? { kind: "sign-in" });
+    const [page, setPage] = useState(firstPage);
     const go = (to: Page): void => {
         // Removes the code from the address bar and the browser history.
         if (location.hash) history.replaceState(null, "", location.pathname);
         setPage(to);
     };
-    if (page.kind === "sign-in" || again)
-        return <PasswordForm ended={ended} again={again} onCode={() => go({ kind: "ask-code" })} />;
+    if (page.kind === "sign-in" || again) return <PasswordForm ended={ended} again={again} onPage={go} />;
+    if (page.kind === "phone") return <PhoneSignIn shared={page.shared} onBack={() => go({ kind: "sign-in" })} />;
     return (
         <Register
             invite={page.kind === "ask-code" ? null : page}
@@ -43,7 +53,7 @@ export default function SignIn({ ended, again }: { ended: boolean; again?: Sessi
     );
 }
 
-function PasswordForm({ ended, again, onCode }: { ended: boolean; again?: Session; onCode: () => void }) {
+function PasswordForm({ ended, again, onPage }: { ended: boolean; again?: Session; onPage: (page: Page) => void }) {
     const t = useTranslation();
     const action = useAsyncAction();
     const { name } = useStore(organisation);
@@ -131,6 +141,17 @@ function PasswordForm({ ended, again, onCode }: { ended: boolean; again?: Sessio
                     {t("signin.continueWith", { provider })}
                 </Button>
             ))}
+            {options?.origins[0] && !again && (
+                <Button
+                    size="big"
+                    wide
+                    onClick={({ currentTarget: { form } }) =>
+                        onPage({ kind: "phone", shared: new FormData(form ?? undefined).has("shared") })
+                    }
+                >
+                    {t("signin.withPhone")}
+                </Button>
+            )}
             {options?.origins[0] && (
                 <Button variant="plain" onClick={(event) => leave(event.currentTarget.form)}>
                     {t("signin.otherWays")}
@@ -141,7 +162,7 @@ function PasswordForm({ ended, again, onCode }: { ended: boolean; again?: Sessio
                     {t("signin.another")}
                 </Button>
             ) : (
-                <Button variant="plain" onClick={onCode}>
+                <Button variant="plain" onClick={() => onPage({ kind: "ask-code" })}>
                     {t("signin.haveCode")}
                 </Button>
             )}

@@ -1,7 +1,8 @@
 /** The layout of all sign-in pages. */
 import { CircleCheck, Unplug } from "lucide-react";
-import { useEffect, useState, type FormEvent, type ReactNode } from "react";
+import { useEffect, useState, type FormEvent, type ReactNode, type Ref } from "react";
 import { fetchLoginOptions, type LoginOptions } from "../../client/session/session.ts";
+import { isSharedComputer } from "../../client/session/sharedComputer.ts";
 import { Logo } from "../../design/Logo.tsx";
 import { Announcement } from "../shell/Announcement.tsx";
 import { useTranslation } from "../useTranslation.ts";
@@ -47,11 +48,17 @@ export function SignInFrame({
     );
 }
 
-export function SharedChoice() {
+export function SharedChoice({
+    checked = isSharedComputer(),
+    ref,
+}: {
+    checked?: boolean;
+    ref?: Ref<HTMLInputElement>;
+}) {
     const t = useTranslation();
     return (
         <label className="row check">
-            <input type="checkbox" name="shared" />
+            <input type="checkbox" name="shared" ref={ref} defaultChecked={checked} />
             <span>
                 {t("signin.shared")}
                 <span className="hint">{t("signin.sharedHint")}</span>

@@ -1,5 +1,5 @@
 /** The delivery status of the user's own messages. */
-import { Check, CheckCheck, CircleAlert, Clock, LoaderCircle } from "lucide-react";
+import { Check, CheckCheck, CircleAlert, Clock, LoaderCircle, Lock } from "lucide-react";
 import { useEffect, useState } from "react";
 import type { MessageItem } from "../../model/timeline.ts";
 import { Button } from "../../design/Button.tsx";
@@ -100,6 +100,18 @@ export function DeliveryLine({ item, last, phone }: { item: MessageItem; last: b
                 <Button variant="plain" size="small" onClick={() => void client.outbox.discard(item.txnId!)}>
                     {t("timeline.delete")}
                 </Button>
+            </div>
+        );
+    }
+    const [unable, ...others] = last ? (item.unreadableFor ?? []) : [];
+    if (unable) {
+        const name = client.messages.nameOf(roomId, unable);
+        return (
+            <div className="st offline" role="status">
+                <Lock className="i s" aria-hidden="true" />{" "}
+                {others.length > 0
+                    ? t("timeline.unreadableForSome", { name, count: others.length })
+                    : t("timeline.unreadableFor", { name })}
             </div>
         );
     }

@@ -14,7 +14,6 @@ const DecryptionError = lazy(() =>
 export function LockedMessages({ items, timeline }: { items: readonly MessageItem[]; timeline: Timeline }) {
     const t = useTranslation();
     const [open, setOpen] = useState(false);
-    const { content, sender } = items.at(-1)!;
     if (open) {
         return (
             <div>
@@ -27,11 +26,7 @@ export function LockedMessages({ items, timeline }: { items: readonly MessageIte
     return (
         <div className="locked-group">
             <Suspense fallback={<p className="locked">{t("timeline.lockedCount", { count: items.length })}</p>}>
-                <DecryptionError
-                    reason={content.type === "locked" ? content.reason : "waiting"}
-                    sender={sender.id}
-                    count={items.length}
-                />
+                <DecryptionError item={items.at(-1)!} count={items.length} />
             </Suspense>
             <button type="button" className="unfold sm" onClick={() => setOpen(true)}>
                 {t("timeline.showEach")}

@@ -43,7 +43,7 @@ export function MessageBody({ item, timeline }: { item: MessageItem; timeline: T
         case "locked":
             return (
                 <Suspense fallback={<p className="locked">{t("timeline.locked")}</p>}>
-                    <DecryptionError reason={content.reason} sender={item.sender.id} />
+                    <DecryptionError item={item} />
                 </Suspense>
             );
         case "deleted":

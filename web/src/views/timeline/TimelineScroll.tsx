@@ -119,7 +119,7 @@ export function TimelineScroll({
 
     const toEnd = (): void => {
         timeline.jumpToEnd();
-        if (!thread) void client.actions.markRead(room.id);
+        if (!thread) void client.messages.markRead(room.id);
     };
     const hand = (): void => {
         touched.current = performance.now();
@@ -260,12 +260,14 @@ function useScrollTarget(
 /** Marks visible messages as read while the page has the focus. */
 function useReadReceipts(timeline: Timeline, atEnd: boolean, count: number): void {
     const client = useClient();
+    // A message whose key has arrived is read now.
+    const missingKeys = useStore(client.keyring.missing);
     useEffect(() => {
         if (!atEnd) return;
         const { roomId, threadId } = timeline;
         const read = (): void => {
             if (document.visibilityState !== "visible" || !document.hasFocus()) return;
-            void (threadId ? client.messages.readThread(roomId, threadId) : client.actions.markRead(roomId));
+            void client.messages.markRead(roomId, threadId);
         };
         const timer = setTimeout(read, 300);
         addEventListener("focus", read);
@@ -273,7 +275,7 @@ function useReadReceipts(timeline: Timeline, atEnd: boolean, count: number): voi
             clearTimeout(timer);
             removeEventListener("focus", read);
         };
-    }, [client, timeline, atEnd, count]);
+    }, [client, timeline, atEnd, count, missingKeys]);
 }
 
 /** Reports whether the user sees new messages as they arrive. */

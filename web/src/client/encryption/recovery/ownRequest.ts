@@ -7,7 +7,7 @@ import { Failure, toFailure } from "../../failures.ts";
 import { serverNow } from "../../serverTime.ts";
 import { openVault } from "../../session/session.ts";
 import type { OwnRequestResponse, PolicyResponse, RecoveryApi } from "./api.ts";
-import type { Identities, Secrets } from "./identities.ts";
+import type { Identities, Secrets } from "../identities.ts";
 import type { PendingRequest } from "./sealing.ts";
 
 export interface OfficerCode extends RecoveryOfficer {

@@ -4,7 +4,7 @@ import { debounceOnce } from "../../../model/store.ts";
 import type { AlphornClient } from "../../client.ts";
 import { toFailure } from "../../failures.ts";
 import { RecoveryApi, REQUEST_CHANGED } from "./api.ts";
-import { Identities } from "./identities.ts";
+import { Identities } from "../identities.ts";
 import { DECISION, KeySealing } from "./keySealing.ts";
 import { OfficerRequests } from "./officerRequests.ts";
 import { OwnRequest } from "./ownRequest.ts";

@@ -2,14 +2,13 @@
  * The cryptography of history recovery: docs/decisions/0026-two-officers-open-lost-history.md. It uses neither the SDK nor
  * the server, and is loaded when it is needed.
  */
-import { Aes256Gcm, CipherSuite, DhkemP256HkdfSha256, HkdfSha256 } from "@hpke/core";
-import { ed25519 } from "@noble/curves/ed25519.js";
-import { p256 } from "@noble/curves/nist.js";
 import { combine, split } from "shamir-secret-sharing";
 import { CONSENTS_NEEDED, generateCode } from "../../../model/recovery.ts";
+import { encode, fromBase64, hkdf, randomBytes, toBase64, toBase64Url, type Bytes } from "../bytes.ts";
+import { deriveKeyPair, isSigned, open, P256, seal, suite } from "../primitives.ts";
 import type { OpenRequestResponse, RequestBody, SealedKeysBody } from "./api.ts";
 
-type Bytes = Uint8Array<ArrayBuffer>;
+export { isSigned };
 
 /** Signs a text with the cross-signing master key; returns the signature in Base64. */
 export type Sign = (text: string) => Promise<string>;
@@ -36,12 +35,6 @@ export type ShareProblem =
 const CODE_ITERATIONS = 600_000;
 const SECRET_BYTES = 32;
 const IV_BYTES = 12;
-/** Half more than a private key has, so that no value is more likely than another. */
-const OFFICER_SEED_BITS = 384;
-const EMPTY = new Uint8Array(0);
-const P256 = { name: "ECDH", namedCurve: "P-256" };
-
-const suite = new CipherSuite({ kem: new DhkemP256HkdfSha256(), kdf: new HkdfSha256(), aead: new Aes256Gcm() });
 
 /** What is signed or authenticated: fields of one kind can never be taken for another. */
 function statement(kind: string, ...fields: readonly string[]): string {
@@ -53,17 +46,7 @@ function statement(kind: string, ...fields: readonly string[]): string {
  * and it changes with the officer's identity.
  */
 export async function deriveOfficerKeys(privateMasterKey: string): Promise<CryptoKeyPair> {
-    const seed = await hkdf(fromBase64(privateMasterKey), statement("officer_key"), OFFICER_SEED_BITS);
-    const secret = p256.utils.randomSecretKey(seed);
-    const point = p256.getPublicKey(secret, false);
-    // Not every browser can compute the public key from the private one.
-    const [x, y, d] = [point.subarray(1, 33), point.subarray(33), secret].map(toBase64Url);
-    const jwk = { kty: "EC", crv: P256.namedCurve, x, y };
-    const [publicKey, privateKey] = await Promise.all([
-        crypto.subtle.importKey("jwk", jwk, P256, true, []),
-        crypto.subtle.importKey("jwk", { ...jwk, d }, P256, false, ["deriveBits"]),
-    ]);
-    return { publicKey, privateKey };
+    return deriveKeyPair(privateMasterKey, statement("officer_key"));
 }
 
 /** The officer's public key with the officer's signature, as it is published. */
@@ -82,14 +65,6 @@ export function verifyOfficerKey(officerId: string, published: string, masterKey
 export function agreementText(userId: string, officers: Readonly<Record<string, string>>): string {
     const entries = Object.entries(officers).map((entry) => entry.join(" "));
     return statement("agreement", userId, ...entries.sort());
-}
-
-export function isSigned(masterKey: string, signature: string, text: string): boolean {
-    try {
-        return ed25519.verify(fromBase64(signature), encode(text), fromBase64(masterKey), { zip215: false });
-    } catch {
-        return false;
-    }
 }
 
 /** Identifies what sealed keys depend on. It is part of their id, so that clients notice when they are outdated. */
@@ -253,23 +228,6 @@ export async function openKeys(
     }
 }
 
-type SealParams = Parameters<typeof suite.seal>[0];
-type OpenParams = Omit<Parameters<typeof suite.open>[0], "enc">;
-
-async function seal(params: SealParams, bytes: Bytes): Promise<string> {
-    const { enc, ct } = await suite.seal(params, bytes);
-    return `${toBase64(enc)}.${toBase64(ct)}`;
-}
-
-async function open(params: OpenParams, sealed: string): Promise<Bytes | null> {
-    const [enc = "", encrypted = ""] = sealed.split(".");
-    try {
-        return new Uint8Array(await suite.open({ ...params, enc: fromBase64(enc) }, fromBase64(encrypted)));
-    } catch {
-        return null;
-    }
-}
-
 /** Two independent keys from a code: one authenticates the request, the other one the share that the officer returns. */
 async function codeKeys(
     code: string,
@@ -296,33 +254,6 @@ async function codeKeys(
     };
 }
 
-async function hkdf(secret: Bytes, info: string, bits: number): Promise<Bytes> {
-    const key = await crypto.subtle.importKey("raw", secret, "HKDF", false, ["deriveBits"]);
-    return new Uint8Array(
-        await crypto.subtle.deriveBits({ name: "HKDF", hash: "SHA-256", salt: EMPTY, info: encode(info) }, key, bits),
-    );
-}
-
 function aesKey(secret: Bytes): Promise<CryptoKey> {
     return crypto.subtle.importKey("raw", secret, "AES-GCM", false, ["encrypt", "decrypt"]);
-}
-
-function randomBytes(count: number): Bytes {
-    return crypto.getRandomValues(new Uint8Array(count));
-}
-
-function encode(text: string): Bytes {
-    return Uint8Array.from(new TextEncoder().encode(text));
-}
-
-function toBase64(bytes: ArrayBuffer | Uint8Array): string {
-    return btoa(String.fromCharCode(...new Uint8Array(bytes)));
-}
-
-function toBase64Url(bytes: Uint8Array): string {
-    return toBase64(bytes).replace(/=+$/, "").replaceAll("+", "-").replaceAll("/", "_");
-}
-
-function fromBase64(text: string): Bytes {
-    return Uint8Array.from(atob(text), (letter) => letter.charCodeAt(0));
 }

@@ -228,6 +228,8 @@ export const DETAIL_LABELS: Record<string, TranslationKey> = {
     message_of_the_day: "audit.detailMessage",
     upload_bytes_max: "audit.detailUpload",
     media_bytes_per_user_max: "audit.detailStorage",
+    unlock_with_password: "adminSettings.passwordUnlocks",
+    shared_lock_minutes: "adminSettings.lockMinutes",
     link_previews: "adminSettings.previews",
     message_lifetime_default_ms: "audit.detailLifetime",
     message_lifetime_min_ms: "audit.detailLifetimeMin",

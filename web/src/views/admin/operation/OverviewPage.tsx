@@ -22,6 +22,7 @@ import { StatusSummary } from "../parts/StatusSummary.tsx";
 import { useAdminResource } from "../parts/useAdminApi.ts";
 import { AUDIT_LABELS } from "../audit/auditLabels.ts";
 import { clusterSummary } from "./clusterSummary.ts";
+import { UnreadableMessages } from "./UnreadableMessages.tsx";
 import { UpgradeSummary } from "./UpgradeSummary.tsx";
 
 interface OverviewData {
@@ -122,6 +123,7 @@ export function OverviewPage() {
                 />
                 <Figure section="reports" name={t("adminNodes.openReports")} figure={open} warn={reports.length > 0} />
             </div>
+            <UnreadableMessages />
             <section className="card recent">
                 <h2>{t("adminNodes.recent")}</h2>
                 <ul>

@@ -1,5 +1,6 @@
 /** Who or what can restore a user's encrypted messages after a loss. */
 import type { PersonDetails } from "../../../client/admin/admin.ts";
+import type { TranslationKey } from "../../../i18n/i18n.ts";
 import { useTranslation } from "../../useTranslation.ts";
 
 export function HistoryFact({ history }: { history: PersonDetails["history"] }) {
@@ -8,15 +9,14 @@ export function HistoryFact({ history }: { history: PersonDetails["history"] }) 
     return (
         <>
             <dt>{t("adminRecovery.history")}</dt>
-            <dd>
-                {t(
-                    history.recovery_officers
-                        ? "adminRecovery.historyOfficers"
-                        : history.lost_by_sign_out
-                          ? "adminRecovery.historyNone"
-                          : "adminRecovery.historyKey",
-                )}
-            </dd>
+            <dd>{t(wayOf(history))}</dd>
         </>
     );
+}
+
+function wayOf(history: PersonDetails["history"]): TranslationKey {
+    if (history.recovery_officers) return "adminRecovery.historyOfficers";
+    if (history.recovery_key && !history.lost_by_sign_out) return "adminRecovery.historyKey";
+    if (history.password || history.passkeys > 0) return "adminRecovery.historySignIn";
+    return "adminRecovery.historyNone";
 }

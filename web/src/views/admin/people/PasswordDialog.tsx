@@ -105,6 +105,7 @@ export function PasswordDialog({ details: { person, history }, onReload, onClose
                     ]}
                 />
                 <p>{t(way === "link" ? "adminPeople.byLinkText" : "adminPeople.byPasswordText")}</p>
+                {history.password && <p className="hint">{t("adminPeople.passwordLocks", { name })}</p>}
                 {way === "link" && <ExpiryChoice value={life} onChange={setLife} />}
                 <label className="row check">
                     <input type="checkbox" checked={logOut} onChange={(event) => setLogOut(event.target.checked)} />

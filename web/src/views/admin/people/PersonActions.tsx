@@ -174,6 +174,8 @@ function LogOut({ details, device, onReload, onClose }: PersonActionProps & { de
                   path: { user_id: person.user_id },
                   body: { reason },
               });
+    // The password stays the same, and still unlocks.
+    const effects = { ...history, lost_by_sign_out: history.lost_by_sign_out && !history.password };
     return (
         <ActionDialog
             title={
@@ -185,9 +187,9 @@ function LogOut({ details, device, onReload, onClose }: PersonActionProps & { de
             run={run}
             onDone={onReload}
             onClose={onClose}
-            disabled={all && history.lost_by_sign_out && !accepted}
+            disabled={all && effects.lost_by_sign_out && !accepted}
         >
-            {all && <SignOutEffects history={history} name={name} accepted={accepted} onAccept={setAccepted} />}
+            {all && <SignOutEffects history={effects} name={name} accepted={accepted} onAccept={setAccepted} />}
         </ActionDialog>
     );
 }

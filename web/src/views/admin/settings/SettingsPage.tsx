@@ -169,6 +169,28 @@ function SettingsForm({ stored, onSaved }: { stored: Settings; onSaved: (setting
                     onChange={(previews) => put({ previews })}
                 />
             )}
+            {stored.shared_lock_minutes !== undefined && (
+                <>
+                    <h2>{t("adminSettings.encryption")}</h2>
+                    <Switch
+                        label={t("adminSettings.passwordUnlocks")}
+                        hint={t("adminSettings.passwordUnlocksHint")}
+                        checked={form.passwordUnlocks}
+                        onChange={(passwordUnlocks) => put({ passwordUnlocks })}
+                    />
+                    <Field
+                        label={t("adminSettings.lockMinutes")}
+                        name="lock-minutes"
+                        hint={t("adminSettings.lockMinutesHint")}
+                        inputMode="numeric"
+                        autoComplete="off"
+                        maxLength={4}
+                        value={form.lockMinutes}
+                        error={checked && wrong.lockMinutes ? t("adminSettings.lockMinutesWrong") : null}
+                        onChange={(event) => put({ lockMinutes: event.target.value })}
+                    />
+                </>
+            )}
             <div className="row">
                 <Button variant="primary" type="submit" disabled={!changed}>
                     {t("admin.save")}
@@ -200,6 +222,7 @@ function SettingsForm({ stored, onSaved }: { stored: Settings; onSaved: (setting
                     onClose={() => setSaving(false)}
                 >
                     {shorter && <p>{t("adminSettings.lifetimeSure", { time: formatLifetime(life, language) })}</p>}
+                    {change.unlock_with_password === false && <p>{t("adminSettings.strictSure")}</p>}
                 </ActionDialog>
             )}
         </form>

@@ -1,23 +1,7 @@
-/**
- * When other users could start to encrypt for this device: they have to know its keys first. Earlier messages can only
- * be decrypted with another device or the key backup.
- */
+/** Lets other users encrypt for a new device as early as possible. */
 import type { MatrixClient } from "matrix-js-sdk";
 
-/** The time until other users have received the keys of a new device. */
-const KEY_DISTRIBUTION_MS = 20_000;
 const UPLOAD_TIMEOUT_MS = 5_000;
-let createdAt = 0;
-
-/** `at`: when the user signed in on this device. */
-export function setDeviceCreatedAt(at: number): void {
-    createdAt = at;
-}
-
-/** Returns true if the sender of a message from this time could not know this device yet. */
-export function isBeforeDevice(at: number): boolean {
-    return at < createdAt + KEY_DISTRIBUTION_MS;
-}
 
 /** Internals of the SDK's crypto layer. */
 interface CryptoInternals {

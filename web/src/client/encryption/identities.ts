@@ -1,7 +1,8 @@
-/** Cross-signing identities, and the secret keys of one's own: what history recovery needs of the SDK. */
+/** Cross-signing identities, and the secret keys of one's own: what the SDK's public interface lacks. */
 import type { MatrixClient } from "matrix-js-sdk";
 import type { CryptoApi } from "matrix-js-sdk/lib/crypto-api/index.js";
-import { Failure } from "../../failures.ts";
+import { serverOf } from "../../model/sites.ts";
+import { Failure } from "../failures.ts";
 
 /** A user id of the crypto library. */
 interface UserId {
@@ -13,6 +14,7 @@ interface Identity {
     masterKey: string;
     identityNeedsUserApproval?(): boolean;
     hasVerificationViolation(): boolean;
+    isVerified(): boolean;
     free(): void;
 }
 
@@ -34,6 +36,13 @@ interface CryptoInternals {
 
 /** The cross-signing keys and the key of the key backup. */
 export type Secrets = Awaited<ReturnType<NonNullable<CryptoApi["exportSecretsBundle"]>>>;
+
+export interface PublicIdentity {
+    masterKey: string;
+    /** This device has known another one. */
+    changed: boolean;
+    verified: boolean;
+}
 
 export class Identities {
     constructor(private readonly client: MatrixClient) {}
@@ -63,15 +72,23 @@ export class Identities {
         );
     }
 
-    /** The master key of somebody, and whether it is another one than before. */
-    async find(userId: string): Promise<{ masterKey: string; changed: boolean } | null> {
+    async find(userId: string): Promise<PublicIdentity | null> {
         const identity = await this.#internals().olmMachine.getIdentity(this.#userId(userId));
         if (!identity) return null;
         const { keys } = JSON.parse(identity.masterKey) as { keys: Record<string, string> };
         const changed = identity.hasVerificationViolation() || identity.identityNeedsUserApproval?.() === true;
+        const verified = identity.isVerified();
         identity.free();
         const [masterKey] = Object.values(keys);
-        return masterKey ? { masterKey, changed } : null;
+        return masterKey ? { masterKey, changed, verified } : null;
+    }
+
+    /** Returns true if this is the first identity of a user of this server. Other servers are not taken at their word. */
+    async isFirst(userId: string, { masterKey, changed }: PublicIdentity): Promise<boolean> {
+        if (changed || serverOf(userId) !== this.client.getDomain()) return false;
+        const { master_keys: keys } = await this.client.downloadKeysForUsers([userId]);
+        const key = keys?.[userId] as { keys: Record<string, string>; unsigned?: Record<string, unknown> } | undefined;
+        return key?.keys[`ed25519:${masterKey}`] !== undefined && !key.unsigned?.["io.alphorn.replaced_ts"];
     }
 
     /** The secret keys; null if this device does not have them. */

@@ -1,0 +1,90 @@
+// People who come and go on a ward, for the tests of the keyring. E2E_WIDTH=390 shows the stories on a phone.
+import { signIn, until } from "./harness.mjs";
+
+export const WIDTH = Number(process.env.E2E_WIDTH ?? 1366);
+export const ENCRYPTION = { type: "m.room.encryption", content: { algorithm: "m.megolm.v1.aes-sha2" } };
+
+/** Calls the API as a person, and leaves no device behind. */
+export async function once(server, person, act) {
+    const ask = await server.as(person);
+    const result = await act(ask);
+    await ask("POST", "/logout", {});
+    return result;
+}
+
+/** Anna, Beat and their encrypted room. Neither has used the client yet. */
+export async function ward(server, { state = [] } = {}) {
+    const anna = await server.person("anna", { shown: "Anna Meier" });
+    const beat = await server.person("beat", { shown: "Beat Lüthi" });
+    const options = { name: "Ward 4", invite: [beat.id], initial_state: [ENCRYPTION, ...state] };
+    const { room_id: room } = await once(server, anna, (ask) => ask("POST", "/createRoom", options));
+    await once(server, beat, (ask) => ask("POST", `/join/${room}`, {}));
+    return { anna, beat, room };
+}
+
+export function computer({ server, browser }, options = {}) {
+    return browser.visit(server, { width: WIDTH, height: WIDTH < 720 ? 844 : 768, ...options });
+}
+
+export async function openWard(page) {
+    await page.click('.rrow:has-text("Ward 4")');
+    await page.waitForSelector(".cmp textarea");
+}
+
+/** Signs in on a new computer, and opens the room. `first`: waits until the account has its dehydrated device. */
+export async function arrive(world, person, { shared = false, first = false, ...options } = {}) {
+    const page = await computer(world, options);
+    const isUpload = (response) =>
+        response.request().method() === "PUT" && response.url().endsWith("/dehydrated_device");
+    const dehydrated = first && page.waitForResponse(isUpload);
+    if (shared) await page.check('input[name="shared"]');
+    await signIn(page, person);
+    await dehydrated;
+    await openWard(page);
+    return page;
+}
+
+export async function signOut(page) {
+    if (WIDTH < 720) {
+        await page.goto(new URL("/settings/account", page.url()).href);
+        await page.click('.settings button:text-is("Sign out")');
+    } else {
+        await page.click('button[aria-label="Account"], .rail .me');
+        await page.click('[role="menuitem"]:has-text("Sign out")');
+    }
+    await page.click('.dlg footer button:has-text("Sign out")');
+    await page.waitForSelector('input[name="user"]');
+}
+
+export function reads(page, text) {
+    return page.waitForSelector(`.msg:has-text(${JSON.stringify(text)})`);
+}
+
+/** Sends a message, and waits until the server has it. */
+export async function write(page, text) {
+    const sent = page.waitForResponse((response) => response.url().includes("/send/") && response.ok());
+    await page.fill(".cmp textarea", text);
+    await page.click('.cmp button[aria-label="Send"]');
+    await sent;
+    await reads(page, text);
+}
+
+export async function accountData(server, page, person, type) {
+    const headers = { Authorization: `Bearer ${await server.watcherToken(page)}` };
+    const response = await fetch(`${server.api}/_matrix/client/v3/user/${person.id}/account_data/${type}`, { headers });
+    return response.ok ? response.json() : null;
+}
+
+/** The keys that a page sends get lost, until the result is called. */
+export async function loseKeys(sender) {
+    const pattern = /\/sendToDevice\/m\.room\.encrypted\//;
+    await sender.route(pattern, (route) => route.fulfill({ json: {} }));
+    return () => sender.unroute(pattern);
+}
+
+export function unreadableCounts(admin, expected) {
+    return until(`the counts are ${expected}`, async () => {
+        const { waiting, lost } = await admin("GET", "/unreadable_messages");
+        return String([waiting, lost]) === String(expected);
+    });
+}

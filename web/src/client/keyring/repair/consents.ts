@@ -1,0 +1,40 @@
+/** What this user has agreed to pass on. It is encrypted in the account data, so that all devices know and nobody forges it. */
+import type { MatrixClient } from "matrix-js-sdk";
+import { privateMasterKey } from "../internals.ts";
+import * as storage from "../storage.ts";
+
+/** The oldest entries are forgotten, and the user is asked again. */
+const ENTRIES_MAX = 200;
+
+export interface Consents {
+    /** Whether an identity gets earlier messages, by user id and master key. */
+    identities: Record<string, boolean>;
+    /** The invites with which the user has shared a room's history, by room id and user id: whether its keys were sent. */
+    invites: Record<string, boolean>;
+}
+
+export const entryOf = (...ids: [string, string]): string => ids.join(" ");
+
+export class ConsentStore {
+    #writing: Promise<unknown> = Promise.resolve();
+
+    constructor(private readonly client: MatrixClient) {}
+
+    async read(): Promise<Consents> {
+        const masterKey = await privateMasterKey(this.client);
+        const stored = masterKey ? await storage.readSealed<Consents>(this.client, "consents", masterKey) : null;
+        return stored ?? { identities: {}, invites: {} };
+    }
+
+    /** Does nothing on a locked device. */
+    put(kind: keyof Consents, added: Record<string, boolean>): Promise<void> {
+        const put = this.#writing.then(async () => {
+            const [consents, masterKey] = await Promise.all([this.read(), privateMasterKey(this.client)]);
+            const entries = Object.entries({ ...consents[kind], ...added }).slice(-ENTRIES_MAX);
+            const changed = { ...consents, [kind]: Object.fromEntries(entries) };
+            if (masterKey) await storage.writeSealed(this.client, "consents", masterKey, changed);
+        });
+        this.#writing = put.catch(() => undefined);
+        return put;
+    }
+}

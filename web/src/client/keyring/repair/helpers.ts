@@ -1,0 +1,61 @@
+/** Chooses the members who are asked for a key. */
+import type { MatrixClient, Room } from "matrix-js-sdk";
+import type { OwnGap } from "../../../model/keyRepair.ts";
+import { isHook } from "../../../model/names.ts";
+import { fetchEntitlements } from "./protocol.ts";
+
+/** Besides the author. */
+const OTHERS_MAX = 4;
+/** In larger rooms only members who are already known are considered. */
+const LOADED_MEMBERS_MAX = 500;
+
+export class Helpers {
+    readonly #others = new Map<string, string[]>();
+    readonly #inviters = new Map<string, string[]>();
+
+    constructor(private readonly client: MatrixClient) {}
+
+    async of(gap: OwnGap): Promise<string[]> {
+        const room = this.client.getRoom(gap.room);
+        if (!room) return [];
+        if (gap.beforeJoining) return this.#inviter(room);
+        const asksAuthor = gap.sender !== room.myUserId && room.getMember(gap.sender)?.membership !== "ban";
+        return [...new Set([...(asksAuthor ? [gap.sender] : []), ...(await this.#otherMembers(room))])];
+    }
+
+    async #inviter(room: Room): Promise<string[]> {
+        const known = this.#inviters.get(room.roomId);
+        if (known) return known;
+        const { invited_by: inviter } = await fetchEntitlements(this.client, room.roomId, room.myUserId, []);
+        this.#inviters.set(room.roomId, inviter ? [inviter] : []);
+        return inviter ? [inviter] : [];
+    }
+
+    /** Half of them have written lately, and the others are chosen by lot, so that each start tries new ones. */
+    async #otherMembers(room: Room): Promise<string[]> {
+        const known = this.#others.get(room.roomId);
+        if (known) return known;
+        if (room.getJoinedMemberCount() <= LOADED_MEMBERS_MAX) await room.loadMembersIfNeeded();
+        const canHelp = (id: string): boolean =>
+            id !== room.myUserId &&
+            room.getMember(id)?.membership === "join" &&
+            !isHook(id, room.myUserId) &&
+            !id.startsWith("@_");
+        const authors = room
+            .getLiveTimeline()
+            .getEvents()
+            .filter((event) => event.isEncrypted());
+        const recent = [...new Set(authors.map((event) => event.getSender()!).reverse())].filter(canHelp);
+        const drawn = room
+            .getJoinedMembers()
+            .map(({ userId }) => ({ userId, lot: Math.random() }))
+            .sort((one, other) => one.lot - other.lot)
+            .map(({ userId }) => userId);
+        const chosen = [...new Set([...recent.slice(0, OTHERS_MAX / 2), ...drawn.filter(canHelp)])].slice(
+            0,
+            OTHERS_MAX,
+        );
+        this.#others.set(room.roomId, chosen);
+        return chosen;
+    }
+}

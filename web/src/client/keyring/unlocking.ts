@@ -1,0 +1,215 @@
+/** Unlocks this device with what the person has entered to sign in, and keeps the locks up to date. */
+import type { MatrixClient } from "matrix-js-sdk";
+import { NO_LOCKS, type LockView } from "../../model/keyStatus.ts";
+import { Store } from "../../model/store.ts";
+import type { Identities, Secrets } from "../encryption/identities.ts";
+import { fromBase64 } from "../encryption/bytes.ts";
+import { Failure, toFailure } from "../failures.ts";
+import { request } from "../request.ts";
+import { loadCredentials, storeCredentials, type Passkey, type UnlockCredentials } from "../session/credentials.ts";
+import { openVault } from "../session/session.ts";
+import { SIGN_IN_API, type SignInOptions } from "../session/signInOptions.ts";
+import { cryptoOf, privateMasterKey } from "./internals.ts";
+import * as storage from "./storage.ts";
+import type { Locks, PasswordLock, Sealed } from "./storage.ts";
+
+const PASSKEYS_MAX = 20;
+
+/** What the server has, and what it allows. */
+interface Situation {
+    passwords: Locks<PasswordLock>;
+    passkeys: Locks<Sealed>;
+    allowsPassword: boolean;
+    options: SignInOptions;
+    /** The public master key of the account. */
+    identity: string | undefined;
+}
+
+export class Unlocking extends Store<LockView> {
+    #credentials: UnlockCredentials = {};
+    #tried = false;
+    /** Deriving a key from a password is slow on purpose, so each is tried once on each lock. */
+    readonly #attempts = new Map<string, Promise<string | null>>();
+    #writing: Promise<unknown> = Promise.resolve();
+
+    constructor(
+        private readonly client: MatrixClient,
+        private readonly identities: Identities,
+    ) {
+        super(NO_LOCKS);
+    }
+
+    async load(): Promise<UnlockCredentials> {
+        this.#credentials = await loadCredentials(await openVault());
+        return this.#credentials;
+    }
+
+    /** Tries the credentials of the sign-in, once. Returns true if they have unlocked this device. */
+    async unlockAfterSignIn(): Promise<boolean> {
+        if (this.#tried) return false;
+        const unlocked = await this.#unlock(this.#credentials);
+        this.#tried = true;
+        return unlocked;
+    }
+
+    async unlockWith(credentials: UnlockCredentials): Promise<void> {
+        if (!(await this.#unlock(credentials)))
+            throw new Failure(credentials.password ? "wrong-password" : "wrong-key");
+    }
+
+    /** Returns false if the key belongs to an earlier identity. */
+    async importMasterKey(masterKey: string): Promise<boolean> {
+        const secrets = await storage.readSealed<Secrets>(this.client, "secrets", masterKey);
+        if (!secrets) return false;
+        return this.identities.importSecrets(secrets).then(
+            () => true,
+            (error: unknown) => (toFailure(error).kind === "wrong-key" ? false : Promise.reject(error)),
+        );
+    }
+
+    /** The next update uses these credentials. */
+    async add(credentials: UnlockCredentials): Promise<void> {
+        await this.#setCredentials({ ...this.#credentials, ...credentials });
+    }
+
+    /** The person says that nobody else knows the password with which they have signed in. */
+    async confirmPassword(): Promise<void> {
+        const { password } = this.#credentials;
+        if (password) await this.add({ password: { ...password, chosen: true } });
+        await this.update();
+    }
+
+    /** Writes what is missing. `isFirstIdentity`: the user is new, and has no history yet. */
+    update(isFirstIdentity = false): Promise<void> {
+        const update = this.#writing.then(() => this.#update(isFirstIdentity));
+        this.#writing = update.catch(() => undefined);
+        return update;
+    }
+
+    async #update(isFirstIdentity: boolean): Promise<void> {
+        const [found, masterKey] = await Promise.all([this.#look(), privateMasterKey(this.client)]);
+        if (!masterKey) return this.#publish(found, await this.#isPasswordChanged(found));
+        const { password, passkey } = this.#credentials;
+        await this.#exchangeSecrets(masterKey);
+        if (passkey) await this.#storePasskey(found, masterKey, passkey);
+        const needsDecision = !(await this.#storePassword(found, masterKey, isFirstIdentity));
+        // Credentials that were added in the meantime are for the next run.
+        if (this.#credentials.password === password && this.#credentials.passkey === passkey)
+            await this.#setCredentials(needsDecision ? { password } : {});
+        this.#publish(found, needsDecision);
+    }
+
+    async #unlock({ password, passkey }: UnlockCredentials): Promise<boolean> {
+        const found = await this.#look();
+        const byPasskey =
+            passkey && (await storage.unseal(found.passkeys.encrypted?.[passkey.id], passkey.secret, "passkey"));
+        if (byPasskey && (await this.importMasterKey(byPasskey))) return true;
+        const byPassword = password && found.allowsPassword && (await this.#open(found, password.digest));
+        if (byPassword && (await this.importMasterKey(byPassword))) return true;
+        this.#publish(found, await this.#isPasswordChanged(found));
+        return false;
+    }
+
+    async #look(): Promise<Situation> {
+        const { client } = this;
+        const [passwords, passkeys, organisation, options, own] = await Promise.all([
+            storage.read<Locks<PasswordLock>>(client, "password"),
+            storage.read<Locks<Sealed>>(client, "passkeys"),
+            request<{ unlock_with_password?: boolean }>(
+                client,
+                "GET",
+                "/organisation",
+                undefined,
+                undefined,
+                "/_alphorn/v1",
+            ),
+            request<SignInOptions>(client, "GET", "/options", undefined, undefined, SIGN_IN_API),
+            this.identities.find(client.getSafeUserId()),
+        ]);
+        const allowsPassword = organisation.unlock_with_password !== false;
+        return { passwords, passkeys, allowsPassword, options, identity: own?.masterKey };
+    }
+
+    #open({ passwords }: Situation, digest: string): Promise<string | null> {
+        const lock = passwords.encrypted?.password;
+        const key = `${lock?.mac} ${digest}`;
+        const attempt = this.#attempts.get(key) ?? storage.openPasswordLock(lock, digest);
+        this.#attempts.set(key, attempt);
+        return attempt;
+    }
+
+    /** Returns true if the password of this sign-in is not that of the lock. */
+    async #isPasswordChanged(found: Situation): Promise<boolean> {
+        const { password } = this.#credentials;
+        if (!password || !found.allowsPassword || !found.passwords.encrypted?.password) return false;
+        return (await this.#open(found, password.digest)) === null;
+    }
+
+    /** Takes the key of the key backup from the account data, or puts the secret keys there. */
+    async #exchangeSecrets(masterKey: string): Promise<void> {
+        const crypto = cryptoOf(this.client);
+        const [stored, own, version] = await Promise.all([
+            storage.readSealed<Secrets>(this.client, "secrets", masterKey),
+            crypto.exportSecretsBundle!(),
+            this.identities.backupVersion(),
+        ]);
+        const backup = [own.backup, stored?.backup].find((one) => one?.backup_version === version);
+        if (backup && backup !== own.backup) {
+            await crypto.storeSessionBackupPrivateKey(fromBase64(backup.key), backup.backup_version);
+            await crypto.checkKeyBackupAndEnable();
+        }
+        const secrets = { cross_signing: own.cross_signing, backup: backup ?? stored?.backup };
+        if (JSON.stringify(secrets) !== JSON.stringify(stored))
+            await storage.writeSealed(this.client, "secrets", masterKey, secrets);
+    }
+
+    async #storePasskey(found: Situation, masterKey: string, { id, secret }: Passkey): Promise<void> {
+        const locks = ofIdentity(found.passkeys, found.identity);
+        if ((await storage.unseal(locks[id], secret, "passkey")) === masterKey) return;
+        const entries = Object.entries({ ...locks, [id]: await storage.seal(masterKey, secret, "passkey") });
+        found.passkeys = { master_key: found.identity, encrypted: Object.fromEntries(entries.slice(-PASSKEYS_MAX)) };
+        await storage.write(this.client, "passkeys", found.passkeys);
+    }
+
+    /**
+     * Returns false if the person has to decide first: an administrator who has set the password would gain the history
+     * with it.
+     */
+    async #storePassword(found: Situation, masterKey: string, isFirstIdentity: boolean): Promise<boolean> {
+        const { password } = this.#credentials;
+        const hasLock = found.passwords.encrypted?.password !== undefined;
+        if (!found.allowsPassword && hasLock) await storage.write(this.client, "password", {});
+        if (!found.allowsPassword || !password) return true;
+        const opened = await this.#open(found, password.digest);
+        if (opened === masterKey) return true;
+        const isOwn = opened !== null || (!hasLock && !found.options.password_was_reset);
+        if (!password.chosen && !isFirstIdentity && !isOwn) return false;
+        const lock = await storage.createPasswordLock(masterKey, password.digest);
+        found.passwords = { master_key: found.identity, encrypted: { password: lock } };
+        await storage.write(this.client, "password", found.passwords);
+        return true;
+    }
+
+    async #setCredentials(credentials: UnlockCredentials): Promise<void> {
+        if (JSON.stringify(credentials) === JSON.stringify(this.#credentials)) return;
+        this.#credentials = credentials;
+        if (!credentials.password) this.#attempts.clear();
+        await storeCredentials(await openVault(), credentials);
+    }
+
+    #publish({ passwords, passkeys, allowsPassword, options, identity }: Situation, isChanged: boolean): void {
+        const hasLock = allowsPassword && "password" in ofIdentity(passwords, identity);
+        this.set({
+            known: true,
+            canAddPassword: allowsPassword && options.confirms_with_password,
+            password: hasLock,
+            passwordChanged: isChanged,
+            passkeys: Object.keys(ofIdentity(passkeys, identity)),
+            passkeyDomain: options.passkey_domain ?? null,
+        });
+    }
+}
+
+function ofIdentity<Lock>(locks: Locks<Lock>, identity: string | undefined): Record<string, Lock> {
+    return (locks.master_key === identity && locks.encrypted) || {};
+}

@@ -1,0 +1,63 @@
+/**
+ * Signing in with one scan: a signed-in phone lets this device in (RFC 8628). The QR code also has a secret that the
+ * server never sees, with which the phone then passes on the person's keys.
+ */
+import { pairingUrl } from "../../model/pairing.ts";
+import { randomBytes, toBase64Url } from "../encryption/bytes.ts";
+import { Failure } from "../failures.ts";
+import { newDeviceId, postForm, readTokens, scopeOf } from "./oauth.ts";
+import { ensureFreeSpace, storeSession, type Session } from "./session.ts";
+
+export interface PhoneSignIn {
+    /** For people who cannot scan. */
+    code: string;
+    url: string;
+    /** Waits for the phone. Null if the code has expired, or the signal has ended the wait. */
+    finish(deviceName: string, isShared: () => boolean, signal: AbortSignal): Promise<Session | null>;
+}
+
+interface DeviceAuthorization {
+    device_code: string;
+    user_code: string;
+    verification_uri: string;
+    interval: number;
+}
+
+export async function startPhoneSignIn(): Promise<PhoneSignIn> {
+    await ensureFreeSpace();
+    const response = await postForm("device", { scope: scopeOf(newDeviceId()) });
+    if (!response.ok) throw new Failure(response.status === 429 ? "too-many" : "offline");
+    const request = (await response.json()) as DeviceAuthorization;
+    const pairing = toBase64Url(randomBytes(32));
+    return {
+        code: request.user_code,
+        url: pairingUrl(new URL(request.verification_uri).origin, { code: request.user_code, secret: pairing }),
+        async finish(deviceName, isShared, signal) {
+            const granted = await poll(request, deviceName, signal);
+            return granted && storeSession({ ...granted, shared: isShared() }, { pairing });
+        },
+    };
+}
+
+async function poll(
+    request: DeviceAuthorization,
+    deviceName: string,
+    signal: AbortSignal,
+): ReturnType<typeof readTokens> {
+    const fields = {
+        grant_type: "urn:ietf:params:oauth:grant-type:device_code",
+        device_code: request.device_code,
+        "io.alphorn.device_name": deviceName,
+    };
+    for (;;) {
+        await new Promise((resolve) => setTimeout(resolve, request.interval * 1000));
+        if (signal.aborted) return null;
+        // The code stays valid while a node fails.
+        const response = await postForm("token", fields).catch(() => null);
+        if (response?.ok) return readTokens(response);
+        if (response?.status !== 400) continue;
+        const { error } = (await response.json()) as { error?: string };
+        if (error === "expired_token") return null;
+        if (error !== "authorization_pending" && error !== "slow_down") throw new Failure("forbidden");
+    }
+}

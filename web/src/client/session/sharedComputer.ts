@@ -1,0 +1,33 @@
+/** What a shared computer remembers about itself between its users. Does not load the SDK. */
+import { baseUrl, networkFetch } from "../network.ts";
+import { SIGN_IN_API } from "./signInOptions.ts";
+
+export const SHARED_KEY = "alphorn.shared";
+const TICKET_KEY = "alphorn.sign-out-ticket";
+const TIMEOUT_MS = 3_000;
+
+export function isSharedComputer(): boolean {
+    try {
+        return localStorage.getItem(SHARED_KEY) !== null;
+    } catch {
+        return false;
+    }
+}
+
+export function rememberShared(shared: boolean): void {
+    if (shared) localStorage.setItem(SHARED_KEY, "yes");
+    else localStorage.removeItem(SHARED_KEY);
+}
+
+/** The ticket outlasts the window's key. It can do nothing but sign its device out. */
+export function storeSignOutTicket(ticket: string): void {
+    localStorage.setItem(TICKET_KEY, ticket);
+}
+
+/** Ends the session of a window that was closed. Otherwise everybody would go on encrypting for its device. */
+export async function signOutAbandonedDevice(): Promise<void> {
+    const ticket = localStorage.getItem(TICKET_KEY);
+    if (!ticket) return;
+    const init = { method: "POST", body: JSON.stringify({ ticket }), signal: AbortSignal.timeout(TIMEOUT_MS) };
+    await networkFetch(`${baseUrl()}${SIGN_IN_API}/sign-out`, init).catch(() => undefined);
+}

@@ -1,0 +1,39 @@
+/** How many messages people cannot decrypt, without any content. */
+import { Name } from "../../../design/Name.tsx";
+import { Link } from "../../Link.tsx";
+import { useTranslation } from "../../useTranslation.ts";
+import { useAdminResource } from "../parts/useAdminApi.ts";
+
+const REFRESH_MS = 60_000;
+const PEOPLE_SHOWN = 10;
+
+export function UnreadableMessages() {
+    const t = useTranslation();
+    const { value } = useAdminResource("", (admin) => admin.call("get", "/unreadable_messages"), REFRESH_MS);
+    if (!value) return null;
+    return (
+        <section className="card recent unreadable">
+            <h2>{t("adminNodes.unreadable")}</h2>
+            <p>
+                {value.people === 0
+                    ? t("adminNodes.unreadableNone")
+                    : t("adminNodes.unreadableCounts", { waiting: value.waiting, lost: value.lost })}
+            </p>
+            {value.people > 0 && (
+                <>
+                    <ul>
+                        {value.entries.slice(0, PEOPLE_SHOWN).map(({ user_id: id, waiting, lost }) => (
+                            <li key={id} className="row wrap">
+                                <Link to={{ page: "admin", section: "people", item: id }} className="grow">
+                                    <Name of={id} />
+                                </Link>
+                                <span className="sm dim">{t("adminNodes.unreadableCounts", { waiting, lost })}</span>
+                            </li>
+                        ))}
+                    </ul>
+                    <p className="sm muted">{t("adminNodes.unreadableAdvice")}</p>
+                </>
+            )}
+        </section>
+    );
+}

@@ -1,0 +1,65 @@
+/** Alerts on a locked shared computer. Everybody nearby hears and reads them, but only their recipient can answer. */
+import { VolumeX } from "lucide-react";
+import { useEffect, useRef, useState } from "react";
+import { createPortal } from "react-dom";
+import type { InboxEntry } from "../../client/alerts/api.ts";
+import { needsAnswer } from "../../client/alerts/inbox.ts";
+import { Button } from "../../design/Button.tsx";
+import { useTranslation } from "../useTranslation.ts";
+import { AlertHead, SentBy } from "./AlertCard.tsx";
+import { startSiren } from "./siren.ts";
+import { useInbox } from "./useAlerts.ts";
+import { usePollingInOutage } from "./useOutage.ts";
+import "./alertCard.css";
+
+/** Each reminder shows the alert and sounds again. */
+const roundOf = ({ alert, round }: InboxEntry): string => `${alert.id} ${round}`;
+const rankOf = ({ alert }: InboxEntry): number => 2 * Number(alert.drill) + Number(alert.severity !== "critical");
+
+export default function LockedAlerts() {
+    const inbox = useInbox();
+    usePollingInOutage();
+    const [dismissed, setDismissed] = useState<readonly string[]>([]);
+    const [entry] = (inbox?.entries ?? [])
+        .filter((one) => needsAnswer(one) && ["critical", "urgent"].includes(one.alert.severity))
+        .filter((one) => !dismissed.includes(roundOf(one)))
+        .sort((one, other) => rankOf(one) - rankOf(other));
+    if (!entry) return null;
+    const dismiss = (): void => setDismissed([...dismissed, roundOf(entry)]);
+    return createPortal(<LockedAlert key={roundOf(entry)} entry={entry} onDismiss={dismiss} />, document.body);
+}
+
+function LockedAlert({
+    entry: { alert, deputy_of: deputyOf },
+    onDismiss,
+}: {
+    entry: InboxEntry;
+    onDismiss: () => void;
+}) {
+    const t = useTranslation();
+    const dialog = useRef<HTMLDialogElement>(null);
+    const [silent, setSilent] = useState(false);
+    useEffect(() => (silent ? undefined : startSiren(alert.drill)), [silent, alert.drill]);
+    useEffect(() => {
+        dialog.current?.showModal();
+        dialog.current?.querySelector("h2")?.focus();
+    }, []);
+    return (
+        <dialog ref={dialog} className="al-full" role="alertdialog" aria-label={alert.title} onClose={onDismiss}>
+            <AlertHead of={alert}>
+                <SentBy alert={alert} deputyOf={deputyOf} />
+            </AlertHead>
+            <div className="al-answers">
+                <Button variant="primary" size="big" onClick={() => dialog.current?.close()}>
+                    {t("alerts.unlockToAnswer")}
+                </Button>
+                <div className="row wrap">
+                    <Button variant="plain" disabled={silent} onClick={() => setSilent(true)}>
+                        <VolumeX className="i" aria-hidden="true" />
+                        {t("alerts.silence")}
+                    </Button>
+                </div>
+            </div>
+        </dialog>
+    );
+}

@@ -1,0 +1,97 @@
+/** Asks once whether a colleague gets earlier messages whose keys are not passed on automatically. */
+import { KeyRound } from "lucide-react";
+import { useState } from "react";
+import type { ConsentQuestion } from "../../client/keyring/repair/keyRequests.ts";
+import { Button } from "../../design/Button.tsx";
+import { Dialog } from "../../design/Dialog.tsx";
+import { Name } from "../../design/Name.tsx";
+import { useStore } from "../../design/useStore.ts";
+import type { TranslationKey } from "../../i18n/i18n.ts";
+import { useClient } from "../ClientContext.ts";
+import { ErrorLine } from "../ErrorLine.tsx";
+import { Trans } from "../Trans.tsx";
+import { useAsyncAction } from "../useAsyncAction.ts";
+import { useLanguage, useTranslation } from "../useTranslation.ts";
+
+const REASONS: Record<ConsentQuestion["reason"], TranslationKey> = {
+    reset: "security.consentReset",
+    remote: "security.consentRemote",
+    unproven: "security.consentUnproven",
+};
+const ROOMS_SHOWN = 5;
+
+export function KeyConsent() {
+    const t = useTranslation();
+    const questions = useStore(useClient().keyring.requests.questions);
+    const [postponed, setPostponed] = useState<readonly string[]>([]);
+    const [opened, setOpened] = useState<string | null>(null);
+    const question = questions.find(({ masterKey }) => !postponed.includes(masterKey));
+    if (!question) return null;
+    return (
+        <>
+            <section className="bar calm" aria-label={t("security.consentTitle")}>
+                <KeyRound className="i" aria-hidden="true" />
+                <span className="grow">
+                    <Trans of="security.consentBar" name={<Name of={question.name} className="b" />} />
+                </span>
+                <span className="row">
+                    <Button variant="plain" onClick={() => setPostponed([...postponed, question.masterKey])}>
+                        {t("security.notNow")}
+                    </Button>
+                    <Button onClick={() => setOpened(question.masterKey)}>{t("security.consentOpen")}</Button>
+                </span>
+            </section>
+            {opened === question.masterKey && <ConsentDialog question={question} onClose={() => setOpened(null)} />}
+        </>
+    );
+}
+
+function ConsentDialog({ question, onClose }: { question: ConsentQuestion; onClose: () => void }) {
+    const t = useTranslation();
+    const language = useLanguage();
+    const { keyring, trust } = useClient();
+    const action = useAsyncAction({ toast: true });
+    const answer = async (agrees: boolean): Promise<void> => {
+        if (agrees) await trust.acceptKeys(question.userId);
+        await keyring.requests.consent(question, agrees);
+    };
+    const name = <Name of={question.name} className="b" />;
+    const rooms = new Intl.ListFormat(language).format(question.rooms.slice(0, ROOMS_SHOWN));
+    return (
+        <Dialog
+            title={t("security.consentTitle")}
+            closeLabel={t("shell.close")}
+            onClose={onClose}
+            footer={
+                <>
+                    <Button disabled={action.busy} onClick={() => void action.run(() => answer(false))}>
+                        {t("security.consentNo")}
+                    </Button>
+                    <Button
+                        variant="primary"
+                        disabled={action.busy}
+                        onClick={() => void action.run(() => answer(true), t("security.consentDone"))}
+                    >
+                        {t("security.consentYes")}
+                    </Button>
+                </>
+            }
+        >
+            <p>
+                <Trans of={REASONS[question.reason]} name={name} />
+            </p>
+            <p>
+                <Trans of="security.consentCheck" name={name} />
+            </p>
+            <p className="muted sm">
+                <Name of={question.userId} />{" "}
+                {rooms && (
+                    <>
+                        · <Name of={rooms} />
+                    </>
+                )}
+            </p>
+            <ErrorLine error={action.error} />
+        </Dialog>
+    );
+}
