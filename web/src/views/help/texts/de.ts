@@ -16,7 +16,8 @@ export const topics: readonly Topic[] = [
             {
                 heading: "An einem gemeinsam genutzten Computer",
                 lines: [
-                    "Wählen Sie bei der Anmeldung «Das ist ein gemeinsam genutzter Computer» und melden Sie sich ab, wenn Sie gehen. Dabei werden alle Ihre Daten vom Computer gelöscht.",
+                    "Wählen Sie einmal «Das ist ein gemeinsam genutzter Computer»; der Browser merkt es sich. Der Bildschirm wird gesperrt, wenn ihn niemand benutzt. Alarme klingeln trotzdem.",
+                    "Melden Sie sich ab, wenn Sie gehen. Dabei werden alle Ihre Daten vom Computer gelöscht, und neue Nachrichten warten auf Sie.",
                 ],
             },
             {
@@ -128,27 +129,27 @@ export const topics: readonly Topic[] = [
     {
         id: "keys",
         title: "Schlüssel und Geräte",
-        intro: "Verschlüsselte Nachrichten lassen sich nur mit Schlüsseln lesen, und diese liegen auf Ihren Geräten.",
+        intro: "Verschlüsselte Nachrichten können nur Sie und Ihre Gesprächspartner lesen. Die Anmeldung öffnet sie auf jedem Computer.",
         sections: [
             {
                 heading: "Ein Gerät hinzufügen",
                 lines: [
-                    "Melden Sie sich auf dem neuen Gerät an und bestätigen Sie es mit einem, das Sie bereits verwenden: Vergleichen Sie sieben Emojis oder scannen Sie einen Code.",
-                    "Sie können auch Ihren Wiederherstellungsschlüssel eingeben. Danach sind Ihre früheren Nachrichten auch auf dem neuen Gerät lesbar.",
+                    "Melden Sie sich mit Passwort oder Passkey an, oder wählen Sie «Mit dem Handy anmelden» und scannen Sie den Code. Ihre früheren Nachrichten öffnen sich von selbst.",
+                    "Falls Alphorn eine Bestätigung des Geräts verlangt, verwenden Sie ein bisheriges Gerät, Ihre Passphrase oder Ihren Wiederherstellungsschlüssel.",
                 ],
                 picture: { name: "devices", shows: "Ihre Geräte in den Einstellungen" },
             },
             {
                 heading: "Ihr Wiederherstellungsschlüssel",
                 lines: [
-                    "Bewahren Sie ihn auf Papier oder in einem Passwortmanager auf und senden Sie ihn nie in einer Nachricht. Wer ihn hat, kann Ihre Nachrichten lesen.",
-                    "Wenn Sie alle Geräte und den Wiederherstellungsschlüssel verlieren, sind Ihre früheren verschlüsselten Nachrichten verloren. Nur Wiederherstellungsbeauftragte können sie wiederherstellen, falls Ihre Organisation solche hat und Sie es erlaubt haben.",
+                    "Der Wiederherstellungsschlüssel ist eine freiwillige Reserve, etwa für ein vergessenes Passwort. Bewahren Sie ihn auf Papier oder in einem Passwortmanager auf und senden Sie ihn nie in einer Nachricht.",
+                    "Wenn nichts mehr Ihre Nachrichten öffnet, fragen Sie die Wiederherstellungsbeauftragten, falls es solche gibt, oder setzen Sie Ihre Schlüssel zurück. Jemand aus dem Team bestätigt dann einmal, dass Sie es sind, und gibt Ihre früheren Nachrichten weiter.",
                 ],
             },
             {
                 heading: "Eine Nachricht lässt sich nicht entschlüsseln",
                 lines: [
-                    "Alphorn fordert den fehlenden Schlüssel automatisch an. Kommt er nicht an, wählen Sie neben der Nachricht «Schlüssel anfordern».",
+                    "Alphorn fordert den fehlenden Schlüssel automatisch an und zeigt, auf wen es wartet. Der Schlüssel kommt, sobald diese Person Alphorn wieder öffnet. Bis dahin sieht sie, dass Sie die Nachricht nicht lesen können.",
                 ],
             },
         ],

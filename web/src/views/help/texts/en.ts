@@ -16,7 +16,8 @@ export const topics: readonly Topic[] = [
             {
                 heading: "On a shared computer",
                 lines: [
-                    "Tick “This is a shared computer” when you sign in, and sign out when you leave. All your data is then deleted from the computer.",
+                    "Tick “This is a shared computer” once; the browser remembers it. The screen locks when nobody uses it, and alerts still ring.",
+                    "Sign out when you leave. All your data is then deleted from the computer, and new messages wait for you.",
                 ],
             },
             {
@@ -128,27 +129,27 @@ export const topics: readonly Topic[] = [
     {
         id: "keys",
         title: "Keys and devices",
-        intro: "Encrypted messages can only be read with keys, and these are stored on your devices.",
+        intro: "Only you and the people you write to can read encrypted messages. Signing in opens them on any computer.",
         sections: [
             {
                 heading: "Add a device",
                 lines: [
-                    "After signing in on a new device, verify it with one that you already use: compare seven emoji or scan a code.",
-                    "You can also enter your recovery key. Either way, your earlier messages become readable on the new device.",
+                    "Sign in with your password or passkey, or choose “Sign in with your phone” and scan the code. Your earlier messages open by themselves.",
+                    "If Alphorn asks you to verify the device, use one that you already have, your passphrase or your recovery key.",
                 ],
                 picture: { name: "devices", shows: "Your devices in the settings" },
             },
             {
                 heading: "Your recovery key",
                 lines: [
-                    "Keep it on paper or in a password manager, and never send it in a message. Anyone who has it can read your messages.",
-                    "If you lose all your devices and your recovery key, your earlier encrypted messages are lost. Only recovery officers can restore them, if your organisation has any and you have allowed it.",
+                    "A recovery key is an optional spare, for example if you forget your password. Keep it on paper or in a password manager, and never send it in a message.",
+                    "If nothing opens your messages any more, ask the recovery officers, if your organisation has any, or reset your keys. A colleague then confirms once that it’s you, and passes on your earlier messages.",
                 ],
             },
             {
                 heading: "A message can’t be decrypted",
                 lines: [
-                    "Alphorn requests the missing key automatically. If it doesn’t arrive, select “Request key” next to the message.",
+                    "Alphorn requests the missing key automatically, and shows whom it is waiting for. The key arrives when that person next opens Alphorn. Until then, they can see that you can’t read the message.",
                 ],
             },
         ],

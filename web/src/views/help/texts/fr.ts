@@ -16,7 +16,8 @@ export const topics: readonly Topic[] = [
             {
                 heading: "Sur un ordinateur partagé",
                 lines: [
-                    "Cochez « Cet ordinateur est partagé » en vous connectant, et déconnectez-vous en partant. Toutes vos données sont alors supprimées de l’ordinateur.",
+                    "Cochez une fois « Cet ordinateur est partagé » ; le navigateur s’en souvient. L’écran se verrouille quand personne ne l’utilise, et les alertes sonnent quand même.",
+                    "Déconnectez-vous en partant. Toutes vos données sont alors supprimées de l’ordinateur, et les nouveaux messages vous attendent.",
                 ],
             },
             {
@@ -128,27 +129,27 @@ export const topics: readonly Topic[] = [
     {
         id: "keys",
         title: "Clés et appareils",
-        intro: "Les messages chiffrés ne peuvent être lus qu’avec des clés, enregistrées sur vos appareils.",
+        intro: "Seuls vous et vos correspondants pouvez lire les messages chiffrés. La connexion les ouvre sur n’importe quel ordinateur.",
         sections: [
             {
                 heading: "Ajouter un appareil",
                 lines: [
-                    "Connectez-vous sur le nouvel appareil, puis vérifiez-le avec un appareil que vous utilisez déjà : comparez sept emojis ou scannez un code.",
-                    "Vous pouvez aussi saisir votre clé de récupération. Vos anciens messages deviennent alors lisibles sur le nouvel appareil.",
+                    "Connectez-vous avec votre mot de passe ou votre clé d’accès, ou choisissez « Se connecter avec le téléphone » et scannez le code. Vos anciens messages s’ouvrent d’eux-mêmes.",
+                    "Si Alphorn vous demande de vérifier l’appareil, utilisez un appareil que vous avez déjà, votre phrase secrète ou votre clé de récupération.",
                 ],
                 picture: { name: "devices", shows: "Vos appareils dans les paramètres" },
             },
             {
                 heading: "Votre clé de récupération",
                 lines: [
-                    "Conservez-la sur papier ou dans un gestionnaire de mots de passe, et ne l’envoyez jamais dans un message. Toute personne qui la possède peut lire vos messages.",
-                    "Si vous perdez tous vos appareils et votre clé de récupération, vos anciens messages chiffrés sont perdus. Seuls des responsables de la récupération peuvent les restaurer, si votre organisation en a et si vous l’avez autorisé.",
+                    "La clé de récupération est un double facultatif, utile si vous oubliez votre mot de passe. Conservez-la sur papier ou dans un gestionnaire de mots de passe, et ne l’envoyez jamais dans un message.",
+                    "Si plus rien n’ouvre vos messages, adressez-vous aux responsables de la récupération, s’il y en a, ou réinitialisez vos clés. Un collègue confirme alors une fois que c’est bien vous, et vous transmet vos anciens messages.",
                 ],
             },
             {
                 heading: "Un message ne peut pas être déchiffré",
                 lines: [
-                    "Alphorn demande automatiquement la clé manquante. Si elle n’arrive pas, cliquez sur « Demander la clé » à côté du message.",
+                    "Alphorn demande automatiquement la clé manquante et indique qui il attend. La clé arrive dès que cette personne rouvre Alphorn. D’ici là, elle voit que vous ne pouvez pas lire le message.",
                 ],
             },
         ],

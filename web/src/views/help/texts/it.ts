@@ -16,7 +16,8 @@ export const topics: readonly Topic[] = [
             {
                 heading: "Su un computer condiviso",
                 lines: [
-                    "Seleziona «Questo computer è condiviso» quando accedi ed esci quando hai finito. Tutti i tuoi dati vengono così eliminati dal computer.",
+                    "Seleziona una volta «Questo computer è condiviso»: il browser se lo ricorda. Lo schermo si blocca quando nessuno lo usa, ma gli allarmi suonano comunque.",
+                    "Esci quando hai finito. Tutti i tuoi dati vengono così eliminati dal computer e i nuovi messaggi ti aspettano.",
                 ],
             },
             {
@@ -125,27 +126,27 @@ export const topics: readonly Topic[] = [
     {
         id: "keys",
         title: "Chiavi e dispositivi",
-        intro: "I messaggi cifrati si leggono solo con le chiavi, che si trovano sui tuoi dispositivi.",
+        intro: "Solo tu e le persone a cui scrivi potete leggere i messaggi cifrati. L’accesso li apre su qualsiasi computer.",
         sections: [
             {
                 heading: "Aggiungere un dispositivo",
                 lines: [
-                    "Accedi sul nuovo dispositivo e verificalo con uno che usi già: confronta sette emoji o scansiona un codice.",
-                    "Puoi anche inserire la chiave di recupero. I messaggi precedenti diventano così leggibili anche sul nuovo dispositivo.",
+                    "Accedi con la password o la passkey, oppure scegli «Accedi con il telefono» e scansiona il codice. I messaggi precedenti si aprono da soli.",
+                    "Se Alphorn ti chiede di verificare il dispositivo, usane uno che hai già, la passphrase o la chiave di recupero.",
                 ],
                 picture: { name: "devices", shows: "I tuoi dispositivi nelle impostazioni" },
             },
             {
                 heading: "La chiave di recupero",
                 lines: [
-                    "Conservala su carta o in un gestore di password e non inviarla mai in un messaggio. Chi ce l’ha può leggere i tuoi messaggi.",
-                    "Se perdi tutti i dispositivi e la chiave di recupero, i messaggi cifrati precedenti sono persi. Solo i responsabili del recupero possono ripristinarli, se la tua organizzazione ne ha e se lo hai consentito.",
+                    "La chiave di recupero è una riserva facoltativa, utile se dimentichi la password. Conservala su carta o in un gestore di password e non inviarla mai in un messaggio.",
+                    "Se niente apre più i tuoi messaggi, rivolgiti ai responsabili del recupero, se ci sono, oppure reimposta le chiavi. Un collega conferma poi una volta che sei tu e ti trasmette i messaggi precedenti.",
                 ],
             },
             {
                 heading: "Un messaggio non può essere decifrato",
                 lines: [
-                    "Alphorn richiede automaticamente la chiave mancante. Se non arriva, seleziona «Richiedi chiave» accanto al messaggio.",
+                    "Alphorn richiede automaticamente la chiave mancante e mostra chi sta aspettando. La chiave arriva quando questa persona riapre Alphorn. Fino ad allora vede che non puoi leggere il messaggio.",
                 ],
             },
         ],
