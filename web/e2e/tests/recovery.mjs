@@ -96,7 +96,7 @@ export const tests = {
         );
 
         // Somebody who knows the password asks, too. Anna's device notices.
-        await forbidUnlockingByPassword(server);
+        const allowAgain = await forbidUnlockingByPassword(server);
         const thief = await browser.visit(server, { guide: true });
         await ask(thief, anna);
         await a.waitForSelector('.dlg h2:has-text("Was this you?")');
@@ -106,6 +106,7 @@ export const tests = {
         await looks(a, "recovery-stopped");
         await thief.waitForSelector('.dlg .recovery-notice:has-text("withdrawn")');
         await thief.context().close();
+        await allowAgain();
         await a.click('.dlg footer button:has-text("Open devices")');
         await a.waitForSelector('.recovery-section:has-text("any two of these people can restore your messages")');
         await looks(a, "recovery-settings", ".recovery-section button");
@@ -151,8 +152,8 @@ export const tests = {
         await o.fill('input[name="recovery-code"]', codes.otto.replaceAll(" ", ""));
         await act(o, "Confirm");
 
-        // The history opens by itself, and a new recovery key is offered.
-        await keepKey(later);
+        // The history opens by itself, and the client asks whether the new password may unlock it.
+        await later.click('.dlg footer button:has-text("Only I know it")');
         await gone(later, ".dlg");
         await later.click('.rrow:has-text("Otto Frei")');
         await later.waitForSelector('.msg:has-text("Bed 12 is free.")');
@@ -160,7 +161,7 @@ export const tests = {
         await looks(later, "recovery-restored");
         assert.equal(await later.locator(".msg .locked").count(), 0);
         await later.goto(`${server.url}/settings/security`);
-        await later.waitForSelector("text=This device is verified.");
+        await later.waitForSelector("text=Your password unlocks your messages on every computer.");
         await later.waitForSelector('.recovery-section:has-text("any two of these people can restore your messages")');
     },
 };

@@ -29,10 +29,11 @@ export async function createKey(page) {
     return key;
 }
 
-/** From now on, a device is still locked after signing in with a password. */
+/** A device is still locked after signing in with a password, until the result is called. */
 export async function forbidUnlockingByPassword(server) {
     const admin = await server.admin(await server.person("strict", { admin: true }));
     await admin("PATCH", "/settings", { unlock_with_password: false });
+    return () => admin("PATCH", "/settings", { unlock_with_password: true });
 }
 
 /** A chat between Anna and Beat. Anna has saved her recovery key, and her further devices need verification. */

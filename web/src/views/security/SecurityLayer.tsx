@@ -47,7 +47,8 @@ export default function SecurityLayer() {
     useFirstRun(view, locks);
     useReminder(view, locks, busy);
     useLockedAccount();
-    const close = (): void => securityDialog.set(null);
+    // A dialog may finish its work after another one has taken its place.
+    const close = (): void => void (securityDialog.getSnapshot() === dialog && securityDialog.set(null));
     const later = (): void => {
         postponeReminder();
         close();
