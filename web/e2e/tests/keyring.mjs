@@ -109,6 +109,15 @@ export const tests = {
         await reader.waitForSelector('.locked:has-text("before you joined")');
     },
 
+    "keyring: a key outlasts a window that is closed at once, even if nobody has received it": async (world) => {
+        const { anna } = await ward(world.server);
+        const desk = await arrive(world, anna, { shared: true, first: true });
+        await loseKeys(desk);
+        await write(desk, HANDOVER);
+        await desk.context().close();
+        await reads(await arrive(world, anna, { shared: true }), HANDOVER);
+    },
+
     "keyring: an invite shares the history with somebody who is signed out": async (world) => {
         const { server } = world;
         const { anna, beat, room } = await ward(server);

@@ -3,7 +3,11 @@ import { EventStatus, MatrixEvent, Method, type MatrixClient, type Room } from "
 import { PRIORITY, urgencyOf } from "../../model/compose.ts";
 import { WRITTEN_AFTER } from "../../model/keyRepair.ts";
 import { Failure } from "../failures.ts";
+import { isSharedComputer } from "../session/sharedComputer.ts";
 import type { Transport } from "../../continuity/outbox/item.ts";
+
+/** A slow key backup must not hold a message up for longer. */
+const BACKUP_WAIT_MS = 2_000;
 
 /** Internals of the SDK's crypto layer: encrypts an event. */
 interface EventEncryptor {
@@ -55,12 +59,20 @@ export async function encryptedIfRequired(
         // Never send unencrypted where encryption is expected.
         if (!crypto) throw new Failure("offline");
         await crypto.encryptEvent(event, room);
+        if (isSharedComputer()) await backUpKeys(client);
         // The server decides whether closed apps ring during quiet hours. It learns that a message is urgent, not what it says.
         const mentionsRoom = (content["m.mentions"] as { room?: unknown } | undefined)?.room === true;
         if (urgencyOf(content) || mentionsRoom)
             event.getWireContent()[PRIORITY] = urgencyOf(content) ? "urgent" : "everybody";
     }
     return event;
+}
+
+/** The window may be closed as soon as the message is sent, and may have the only copy of its key. */
+async function backUpKeys(client: MatrixClient): Promise<void> {
+    const { flushKeyBackup, sleep } = await import("../keyring/internals.ts");
+    // After a failure, the SDK repeats the upload.
+    await Promise.race([flushKeyBackup(client).catch(() => undefined), sleep(BACKUP_WAIT_MS)]);
 }
 
 async function redact(

@@ -11,7 +11,7 @@ import { serverNow } from "../../serverTime.ts";
 import { backupSearched, cryptoOf, flushKeyBackup, privateMasterKey, sendToDevices } from "../internals.ts";
 import { Job } from "../job.ts";
 import * as storage from "../storage.ts";
-import { Helpers } from "./helpers.ts";
+import { Helpers } from "./whomToAsk.ts";
 import { answerKey, loadMessage, openKeys, REQUEST, type KeyAnswer, type KeyRequest } from "./protocol.ts";
 
 /** A key often arrives just after its message. */
