@@ -1,0 +1,83 @@
+// The accounts and browser storage of an earlier version. ALPHORN_PREVIOUS names its program, with the client in it.
+import assert from "node:assert/strict";
+import { Server, signIn, until } from "../harness.mjs";
+import { look } from "../look.mjs";
+import { accountData, arrive, computer, once, openWard, reads, ward, write } from "../shifts.mjs";
+import { createKey } from "./security.mjs";
+
+const current = process.env.ALPHORN_BIN;
+
+async function upgrade(server) {
+    await server.kill();
+    if (current) process.env.ALPHORN_BIN = current;
+    else delete process.env.ALPHORN_BIN;
+    await server.up();
+}
+
+async function keysOfBeforeTheKeyring(world) {
+    const { server } = world;
+    const { anna, beat } = await ward(server);
+    const [a, b] = [await arrive(world, anna), await computer(world, { guide: true })];
+    await signIn(b, beat);
+    await b.click('.dlg button[aria-label="Close"]');
+    await openWard(b);
+    const key = await createKey(a);
+    await openWard(a);
+    await write(a, "From Anna");
+    await write(b, "From Beat");
+    await reads(b, "From Anna");
+    await b.fill(".cmp textarea", "A draft");
+    await b.waitForTimeout(1_000);
+    const backedUp = async (ask) => (await ask("GET", "/room_keys/version")).count === 2;
+    await until("Anna's keys are in her backup", () => once(server, anna, backedUp));
+    await a.context().close();
+    // The day for which he has put reminders off is over.
+    await b.evaluate(() => localStorage.removeItem("alphorn.guide"));
+    await b.goto("about:blank");
+    await upgrade(server);
+
+    const readsAll = async (page) => {
+        await openWard(page);
+        for (const text of ["From Anna", "From Beat"]) await reads(page, text);
+    };
+    const passwordIsEnough = async (page, person) => {
+        await until("the password unlocks", () => accountData(server, page, person, "io.alphorn.keyring.password"));
+        const next = await computer(world, { guide: true });
+        await signIn(next, person);
+        await readsAll(next);
+        assert.equal(await next.locator(".dlg").count(), 0);
+    };
+    // Beat has no recovery key, and is still signed in.
+    await b.goto(server.url);
+    await readsAll(b);
+    await until("the draft is there", async () => (await b.inputValue(".cmp textarea")) === "A draft");
+    await b.waitForSelector('.bar button:has-text("Enter password")');
+    await look(b, "upgrade-reminder");
+    await b.click('.bar button:has-text("Enter password")');
+    await b.fill('.dlg input[type="password"]', beat.password);
+    await b.click('.dlg footer button:has-text("Confirm")');
+    await passwordIsEnough(b, beat);
+
+    // Anna has only her recovery key, and needs it one last time.
+    const desk = await computer(world, { guide: true });
+    await signIn(desk, anna);
+    await desk.click('.dlg button:has-text("Use your recovery key")');
+    await desk.fill('input[name="recovery"]', key);
+    await desk.click('.dlg footer button:has-text("Confirm")');
+    await readsAll(desk);
+    await passwordIsEnough(desk, anna);
+}
+
+function start() {
+    process.env.ALPHORN_BIN = process.env.ALPHORN_PREVIOUS;
+    return Server.start();
+}
+
+export const tests = process.env.ALPHORN_PREVIOUS
+    ? {
+          "upgrade: sessions and recovery keys keep working, and the password unlocks from then on": Object.assign(
+              keysOfBeforeTheKeyring,
+              { start },
+          ),
+      }
+    : {};
