@@ -16,6 +16,7 @@ import {
 } from "../shifts.mjs";
 import { accessible } from "./accessibility.mjs";
 
+/** Phones hide this icon, and show a word instead. */
 const READ_MARK = '[aria-label^="Read"]';
 const HANDOVER = "Night handover: bed 7 is nil by mouth";
 
@@ -33,6 +34,8 @@ export const tests = {
         assert.ok(await desk.isChecked('input[name="shared"]'), "the computer remembers that it is shared");
         await look(desk, "keyring-shared-sign-in");
         await signIn(desk, beat);
+        await desk.waitForSelector('.rrow:has-text("Night handover")');
+        assert.match(await desk.locator(".rrow").ariaSnapshot(), /\b1 unread message/);
         await openWard(desk);
         await reads(desk, HANDOVER);
         await reads(desk, "Handing over to the night");
@@ -81,7 +84,7 @@ export const tests = {
         await unreadableCounts(admin, [0, 0]);
         await signIn(first, anna);
         await openWard(first);
-        await first.waitForSelector(`.msg.own ${READ_MARK}`);
+        await first.waitForSelector(`.msg.own ${READ_MARK}`, { state: "attached" });
         assert.equal(await first.getByText("can’t read this yet").count(), 0);
     },
 
@@ -103,7 +106,7 @@ export const tests = {
         const sessions = (await server.events(author)).map(({ content }) => content.session_id);
         assert.equal(new Set(sessions).size, 1, "both messages have the same key");
         await reads(reader, "After Beat came");
-        await author.waitForSelector(`.msg.own:has-text("After Beat came") ${READ_MARK}`);
+        await author.waitForSelector(`.msg.own:has-text("After Beat came") ${READ_MARK}`, { state: "attached" });
         await reader.reload();
         await reads(reader, "After Beat came");
         await reader.waitForSelector('.locked:has-text("before you joined")');

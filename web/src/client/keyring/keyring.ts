@@ -16,6 +16,7 @@ import { KeyRequests } from "./repair/keyRequests.ts";
 import { MissingKeys } from "./repair/missingKeys.ts";
 import { ANSWER, REQUEST, type KeyAnswer, type KeyRequest } from "./repair/protocol.ts";
 import { Unlocking } from "./unlocking.ts";
+import { countUnreadMessagesOnce } from "./unreadCounts.ts";
 
 /** A request of another user that this user has sent on to a new dehydrated device. */
 const CARRIED = `${KEYRING}.carried_request`;
@@ -68,6 +69,7 @@ export class Keyring implements KeyringHooks {
         this.client.on(ClientEvent.AccountData, (event) => {
             if (event.getType() === `${KEYRING}.consents`) this.requests.reconsider();
         });
+        countUnreadMessagesOnce(this.client);
         this.#followSecurity();
         this.#followPasskeys();
     }
