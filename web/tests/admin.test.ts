@@ -358,6 +358,7 @@ describe("information about the organisation", () => {
             { emergency_phone: "javascript:alert(1)", emergency_channel: "https://evil.example", name: 7 },
         ]) {
             expect(parseOrganisation(bad)).toEqual({
+                lockMinutes: 10,
                 name: null,
                 emergencyPhone: null,
                 emergencyChannel: null,
