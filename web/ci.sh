@@ -24,6 +24,7 @@ e2e)
       -o Dpkg::Use-Pty=0 chromium chromium-headless-shell >/dev/null
   fi
   npm run --silent e2e
+  npm run --silent simulation -- --people 6 --days 2
   ;;
 *)
   echo "usage: web/ci.sh check|e2e" >&2

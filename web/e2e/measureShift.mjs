@@ -1,5 +1,5 @@
 // `node e2e/measureShift.mjs`: the time from the click on "Sign in" at a shared computer until the night's messages are
-// readable. Each night has 30 messages by three authors, who sign in anew.
+// readable. Each night has 30 messages by three authors, who sign in again.
 import { loadavg } from "node:os";
 import { Browser, Server } from "./harness.mjs";
 import { arrive, once, openWard, reads, signOut, ward, write } from "./shifts.mjs";

@@ -1,0 +1,53 @@
+// What the client needs of a browser, in a worker thread of Node. Each thread is one browser with its own storage.
+import "fake-indexeddb/auto";
+import { IndexedDBStoreWorker } from "matrix-js-sdk/lib/indexeddb-worker.js";
+
+function storage() {
+    const methods = {
+        getItem(name) {
+            return Object.hasOwn(this, name) ? this[name] : null;
+        },
+        setItem(name, value) {
+            this[name] = String(value);
+        },
+        removeItem(name) {
+            delete this[name];
+        },
+    };
+    return Object.create(methods);
+}
+
+/** The only worker that the client starts without a page is that of the SDK's store. */
+class StoreWorker {
+    #inner = new IndexedDBStoreWorker((data) => setImmediate(() => this.onmessage?.({ data })));
+
+    postMessage(data) {
+        this.#inner.onMessage({ data: structuredClone(data) });
+    }
+
+    terminate() {}
+}
+
+export function becomeBrowser(url) {
+    Promise.withResolvers ??= () => {
+        const parts = {};
+        parts.promise = new Promise((resolve, reject) => Object.assign(parts, { resolve, reject }));
+        return parts;
+    };
+    const document = {
+        documentElement: { dataset: {} },
+        visibilityState: "visible",
+        addEventListener() {},
+        removeEventListener() {},
+    };
+    Object.defineProperty(globalThis, "navigator", { value: { onLine: true }, configurable: true });
+    Object.assign(globalThis, {
+        location: new URL(url),
+        localStorage: storage(),
+        sessionStorage: storage(),
+        document,
+        Worker: StoreWorker,
+        addEventListener() {},
+        removeEventListener() {},
+    });
+}

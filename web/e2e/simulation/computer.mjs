@@ -1,0 +1,163 @@
+// One browser of the simulation, with the real client but without its views. It does what a person would do there.
+import { parentPort, workerData } from "node:worker_threads";
+import { becomeBrowser } from "./browserGlobals.mjs";
+
+const QUIET_MS = 1_300;
+const PATIENCE_MS = 90_000;
+const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+
+becomeBrowser(workerData.url);
+if (!process.env.E2E_CONSOLE) for (const level of ["log", "debug", "info", "warn", "error"]) console[level] = () => {};
+// A browser only logs these.
+process.on("unhandledRejection", (error) => console.warn("unhandled", error));
+
+const traffic = { running: 0, at: 0, losesKeys: false };
+const { fetch } = globalThis;
+globalThis.fetch = async (input, init) => {
+    if (traffic.losesKeys && String(input).includes("/sendToDevice/m.room.encrypted/")) return Response.json({});
+    if (!/\/client\/(v3|unstable)\/(?!sync|room_keys\/keys\?)|entitlements/.test(String(input)))
+        return fetch(input, init);
+    traffic.running++;
+    return fetch(input, init).finally(() => Object.assign(traffic, { running: traffic.running - 1, at: Date.now() }));
+};
+
+const web = await import(workerData.bundle);
+const continuity = web.connect();
+await continuity.start();
+let client;
+
+async function until(what, check) {
+    const end = Date.now() + PATIENCE_MS;
+    for (;;) {
+        const found = await check();
+        if (found) return found;
+        if (Date.now() > end) throw new Error(`waited in vain: ${what}`);
+        await sleep(50);
+    }
+}
+
+/** Waits until the client has nothing left to do, as it has within a shift. */
+async function settle() {
+    traffic.at = Date.now();
+    await until("the client is idle", () => traffic.running === 0 && Date.now() - traffic.at > QUIET_MS);
+}
+
+async function start(session) {
+    client = new web.AlphornClient(session, continuity, () => {});
+    if (session.fresh) await client.clearStores().then(() => web.markSessionStarted(session));
+    await client.open();
+    await client.start();
+    await until(
+        "the first sync",
+        () => client.sdk.getSyncState() === "SYNCING" && !client.sdk.getSyncStateData()?.fromCache,
+    );
+    await until("the state of the keys", () => client.security.getSnapshot().state !== "unknown");
+}
+
+const answerPrompts = (password) =>
+    client.reauthentication.subscribe(() => client.reauthentication.getSnapshot()?.answer(password));
+
+/** Loads the messages of a room since a time, and returns whether each is readable, by its id. */
+async function read(roomId, since) {
+    const timeline = client.timeline(roomId);
+    const view = () => timeline.getSnapshot();
+    await until("the history is loaded", async () => {
+        if (!view().hasOlder || view().items[0]?.at < since) return true;
+        await timeline.loadOlder();
+    });
+    return () =>
+        view()
+            .items.filter(({ kind }) => kind === "message")
+            .map(({ eventId, content }) => [eventId, content.type !== "locked"]);
+}
+
+const commands = {
+    async signIn({ name, password, shared }) {
+        const attempt = () =>
+            web.signIn({ user: name, password, shared, deviceName: "simulation" }).catch(() => sleep(500));
+        await start(await until("the sign-in", attempt));
+    },
+
+    open: async () => start(await web.loadSession()),
+
+    close: () => client.stop(),
+
+    async signOut() {
+        await client.saveKeys?.();
+        await client.signOut();
+    },
+
+    /** Takes the best way that the person has. Returns the one that was needed, if any. */
+    async unlock({ password, recoveryKey, ownPassword }) {
+        const { security, keyring } = client;
+        const stop = answerPrompts(password);
+        let way = null;
+        if (security.getSnapshot().state === "unverified") {
+            way = recoveryKey ? "recovery key" : "reset";
+            await (recoveryKey ? security.unlockWithKey(recoveryKey) : security.resetIdentity());
+        }
+        stop();
+        if (ownPassword) await commands.changePassword({ password, next: ownPassword });
+        else if (way) await keyring?.unlocking.confirmPassword();
+        return way;
+    },
+
+    async saveRecoveryKey() {
+        const key = await client.security.createRecoveryKey();
+        await client.security.saveRecoveryKey(key);
+        return key.encodedPrivateKey;
+    },
+
+    changePassword: ({ password, next }) =>
+        web.changePassword
+            ? web.changePassword(client, next, false, password)
+            : client.account.changePassword(next, false, password),
+
+    async write({ roomId, text, losesKeys }) {
+        traffic.losesKeys = losesKeys;
+        const txnId = await client.messages.send(roomId, "m.room.message", { msgtype: "m.text", body: text });
+        const echo = () => client.sdk.getRoom(roomId).timeline.find((event) => event.getContent().body === text);
+        const sent = () => client.outbox.getSnapshot().find((item) => item.txnId === txnId)?.eventId ?? echo()?.getId();
+        const eventId = await until("the message is sent", sent);
+        traffic.losesKeys = false;
+        return eventId;
+    },
+
+    /** Reads all rooms, and passes keys on to the colleagues in `genuine` if the client asks. */
+    async work({ since, genuine }) {
+        const rooms = client.sdk.getRooms().filter((room) => room.getMyMembership() === "join");
+        const readers = [];
+        for (const { roomId } of rooms) readers.push(await read(roomId, since));
+        await settle();
+        const questions =
+            client.keyring?.requests.questions.getSnapshot().filter(({ userId }) => genuine.includes(userId)) ?? [];
+        for (const question of questions) await client.keyring.requests.consent(question, true);
+        if (questions.length > 0) await settle();
+        // Two minutes have passed.
+        await client.keyring?.dehydrated.settle().catch(() => undefined);
+        return { consents: questions.length, readable: readers.flatMap((reader) => reader()) };
+    },
+
+    /** In a shift there is time for the upload to the key backup, which waits for up to ten seconds. */
+    async backUp() {
+        const { olmMachine, outgoingRequestProcessor } = client.sdk.getCrypto();
+        for (let batch = await olmMachine.backupRoomKeys(); batch; batch = await olmMachine.backupRoomKeys())
+            await outgoingRequestProcessor.makeOutgoingRequest(batch);
+    },
+
+    /** Tries every key of the account on messages from a copy of the server's database. Returns the ids that open. */
+    async tryStolen({ events }) {
+        await client.security.restoreKeyBackup();
+        const stolen = events.map((event) => new web.MatrixEvent(event));
+        for (const event of stolen) await client.sdk.decryptEventIfNeeded(event);
+        return stolen.filter((event) => !event.isDecryptionFailure()).map((event) => event.getId());
+    },
+};
+
+parentPort.on("message", async ({ command, input, port }) => {
+    try {
+        port.postMessage({ result: await commands[command](input) });
+    } catch (error) {
+        port.postMessage({ error: `${command}: ${error.stack ?? error}` });
+    }
+});
