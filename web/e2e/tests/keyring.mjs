@@ -187,7 +187,7 @@ export const tests = {
         await look(page, "keyring-waiting-for-consent");
         const office = await computer(world);
         await signIn(office, root);
-        await office.goto(`${server.url}/admin`);
+        await office.goto(`${server.url}/admin/overview`);
         await office.locator('.unreadable:has-text("Waiting for a key: 2. Lost: 0.")').scrollIntoViewIfNeeded();
         await look(office, "keyring-administrator");
         await look(author, "keyring-consent-bar");
