@@ -168,3 +168,44 @@ async fn everybody_can_read_how_the_web_client_locks_and_unlocks() {
     change(json!({"unlock_with_password": false, "shared_lock_minutes": 3})).await.expect_ok();
     assert_eq!(current().await, json!([false, 3]));
 }
+
+#[tokio::test]
+async fn a_lock_counts_only_for_its_identity_and_never_silences_the_warning() {
+    let server = Server::start().await;
+    let root = administrator(&server).await;
+    let person = Person::register(&server, "anna").await;
+    let (anna, id) = (&person.user, person.id());
+    let backup =
+        json!({"algorithm": "m.megolm_backup.v1.curve25519-aes-sha2", "auth_data": {"public_key": "a2V5"}});
+    anna.post("/_matrix/client/v3/room_keys/version", backup).await.expect_ok();
+    let keys = anna.post("/_matrix/client/v3/keys/query", json!({"device_keys": {id: []}})).await.expect_ok();
+    let current = keys["master_keys"][id]["keys"].as_object().unwrap().values().next().unwrap().clone();
+
+    for (master_key, passkeys) in [(current, 1), (json!("ZWFybGllcg"), 0)] {
+        let locks = json!({"master_key": master_key, "encrypted": {"id": {}}});
+        let path = format!("/_matrix/client/v3/user/{id}/account_data/io.alphorn.keyring.passkeys");
+        anna.put(&path, locks).await.expect_ok();
+        let found = root.get(&format!("{ADMIN}/people/{id}")).await.expect_ok();
+        assert_eq!(found["history"]["passkeys"], passkeys);
+        // The passkey may have been lost or removed.
+        assert_eq!(found["history"]["lost_by_sign_out"], true);
+    }
+}
+
+#[tokio::test]
+async fn nobody_encrypts_for_a_deactivated_account() {
+    let server = Server::start().await;
+    let root = administrator(&server).await;
+    let person = Person::register(&server, "anna").await;
+    dehydrate(&person.user, &STANDARD_NO_PAD.encode(person.self_signing.verifying_key())).await;
+    let has_device = async || {
+        let query = json!({"device_keys": {person.id(): []}});
+        let keys = root.post("/_matrix/client/v3/keys/query", query).await.expect_ok();
+        keys["device_keys"][person.id()].get("dry").is_some()
+    };
+    assert!(has_device().await);
+    let identifier = json!({"type": "m.id.user", "user": "anna"});
+    let auth = json!({"type": "m.login.password", "identifier": identifier, "password": alphorn_tests::server::PASSWORD});
+    person.user.post("/_matrix/client/v3/account/deactivate", json!({"auth": auth})).await.expect_ok();
+    assert!(!has_device().await);
+}

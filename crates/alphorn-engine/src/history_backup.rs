@@ -46,10 +46,10 @@ pub struct HistoryBackup {
 
 impl HistoryBackup {
     /// Returns true if signing out all devices would lose the encrypted history of somebody who has forgotten their
-    /// password.
+    /// password. Passkeys do not count, because a lock outlasts its passkey.
     #[must_use]
     pub const fn lost_by_sign_out(&self) -> bool {
-        let can_open = self.recovery_key_opens_backup || self.officers_open_backup || self.passkey_locks > 0;
+        let can_open = self.recovery_key_opens_backup || self.officers_open_backup;
         self.encrypting_devices > 0 && !(can_open && self.key_backup_version.is_some())
     }
 
@@ -90,8 +90,14 @@ pub fn history_backup(reader: &Reader<'_>, user: &str) -> Result<HistoryBackup, 
         Some(backup) => can_officers_open_backup(reader, user, backup.version)?,
         None => false,
     };
+    let identity = reader.cross_signing_key(user, "master")?;
+    let identity: Value = identity.and_then(|key| serde_json::from_str(key.get()).ok()).unwrap_or_default();
+    let master_key = identity.get("keys").and_then(Value::as_object).and_then(|keys| keys.values().next());
+    // The locks of an earlier identity open nothing.
     let locks = |data_type: &str| -> Result<usize, ReadError> {
-        Ok(account_data(data_type)?.get("encrypted").and_then(Value::as_object).map_or(0, Map::len))
+        let locks = account_data(data_type)?;
+        let current = locks.get("encrypted").filter(|_| locks.get("master_key") == master_key);
+        Ok(current.and_then(Value::as_object).map_or(0, Map::len))
     };
     Ok(HistoryBackup {
         password_lock: locks("io.alphorn.keyring.password")? > 0,

@@ -190,6 +190,11 @@ export const tests = {
         await office.goto(`${server.url}/admin/overview`);
         await office.locator('.unreadable:has-text("Waiting for a key: 2. Lost: 0.")').scrollIntoViewIfNeeded();
         await look(office, "keyring-administrator");
+        // The administrator shares no room with Anna, whose password has verified her device.
+        await office.goto(`${server.url}/admin/people/${encodeURIComponent(anna.id)}`);
+        await office.waitForSelector('.pane:has-text("Last active")');
+        await office.waitForTimeout(2_000);
+        assert.equal(await office.getByText("Not verified").count(), 0);
         await look(author, "keyring-consent-bar");
         await author.click('.slot button:has-text("Review")');
         await author.waitForSelector('.dlg:has-text("has started over with new keys")');

@@ -93,7 +93,7 @@ pub(crate) struct PersonHistory {
     /// The number of passkeys that unlock them.
     passkeys: usize,
     /// Whether signing out all devices would lose the encrypted history if the person has forgotten their password,
-    /// because no recovery key, passkey or recovery officers can open a key backup.
+    /// because neither a recovery key nor recovery officers can open a key backup.
     lost_by_sign_out: bool,
 }
 
