@@ -4,6 +4,9 @@
 mod abuse;
 mod calls;
 mod channels;
+mod gateways;
+mod mail_servers;
+mod reach;
 mod text_replies;
 
 use alphorn_tests::alerts::{

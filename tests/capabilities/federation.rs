@@ -1,5 +1,6 @@
 //! Federation between sites and other servers.
 
+mod alerts;
 mod confidentiality;
 mod directories;
 mod encryption;

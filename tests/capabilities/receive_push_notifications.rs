@@ -2,7 +2,9 @@
 
 use std::time::Duration;
 
+use alphorn_tests::alerts::until;
 use alphorn_tests::gateway::Gateway;
+use alphorn_tests::mock::Mock;
 use alphorn_tests::user::room_path;
 use alphorn_tests::{Server, User};
 use serde_json::{Value, json};
@@ -112,4 +114,88 @@ async fn pushes_contain_invites_and_room_names() {
     alice.send_state(&room, "m.room.name", "", json!({"name": "The garden"})).await;
     alice.send_text(&room, "two").await;
     assert_eq!(gateway.next().await.unwrap()["room_name"], "The garden");
+}
+
+#[tokio::test]
+async fn in_a_group_encrypted_messages_calls_polls_and_priority_messages_are_pushed() {
+    let (server, mut gateway) = (server().await, Gateway::start().await.unwrap());
+    let (alice, _bob, room) = users_with_push(&server, &gateway).await;
+    let carol = server.register("carol").await;
+    carol.join(&room).await;
+    let critical = json!({ "msgtype": "m.text", "body": "Now", "io.alphorn.priority": "critical" });
+    for (sender, kind, content, priority, sound) in [
+        (&carol, "m.room.encrypted", json!({ "algorithm": "m.megolm.v1.aes-sha2" }), "high", None),
+        (
+            &carol,
+            "org.matrix.msc4075.rtc.notification",
+            json!({ "m.mentions": { "room": true } }),
+            "high",
+            Some("ring"),
+        ),
+        (&carol, "org.matrix.msc3381.poll.start", json!({}), "low", None),
+        (&carol, "m.room.message", critical.clone(), "low", None),
+        (&alice, "m.room.message", critical, "high", Some("default")),
+    ] {
+        let event = sender.send(&room, kind, content).await;
+        let push = gateway.next().await.unwrap();
+        assert_eq!((&push["event_id"], &push["prio"]), (&json!(event), &json!(priority)), "{kind}");
+        assert_eq!(push["devices"][0]["tweaks"]["sound"].as_str(), sound, "{kind}");
+    }
+}
+
+/// Like [`users_with_push`], at a gateway whose responses the test decides.
+async fn users_at(server: &Server, mock: &Mock) -> (User, User, String) {
+    let gateway = Gateway::start().await.unwrap();
+    let (alice, bob, room) = users_with_push(server, &gateway).await;
+    let mut pusher = gateway.pusher("phone");
+    pusher["data"]["url"] = json!(format!("http://{}/_matrix/push/v1/notify", mock.address));
+    bob.post("/_matrix/client/v3/pushers/set", pusher).await.expect_ok();
+    (alice, bob, room)
+}
+
+#[tokio::test]
+async fn a_push_is_repeated_after_any_error_and_holds_back_no_other() {
+    let (server, gateway) = (server().await, Mock::start().await.unwrap());
+    let (alice, _bob, room) = users_at(&server, &gateway).await;
+    for status in [429, 403, 502] {
+        gateway.respond(status, "");
+        let event = alice.send_text(&room, "during the fault").await;
+        until("an attempt", async || !gateway.calls(&event).is_empty()).await;
+        gateway.respond(200, "{}");
+        until("the repetition", async || gateway.has_accepted(&event)).await;
+    }
+    gateway.respond_with(|call| (if call.body.contains("poison") { 502 } else { 200 }, "{}".to_owned()));
+    alice.send_text(&room, "poison").await;
+    until("attempts", async || gateway.calls("poison").len() > 1).await;
+    let event = alice.send_text(&room, "a call").await;
+    until("the later push", async || gateway.has_accepted(&event)).await;
+}
+
+#[tokio::test]
+async fn an_outage_with_a_restart_and_without_memory_costs_no_push() {
+    let config = "egress.allow_private_addresses = true\nlimits.max_waiting_push_bytes = 4096";
+    let (mut server, gateway) =
+        (Server::builder().config(config).start().await, Mock::start().await.unwrap());
+    let (alice, _bob, room) = users_at(&server, &gateway).await;
+    gateway.respond(503, "");
+    let mut events = Vec::new();
+    for number in 0..12 {
+        events.push(alice.send_text(&room, &number.to_string()).await);
+    }
+    let is_failing = async |server: &Server| {
+        String::from_utf8_lossy(&server.get("/metrics").await.bytes).contains("people_waiting{")
+    };
+    until("the backlog", async || is_failing(&server).await).await;
+    let cursor =
+        || std::fs::read_to_string(server.data_dir().join("push.cursor")).unwrap().parse::<u64>().unwrap();
+    let before = cursor();
+    events.push(alice.send_text(&room, "last").await);
+    until("the cursor moves on", async || cursor() > before).await;
+    server.kill();
+    gateway.respond(200, "{}");
+    server.start_again().await;
+    until("all pushes", async || events.iter().all(|event| gateway.has_accepted(event))).await;
+    until("the end of the backlog", async || !is_failing(&server).await).await;
+    server.stop().await;
+    assert!(server.run(&["store", "check"]).status.success());
 }

@@ -115,6 +115,14 @@ async fn a_thief_who_follows_the_refreshes_of_the_owner_ends_the_session() {
     let server = start("").await;
     server.register("alice").await;
     let app = OAuthApp::register(server.client()).await;
+    let thief =
+        OAuthApp { client: server.client().separate().from_source([127, 0, 0, 2].into()), ..app.clone() };
+    // An iPhone handles pushes in parallel, and can send every refresh twice.
+    let mut tokens = app.sign_in("alice", "IPHONE").await;
+    for _ in 0..6 {
+        app.refresh(&tokens).await.expect_ok();
+        tokens = app.refresh(&tokens).await.expect_ok();
+    }
     // The thief asks either before or after the first use of the new tokens.
     for is_used in [false, true] {
         let mut tokens = app.sign_in("alice", "PHONE").await;
@@ -125,7 +133,7 @@ async fn a_thief_who_follows_the_refreshes_of_the_owner_ends_the_session() {
                 app.whoami(&next).await.expect_ok();
             }
             for _ in 0..repeats {
-                let response = app.refresh(&tokens).await;
+                let response = thief.refresh(&tokens).await;
                 match round {
                     5 => expect_oauth_error(&response, "invalid_grant"),
                     _ => assert_eq!(response.expect_ok(), next, "round {round}"),

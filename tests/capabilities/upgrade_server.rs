@@ -24,6 +24,10 @@ fn first_difference(saved: &Value, response: &Value) -> Option<String> {
             });
             differences.next()
         }
+        // Later versions can have more default push rules.
+        (Value::Array(rules), Value::Array(others)) if others.iter().any(|rule| rule["default"] == true) => {
+            rules.iter().find(|rule| !others.contains(rule)).map(|rule| format!(" {rule} is missing"))
+        }
         (Value::Array(items), Value::Array(others)) if items.len() == others.len() => {
             let mut pairs = items.iter().zip(others).enumerate();
             pairs.find_map(|(index, (item, other))| {

@@ -6,6 +6,7 @@ pub mod ari;
 pub mod asterisk;
 pub mod drill;
 pub mod outage;
+pub mod providers;
 pub mod watcher;
 
 use std::time::{Duration, Instant};
@@ -140,4 +141,17 @@ pub async fn wait_for_chat(user: &User, text: &str) -> (String, String) {
     until(text, async || !chat_messages(user, text).await.is_empty()).await;
     let event = chat_messages(user, text).await.remove(0);
     ["room_id", "event_id"].map(|field| event[field].as_str().unwrap().to_owned()).into()
+}
+
+/// Returns what the board of an alert says about a recipient; `null` if the person is none.
+pub async fn recipient(officer: &User, alert: &str, user_id: &str) -> Value {
+    officer.get(&format!("{alert}/recipients?user_id={}", segment(user_id))).await.expect_ok()["recipients"]
+        [0]
+    .clone()
+}
+
+/// Returns the field `name` of that item of a list which is about a channel.
+#[must_use]
+pub fn on_channel<'a>(list: &'a Value, channel: &str, name: &str) -> Option<&'a str> {
+    list.as_array()?.iter().find(|item| item["channel"] == channel)?[name].as_str()
 }

@@ -35,6 +35,7 @@ pub mod hostile_load;
 pub mod http;
 pub mod kill;
 pub mod machines;
+pub mod mock;
 pub mod nats;
 pub mod network;
 pub mod nodes;

@@ -377,6 +377,11 @@ impl Server {
         }
     }
 
+    /// Merges settings into the configuration of the next start.
+    pub fn configure(&mut self, settings: toml::Table) {
+        merge(&mut self.overlay, settings);
+    }
+
     /// Returns the name of the server's cluster, if it has one.
     pub fn cluster_name(&self) -> Option<String> {
         Some(self.overlay.get("cluster")?.get("name")?.as_str()?.to_owned())

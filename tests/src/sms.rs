@@ -37,6 +37,10 @@ pub enum Behaviour {
     Fail,
     /// It responds with status 400.
     Refuse,
+    /// It responds with status 429.
+    Throttle,
+    /// It closes connections.
+    Die,
     /// It accepts messages, and never responds.
     Hang,
 }
@@ -112,8 +116,15 @@ async fn respond(request: Request<Incoming>, state: Arc<Mutex<State>>) -> io::Re
     let field = |name: &str| body[name].as_str().unwrap_or_default().to_owned();
     let behaviour = lock(&state).behaviour;
     let mut response = Response::new(String::new());
-    if behaviour == Behaviour::Refuse {
-        *response.status_mut() = StatusCode::BAD_REQUEST;
+    if behaviour == Behaviour::Die {
+        return Err(io::ErrorKind::ConnectionReset.into());
+    }
+    if matches!(behaviour, Behaviour::Refuse | Behaviour::Throttle) {
+        *response.status_mut() = if behaviour == Behaviour::Refuse {
+            StatusCode::BAD_REQUEST
+        } else {
+            StatusCode::TOO_MANY_REQUESTS
+        };
         return Ok(response);
     }
     if behaviour == Behaviour::Fail || header("x-api-key") != API_KEY {

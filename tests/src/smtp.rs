@@ -3,13 +3,15 @@
 use std::{
     io,
     net::SocketAddr,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
 use tokio::{
     io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader},
     net::{TcpListener, TcpStream},
 };
+
+use crate::sms::Behaviour;
 
 /// Addresses that contain this are refused permanently.
 pub const REFUSED: &str = "refused";
@@ -24,13 +26,25 @@ pub struct ReceivedMail {
     pub recipient: String,
     /// Headers and body.
     pub text: String,
+    /// The commands with which its connection greeted and signed in.
+    pub greeting: String,
+}
+
+#[derive(Default)]
+struct State {
+    behaviour: Behaviour,
+    mails: Vec<ReceivedMail>,
+}
+
+fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
+    state.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// A mail server, which runs until it is dropped.
 pub struct SmtpServer {
     /// The address on which it listens.
     pub address: SocketAddr,
-    mails: Arc<Mutex<Vec<ReceivedMail>>>,
+    state: Arc<Mutex<State>>,
     task: tokio::task::JoinHandle<()>,
 }
 
@@ -51,8 +65,8 @@ impl SmtpServer {
     pub async fn start(address: SocketAddr) -> io::Result<Self> {
         let listener = TcpListener::bind(address).await?;
         let address = listener.local_addr()?;
-        let mails = Arc::<Mutex<Vec<ReceivedMail>>>::default();
-        let received = Arc::clone(&mails);
+        let state = Arc::<Mutex<State>>::default();
+        let received = Arc::clone(&state);
         let task = tokio::spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
                 let received = Arc::clone(&received);
@@ -60,13 +74,18 @@ impl SmtpServer {
                 tokio::spawn(async move { converse(stream, &received).await.ok() });
             }
         });
-        Ok(Self { address, mails, task })
+        Ok(Self { address, state, task })
+    }
+
+    /// Changes how further e-mails are treated. A refusal is that of a sender whose mailbox at Exchange Online is full.
+    pub fn set(&self, behaviour: Behaviour) {
+        lock(&self.state).behaviour = behaviour;
     }
 
     /// The e-mails received so far.
     #[must_use]
     pub fn mails(&self) -> Vec<ReceivedMail> {
-        self.mails.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        lock(&self.state).mails.clone()
     }
 }
 
@@ -77,15 +96,22 @@ impl Drop for SmtpServer {
 }
 
 /// Specification: RFC 5321, and RFC 4954 for `AUTH`.
-async fn converse(stream: TcpStream, received: &Mutex<Vec<ReceivedMail>>) -> io::Result<()> {
+async fn converse(stream: TcpStream, state: &Mutex<State>) -> io::Result<()> {
     let (reader, mut writer) = stream.into_split();
     let mut lines = BufReader::new(reader).lines();
     writer.write_all(b"220 mail.test ready\r\n").await?;
-    let mut mail = ReceivedMail::default();
+    let (mut mail, mut greeting) = (ReceivedMail::default(), String::new());
     while let Some(line) = lines.next_line().await? {
         let command = line.split([' ', ':']).next().unwrap_or_default().to_ascii_uppercase();
+        if matches!(command.as_str(), "EHLO" | "AUTH") {
+            greeting += &format!("{line}\n");
+        }
+        let behaviour = lock(state).behaviour;
         let response = match command.as_str() {
-            "EHLO" => "250-mail.test\r\n250 AUTH PLAIN",
+            _ if behaviour == Behaviour::Die => return Ok(()),
+            "MAIL" if behaviour == Behaviour::Throttle => "432 4.3.2 Concurrent connections limit exceeded",
+            "MAIL" if behaviour == Behaviour::Refuse => "554 5.2.2 mailbox full; chat@example.org",
+            "EHLO" => "250-mail.test\r\n250 AUTH PLAIN XOAUTH2",
             "AUTH" => "235 welcome",
             "RCPT" if line.contains(REFUSED) => "550 no such person",
             "RCPT" if line.contains(STALLED) => std::future::pending().await,
@@ -99,7 +125,9 @@ async fn converse(stream: TcpStream, received: &Mutex<Vec<ReceivedMail>>) -> io:
                     mail.text.push_str(&line);
                     mail.text.push('\n');
                 }
-                received.lock().unwrap_or_else(PoisonError::into_inner).push(std::mem::take(&mut mail));
+                lock(state)
+                    .mails
+                    .push(ReceivedMail { greeting: greeting.clone(), ..std::mem::take(&mut mail) });
                 "250 received"
             }
             "QUIT" => return writer.write_all(b"221 bye\r\n").await,

@@ -211,7 +211,8 @@ impl Access {
 
     /// Whether the person can end, withdraw and escalate an alert, and answer for others.
     pub(crate) fn can_manage(&self, alert: &Alert) -> bool {
-        let is_automatic = alert.is_from_source() || is_service(&alert.sender, &self.user);
+        let is_automatic =
+            alert.is_from_source() || alert.origin().is_some() || is_service(&alert.sender, &self.user);
         let responsible = if is_automatic { alert.duty_officer() } else { alert.sender.as_str() };
         self.roles.officer || (self.roles.sender.is_some() && responsible == self.user)
     }

@@ -1,11 +1,13 @@
 //! Answers: recognising them in what people write, and recording those that arrive with a request.
 
+use std::cmp::Reverse;
+
 use alphorn_engine::Engine;
 use alphorn_model::{
     Aggregate, Fact, Position, Refusal,
     alert::{Answer, AnswerWay},
     fact::AlertProgressFact,
-    text::fold,
+    text::{fold, is_in_word},
 };
 
 use crate::{
@@ -22,22 +24,58 @@ pub(crate) fn keycap(number: usize) -> String {
 
 /// Removes the quotation with which older clients start a reply.
 pub(crate) fn without_quotation(text: &str) -> String {
-    text.lines().skip_while(|line| line.starts_with('>')).collect::<Vec<_>>().join(" ").trim().to_owned()
+    text.lines().skip_while(|line| line.starts_with('>')).collect::<Vec<_>>().join("\n").trim().to_owned()
 }
 
-/// Returns the number of the answer that a message or reaction consists of: its digit, its text, or both. Nothing else is
-/// an answer, because "2 minutes" must not count as "2 Cannot come".
+fn words(text: &str) -> Vec<String> {
+    let text = fold(&text.replace(['\u{fe0f}', '\u{20e3}', '\'', '’'], ""));
+    text.split(|character| !is_in_word(character))
+        .filter(|word| !word.is_empty())
+        .map(str::to_owned)
+        .collect()
+}
+
+/// Returns the numbers of the answers whose texts a text contains, and its other words. "Not coming" does not name "Coming".
+pub(crate) fn take_named_answers(text: &str, answers: &[String]) -> (Vec<u8>, Vec<String>) {
+    let mut answers: Vec<_> = (1..=9).zip(answers.iter().map(|answer| words(answer))).collect();
+    answers.sort_by_key(|(_, answer)| Reverse(answer.len()));
+    let (mut named, mut rest) = (Vec::new(), words(text));
+    for (number, answer) in answers.into_iter().filter(|(_, answer)| !answer.is_empty()) {
+        while let Some(start) = rest.windows(answer.len()).position(|found| found == answer) {
+            rest.drain(start..start + answer.len());
+            named.push(number);
+        }
+    }
+    (named, rest)
+}
+
+/// Returns the number of the answer that a message or reaction plainly gives: by its digit, its text, or both. Further words
+/// can follow both, or follow on another line. "2 minutes" must not count as "2 Cannot come", nor "not coming" as "Coming".
 #[must_use]
 pub fn parse_choice(text: &str, answers: &[String]) -> Option<u8> {
-    let normalize = |text: &str| {
-        fold(text.replace(['\u{fe0f}', '\u{20e3}'], "").replace('’', "'").trim().trim_end_matches(['.', '!']))
-    };
-    let text = normalize(&without_quotation(text));
+    let text = without_quotation(text);
+    let first_line = text.lines().next().unwrap_or_default();
+    let (start, is_question) = (words(first_line), first_line.trim_end().ends_with('?'));
     let matches = |(number, answer): &(u8, &String)| {
-        let answer = normalize(answer);
-        [number.to_string(), format!("{number} {answer}"), answer].contains(&text)
+        let (digit, own) = (vec![number.to_string()], words(answer));
+        let both = [digit.clone(), own.clone()].concat();
+        let is_whole = !is_question && (start == digit || (start == own && !own.is_empty()));
+        is_whole
+            || first_line.trim() == answer.trim()
+            || (!own.is_empty() && start.starts_with(&both) && !(is_question && start == both))
     };
-    (1..=9).zip(answers).find(matches).map(|(number, _)| number).filter(|_| !text.is_empty())
+    let (choice, _) = (1..=9).zip(answers).find(matches)?;
+    let has_other_digit = text.lines().any(
+        |line| matches!(&words(line)[..], [word] if word.parse().is_ok_and(|other: u8| other != choice)),
+    );
+    let is_plain =
+        !has_other_digit && take_named_answers(&text, answers).0.iter().all(|named| *named == choice);
+    is_plain.then_some(choice)
+}
+
+/// Returns true if a text says more than an answer.
+pub(crate) fn says_more(text: &str, choice: u8, answers: &[String]) -> bool {
+    take_named_answers(&without_quotation(text), answers).1.iter().any(|word| *word != choice.to_string())
 }
 
 /// Records an answer, in one record with `further` facts. Succeeds only if the answer counts.

@@ -10,6 +10,8 @@ use alphorn_model::{
     work_profile::{DEPARTMENT, ROLE, SITE},
 };
 use alphorn_store::{Alert, Membership, Reader};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
 
 use crate::{
     duty::on_call,
@@ -27,6 +29,48 @@ const CANDIDATES_MAX: usize = 5 * RECIPIENTS_MAX;
 pub(crate) const STAGES: [Stage; 5] =
     [Stage::Waiting, Stage::HandedOver, Stage::OnDevice, Stage::Seen, Stage::Answered];
 
+/// Most choices of one kind.
+const CHOICES_MAX: usize = 2_000;
+
+/// A group of people, or a rota.
+#[derive(Serialize, Deserialize, JsonSchema)]
+struct Group {
+    id: String,
+    name: String,
+}
+
+/// The audiences of a site.
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct Audiences {
+    rotas: Vec<Group>,
+    groups: Vec<Group>,
+    departments: Vec<String>,
+    roles: Vec<String>,
+    sites: Vec<String>,
+}
+
+impl Audiences {
+    pub(crate) fn read(reader: &Reader<'_>) -> Result<Self, ReadError> {
+        let groups = reader.groups_after("", "", CHOICES_MAX)?.into_iter();
+        Ok(Self {
+            rotas: reader
+                .rotas()?
+                .into_iter()
+                .map(|stored| Group { id: stored.id, name: stored.rota.name })
+                .collect(),
+            groups: groups.map(|group| Group { id: group.id, name: group.name }).collect(),
+            departments: reader.work_values(DEPARTMENT, CHOICES_MAX)?,
+            roles: reader.work_values(ROLE, CHOICES_MAX)?,
+            sites: reader.work_values(SITE, CHOICES_MAX)?,
+        })
+    }
+}
+
+/// Returns true if an audience has people of other sites, who become recipients when their site has reported them.
+pub(crate) fn has_sites(audience: &[Target]) -> bool {
+    audience.iter().any(|target| target.remote().is_some())
+}
+
 /// Checks that a person can choose a target. Only members can choose a room, because the board shows who is in it.
 pub(crate) fn check_target(reader: &Reader<'_>, user: &str, target: &Target) -> Result<(), ReadError> {
     let refusal = match target {
@@ -37,6 +81,10 @@ pub(crate) fn check_target(reader: &Reader<'_>, user: &str, target: &Target) -> 
         Target::OnCall(id) if reader.rota(id)?.is_none() => Refusal::invalid_param("unknown rota"),
         Target::Person(id) if reader.account(id)?.is_none() => Refusal::invalid_param("unknown person"),
         Target::Room(id) if !is_member(reader, id, user)? => Refusal::forbidden("you are not in this room"),
+        Target::Remote(path) if target.remote().is_some() => {
+            return Ok(check_line("an audience at another site", path, 1..=600)?);
+        }
+        Target::Remote(_) => Refusal::invalid_param("expected a server name, or SERVER/KIND/ID"),
         _ => return Ok(()),
     };
     Err(refusal.into())
@@ -56,6 +104,7 @@ pub(crate) fn resolve(
             Target::Department(name) => reader.people_by_work(DEPARTMENT, name, CANDIDATES_MAX)?,
             Target::Role(name) => reader.people_by_work(ROLE, name, CANDIDATES_MAX)?,
             Target::Site(name) => reader.people_by_work(SITE, name, CANDIDATES_MAX)?,
+            Target::Remote(_) => continue,
             Target::Person(id) => vec![id.clone()],
             Target::OnCall(id) => on_call(reader, id, now)?,
             Target::Room(id) => {
@@ -100,7 +149,7 @@ pub(crate) fn first_recipients(
     now: TimestampMs,
 ) -> Result<Vec<NewRecipient>, ReadError> {
     let people = resolve(reader, audience, now)?;
-    if people.is_empty() {
+    if people.is_empty() && !has_sites(audience) {
         return Err(Refusal::invalid_param("the audience contains nobody").into());
     }
     if people.len() > RECIPIENTS_MAX {

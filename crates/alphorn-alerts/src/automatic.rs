@@ -10,7 +10,7 @@ use alphorn_store::Reader;
 
 use crate::{
     access::officers,
-    audience::{RECIPIENTS_MAX, new_recipient, resolve},
+    audience::{RECIPIENTS_MAX, has_sites, new_recipient, resolve},
     commands::audit,
     plan::{TARGETS_MAX, TEXT_CHARS_MAX, TITLE_CHARS_MAX},
     service::Alerts,
@@ -81,8 +81,9 @@ pub(crate) fn raising(
     drill: bool,
     now: TimestampMs,
 ) -> Result<Vec<Fact>, ReadError> {
-    let mut people = resolve(reader, plan.steps.first().map_or(&[], |step| &step.audience), now)?;
-    if people.is_empty() {
+    let audience = plan.steps.first().map_or(&[][..], |step| &step.audience);
+    let mut people = resolve(reader, audience, now)?;
+    if people.is_empty() && !has_sites(audience) {
         people.extend(plan.duty_officer.clone());
     }
     let added = people.into_iter().take(RECIPIENTS_MAX).map(|user| new_recipient(reader, user, None));

@@ -9,7 +9,7 @@ use alphorn_store::{Alert, Reader, RecipientCount};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::people::Person;
+use crate::{people::Person, sites::SiteProgress};
 
 /// Most departments on a board.
 const DEPARTMENTS_MAX: usize = 100;
@@ -56,7 +56,7 @@ impl Summary {
             title: alert.plan.title.clone(),
             text: alert.plan.text.clone(),
             answers: alert.plan.answers.clone(),
-            sender: Person::find(reader, &alert.sender)?,
+            sender: Person::sender_of(reader, alert)?,
             raised_at: alert.raised_at,
             journaled: alert.journaled,
             expires_at: alert.expires_at(),
@@ -132,6 +132,8 @@ pub struct Board {
     duty_officer: Person,
     /// When that happened.
     reported_at: Option<TimestampMs>,
+    /// The other sites in the audience. The totals include the people whom they have reported.
+    pub(crate) sites: Vec<SiteProgress>,
     /// The time of the server.
     now: TimestampMs,
 }
@@ -163,6 +165,7 @@ pub fn board(reader: &Reader<'_>, alert: Alert, now: TimestampMs) -> Result<Boar
         answer_counts: (1..=alert.plan.answers.len()).map(with_choice).collect(),
         needed: alert.plan.needed,
         check_in: alert.plan.check_in,
+        sites: reader.site_links(&alert.id)?.into_iter().map(|link| SiteProgress::of(&alert, link)).collect(),
         departments,
         curve: curve.collect(),
         next_step_at: alert.next_step_at(),

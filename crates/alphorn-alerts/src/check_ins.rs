@@ -85,9 +85,8 @@ fn next_alert(
     }
     let (mut lines, mut key) = (Vec::new(), format!("help {id}"));
     for (user, times) in &requests {
-        let department =
-            reader.recipient(id, user)?.map(|recipient| recipient.department).unwrap_or_default();
-        let name = Person::find(reader, user)?.name;
+        let recipient = reader.recipient(id, user)?.unwrap_or_default();
+        let (name, department) = (Person::of_recipient(reader, &recipient)?.name, recipient.department);
         lines.push(format!("{} ({user}) {}", shorten(&name, 40), shorten(&department, 30)).trim().to_owned());
         key.extend([" ", user, " ", &times.to_string()]);
     }

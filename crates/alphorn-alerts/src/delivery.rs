@@ -4,6 +4,7 @@
 mod calls;
 mod chat;
 mod external;
+mod pace;
 
 use std::{
     collections::HashMap,
@@ -30,12 +31,12 @@ use crate::{
 
 pub(crate) use calls::make_calls;
 pub(crate) use chat::send_chat;
-pub(crate) use external::send_external;
+pub(crate) use external::{Pacers, send_external};
 
 /// Messages that are examined in one round.
 const EXAMINED_MAX: usize = 200;
 
-/// How long e-mail and SMS are tried. A gateway that fails to respond may still deliver, and charge for, every attempt.
+/// How long e-mail and SMS are tried if an attempt fails. A gateway that fails to respond may still deliver, and charge for, every attempt.
 const EXTERNAL_LIFETIME_MS: TimestampMs = 3_600_000;
 
 /// How long withdrawals are tried, and chat messages other than the alert itself.
@@ -79,10 +80,11 @@ fn is_withdrawal(alert: &Alert, notice: Notice) -> bool {
 }
 
 /// The time from which a message is no longer sent.
-fn deadline(alert: &Alert, Delivery { key, queued_at, .. }: &Delivery) -> TimestampMs {
+fn deadline(alert: &Alert, Delivery { key, queued_at, has_failed, .. }: &Delivery) -> TimestampMs {
     let after = |lifetime_ms| queued_at.saturating_add(lifetime_ms);
     let end = if key.notice == Notice::Alert { alert.expires_at() } else { after(NOTICE_LIFETIME_MS) };
-    if key.channel == Channel::Chat || is_withdrawal(alert, key.notice) {
+    let only_waits = key.notice == Notice::Alert && !has_failed;
+    if key.channel == Channel::Chat || only_waits || is_withdrawal(alert, key.notice) {
         end
     } else {
         end.min(after(EXTERNAL_LIFETIME_MS))

@@ -17,7 +17,7 @@ use crate::{
     provider::{Envelope, Provider, ProviderError, Route, with_timeout},
     rooms,
     service::{Alerts, Settings},
-    texts::Texts,
+    texts::{DeliveryTexts, Texts},
 };
 
 /// The channels that have providers.
@@ -28,6 +28,16 @@ const HOUR_MS: TimestampMs = 3_600_000;
 
 /// How often a provider that does not work is tested.
 const RETEST_INTERVAL_MS: TimestampMs = 4 * 60_000;
+
+/// A provider that refuses this many messages at once, and accepts none, is misconfigured or has blocked the sender.
+const REFUSALS_MIN: u32 = 3;
+
+/// Most failing push gateways that are read, and that a warning names.
+pub(crate) const GATEWAYS_MAX: usize = 50;
+const NAMED_GATEWAYS_MAX: usize = 3;
+
+/// Officers are not warned of shorter failures of a push gateway.
+const GATEWAY_FAILURE_MS_MIN: TimestampMs = 15_000;
 
 /// Longest error that is stored, in characters.
 const ERROR_CHARS_MAX: usize = 200;
@@ -53,8 +63,14 @@ pub(crate) fn provider_states(
         .collect()
 }
 
+/// Mail servers quote addresses, which must be neither stored nor logged.
 fn error_text(error: &ProviderError) -> String {
-    error.to_string().chars().take(ERROR_CHARS_MAX).collect()
+    let words: Vec<_> = error
+        .to_string()
+        .split_whitespace()
+        .map(|word| if word.contains('@') { "…" } else { word }.to_owned())
+        .collect();
+    words.join(" ").chars().take(ERROR_CHARS_MAX).collect()
 }
 
 /// The fact about the results of messages. Refusals of single messages do not mean that the provider fails.
@@ -66,9 +82,14 @@ pub(crate) fn usage_fact(
     let sent = results.iter().map(|result| u32::from(result.is_ok())).sum();
     let failed = results.iter().map(|result| u32::from(result.is_err())).sum();
     let mut errors = results.iter().filter_map(|result| result.as_ref().err());
-
-    let is_failure = |error: &&ProviderError| sent < failed && matches!(error, ProviderError::Unavailable(_));
+    let refuses_all = sent == 0 && failed >= REFUSALS_MIN;
+    let is_failure = |error: &&ProviderError| {
+        refuses_all || (sent < failed && matches!(error, ProviderError::Unavailable(_)))
+    };
     let error = errors.find(is_failure).map(error_text);
+    if let Some(error) = &error {
+        tracing::warn!(?channel, provider = provider.name(), error, "a provider for alerts fails");
+    }
     AlertProgressFact::ProviderUsed { channel, provider: provider.name().to_owned(), sent, failed, error }
 }
 
@@ -101,8 +122,12 @@ pub(crate) async fn test(
 /// Tests providers that were not used for an hour, and warns the officers, until the future is dropped.
 pub(crate) async fn watch(alerts: &Alerts) {
     let mut warned = CHANNELS.map(|channel| (channel, HashSet::new()));
+    let mut warned_gateways = HashSet::new();
     loop {
         tokio::time::sleep(WATCH_INTERVAL).await;
+        if let Err(error) = Box::pin(watch_gateways(alerts, &mut warned_gateways)).await {
+            tracing::warn!(%error, "could not check the push gateways");
+        }
         for (channel, warned) in &mut warned {
             if !alerts.settings.route(*channel).providers.is_empty()
                 && let Err(error) = Box::pin(watch_channel(alerts, *channel, warned)).await
@@ -111,6 +136,30 @@ pub(crate) async fn watch(alerts: &Alerts) {
             }
         }
     }
+}
+
+/// Users choose their gateways, so there is at most one warning per hour, however many fail.
+async fn watch_gateways(alerts: &Alerts, warned: &mut HashSet<String>) -> Result<(), Refusal> {
+    let (now, language) = (alerts.engine.now_ms(), alerts.settings.language);
+    let mut failing = alerts.read(|reader| Ok(reader.failing_gateways(NAMED_GATEWAYS_MAX)?)).await?;
+    failing.retain(|gateway| gateway.since.saturating_add(GATEWAY_FAILURE_MS_MIN) <= now);
+    let Some(id) =
+        failing.iter().map(|gateway| gateway.since / HOUR_MS).max().map(|hour| format!("push {hour}"))
+    else {
+        warned.clear();
+        return Ok(());
+    };
+    if !warned.contains(&id) {
+        let people: u32 = failing.iter().map(|gateway| gateway.people).sum();
+        let mut text =
+            Texts::of(language).labelled(DeliveryTexts::of(language).gateway_failing, &people.to_string());
+        text.extend(
+            failing.iter().map(|gateway| format!("\n{}: {}", gateway.failure.gateway, gateway.failure.error)),
+        );
+        warn_officers(alerts, &id, &text).await?;
+        warned.insert(id);
+    }
+    Ok(())
 }
 
 /// `warned` has the ids of the current warnings. It only saves work: rooms recognise a warning that is sent again.

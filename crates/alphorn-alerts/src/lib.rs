@@ -10,6 +10,7 @@ mod automatic;
 mod board;
 mod call_list;
 pub mod cap;
+mod channel_status;
 mod chaser;
 mod check_ins;
 mod commands;
@@ -24,9 +25,11 @@ mod message;
 mod operations;
 mod people;
 mod plan;
+mod preview;
 mod principal;
 mod provider;
 mod push;
+mod reach;
 mod replies;
 mod report;
 mod roles;
@@ -34,8 +37,13 @@ mod rooms;
 pub mod rotas;
 mod schedule;
 mod service;
+mod sessions;
+mod sites;
 mod sms;
 mod sms_callback;
+mod sms_format;
+mod sms_presets;
+mod sms_replies;
 mod sms_report;
 pub mod sources;
 #[cfg(test)]
@@ -52,20 +60,24 @@ pub use access::officers;
 pub use answers::{answer_for, parse_choice};
 pub use api::{document, routes};
 pub use board::{Board, Summary, board};
+pub use channel_status::{ChannelList, ChannelStatus, GatewayStatus, ProviderStatus};
 pub use commands::{NewAlert, close, raise};
 pub use health::test_message;
 pub use link::LinkKey;
 pub use operations::{check_watcher, duty_officers};
-pub use people::parse_phone_number;
 pub use plan::fill_blanks;
 pub use principal::Principal;
-pub use provider::{Envelope, Provider, ProviderError, Route};
+pub use provider::{Envelope, Pace, Provider, ProviderError, Route};
+pub use reach::Reach;
 pub use report::report_csv;
 pub use roles::set_roles;
 pub use schedule::{Shift, Zone, final_shifts};
 pub use service::{Alerts, Settings};
-pub use sms::{BodyFormat, SmsGateway};
-pub use sms_report::{SmsCallback, SmsReport};
+pub use sites::routes as site_routes;
+pub use sms::SmsGateway;
+pub use sms_format::BodyFormat;
+pub use sms_presets::{SmsAccount, SmsPreset, SmsRequest};
+pub use sms_report::{ReceiptFields, SmsCallback, SmsReply, SmsReport};
 pub use watcher::{CheckResult, OnCheck, WatchSettings, WatchState, Watcher};
 
 use follower::{Trigger, follow};
@@ -77,8 +89,10 @@ use webhooks::sending;
 /// of them is chosen to work. Each channel has a follower of its own, so that a provider that hangs delays no other channel.
 pub async fn run_sender(alerts: Alerts) {
     let alerts = &alerts;
-    let send =
-        |channel| follow(alerts, Trigger::AlertFacts, move || delivery::send_external(alerts, channel));
+    let send = |channel| async move {
+        let pacers = delivery::Pacers::default();
+        follow(alerts, Trigger::AlertFacts, || delivery::send_external(alerts, channel, &pacers)).await;
+    };
     tokio::join!(
         supervise("alert timers", || follow(alerts, Trigger::AlertFacts, || chaser::fire_timers(alerts))),
         supervise("alert e-mail", || send(Channel::Email)),
@@ -89,8 +103,9 @@ pub async fn run_sender(alerts: Alerts) {
 }
 
 /// Runs the followers that need the log, until the future is dropped. Only the node with the lease runs this.
-pub async fn run(alerts: Alerts) {
-    let alerts = &Alerts { engine: alerts.engine.without_journal(), ..alerts };
+pub async fn run(mut alerts: Alerts) {
+    alerts.engine = alerts.engine.without_journal();
+    let alerts = &alerts;
     follower::catch_up(alerts).await;
     let _lease = alerts.sender.hold_lease();
     let started = alerts.engine.now_ms();
@@ -98,6 +113,8 @@ pub async fn run(alerts: Alerts) {
         supervise("alert chat", || follow(alerts, Trigger::AlertFacts, || delivery::send_chat(alerts))),
         supervise("alert replies", || follow(alerts, Trigger::AnyRecord, || replies::process(alerts))),
         supervise("alert providers", || health::watch(alerts)),
+        supervise("alerts to sites", || sites::run(alerts)),
+        supervise("ending sessions", || sessions::watch(alerts)),
         supervise("alert rooms", || follow(alerts, Trigger::RoleChanges, || rooms::prepare(alerts))),
         supervise("alert sources", || follow(alerts, Trigger::SourceFacts, || raising::process(
             alerts, started

@@ -10,7 +10,7 @@ use crate::{
     schedule::format_utc,
     service::Settings,
     sms_callback,
-    texts::{PhoneTexts, Texts},
+    texts::{DeliveryTexts, PhoneTexts, Texts},
 };
 
 /// A message about an alert.
@@ -68,7 +68,7 @@ pub(crate) fn compose(
         Notice::Alert => {
             let lines = vec![
                 alert.plan.text.clone(),
-                person_line(texts.sender, Some(&alert.sender))?,
+                texts.labelled(texts.sender, &Person::sender_of(reader, alert)?.name),
                 person_line(texts.deputy_of, recipient.deputy_of.as_deref())?,
                 how_to_answer(settings, alert, delivery),
                 sms_callback::reply_prompt(settings, alert, key),
@@ -76,6 +76,12 @@ pub(crate) fn compose(
             (severity_label(texts, alert.plan.severity), lines)
         }
         Notice::Filled => (texts.filled, vec![texts.filled_text.to_owned()]),
+        Notice::Hint => {
+            let own = DeliveryTexts::of(alert.plan.language);
+            let ways =
+                [how_to_answer(settings, alert, delivery), sms_callback::reply_prompt(settings, alert, key)];
+            (own.hint, [own.hint_text.to_owned()].into_iter().chain(ways).collect())
+        }
         Notice::Closure => closure_lines(texts, alert),
         Notice::Shortfall if key.channel == Channel::Voice => {
             (texts.shortfall, vec![texts.shortfall_text.to_owned()])

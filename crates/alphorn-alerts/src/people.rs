@@ -5,11 +5,13 @@ use alphorn_model::{
     alert::{Channel, is_service},
     cap::CAP_PREFIX,
     integration::SOURCE_PREFIX,
+    phone,
+    reach::Cause,
     work_profile::{EMAIL, PHONE},
 };
-use alphorn_store::{Account, Membership, Reader};
+use alphorn_store::{Account, Alert, Membership, Reader, Recipient};
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::service::Settings;
 
@@ -17,9 +19,10 @@ use crate::service::Settings;
 const FIELD_CHARS_MAX: usize = 100;
 
 /// A person.
-#[derive(Debug, Serialize, JsonSchema)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct Person {
-    /// The user id. For the sender of an alert, it can also be `source:` and the id of a source.
+    /// The user id. For the sender of an alert, it can also be `source:` and the id of a source, or `site:` and the
+    /// server name of another site.
     pub(crate) user_id: String,
     /// The display name, or the user id without one.
     pub(crate) name: String,
@@ -39,6 +42,19 @@ impl Person {
         };
         let name = name.unwrap_or_else(|| user.to_owned());
         Ok(Self { user_id: user.to_owned(), name })
+    }
+
+    pub(crate) fn sender_of(reader: &Reader<'_>, alert: &Alert) -> Result<Self, ReadError> {
+        let remote = alert.sender_name.clone().map(|name| Self { user_id: alert.sender.clone(), name });
+        remote.map_or_else(|| Self::find(reader, &alert.sender), Ok)
+    }
+
+    pub(crate) fn of_recipient(reader: &Reader<'_>, recipient: &Recipient) -> Result<Self, ReadError> {
+        let remote = recipient
+            .remote
+            .as_ref()
+            .map(|remote| Self { user_id: recipient.user.clone(), name: remote.name.clone() });
+        remote.map_or_else(|| Self::find(reader, &recipient.user), Ok)
     }
 
     pub(crate) fn find_optional(reader: &Reader<'_>, user: Option<&str>) -> Result<Option<Self>, ReadError> {
@@ -76,35 +92,46 @@ pub(crate) fn address(
     user: &str,
     channel: Channel,
 ) -> Result<Option<String>, ReadError> {
-    if !is_active(reader, user)? {
-        return Ok(None);
-    }
+    Ok(if is_active(reader, user)? { address_or_cause(reader, settings, user, channel)?.ok() } else { None })
+}
+
+/// Returns the address of a person with an active account, or why there is none.
+pub(crate) fn address_or_cause(
+    reader: &Reader<'_>,
+    settings: &Settings,
+    user: &str,
+    channel: Channel,
+) -> Result<Result<String, Cause>, ReadError> {
     Ok(match channel {
-        Channel::Chat => Some(user.to_owned()),
-        Channel::Email => profile_text(reader, user, EMAIL)?.filter(|address| address.contains('@')),
+        Channel::Chat => Ok(user.to_owned()),
+        Channel::Email => match profile_text(reader, user, EMAIL)? {
+            Some(address) if is_email_address(&address) => Ok(address),
+            Some(_) => Err(Cause::UnusableAddress),
+            None => Err(Cause::NoAddress),
+        },
         Channel::Sms | Channel::Voice => {
-            let numbers = [reader.alert_contact(user)?.mobile, profile_text(reader, user, PHONE)?];
-            numbers.into_iter().flatten().find_map(|number| allowed_number(settings, channel, &number))
+            let results = numbers(reader, user)?.map(|number| allowed_number(settings, channel, &number));
+            results.reduce(Result::or).unwrap_or(Err(Cause::NoAddress))
         }
     })
 }
 
-/// Returns a number in international format, if the channel may use it.
-pub(crate) fn allowed_number(settings: &Settings, channel: Channel, text: &str) -> Option<String> {
-    let number = parse_phone_number(text, settings.country_code)?;
-    let prefixes = if channel == Channel::Voice { &settings.voice.prefixes } else { &settings.sms_prefixes };
-    prefixes.iter().any(|prefix| number.starts_with(prefix)).then_some(number)
+fn is_email_address(text: &str) -> bool {
+    text.split_once('@')
+        .is_some_and(|(name, host)| !name.is_empty() && !host.is_empty() && !host.contains([' ', '@']))
 }
 
-/// Converts a phone number as people write it into the format of E.164. Extensions result in `None`.
-#[must_use]
-pub fn parse_phone_number(text: &str, country_code: Option<u16>) -> Option<String> {
-    let compact: String =
-        text.replace("(0)", "").chars().filter(|c| !c.is_whitespace() && !"-/().".contains(*c)).collect();
-    let digits = match compact.strip_prefix('+').or_else(|| compact.strip_prefix("00")) {
-        Some(digits) => digits.to_owned(),
-        None => format!("{}{}", country_code?, compact.strip_prefix('0')?),
-    };
-    let is_valid = (8..=15).contains(&digits.len()) && digits.bytes().all(|byte| byte.is_ascii_digit());
-    (is_valid && !digits.starts_with('0')).then(|| format!("+{digits}"))
+/// Returns the phone numbers of a person as they are written, the preferred one first.
+pub(crate) fn numbers(
+    reader: &Reader<'_>,
+    user: &str,
+) -> Result<impl Iterator<Item = String> + use<>, ReadError> {
+    Ok([reader.alert_contact(user)?.mobile, profile_text(reader, user, PHONE)?].into_iter().flatten())
+}
+
+/// Returns a number in international format, if the channel may use it.
+pub(crate) fn allowed_number(settings: &Settings, channel: Channel, text: &str) -> Result<String, Cause> {
+    let number = phone::parse(text, settings.country_code).map_err(|_| Cause::UnusableAddress)?;
+    let prefixes = if channel == Channel::Voice { &settings.voice.prefixes } else { &settings.sms_prefixes };
+    prefixes.iter().any(|prefix| number.starts_with(prefix)).then_some(number).ok_or(Cause::NumberNotAllowed)
 }

@@ -26,12 +26,21 @@ pub enum ProviderError {
     /// It does not work at the moment.
     #[error("{0}")]
     Unavailable(String),
-    /// It works, and wants to receive this message later.
+    /// It works, and wants to receive this message later, perhaps after a stated time.
     #[error("{0}")]
-    Deferred(String),
+    Deferred(String, Option<Duration>),
     /// It works, and refuses this message permanently.
     #[error("{0}")]
     Refused(String),
+}
+
+/// How fast a provider takes messages.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Pace {
+    /// Most messages at the same time.
+    pub parallel_max: Option<u16>,
+    /// Most messages within a minute.
+    pub per_minute_max: Option<u32>,
 }
 
 /// A mail server or SMS gateway.
@@ -41,6 +50,11 @@ pub trait Provider: Send + Sync + 'static {
 
     /// Hands a message over.
     fn send<'a>(&'a self, envelope: &'a Envelope) -> BoxFuture<'a, Result<(), ProviderError>>;
+
+    /// Its known limits. It can also ask to wait.
+    fn pace(&self) -> Pace {
+        Pace::default()
+    }
 
     /// Tests the provider without sending a message, if that is possible.
     fn check(&self) -> Option<BoxFuture<'_, Result<(), ProviderError>>> {

@@ -14,7 +14,7 @@ use futures_util::future::join_all;
 use serde_json::{Value, json};
 
 use crate::{
-    answers::{parse_choice, without_quotation},
+    answers::{parse_choice, says_more, without_quotation},
     follower::NextRound,
     plan::NOTE_CHARS_MAX,
     rooms::{self, ALERT_FIELD},
@@ -212,17 +212,19 @@ impl Context<'_> {
 
     fn interpret(&self, alert: &Alert, text: &str, is_reaction: bool) -> Effect {
         let (id, user, texts) = (alert.id.clone(), self.reply.user.clone(), Texts::of(alert.plan.language));
+        let line =
+            without_quotation(text).replace(char::is_control, " ").chars().take(NOTE_CHARS_MAX).collect();
+        let remark = AlertProgressFact::Remarked { alert: id.clone(), user: user.clone(), text: line };
         if let Some(choice) = parse_choice(text, &alert.plan.answers) {
             let answer = Answer { choice, way: AnswerWay::Chat, at: self.reply.time, by: None };
             let answered =
                 AlertProgressFact::Answered { alert: id, user, answer, event: Some(self.reply.position) };
-            return Effect { facts: vec![answered], hint: None };
+            let remark = says_more(text, choice, &alert.plan.answers).then_some(remark);
+            return Effect { facts: [answered].into_iter().chain(remark).collect(), hint: None };
         }
         if is_reaction {
             return Effect { facts: vec![self.seen(id)], hint: Some(texts.not_an_answer) };
         }
-        let text = without_quotation(text).chars().filter(|c| !c.is_control()).take(NOTE_CHARS_MAX).collect();
-        let facts = vec![self.seen(id.clone()), AlertProgressFact::Remarked { alert: id, user, text }];
-        Effect { facts, hint: Some(texts.remark_noted) }
+        Effect { facts: vec![self.seen(id), remark], hint: Some(texts.remark_noted) }
     }
 }

@@ -32,7 +32,7 @@ pub fn report_csv(reader: &Reader<'_>, alert: &Alert) -> Result<String, ReadErro
                 alert.drill.to_string(),
                 time(Some(alert.raised_at)),
                 cell(&recipient.user),
-                cell(&Person::find(reader, &recipient.user)?.name),
+                cell(&Person::of_recipient(reader, &recipient)?.name),
                 cell(&recipient.department),
                 cell(recipient.deputy_of.as_deref().unwrap_or_default()),
                 name_of(stage),

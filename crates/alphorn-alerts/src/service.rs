@@ -1,16 +1,20 @@
 //! The alert service: what its endpoints and followers share.
 
-use std::{net::Ipv4Addr, sync::Arc};
+use std::{
+    net::Ipv4Addr,
+    sync::{Arc, OnceLock, Weak},
+};
 
 use alphorn_egress::Egress;
 use alphorn_engine::{AlertSender, Engine, ReadError, budget::Caller};
+use alphorn_http::{App, SignInRules, federation::Federation};
 use alphorn_model::{
     Aggregate, Fact, OwnedUserId, Refusal, RoomVersionId, UserId,
     alert::{Channel, Language, SERVICE_LOCALPART},
     fact::{AlertProgressFact, AlertSetupFact, CapFact, RotaFact, SourceFact, WebhookFact},
 };
 use alphorn_store::Reader;
-use tokio::sync::watch;
+use tokio::sync::{Mutex, watch};
 
 use crate::{link::LinkKey, provider::Route, sms_report::SmsCallback, voice::Voice};
 
@@ -67,6 +71,17 @@ pub struct Alerts {
     pub(crate) source_facts: watch::Receiver<()>,
     /// Changes when a webhook is saved or deleted.
     pub(crate) webhook_changes: watch::Receiver<()>,
+    /// Replies from one number are judged one after another.
+    pub(crate) reply_locks: Arc<[Mutex<()>; REPLY_LOCKS]>,
+    neighbours: Arc<OnceLock<Neighbours>>,
+}
+
+const REPLY_LOCKS: usize = 64;
+
+/// What starts after the alert service. The references are weak, because sign-in raises alerts, too.
+struct Neighbours {
+    federation: Option<Weak<dyn Federation>>,
+    policies: Option<Weak<dyn SignInRules>>,
 }
 
 impl Alerts {
@@ -109,16 +124,38 @@ impl Alerts {
                 matches!(fact, Fact::Cap(CapFact::Saved(..) | CapFact::Deleted {}))
             }),
             source_facts: on(
-                |fact| matches!(fact, Fact::Source(fact) if !matches!(fact, SourceFact::Called {})),
+                |fact| matches!(fact, Fact::Source(fact) if !matches!(fact, SourceFact::Called {} | SourceFact::RequestRefused(_))),
             ),
             webhook_changes: on(|fact| {
                 matches!(fact, Fact::Webhook(WebhookFact::Saved { .. } | WebhookFact::Deleted(_)))
             }),
+            reply_locks: Arc::new(std::array::from_fn(|_| Mutex::default())),
+            neighbours: Arc::default(),
             engine,
             sender,
             settings: Arc::new(settings),
             user,
         })
+    }
+
+    /// Gives the service the connections to other sites and the policies for sessions, before requests are served.
+    pub fn connect(&self, app: &App) {
+        let policies = app.sign_in_rules().filter(|rules| rules.has_policies()).map(Arc::downgrade);
+        self.neighbours
+            .get_or_init(|| Neighbours { federation: app.federation().map(Arc::downgrade), policies });
+    }
+
+    pub(crate) fn is_connected(&self) -> bool {
+        self.neighbours.get().is_some()
+    }
+
+    pub(crate) fn federation(&self) -> Option<Arc<dyn Federation>> {
+        self.neighbours.get()?.federation.as_ref()?.upgrade()
+    }
+
+    /// The rules for signing in, if they can end sessions.
+    pub(crate) fn policies(&self) -> Option<Arc<dyn SignInRules>> {
+        self.neighbours.get()?.policies.as_ref()?.upgrade()
     }
 
     /// Reads for a follower. These reads have their own share of the store, and do not wait for other background work.

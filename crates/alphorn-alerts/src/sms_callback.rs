@@ -3,21 +3,23 @@
 use alphorn_engine::budget::{Caller, Subject};
 use alphorn_http::{App, RawBody, Result, bearer_token};
 use alphorn_model::{
-    ErrorCode, Refusal,
-    alert::{Answer, AnswerWay, Channel, Stage},
+    ErrorCode, Position, Refusal,
+    alert::{Channel, DeliveryOutcome, Notice, Stage},
     fact::{AlertProgressFact, DeliveryKey},
+    feature_level, phone,
 };
-use alphorn_store::Alert;
+use alphorn_store::{Alert, Recipient};
 use axum::{
     Extension,
     extract::{FromRequest as _, Request, State},
+    response::{IntoResponse as _, Response},
 };
+use http::header;
 
 use crate::{
-    answers,
     link::{ID_CHARS, token_hash},
-    people::{address, parse_phone_number},
     service::{Alerts, Settings},
+    sms_replies,
     sms_report::SmsReport,
     texts::{PhoneTexts, Texts},
 };
@@ -25,9 +27,6 @@ use crate::{
 pub(crate) const PATH: &str = "/_alphorn/v1/alerts/channels/sms/callback";
 
 const BODY_BYTES_MAX: usize = 16 << 10;
-
-/// Most recipients whose codes are compared with a reply. One of 256 recipients of open alerts is a candidate.
-const CANDIDATES_MAX: usize = 2_000;
 
 /// The lines of a text message that offer a reply. Any gateway may send it, so all of them have to report replies.
 pub(crate) fn reply_prompt(settings: &Settings, alert: &Alert, key: &DeliveryKey) -> String {
@@ -41,13 +40,13 @@ pub(crate) fn reply_prompt(settings: &Settings, alert: &Alert, key: &DeliveryKey
     Texts::of(language).labelled(PhoneTexts::of(language).or_reply, &answers.join(", "))
 }
 
-/// Reports that mean nothing succeed, too, so that the gateway does not repeat them. The response is empty, because some
+/// Reports that mean nothing succeed, too, so that the gateway does not repeat them. The response has no text, because some
 /// gateways send it to the phone.
 pub(crate) async fn receive(
     State(app): State<App>,
     Extension(alerts): Extension<Alerts>,
     request: Request,
-) -> Result<&'static str> {
+) -> Result<Response> {
     let ((parts, body), settings) = (request.into_parts(), &alerts.settings);
     let hash = bearer_token(&parts).map(|token| token_hash(&token));
     let callback = settings.sms_callbacks.iter().find(|callback| Some(token_hash(&callback.token)) == hash);
@@ -59,20 +58,26 @@ pub(crate) async fn receive(
         return Err(Refusal::new(ErrorCode::TooLarge, "request too large").into());
     }
     match callback.parse(&query, &body) {
-        Some(SmsReport::Receipt(id)) => record_receipt(&alerts, id).await?,
-        Some(SmsReport::Reply { from, number }) => {
+        Some(SmsReport::Receipt(id)) => record_receipt(&alerts, id, true).await?,
+        Some(SmsReport::Failure(id)) => record_receipt(&alerts, id, false).await?,
+        Some(SmsReport::Reply(reply)) => {
             // Many gateways omit the plus sign.
-            let parse = |text: &str| parse_phone_number(text, settings.country_code);
-            let Some(from) = parse(&from).or_else(|| parse(&format!("+{from}"))) else { return Ok("") };
+            let parse = |text: &str| phone::parse(text, settings.country_code).ok();
+            let from =
+                parse(&reply.from).or_else(|| parse(&format!("+{}", reply.from.trim()))).unwrap_or_default();
             app.limits().check("alert reply", Subject::User(from.clone()))?;
-            record_reply(&alerts, from, number).await?;
+            Box::pin(sms_replies::receive(&alerts, from, reply)).await?;
         }
         None => {}
     }
-    Ok("")
+    Ok(if callback.expects_xml() {
+        ([(header::CONTENT_TYPE, "text/xml")], "<Response/>").into_response()
+    } else {
+        "".into_response()
+    })
 }
 
-async fn record_receipt(alerts: &Alerts, id: String) -> Result<(), Refusal> {
+async fn record_receipt(alerts: &Alerts, id: String, is_delivered: bool) -> Result<(), Refusal> {
     let now = alerts.engine.now_ms();
     let read = alerts.engine.read(move |reader| {
         let Some((alert, handle)) = id.get(..ID_CHARS).zip(id.get(ID_CHARS..2 * ID_CHARS)) else {
@@ -81,36 +86,16 @@ async fn record_receipt(alerts: &Alerts, id: String) -> Result<(), Refusal> {
         let (found, stage) =
             (reader.alert(alert)?.zip(reader.recipient_by_handle(alert, handle)?), Stage::OnDevice);
         let news = found.filter(|(alert, recipient)| alert.is_open(now) && recipient.stage < stage);
-        Ok(news.map(|(alert, recipient)| AlertProgressFact::Reached {
-            alert: alert.id,
-            user: recipient.user,
-            stage,
-        }))
+        let Some((Alert { id: alert, .. }, Recipient { user, attempts, .. })) = news else { return Ok(None) };
+        if is_delivered {
+            return Ok(Some(AlertProgressFact::Reached { alert, user, stage }));
+        }
+        let (channel, outcome) = (Channel::Sms, DeliveryOutcome::Undelivered);
+        let is_news = attempts.get(&channel).is_none_or(|(last, _)| *last != outcome)
+            && reader.feature_level()? >= feature_level::THIRD;
+        // This cause matches no message that waits, such as a reminder.
+        let key = DeliveryKey { alert, user, channel, notice: Notice::Alert, cause: Position::START };
+        Ok(is_news.then_some(AlertProgressFact::AttemptEnded(key, outcome)))
     });
     alerts.record(read.await?.into_iter().collect()).await
-}
-
-async fn record_reply(alerts: &Alerts, from: String, number: u32) -> Result<(), Refusal> {
-    let (settings, code) = (alerts.settings.clone(), number / 10);
-    let read = alerts.engine.read(move |reader| {
-        for (alert, user) in
-            reader.open_recipients_by_handle(&format!("{:02x}", code % 256), CANDIDATES_MAX)?
-        {
-            if settings.link_key.reply_code(&alert, &user) == code
-                && address(reader, &settings, &user, Channel::Sms)?.as_ref() == Some(&from)
-            {
-                return Ok(Some((alert, user)));
-            }
-        }
-        Ok(None)
-    });
-    let Some((alert, user)) = read.await? else {
-        return if alerts.engine.is_behind() { Err(Refusal::node_behind()) } else { Ok(()) };
-    };
-    let answer =
-        Answer { choice: (number % 10) as u8, way: AnswerWay::Sms, at: alerts.engine.now_ms(), by: None };
-    match answers::record(&alerts.engine, &alert, &user, answer, Vec::new()).await {
-        Err(refusal) if matches!(refusal.code, ErrorCode::BadState | ErrorCode::InvalidParam) => Ok(()),
-        result => result,
-    }
 }

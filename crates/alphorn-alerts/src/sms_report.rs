@@ -1,59 +1,151 @@
-//! What SMS gateways report. The configuration names the fields, so that no code is specific to a vendor.
+//! What SMS gateways report. The configuration or a preset names the fields.
 
+use alphorn_model::TimestampMs;
+use alphorn_payloads::{decode_text, form_fields};
+use jiff::{Timestamp, civil::DateTime, tz::Offset};
 use serde_json::Value;
 
-/// How a gateway reports. A field is a JSON pointer, or the name of a parameter of the query or of a form.
+/// The statuses with which most gateways report that a message has not reached the phone.
+const FAILURES: [&str; 6] = ["failed", "undelivered", "undeliverable", "undeliv", "rejected", "expired"];
+
+/// The fields in which gateways have the id of a reply, and its time. Case and punctuation do not matter.
+const ID_FIELDS: [&str; 6] = ["messagesid", "messageid", "msgid", "smssid", "smsid", "id"];
+const TIME_FIELDS: [&str; 7] =
+    ["messagetimestamp", "sentat", "datesent", "receivedat", "timestamp", "time", "date"];
+
+/// How a gateway reports. A field is a JSON pointer, or the name of a parameter of the query, a form or a JSON object.
 pub struct SmsCallback {
     /// Authenticates the gateway.
     pub token: String,
     /// The fields with the sender and the text of a reply.
     pub reply: Option<[String; 2]>,
-    /// The fields with the id and the status of a message, and the status which means that the phone has it.
-    pub receipt: Option<[String; 3]>,
+    /// The fields of a delivery receipt.
+    pub receipt: Option<ReceiptFields>,
+}
+
+/// How a gateway reports what became of a message.
+pub struct ReceiptFields {
+    /// The field with its id.
+    pub id: String,
+    /// The field with its status.
+    pub status: String,
+    /// The status which means that the phone has it.
+    pub delivered: String,
+    /// The statuses which mean that it will never have it, in addition to the usual words.
+    pub failures: &'static [&'static str],
+}
+
+/// A text message from a phone.
+#[derive(Debug)]
+pub struct SmsReply {
+    /// The sender, as the gateway writes it.
+    pub from: String,
+    /// The text.
+    pub text: String,
+    /// The gateway's id of the message.
+    pub id: Option<String>,
+    /// When it was sent.
+    pub sent_at: Option<TimestampMs>,
 }
 
 /// What a gateway reports.
 #[derive(Debug)]
 pub enum SmsReport {
-    /// Somebody sent the number of an answer.
-    Reply {
-        /// The sender, as the gateway writes it.
-        from: String,
-        /// The reply code, followed by the digit of the answer.
-        number: u32,
-    },
+    /// Somebody has replied.
+    Reply(SmsReply),
     /// The message with this id has reached the phone.
     Receipt(String),
+    /// The message with this id will not reach it.
+    Failure(String),
+}
+
+/// The parameters of a request.
+struct Fields {
+    json: Value,
+    form: Vec<(String, Vec<u8>)>,
+}
+
+fn text_of(value: &Value) -> Option<String> {
+    (!value.is_null()).then(|| value.as_str().map_or_else(|| value.to_string(), str::to_owned))
+}
+
+impl Fields {
+    fn parse(query: &str, body: &[u8]) -> Self {
+        let json: Option<Value> = alphorn_model::json::parse(decode_text(body, None).as_bytes()).ok();
+        // A text within JSON must not pass for a parameter.
+        let form = form_fields(query.as_bytes())
+            .chain(form_fields(if json.is_some() { &[] } else { body }))
+            .collect();
+        Self { json: json.unwrap_or_default(), form }
+    }
+
+    fn bytes(&self, name: &str) -> Option<&[u8]> {
+        self.form.iter().find(|(key, _)| key == name).map(|(_, value)| value.as_slice())
+    }
+
+    fn get(&self, name: &str, charset: Option<&str>) -> Option<String> {
+        if name.starts_with('/') {
+            return text_of(self.json.pointer(name)?);
+        }
+        self.bytes(name)
+            .map(|bytes| decode_text(bytes, charset).into_owned())
+            .or_else(|| text_of(self.json.get(name)?))
+    }
+
+    /// Returns the first of some fields that stands next to the field `neighbour`.
+    fn find<T>(&self, neighbour: &str, names: &[&str], parse: impl Fn(String) -> Option<T>) -> Option<T> {
+        let parent = self.json.pointer(neighbour.rsplit_once('/').map_or("", |(parent, _)| parent));
+        let in_json =
+            parent.and_then(Value::as_object).into_iter().flatten().map(|(key, value)| (key, text_of(value)));
+        let in_form = self.form.iter().map(|(key, value)| (key, String::from_utf8(value.clone()).ok()));
+        let all: Vec<_> = in_form
+            .chain(in_json)
+            .map(|(key, value)| (key.replace(['_', '-'], "").to_ascii_lowercase(), value))
+            .collect();
+        names.iter().find_map(|name| {
+            parse(all.iter().find(|(key, _)| key == name)?.1.clone().filter(|value| !value.is_empty())?)
+        })
+    }
+}
+
+/// Parses seconds or milliseconds since the Unix epoch, or a date with a time. Without an offset, it is in UTC.
+fn parse_time(text: &str) -> Option<TimestampMs> {
+    let in_utc = |time: DateTime| Offset::UTC.to_timestamp(time).ok();
+    let time = match (text.parse::<u64>(), text.len()) {
+        (Ok(seconds), 10) => return Some(seconds * 1_000),
+        (Ok(milliseconds), 13) => return Some(milliseconds),
+        (Ok(_), _) => in_utc(DateTime::strptime("%Y%m%d%H%M%S", text).ok()?)?,
+        (Err(_), _) => text.parse::<Timestamp>().ok().or_else(|| in_utc(text.parse().ok()?))?,
+    };
+    u64::try_from(time.as_millisecond()).ok()
 }
 
 impl SmsCallback {
     /// Returns what a request reports, if that matters.
     #[must_use]
     pub fn parse(&self, query: &str, body: &[u8]) -> Option<SmsReport> {
-        let json: Option<Value> = alphorn_model::json::parse(body).ok();
-        let field = |name: &str| {
-            if name.starts_with('/') {
-                let value = json.as_ref()?.pointer(name)?;
-                return Some(value.as_str().map_or_else(|| value.to_string(), str::to_owned));
-            }
-            // A text within JSON must not pass for a parameter.
-            let form = form_urlencoded::parse(if json.is_some() { &[] } else { body });
-            Some(
-                form_urlencoded::parse(query.as_bytes())
-                    .chain(form)
-                    .find(|(key, _)| key == name)?
-                    .1
-                    .into_owned(),
-            )
-        };
-        if let Some([id, status, delivered]) = &self.receipt
-            && field(status).as_ref() == Some(delivered)
-            && let Some(id) = field(id)
+        let fields = Fields::parse(query, body);
+        if let Some(receipt) = &self.receipt
+            && let Some((id, status)) = fields.get(&receipt.id, None).zip(fields.get(&receipt.status, None))
         {
-            return Some(SmsReport::Receipt(id));
+            let is = |other: &&str| status.eq_ignore_ascii_case(other);
+            if is(&receipt.delivered.as_str()) {
+                return Some(SmsReport::Receipt(id));
+            } else if FAILURES.iter().chain(receipt.failures).any(is) {
+                return Some(SmsReport::Failure(id));
+            }
         }
         let [from, text] = self.reply.as_ref()?;
-        let (from, text) = (field(from)?, field(text)?.replace(char::is_whitespace, ""));
-        Some(SmsReport::Reply { from, number: text.trim_end_matches(['.', '!']).parse().ok()? })
+        Some(SmsReport::Reply(SmsReply {
+            id: fields.find(text, &ID_FIELDS, Some),
+            sent_at: fields.find(text, &TIME_FIELDS, |time| parse_time(&time)),
+            from: fields.get(from, None)?,
+            text: fields.get(text, fields.get("charset", None).as_deref())?,
+        }))
+    }
+
+    /// Returns true if the gateway is Twilio, which reports an error unless the response is TwiML.
+    pub(crate) fn expects_xml(&self) -> bool {
+        self.reply.as_ref().is_some_and(|fields| fields == &["From", "Body"])
     }
 }

@@ -4,6 +4,7 @@
 mod formats;
 pub(crate) mod intake;
 pub(crate) mod raising;
+pub(crate) mod refusals;
 mod setup;
 
 use alphorn_model::{TimestampMs, integration::Source};

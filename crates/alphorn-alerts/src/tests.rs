@@ -2,28 +2,40 @@
 
 use alphorn_model::alert::{Roles, Severity};
 
-use crate::{BodyFormat, Envelope, LinkKey, parse_choice, parse_phone_number, roles::immediate_part};
+use crate::{BodyFormat, Envelope, LinkKey, parse_choice, roles::immediate_part};
 
 #[test]
-fn only_a_digit_or_the_text_of_an_answer_is_an_answer() {
+fn only_a_plain_answer_counts_in_a_chat() {
     let answers = ["Déjà là".to_owned(), "Cannot come".to_owned()];
-    for text in ["1", " 1. ", "1️⃣", "deja la!", "1 Déjà là", "> <@a:b> 2 Cannot come\n> 2\n\n1"] {
+    for text in [
+        "1",
+        " 1. ",
+        "1️⃣",
+        "deja la!",
+        "1 Déjà là",
+        "1 = déjà là, salle 3",
+        "1\nSent from my phone",
+        "> <@a:b> 2 Cannot come\n> 2\n\n1",
+    ] {
         assert_eq!(parse_choice(text, &answers), Some(1), "{text}");
     }
-    for text in ["", "0", "3", "12", "2 minutes", "1 Cannot come", "come", "1?", "👍", "> 1"] {
+    for text in [
+        "",
+        "0",
+        "3",
+        "12",
+        "2 minutes",
+        "1 Cannot come",
+        "come",
+        "1?",
+        "1\n2",
+        "pas déjà là",
+        "1\ncannot come",
+        "👍",
+        "> 1",
+    ] {
         assert_eq!(parse_choice(text, &answers), None, "{text}");
     }
-}
-
-#[test]
-fn phone_numbers_are_converted_to_international_format() {
-    for text in ["+41 79 555 01 02", "0041795550102", "079/555.01-02", "+41 (0)79 555 01 02"] {
-        assert_eq!(parse_phone_number(text, Some(41)).as_deref(), Some("+41795550102"), "{text}");
-    }
-    for text in ["", "4401", "0441", "+41795550102,12", "+41795550102&to=1", "+0795550102"] {
-        assert_eq!(parse_phone_number(text, Some(41)), None, "{text}");
-    }
-    assert_eq!(parse_phone_number("079 555 01 02", None), None);
 }
 
 #[test]

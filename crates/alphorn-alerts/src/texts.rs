@@ -1,11 +1,13 @@
 //! The words that the server adds to alerts, in the languages of the web client.
 
+mod delivery;
 mod incidents;
 mod on_call;
 mod phone;
 
 use alphorn_model::alert::Language;
 
+pub(crate) use delivery::DeliveryTexts;
 pub(crate) use incidents::IncidentTexts;
 pub(crate) use on_call::OnCallTexts;
 pub(crate) use phone::PhoneTexts;

@@ -4,6 +4,7 @@ use alphorn_engine::ReadError;
 use alphorn_model::{
     Aggregate, Fact, RawJson, Refusal,
     fact::{AccountFact, IdentityFact, ProvisioningFact},
+    phone,
     provisioning::{DirectoryPerson, DirectorySource, EntryKind, PersonStatus},
     work_profile::{DEPARTMENT, EMAIL, PHONE, ROLE, SITE},
 };
@@ -67,7 +68,7 @@ impl Directory {
                 return Ok((Vec::new(), (Outcome::Conflict, false)));
             }
             let was_admin = reader.account(&id)?.is_some_and(|account| account.admin);
-            let (facts, outcome) = decide(reader, &id, update.entry.clone())?;
+            let (facts, outcome) = decide(reader, &id, update.entry.clone(), app.config().country_code)?;
             Ok((facts, (outcome, was_admin)))
         });
         let (outcome, was_admin) = decision.await?;
@@ -125,6 +126,7 @@ fn decide(
     reader: &Reader<'_>,
     user: &str,
     mut entry: DirectoryPerson,
+    country_code: Option<u16>,
 ) -> Result<(Vec<Fact>, Outcome), ReadError> {
     let (account, old) = (reader.account(user)?, reader.linked_person(user)?);
     let (is_admin, is_locked) =
@@ -149,7 +151,8 @@ fn decide(
     }
     let problem =
         change_openid(reader, user, (old.as_ref(), is_admin && same.is_some()), &mut entry, &mut facts)?;
-    let profile = profile_facts(reader, user, same.map(|same| &same.entry), &entry)?;
+    let profile = profile_facts(reader, user, same.map(|same| &same.entry), &entry, country_code)?;
+    let problem = problem.or_else(|| phone_problem(&entry, country_code));
     if same.is_some() && !profile.is_empty() {
         facts.push(audit(action("people.import", user)));
     }
@@ -272,12 +275,21 @@ fn profile_changed(key: &str, value: Option<&String>) -> Result<Fact, Refusal> {
     Ok(Fact::Account(AccountFact::ProfileChanged { key: key.to_owned(), value }))
 }
 
+/// Reports a phone number that nobody can dial. It does not keep the person out.
+pub(crate) fn phone_problem(entry: &DirectoryPerson, country_code: Option<u16>) -> Option<Problem> {
+    let number = entry.fields.get(PHONE).filter(|_| entry.status == PersonStatus::Active)?;
+    phone::for_profile(number, country_code)
+        .err()
+        .map(|_| Problem::new(ProblemKind::InvalidPhone, &entry.name))
+}
+
 /// Writes the fields that have changed in the directory. Other fields stay as the user has set them.
 fn profile_facts(
     reader: &Reader<'_>,
     user: &str,
     old: Option<&DirectoryPerson>,
     entry: &DirectoryPerson,
+    country_code: Option<u16>,
 ) -> Result<Vec<Fact>, ReadError> {
     let mut facts = Vec::new();
     for key in FIELDS {
@@ -285,7 +297,10 @@ fn profile_facts(
         if value == old.and_then(|old| old.fields.get(key)) || (key == DISPLAY_NAME && value.is_none()) {
             continue;
         }
-        facts.push(profile_changed(key, value)?);
+        // A damaged number stays as it is, so that the pages of alerts can say what is wrong.
+        let number =
+            value.filter(|_| key == PHONE).and_then(|text| phone::for_profile(text, country_code).ok());
+        facts.push(profile_changed(key, number.as_ref().or(value))?);
         // The previous address may belong to somebody else, who has received the invitation.
         if key == EMAIL && reader.invitation(user)?.is_some() {
             facts.push(Fact::Account(AccountFact::InvitationEnded {}));

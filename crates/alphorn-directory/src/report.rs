@@ -44,6 +44,8 @@ pub(crate) enum ProblemKind {
     GroupNameTaken,
     /// There are too many people, groups or members.
     TooMany,
+    /// The phone number cannot be dialled. The rest of the entry was taken.
+    InvalidPhone,
 }
 
 impl ProblemKind {

@@ -10,7 +10,7 @@ mod patch;
 mod query;
 mod request;
 mod schema;
-mod users;
+pub(crate) mod users;
 
 use alphorn_http::App;
 use axum::{

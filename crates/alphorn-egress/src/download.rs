@@ -90,7 +90,7 @@ impl Egress {
                 .body(Full::new(Bytes::new()))
                 .map_err(invalid_request)?;
             let mut connection = self.connect(&target).await?;
-            let response = connection.sender.send_request(request).await.map_err(connection_error)?;
+            let response = connection.send(request).await?;
             match response.status().as_u16() {
                 200 => {
                     check_headers(response.headers(), content_types)?;

@@ -19,11 +19,16 @@ impl Destinations {
     /// Returns true if requests can go to this address of a host.
     #[must_use]
     pub fn include(&self, host: &str, address: IpAddr) -> bool {
+        is_public(address) || self.trusts(host)
+    }
+
+    /// Returns true if requests can go to any address of a host.
+    #[must_use]
+    pub fn trusts(&self, host: &str) -> bool {
         match self {
             Self::All => true,
             Self::Public { internal_hosts } => {
-                is_public(address)
-                    || internal_hosts.iter().any(|internal| internal.eq_ignore_ascii_case(host))
+                internal_hosts.iter().any(|internal| internal.eq_ignore_ascii_case(host))
             }
         }
     }

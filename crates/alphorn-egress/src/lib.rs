@@ -1,13 +1,15 @@
 //! Layer 1: outgoing requests. Every request of this server to another one is sent by [`Egress`]. The address is
 //! resolved once, checked by the filter, and connected to as checked, so that a DNS change in between has no effect.
 //! Time and size are limited, and each redirect is checked like a new request. TLS uses the certificates of the
-//! operating system and those that the administrator adds.
+//! operating system and those that the administrator adds. A proxy receives the checked address instead of the name.
 
 mod download;
 mod exchange;
 mod filter;
 mod mute;
+mod network;
 mod pinned;
+mod proxy;
 mod tcp;
 mod url;
 mod webhook;
@@ -15,9 +17,12 @@ mod webhook;
 use std::{net::SocketAddr, sync::Arc, time::Duration};
 
 use bytes::Bytes;
-use http::{Method, Request, header, request::Builder};
+use http::{Method, Request, Response, header, request::Builder};
 use http_body_util::Full;
-use hyper::client::conn::http1::{self, SendRequest};
+use hyper::{
+    body::Incoming,
+    client::conn::http1::{self, SendRequest},
+};
 use hyper_util::rt::TokioIo;
 use rustls::{ClientConfig, RootCertStore};
 use rustls_pki_types::{CertificateDer, ServerName, pem::PemObject as _};
@@ -31,8 +36,11 @@ use tokio_rustls::TlsConnector;
 use url::Target;
 
 pub use download::{Download, DownloadStream};
+pub use exchange::retry_after;
 pub use filter::{Destinations, is_public};
 pub use mute::{check_unmuted, set_muted, wait_until_unmuted};
+pub use network::{organisation_roots, parse_roots, proxy_for, set_network};
+pub use proxy::Proxy;
 pub use url::{origin, resolve_reference};
 pub use webhook::{SignedWebhook, format_webhook_secret, hmac_sha256};
 
@@ -54,6 +62,9 @@ pub enum EgressError {
     /// A certificate is invalid.
     #[error("invalid certificate: {0}")]
     Certificates(String),
+    /// The proxy cannot be used.
+    #[error("the proxy {0}")]
+    Proxy(String),
     /// The request took too long.
     #[error("the request timed out")]
     TimedOut,
@@ -92,6 +103,7 @@ impl Egress {
         let (trusted_count, _) =
             roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
         tracing::debug!(trusted_count, "loaded the certificates of the operating system");
+        roots.add_parsable_certificates(organisation_roots());
         for certificate in extra_ca_pem.into_iter().flat_map(CertificateDer::pem_slice_iter) {
             let certificate = certificate.map_err(|error| EgressError::Certificates(error.to_string()))?;
             roots.add(certificate).map_err(|error| EgressError::Certificates(error.to_string()))?;
@@ -116,7 +128,35 @@ impl Egress {
     }
 
     async fn connect(&self, target: &Target) -> Result<Connection, EgressError> {
-        Connection::open(self.open_stream(target).await?).await
+        // Proxies usually open tunnels only to the port of HTTPS.
+        let Some(proxy) = proxy_for(&target.host).filter(|_| !target.secure) else {
+            return Connection::open(self.open_stream(target).await?, None).await;
+        };
+        let authority = proxy::authority(&self.host_for(&proxy, target).await?, target.port);
+        Connection::open(proxy.connect().await?, Some((proxy, authority))).await
+    }
+
+    /// Returns the name of a target if all of its addresses are allowed, and otherwise one address that is.
+    async fn host_for(
+        &self,
+        proxy: &Proxy,
+        Target { host, port, .. }: &Target,
+    ) -> Result<String, EgressError> {
+        check_unmuted()?;
+        if self.destinations.trusts(host) || proxy.resolves(host) {
+            return Ok(host.clone());
+        }
+        match self
+            .resolve(host, *port)
+            .await
+            .map(|addresses| addresses.into_iter().min_by_key(SocketAddr::is_ipv6))
+        {
+            Ok(Some(address)) => Ok(address.ip().to_string()),
+            Err(error @ EgressError::Forbidden(_)) => Err(error),
+            _ => Err(EgressError::Url(
+                "its host cannot be looked up here, and is not in `egress.proxy_resolves`",
+            )),
+        }
     }
 
     /// Connects to the host of an `http` or `https` URL, for a WebSocket. The caller limits what it reads.
@@ -131,8 +171,12 @@ impl Egress {
     }
 
     async fn open_stream(&self, target: &Target) -> Result<Box<dyn Stream>, EgressError> {
-        let addresses = self.resolve(&target.host, target.port).await?;
-        let stream = TcpStream::connect(&*addresses).await.map_err(connection_error)?;
+        let stream = match proxy_for(&target.host) {
+            Some(proxy) => proxy.tunnel(&self.host_for(&proxy, target).await?, target.port).await?,
+            None => TcpStream::connect(&*self.resolve(&target.host, target.port).await?)
+                .await
+                .map_err(connection_error)?,
+        };
         if !target.secure {
             return Ok(Box::new(stream));
         }
@@ -177,15 +221,31 @@ fn request(method: Method, target: &Target) -> Builder {
 struct Connection {
     sender: SendRequest<Full<Bytes>>,
     task: JoinHandle<hyper::Result<()>>,
+    /// The proxy at its other end, and the host and port to which that forwards.
+    forwarding: Option<(Arc<Proxy>, String)>,
 }
 
 impl Connection {
-    async fn open<T>(stream: T) -> Result<Self, EgressError>
+    async fn open<T>(stream: T, forwarding: Option<(Arc<Proxy>, String)>) -> Result<Self, EgressError>
     where
         T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
         let (sender, connection) = http1::handshake(TokioIo::new(stream)).await.map_err(connection_error)?;
-        Ok(Self { sender, task: tokio::spawn(connection) })
+        Ok(Self { sender, task: tokio::spawn(connection), forwarding })
+    }
+
+    async fn send(&mut self, mut request: Request<Full<Bytes>>) -> Result<Response<Incoming>, EgressError> {
+        if let Some((proxy, authority)) = &self.forwarding {
+            let url = format!("http://{authority}{}", request.uri());
+            *request.uri_mut() = url.parse().map_err(|_| EgressError::Url("it is not valid in a request"))?;
+            request
+                .headers_mut()
+                .extend(proxy.authorization.clone().map(|value| (header::PROXY_AUTHORIZATION, value)));
+        }
+        match self.sender.send_request(request).await.map_err(connection_error)? {
+            response if self.forwarding.is_some() && response.status() == 407 => Err(proxy::refusal(407)),
+            response => Ok(response),
+        }
     }
 }
 

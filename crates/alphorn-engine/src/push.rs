@@ -10,7 +10,7 @@ mod records;
 mod web_push;
 
 pub use badge::Badges;
-pub use notification::{Notification, missed_notifications};
+pub use notification::{Notification, missed_notifications, unread_notifications};
 pub use pusher::{
     ALERT_TOPIC, ENDPOINT_PATH, Pusher, PusherKind, Subscription, WEB_PUSH, channel_of, is_app_topic,
     topic_of_url,

@@ -1,8 +1,13 @@
 //! Opens connections to other servers, with failover between their addresses.
 
-use std::{error::Error, net::SocketAddr, sync::Arc, time::Duration};
+use std::{
+    error::Error,
+    net::{Ipv4Addr, SocketAddr},
+    sync::Arc,
+    time::Duration,
+};
 
-use alphorn_egress::Destinations;
+use alphorn_egress::{Destinations, Proxy, proxy_for};
 use bytes::Bytes;
 use futures_util::{StreamExt as _, future::join_all, stream::FuturesUnordered};
 use http::{HeaderValue, Request, Response, header};
@@ -45,6 +50,14 @@ pub(crate) struct Route {
     pub(crate) authority: String,
 }
 
+/// An address of a server.
+struct Endpoint {
+    /// It is unspecified if the proxy looks the server up.
+    address: SocketAddr,
+    /// The proxy, and the name or address to which it connects.
+    tunnel: Option<(Arc<Proxy>, String)>,
+}
+
 /// Opens connections with one kind of trust.
 pub(crate) struct Connector {
     tls: TlsConnector,
@@ -74,10 +87,10 @@ impl Connector {
         let connect = async {
             let mut errors = Vec::new();
             let mut addresses = self.resolve(route, &mut errors).await;
-            addresses.sort_by_key(|address| Some(*address) == avoided);
+            addresses.sort_by_key(|endpoint| Some(endpoint.address) == avoided);
             let (mut addresses, mut attempts) = (addresses.into_iter(), FuturesUnordered::new());
             loop {
-                attempts.extend(addresses.next().map(|address| self.handshake(address, route)));
+                attempts.extend(addresses.next().map(|endpoint| self.handshake(endpoint, route)));
                 match tokio::time::timeout(NEXT_ADDRESS_DELAY * factor, attempts.next()).await {
                     Ok(Some(Ok((stream, address)))) => {
                         return Connection::start(stream, address, factor).await.map_err(describe);
@@ -93,13 +106,28 @@ impl Connector {
     }
 
     /// Returns the addresses that the filter allows. They are used as checked, so a change in DNS has no effect.
-    async fn resolve(&self, route: &Route, errors: &mut Vec<String>) -> Vec<SocketAddr> {
-        let lookups = route.targets.iter().map(|(host, port)| dns::addresses(host, *port, &self.dns_threads));
+    async fn resolve(&self, route: &Route, errors: &mut Vec<String>) -> Vec<Endpoint> {
+        let is_left_to_proxy = |host: &str| {
+            proxy_for(host).is_some_and(|proxy| self.destinations.trusts(host) || proxy.resolves(host))
+        };
+        let lookups = route.targets.iter().map(|(host, port)| async move {
+            match is_left_to_proxy(host) {
+                true => Ok(Vec::new()),
+                false => dns::addresses(host, *port, &self.dns_threads).await,
+            }
+        });
         let mut allowed = Vec::new();
-        for ((host, _), found) in route.targets.iter().zip(join_all(lookups).await) {
+        for ((host, port), found) in route.targets.iter().zip(join_all(lookups).await) {
+            let tunnel = |to: String| proxy_for(host).map(|proxy| (proxy, to));
+            if is_left_to_proxy(host) {
+                allowed.push(Endpoint {
+                    address: (Ipv4Addr::UNSPECIFIED, *port).into(),
+                    tunnel: tunnel(host.clone()),
+                });
+            }
             for address in found.map_err(|error| errors.push(error)).unwrap_or_default() {
                 if self.destinations.include(host, address.ip()) {
-                    allowed.push(address);
+                    allowed.push(Endpoint { address, tunnel: tunnel(address.ip().to_string()) });
                 } else {
                     errors.push(alphorn_egress::EgressError::Forbidden(address.ip()).to_string());
                 }
@@ -110,12 +138,20 @@ impl Connector {
 
     async fn handshake(
         &self,
-        address: SocketAddr,
+        Endpoint { address, tunnel }: Endpoint,
         route: &Route,
     ) -> Result<(TlsStream<TcpStream>, SocketAddr), String> {
         let name = route.certificate_name.clone().try_into().map_err(describe)?;
-        let stream = TcpStream::connect(address).await.and_then(|tcp| tcp.set_nodelay(true).map(|()| tcp));
-        let stream = stream.map_err(|error| format!("cannot connect to {address}: {error}"))?;
+        let stream = match tunnel {
+            Some((proxy, host)) => proxy
+                .tunnel(&host, address.port())
+                .await
+                .map_err(|error| format!("cannot connect to {host}: {error}"))?,
+            None => TcpStream::connect(address)
+                .await
+                .map_err(|error| format!("cannot connect to {address}: {error}"))?,
+        };
+        stream.set_nodelay(true).map_err(describe)?;
         let stream = self.tls.connect(name, stream).await;
         Ok((stream.map_err(|error| format!("the TLS handshake with {address} failed: {error}"))?, address))
     }

@@ -5,11 +5,11 @@ use alphorn_http::{Result, usernames};
 use alphorn_model::{
     Aggregate, Fact, OwnedUserId, Refusal, TimestampMs, fact::AdministrationFact, hook::BOT_OWNER,
 };
+use alphorn_payloads::Markup;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    markup::Markup,
     service::{is_encrypted, joined, parse_room},
     setup::{Principal, check_text, conflict},
 };

@@ -2,13 +2,11 @@
 
 use alphorn_engine::token_hash;
 use alphorn_model::{Refusal, TimestampMs, fact::HookFact};
+use alphorn_payloads::Text;
 use alphorn_store::StoredHook;
 use serde_json::{Value, json};
 
-use crate::{
-    service::{Hooks, content_of, parse_room},
-    text::Text,
-};
+use crate::service::{Hooks, content_of, parse_room};
 
 const DAY_MS: TimestampMs = 86_400_000;
 

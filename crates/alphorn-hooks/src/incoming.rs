@@ -7,6 +7,7 @@ use alphorn_engine::{
 };
 use alphorn_http::{ApiError, App, Path, RawBody, Result};
 use alphorn_model::{ErrorCode, Refusal, hook::HookKind};
+use alphorn_payloads::{FIELDS_KEY, Format, Payload, is_compressed, parse_request, show_fields};
 use alphorn_store::StoredHook;
 use axum::{
     extract::FromRequestParts,
@@ -17,7 +18,6 @@ use serde_json::json;
 use subtle::ConstantTimeEq as _;
 
 use crate::{
-    formats::{FIELDS_KEY, Format, Payload, parse_request, show_fields},
     groups,
     listing::{Obstacle, obstacle},
     service::{Hooks, ID_CHARS, hex, parse_room},
@@ -130,7 +130,7 @@ async fn post(
         hooks.check_hook_rate(stored, body)?;
         Ok((delivery, parse_request(headers, body, &settings.template)?))
     };
-    let (delivery, (format, payload)) = if body.len() <= LARGE_BODY_BYTES {
+    let (delivery, (format, payload)) = if body.len() <= LARGE_BODY_BYTES && !is_compressed(body) {
         parse()?
     } else {
         let _turn = hooks.engine().wait_for_body_turn().await?;

@@ -4,20 +4,15 @@
 mod api;
 mod bots;
 mod commands;
-mod formats;
 mod groups;
 mod incoming;
 mod listing;
-mod markup;
 mod membership;
 mod outgoing;
 mod service;
 mod setup;
-mod text;
 
 pub use api::routes;
 pub use commands::typed::run_typed_commands;
-pub use formats::{Format, Payload, parse_request};
 pub use outgoing::run_outgoing;
 pub use service::{Creators, Hooks, Settings};
-pub use text::Text;

@@ -5,12 +5,12 @@ use alphorn_model::{
     Refusal, TimestampMs,
     hook::{HookKind, HookSettings},
 };
+use alphorn_payloads::FIELDS_KEY;
 use alphorn_store::{Reader, StoredHook};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::{
-    formats::FIELDS_KEY,
     service::{Hooks, content_of, is_active, is_banned, is_encrypted, joined, room_name},
     setup::Principal,
 };

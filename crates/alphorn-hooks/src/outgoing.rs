@@ -13,12 +13,12 @@ use alphorn_model::{
     fact::{HookFact, RoomFact},
     hook::{HOOK_USER_PREFIX, HookKind},
 };
+use alphorn_payloads::{Body, slack};
 use alphorn_store::{Reader, StoredHook};
 use serde_json::{Value, json};
 use tokio::task::{AbortHandle, JoinSet};
 
 use crate::{
-    formats::{parse_json, slack},
     listing::obstacle,
     service::{Hooks, describe_failure, parse_room, require_joined},
     setup::OUTGOING_MAX,
@@ -243,7 +243,9 @@ async fn post(hooks: &Hooks, stored: &StoredHook, event: &str, body: &str) -> Re
 
 /// Posts the response of a receiver, if it is a message in Slack's format.
 async fn reply(hooks: &Hooks, stored: &StoredHook, event: &str, body: &[u8]) -> Result<(), Refusal> {
-    let json = Some(body).filter(|body| body.len() <= REPLY_BYTES_MAX).and_then(|body| parse_json(body).ok());
+    let json = Some(body)
+        .filter(|body| body.len() <= REPLY_BYTES_MAX)
+        .map(|body| Body::read(&http::HeaderMap::new(), body).json);
     let Some(text) = json.as_ref().map(slack::message).filter(|text| !text.is_blank()) else { return Ok(()) };
     hooks.check_hook_rate(stored, body)?;
     let (user, room) = (hooks.user(&stored.id)?, parse_room(&stored.hook.room)?);

@@ -12,6 +12,7 @@ use alphorn_model::{
     hook::{HOOK_USER_PREFIX, Hook, HookKey},
     text::shorten,
 };
+use alphorn_payloads::BODY_BYTES_MAX;
 use alphorn_store::{Member, Membership, Reader, StoredEvent, StoredHook};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -23,9 +24,6 @@ pub(crate) const ID_CHARS: usize = 12;
 
 /// The path of incoming hooks, without the secret.
 pub(crate) const INCOMING_PATH: &str = "/_alphorn/v1/hooks";
-
-/// The largest body that an incoming hook accepts from senders that can choose its size.
-pub(crate) const BODY_BYTES_MAX: usize = 64 << 10;
 
 /// The purpose for which URLs are sealed.
 pub(crate) const URL_PURPOSE: &str = "hook url";

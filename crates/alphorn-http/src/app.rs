@@ -176,8 +176,8 @@ impl App {
 
     /// The rules for signing in. Without them, passwords are the only way.
     #[must_use]
-    pub fn sign_in_rules(&self) -> Option<&dyn SignInRules> {
-        self.0.sign_in_rules.get().map(Arc::as_ref)
+    pub fn sign_in_rules(&self) -> Option<&Arc<dyn SignInRules>> {
+        self.0.sign_in_rules.get()
     }
 
     /// Holds what handles third-party identifiers, whose trait depends on this type.

@@ -56,6 +56,8 @@ pub struct HandlerConfig {
     pub copy_fallback_keys: bool,
     /// In a cluster, the URLs of the nodes that serve clients now.
     pub nodes: Option<watch::Receiver<Vec<String>>>,
+    /// The country of phone numbers in national format.
+    pub country_code: Option<u16>,
     /// Whether the server can send e-mail.
     pub email: bool,
     /// The path of the call service, or `None` if calls are disabled.
@@ -104,6 +106,7 @@ impl Default for HandlerConfig {
             repeated_joins: false,
             events_follow_sync: false,
             copy_fallback_keys: true,
+            country_code: None,
             email: false,
             nodes: None,
             calls_path: None,

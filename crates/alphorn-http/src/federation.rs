@@ -28,6 +28,8 @@ pub struct Site {
     pub labels: Vec<String>,
     /// Whether the link carries only a few kilobits a second.
     pub is_slow: bool,
+    /// Whether the site can alert the people of this server.
+    pub can_alert: bool,
 }
 
 /// A public key with which a server signs.

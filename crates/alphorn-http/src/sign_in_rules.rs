@@ -2,8 +2,9 @@
 
 use std::net::IpAddr;
 
-use alphorn_engine::Requester;
-use alphorn_model::{OwnedUserId, Refusal};
+use alphorn_engine::{ReadError, Requester};
+use alphorn_model::{OwnedUserId, Refusal, TimestampMs};
+use alphorn_store::Reader;
 use futures_util::future::BoxFuture;
 use serde_json::{Map, Value};
 
@@ -35,6 +36,12 @@ pub trait SignInRules: Send + Sync + 'static {
         requester: &'a Requester,
         address: IpAddr,
     ) -> BoxFuture<'a, Result<(), Refusal>>;
+
+    /// Returns when the policies end the session of a device, unless it is used or renewed before.
+    ///
+    /// # Errors
+    /// If the store fails.
+    fn session_end(&self, reader: &Reader<'_>, user: &str, device: &str) -> Result<TimestampMs, ReadError>;
 
     /// Refuses a session for a user who has entered the correct password, if that is not enough.
     fn check_password_login<'a>(

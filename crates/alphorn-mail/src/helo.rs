@@ -1,7 +1,7 @@
 //! SMTP without extensions, for relays that refuse `EHLO`. RFC 5321, section 3.2, asks clients to fall back to `HELO`; the
 //! library does not.
 
-use lettre::address::Envelope;
+use lettre::{address::Envelope, transport::smtp::extension::ClientId};
 use tokio::{
     io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader},
     net::TcpStream,
@@ -12,8 +12,8 @@ const REPLIES_BYTES_MAX: u64 = 64 * 1_024;
 
 /// Sends an e-mail, without encryption and authentication. Returns the code of the reply that refused it, if one did.
 pub(crate) async fn send(
-    host: &str,
-    port: u16,
+    (host, port): (&str, u16),
+    own_name: &ClientId,
     envelope: &Envelope,
     message: &[u8],
 ) -> std::io::Result<Option<u16>> {
@@ -21,7 +21,7 @@ pub(crate) async fn send(
     let mut replies = BufReader::new(reader.take(REPLIES_BYTES_MAX)).lines();
     let sender = envelope.from().map(ToString::to_string).unwrap_or_default();
     let mut commands =
-        vec![String::new(), "HELO localhost\r\n".to_owned(), format!("MAIL FROM:<{sender}>\r\n")];
+        vec![String::new(), format!("HELO {own_name}\r\n"), format!("MAIL FROM:<{sender}>\r\n")];
     commands.extend(envelope.to().iter().map(|address| format!("RCPT TO:<{address}>\r\n")));
     let text = String::from_utf8_lossy(message).replace("\n.", "\n..");
     commands.extend(["DATA\r\n".to_owned(), format!("{text}\r\n.\r\n")]);

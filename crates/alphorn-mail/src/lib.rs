@@ -3,6 +3,8 @@
 
 mod helo;
 mod mailer;
+mod oauth;
+mod replies;
 mod texts;
 
 use std::{collections::HashMap, sync::Arc, time::Duration};
@@ -12,6 +14,7 @@ use alphorn_model::{Position, Refusal, TimestampMs};
 use alphorn_store::InvitationMail;
 
 pub use mailer::{Encryption, MailError, Mailer, SmtpServer};
+pub use oauth::OAuthClient;
 use texts::InvitationText;
 
 /// Invitations that are read at once.

@@ -1,6 +1,6 @@
 //! The connection to the mail server.
 
-use std::time::Duration;
+use std::{net::IpAddr, sync::Arc, time::Duration};
 
 use lettre::{
     AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor,
@@ -8,17 +8,25 @@ use lettre::{
     message::{Mailbox, header::ContentType},
     transport::smtp::{
         AsyncSmtpTransportBuilder,
-        authentication::Credentials,
+        authentication::{Credentials, Mechanism},
         client::{Certificate, Tls, TlsParameters},
+        extension::ClientId,
     },
 };
 use parking_lot::Mutex;
+use tokio::time::Instant;
+
+use crate::{OAuthClient, replies::blocks_sender};
 
 /// The timeout of a conversation with the mail server.
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A large e-mail gets another second for each part of this size.
 const BYTES_PER_SECOND_MIN: usize = 50_000;
+
+/// How long a mail server that has blocked the sender counts as failing, unless it accepts an e-mail. A test of the connection
+/// does not show that.
+const BLOCK_LIFETIME: Duration = Duration::from_secs(3_600);
 
 /// How the connection to the mail server is encrypted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -42,6 +50,8 @@ pub struct SmtpServer {
     pub encryption: Encryption,
     /// The user name and password.
     pub credentials: Option<(String, String)>,
+    /// The user name, and where its tokens come from.
+    pub oauth: Option<(String, Arc<OAuthClient>)>,
     /// Additional certificate authorities in PEM format.
     pub trusted_ca: Option<Vec<u8>>,
     /// The sender, for example `Hospital <chat@example.org>`.
@@ -69,12 +79,25 @@ pub enum MailError {
 
 /// Sends e-mail through one mail server.
 pub struct Mailer {
-    builder: AsyncSmtpTransportBuilder,
+    builder: Mutex<AsyncSmtpTransportBuilder>,
     transport: Mutex<AsyncSmtpTransport<Tokio1Executor>>,
     sender: Mailbox,
     /// The host and port, if neither encryption nor authentication is needed.
     plain_relay: Option<(String, u16)>,
     base_url: String,
+    own_name: ClientId,
+    oauth: Option<(String, Arc<OAuthClient>)>,
+    /// Until when the current token is used.
+    token_until: tokio::sync::Mutex<Option<Instant>>,
+    /// When the mail server last refused the sender, and its reply.
+    block: Mutex<Option<(Instant, String)>>,
+}
+
+/// The name with which this server greets. Strict mail servers accept only one with a domain.
+fn own_name(base_url: &str, sender: &Mailbox) -> ClientId {
+    let host = base_url.parse::<http::Uri>().ok().and_then(|url| Some(url.host()?.to_owned()));
+    let host = host.filter(|host| host.contains('.') && host.parse::<IpAddr>().is_err());
+    ClientId::Domain(host.unwrap_or_else(|| sender.email.domain().to_owned()))
 }
 
 impl Mailer {
@@ -93,6 +116,10 @@ impl Mailer {
             if let Some(pem) = &server.trusted_ca {
                 parameters = parameters.add_root_certificate(Certificate::from_pem(pem).map_err(invalid)?);
             }
+            for root in alphorn_egress::organisation_roots() {
+                parameters =
+                    parameters.add_root_certificate(Certificate::from_der(root.to_vec()).map_err(invalid)?);
+            }
             parameters.build_rustls().map_err(invalid)
         };
         let (tls, usual_port) = match server.encryption {
@@ -100,18 +127,25 @@ impl Mailer {
             Encryption::Tls => (Tls::Wrapper(tls()?), 465),
             Encryption::None => (Tls::None, 25),
         };
-        let is_plain = server.encryption == Encryption::None && server.credentials.is_none();
+        let is_plain =
+            server.encryption == Encryption::None && server.credentials.is_none() && server.oauth.is_none();
+        let own_name = own_name(&server.base_url, &sender);
         let plain_relay = is_plain.then(|| (server.host.clone(), server.port.unwrap_or(usual_port)));
         let mut builder = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(server.host)
             .port(server.port.unwrap_or(usual_port))
             .tls(tls)
+            .hello_name(own_name.clone())
             .timeout(Some(TIMEOUT));
         if let Some((user, password)) = server.credentials {
             builder = builder.credentials(Credentials::new(user, password));
         }
         Ok(Self {
             transport: Mutex::new(builder.clone().build()),
-            builder,
+            builder: Mutex::new(builder),
+            own_name,
+            oauth: server.oauth,
+            token_until: tokio::sync::Mutex::default(),
+            block: Mutex::default(),
             plain_relay,
             sender,
             base_url: server.base_url,
@@ -121,6 +155,24 @@ impl Mailer {
     /// The URL at which people reach this server.
     pub(crate) fn base_url(&self) -> &str {
         &self.base_url
+    }
+
+    /// Returns the connections, with a valid token if they need one.
+    async fn transport(&self) -> Result<AsyncSmtpTransport<Tokio1Executor>, MailError> {
+        if let Some((user, client)) = &self.oauth {
+            let mut until = self.token_until.lock().await;
+            if until.is_none_or(|until| until <= Instant::now()) {
+                let result = Box::pin(client.fetch_token()).await;
+                let (token, lifetime) =
+                    result.map_err(|error| MailError::Unavailable(format!("no OAuth token: {error}")))?;
+                let builder = self.builder.lock().clone().credentials(Credentials::new(user.clone(), token));
+                let builder = builder.authentication(vec![Mechanism::Xoauth2]);
+                *self.transport.lock() = builder.clone().build();
+                *self.builder.lock() = builder;
+                *until = Some(Instant::now() + lifetime / 2);
+            }
+        }
+        Ok(self.transport.lock().clone())
     }
 
     /// Limits a conversation. The library's own timeout only applies to connecting.
@@ -149,13 +201,23 @@ impl Mailer {
     /// # Errors
     /// [`MailError::Unavailable`].
     pub async fn check_connection(&self) -> Result<(), MailError> {
-        let transport = self.transport.lock().clone();
+        let transport = self.transport().await?;
         match self.with_timeout(0, transport.test_connection()).await? {
             Ok(true) => Ok(()),
             Ok(false) => Err(MailError::Unavailable("it closes connections".to_owned())),
             Err(error) if self.relay_without_extensions(&error).is_some() => Ok(()),
             Err(error) => Err(MailError::Unavailable(describe(&error))),
         }
+    }
+
+    /// Like [`Mailer::check_connection`]. It also fails while the mail server refuses the sender.
+    ///
+    /// # Errors
+    /// [`MailError::Unavailable`].
+    pub async fn check(&self) -> Result<(), MailError> {
+        self.check_connection().await?;
+        let block = self.block.lock().clone().filter(|(at, _)| at.elapsed() < BLOCK_LIFETIME);
+        block.map_or(Ok(()), |(_, reply)| Err(MailError::Unavailable(reply)))
     }
 
     /// Sends a text to one person. E-mails with the same `id` have the same `Message-ID`.
@@ -183,7 +245,17 @@ impl Mailer {
             .header(ContentType::TEXT_PLAIN)
             .body(body)
             .map_err(|error| MailError::Refused(error.to_string()))?;
-        self.transmit(message.envelope(), &message.formatted()).await.map(drop)
+        match self.transmit(message.envelope(), &message.formatted()).await {
+            Ok(_) => *self.block.lock() = None,
+            Err(MailError::Refused(reply)) if blocks_sender(&reply) => {
+                *self.block.lock() = Some((Instant::now(), reply.clone()));
+                // The token may have been revoked.
+                *self.token_until.lock().await = None;
+                return Err(MailError::Unavailable(reply));
+            }
+            Err(error) => return Err(error),
+        }
+        Ok(())
     }
 
     /// Sends a complete e-mail unchanged, and only to `address`, whichever recipients its headers name. Returns the reply with
@@ -201,12 +273,12 @@ impl Mailer {
 
     /// Returns the reply that has accepted the e-mail.
     async fn transmit(&self, envelope: &Envelope, message: &[u8]) -> Result<String, MailError> {
-        let transport = self.transport.lock().clone();
+        let transport = self.transport().await?;
         let result = self.with_timeout(message.len(), transport.send_raw(envelope, message)).await?;
         if let Some((host, port)) =
             result.as_ref().err().and_then(|error| self.relay_without_extensions(error))
         {
-            let conversation = crate::helo::send(host, *port, envelope, message);
+            let conversation = crate::helo::send((host, *port), &self.own_name, envelope, message);
             return match self.with_timeout(message.len(), conversation).await? {
                 Ok(None) => Ok("accepted without extensions".to_owned()),
                 Ok(Some(code @ ..500)) => Err(MailError::Deferred(format!("reply {code}"))),
@@ -233,7 +305,8 @@ struct InterruptionGuard<'a>(Option<&'a Mailer>);
 impl Drop for InterruptionGuard<'_> {
     fn drop(&mut self) {
         if let Some(mailer) = self.0 {
-            *mailer.transport.lock() = mailer.builder.clone().build();
+            let transport = mailer.builder.lock().clone().build();
+            *mailer.transport.lock() = transport;
         }
     }
 }

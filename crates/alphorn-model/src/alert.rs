@@ -3,8 +3,13 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::ServerName;
+
 /// The localpart of the user who sends alerts. It has no account, so that nobody can sign in as this user.
 pub const SERVICE_LOCALPART: &str = "_alerts";
+
+/// The sender of an alert from another site is this text, followed by its server name.
+pub const SITE_PREFIX: &str = "site:";
 
 /// The number of the answer "need help" of a check-in.
 pub const NEED_HELP: u8 = 2;
@@ -90,6 +95,29 @@ pub enum Target {
     Person(String),
     /// The people who are on duty when the step is taken, by the id of a rota.
     OnCall(String),
+    /// People of another site: its server name for all of them, or `SERVER/KIND/ID`, such as `bern.example.org/role/Nurse`.
+    Remote(String),
+}
+
+impl Target {
+    /// Returns the server of a valid [`Target::Remote`], and what the target means there.
+    #[must_use]
+    pub fn remote(&self) -> Option<(&str, Self)> {
+        let Self::Remote(path) = self else { return None };
+        let mut parts = path.splitn(3, '/');
+        let server = parts.next().filter(|server| ServerName::parse(server).is_ok())?;
+        let target = match (parts.next(), parts.next().map(str::to_owned)) {
+            (None, _) => Self::Everybody,
+            (Some("group"), Some(id)) => Self::Group(id),
+            (Some("department"), Some(name)) => Self::Department(name),
+            (Some("role"), Some(name)) => Self::Role(name),
+            (Some("site"), Some(name)) => Self::Site(name),
+            (Some("person"), Some(id)) => Self::Person(id),
+            (Some("on_call"), Some(id)) => Self::OnCall(id),
+            _ => return None,
+        };
+        Some((server, target))
+    }
 }
 
 /// One round of an alert. Everybody who has not answered receives a chat message.
@@ -267,6 +295,8 @@ pub enum Notice {
     Shortfall,
     /// The recipient's answer was recorded.
     Confirmation,
+    /// The recipient's reply was no answer, and how to give one.
+    Hint,
 }
 
 /// The result of an attempt to send a message.
@@ -287,4 +317,8 @@ pub enum DeliveryOutcome {
     OverBudget,
     /// It is too late to send it.
     Expired,
+    /// The providers work, and take it only later.
+    Throttled,
+    /// A gateway accepted it, and has reported that the phone did not receive it.
+    Undelivered,
 }

@@ -26,6 +26,7 @@ mod media;
 mod on_call;
 mod privacy;
 mod provisioning;
+mod push;
 mod recovery;
 mod remote_keys;
 mod room;
@@ -59,6 +60,7 @@ pub use media::MediaFact;
 pub use on_call::{RotaFact, SourceFact, WebhookFact};
 pub use privacy::PrivacyFact;
 pub use provisioning::ProvisioningFact;
+pub use push::{GatewayFailure, PushFact};
 pub use recovery::{CONSENTS_NEEDED, REQUEST_LIFETIME_MS, RecoveryFact, RecoveryRequest, SealedKeys};
 pub use remote_keys::RemoteKeysFact;
 pub use room::{EventFact, Placement, RoomFact, Transaction};
@@ -152,4 +154,6 @@ pub enum Fact {
     Archive(ArchiveFact),
     /// About legal holds, classes of rooms, and the roles that manage them.
     Compliance(ComplianceFact),
+    /// About notifications that wait for a push gateway (aggregate: the server).
+    Push(PushFact),
 }

@@ -8,6 +8,9 @@ use crate::alert::Severity;
 /// The sender of an alert from a source is this text, followed by the id of the source.
 pub const SOURCE_PREFIX: &str = "source:";
 
+/// How many refused requests of a source are remembered.
+pub const REFUSED_REQUESTS_MAX: usize = 10;
+
 /// A system that raises alerts.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Source {
@@ -79,6 +82,15 @@ pub struct Signal {
     pub title: String,
     /// Details.
     pub text: String,
+}
+
+/// A request of a source that was refused.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct RefusedRequest {
+    /// Its time in milliseconds since the Unix epoch.
+    pub at: u64,
+    /// The error in the response.
+    pub reason: String,
 }
 
 /// A system that is notified of alerts.

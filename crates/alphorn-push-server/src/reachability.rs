@@ -5,7 +5,11 @@ use alphorn_engine::{
     push::{Pusher, PusherKind},
 };
 use alphorn_http::{Client, Result};
-use alphorn_model::TimestampMs;
+use alphorn_model::{
+    TimestampMs,
+    alert::Channel,
+    reach::{Cause, Obstacle},
+};
 use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -91,6 +95,10 @@ enum Reason {
     Disconnected,
     /// A device only rings while this server and the device have internet access.
     NeedsInternet,
+    /// A policy has ended the session of the person's device.
+    SessionEnded,
+    /// The push gateways of the person's devices fail.
+    GatewayFailing,
 }
 
 /// A person without a device that is connected to this server.
@@ -99,6 +107,10 @@ struct Person {
     user_id: String,
     display_name: Option<String>,
     reason: Reason,
+    /// The other channels by which alerts reach the person.
+    channels: Vec<Channel>,
+    /// Why the remaining ones do not.
+    obstacles: Vec<Obstacle>,
     /// When a device was last connected, as far as the running nodes know.
     connected_at: Option<TimestampMs>,
 }
@@ -134,27 +146,44 @@ fn read_page(reader: &Reader<'_>, from: &str) -> Result<(Vec<Candidate>, Option<
 }
 
 pub(crate) async fn unreachable(server: &PushServer, from: String) -> Result<Unreachable> {
-    let (people, next) = server.engine().read(move |reader| read_page(reader, &from)).await?;
+    let inner = server.clone();
+    let read = server.engine().read(move |reader| {
+        let (people, next) = read_page(reader, &from)?;
+        let users: Vec<_> = people.iter().map(|(user, ..)| user.as_str()).collect();
+        Ok((inner.alerts.obstacles(reader, &users)?, people, next))
+    });
+    let ((all_channels, obstacles), people, next) = read.await?;
     let channels =
         people.iter().flat_map(|(.., pushers)| pushers).filter_map(|pusher| pusher.channel.clone());
     let statuses = server.cluster_statuses(channels.collect()).await;
-    let person = |(user_id, display_name, pushers): Candidate| {
+    let person = |((user_id, display_name, pushers), mut obstacles): (Candidate, Vec<Obstacle>)| {
         let mut status = Status::default();
         pushers
             .iter()
             .filter_map(|pusher| statuses.get(pusher.channel.as_ref()?))
             .for_each(|one| status.merge(*one));
+        let chat = obstacles
+            .extract_if(.., |obstacle| obstacle.channel == Channel::Chat)
+            .next()
+            .map(|obstacle| obstacle.cause);
+        let is_open = |channel: &Channel| {
+            *channel != Channel::Chat && obstacles.iter().all(|obstacle| obstacle.channel != *channel)
+        };
         let reason = match pushers.iter().any(|pusher| pusher.channel.is_none()) {
+            _ if chat == Some(Cause::SessionEnded) => Reason::SessionEnded,
+            _ if chat == Some(Cause::GatewayFailing) => Reason::GatewayFailing,
             true => Reason::NeedsInternet,
             false if pushers.is_empty() => Reason::NoDevice,
             false => Reason::Disconnected,
         };
-        (!status.is_connected).then_some(Person {
+        (!status.is_connected || chat == Some(Cause::SessionEnded)).then_some(Person {
+            channels: all_channels.iter().copied().filter(is_open).collect(),
+            obstacles,
             user_id,
             display_name,
             reason,
             connected_at: status.connected_ms,
         })
     };
-    Ok(Unreachable { entries: people.into_iter().filter_map(person).collect(), next })
+    Ok(Unreachable { entries: people.into_iter().zip(obstacles).filter_map(person).collect(), next })
 }

@@ -10,11 +10,16 @@ use std::{
 };
 
 use alphorn_engine::{
-    Engine,
+    Engine, ReadError,
     budget::{Pool, Subject},
 };
 use alphorn_http::App;
-use alphorn_model::{Refusal, alert::Language};
+use alphorn_model::{
+    Refusal,
+    alert::{Channel, Language},
+    reach::Obstacle,
+};
+use alphorn_store::Reader;
 use futures_util::future::BoxFuture;
 use http::{HeaderMap, Uri, header};
 
@@ -37,6 +42,16 @@ pub struct Settings {
 pub trait AlertService: Send + Sync + 'static {
     /// Sends a test message to a person's alert room.
     fn send_test<'a>(&'a self, user: &'a str, language: Language) -> BoxFuture<'a, Result<(), Refusal>>;
+
+    /// Returns the channels of this server, and what keeps them from reaching each of some people.
+    ///
+    /// # Errors
+    /// If the store fails.
+    fn obstacles(
+        &self,
+        reader: &Reader<'_>,
+        users: &[&str],
+    ) -> Result<(Vec<Channel>, Vec<Vec<Obstacle>>), ReadError>;
 
     /// Records a person's answer to an alert.
     fn answer<'a>(&'a self, alert: &'a str, user: &'a str, choice: u8) -> BoxFuture<'a, Result<(), Refusal>>;

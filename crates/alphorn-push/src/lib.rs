@@ -1,11 +1,15 @@
 //! Layer 4: push notifications. This follower reads new events from its saved cursor, applies the push rules of the
-//! room's members, and notifies their push gateways and Web Push services. After a restart, unconfirmed notifications of
-//! the last two minutes are sent again. Devices that connect to this server are left to `alphorn-push-server`.
+//! room's members, and notifies their push gateways and Web Push services. After a restart, unconfirmed notifications
+//! are sent again. Devices that connect to this server are left to `alphorn-push-server`.
 //! Specification: Client-Server API, "Push Notifications"; Push Gateway API.
 
+mod backlog;
 mod delivery;
+mod lanes;
 mod notification;
 mod queues;
+mod request;
+mod statistics;
 mod unconfirmed;
 
 use std::{ops::Range, path::PathBuf, sync::Arc, time::Duration};
@@ -25,12 +29,13 @@ use delivery::Deliveries;
 use notification::Notification;
 use unconfirmed::{BatchRef, UnconfirmedBatches};
 
+pub use statistics::{Counts, Statistics};
+
 /// With more bytes than this, notifications are passed on before all records of a batch are processed, to limit memory.
 const NOTIFICATION_BATCH_BYTES_MAX: usize = 4 << 20;
 
-/// After an interruption, no notifications are sent for events that are older than this, because devices have probably
-/// synced since.
-const EVENT_AGE_MS_MAX: u64 = 60 * 60_000;
+/// How long a notification is tried, and how old an event can be after an interruption.
+const AGE_MS_MAX: u64 = 24 * 3_600_000;
 
 /// Stores the position of a follower in the log.
 pub trait Cursor: Send + Sync + 'static {
@@ -63,12 +68,14 @@ pub struct Settings {
     pub queue_bytes_max: u64,
     /// The hosts to which Web Push messages can be sent.
     pub web_push_services: Arc<[String]>,
+    /// Receives the results.
+    pub statistics: Arc<Statistics>,
 }
 
 /// Follows the log until it is dropped.
 pub async fn follow(engine: Engine, egress: Arc<Egress>, cursor: Arc<dyn Cursor>, settings: Settings) {
     let deliveries = Deliveries::new(engine.clone(), egress, settings);
-    let mut position = loop {
+    let position = loop {
         match cursor.load().await {
             Ok(position) => break position.unwrap_or_else(|| engine.notifier().applied()),
             Err(error) => {
@@ -77,6 +84,11 @@ pub async fn follow(engine: Engine, egress: Arc<Egress>, cursor: Arc<dyn Cursor>
             }
         }
     };
+    backlog::resume(&deliveries, position).await;
+    tokio::join!(backlog::record(&deliveries.sender), follow_from(&engine, &deliveries, &*cursor, position));
+}
+
+async fn follow_from(engine: &Engine, deliveries: &Deliveries, cursor: &dyn Cursor, mut position: Seq) {
     let badges = Arc::new(Badges::new(PushRoute::External, position));
     // The record at which the server had no pusher, if it had none at the last look.
     let mut without_pushers_at = None;
@@ -102,7 +114,7 @@ pub async fn follow(engine: Engine, egress: Arc<Egress>, cursor: Arc<dyn Cursor>
             continue;
         }
         let batch = unconfirmed.start(position, Instant::now());
-        match process_batch(&engine, &deliveries, &badges, position, batch).await {
+        match process_batch(engine, deliveries, &badges, position, batch).await {
             Ok(Progress { up_to, has_pushers }) => {
                 (position, without_pushers_at) = (up_to, (!has_pushers).then_some(up_to));
             }
@@ -130,7 +142,7 @@ async fn process_batch(
     position: Seq,
     batch: BatchRef,
 ) -> Result<Progress, Refusal> {
-    let oldest = engine.now_ms().saturating_sub(EVENT_AGE_MS_MAX);
+    let oldest = engine.now_ms().saturating_sub(AGE_MS_MAX);
     let PushRecords { records, up_to, has_pushers } =
         engine.read_short(move |reader| read_records(reader, PushRoute::External, position, oldest)).await?;
     let mut next_index = 0;
@@ -141,7 +153,7 @@ async fn process_batch(
                 Err(_) => (process_record(engine, badges, &records, next_index).await, next_index + 1),
             };
         for notification in found {
-            deliveries.send(Notification { _batch: Some(Arc::clone(&batch)), ..notification });
+            deliveries.send(notification, &batch);
         }
         next_index = end;
     }

@@ -1,10 +1,21 @@
 //! Notifications that wait for a gateway or a Web Push service.
 
+use std::sync::Arc;
+
 use alphorn_engine::{
     Engine, ReadError,
-    push::{self, PusherKind, WebPushKeys},
+    push::{self, Pusher, PusherKind, WebPushKeys, unread_notifications},
 };
+use alphorn_model::{Position, Refusal, TimestampMs, text::shorten};
 use alphorn_store::Reader;
+
+/// Most notifications that wait in memory for one pusher.
+pub(crate) const QUEUE_LENGTH_MAX: usize = 200;
+
+/// The positions `(after, up_to]`.
+pub(crate) type LogRange = (Position, Position);
+
+const GATEWAY_CHARS_MAX: usize = 100;
 
 /// How a notification is sent.
 #[derive(Clone)]
@@ -12,56 +23,103 @@ pub(crate) enum Transport {
     /// To a push gateway.
     Gateway,
     /// To a Web Push service. Without keys, it cannot be sent.
-    WebPush { keys: Option<Box<WebPushKeys>>, is_urgent: bool },
+    WebPush(Option<Box<WebPushKeys>>),
+}
+
+/// Identifies a pusher.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub(crate) struct PusherKey {
+    pub(crate) user: String,
+    pub(crate) app_id: String,
+    pub(crate) pushkey: String,
 }
 
 /// A notification for one pusher.
 #[derive(Clone)]
 pub(crate) struct Notification {
-    pub(crate) user: String,
-    pub(crate) app_id: String,
-    pub(crate) pushkey: String,
+    pub(crate) key: PusherKey,
+    /// The position of the last change of the pusher.
+    pub(crate) pusher: Position,
+    /// The position of its cause.
+    pub(crate) position: Position,
+    /// When it was created.
+    pub(crate) time_ms: TimestampMs,
     pub(crate) url: String,
+    /// The host of that URL.
+    pub(crate) gateway: String,
     pub(crate) body: String,
-    /// The event; `None` if the notification only contains counts.
     pub(crate) event_id: Option<String>,
+    /// Whether it only updates the number of unread rooms.
+    pub(crate) is_count: bool,
+    pub(crate) is_urgent: bool,
+    /// Whether it is an alert or a priority message.
+    pub(crate) is_priority: bool,
     pub(crate) transport: Transport,
-    /// Keeps the saved cursor before this notification until it is dropped.
-    pub(crate) _batch: Option<crate::unconfirmed::BatchRef>,
 }
 
 impl Notification {
     pub(crate) fn new(engine: &Engine, found: push::Notification) -> Self {
         let pusher = &found.pusher;
         let transport = match pusher.kind {
-            PusherKind::WebPush => Transport::WebPush {
-                keys: WebPushKeys::of(engine, pusher).map(Box::new),
-                is_urgent: found.is_urgent(),
-            },
+            PusherKind::WebPush => Transport::WebPush(WebPushKeys::of(engine, pusher).map(Box::new)),
             PusherKind::Http | PusherKind::AlertTopic => Transport::Gateway,
         };
         Self {
-            user: pusher.user.clone(),
-            app_id: pusher.app_id.clone(),
-            pushkey: pusher.pushkey.clone(),
+            key: PusherKey {
+                user: pusher.user.clone(),
+                app_id: pusher.app_id.clone(),
+                pushkey: pusher.pushkey.clone(),
+            },
+            pusher: pusher.position,
+            position: found.position,
+            time_ms: engine.now_ms(),
             url: pusher.url().to_owned(),
+            gateway: shorten(pusher.gateway(), GATEWAY_CHARS_MAX),
             body: found.body(),
+            is_count: found.event_id.is_none() && found.unread.is_some(),
+            is_urgent: found.is_urgent(),
+            is_priority: found.is_priority,
             event_id: found.event_id,
             transport,
-            _batch: None,
         }
     }
+}
+
+/// Reads the notifications of a range again, as far as their events are unread.
+pub(crate) async fn read_again(
+    engine: &Engine,
+    key: PusherKey,
+    range: LogRange,
+) -> Result<Vec<Notification>, Refusal> {
+    let inner = engine.clone();
+    let read = engine.read(move |reader| {
+        let is_wanted = |pusher: &Pusher| {
+            pusher.app_id == key.app_id && pusher.pushkey == key.pushkey && pusher.channel.is_none()
+        };
+        let Some(pusher) = Pusher::of_user(reader, &key.user)?.into_iter().find(is_wanted) else {
+            return Ok(Vec::new());
+        };
+        let found = unread_notifications(
+            &inner,
+            reader,
+            &Arc::new(pusher),
+            range,
+            (usize::MAX, QUEUE_LENGTH_MAX / 2),
+        )?;
+        Ok(found.into_iter().map(|found| Notification::new(&inner, found)).collect())
+    });
+    read.await
 }
 
 /// Checks whether a notification is still valid, because it may have waited for a long time. The device may have been
 /// signed out, the account locked, or the message deleted.
 pub(crate) async fn is_still_valid(engine: &Engine, notification: &Notification) -> bool {
-    let notification = notification.clone();
+    let (key, event_id) = (notification.key.clone(), notification.event_id.clone());
     let is_valid = engine.read(move |reader| {
-        let pushers = reader.pushers(&notification.user)?;
+        let pushers = reader.pushers(&key.user)?;
         let has_pusher =
-            pushers.iter().any(|(app, key, ..)| *app == notification.app_id && *key == notification.pushkey);
-        let has_event = match &notification.event_id {
+            pushers.iter().any(|(app, pushkey, ..)| *app == key.app_id && *pushkey == key.pushkey);
+        let has_event = match &event_id {
             // An invite from another server is in no timeline.
             Some(id) => {
                 let event =
@@ -70,7 +128,7 @@ pub(crate) async fn is_still_valid(engine: &Engine, notification: &Notification)
             }
             None => true,
         };
-        Ok(has_pusher && has_event && is_active(reader, &notification.user)?)
+        Ok(has_pusher && has_event && is_active(reader, &key.user)?)
     });
     // If the store cannot be read, a redundant notification is better than none.
     is_valid.await.unwrap_or(true)

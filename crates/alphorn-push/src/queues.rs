@@ -1,267 +1,317 @@
-//! Queues of notifications with limited memory. When the limit is reached, the oldest notifications of the user with
-//! the most data are dropped, because the newest ones are the most important.
+//! The notifications that wait for each pusher, and which of them is next. Memory is limited: a queue that is too long only
+//! remembers its range of the log, from which its notifications are read again.
 
-use std::{
-    collections::{HashMap, VecDeque},
-    sync::Arc,
+#[cfg(test)]
+mod tests;
+
+use std::{cmp::Reverse, collections::HashMap, sync::Arc, time::Duration};
+
+use alphorn_model::{Position, fact::GatewayFailure};
+use tokio::{sync::Notify, time::Instant};
+
+use crate::{
+    notification::{LogRange, Notification, PusherKey, QUEUE_LENGTH_MAX},
+    unconfirmed::BatchRef,
 };
 
-use tokio::sync::Notify;
-
-use crate::notification::Notification;
-
-/// Maximum number of notifications that wait for one pusher.
-const QUEUE_LENGTH_MAX: usize = 50;
-
-/// Maximum number of pushers with a queue.
-const PUSHERS_MAX: usize = 10_000;
-
-/// Maximum number of queues of one user. A queue can outlive its pusher until its next attempt.
-const USER_QUEUES_MAX: usize = 200;
-
 /// The approximate memory of a notification without its body, in bytes.
-const NOTIFICATION_OVERHEAD_BYTES: u64 = 500;
+const OVERHEAD_BYTES: u64 = 500;
 
-/// The key of a pusher: its user, app id and push key.
-#[derive(Debug, Clone, PartialEq, Eq, Hash)]
-pub(crate) struct PusherKey {
-    user: String,
-    app_id: String,
-    pushkey: String,
-}
+/// The pauses after failures in a row, in seconds. The last one is repeated.
+const PAUSES_S: [u64; 16] = [1, 2, 4, 8, 15, 15, 30, 30, 60, 60, 60, 60, 60, 60, 60, 300];
 
-impl PusherKey {
-    /// Returns the pusher of a notification.
-    pub(crate) fn of(notification: &Notification) -> Self {
-        let Notification { user, app_id, pushkey, .. } = notification;
-        Self { user: user.clone(), app_id: app_id.clone(), pushkey: pushkey.clone() }
-    }
-}
+/// An urgent notification waits this long for an earlier attempt, and then overtakes it.
+const STALL: Duration = Duration::from_secs(2);
+const PARALLEL_ATTEMPTS_MAX: usize = 4;
 
-/// A notification, and the number of attempts to deliver it.
-pub(crate) struct QueuedNotification {
+/// A notification is given up if the gateway refuses it this often, and accepts others.
+const REFUSALS_MAX: u32 = 8;
+
+/// Batches of the follower, each with the position of its first notification for a pusher.
+pub(crate) type Batches = Vec<(Position, BatchRef)>;
+
+/// A notification that waits.
+pub(crate) struct Entry {
     pub(crate) notification: Notification,
-    pub(crate) attempts: usize,
+    /// Its attempts since the gateway last accepted one. It is 0 only for a new notification.
+    pub(crate) round: u32,
+    refusals: u32,
+    /// The successes of its queue when it first failed.
+    failed_after: Option<u64>,
 }
 
-#[derive(Default)]
-struct Queue {
-    entries: VecDeque<QueuedNotification>,
-    bytes: u64,
+/// A failed attempt.
+pub(crate) struct Failure {
+    pub(crate) cause: GatewayFailure,
+    /// How long the gateway asks to wait.
+    pub(crate) wait: Option<Duration>,
+    /// Whether the gateway has responded, so that the notification itself may be the cause.
+    pub(crate) is_refusal: bool,
+}
+
+/// What the task of a pusher does next.
+pub(crate) enum Step {
+    /// It sends a notification. The flag says whether the last attempt has failed.
+    Send(Box<Entry>, bool),
+    /// It reads the notifications of a range, and passes them to [`Queues::restore`].
+    Read(LogRange),
+    /// It waits for a change, or until a time.
+    Wait(Arc<Notify>, Option<Instant>),
+    End,
+}
+
+/// What waits for one pusher.
+pub(crate) struct Queue {
+    entries: Vec<Entry>,
+    /// The positions of the notifications that are being sent.
+    sending: Vec<Position>,
+    spilled: Option<LogRange>,
+    last_start: Instant,
+    failures: usize,
+    successes: u64,
+    paused_until: Instant,
+    /// Until then, only urgent notifications are sent, because the gateway has asked for a pause.
+    postponed_until: Instant,
     changed: Arc<Notify>,
+    pub(crate) has_task: bool,
+    pub(crate) created_at: Instant,
+    /// The position of the last change of the pusher.
+    pub(crate) pusher: Position,
+    pub(crate) failure: Option<GatewayFailure>,
+    /// The batches that must not be confirmed until the log knows of this queue, oldest first.
+    pub(crate) batches: Batches,
+    /// What the log knows of this queue: the position before its first notification, and the failure.
+    pub(crate) recorded: Option<(Position, Option<GatewayFailure>)>,
 }
 
-/// The queues of one user.
-#[derive(Default)]
-struct UserQueues {
-    queues: HashMap<(String, String), Queue>,
-    /// The memory of all notifications that are waiting or being delivered.
-    bytes: u64,
+fn memory_bytes(notification: &Notification) -> u64 {
+    OVERHEAD_BYTES + notification.body.len() as u64
+}
+
+const fn before(position: Position) -> Position {
+    Position(position.0 - 1)
+}
+
+impl Queue {
+    fn new(pusher: Position, now: Instant) -> Self {
+        Self {
+            entries: Vec::new(),
+            sending: Vec::new(),
+            spilled: None,
+            last_start: now,
+            failures: 0,
+            successes: 0,
+            paused_until: now,
+            postponed_until: now,
+            changed: Arc::default(),
+            has_task: false,
+            created_at: now,
+            pusher,
+            failure: None,
+            batches: Vec::new(),
+            recorded: None,
+        }
+    }
+
+    /// The position before the oldest notification that was not delivered; `None` if there is none.
+    pub(crate) fn delayed_after(&self) -> Option<Position> {
+        let waiting =
+            self.entries.iter().map(|entry| entry.notification.position).chain(self.sending.iter().copied());
+        waiting.map(before).chain(self.spilled.map(|(after, _)| after)).min()
+    }
+
+    fn bytes(&self) -> u64 {
+        self.entries.iter().map(|entry| memory_bytes(&entry.notification)).sum()
+    }
+
+    fn add_range(&mut self, (after, up_to): LogRange) {
+        let (first, last) = self.spilled.unwrap_or((after, up_to));
+        self.spilled = Some((first.min(after), last.max(up_to)));
+    }
+
+    /// Frees the memory of all waiting notifications, and returns its size.
+    fn spill(&mut self) -> u64 {
+        let bytes = self.bytes();
+        for Entry { notification, .. } in std::mem::take(&mut self.entries) {
+            self.add_range((before(notification.position), notification.position));
+        }
+        bytes
+    }
+
+    /// New notifications do not wait for the pause after a failure. Of the others, each has its turn.
+    fn next_index(&self, now: Instant) -> Result<usize, Option<Instant>> {
+        let find = |is_wanted: &dyn Fn(&Entry) -> bool| self.entries.iter().position(is_wanted);
+        let urgent = find(&|entry| entry.round == 0 && entry.notification.is_urgent);
+        if !self.sending.is_empty() {
+            let urgent = urgent.filter(|_| self.sending.len() < PARALLEL_ATTEMPTS_MAX).ok_or(None)?;
+            return if now >= self.last_start + STALL {
+                Ok(urgent)
+            } else {
+                Err(Some(self.last_start + STALL))
+            };
+        }
+        let new = find(&|entry| entry.round == 0);
+        let new =
+            if self.failures == 0 { new } else { urgent.or(new.filter(|_| now >= self.postponed_until)) };
+        match new {
+            Some(index) => Ok(index),
+            None if now < self.paused_until => Err(Some(self.paused_until)),
+            None => {
+                let order = |(_, entry): &(usize, &Entry)| {
+                    (entry.round, !entry.notification.is_priority, entry.notification.position)
+                };
+                self.entries.iter().enumerate().min_by_key(order).map(|(index, _)| index).ok_or(None)
+            }
+        }
+    }
 }
 
 /// All queues.
 pub(crate) struct Queues {
-    users: HashMap<String, UserQueues>,
-    pushers: usize,
+    pub(crate) by_pusher: HashMap<PusherKey, Queue>,
     bytes: u64,
     bytes_max: u64,
 }
 
-fn memory_bytes(notification: &Notification) -> u64 {
-    NOTIFICATION_OVERHEAD_BYTES.saturating_add(u64::try_from(notification.body.len()).unwrap_or(u64::MAX))
-}
-
 impl Queues {
-    /// Creates the queues. All users together can use `bytes_max` of memory, and each user an eighth of it.
     pub(crate) fn new(bytes_max: u64) -> Self {
-        Self { users: HashMap::new(), pushers: 0, bytes: 0, bytes_max }
+        Self { by_pusher: HashMap::new(), bytes: 0, bytes_max }
     }
 
-    /// Adds a notification to the end of its queue. Returns true if the queue is new, and the caller must start a task
-    /// for it.
-    pub(crate) fn put(&mut self, notification: Notification) -> bool {
-        let (key, bytes) = (PusherKey::of(&notification), memory_bytes(&notification));
-        while self.user_bytes(&key.user).saturating_add(bytes) > self.bytes_max / 8 {
-            if !self.drop_oldest(&key.user) {
-                return false;
-            }
+    /// Returns the queue of a pusher, and true if the caller has to start a task for it.
+    fn open(&mut self, key: &PusherKey, pusher: Position, now: Instant) -> (&mut Queue, bool) {
+        let queue = self.by_pusher.entry(key.clone()).or_insert_with(|| Queue::new(pusher, now));
+        if queue.pusher < pusher {
+            (queue.pusher, queue.recorded) = (pusher, None);
         }
-        while self.bytes.saturating_add(bytes) > self.bytes_max {
-            let largest_user = self.users.iter().max_by_key(|(_, pushers)| pushers.bytes);
-            let Some(user) = largest_user.map(|(user, _)| user.clone()) else { return false };
-            if !self.drop_oldest(&user) {
-                return false;
-            }
-        }
-        let is_known = self.queue(&key).is_some();
-        if !is_known {
-            let own_queues = self.users.get(&key.user).map_or(0, |pushers| pushers.queues.len());
-            if self.pushers >= PUSHERS_MAX || own_queues >= USER_QUEUES_MAX {
-                return false;
-            }
-            self.pushers += 1;
-        }
-        let pushers = self.users.entry(key.user).or_default();
-        let queue = pushers.queues.entry((key.app_id, key.pushkey)).or_default();
-        queue.entries.push_back(QueuedNotification { notification, attempts: 0 });
-        queue.bytes += bytes;
-        pushers.bytes += bytes;
-        self.bytes += bytes;
         queue.changed.notify_one();
-        let dropped = if queue.entries.len() > QUEUE_LENGTH_MAX { queue.entries.pop_front() } else { None };
-        if let Some(dropped) = dropped {
-            let bytes = memory_bytes(&dropped.notification);
-            queue.bytes -= bytes;
-            pushers.bytes -= bytes;
-            self.bytes -= bytes;
+        let needs_task = !std::mem::replace(&mut queue.has_task, true);
+        (queue, needs_task)
+    }
+
+    /// Adds a new notification. Returns true if the caller has to start a task for its pusher.
+    pub(crate) fn put(&mut self, notification: Notification, batch: &BatchRef, now: Instant) -> bool {
+        self.make_room(memory_bytes(&notification));
+        self.bytes += memory_bytes(&notification);
+        let (queue, needs_task) = self.open(&notification.key, notification.pusher, now);
+        let mut freed = if queue.entries.len() >= QUEUE_LENGTH_MAX { queue.spill() } else { 0 };
+        // Every notification has the current count.
+        let outdated = queue.entries.extract_if(.., |entry| entry.notification.is_count && entry.round > 0);
+        freed += outdated.map(|entry| memory_bytes(&entry.notification)).sum::<u64>();
+        if queue.recorded.is_none() && queue.batches.last().is_none_or(|(_, last)| !Arc::ptr_eq(last, batch))
+        {
+            queue.batches.truncate(QUEUE_LENGTH_MAX);
+            queue.batches.push((notification.position, Arc::clone(batch)));
         }
-        !is_known
+        queue.entries.push(Entry { notification, round: 0, refusals: 0, failed_after: None });
+        self.bytes -= freed;
+        needs_task
     }
 
-    /// Takes the next notification of a pusher. Its memory counts until [`Queues::release`]. If the queue is empty,
-    /// `Err` contains a signal for the next notification; `None` if the queue does not exist.
-    pub(crate) fn take(&mut self, key: &PusherKey) -> Result<QueuedNotification, Option<Arc<Notify>>> {
-        let Some(queue) = self.queue(key) else { return Err(None) };
-        let queued = queue.entries.pop_front().ok_or_else(|| Some(Arc::clone(&queue.changed)))?;
-        queue.bytes -= memory_bytes(&queued.notification);
-        Ok(queued)
+    /// Adds a backlog that the log knows of. Returns true if the caller has to start a task for its pusher.
+    pub(crate) fn resume(
+        &mut self,
+        key: &PusherKey,
+        pusher: Position,
+        range: LogRange,
+        failure: Option<GatewayFailure>,
+    ) -> bool {
+        let (queue, needs_task) = self.open(key, pusher, Instant::now());
+        queue.add_range(range);
+        queue.failures = usize::from(failure.is_some());
+        (queue.recorded, queue.failure) = (Some((range.0, failure.clone())), failure);
+        needs_task
     }
 
-    /// Returns a notification to the beginning of its queue.
-    pub(crate) fn put_back(&mut self, key: &PusherKey, queued: QueuedNotification) {
-        if let Some(queue) = self.queue(key) {
-            queue.bytes += memory_bytes(&queued.notification);
-            queue.entries.push_front(queued);
+    /// Replaces a range by its notifications. The caller sends one of them next, so a lack of memory stops no queue.
+    pub(crate) fn restore(&mut self, key: &PusherKey, range: LogRange, notifications: Vec<Notification>) {
+        let bytes = notifications.iter().map(memory_bytes).sum();
+        self.make_room(bytes);
+        let Some(queue) = self.by_pusher.get_mut(key) else { return };
+        queue.spilled =
+            queue.spilled.filter(|(_, up_to)| *up_to > range.1).map(|(_, up_to)| (range.1, up_to));
+        let entry = |notification| Entry { notification, round: 1, refusals: 0, failed_after: None };
+        queue.entries.extend(notifications.into_iter().map(entry));
+        self.bytes += bytes;
+    }
+
+    /// If memory is short, frees a quarter of it: first that of failing pushers, and the longest queues.
+    fn make_room(&mut self, bytes: u64) {
+        if self.bytes + bytes <= self.bytes_max {
+            return;
+        }
+        let mut queues: Vec<_> =
+            self.by_pusher.values_mut().filter(|queue| !queue.entries.is_empty()).collect();
+        queues.sort_by_cached_key(|queue| Reverse((queue.failures > 0, queue.bytes())));
+        for queue in queues {
+            if self.bytes + bytes <= self.bytes_max / 4 * 3 {
+                break;
+            }
+            self.bytes -= queue.spill();
         }
     }
 
-    /// Releases the memory of a notification that was taken.
-    pub(crate) fn release(&mut self, key: &PusherKey, notification: &Notification) {
-        let bytes = memory_bytes(notification);
-        if let Some(pushers) = self.users.get_mut(&key.user) {
-            pushers.bytes -= bytes;
-            self.bytes -= bytes;
+    pub(crate) fn next(&mut self, key: &PusherKey, now: Instant) -> Step {
+        let Some(queue) = self.by_pusher.get_mut(key) else { return Step::End };
+        if queue.delayed_after().is_none() {
+            queue.has_task = false;
+            // A queue that the log knows of stays until the log knows that it is empty.
+            if queue.recorded.is_none() {
+                self.by_pusher.remove(key);
+            }
+            return Step::End;
+        }
+        match (queue.next_index(now), queue.spilled) {
+            (Ok(index), _) => {
+                let entry = queue.entries.remove(index);
+                queue.sending.push(entry.notification.position);
+                queue.last_start = now;
+                self.bytes -= memory_bytes(&entry.notification);
+                Step::Send(Box::new(entry), queue.failures > 0)
+            }
+            (Err(None), Some(range)) if queue.sending.is_empty() => Step::Read(range),
+            (Err(until), _) => Step::Wait(Arc::clone(&queue.changed), until),
         }
     }
 
-    /// Removes the queue of a pusher, unless notifications are waiting.
-    pub(crate) fn end(&mut self, key: &PusherKey) -> bool {
-        if self.queue(key).is_some_and(|queue| !queue.entries.is_empty()) {
+    /// Takes a notification back after its attempt. Returns false if it is given up.
+    pub(crate) fn finish(
+        &mut self,
+        key: &PusherKey,
+        mut entry: Entry,
+        result: Result<(), Failure>,
+        now: Instant,
+    ) -> bool {
+        let Some(queue) = self.by_pusher.get_mut(key) else { return true };
+        if let Some(index) =
+            queue.sending.iter().position(|position| *position == entry.notification.position)
+        {
+            queue.sending.remove(index);
+        }
+        let Err(Failure { cause, wait, is_refusal }) = result else {
+            (queue.failures, queue.failure, queue.paused_until) = (0, None, now);
+            queue.successes += 1;
+            queue.entries.iter_mut().for_each(|entry| entry.round = entry.round.min(1));
+            let oldest = queue.delayed_after().unwrap_or(Position::END);
+            while queue.batches.get(1).is_some_and(|(position, _)| before(*position) <= oldest) {
+                queue.batches.remove(0);
+            }
+            return true;
+        };
+        entry.round += 1;
+        entry.refusals += u32::from(is_refusal);
+        let accepts_others = *entry.failed_after.get_or_insert(queue.successes) < queue.successes;
+        if entry.refusals >= REFUSALS_MAX && accepts_others {
             return false;
         }
-        if let Some(pushers) = self.users.get_mut(&key.user)
-            && pushers.queues.remove(&(key.app_id.clone(), key.pushkey.clone())).is_some()
-        {
-            self.pushers -= 1;
-            if pushers.queues.is_empty() {
-                self.users.remove(&key.user);
-            }
-        }
+        let pause =
+            Duration::from_secs(PAUSES_S.get(queue.failures).or(PAUSES_S.last()).copied().unwrap_or(1));
+        queue.failures += 1;
+        queue.failure = Some(cause);
+        queue.postponed_until = now + wait.unwrap_or_default();
+        queue.paused_until = queue.postponed_until.max(now + pause);
+        self.bytes += memory_bytes(&entry.notification);
+        queue.entries.push(entry);
         true
-    }
-
-    fn queue(&mut self, key: &PusherKey) -> Option<&mut Queue> {
-        self.users.get_mut(&key.user)?.queues.get_mut(&(key.app_id.clone(), key.pushkey.clone()))
-    }
-
-    fn user_bytes(&self, user: &str) -> u64 {
-        self.users.get(user).map_or(0, |pushers| pushers.bytes)
-    }
-
-    /// Drops the oldest notification in the largest queue of a user. Returns false if none is waiting.
-    fn drop_oldest(&mut self, user: &str) -> bool {
-        let Some(pushers) = self.users.get_mut(user) else { return false };
-        let largest = pushers.queues.values_mut().max_by_key(|queue| queue.bytes);
-        let dropped = largest.and_then(|queue| {
-            let dropped = queue.entries.pop_front()?;
-            queue.bytes -= memory_bytes(&dropped.notification);
-            Some(memory_bytes(&dropped.notification))
-        });
-        let Some(bytes) = dropped else { return false };
-        pushers.bytes -= bytes;
-        self.bytes -= bytes;
-        true
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn notification(user: &str, pushkey: &str, bytes: usize) -> Notification {
-        Notification {
-            user: user.to_owned(),
-            app_id: "app".to_owned(),
-            pushkey: pushkey.to_owned(),
-            url: String::new(),
-            body: "x".repeat(bytes),
-            event_id: None,
-            transport: crate::notification::Transport::Gateway,
-            _batch: None,
-        }
-    }
-
-    fn sizes(queues: &mut Queues, user: &str, pushkey: &str) -> Vec<usize> {
-        let key = PusherKey::of(&notification(user, pushkey, 0));
-        let queue = queues.queue(&key).unwrap();
-        queue.entries.iter().map(|queued| queued.notification.body.len()).collect()
-    }
-
-    #[test]
-    fn the_newest_notifications_are_kept() {
-        let mut queues = Queues::new(1 << 30);
-        assert!(queues.put(notification("a", "k", 0)));
-        for n in 1..=QUEUE_LENGTH_MAX {
-            assert!(!queues.put(notification("a", "k", n)));
-        }
-        assert_eq!(sizes(&mut queues, "a", "k"), (1..=QUEUE_LENGTH_MAX).collect::<Vec<_>>());
-    }
-
-    #[test]
-    fn one_user_cannot_displace_others() {
-        let mut queues = Queues::new(80_000);
-        for n in 0..100 {
-            queues.put(notification("heavy", &format!("k{}", n % 10), 1_500));
-        }
-        assert!(queues.bytes <= 10_000);
-        for user in 0..20 {
-            queues.put(notification(&format!("u{user}"), "k", 3_000));
-        }
-        queues.put(notification("late", "k", 3_000));
-        assert!(queues.bytes <= 80_000);
-        assert_eq!(sizes(&mut queues, "late", "k"), [3_000]);
-        assert_eq!(sizes(&mut queues, "u0", "k"), [3_000]);
-    }
-
-    #[test]
-    fn one_user_cannot_occupy_all_queues() {
-        let mut queues = Queues::new(1 << 30);
-        for n in 0..PUSHERS_MAX {
-            queues.put(notification("heavy", &format!("k{n}"), 0));
-        }
-        assert!(queues.put(notification("other", "k", 0)));
-    }
-
-    #[test]
-    fn memory_is_released_completely() {
-        let mut queues = Queues::new(1 << 20);
-        let key = PusherKey::of(&notification("a", "k", 0));
-        for n in 0..3 {
-            queues.put(notification("a", "k", n));
-        }
-        let mut first = queues.take(&key).ok().unwrap();
-        first.attempts += 1;
-        assert!(!queues.end(&key));
-        queues.put_back(&key, first);
-        for n in 0..3 {
-            let queued = queues.take(&key).ok().unwrap();
-            assert_eq!((queued.notification.body.len(), queued.attempts), (n, usize::from(n == 0)));
-            queues.release(&key, &queued.notification);
-        }
-        assert!(queues.take(&key).is_err_and(|changed| changed.is_some()));
-        assert_eq!(queues.bytes, 0);
-        assert!(queues.end(&key));
-        assert!(queues.users.is_empty() && queues.pushers == 0);
-        assert!(queues.take(&key).is_err_and(|changed| changed.is_none()));
     }
 }

@@ -9,8 +9,8 @@ use std::{
 use alphorn_model::Seq;
 use tokio::time::Instant;
 
-/// How long a batch holds the cursor back. A restart repeats the later notifications of all users, so one unreachable
-/// gateway must not hold it for long.
+/// How long a batch holds the cursor back if the log cannot record a backlog, as before an upgrade is finalised. A restart
+/// repeats the later notifications of all users, so one unreachable gateway must not hold it for long.
 const HOLD_MAX: Duration = Duration::from_secs(120);
 
 /// A reference to the batch of a notification. The batch is confirmed when its last reference is dropped.

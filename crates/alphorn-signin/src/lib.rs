@@ -19,7 +19,7 @@ mod settings;
 mod shared;
 mod texts;
 
-use std::sync::Arc;
+use std::{net::IpAddr, sync::Arc};
 
 use alphorn_engine::Engine;
 use alphorn_http::{App, TtlCache};
@@ -28,7 +28,10 @@ use axum::{Extension, Router};
 use self::{policy::SessionTerms, providers::Provider, shared::SharedEntries};
 
 pub use oauth::check_untrusted;
-pub use providers::cas_response::{CasPerson, parse_cas_response};
+pub use providers::{
+    cas_response::{CasPerson, parse_cas_response},
+    client_certificate::ClientCertificate,
+};
 pub use settings::{
     CasSettings, LogoutEffect, NetworkFilter, PasswordMode, Policy, ProviderSettings, Settings, usable_origin,
 };
@@ -41,6 +44,8 @@ pub struct SignIn {
     providers: Vec<Provider>,
     shared: SharedEntries,
     session_terms: TtlCache<SessionTerms>,
+    /// The addresses from which refresh tokens were first used, by their keys.
+    refresh_addresses: TtlCache<IpAddr>,
 }
 
 /// Returns the routes of this package, except for [`token_routes`].

@@ -59,7 +59,11 @@ struct Failure(Text);
 
 impl From<Refusal> for Failure {
     fn from(refusal: Refusal) -> Self {
+        let reason = refusal.extra.get(crate::policy::REASON).and_then(|reason| reason.as_str());
         Self(match refusal.code {
+            _ if reason == Some("no_name") => Text::NoName,
+            _ if reason == Some("password_expired") => Text::PasswordExpired,
+            _ if reason == Some("logon_restricted") => Text::LogonRestricted,
             ErrorCode::LimitExceeded => Text::TooManyAttempts,
             ErrorCode::WritesUnavailable | ErrorCode::NodeBehind | ErrorCode::ConnectionFailed => {
                 Text::Unavailable

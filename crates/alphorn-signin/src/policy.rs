@@ -128,6 +128,13 @@ impl SessionTerms {
         self.ends_at <= now
     }
 
+    /// When the session ends if it is idle from a time on.
+    pub(crate) fn end_without_use(&self, idle_from: Option<TimestampMs>) -> TimestampMs {
+        let idle_end =
+            idle_from.zip(self.requirements.idle_ms_max).map(|(from, most)| from.saturating_add(most));
+        idle_end.map_or(self.ends_at, |end| end.min(self.ends_at))
+    }
+
     pub(crate) fn is_too_idle(&self, idle_ms: u64) -> bool {
         self.requirements.idle_ms_max.is_some_and(|most| idle_ms > most)
     }

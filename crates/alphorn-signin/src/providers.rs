@@ -4,25 +4,24 @@
 pub(crate) mod accounts;
 mod cas;
 pub(crate) mod cas_response;
+pub(crate) mod client_certificate;
 mod exchanges;
 mod http_client;
 pub(crate) mod logout;
+mod tokens;
 
-use std::{net::IpAddr, str::FromStr as _, sync::Arc, time::Duration};
+use std::{net::IpAddr, sync::Arc, time::Duration};
 
 use alphorn_engine::token_hash;
 use alphorn_model::{TimestampMs, fact::ProviderSession};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use http::{Request, header};
 use openidconnect::{
-    AdditionalClaims, ClientId, IdToken, IssuerUrl, Nonce, NonceVerifier,
-    core::{
-        CoreClientAuthMethod, CoreGenderClaim, CoreIdTokenVerifier, CoreJweContentEncryptionAlgorithm,
-        CoreJwsSigningAlgorithm, CoreProviderMetadata,
-    },
+    IssuerUrl,
+    core::{CoreClientAuthMethod, CoreProviderMetadata},
 };
 use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value};
+use serde_json::Value;
 use tokio::{sync::Mutex, time::Instant};
 
 use self::{exchanges::Exchanges, http_client::HttpClient};
@@ -30,6 +29,7 @@ use crate::{
     SignIn,
     form::{clean, encode},
     settings::ProviderSettings,
+    texts::Text,
 };
 
 /// After this time without a response, a provider counts as silent.
@@ -41,6 +41,9 @@ const METADATA_LIFETIME: Duration = Duration::from_secs(5);
 /// How recently the provider must have checked a person who manages their account, and the tolerance for clocks.
 const FRESH_SECONDS: u64 = 300;
 const SKEW_SECONDS: u64 = 120;
+
+/// The claims from which a username is derived if the configured one is missing. AD FS has only the last two.
+const NAME_CLAIMS: [&str; 3] = ["email", "upn", "unique_name"];
 
 pub(crate) const SUBJECT_BYTES_MAX: usize = 255;
 
@@ -71,6 +74,8 @@ pub(crate) enum ProviderError {
     Silent,
     /// It also fails for a request that this server has made up, so the browser's code is not the cause.
     Down,
+    /// It does not accept the credentials of this server, as after the expiry of a secret.
+    Unauthorised(String),
     /// It was not asked, because of a limit.
     Limited,
     Invalid(String),
@@ -79,17 +84,6 @@ pub(crate) enum ProviderError {
 fn invalid(error: impl ToString) -> ProviderError {
     ProviderError::Invalid(error.to_string())
 }
-
-#[derive(Debug, Serialize, Deserialize)]
-struct OtherClaims {
-    #[serde(flatten)]
-    claims: Map<String, Value>,
-}
-
-impl AdditionalClaims for OtherClaims {}
-
-type Token =
-    IdToken<OtherClaims, CoreGenderClaim, CoreJweContentEncryptionAlgorithm, CoreJwsSigningAlgorithm>;
 
 type Discovery = (Instant, Option<Arc<CoreProviderMetadata>>);
 
@@ -209,30 +203,6 @@ impl Provider {
         Some(url.into())
     }
 
-    /// Checks the signature, issuer, audience, expiry and nonce of a token, and returns all of its claims.
-    fn verify(
-        &self,
-        metadata: &CoreProviderMetadata,
-        token: &str,
-        nonce: impl NonceVerifier,
-    ) -> Result<Value, ProviderError> {
-        use CoreJwsSigningAlgorithm::{
-            EcdsaP256Sha256, EcdsaP384Sha384, EdDsa, RsaSsaPkcs1V15Sha256, RsaSsaPssSha256,
-        };
-        let client = ClientId::new(self.settings.client_id.clone());
-        let verifier = CoreIdTokenVerifier::new_public_client(
-            client,
-            metadata.issuer().clone(),
-            metadata.jwks().clone(),
-        )
-        .set_allowed_algs([RsaSsaPkcs1V15Sha256, RsaSsaPssSha256, EcdsaP256Sha256, EcdsaP384Sha384, EdDsa])
-        // The nonce and the claim `events` tell ID tokens and logout tokens apart.
-        .allow_all_jose_types();
-        let token = Token::from_str(token)
-            .map_err(|_| invalid("the token is malformed or lacks a required claim"))?;
-        serde_json::to_value(token.claims(&verifier, nonce).map_err(invalid)?).map_err(invalid)
-    }
-
     fn subject<'a>(&self, claims: &'a Value) -> Result<&'a str, ProviderError> {
         let claim = &self.settings.subject_claim;
         let subject =
@@ -242,6 +212,7 @@ impl Provider {
 
     async fn request_tokens(
         &self,
+        service: &SignIn,
         metadata: &CoreProviderMetadata,
         fields: &[(&str, &str)],
     ) -> Result<Value, ProviderError> {
@@ -251,7 +222,18 @@ impl Provider {
             Request::post(url.as_str()).header(header::CONTENT_TYPE, "application/x-www-form-urlencoded");
         let mut fields = fields.to_vec();
         let methods = metadata.token_endpoint_auth_methods_supported();
-        if client_secret.is_empty() {
+        let assertion = self.settings.client_certificate.as_ref().and_then(|certificate| {
+            certificate.assertion(
+                client_id,
+                url.as_str(),
+                &service.random_id(),
+                service.engine.now_ms() / 1_000,
+            )
+        });
+        if let Some(assertion) = &assertion {
+            let kind = ("client_assertion_type", client_certificate::ASSERTION_TYPE);
+            fields.extend([("client_id", client_id.as_str()), kind, ("client_assertion", assertion)]);
+        } else if client_secret.is_empty() {
             fields.push(("client_id", client_id));
         } else if methods.is_none_or(|methods| methods.contains(&CoreClientAuthMethod::ClientSecretBasic)) {
             let escape = |text: &str| form_urlencoded::byte_serialize(text.as_bytes()).collect::<String>();
@@ -271,11 +253,56 @@ impl Provider {
         match response.status().as_u16() {
             200 => Ok(body),
             500.. => Err(ProviderError::Silent),
-            status => Err(invalid(format!(
-                "status {status}, {}",
-                clean(body["error"].as_str().unwrap_or_default(), 60)
-            ))),
+            status => {
+                let text = |name: &str, chars_max| clean(body[name].as_str().unwrap_or_default(), chars_max);
+                let mut error =
+                    format!("status {status}, {} {}", text("error", 60), text("error_description", 300));
+                if !self.settings.client_secret.is_empty() {
+                    error = error.replace(&self.settings.client_secret, "…");
+                }
+                let is_unauthorised = body["error"] == "invalid_client"
+                    || (status == 401 && body["error"] == "unauthorized_client");
+                Err(if is_unauthorised {
+                    ProviderError::Unauthorised(error)
+                } else {
+                    invalid(error.trim_end())
+                })
+            }
         }
+    }
+
+    /// Returns true if the provider refuses this server's credentials also without a browser's code. A provider may check a
+    /// made-up code before the credentials, so they are tried alone, too.
+    async fn refuses_credentials(&self, service: &SignIn, request: &ProviderRequest, callback: &str) -> bool {
+        let Some(metadata) = self.metadata().await else { return false };
+        let scope = format!("{}/.default", self.settings.client_id);
+        let fields = [("grant_type", "client_credentials"), ("scope", scope.as_str())];
+        let with_own_code = Box::pin(self.exchange(service, request, callback, &service.random_id())).await;
+        matches!(with_own_code, Err(ProviderError::Unauthorised(_)))
+            || matches!(
+                self.request_tokens(service, &metadata, &fields).await,
+                Err(ProviderError::Unauthorised(_))
+            )
+    }
+
+    /// Tells the administrators, once a day, that they have to renew the credentials.
+    fn report_credentials(&self, service: &SignIn, error: &str) {
+        let (issuer, alerts) = (&self.settings.issuer, &service.settings.alerts);
+        tracing::error!(
+            issuer,
+            error,
+            "the identity provider refuses the secret or certificate of this server"
+        );
+        let title =
+            Text::CredentialsRefused.in_language(alerts.language()).replace("{}", &self.settings.name);
+        let key = format!("credentials {issuer} {}", service.engine.now_ms() / 86_400_000);
+        // A stranger's request must not pay for the alert, nor wait for it.
+        let (alerts, error) = (Arc::clone(alerts), error.to_owned());
+        tokio::spawn(async move {
+            if let Err(error) = alerts.alert(&key, &title, &error).await {
+                tracing::warn!(%error, "could not alert the administrators");
+            }
+        });
     }
 
     /// Exchanges the code that a browser at `address` has brought back, within the limits.
@@ -303,8 +330,17 @@ impl Provider {
                 return Err(ProviderError::Down);
             }
         }
+        if let ProviderError::Unauthorised(text) = &error
+            && self.refuses_credentials(service, request, callback).await
+        {
+            self.report_credentials(service, text);
+            return Err(ProviderError::Down);
+        }
         if self.exchanges.record_failure(address) {
-            let error = if let ProviderError::Invalid(text) = &error { text.as_str() } else { "no response" };
+            let error = match &error {
+                ProviderError::Invalid(text) | ProviderError::Unauthorised(text) => text.as_str(),
+                _ => "no response",
+            };
             tracing::warn!(
                 issuer = request.issuer,
                 error,
@@ -332,11 +368,13 @@ impl Provider {
             ("redirect_uri", callback),
             ("code_verifier", &verifier),
         ];
-        let tokens = self.request_tokens(&metadata, &fields).await?;
-        let nonce = Nonce::new(request.nonce(service));
-        let claims = self.verify(&metadata, tokens["id_token"].as_str().unwrap_or_default(), &nonce)?;
+        let tokens = self.request_tokens(service, &metadata, &fields).await?;
+        let (token, nonce) = (tokens["id_token"].as_str().unwrap_or_default(), request.nonce(service));
+        let claims =
+            tokens::verify(&metadata, &self.settings.client_id, token, Some(&nonce), service.engine.now_ms())
+                .map_err(invalid)?;
         // With `max_age`, the claim is required (OpenID Connect Core 1.0, section 2).
-        let checked_at = claims["auth_time"].as_u64().unwrap_or_default();
+        let checked_at = tokens::seconds(&claims["auth_time"]).unwrap_or_default();
         let age_seconds_max = SKEW_SECONDS + if request.asks_again { 0 } else { FRESH_SECONDS };
         if request.fresh_at.is_some_and(|asked| checked_at.saturating_add(age_seconds_max) < asked / 1_000) {
             return Err(invalid("the provider has ignored `max_age` or `prompt=login`"));
@@ -350,15 +388,27 @@ impl Provider {
             let found = self.json(request, String::new()).await.ok();
             info = found.filter(|found| found["sub"] == claims["sub"]).unwrap_or_default();
         }
-        let text = |claim: &str| Some(clean(claims[claim].as_str().or_else(|| info[claim].as_str())?, 100));
-        let username = text(&self.settings.username_claim).or_else(|| text("email")).unwrap_or_default();
+        let text = |claim: &str| {
+            tokens::texts(&claims[claim])
+                .chain(tokens::texts(&info[claim]))
+                .map(|text| clean(text, 100))
+                .find(|text| !text.is_empty())
+        };
+        let username = [self.settings.username_claim.as_str()]
+            .into_iter()
+            .chain(NAME_CLAIMS)
+            .find_map(text)
+            .unwrap_or_default();
+        // Windows writes `DOMAIN\name`.
+        let username = username.rsplit('\\').next().unwrap_or_default().to_owned();
+        let full_name = || Some(format!("{} {}", text("given_name")?, text("family_name")?));
         Ok(Visitor {
             session: ProviderSession {
                 issuer: request.issuer.clone(),
                 id_hash: claims["sid"].as_str().map(token_hash),
             },
             subject: self.subject(&claims)?.to_owned(),
-            name: text("name").unwrap_or_else(|| username.clone()),
+            name: text("name").or_else(full_name).unwrap_or_else(|| username.clone()),
             username,
         })
     }

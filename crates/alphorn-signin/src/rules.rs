@@ -4,7 +4,7 @@ use std::{net::IpAddr, sync::Arc};
 
 use alphorn_engine::{ReadError, Requester, credentials_stamp};
 use alphorn_http::{Confirmation, SignInRules};
-use alphorn_model::{OwnedUserId, Refusal, alert::Roles, fact::Factor};
+use alphorn_model::{OwnedUserId, Refusal, TimestampMs, alert::Roles, fact::Factor};
 use alphorn_store::{Account, Reader};
 use futures_util::{FutureExt as _, future::BoxFuture};
 use serde_json::{Map, Value};
@@ -174,6 +174,12 @@ impl SignInRules for Rules {
         address: IpAddr,
     ) -> BoxFuture<'a, Result<(), Refusal>> {
         check_session(&self.0, requester, address).boxed()
+    }
+
+    fn session_end(&self, reader: &Reader<'_>, user: &str, device: &str) -> Result<TimestampMs, ReadError> {
+        let terms = self.0.terms_of(reader, user, device)?;
+        let used_at = reader.granted_session(user, device)?.map(|stored| stored.refreshed_at);
+        Ok(terms.end_without_use(used_at.map(|at| at.saturating_add(self.0.settings.access_token_ms))))
     }
 
     fn check_password_login<'a>(

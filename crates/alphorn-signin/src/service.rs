@@ -19,6 +19,9 @@ use crate::{
 
 const SESSIONS_CACHED: NonZeroUsize = NonZeroUsize::MIN.saturating_add(19_999);
 
+/// How long an app can repeat a refresh from the same address without being taken for a thief.
+const REPEAT_MS: u64 = 5 * 60_000;
+
 /// A nonce that is derived from the value that it protects.
 struct DerivedNonce([u8; 32]);
 
@@ -36,6 +39,7 @@ impl SignIn {
             providers: settings.providers.drain(..).map(Provider::new).collect(),
             shared: SharedEntries::new(engine.clock()),
             session_terms: TtlCache::new(SESSIONS_CACHED, SESSION_CACHE_MS),
+            refresh_addresses: TtlCache::new(SESSIONS_CACHED, REPEAT_MS),
             engine,
             settings,
         })

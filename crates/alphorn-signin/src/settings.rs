@@ -16,6 +16,8 @@ pub type NetworkFilter = Box<dyn Fn(IpAddr) -> bool + Send + Sync>;
 
 /// How people sign in.
 pub struct Settings {
+    /// Tells the administrators if a provider refuses this server.
+    pub alerts: Arc<dyn alphorn_engine::AdministratorAlerts>,
     /// The origin of the pages (see [`usable_origin`]); `None` turns the OAuth 2.0 API off.
     pub origin: Option<String>,
     /// In a cluster, the URLs of all nodes.
@@ -79,6 +81,8 @@ pub struct ProviderSettings {
     pub client_id: String,
     /// The secret of this server at the provider; empty for a public client.
     pub client_secret: String,
+    /// The certificate of this server at the provider, instead of a secret.
+    pub client_certificate: Option<crate::ClientCertificate>,
     /// The scopes to request.
     pub scopes: Vec<String>,
     /// The claim with the permanent id of a person.

@@ -66,6 +66,26 @@ texts! {
         "Bestätigen Sie zuerst, dass Sie es sind.",
         "Confirmez d’abord votre identité.",
         "Prima conferma la tua identità.";
+    NoName:
+        "Your organisation’s sign-in did not send your name, so no account was created. Please tell your administrator.",
+        "Die Anmeldung Ihrer Organisation hat Ihren Namen nicht übermittelt, deshalb wurde kein Konto erstellt. Bitte informieren Sie die Administration.",
+        "Le service de connexion n’a pas transmis votre nom, aucun compte n’a donc été créé. Veuillez en informer l’administration.",
+        "Il servizio di accesso non ha trasmesso il tuo nome, quindi non è stato creato alcun account. Informa l’amministrazione.";
+    PasswordExpired:
+        "You have to change your password first. Change it on a computer at work, then sign in with the new one.",
+        "Sie müssen zuerst Ihr Passwort ändern. Ändern Sie es an einem Arbeitscomputer und melden Sie sich dann mit dem neuen an.",
+        "Vous devez d’abord changer votre mot de passe. Changez-le sur un ordinateur professionnel, puis connectez-vous avec le nouveau.",
+        "Devi prima cambiare la password. Cambiala su un computer di lavoro, poi accedi con quella nuova.";
+    LogonRestricted:
+        "Your password is correct, but your organisation does not let you sign in at this time or from here.",
+        "Ihr Passwort stimmt, aber Ihre Organisation erlaubt die Anmeldung zu dieser Zeit oder von hier aus nicht.",
+        "Votre mot de passe est correct, mais votre organisation n’autorise pas la connexion à cette heure ou depuis cet endroit.",
+        "La password è corretta, ma la tua organizzazione non consente l’accesso a quest’ora o da qui.";
+    CredentialsRefused:
+        "Nobody can sign in with {}: renew the secret or certificate",
+        "Niemand kann sich mit {} anmelden: Erneuern Sie das Secret oder Zertifikat",
+        "Personne ne peut se connecter avec {}\u{a0}: renouvelez le secret ou le certificat",
+        "Nessuno può accedere con {}: rinnova il segreto o il certificato";
     ContinueWith: "Continue with {}", "Weiter mit {}", "Continuer avec {}", "Continua con {}";
     OtherWays:
         "Other ways to sign in",

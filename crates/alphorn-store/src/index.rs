@@ -231,6 +231,7 @@ fn apply_other_fact(write: &Write<'_>, record: &Record, fact: &Fact) -> Result<(
         Fact::Cap(fact) => alerts::apply_cap(write, fact)?,
         Fact::Rota(fact) => alerts::apply_rota(write, fact)?,
         Fact::Source(fact) => alerts::apply_source(write, fact)?,
+        Fact::Push(fact) => pushers::apply_backlog(write, fact)?,
         Fact::Hook(fact) => hooks::apply(write, fact)?,
         Fact::Webhook(fact) => alerts::apply_webhook(write, fact)?,
         Fact::Identity(fact) => identities::apply(write, fact)?,

@@ -125,7 +125,10 @@ impl Bucket {
                 *self.date.lock() =
                     Some((header(response, "date").and_then(parse_http_date), Instant::now()));
             }
-            let is_final = result.as_ref().is_ok_and(|response| !response.status().is_server_error());
+            // Conditional writes that meet each other are answered with a conflict, and have to be repeated.
+            let is_temporary =
+                |status: StatusCode| status.is_server_error() || matches!(status.as_u16(), 409 | 429);
+            let is_final = result.as_ref().is_ok_and(|response| !is_temporary(response.status()));
             match pauses.next().filter(|_| !is_final) {
                 Some(pause) => tokio::time::sleep(pause).await,
                 None => return result.map_err(|error| TargetError::Failed(error.to_string())),
@@ -262,8 +265,8 @@ impl Bucket {
         let mut action = self.bucket.get_object(Some(&self.credentials), "");
         action.query_mut().insert("object-lock", "");
         let response = self.send(sign(action, Vec::new(), Bytes::new())).await?;
-        // Without the permission, the locks of a bucket would silently not be used.
-        if response.status() == StatusCode::FORBIDDEN {
+        // Without the permission, or during an outage, the locks of a bucket would silently not be used.
+        if matches!(response.status().as_u16(), 403 | 409 | 429 | 500 | 502..) {
             return check_status("read the bucket's configuration of Object Lock", response).map(|_| false);
         }
         Ok(response.status().is_success()

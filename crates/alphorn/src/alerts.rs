@@ -5,22 +5,27 @@ use std::time::Duration;
 
 use alphorn_alerts::voice::{Asterisk, AsteriskSettings, Speech, Voice};
 use alphorn_alerts::{
-    Alerts, Envelope, LinkKey, Provider, ProviderError, Route, Settings, SmsCallback, SmsGateway,
+    Alerts, Envelope, LinkKey, Pace, Provider, ProviderError, ReceiptFields, Route, Settings, SmsAccount,
+    SmsCallback, SmsGateway, SmsRequest,
 };
 use alphorn_egress::{Destinations, Egress};
 use alphorn_engine::{AlertSender, Engine};
 use alphorn_mail::{MailError, Mailer};
 use alphorn_model::SystemEntropy;
 use anyhow::Context as _;
+use axum::{Json, Router, http::StatusCode, routing::post};
 use futures_util::future::BoxFuture;
 use futures_util::{FutureExt as _, TryFutureExt as _};
 use hkdf::Hkdf;
 use sha2::Sha256;
 use zeroize::Zeroizing;
 
-use crate::config::{Config, parse_header};
+use crate::config::{self, Config, parse_header};
 use crate::identity::SigningKey;
-use crate::mail::mailer_of;
+use crate::mail::{self, mailer_of};
+
+/// The path of [`control_routes`].
+pub(crate) const CONTROL_PATH: &str = "/_alphorn/local/v1/channels";
 
 /// The timeout of requests to SMS gateways.
 const SMS_TIMEOUT: Duration = Duration::from_secs(10);
@@ -48,7 +53,7 @@ pub(crate) fn service(
         sms_prefixes: config.alerts.sms_prefixes.clone(),
         sms_callbacks: sms_callbacks(config),
         voice: voice(config)?,
-        country_code: config.alerts.country_code,
+        country_code: config.alerts.country_code(),
         webhook_egress: webhook_egress(config)?,
     };
     Ok(Alerts::new(engine.with_journal(), settings, sender)?)
@@ -81,7 +86,7 @@ pub(crate) fn email_route(config: &Config) -> anyhow::Result<Route> {
         };
         let is_taken = providers.iter().any(|provider| provider.name() == host);
         let name = if is_taken { format!("{host} (2)") } else { host.clone() };
-        providers.push(Arc::new(MailProvider { name, mailer }));
+        providers.push(Arc::new(MailProvider { name, mailer, pace: mail::pace(email) }));
     }
     Ok(Route { providers, messages_per_day_max: config.alerts.max_emails_per_day, test_address: None })
 }
@@ -93,12 +98,16 @@ pub(crate) fn sms_route(config: &Config) -> anyhow::Result<Route> {
     let authorities = authorities.context("cannot read alerts.sms_ca_file")?;
     let mut providers: Vec<Arc<dyn Provider>> = Vec::new();
     for gateway in &alerts.sms_gateways {
+        let SmsRequest { url, mut headers, format, body } = sms_request(config, gateway);
+        headers.extend(gateway.headers.iter().filter_map(parse_header));
         providers.push(Arc::new(SmsGateway {
             name: gateway.name.clone(),
-            url: gateway.url.reveal().to_owned(),
-            headers: gateway.headers.iter().filter_map(parse_header).collect(),
-            format: gateway.format,
-            body: gateway.body.reveal().to_owned(),
+            url,
+            headers,
+            format,
+            body,
+            preset: gateway.preset,
+            pace: Pace { parallel_max: None, per_minute_max: gateway.max_per_minute },
             success_text: gateway.success_text.clone(),
             // Only the operator chooses these addresses, and gateways are often in the local network.
             egress: Arc::new(Egress::new(Destinations::All, SMS_TIMEOUT, authorities.as_deref())?),
@@ -111,17 +120,45 @@ pub(crate) fn sms_route(config: &Config) -> anyhow::Result<Route> {
     })
 }
 
+fn sms_request(config: &Config, gateway: &config::SmsGateway) -> SmsRequest {
+    let (url, body) = (gateway.url.reveal(), gateway.body.reveal().to_owned());
+    let Some(preset) = gateway.preset else {
+        return SmsRequest { url: url.to_owned(), headers: Vec::new(), format: gateway.format, body };
+    };
+    let base_url = config.public_base_url.as_deref().unwrap_or_default().trim_end_matches('/');
+    preset.request(&SmsAccount {
+        origin: preset.origin().filter(|_| url.is_empty()).unwrap_or(url),
+        user: &gateway.user,
+        password: gateway.password.reveal(),
+        sender: &gateway.sender,
+        callback: gateway.callback_token.as_ref().map(|token| (base_url, token.reveal())),
+    })
+}
+
 fn sms_callbacks(config: &Config) -> Vec<SmsCallback> {
     let callbacks = config.alerts.sms_gateways.iter().filter_map(|gateway| {
-        let receipt: Vec<_> =
-            gateway.receipt_fields.iter().chain([&gateway.delivered_status]).cloned().collect();
-        Some(SmsCallback {
-            token: gateway.callback_token.as_ref()?.reveal().to_owned(),
-            reply: gateway.reply_fields.clone().try_into().ok(),
-            receipt: receipt.try_into().ok(),
-        })
+        let token = gateway.callback_token.as_ref()?.reveal().to_owned();
+        if let Some(preset) = gateway.preset {
+            return Some(preset.callback(token));
+        }
+        let receipt = <[String; 2]>::try_from(gateway.receipt_fields.clone()).ok();
+        let receipt = receipt.map(|[id, status]| ReceiptFields {
+            id,
+            status,
+            delivered: gateway.delivered_status.clone(),
+            failures: &[],
+        });
+        Some(SmsCallback { token, reply: gateway.reply_fields.clone().try_into().ok(), receipt })
     });
     callbacks.collect()
+}
+
+/// The request with which `alphorn doctor` learns the state of the channels.
+pub(crate) fn control_routes(alerts: Alerts) -> Router {
+    let respond = move || async move {
+        alerts.channel_list().await.map(Json).map_err(|_| StatusCode::SERVICE_UNAVAILABLE)
+    };
+    Router::new().route(CONTROL_PATH, post(respond))
 }
 
 /// Returns the configured phone systems.
@@ -163,6 +200,7 @@ pub(crate) fn voice(config: &Config) -> anyhow::Result<Voice> {
 struct MailProvider {
     name: String,
     mailer: Mailer,
+    pace: Pace,
 }
 
 impl Provider for MailProvider {
@@ -174,8 +212,9 @@ impl Provider for MailProvider {
         async move {
             let Envelope { id, to, subject, text } = envelope;
             let result = self.mailer.send(to, None, subject.clone(), text.clone(), Some(id)).await;
-            // A wrong password looks like the refusal of one e-mail, but means that the provider fails.
-            if matches!(result, Err(MailError::Refused(_) | MailError::Deferred(_))) {
+            // A refused connection looks like the refusal of one e-mail, but means that the provider fails. A mail server that
+            // asks to wait gets no further connection.
+            if matches!(result, Err(MailError::Refused(_))) {
                 self.mailer.check_connection().await?;
             }
             result
@@ -184,15 +223,19 @@ impl Provider for MailProvider {
         .boxed()
     }
 
+    fn pace(&self) -> Pace {
+        self.pace
+    }
+
     fn check(&self) -> Option<BoxFuture<'_, Result<(), ProviderError>>> {
-        Some(self.mailer.check_connection().map_err(provider_error).boxed())
+        Some(self.mailer.check().map_err(provider_error).boxed())
     }
 }
 
 fn provider_error(error: MailError) -> ProviderError {
     match error {
         MailError::Refused(reason) => ProviderError::Refused(reason),
-        MailError::Deferred(reason) => ProviderError::Deferred(reason),
+        MailError::Deferred(reason) => ProviderError::Deferred(reason, None),
         MailError::Unavailable(reason) | MailError::Settings(reason) => ProviderError::Unavailable(reason),
     }
 }

@@ -16,7 +16,7 @@ use crate::cluster::ClusterCursor;
 use crate::config::Config;
 use crate::data_dir::DataDir;
 use crate::log_server::node_connection::follow_log_servers;
-use crate::metrics::{Metrics, observe_archive};
+use crate::metrics::{Metrics, observe_archive, observe_channels};
 use crate::outgoing;
 
 /// The names of leases.
@@ -54,7 +54,7 @@ pub(crate) fn start(
     tokio::spawn(observe_archive(engine.clone(), Arc::clone(metrics)));
     let others = other_clocks(members);
     let (engine, egress) = (engine.clone(), Arc::new(egress));
-    let push_settings = crate::push::follower_settings(config);
+    let push_settings = crate::push::follower_settings(config, metrics);
     let Some(link) = link else {
         let cursor = Arc::new(FileCursor(folder.path("push.cursor")));
         start_engine_tasks(&engine, None);
@@ -153,7 +153,14 @@ fn start_mail(mailer: Option<Mailer>, engine: &Engine, leases: Option<&Leases>) 
 }
 
 /// Starts the followers of alerts.
-pub(crate) fn start_alerts(alerts: Alerts, engine: &Engine, link: Option<&ClusterHandle>) {
+pub(crate) fn start_alerts(
+    alerts: Alerts,
+    engine: &Engine,
+    link: Option<&ClusterHandle>,
+    metrics: &Arc<Metrics>,
+) {
+    metrics.channels.count_messages(engine.notifier());
+    tokio::spawn(observe_channels(alerts.clone(), Arc::clone(metrics)));
     tokio::spawn(after_unmute(alphorn_alerts::run_sender(alerts.clone())));
     let leases = link.cloned().map(Leases::new);
     start_on_one_node(ALERTS, engine, leases.as_ref(), move |_| alphorn_alerts::run(alerts.clone()));

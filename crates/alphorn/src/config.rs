@@ -4,6 +4,7 @@ mod acme;
 mod alerts;
 mod check;
 pub(crate) mod directory;
+mod email;
 pub(crate) mod federation;
 mod hooks;
 mod problem;
@@ -27,14 +28,14 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use acme::domain_of;
-pub(crate) use alerts::{Alerts, parse_header};
+pub(crate) use alerts::{Alerts, SmsGateway, parse_header};
 pub(crate) use check::is_base_url;
+pub(crate) use email::{Email, EmailEncryption};
 pub(crate) use problem::{Problem, Problems, Source};
 pub(crate) use reference::reference_page;
 pub(crate) use sections::{
-    AppServices, Calls, Cluster, Egress, Email, EmailEncryption, Limits, LinkPreviews, Listener, Log,
-    LogFormat, Metrics, Passwords, People, PeopleDirectory, ProxyHeader, Rate, Registration,
-    RegistrationMode, Rooms, Secret, Tls,
+    AppServices, Calls, Cluster, Egress, Limits, LinkPreviews, Listener, Log, LogFormat, Metrics, Passwords,
+    People, PeopleDirectory, ProxyHeader, Rate, Registration, RegistrationMode, Rooms, Secret, Tls,
 };
 pub(crate) use sources::{
     Environment, Flag, Loaded, NATS_SERVER, NODE_FILE, SETUP_FILE, SIMULATE_NEXT_RELEASE, load,

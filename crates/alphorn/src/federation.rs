@@ -203,7 +203,13 @@ fn settings(config: &Config, own: &ServerName) -> Settings {
 fn site(server: OwnedServerName, entry: &section::Site) -> SiteSettings {
     let name = entry.name.clone().unwrap_or_else(|| server.to_string());
     SiteSettings {
-        site: Site { server, name, labels: entry.labels.clone(), is_slow: entry.link == Link::Slow },
+        site: Site {
+            server,
+            name,
+            labels: entry.labels.clone(),
+            is_slow: entry.link == Link::Slow,
+            can_alert: entry.accept_alerts,
+        },
         addresses: entry.addresses.iter().filter_map(|address| host_and_port(address)).collect(),
         keys: entry.keys.iter().filter_map(|(id, key)| Some((id.clone(), normalise_key(id, key)?))).collect(),
         has_mutual_tls: entry.mutual_tls,

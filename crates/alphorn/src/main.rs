@@ -246,6 +246,7 @@ fn load(cli: &Cli) -> Result<config::Loaded, config::Problems> {
         Some(_) => chosen,
     };
     config::load(&environment, file.as_deref(), &cli.flags())
+        .inspect(|loaded| outgoing::set_network(&loaded.config))
 }
 
 /// `alphorn support` also works if the configuration is invalid, which may be why the server is down.

@@ -1,9 +1,10 @@
-//! Prometheus metrics. No label has values that clients choose.
+//! Prometheus metrics. No label has values that clients choose, except for a limited number of push gateways.
 
 mod appservices;
 mod archive;
 mod backup;
 mod calls;
+mod channels;
 mod cluster;
 mod directory;
 mod federation;
@@ -28,6 +29,7 @@ use prometheus_client::metrics::gauge::{ConstGauge, Gauge};
 use prometheus_client::registry::Registry;
 
 pub(crate) use archive::observe_archive;
+pub(crate) use channels::observe_channels;
 pub(crate) use http::{observe_request, with_metrics};
 pub(crate) use log::TimedLog;
 pub(crate) use node::{ClusterState, NodeState, StorageSpace};
@@ -52,6 +54,8 @@ pub(crate) struct Metrics {
     pub(crate) backup: parking_lot::Mutex<alphorn_backup::Status>,
     /// The last known status of the journal of archived rooms.
     pub(crate) room_journal: parking_lot::Mutex<alphorn_journal::Status>,
+    /// The channels of alerts, and push gateways.
+    pub(crate) channels: channels::ChannelMetrics,
     /// The state of LDAP and SCIM.
     pub(crate) directory: Arc<alphorn_directory::Health>,
     /// The state of an upgrade, as it was last read.
@@ -105,6 +109,7 @@ impl Metrics {
             archive: parking_lot::Mutex::default(),
             backup: parking_lot::Mutex::default(),
             room_journal: parking_lot::Mutex::default(),
+            channels: channels::ChannelMetrics::default(),
             directory: Arc::default(),
             upgrade: parking_lot::Mutex::default(),
             trim_overdue_seconds: Arc::default(),
@@ -177,6 +182,7 @@ impl Metrics {
         archive::register(&mut current, &self.archive.lock());
         backup::register(&mut current, &self.backup.lock());
         room_journal::register(&mut current, &self.room_journal.lock());
+        self.channels.register(&mut current);
         directory::register(&mut current, &self.directory);
         cluster::register(&mut current, nodes, self.trim_overdue_seconds.load(Relaxed));
         upgrade::register(&mut current, &self.upgrade.lock());

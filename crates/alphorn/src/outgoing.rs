@@ -4,13 +4,37 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use alphorn_client_media::LinkPreviews;
-use alphorn_egress::{Destinations, Egress};
+use alphorn_egress::{Destinations, Egress, EgressError, Proxy};
 use anyhow::Context as _;
+use rustls_pki_types::CertificateDer;
 
 use crate::config::Config;
 
 /// The timeout of requests to push gateways.
 const PUSH_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// The domain of the gateway with which Element's apps are built.
+const ELEMENT_GATEWAY: &str = "matrix.org";
+
+/// Makes all clients of this process use the organisation's proxy and root certificates. The configuration is valid.
+pub(crate) fn set_network(config: &Config) {
+    alphorn_egress::set_network(proxy(config).ok().flatten(), organisation_roots(config).unwrap_or_default());
+}
+
+pub(crate) fn proxy(Config { egress, push, .. }: &Config) -> Result<Option<Proxy>, EgressError> {
+    let trusted = [&egress.proxy_resolves[..], &push.services, &[ELEMENT_GATEWAY.to_owned()]].concat();
+    egress
+        .proxy
+        .as_ref()
+        .map(|url| Proxy::new(url.reveal(), egress.proxy_exceptions.clone(), trusted))
+        .transpose()
+}
+
+pub(crate) fn organisation_roots(config: &Config) -> anyhow::Result<Vec<CertificateDer<'static>>> {
+    let Some(path) = &config.egress.ca_file else { return Ok(Vec::new()) };
+    let file = std::fs::read(path).with_context(|| format!("{} cannot be read", path.display()))?;
+    Ok(alphorn_egress::parse_roots(&file)?)
+}
 
 /// Creates the client for push gateways.
 pub(crate) fn push_client(config: &Config) -> anyhow::Result<Egress> {

@@ -1,18 +1,25 @@
 //! Starts the push server, and connects it with the alert service and the other nodes.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use alphorn_alerts::Alerts;
 use alphorn_cluster::Members;
-use alphorn_engine::budget::Rate;
+use alphorn_engine::{ReadError, budget::Rate};
 use alphorn_http::App;
 use alphorn_log::jetstream::{ClusterHandle, Incoming, State};
-use alphorn_model::{Refusal, alert::Language};
+use alphorn_model::{
+    Refusal,
+    alert::{Channel, Language},
+    reach::Obstacle,
+};
 use alphorn_push_server::{AlertService, PeerMessage, PushServer, Settings};
+use alphorn_store::Reader;
 use futures_util::future::BoxFuture;
 use futures_util::{FutureExt as _, StreamExt as _};
 
 use crate::config::Config;
+use crate::metrics::Metrics;
 
 /// The rate limits of the push server.
 pub(crate) const RATES: [(&str, Rate); 7] = [
@@ -38,6 +45,18 @@ impl AlertService for AlertAdapter {
         self.0.send_ring_test(user, language).boxed()
     }
 
+    fn obstacles(
+        &self,
+        reader: &Reader<'_>,
+        users: &[&str],
+    ) -> Result<(Vec<Channel>, Vec<Vec<Obstacle>>), ReadError> {
+        let reach = self.0.reach(reader)?;
+        let channels = reach.channels();
+        let obstacles =
+            users.iter().map(|user| reach.obstacles(reader, user, &channels)).collect::<Result<_, _>>()?;
+        Ok((channels, obstacles))
+    }
+
     fn answer<'a>(&'a self, alert: &'a str, user: &'a str, choice: u8) -> BoxFuture<'a, Result<(), Refusal>> {
         self.0.answer_from_notification(alert, user, choice).boxed()
     }
@@ -48,9 +67,10 @@ impl AlertService for AlertAdapter {
 }
 
 /// Returns the settings of the follower that notifies gateways.
-pub(crate) fn follower_settings(config: &Config) -> alphorn_push::Settings {
+pub(crate) fn follower_settings(config: &Config, metrics: &Metrics) -> alphorn_push::Settings {
     alphorn_push::Settings {
         queue_bytes_max: config.limits.max_waiting_push_bytes,
+        statistics: Arc::clone(&metrics.channels.push),
         web_push_services: config.push.services.as_slice().into(),
     }
 }

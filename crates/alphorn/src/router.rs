@@ -87,7 +87,9 @@ pub(crate) fn router(
     let routes = routes.merge(crate::hooks::start(config, &app, members)?);
     let routes = routes.merge(crate::third_parties::start(config, &app, members)?);
     let routes = routes.merge(crate::moves::start(config, &app, members));
-    let federation_routes = crate::backup::refuse_servers_when_muted(federation_routes);
+    let federation_routes = crate::backup::refuse_servers_when_muted(
+        federation_routes.merge(alphorn_alerts::site_routes(alerts.clone())),
+    );
     let routes = routes.merge(appservices.routes()).merge(federation_routes);
     let routes = routes.merge(alphorn_operation::routes(histories)).merge(alphorn_backup::routes(backups));
     let routes = routes.merge(alphorn_journal::routes(room_journal.clone()));
@@ -95,14 +97,15 @@ pub(crate) fn router(
     let push_server = crate::push::start(config, &app, alerts.clone(), members);
     metrics.set_push_server(push_server.statistics());
     let routes = routes.merge(alphorn_push_server::routes(push_server));
-    let routes = routes.merge(alphorn_alerts::routes(alerts)).merge(alphorn_drill::routes(drills));
+    let routes = routes.merge(alphorn_alerts::routes(alerts.clone())).merge(alphorn_drill::routes(drills));
     let routes = routes.merge(alphorn_compliance::routes(Arc::clone(&media))).merge(evidence.routes(&app));
     let routes = routes.merge(crate::remote_data::start(config, &app, media, members)?);
     let routes = routes.merge(alphorn_approvals::routes(alphorn_approvals::Settings {
         base_url: app.config().public_base_url.clone(),
         language: config.alerts.language,
     }));
-    let sign_in = crate::sign_in::start(config, &app, members)?;
+    let sign_in = crate::sign_in::start(config, &app, members, &alerts)?;
+    alerts.connect(&app);
     let routes = routes.merge(alphorn_signin::routes(Arc::clone(&sign_in)));
     let routes = routes.merge(crate::directory::start(config, &app, members, directory_health)?);
     let routes = federation::with_compression(config, routes);
@@ -162,6 +165,7 @@ fn handler_config(config: &Config) -> HandlerConfig {
             PeopleDirectory::Everybody => Some(true),
             PeopleDirectory::Acquainted => Some(false),
         },
+        country_code: config.alerts.country_code(),
         email: config.email.server.is_some(),
         peeking: config.compatibility.peeking,
         synapse_pagination: config.compatibility.synapse_pagination,

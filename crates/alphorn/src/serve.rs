@@ -121,7 +121,7 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
     background::start(config, folder, &engine, cluster, members.as_ref(), &media, &metrics)?;
     let sender = journal::start(config, folder, key, &backend, &metrics).await?;
     let alerts = alerts::service(config, key, &engine, sender)?;
-    background::start_alerts(alerts.clone(), &engine, cluster);
+    background::start_alerts(alerts.clone(), &engine, cluster, &metrics);
     background::start_trimming(config, &engine, members.as_ref(), &alerts, &metrics);
     let backups = backup::start(config, &backend, &media, &alerts, &metrics);
     let room_journal = room_journal::start(config, &backend, &media, &alerts, members.as_ref(), &metrics);
@@ -182,6 +182,7 @@ fn control_routes(parts: &router::Subsystems) -> axum::Router {
     backup::control_routes(parts.backups.clone())
         .merge(drill::control_routes(parts.drills.clone()))
         .merge(room_journal::control_routes(parts.room_journal.clone()))
+        .merge(alerts::control_routes(parts.alerts.clone()))
         .merge(parts.evidence.control_routes())
 }
 

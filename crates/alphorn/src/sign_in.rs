@@ -3,11 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use alphorn_alerts::Alerts;
 use alphorn_cluster::Members;
 use alphorn_egress::{Destinations, Egress};
 use alphorn_http::App;
 use alphorn_log::jetstream::{ClusterHandle, Incoming};
-use alphorn_signin::{CasSettings, LogoutEffect, NetworkFilter, Policy, ProviderSettings, Settings, SignIn};
+use alphorn_signin::{
+    CasSettings, ClientCertificate, LogoutEffect, NetworkFilter, Policy, ProviderSettings, Settings, SignIn,
+};
 use anyhow::Context as _;
 use futures_util::StreamExt as _;
 use tokio::sync::mpsc;
@@ -22,11 +25,17 @@ const PROVIDER_TIMEOUT: Duration = Duration::from_secs(8);
 const QUEUE_MAX: usize = 1_024;
 
 /// Creates the service, and makes its rules apply to all endpoints.
-pub(crate) fn start(config: &Config, app: &App, members: Option<&Members>) -> anyhow::Result<Arc<SignIn>> {
+pub(crate) fn start(
+    config: &Config,
+    app: &App,
+    members: Option<&Members>,
+    alerts: &Alerts,
+) -> anyhow::Result<Arc<SignIn>> {
     let signin = &config.signin;
     let providers = signin.providers.iter().map(|one| provider(signin, one));
     let providers = providers.chain(signin.cas.iter().map(|one| cas(signin, one)));
     let settings = Settings {
+        alerts: Arc::new(alerts.clone()),
         origin: config.sign_in_origin(),
         nodes: members.map(Members::all_urls),
         passwords: signin.passwords,
@@ -48,6 +57,11 @@ fn provider(signin: &sign_in::SignIn, provider: &sign_in::Provider) -> anyhow::R
     let secret_file = Some(&provider.client_secret_file).filter(|path| !path.as_os_str().is_empty());
     let secret =
         secret_file.map(std::fs::read_to_string).transpose().context("cannot read a client_secret_file")?;
+    let certificate = provider.client_certificate_file.as_ref().map(|path| {
+        let pem = std::fs::read(path).map_err(anyhow::Error::from);
+        let parsed = pem.and_then(|pem| ClientCertificate::from_pem(&pem).map_err(anyhow::Error::msg));
+        parsed.with_context(|| format!("cannot use the client_certificate_file {}", path.display()))
+    });
     let others = provider.scopes.iter().filter(|scope| *scope != "openid").cloned();
     Ok(ProviderSettings {
         cas: None,
@@ -55,6 +69,7 @@ fn provider(signin: &sign_in::SignIn, provider: &sign_in::Provider) -> anyhow::R
         issuer: provider.issuer.clone(),
         client_id: provider.client_id.clone(),
         client_secret: secret.unwrap_or_default().trim().to_owned(),
+        client_certificate: certificate.transpose()?,
         scopes: std::iter::once("openid".to_owned()).chain(others).collect(),
         subject_claim: provider.subject_claim.clone(),
         username_claim: provider.username_claim.clone(),
@@ -75,6 +90,7 @@ fn cas(signin: &sign_in::SignIn, cas: &sign_in::Cas) -> anyhow::Result<ProviderS
         issuer: cas.url.clone(),
         client_id: String::new(),
         client_secret: String::new(),
+        client_certificate: None,
         scopes: Vec::new(),
         subject_claim: String::new(),
         username_claim: String::new(),

@@ -1,7 +1,7 @@
 //! What phone systems, SMS gateways and speech programs send.
 
-use alphorn_alerts::SmsCallback;
 use alphorn_alerts::voice::{parse_event, to_phone_quality};
+use alphorn_alerts::{ReceiptFields, SmsCallback};
 
 use super::Target;
 
@@ -29,7 +29,9 @@ fn run(input: &[u8]) -> String {
         assert!(again.ends_with(&audio[44..]), "a file with 8 kHz was changed");
     }
     let event = parse_event(input).map(|(_, event)| std::mem::discriminant(&event));
-    let (reply, receipt) = (["from", "text"].map(String::from), ["/id", "/status", "1"].map(String::from));
+    let (reply, [id, status, delivered]) =
+        (["from", "text"].map(String::from), ["/id", "/status", "1"].map(String::from));
+    let receipt = ReceiptFields { id, status, delivered, failures: &["2"] };
     let callback = SmsCallback { token: String::new(), reply: Some(reply), receipt: Some(receipt) };
     let report = callback.parse("", input).as_ref().map(std::mem::discriminant);
     format!("audio {}, event {event:?}, report {report:?}", audio.is_some())

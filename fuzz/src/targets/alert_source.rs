@@ -1,8 +1,8 @@
 //! The bodies that sources of alerts and the senders of incoming hooks send, in all formats.
 
 use alphorn_alerts::sources::{Update, parse_updates};
-use alphorn_hooks::{Payload, parse_request};
 use alphorn_model::integration::{Mapping, SourceFormat};
+use alphorn_payloads::{Body, Payload, parse_request};
 use axum::http::{HeaderMap, HeaderValue};
 
 use super::Target;
@@ -34,7 +34,8 @@ fn run(input: &[u8]) -> String {
     let [title, text, key, status, resolved] = ["/text", "/a/0", "/id", "/status", "ok"].map(str::to_owned);
     let mapping = Mapping { title, text, key, status, resolved };
     let counts = [SourceFormat::Alertmanager, SourceFormat::Slack, SourceFormat::Json].map(|format| {
-        let updates = parse_updates(format, &mapping, input).ok()?;
+        let updates =
+            parse_updates(format, &mapping, &Body::read(&HeaderMap::new(), input), "Unreadable").ok()?;
         for Update { signal, .. } in &updates {
             assert_eq!(signal.key.len(), 32);
             assert!(signal.title.chars().count() <= 120 && signal.text.chars().count() <= 600, "{signal:?}");

@@ -1,6 +1,7 @@
 //! Texts that reach the alert service: replies, phone numbers, tokens of links, and texts for SMS gateways.
 
-use alphorn_alerts::{BodyFormat, Envelope, LinkKey, fill_blanks, parse_choice, parse_phone_number};
+use alphorn_alerts::{BodyFormat, Envelope, LinkKey, fill_blanks, parse_choice};
+use alphorn_model::phone;
 
 use super::Target;
 
@@ -15,8 +16,11 @@ fn run(input: &[u8]) -> String {
     let text = String::from_utf8_lossy(input).into_owned();
     let choice = parse_choice(&text, &["Coming".to_owned(), "Cannot come".to_owned()]);
     assert!(matches!(choice, None | Some(1 | 2)), "unknown answer {choice:?}");
-    let number = parse_phone_number(&text, Some(41));
-    assert_eq!(number.as_ref().and_then(|number| parse_phone_number(number, None)), number);
+    let number = phone::parse(&text, Some(41)).ok();
+    assert_eq!(number.as_ref().and_then(|number| phone::parse(number, None).ok()), number);
+    if let Some((shown, number)) = phone::for_profile(&text, Some(41)).ok().zip(number.as_ref()) {
+        assert_eq!(phone::parse(&shown, Some(41)).as_ref(), Ok(number), "the profile has another number");
+    }
     assert_eq!(LinkKey::new(&[7; 64]).verify(&text), None, "a forged link is accepted");
     assert_eq!(fill_blanks(&text, |name| Some(format!("{{{name}}}"))), text);
     let envelope = Envelope { id: String::new(), to: String::new(), subject: String::new(), text };

@@ -171,3 +171,34 @@ async fn a_problem_that_is_reported_to_all_nodes_is_one_alert() {
     }
     assert_eq!((count(&anna, "CRITICAL").await, count(&anna, "(+").await), (1, 0));
 }
+
+#[tokio::test]
+async fn an_alarm_is_raised_whatever_its_form_and_a_refusal_is_shown() {
+    let (server, _providers, officer, [anna]) = hospital("").await;
+    let utf16: Vec<u8> = r#"{"text": "Tür offen"}"#.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let blocks = r#"{"attachments": [{"blocks": [{"type": "section", "text": {"type": "mrkdwn", "text": "Pump stopped"}}]}]}"#;
+    for (index, (format, body, text)) in [
+        ("slack", &b"{\"text\": \"K\xfchlraum zu warm\"}"[..], "IT: Kühlraum zu warm"),
+        ("slack", &utf16, "IT: Tür offen"),
+        ("slack", b"{\"text\": \"Disk full\nC:\\data\",}", "IT: Disk full\nC:\\data"),
+        ("slack", blocks.as_bytes(), "IT: Pump stopped"),
+        ("alertmanager", b"Generator failed", "IT: Unknown format: Generator failed"),
+    ]
+    .into_iter()
+    .enumerate()
+    {
+        let token = add_source(&server, &format!("s{index}"), &format!("--format {format}")).await;
+        let path = format!("{ALERTS}/sources/s{index}/signals?access_token={token}");
+        assert_eq!(
+            server.client().send(Method::POST, &path, None, &[], body.to_vec().into()).await.unwrap().status,
+            200
+        );
+        wait_for_chat(&anna, text).await;
+    }
+    for _ in 0..3 {
+        call(&server, "s0", "an-old-token", "Fire").await.expect_error(401, "M_UNKNOWN_TOKEN");
+    }
+    let sources = officer.get(&format!("{ALERTS}/sources")).await.expect_ok();
+    assert_eq!(sources["sources"][0]["refused"].as_array().unwrap().len(), 1, "{sources}");
+    wait_for_chat(&officer, "A request of this source was refused").await;
+}

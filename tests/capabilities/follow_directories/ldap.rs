@@ -289,3 +289,29 @@ async fn a_server_that_hides_who_is_disabled_unlocks_nobody() {
     run(&root, |report| report["stop"]["people"] == 3).await;
     assert!(is_locked(&root, "ben").await);
 }
+
+#[tokio::test]
+async fn a_correct_password_that_the_directory_refuses_is_explained_and_counts_as_no_failure() {
+    let (ldap, server, root) = start().await;
+    ["anna", "ben"].iter().for_each(|name| ldap.data().add_person(name));
+    ldap.data().set("ben", "telephoneNumber", &["4.18E+10"]);
+    assert_eq!(run(&root, |report| report["people"] == 2).await["problems"][0]["kind"], "invalid_phone");
+    sign_in(&server, "anna").await;
+    for (code, reason) in [
+        ("530", "logon_restricted"),
+        ("531", "logon_restricted"),
+        ("532", "password_expired"),
+        ("773", "password_expired"),
+    ] {
+        ldap.data().refusal = Some(code);
+        for name in ["anna", "ben"] {
+            let refusal =
+                attempt(&server, name, &format!("{name}'s password")).await.expect_error(403, "M_FORBIDDEN");
+            assert_eq!(refusal["io.alphorn.reason"], reason);
+        }
+    }
+    ldap.data().refusal = None;
+    sign_in(&server, "ben").await;
+    ldap.data().fault = Fault::Down;
+    sign_in(&server, "anna").await;
+}

@@ -28,6 +28,8 @@ pub(super) struct Data {
     pub(super) entries: BTreeMap<String, Attributes>,
     pub(super) fault: Fault,
     pub(super) failed_binds: usize,
+    /// The code with which correct passwords of people are refused, as by Active Directory.
+    pub(super) refusal: Option<&'static str>,
     last_id: u32,
 }
 
@@ -136,6 +138,15 @@ fn respond(data: &mut Data, (operation, request): (u8, &[u8])) -> Option<Vec<Vec
             let is_accepted =
                 password.is_empty() || entry.is_some_and(|entry| entry["userPassword"] == [password]);
             data.failed_binds += usize::from(!is_accepted);
+            if let Some(code) = data.refusal.filter(|_| is_accepted && !password.is_empty()) {
+                let text = format!(
+                    "80090308: LdapErr: DSID-0C09044E, comment: AcceptSecurityContext error, data {code}, v4563"
+                );
+                return Some(vec![encode(
+                    0x61,
+                    [encode(0x0a, [49]), encode(4, ""), encode(4, text)].concat(),
+                )]);
+            }
             Some(vec![result(0x61, if is_accepted { 0 } else { 49 })])
         }
         (0x63, Fault::Empty) => Some(vec![result(0x65, 0)]),

@@ -68,7 +68,11 @@ async fn people_are_created_and_changed_as_entra_id_and_okta_do_it() {
     // A request is applied completely or not at all.
     let invalid = json!([{"op": "add", "path": "title", "value": "Nurse"}, {"op": "add", "path": "active", "value": 3}]);
     assert_eq!(scim.patch(&path, invalid).await.expect_status(400)["scimType"], "invalidValue");
-    for filter in ["userName eq \"ANNA@example.org\"", "externalId eq \"e1\" and active eq true"] {
+    for filter in [
+        "userName eq \"ANNA@example.org\"",
+        "externalId eq \"e1\" and active eq true",
+        "emails[type eq \"work\"].value eq \"Anna@example.org\"",
+    ] {
         assert_eq!(scim.find("/Users", filter).await.expect_ok()["Resources"], json!([user]));
     }
     assert_eq!(scim.find("/Users", "externalId eq \"E1\"").await.expect_ok()["totalResults"], 0);
@@ -157,7 +161,7 @@ async fn groups_follow_and_many_removals_wait_for_an_administrator() {
     ]);
     assert_eq!(scim.patch(&path, removals).await.status, 204);
     for (index, expected) in [(1, 0), (2, 1)] {
-        let filter = format!("displayName eq \"ward 4\" and members[value eq \"{}\"]", ids[index]);
+        let filter = format!("displayName eq \"ward 4 \" and members[value eq \"{}\"]", ids[index]);
         assert_eq!(scim.find("/Groups", &filter).await.expect_ok()["totalResults"], expected);
     }
     scim.patch(&path, json!([{"op": "add", "path": "members", "value": [{"value": "nobody"}]}]))
@@ -173,6 +177,7 @@ async fn groups_follow_and_many_removals_wait_for_an_administrator() {
     scim.disable(&ids[9]).await.expect_status(429);
     assert!(!is_locked(&root, "p19").await);
     root.post(&format!("{API}/confirm"), json!({"source": "scim"})).await.expect_ok();
+    assert!(is_locked(&root, "p19").await);
     scim.disable(&ids[9]).await.expect_ok();
     assert_eq!(scim.send("DELETE", &path, json!({})).await.status, 204);
     root.get(&format!("{ADMIN}/groups/{group}")).await.expect_error(404, "M_NOT_FOUND");
@@ -187,7 +192,7 @@ async fn people_have_the_identity_of_their_external_id_at_the_openid_provider() 
         "public_base_url = 'https://chat.example.org'\n[directory]\nopenid_issuer = '{issuer}'\n\
          [[signin.providers]]\nname = 'Staff'\nissuer = '{issuer}'\nclient_id = 'chat'"
     );
-    let server = Server::builder().config(&config).start().await;
+    let server = Server::builder().config(&config).config("people.directory = 'everybody'").start().await;
     let root = administrator(&server).await;
     let scim = Scim::new(&root).await;
     let subjects = async |name: &str| -> Vec<Value> {
@@ -198,6 +203,11 @@ async fn people_have_the_identity_of_their_external_id_at_the_openid_provider() 
     let path =
         format!("/Users/{}", scim.create("/Users", json!({"userName": "anna", "externalId": "1"})).await);
     assert_eq!(subjects("anna").await, ["1"]);
+    // Okta leaves `externalId` out of a replacement.
+    let replacement = json!({"userName": "anna", "phoneNumbers": [{"value": "tel:41795550102"}]});
+    assert_eq!(scim.send("PUT", &path, replacement).await.expect_ok()["externalId"], "1");
+    let profile = format!("/_matrix/client/v3/profile/{}", segment(&user_id("anna")));
+    assert_eq!(root.get(&profile).await.expect_ok()["io.alphorn.phone"], "+41795550102");
     // A token cannot give her account to somebody else, neither at once nor in two steps.
     let replace = json!([{"op": "replace", "path": "externalId", "value": "2"}]);
     for change in [replace.clone(), json!([{"op": "remove", "path": "externalId"}])] {

@@ -103,7 +103,6 @@ async fn invalid_and_irrelevant_messages_change_nothing() {
         ("</c:alert>", &format!("{}</c:alert>", "<info/>".repeat(1_000)), "number of `info`"),
         ("-00:00<", "<", "offset"),
         (NOW.as_str(), "2999-01-01T00:00", "future"),
-        ("47.10,8.1", "47.3,8.1", "polygon"),
         (">Alert<", ">Cancel<", "references"),
         ("Actual", "Real", "status"),
     ] {
@@ -117,7 +116,9 @@ async fn invalid_and_irrelevant_messages_change_nothing() {
         accepted(&source, &valid.replace(from, to), state).await;
     }
     assert!(!run(&server, "cap warnings").await.contains("Storm"));
-    accepted(&source, &valid, "waiting").await;
+    wait_for_chat(&officer, "entities are not allowed").await;
+    // Alphorn uses neither polygons nor the scope.
+    accepted(&source, &valid.replace("47.10,8.1", "47.3,8.1").replace("Public", ""), "waiting").await;
     assert!(run(&server, "cap warnings").await.contains("Storm one"));
     officer.delete(&format!("{ALERTS}/templates/it")).await.expect_status(409);
     add_source(&server, "--feed http://127.0.0.1:1/ --poll 2").await;

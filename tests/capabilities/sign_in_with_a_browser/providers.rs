@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use alphorn_model::{Clock as _, SystemClock};
+use alphorn_tests::alerts::wait_for_chat;
 use alphorn_tests::{Server, segment};
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use ed25519_dalek::{Signer as _, SigningKey};
@@ -26,7 +27,8 @@ struct Provider {
 async fn serve(mut stream: TcpStream, issuer: Arc<str>) {
     let mut request = String::new();
     let is_complete = |text: &str| {
-        text.contains("\r\n\r\n") && (text.starts_with("GET") || text.contains("code_verifier="))
+        text.contains("\r\n\r\n")
+            && (text.starts_with("GET") || text.contains("code_verifier=") || text.contains(".default"))
     };
     while !is_complete(&request) {
         let mut bytes = [0; 4_096];
@@ -34,8 +36,12 @@ async fn serve(mut stream: TcpStream, issuer: Arc<str>) {
         request += &String::from_utf8_lossy(&bytes[..count]);
     }
     let public = URL_SAFE_NO_PAD.encode(SigningKey::from_bytes(&KEY).verifying_key().as_bytes());
+    let is_expired = request.contains("code=expired") || request.contains("client_credentials");
     let body = match request.split(' ').nth(1) {
         Some("/keys") => json!({ "keys": [{ "kty": "OKP", "crv": "Ed25519", "x": public }] }),
+        Some("/token") if is_expired => {
+            json!({ "error": "invalid_client", "error_description": "AADSTS7000222" })
+        }
         Some("/token") => json!({ "id_token": parameter(&request, "code") }),
         _ => json!({
             "issuer": &*issuer,
@@ -47,8 +53,9 @@ async fn serve(mut stream: TcpStream, issuer: Arc<str>) {
             "id_token_signing_alg_values_supported": ["EdDSA"],
         }),
     };
+    let status = if is_expired { "401 Unauthorized" } else { "200 OK" };
     let response =
-        format!("HTTP/1.1 200 OK\r\ncontent-type: application/json\r\nconnection: close\r\n\r\n{body}");
+        format!("HTTP/1.1 {status}\r\ncontent-type: application/json\r\nconnection: close\r\n\r\n{body}");
     let _closed = stream.write_all(response.as_bytes()).await;
 }
 
@@ -256,4 +263,48 @@ async fn people_get_in_while_the_provider_is_down() {
     browser.submit("code", &[("username", "alice"), ("code", issued["code"].as_str().unwrap())]).await;
     app.finish(&mut browser).await;
     app.sign_in("alice", "LAPTOP").await;
+}
+
+#[tokio::test]
+async fn accounts_from_ad_fs_get_their_names_whatever_the_types_of_other_claims() {
+    let provider = Provider::start().await;
+    let server = provider.server("local").await;
+    let app = OAuthApp::register(server.client()).await;
+    for (claims, name) in [
+        (
+            json!({ "sub": "1", "upn": "anna@corp.example", "unique_name": "CORP\\a1", "amr": "pwd" }),
+            "@anna:",
+        ),
+        (json!({ "sub": "2", "unique_name": "CORP\\otto", "auth_time": "2026-01-01T00:00:00Z" }), "@otto:"),
+        (json!({ "sub": "3", "email": ["ida@example.org", "i@example.org"] }), "@ida:"),
+    ] {
+        let mut browser = Browser::at(&server, &app.url("PHONE")).await;
+        provider.visit(&mut browser, &KEY, claims).await;
+        browser.submit("create_account", &[]).await;
+        assert!(app.user(&app.finish(&mut browser).await).await.user_id.starts_with(name), "{name}");
+    }
+    let mut browser = Browser::at(&server, &app.url("PHONE")).await;
+    provider.visit(&mut browser, &KEY, json!({ "sub": "4" })).await;
+    browser.submit("create_account", &[]).await;
+    browser.expect("did not send your name");
+}
+
+#[tokio::test]
+async fn an_expired_secret_opens_the_emergency_passwords_and_alerts_the_administrators() {
+    let provider = Provider::start().await;
+    let server = provider.server("emergency").await;
+    let (root, alice, app) = (
+        administrator(&server).await,
+        server.register("alice").await,
+        OAuthApp::register(server.client()).await,
+    );
+    let link = json!({ "issuer": provider.issuer, "links": [{ "user_id": alice.user_id, "subject": "a" }] });
+    root.post(&format!("{API}/identities"), link).await.expect_ok();
+    let mut browser = Browser::at(&server, &app.url("PHONE")).await;
+    browser.submit("provider", &[("provider", "0")]).await;
+    let state = parameter(&browser.left_for, "state").to_owned();
+    browser.open(&format!("/sign-in/callback?state={state}&code=expired")).await;
+    browser.enter_password("alice").await;
+    assert_eq!(app.user(&app.finish(&mut browser).await).await.user_id, alice.user_id);
+    wait_for_chat(&root, "Nobody can sign in with Hospital: renew the secret or certificate\nstatus 401, invalid_client AADSTS7000222").await;
 }

@@ -1,6 +1,6 @@
 //! `alert-drill`: alerts many people while servers are killed, or measures how long that takes.
 
-use alphorn_tests::alerts::{asterisk, drill, outage, watcher};
+use alphorn_tests::alerts::{asterisk, drill, outage, providers, watcher};
 use clap::{Parser, ValueEnum};
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
@@ -15,6 +15,8 @@ enum Drill {
     Majority,
     /// Kill the log's leader ten times, and measure when the first text message arrives.
     Election,
+    /// Let each mail server and SMS gateway in turn throttle, refuse and die.
+    Providers,
     /// Measure delivery and answers, without faults.
     Measure,
     /// Kill a whole cluster, and measure when `alphorn watch` reports that.
@@ -42,6 +44,7 @@ async fn main() {
         Drill::Site => Box::pin(outage::cut_site(people.into())).await,
         Drill::Majority => Box::pin(outage::lose_majority(people.into())).await,
         Drill::Election => Box::pin(outage::election(people.into(), 10)).await,
+        Drill::Providers => Box::pin(providers::drill(people.into())).await,
         Drill::Watcher => Box::pin(watcher::drill()).await,
         Drill::Asterisk => Box::pin(asterisk::drill()).await,
         Drill::Measure => Box::pin(drill::measure(people.into())).await,

@@ -27,6 +27,7 @@ const ALL: &[&str] = &[
     "alphorn-store",
     "alphorn-media",
     "alphorn-egress",
+    "alphorn-payloads",
     "alphorn-sfu",
     "alphorn-turn",
     "alphorn-target",
@@ -89,6 +90,11 @@ const LAYERS: &[Layer] = &[
     },
     Layer {
         package: "alphorn-domain",
+        may_use: &[&[MODEL]],
+        never: &[RUNTIME, HTTP, DATABASE, BROKER, RANDOMNESS, CLOCK, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    Layer {
+        package: "alphorn-payloads",
         may_use: &[&[MODEL]],
         never: &[RUNTIME, HTTP, DATABASE, BROKER, RANDOMNESS, CLOCK, CLIENT_API_TYPES, ANY_ERROR],
     },
@@ -162,7 +168,7 @@ const LAYERS: &[Layer] = &[
     },
     Layer {
         package: "alphorn-alerts",
-        may_use: &[BELOW_HANDLERS, &["alphorn-egress"]],
+        may_use: &[BELOW_HANDLERS, &["alphorn-egress", "alphorn-payloads"]],
         never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
     },
     Layer {
@@ -197,7 +203,7 @@ const LAYERS: &[Layer] = &[
     },
     Layer {
         package: "alphorn-hooks",
-        may_use: &[BELOW_HANDLERS, &["alphorn-egress"]],
+        may_use: &[BELOW_HANDLERS, &["alphorn-egress", "alphorn-payloads"]],
         never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
     },
     Layer {

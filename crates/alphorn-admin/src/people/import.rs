@@ -166,8 +166,8 @@ pub(super) async fn import(call: AdminRequest<(), Empty, ImportRequest>) -> Resu
 async fn plan_all(app: &App, rows: Vec<ImportRow>) -> Result<Vec<std::result::Result<Plan, ImportProblem>>> {
     let checked: Vec<_> = rows
         .into_iter()
-        .map(|row| {
-            row.check()?;
+        .map(|mut row| {
+            row.check(app.config().country_code)?;
             let suggested = usernames::parse_username(app, &row.username);
             Ok((suggested.map_err(|_| ImportProblem::InvalidUsername)?, row))
         })

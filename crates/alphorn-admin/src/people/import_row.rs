@@ -1,6 +1,7 @@
 //! A person of an imported list, and the username of that person.
 
 use alphorn_engine::ReadError;
+use alphorn_model::phone::{self, PhoneError};
 use alphorn_model::{OwnedUserId, UserId, text::fold, work_profile::EMAIL};
 use alphorn_store::{Account, Reader};
 use schemars::JsonSchema;
@@ -76,8 +77,12 @@ pub(super) enum ImportProblem {
     /// An account has this name or e-mail address, but its user could have entered them. Repeat with `confirmed` if it
     /// belongs to this person.
     UnconfirmedAccount,
-    /// The phone number contains other characters than digits and ` +-/().*#,`.
+    /// The phone number cannot be dialled.
     InvalidPhone,
+    /// A spreadsheet has rounded the phone number.
+    RoundedPhone,
+    /// The phone number starts neither with a country code nor with 0, and cannot be completed.
+    PhoneWithoutCountry,
     /// The e-mail address is not valid.
     InvalidEmail,
     /// A field is too long.
@@ -87,8 +92,8 @@ pub(super) enum ImportProblem {
 }
 
 impl ImportRow {
-    /// Checks everything that does not depend on existing accounts.
-    pub(super) fn check(&self) -> Result<(), ImportProblem> {
+    /// Checks everything that does not depend on existing accounts, and repairs the phone number.
+    pub(super) fn check(&mut self, country_code: Option<u16>) -> Result<(), ImportProblem> {
         let is_printable = |text: &str| !text.chars().any(char::is_control);
         let name = self.display_name.trim();
         if name.is_empty() || name.chars().count() > NAME_CHARS_MAX || !is_printable(name) {
@@ -101,9 +106,14 @@ impl ImportRow {
                 return Err(ImportProblem::FieldTooLong);
             }
         }
-        if !phone.chars().all(|character| character.is_ascii_digit() || " +-/().*#,".contains(character)) {
-            return Err(ImportProblem::InvalidPhone);
-        }
+        self.phone = match phone::for_profile(&phone, country_code) {
+            // Lists have dashes for "none".
+            _ if !phone.contains(char::is_alphanumeric) => None,
+            Ok(number) => Some(number),
+            Err(PhoneError::Rounded) => return Err(ImportProblem::RoundedPhone),
+            Err(PhoneError::NoCountry) => return Err(ImportProblem::PhoneWithoutCountry),
+            Err(_) => return Err(ImportProblem::InvalidPhone),
+        };
         let parts = email.split_once('@');
         let is_address =
             parts.is_some_and(|(name, host)| !name.is_empty() && !host.is_empty() && !host.contains('@'));
@@ -189,7 +199,7 @@ mod tests {
         let mut row: ImportRow =
             serde_json::from_str(r#"{"username": "anna", "display_name": "Anna Meier"}"#).unwrap();
         change(&mut row);
-        row.check()
+        row.check(None)
     }
 
     #[test]

@@ -1,30 +1,21 @@
 //! What senders can choose as an audience, and whom it would reach.
 
-use std::sync::Arc;
-
 use alphorn_engine::ReadError;
 use alphorn_http::{ApiBuilder, Result, openapi::Empty};
-use alphorn_model::{
-    TimestampMs,
-    alert::{Channel, Target},
-    work_profile::{DEPARTMENT, ROLE, SITE},
-};
 use alphorn_store::Reader;
 use http::Method;
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::request::Request;
 use crate::{
     access::{Access, ROLE_HOLDERS_MAX, require},
-    audience::{check_target, resolve},
-    people::{Person, address},
+    audience::{Audiences, check_target},
+    people::Person,
     plan::{self, TARGETS_MAX, check_range},
-    service::Settings,
+    preview::{Audience, Preview},
+    sites::{self, SiteAudiences},
 };
-
-const CHOICES_MAX: usize = 2_000;
-const UNREACHABLE_NAMES_MAX: usize = 100;
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     api.on_request(
@@ -34,6 +25,12 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
         choices,
     )
     .on_request(
+        Method::GET,
+        "/audiences/remote",
+        ("audiences.listRemoteAudiences", "Asks the other sites whom this one can alert there."),
+        remote_choices,
+    )
+    .on_request(
         Method::POST,
         "/audiences/preview",
         ("audiences.previewAudience", "Returns whom an audience would reach."),
@@ -41,21 +38,11 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     )
 }
 
-/// A group of people, or a rota.
-#[derive(Serialize, JsonSchema)]
-struct Group {
-    id: String,
-    name: String,
-}
-
 /// What can be chosen for an alert, in addition to people and your rooms.
 #[derive(Serialize, JsonSchema)]
 struct Choices {
-    rotas: Vec<Group>,
-    groups: Vec<Group>,
-    departments: Vec<String>,
-    roles: Vec<String>,
-    sites: Vec<String>,
+    #[serde(flatten)]
+    audiences: Audiences,
     /// The people who can be duty officers.
     officers: Vec<Person>,
 }
@@ -63,65 +50,41 @@ struct Choices {
 async fn choices(Request { session, .. }: Request) -> Result<Choices> {
     let read = session.read(|reader, access| {
         require(access.roles.sender.is_some() || access.can_see_setup())?;
-        let groups = reader.groups_after("", "", CHOICES_MAX)?.into_iter();
         let officers = reader
             .alert_role_holders("", ROLE_HOLDERS_MAX)?
             .into_iter()
             .filter(|holder| holder.roles.officer);
         Ok(Choices {
-            rotas: reader
-                .rotas()?
-                .into_iter()
-                .map(|stored| Group { id: stored.id, name: stored.rota.name })
-                .collect(),
-            groups: groups.map(|group| Group { id: group.id, name: group.name }).collect(),
-            departments: reader.work_values(DEPARTMENT, CHOICES_MAX)?,
-            roles: reader.work_values(ROLE, CHOICES_MAX)?,
-            sites: reader.work_values(SITE, CHOICES_MAX)?,
+            audiences: Audiences::read(reader)?,
             officers: officers.map(|holder| Person::find(reader, &holder.user)).collect::<Result<_, _>>()?,
         })
     });
     read.await
 }
 
-/// An audience.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct Audience {
-    audience: Vec<Target>,
-    /// The template from which it is taken.
-    #[serde(default)]
-    template: Option<String>,
+/// The other sites.
+#[derive(Serialize, JsonSchema)]
+struct RemoteChoices {
+    sites: Vec<SiteAudiences>,
 }
 
-/// Whom an audience would reach.
-#[derive(Default, Serialize, JsonSchema)]
-struct Preview {
-    /// The number of people.
-    recipients: usize,
-    /// Those who are signed in on a device.
-    with_device: usize,
-    /// Those to whom e-mail can be sent.
-    with_email: usize,
-    /// Those to whom text messages can be sent.
-    with_sms: usize,
-    /// Those who can be called.
-    with_voice: usize,
-    /// Those with none of these.
-    unreachable: usize,
-    /// The first 100 of them.
-    unreachable_people: Vec<Person>,
+async fn remote_choices(Request { session, .. }: Request) -> Result<RemoteChoices> {
+    session.limit("alert overview")?;
+    session.read(|_, access| Ok(require(access.roles.sender.is_some() || access.can_see_setup())?)).await?;
+    Ok(RemoteChoices { sites: sites::audiences(&session.alerts).await })
 }
 
 async fn preview(Request { session, body, .. }: Request<(), Empty, Audience>) -> Result<Preview> {
     check_range("the number of audiences", body.audience.len(), 0..=TARGETS_MAX)?;
     session.limit("alert setup")?;
-    let (settings, now) = (Arc::clone(&session.alerts.settings), session.alerts.engine.now_ms());
+    let (alerts, request) = (session.alerts.clone(), body.clone());
     let read = session.read(move |reader, access| {
-        check(reader, &access, &body)?;
-        count(reader, &settings, &body.audience, now)
+        check(reader, &access, &request)?;
+        Preview::of(reader, &alerts, &request)
     });
-    read.await
+    let mut preview = read.await?;
+    sites::add_previews(&session.alerts, &body, &mut preview).await;
+    Ok(preview)
 }
 
 fn check(reader: &Reader<'_>, access: &Access, request: &Audience) -> Result<(), ReadError> {
@@ -134,34 +97,4 @@ fn check(reader: &Reader<'_>, access: &Access, request: &Audience) -> Result<(),
         }
     }
     Ok(())
-}
-
-fn count(
-    reader: &Reader<'_>,
-    settings: &Settings,
-    audience: &[Target],
-    now: TimestampMs,
-) -> Result<Preview, ReadError> {
-    let mut preview = Preview::default();
-    for user in resolve(reader, audience, now)? {
-        let reaches = |channel| -> Result<bool, ReadError> {
-            Ok(!settings.route(channel).providers.is_empty()
-                && address(reader, settings, &user, channel)?.is_some())
-        };
-        let (device, email, sms) =
-            (!reader.devices(&user)?.is_empty(), reaches(Channel::Email)?, reaches(Channel::Sms)?);
-        let voice = reaches(Channel::Voice)?;
-        preview.recipients += 1;
-        preview.with_device += usize::from(device);
-        preview.with_email += usize::from(email);
-        preview.with_sms += usize::from(sms);
-        preview.with_voice += usize::from(voice);
-        if !(device || email || sms || voice) {
-            preview.unreachable += 1;
-            if preview.unreachable <= UNREACHABLE_NAMES_MAX {
-                preview.unreachable_people.push(Person::find(reader, &user)?);
-            }
-        }
-    }
-    Ok(preview)
 }

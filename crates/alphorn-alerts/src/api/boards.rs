@@ -5,9 +5,10 @@ use alphorn_http::{ApiBuilder, Path, Result, openapi::Empty};
 use alphorn_model::{
     Position, TimestampMs,
     alert::{Answer, Channel, DeliveryOutcome, Stage},
+    reach::{Cause, Obstacle},
     work_profile::PHONE,
 };
-use alphorn_store::{Reader, Recipient};
+use alphorn_store::{Alert, Reader, Recipient};
 use axum::response::{IntoResponse as _, Response};
 use http::Method;
 use http::header;
@@ -21,6 +22,7 @@ use crate::{
     audience::STAGES,
     board::{Board, Summary, board},
     people::{Person, profile_text},
+    reach::Reach,
     report::report_csv,
 };
 
@@ -85,7 +87,10 @@ async fn list(Request { session, query, .. }: Request<(), ListQuery>) -> Result<
 
 async fn show(Request { session, path, .. }: Request<String>) -> Result<Board> {
     let now = session.alerts.engine.now_ms();
-    session.read(move |reader, access| board(reader, access.visible_alert(reader, &path)?, now)).await
+    let mut board =
+        session.read(move |reader, access| board(reader, access.visible_alert(reader, &path)?, now)).await?;
+    board.sites.iter_mut().for_each(|site| site.add_name(&session.alerts));
+    Ok(board)
 }
 
 /// A part of the recipients. People count as reached when a device has confirmed the alert.
@@ -148,16 +153,34 @@ struct RecipientDetails {
     /// The last text that was not an answer, or how an officer knows the answer.
     remark: Option<String>,
     attempts: Vec<Attempt>,
+    /// What keeps the alert from the person, until a device has confirmed it.
+    obstacles: Vec<Obstacle>,
+    /// The server name of the person's site, if that is another one.
+    site: Option<String>,
 }
 
-fn details(reader: &Reader<'_>, recipient: Recipient) -> Result<RecipientDetails, ReadError> {
+fn details(
+    reader: &Reader<'_>,
+    (reach, alert): (&Reach, &Alert),
+    recipient: Recipient,
+) -> Result<RecipientDetails, ReadError> {
+    let (person, obstacles) =
+        (Person::of_recipient(reader, &recipient)?, reach.obstacles_of(reader, alert, &recipient)?);
+    let (phone, has_device) = match &recipient.remote {
+        Some(remote) => {
+            (remote.phone.clone(), obstacles.iter().all(|obstacle| obstacle.cause != Cause::NoDevice))
+        }
+        None => (profile_text(reader, &recipient.user, PHONE)?, !reader.devices(&recipient.user)?.is_empty()),
+    };
     let attempts =
         recipient.attempts.into_iter().map(|(channel, (outcome, at))| Attempt { channel, outcome, at });
     Ok(RecipientDetails {
-        person: Person::find(reader, &recipient.user)?,
+        person,
+        obstacles,
+        site: recipient.remote.map(|remote| remote.site),
         department: recipient.department,
-        phone: profile_text(reader, &recipient.user, PHONE)?,
-        has_device: !reader.devices(&recipient.user)?.is_empty(),
+        phone,
+        has_device,
         deputy_of: Person::find_optional(reader, recipient.deputy_of.as_deref())?,
         stage: recipient.stage,
         answer: recipient.answer,
@@ -177,6 +200,7 @@ async fn recipients(
     Request { session, path, query, .. }: Request<String, RecipientQuery>,
 ) -> Result<RecipientList> {
     let limit = query.limit.unwrap_or(usize::MAX).clamp(1, RECIPIENTS_PER_PAGE_MAX);
+    let alerts = session.alerts.clone();
     let read = session.read(move |reader, access| {
         let alert = access.visible_alert(reader, &path)?;
         let mut found = Vec::new();
@@ -194,7 +218,9 @@ async fn recipients(
         }
         found.sort_by(|one, other| one.user.cmp(&other.user));
         let next = found.get(limit).and(found.get(limit - 1)).map(|last| last.user.clone());
-        let recipients = found.into_iter().take(limit).map(|recipient| details(reader, recipient));
+        let reach = alerts.reach(reader)?;
+        let recipients =
+            found.into_iter().take(limit).map(|recipient| details(reader, (&reach, &alert), recipient));
         Ok(RecipientList { recipients: recipients.collect::<Result<_, _>>()?, next })
     });
     read.await

@@ -10,6 +10,7 @@ use alphorn_model::{
     cap::{CAP_PREFIX, CapSource},
 };
 use axum::{
+    Extension,
     extract::{FromRequestParts, State},
     response::{IntoResponse as _, Response},
     routing::{get, post},
@@ -27,6 +28,7 @@ use super::{
 use crate::{
     cap::{self, CapReceipt, CapSourceList, CapToken, WarningList},
     link::token_hash,
+    service::Alerts,
 };
 
 const MESSAGES: &str = "/cap/sources/{source_id}/messages";
@@ -120,14 +122,17 @@ impl FromRequestParts<App> for CallingSource {
 
 async fn receive(
     State(app): State<App>,
+    Extension(alerts): Extension<Alerts>,
     CallingSource(id): CallingSource,
     RawBody(body): RawBody,
 ) -> Result<Json<CapReceipt>> {
     let message = {
         let _turn = app.engine().wait_for_body_turn().await?;
-        tokio::task::block_in_place(move || cap::parse_message(&body))?
+        tokio::task::block_in_place(move || cap::parse_message(&body))
     };
-    Ok(Json(cap::receive(app.engine(), id, message).await?))
+    let result = async { cap::receive(app.engine(), id.clone(), message?).await }.await;
+    Box::pin(cap::feeds::note_message(&alerts, id, result.as_ref().err())).await;
+    Ok(Json(result?))
 }
 
 async fn list(Request { session, .. }: Request) -> Result<CapSourceList> {

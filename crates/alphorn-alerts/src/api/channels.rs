@@ -2,27 +2,22 @@
 
 use std::sync::Arc;
 
-use alphorn_engine::ReadError;
 use alphorn_http::{ApiBuilder, Path, Result};
-use alphorn_model::{ErrorCode, Refusal, TimestampMs, alert::Channel};
-use alphorn_store::Reader;
+use alphorn_model::{ErrorCode, Refusal, alert::Channel};
 use axum::{Extension, response::IntoResponse};
 use futures_util::future::join_all;
 use http::{Method, header};
-use schemars::JsonSchema;
-use serde::Serialize;
 
 use super::request::Request;
 use crate::{
     access::require,
+    channel_status::{ChannelList, ChannelStatus, status},
     commands::conflict,
-    health::{self, CHANNELS, ordinary_budget, provider_states},
+    health::{self, ordinary_budget},
     people::address,
-    service::{Alerts, Settings},
+    service::Alerts,
     voice::TEST_FILE,
 };
-
-const WAITING_MAX: usize = 50_000;
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     api.on_request(
@@ -39,72 +34,9 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     )
 }
 
-/// A mail server, SMS gateway or phone system. Times are milliseconds since the Unix epoch.
-#[derive(Serialize, JsonSchema)]
-struct ProviderStatus {
-    name: String,
-    /// When it was last used or tested.
-    checked_at: Option<TimestampMs>,
-    /// Why it does not work.
-    error: Option<String>,
-    /// The messages that it accepted within 24 hours.
-    sent: u32,
-    /// The messages that it did not accept within 24 hours.
-    failed: u32,
-}
-
-/// A channel.
-#[derive(Serialize, JsonSchema)]
-struct ChannelStatus {
-    channel: Channel,
-    /// Its providers, in the order of preference.
-    providers: Vec<ProviderStatus>,
-    /// The messages that were sent within 24 hours.
-    sent: u32,
-    /// Most messages within 24 hours. The second half is reserved for critical alerts.
-    budget: u32,
-    /// The messages that wait to be sent.
-    waiting: u32,
-}
-
-/// The channels other than chat.
-#[derive(Serialize, JsonSchema)]
-struct ChannelList {
-    channels: Vec<ChannelStatus>,
-}
-
-fn status(
-    reader: &Reader<'_>,
-    settings: &Settings,
-    channel: Channel,
-    now: TimestampMs,
-) -> Result<ChannelStatus, ReadError> {
-    let providers: Vec<_> = provider_states(reader, settings, channel, now)?
-        .into_iter()
-        .map(|(provider, health)| ProviderStatus {
-            name: provider.name().to_owned(),
-            checked_at: health.checked_at,
-            error: health.error,
-            sent: health.sent,
-            failed: health.failed,
-        })
-        .collect();
-    Ok(ChannelStatus {
-        channel,
-        sent: reader.used_alert_budget(channel, now)?,
-        providers,
-        budget: settings.route(channel).messages_per_day_max,
-        waiting: reader.pending_deliveries(channel, WAITING_MAX)?,
-    })
-}
-
 async fn list(Request { session, .. }: Request) -> Result<ChannelList> {
-    let (settings, now) = (Arc::clone(&session.alerts.settings), session.alerts.engine.now_ms());
-    let read = session.read(move |reader, access| {
-        require(access.can_see_setup())?;
-        CHANNELS.into_iter().map(|channel| status(reader, &settings, channel, now)).collect()
-    });
-    Ok(ChannelList { channels: read.await? })
+    session.read(|_, access| Ok(require(access.can_see_setup())?)).await?;
+    Ok(session.alerts.channel_list().await?)
 }
 
 async fn test(Request { session, path: channel, .. }: Request<Channel>) -> Result<ChannelStatus> {

@@ -7,6 +7,7 @@ use alphorn_model::{
     Aggregate, Fact, Refusal,
     alert::{Answer, AnswerWay, Channel, Contact, Roles, Stage},
     fact::{AlertProgressFact, AlertSetupFact},
+    phone,
 };
 use http::Method;
 use schemars::JsonSchema;
@@ -163,9 +164,11 @@ async fn contact(Request { session, .. }: Request) -> Result<Addresses> {
 async fn set_contact(Request { session, mut body, .. }: Request<(), Empty, Contact>) -> Result<Empty> {
     session.limit("alert setup")?;
     if let Some(number) = &mut body.mobile {
+        phone::parse(number, session.alerts.settings.country_code)
+            .map_err(|error| Refusal::invalid_param(error.to_string()))?;
         *number = [Channel::Sms, Channel::Voice]
             .into_iter()
-            .find_map(|channel| allowed_number(&session.alerts.settings, channel, number))
+            .find_map(|channel| allowed_number(&session.alerts.settings, channel, number).ok())
             .ok_or_else(|| Refusal::invalid_param("this server can neither call nor write to this number"))?;
     }
     let user = session.user();

@@ -38,6 +38,7 @@ struct AlertId {
 }
 
 async fn raise(Request { session, body, .. }: Request<(), Empty, NewAlert>) -> Result<AlertId> {
+    body.plan.iter().try_for_each(|plan| crate::sites::check_known(&session.alerts, plan))?;
     let new = body.clone();
     let read = session.read(move |reader, access| {
         let is_emergency = is_emergency(&new.resolve(reader, &access)?, new.is_drill());

@@ -9,10 +9,11 @@ use alphorn_model::{
     ErrorCode, Refusal, TimestampMs,
     integration::{SOURCE_PREFIX, SourceFormat},
 };
+use alphorn_payloads::{Body, is_compressed};
 use alphorn_store::StoredSource;
 use axum::{
     Extension,
-    extract::FromRequestParts,
+    extract::{FromRequest as _, FromRequestParts, Request, State},
     routing::{get, post},
 };
 use http::{Method, request::Parts};
@@ -23,7 +24,8 @@ use crate::{
     call_list::CallList,
     link::token_hash,
     service::Alerts,
-    sources::{WINDOW_MS, intake, parse_updates},
+    sources::{WINDOW_MS, intake, parse_updates, refusals},
+    texts::{DeliveryTexts, Texts},
 };
 
 /// Larger bodies take so long to parse that other requests would wait for a thread.
@@ -52,8 +54,11 @@ impl FromRequestParts<App> for CallingSource {
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
         let Path(id) = Path::<String>::from_request_parts(parts, app).await?;
-        let token =
-            bearer_token(parts).ok_or_else(|| Refusal::new(ErrorCode::MissingToken, "missing token"))?;
+        let alerts = parts.extensions.get::<Alerts>().cloned().ok_or_else(Refusal::internal)?;
+        let Some(token) = bearer_token(parts) else {
+            let refusal = Refusal::new(ErrorCode::MissingToken, "missing token");
+            return Err(refusals::note(&alerts, id, refusal).await.into());
+        };
         let find = || {
             let (id, hash) = (id.clone(), token_hash(&token));
             app.engine().read(move |reader| intake::authenticate(reader, &id, &hash))
@@ -62,35 +67,33 @@ impl FromRequestParts<App> for CallingSource {
             // Sources do not retry after this refusal, and another node may have issued the token a moment ago.
             Err(refusal) if refusal.code == ErrorCode::UnknownToken => {
                 app.engine().read_barrier().await?;
-                find().await?
+                match find().await {
+                    Ok(stored) => stored,
+                    Err(refusal) => return Err(refusals::note(&alerts, id, refusal).await.into()),
+                }
             }
             found => found?,
         };
         let subject = format!("{SOURCE_PREFIX}{}", stored.id);
         Caller::identify(&subject);
-        app.limits().check("alert source", Subject::User(subject))?;
+        if let Err(ApiError(refusal)) = app.limits().check("alert source", Subject::User(subject)) {
+            return Err(refusals::note(&alerts, id, refusal).await.into());
+        }
         Ok(Self(stored))
     }
 }
 
 /// Programs that were written for Slack expect exactly this response.
 async fn receive(
+    State(app): State<App>,
     Extension(alerts): Extension<Alerts>,
     CallingSource(stored): CallingSource,
-    RawBody(body): RawBody,
+    request: Request,
 ) -> Result<&'static str> {
-    let (engine, format) = (&alerts.engine, stored.source.format);
-    let mapping = stored.source.mapping.clone().unwrap_or_default();
-    let updates = if body.is_empty() && stored.source.heartbeat_seconds.is_some() {
-        Vec::new()
-    } else if body.len() <= LARGE_BODY_BYTES {
-        parse_updates(format, &mapping, &body)?
-    } else {
-        let _turn = engine.wait_for_body_turn().await?;
-        tokio::task::block_in_place(|| parse_updates(format, &mapping, &body))?
-    };
-    drop(body);
-    intake::receive(engine, stored, updates).await?;
+    let (engine, id, format) = (&alerts.engine, stored.id.clone(), stored.source.format);
+    if let Err(refusal) = Box::pin(store_signals(&app, &alerts, stored, request)).await {
+        return Err(refusals::note(&alerts, id, refusal).await.into());
+    }
     if format == SourceFormat::Watcher {
         let read = engine.read(|reader| {
             let summary_due = reader.signal_waiting_since()?.map(|since| since + WINDOW_MS);
@@ -101,6 +104,32 @@ async fn receive(
         }
     }
     Ok("ok")
+}
+
+async fn store_signals(
+    app: &App,
+    alerts: &Alerts,
+    stored: StoredSource,
+    request: Request,
+) -> Result<(), Refusal> {
+    let (engine, headers, source) = (&alerts.engine, request.headers().clone(), &stored.source);
+    let RawBody(body) = RawBody::from_request(request, app).await.map_err(|error| error.0)?;
+    let template = source.template.clone();
+    let template = engine.read(move |reader| Ok(reader.alert_template(&template)?)).await?;
+    let language = template.map_or(alerts.settings.language, |plan| plan.language);
+    let label = Texts::of(language).labelled(DeliveryTexts::of(language).unreadable, "");
+    let mapping = source.mapping.clone().unwrap_or_default();
+    let parse = || parse_updates(source.format, &mapping, &Body::read(&headers, &body), &label);
+    let updates = if body.is_empty() && source.heartbeat_seconds.is_some() {
+        Vec::new()
+    } else if body.len() <= LARGE_BODY_BYTES && !is_compressed(&body) {
+        parse()?
+    } else {
+        let _turn = engine.wait_for_body_turn().await?;
+        tokio::task::block_in_place(parse)?
+    };
+    drop(body);
+    intake::receive(engine, stored, updates).await
 }
 
 async fn call_list(

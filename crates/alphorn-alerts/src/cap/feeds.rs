@@ -37,6 +37,7 @@ const FAILURES_MAX: u32 = 3;
 
 /// The start of errors that concern one entry, and not the whole feed.
 const ENTRY_FAILS: &str = "an entry of the feed fails: ";
+const MESSAGE_FAILS: &str = "a message was refused: ";
 
 /// What happened to the links of a feed, by their hashes. After a restart, they are read again and found to be duplicates.
 type Links = HashMap<String, LinkState>;
@@ -84,9 +85,23 @@ async fn watch(alerts: &Alerts, stored: &StoredCapSource, url: &str) {
     }
 }
 
+/// Shows on a source whether the last message that it has sent could be read.
+pub(crate) async fn note_message(alerts: &Alerts, id: String, refusal: Option<&Refusal>) {
+    let (source, error) =
+        (id.clone(), refusal.map(|refusal| format!("{MESSAGE_FAILS}{:.200}", refusal.message)));
+    let stored = alerts.engine.read(move |reader| Ok(reader.cap_source(&source)?)).await.ok().flatten();
+    let current = stored.and_then(|stored| stored.error);
+    // A message says nothing about the feed.
+    let is_news = current.is_some() != error.is_some()
+        && current.is_none_or(|current| current.starts_with(MESSAGE_FAILS));
+    if is_news && let Err(error) = record_health(alerts, id, error).await {
+        tracing::warn!(%error, "could not record the state of a CAP source");
+    }
+}
+
 /// `None` without an error.
 fn is_outage(error: Option<&str>) -> Option<bool> {
-    error.map(|error| !error.starts_with(ENTRY_FAILS))
+    error.map(|error| !error.starts_with(ENTRY_FAILS) && !error.starts_with(MESSAGE_FAILS))
 }
 
 /// An invalid entry can stay in a feed for weeks, so an outage during that time is reported, too.

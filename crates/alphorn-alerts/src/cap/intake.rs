@@ -7,7 +7,7 @@ use alphorn_model::{
     Aggregate, ErrorCode, Fact, Position, Refusal, TimestampMs,
     cap::{CapSeverity, CapSource, Warning, WarningState},
     fact::CapFact,
-    text::fold,
+    text::{fold, is_in_word},
 };
 use alphorn_store::{Reader, StoredCapSource};
 use schemars::JsonSchema;
@@ -50,11 +50,25 @@ fn warning_id(source: &str, drill: bool, sender: &str, reference: &Reference) ->
     short_hash(&format!("{source}\n{drill}\n{sender}\n{}\n{}", reference.identifier, reference.sent_at), 24)
 }
 
+/// Returns true if a description names an area: "Kanton Uri" names Uri, but neither "Zürich" nor "Uri-Rotstock" does.
+fn names_area(description: &str, area: &str) -> bool {
+    let words = |text: &str| -> Vec<String> {
+        let text = fold(text);
+        let words = text.split(|character| !is_in_word(character) && !matches!(character, '-' | '\u{2010}'));
+        words.filter(|word| word.contains(is_in_word)).map(|word| word.replace('\u{2010}', "-")).collect()
+    };
+    let name = words(area);
+    !name.is_empty()
+        && description.split(';').any(|part| words(part).windows(name.len()).any(|found| found == name))
+}
+
 fn is_in_area(source: &CapSource, info: &Info) -> bool {
-    let description = fold(&info.area);
-    source.areas.is_empty()
-        || source.areas.iter().any(|area| description.contains(&fold(area)))
-        || info.geocodes.split_whitespace().any(|code| source.areas.iter().any(|area| area == code))
+    let has_code = |area: &str| {
+        info.geocodes
+            .split(|c: char| c.is_whitespace() || c == ',')
+            .any(|code| code.eq_ignore_ascii_case(area))
+    };
+    source.areas.is_empty() || source.areas.iter().any(|area| has_code(area) || names_area(&info.area, area))
 }
 
 /// The ids of the messages that one updates or cancels. Some authorities abbreviate their own name in references.
@@ -261,4 +275,27 @@ pub async fn warnings(principal: &Principal, from: Option<i64>) -> Result<Warnin
         })
     });
     read.await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::names_area;
+
+    #[test]
+    fn only_whole_names_match() {
+        for (description, area, is_named) in [
+            ("Zürich", "Uri", false),
+            ("Berninapass", "Bern", false),
+            ("Bragança", "Braga", false),
+            ("Sachsen-Anhalt", "Sachsen", false),
+            ("St. Moritz; Gallen", "Moritz Gallen", false),
+            ("Kanton URI, Schwyz", "Uri", true),
+            ("Luzern; Zürich (See)", "Zurich", true),
+            ("Kreis Harz - Bergland", "Kreis Harz", true),
+            ("St.Gallen", "St. Gallen", true),
+            ("Val-d’Oise", "Val-d'Oise", true),
+        ] {
+            assert_eq!(names_area(description, area), is_named, "{area} in {description}");
+        }
+    }
 }

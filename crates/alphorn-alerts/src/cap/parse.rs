@@ -101,27 +101,12 @@ fn reference(name: &str, sender: &str, identifier: &str, sent: &str) -> Result<R
     Ok(Reference { sender: sender.to_owned(), identifier: identifier.to_owned(), sent_at: time(name, sent)? })
 }
 
-fn point(text: &str) -> Option<(f64, f64)> {
-    let (latitude, longitude) = text.trim_end_matches(',').split_once(',')?;
-    let point: (f64, f64) = (latitude.parse().ok()?, longitude.parse().ok()?);
-    (point.0.abs() <= 90.0 && point.1.abs() <= 180.0).then_some(point)
-}
-
-fn check_polygon(text: &str) -> Result<(), Refusal> {
-    match text.split_whitespace().map(point).collect::<Option<Vec<_>>>().as_deref() {
-        Some([]) => Ok(()),
-        Some([first, _, _, .., last]) if first == last => Ok(()),
-        _ => Err(invalid("polygon", "at least four points, of which the last equals the first,")),
-    }
-}
-
+/// Only what is used has to be valid: a warning must not be lost to a polygon that is not closed.
 fn info(info: &Element) -> Result<Info, Refusal> {
     let in_areas = |name| info.all("area").flat_map(move |area| area.all(name));
-    in_areas("polygon").try_for_each(|polygon| check_polygon(&polygon.text))?;
     let time_of = |name| info.value(name).map(|text| time(name, text)).transpose();
-    time_of("effective")?;
-    time_of("onset")?;
-    let severity = serde_json::from_value(required(info, "severity")?.to_ascii_lowercase().into());
+    let severity =
+        serde_json::from_value(info.value("severity").unwrap_or_default().to_ascii_lowercase().into());
     let parts: Vec<_> =
         ["instruction", "description"].into_iter().filter_map(|name| info.value(name)).map(line).collect();
     Ok(Info {
@@ -131,7 +116,7 @@ fn info(info: &Element) -> Result<Info, Refusal> {
         ),
         text: shorten(&parts.join("\n"), TEXT_CHARS_MAX),
         language: info.value("language").unwrap_or("en").to_ascii_lowercase(),
-        severity: severity.map_err(|_| invalid("severity", "Extreme, Severe, Moderate, Minor or Unknown"))?,
+        severity: severity.unwrap_or(CapSeverity::Unknown),
         expires_at: time_of("expires")?,
         area: in_areas("areaDesc").map(|description| line(&description.text)).collect::<Vec<_>>().join("; "),
         geocodes: in_areas("geocode")
@@ -151,22 +136,22 @@ fn message(alert: &Element) -> Result<Message, Refusal> {
         required(alert, "identifier")?,
         required(alert, "sent")?,
     )?;
-    required(alert, "scope")?;
-    let kind = match required(alert, "msgType")? {
-        "Alert" => Kind::Alert,
-        "Update" => Kind::Update,
-        "Cancel" => Kind::Cancel,
-        "Ack" | "Error" => Kind::Other,
+    let kind = match required(alert, "msgType")?.to_ascii_lowercase().as_str() {
+        "alert" => Kind::Alert,
+        "update" => Kind::Update,
+        "cancel" => Kind::Cancel,
+        "ack" | "error" => Kind::Other,
         _ => return Err(invalid("msgType", "Alert, Update, Cancel, Ack or Error")),
     };
-    let (kind, drill) = match required(alert, "status")? {
-        "Actual" => (kind, false),
-        "Exercise" | "Test" => (kind, true),
-        "System" | "Draft" => (Kind::Other, false),
+    let (kind, drill) = match required(alert, "status")?.to_ascii_lowercase().as_str() {
+        "actual" => (kind, false),
+        "exercise" | "test" => (kind, true),
+        "system" | "draft" => (Kind::Other, false),
         _ => return Err(invalid("status", "Actual, Exercise, System, Test or Draft")),
     };
     let mut references = Vec::new();
-    if matches!(kind, Kind::Update | Kind::Cancel) {
+    // An update that names nothing is a warning all the same.
+    if kind == Kind::Cancel || (kind == Kind::Update && alert.value("references").is_some()) {
         for text in required(alert, "references")?.split_whitespace() {
             let [sender, identifier, sent] = text.splitn(3, ',').collect::<Vec<_>>()[..] else {
                 return Err(invalid("references", "sender,identifier,sent"));

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use alphorn_model::Refusal;
+use alphorn_payloads::decode_text;
 use quick_xml::{
     Reader,
     escape::unescape,
@@ -42,15 +43,11 @@ fn malformed<E>(_: E) -> Refusal {
     Refusal::invalid_param("the XML is not well-formed")
 }
 
-fn decode(bytes: &[u8]) -> Result<Cow<'_, str>, Refusal> {
+fn decode(bytes: &[u8]) -> Cow<'_, str> {
     let declaration: String =
         bytes.iter().take(100).take_while(|byte| **byte != b'>').map(|byte| char::from(*byte)).collect();
-    if declaration.to_ascii_lowercase().split(['"', '\'']).any(|value| value == "iso-8859-1") {
-        return Ok(bytes.iter().copied().map(char::from).collect());
-    }
-    std::str::from_utf8(bytes)
-        .map(Cow::from)
-        .map_err(|_| Refusal::invalid_param("expected UTF-8 or ISO-8859-1"))
+    let charset = declaration.split_once("encoding").and_then(|(_, rest)| rest.split(['"', '\'']).nth(1));
+    decode_text(bytes, charset)
 }
 
 fn element(start: &BytesStart<'_>) -> Result<Element, Refusal> {
@@ -74,7 +71,7 @@ fn element(start: &BytesStart<'_>) -> Result<Element, Refusal> {
 
 /// Returns the root element.
 pub(super) fn parse(bytes: &[u8]) -> Result<Element, Refusal> {
-    let text = decode(bytes)?;
+    let text = decode(bytes);
     let mut reader = Reader::from_str(&text);
     reader.config_mut().expand_empty_elements = true;
     let (mut parents, mut current, mut count) = (Vec::new(), Element::default(), 0);

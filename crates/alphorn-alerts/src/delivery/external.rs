@@ -7,11 +7,14 @@ use alphorn_model::{
     Refusal, TimestampMs,
     alert::{Channel, DeliveryOutcome, Notice},
     fact::AlertProgressFact,
+    feature_level,
 };
-use alphorn_store::{Alert, Reader};
+use alphorn_store::{Alert, ProviderHealth, Reader};
 use futures_util::future::join_all;
+use parking_lot::Mutex;
+use tokio::time::Instant;
 
-use super::{Batch, Job, is_withdrawal};
+use super::{Batch, Job, is_withdrawal, pace::Pacer};
 use crate::{
     commands::is_emergency,
     follower::NextRound,
@@ -29,6 +32,9 @@ const PASSED_OVER_MS: TimestampMs = 5 * 60_000;
 /// The pause after a round in which all messages have to be tried again.
 const FAILURE_PAUSE: Duration = Duration::from_secs(1);
 
+/// How often providers that have no room are asked again.
+const PACE_INTERVAL: Duration = Duration::from_millis(250);
+
 /// Sources can use a quarter of the budget, and each of them a tenth, so that a noisy one silences nobody else.
 const ALL_SOURCES_DIVISOR: u32 = 4;
 const ONE_SOURCE_DIVISOR: u32 = 10;
@@ -36,11 +42,42 @@ const ONE_SOURCE_DIVISOR: u32 = 10;
 /// A message with its result so far.
 type Attempt = (Job, DeliveryOutcome);
 
-pub(crate) async fn send_external(alerts: &Alerts, channel: Channel) -> Result<NextRound, Refusal> {
+/// The pace of each provider of a channel, by its name.
+pub(crate) type Pacers = Mutex<HashMap<String, Pacer>>;
+
+fn room(pacers: &Pacers, provider: &dyn Provider) -> usize {
+    pacers.lock().entry(provider.name().to_owned()).or_default().room(provider.pace(), Instant::now())
+}
+
+fn is_passed_over(health: &ProviderHealth, now: TimestampMs) -> bool {
+    health.error.is_some() && health.checked_at > Some(now.saturating_sub(PASSED_OVER_MS))
+}
+
+pub(crate) async fn send_external(
+    alerts: &Alerts,
+    channel: Channel,
+    pacers: &Pacers,
+) -> Result<NextRound, Refusal> {
     let (settings, now) = (Arc::clone(&alerts.settings), alerts.engine.now_ms());
-    let (batch, providers) =
-        alerts.read(move |reader| read_batch(reader, &settings, channel, now, JOBS_MAX)).await?;
-    let Batch { jobs, mut results, next_round } = batch;
+    let rooms: Vec<_> =
+        settings.route(channel).providers.iter().map(|provider| room(pacers, &**provider)).collect();
+    let read = alerts.read(move |reader| {
+        // A provider that fails must not set the pace for one that works.
+        let states = provider_states(reader, &settings, channel, now)?;
+        let working = states.iter().zip(&rooms).filter(|((_, health), _)| !is_passed_over(health, now));
+        let jobs_max = working
+            .map(|(_, room)| room)
+            .max()
+            .or(rooms.iter().max())
+            .map_or(JOBS_MAX, |room| JOBS_MAX.min(*room));
+        let batch =
+            (jobs_max > 0).then(|| read_batch(reader, &settings, channel, now, jobs_max)).transpose()?;
+        Ok((batch, reader.feature_level()?))
+    });
+    let (Some((Batch { jobs, mut results, next_round }, providers)), level) = read.await? else {
+        return Ok(NextRound::Within(PACE_INTERVAL));
+    };
+    log_given_up(channel, &results);
     // The attempts are on the log first, so that a withdrawal reaches everybody who may have received the alert.
     results.extend(jobs.iter().map(|job| AlertProgressFact::AttemptStarted(job.key.clone())));
     alerts.record(results).await?;
@@ -50,11 +87,18 @@ pub(crate) async fn send_external(alerts: &Alerts, channel: Channel) -> Result<N
     let mut unsent: Vec<Attempt> = jobs.into_iter().map(|job| (job, DeliveryOutcome::Refused)).collect();
     for provider in providers {
         unsent = without_cancelled(alerts, unsent).await?;
+        let excess = unsent.split_off(unsent.len().min(room(pacers, &*provider)));
         if !unsent.is_empty() {
-            unsent = hand_over(&*provider, channel, unsent, &mut facts).await;
+            unsent = hand_over(&*provider, (channel, pacers), unsent, &mut facts).await;
         }
+        unsent.extend(excess.into_iter().map(|(job, _)| (job, DeliveryOutcome::Throttled)));
     }
-    facts.extend(unsent.iter().map(|(job, outcome)| job.ended(*outcome)));
+    let is_known =
+        |outcome: &DeliveryOutcome| *outcome != DeliveryOutcome::Throttled || level >= feature_level::THIRD;
+    facts.extend(unsent.iter().map(|(job, outcome)| {
+        job.ended(Some(*outcome).filter(is_known).unwrap_or(DeliveryOutcome::Retrying))
+    }));
+    log_given_up(channel, &facts);
     alerts.record(facts).await?;
     if count > 0
         && unsent.iter().filter(|(_, outcome)| *outcome == DeliveryOutcome::Retrying).count() == count
@@ -62,6 +106,23 @@ pub(crate) async fn send_external(alerts: &Alerts, channel: Channel) -> Result<N
         tokio::time::sleep(FAILURE_PAUSE).await;
     }
     Ok(next_round)
+}
+
+fn log_given_up(channel: Channel, facts: &[AlertProgressFact]) {
+    for outcome in [
+        DeliveryOutcome::Refused,
+        DeliveryOutcome::NoAddress,
+        DeliveryOutcome::OverBudget,
+        DeliveryOutcome::Expired,
+    ] {
+        let count = facts
+            .iter()
+            .filter(|fact| matches!(fact, AlertProgressFact::AttemptEnded(_, found) if *found == outcome))
+            .count();
+        if count > 0 {
+            tracing::warn!(?channel, ?outcome, count, "messages of an alert were not sent");
+        }
+    }
 }
 
 /// Returns the next messages, and the providers in the order in which they are tried.
@@ -99,8 +160,7 @@ pub(super) fn read_batch(
         Ok(())
     };
     let batch = Batch::read(reader, settings, channel, now, jobs_max, admit)?;
-    let recently = now.saturating_sub(PASSED_OVER_MS);
-    states.sort_by_key(|(_, health)| health.error.is_some() && health.checked_at > Some(recently));
+    states.sort_by_key(|(_, health)| is_passed_over(health, now));
     Ok((batch, states.into_iter().map(|(provider, _)| provider).collect()))
 }
 
@@ -124,7 +184,7 @@ async fn without_cancelled(alerts: &Alerts, attempts: Vec<Attempt>) -> Result<Ve
 /// Sends messages through one provider, and returns those that it has not accepted.
 async fn hand_over(
     provider: &dyn Provider,
-    channel: Channel,
+    (channel, pacers): (Channel, &Pacers),
     attempts: Vec<Attempt>,
     facts: &mut Vec<AlertProgressFact>,
 ) -> Vec<Attempt> {
@@ -136,12 +196,27 @@ async fn hand_over(
     };
     let envelopes: Vec<Envelope> = attempts.iter().map(envelope).collect();
     let results = join_all(envelopes.iter().map(|envelope| with_timeout(provider.send(envelope)))).await;
-    facts.push(usage_fact(channel, provider, &results));
+    let is_stalled = pacers.lock().entry(provider.name().to_owned()).or_default().note(
+        provider.pace(),
+        &results,
+        Instant::now(),
+    );
+    // A provider that only asks to wait has not failed.
+    let judge = |result: &Result<(), ProviderError>| match result {
+        Err(ProviderError::Deferred(reason, _)) => {
+            is_stalled.then(|| Err(ProviderError::Unavailable(format!("it defers all messages: {reason}"))))
+        }
+        other => Some(other.clone()),
+    };
+    let judged: Vec<_> = results.iter().filter_map(judge).collect();
+    facts.extend((!judged.is_empty()).then(|| usage_fact(channel, provider, &judged)));
     let mut unsent = Vec::new();
     for ((job, outcome), result) in attempts.into_iter().zip(results) {
         match result {
             Ok(()) => facts.push(job.ended(DeliveryOutcome::Sent)),
             Err(ProviderError::Refused(_)) => unsent.push((job, outcome)),
+            Err(ProviderError::Deferred(..)) => unsent.push((job, DeliveryOutcome::Throttled)),
+            Err(_) if outcome == DeliveryOutcome::Throttled => unsent.push((job, outcome)),
             Err(_) => unsent.push((job, DeliveryOutcome::Retrying)),
         }
     }

@@ -3,17 +3,18 @@
 use alphorn_model::{
     Refusal,
     integration::{Mapping, Signal, SourceFormat},
-    json::{self, items, text_at},
+    json::text_at,
 };
+use alphorn_payloads::{Body, alertmanager, notification_text};
 use serde_json::Value;
 
 use super::shorten;
 use crate::{
     link::short_hash,
-    plan::{TEXT_CHARS_MAX, TITLE_CHARS_MAX, check_range},
+    plan::{TEXT_CHARS_MAX, TITLE_CHARS_MAX},
 };
 
-/// Most alerts in one request of Alertmanager. Their facts fit into one record.
+/// Most alerts that are read from one request of Alertmanager. Their facts fit into one record.
 const UPDATES_MAX: usize = 4_000;
 
 /// What a request says about one problem.
@@ -32,42 +33,55 @@ impl Update {
             shorten(&text.replace(|letter: char| letter.is_control() && letter != '\n', " "), TEXT_CHARS_MAX);
         Self { signal: Signal { key: short_hash(key, 32), title, text }, is_resolved }
     }
-}
 
-/// Parses the body of a request from a source.
-///
-/// # Errors
-/// If it does not have the format.
-pub fn parse_updates(format: SourceFormat, mapping: &Mapping, body: &[u8]) -> Result<Vec<Update>, Refusal> {
-    match format {
-        SourceFormat::Heartbeat | SourceFormat::Watcher => Ok(Vec::new()),
-        SourceFormat::Alertmanager => alertmanager(&json::parse(body)?),
-        SourceFormat::Json => Ok(vec![mapped(mapping, &json::parse(body)?)?]),
-        SourceFormat::Slack => {
-            let field = form_urlencoded::parse(body).find(|(name, _)| name == "payload");
-            let field = field.filter(|_| !body.trim_ascii_start().starts_with(b"{"));
-            Ok(vec![slack(&json::parse(field.as_ref().map_or(body, |(_, value)| value.as_bytes()))?)?])
-        }
+    /// A problem that is only a text, whose first line is its title.
+    fn of_text(text: &str) -> Self {
+        let (title, rest) = text.split_once('\n').unwrap_or((text, ""));
+        let is_title_cut = title.chars().count() > TITLE_CHARS_MAX;
+        Self::new(text, title, if is_title_cut { text } else { rest }, false)
     }
 }
 
-fn texts_at(value: &Value, pointers: &[&str]) -> Vec<String> {
-    pointers.iter().filter_map(|pointer| text_at(value, pointer)).collect()
+/// Returns what the request of a source says. If it does not have the format, its text is a problem whose title starts with
+/// `unreadable_label`.
+///
+/// # Errors
+/// If it contains nothing to read.
+pub fn parse_updates(
+    format: SourceFormat,
+    mapping: &Mapping,
+    body: &Body,
+    unreadable_label: &str,
+) -> Result<Vec<Update>, Refusal> {
+    let message = || Some(notification_text(&body.json)).filter(|text| !text.is_empty());
+    let updates = match format {
+        SourceFormat::Heartbeat | SourceFormat::Watcher => Some(Vec::new()),
+        SourceFormat::Alertmanager => from_alertmanager(&body.json),
+        SourceFormat::Json => mapped(mapping, &body.json),
+        SourceFormat::Slack => message().map(|text| vec![Update::of_text(&text)]),
+    };
+    if let Some(updates) = updates {
+        return Ok(updates);
+    }
+    match message().unwrap_or_else(|| body.readable_text()) {
+        text if text.is_empty() => Err(Refusal::bad_json("the request contains no text")),
+        text => Ok(vec![Update::of_text(&format!("{unreadable_label}{text}"))]),
+    }
 }
 
-fn alertmanager(body: &Value) -> Result<Vec<Update>, Refusal> {
-    let alerts =
-        body["alerts"].as_array().filter(|alerts| alerts.iter().all(|alert| alert["labels"].is_object()));
-    let alerts = alerts.ok_or_else(|| Refusal::bad_json("expected `alerts`, each with `labels`"))?;
-    check_range("the number of alerts", alerts.len(), 0..=UPDATES_MAX)?;
-    let update = |alert: &Value| {
-        let key = text_at(alert, "/fingerprint").unwrap_or_else(|| alert["labels"].to_string());
-        let title = text_at(alert, "/annotations/summary").or_else(|| text_at(alert, "/labels/alertname"));
-        let text = texts_at(alert, &["/labels/instance", "/annotations/description"]).join("\n");
-        Update::new(&key, &title.unwrap_or_default(), &text, alert["status"] == "resolved")
-    };
+fn from_alertmanager(body: &Value) -> Option<Vec<Update>> {
+    let mut alerts = alertmanager::alerts(body)?;
+    if alerts.len() > UPDATES_MAX {
+        alerts.sort_by_key(|alert| alert.is_resolved());
+    }
+    let omitted = alerts.len().saturating_sub(UPDATES_MAX) as u64;
+    let updates = alerts.into_iter().take(UPDATES_MAX).map(|alert| {
+        let text = format!("{}\n{}", alert.instance(), alert.description());
+        Update::new(&alert.key(), &alert.title(), &text, alert.is_resolved())
+    });
     // With `max_alerts`, Alertmanager only counts the rest. That comes first, so that it is not refused in a flood.
-    let truncated = body["truncatedAlerts"].as_u64().map(|count| {
+    let truncated = body["truncatedAlerts"].as_u64().or((omitted > 0).then_some(0)).map(|count| {
+        let count = count.saturating_add(omitted);
         Update::new(
             &format!("truncated {}", body["groupKey"]),
             &format!("Alertmanager: truncatedAlerts = {count}"),
@@ -75,57 +89,18 @@ fn alertmanager(body: &Value) -> Result<Vec<Update>, Refusal> {
             count == 0 || body["status"] == "resolved",
         )
     });
-    Ok(truncated.into_iter().chain(alerts.iter().map(update)).collect())
+    Some(truncated.into_iter().chain(updates).collect())
 }
 
-fn mapped(mapping: &Mapping, body: &Value) -> Result<Update, Refusal> {
-    let title = text_at(body, &mapping.title);
-    let key = text_at(body, &mapping.key).or_else(|| title.clone());
-    let key = key.ok_or_else(|| Refusal::bad_json(format!("expected a title at `{}`", mapping.title)))?;
-    let is_resolved = text_at(body, &mapping.status).is_some_and(|status| status == mapping.resolved);
-    Ok(Update::new(
-        &key,
-        title.as_ref().unwrap_or(&key),
-        &text_at(body, &mapping.text).unwrap_or_default(),
-        is_resolved,
-    ))
-}
-
-fn slack(body: &Value) -> Result<Update, Refusal> {
-    let mut parts = Vec::new();
-    for message in [body].into_iter().chain(items(body, "attachments")) {
-        let mut own = texts_at(message, &["/pretext", "/title", "/text"]);
-        own.extend(items(message, "fields").map(|field| texts_at(field, &["/title", "/value"]).join(": ")));
-        for block in items(message, "blocks") {
-            let texts =
-                [&block["text"]].into_iter().chain(items(block, "fields")).chain(items(block, "elements"));
-            own.extend(texts.filter_map(|text| text_at(text, "/text")));
-        }
-        parts.extend(if own.is_empty() { texts_at(message, &["/fallback"]) } else { own });
-    }
-    parts.dedup();
-    let all = without_markup(&parts.join("\n"));
-    let all = all.trim();
-    if all.is_empty() {
-        return Err(Refusal::bad_json("expected a text in `text`, `blocks` or `attachments`"));
-    }
-    let (title, rest) = all.split_once('\n').unwrap_or((all, ""));
-    let is_title_cut = title.chars().count() > TITLE_CHARS_MAX;
-    Ok(Update::new(all, title, if is_title_cut { all } else { rest }, false))
-}
-
-/// Turns the links and entities of Slack into plain text.
-fn without_markup(text: &str) -> String {
-    let mut parts = text.split('<');
-    let mut plain = parts.next().unwrap_or_default().to_owned();
-    for part in parts {
-        match part.split_once('>').filter(|(link, _)| link.starts_with("http")) {
-            Some((link, rest)) => match link.split_once('|') {
-                Some((url, label)) => plain.extend([label, " (", url, ")", rest]),
-                None => plain.extend([link, rest]),
-            },
-            None => plain.extend(["<", part]),
-        }
-    }
-    plain.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&")
+/// A list is several problems, unless the mapping leads into it.
+fn mapped(mapping: &Mapping, body: &Value) -> Option<Vec<Update>> {
+    let update = |body: &Value| {
+        let title = text_at(body, &mapping.title);
+        let key = text_at(body, &mapping.key).or_else(|| title.clone())?;
+        let is_resolved = text_at(body, &mapping.status).is_some_and(|status| status == mapping.resolved);
+        let text = text_at(body, &mapping.text).unwrap_or_default();
+        Some(Update::new(&key, title.as_ref().unwrap_or(&key), &text, is_resolved))
+    };
+    let list = body.as_array().filter(|list| (1..=UPDATES_MAX).contains(&list.len()));
+    update(body).map(|update| vec![update]).or_else(|| list?.iter().map(update).collect())
 }

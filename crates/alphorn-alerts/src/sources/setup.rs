@@ -5,7 +5,7 @@ use alphorn_model::{
     Aggregate, Fact, Refusal, TimestampMs,
     alert::Severity,
     fact::SourceFact,
-    integration::{Signal, Source, SourceFormat, SourceGrant},
+    integration::{RefusedRequest, Signal, Source, SourceFormat, SourceGrant},
     secret,
 };
 use alphorn_store::{Reader, StoredSignal};
@@ -130,6 +130,8 @@ struct SourceStatus {
     called_at: Option<TimestampMs>,
     /// Whether its heartbeat is missing.
     silent: bool,
+    /// Its last refused requests, newest first.
+    refused: Vec<RefusedRequest>,
     /// Whether you can change it.
     can_edit: bool,
 }
@@ -159,6 +161,7 @@ pub async fn list(principal: &Principal) -> Result<SourceList, Refusal> {
                     .heartbeat_seconds
                     .is_some_and(|seconds| silent_ms / 1_000 >= u64::from(seconds)),
                 can_edit: authorise(reader, &context.access, &stored.source).is_ok(),
+                refused: stored.refused,
                 id: stored.id,
                 source: stored.source,
             });

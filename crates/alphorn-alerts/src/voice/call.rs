@@ -144,6 +144,6 @@ fn check_cause(cause: u64) -> Result<(), ProviderError> {
         17 | 19 | 20 => Ok(()),
         // The number does not exist, or the call is not permitted.
         1 | 21 | 22 | 28 => Err(ProviderError::Refused(problem)),
-        _ => Err(ProviderError::Deferred(problem)),
+        _ => Err(ProviderError::Deferred(problem, None)),
     }
 }

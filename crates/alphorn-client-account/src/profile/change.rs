@@ -4,7 +4,11 @@
 use alphorn_engine::budget::Subject;
 use alphorn_http::{App, Client, JsonBody, Path, Result, empty_object};
 use alphorn_model::{
-    Aggregate, ErrorCode, Fact, OwnedUserId, RawJson, Refusal, fact::AccountFact, ids::ID_BYTES_MAX,
+    Aggregate, ErrorCode, Fact, OwnedUserId, RawJson, Refusal,
+    fact::AccountFact,
+    ids::ID_BYTES_MAX,
+    phone::{self, PhoneError},
+    work_profile::PHONE,
 };
 use axum::extract::State;
 use serde_json::{Map, Value};
@@ -49,7 +53,7 @@ fn check(client: &Client, user: &OwnedUserId, key: &str) -> Result<()> {
 }
 
 /// Checks a value. `None`: the field is removed.
-fn check_value(key: &str, value: Value) -> Result<Option<Value>> {
+fn check_value(key: &str, value: Value, country_code: Option<u16>) -> Result<Option<Value>> {
     let (length, max) = match (key, &value) {
         // Clients remove a display name or avatar by setting an empty string.
         ("displayname" | "avatar_url", Value::Null) => return Ok(None),
@@ -58,6 +62,12 @@ fn check_value(key: &str, value: Value) -> Result<Option<Value>> {
         ("avatar_url", Value::String(url)) => (url.len(), AVATAR_BYTES_MAX),
         ("displayname" | "avatar_url" | "m.tz", other) if !other.is_string() => {
             return Err(Refusal::bad_json(format!("`{key}` must be a string")).into());
+        }
+        (PHONE, Value::String(text)) if !text.trim().is_empty() => {
+            let refuse = |error: PhoneError| {
+                Refusal::invalid_param(error.to_string()).with("io.alphorn.reason", "invalid_phone")
+            };
+            return Ok(Some(phone::for_profile(text, country_code).map_err(refuse)?.into()));
         }
         _ => (0, 0),
     };
@@ -76,7 +86,8 @@ pub(super) async fn put(
     check(&client, &user, &key)?;
     let value = body.remove(&key).ok_or_else(|| Refusal::missing_param(format!("missing field `{key}`")))?;
     check_limit(&app, &client, &key)?;
-    let value = check_value(&key, value)?.map(|value| RawJson::of(&value)).transpose();
+    let value =
+        check_value(&key, value, app.config().country_code)?.map(|value| RawJson::of(&value)).transpose();
     let value = value.map_err(|_| Refusal::bad_json("the value cannot be stored"))?;
     change(&app, &user, key, value).await
 }

@@ -168,16 +168,18 @@ async fn confirm(
         let confirmed =
             |fingerprint| Fact::Provisioning(ProvisioningFact::RemovalsConfirmed { source, fingerprint });
         if source == DirectorySource::Scim {
+            let problems = scim_problems(reader, now)?;
             let solved = change_scim_problems(reader, now, |report| {
                 report.problems.retain(|problem| !problem.kind.is_stop());
             })?;
-            return Ok((solved.into_iter().chain([confirmed(String::new())]).collect(), Empty {}));
+            return Ok((solved.into_iter().chain([confirmed(String::new())]).collect(), problems));
         }
         let stop = Report::of(&reader.directory_state(source)?).and_then(|report| report.stop);
         if stop.is_none_or(|stop| stop.fingerprint != fingerprint) {
             return Err(Refusal::not_found("no run with these changes waits for a confirmation").into());
         }
-        Ok((vec![confirmed(fingerprint.clone()), RUN_REQUEST], Empty {}))
+        Ok((vec![confirmed(fingerprint.clone()), RUN_REQUEST], Vec::new()))
     });
-    Ok(decision.await?)
+    scim::users::lock_refused(&call.directory, decision.await?).await?;
+    Ok(Empty {})
 }

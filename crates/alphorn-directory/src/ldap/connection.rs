@@ -187,8 +187,7 @@ impl Connection {
         };
         match result.rc {
             0 => Verdict::Correct,
-            // Active Directory refuses all passwords of an account that is locked out, with this text.
-            INVALID_CREDENTIALS if !result.text.contains("data 775") => Verdict::Incorrect,
+            INVALID_CREDENTIALS => Verdict::of_refusal(&result.text),
             BUSY | UNAVAILABLE => Verdict::Undecided,
             _ => Verdict::Denial,
         }
@@ -202,6 +201,27 @@ pub(super) enum Verdict {
     Incorrect,
     /// The person cannot sign in now, whatever the password.
     Denial,
+    /// The password is correct, but has to be changed first.
+    Expired,
+    /// The password is correct, but not at this time or from this machine.
+    Restricted,
     /// The server has not judged the password.
     Undecided,
+}
+
+impl Verdict {
+    /// Active Directory refuses for many reasons with the result for a wrong password, and names the reason in the text.
+    fn of_refusal(text: &str) -> Self {
+        match text
+            .split_once(", data ")
+            .or_else(|| text.split_once("data "))
+            .and_then(|(_, code)| code.get(..3))
+        {
+            Some("530" | "531") => Self::Restricted,
+            Some("532" | "773") => Self::Expired,
+            // Disabled, expired, or locked out.
+            Some("533" | "701" | "775") => Self::Denial,
+            _ => Self::Incorrect,
+        }
+    }
 }

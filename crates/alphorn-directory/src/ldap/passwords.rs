@@ -99,6 +99,23 @@ impl LdapPasswords {
                 PasswordState { hash, accepted_at: engine.now_ms(), ..PasswordState::default() }
             }
             Verdict::Incorrect if is_cached => PasswordState { hash: None, ..state },
+            // The directory counts no failure for these.
+            Verdict::Expired | Verdict::Restricted => {
+                if !is_cached {
+                    let take_back = |state: PasswordState| {
+                        Ok(PasswordState { failures: state.failures.saturating_sub(1), ..state })
+                    };
+                    PasswordState::change(engine, user, take_back).await?;
+                }
+                let (message, reason) = match verdict {
+                    Verdict::Expired => ("change your password in the directory first", "password_expired"),
+                    _ => (
+                        "the directory does not let you sign in at this time or from this server",
+                        "logon_restricted",
+                    ),
+                };
+                return Err(Refusal::forbidden(message).with("io.alphorn.reason", reason));
+            }
             Verdict::Undecided => {
                 self.client.use_next_server();
                 return Err(Refusal::new(ErrorCode::ConnectionFailed, "the directory is busy: try again")

@@ -92,6 +92,7 @@ impl From<Problem> for ScimError {
             ProblemKind::InvalidName | ProblemKind::MissingId => {
                 Self::bad("invalidValue", "this name cannot be used")
             }
+            ProblemKind::InvalidPhone => Self::bad("invalidValue", "this phone number cannot be dialled"),
             ProblemKind::TooMany => Self::bad("tooMany", "the limit of users, groups or members is reached"),
             ProblemKind::TooManyLocks | ProblemKind::TooManyRemovals => Self {
                 retry_seconds: Some(STOP_RETRY_SECONDS),

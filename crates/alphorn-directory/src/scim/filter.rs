@@ -7,6 +7,7 @@ use super::{
     error::{Result, ScimError},
     schema::{Object, Schema, field},
 };
+use crate::text::clean_line;
 
 /// Longest filter or path in bytes.
 pub(super) const FILTER_BYTES_MAX: usize = 1_000;
@@ -17,12 +18,33 @@ pub(super) enum Lookup {
     ExternalId(String),
     /// `userName` of users, `displayName` of groups.
     Name(String),
+    /// The address of a user's profile.
+    Email(String),
 }
 
 pub(super) fn parse(filter: &str) -> Result<Filter> {
-    let parsed =
-        Some(filter).filter(|filter| filter.len() <= FILTER_BYTES_MAX).and_then(|filter| filter.parse().ok());
-    parsed.ok_or_else(|| ScimError::bad("invalidFilter", "the filter is invalid or too long"))
+    if filter.len() > FILTER_BYTES_MAX {
+        return Err(ScimError::bad(
+            "invalidFilter",
+            format!("the filter is longer than {FILTER_BYTES_MAX} bytes"),
+        ));
+    }
+    // Entra ID writes `emails[type eq "work"].value eq "…"`, which the grammar allows only in paths.
+    let standard = || filter.split_once("].").map(|(list, rest)| format!("{list} and {rest}]"))?.parse().ok();
+    let parsed = filter.parse().ok().or_else(standard);
+    parsed.ok_or_else(|| {
+        ScimError::bad("invalidFilter", "the filter does not follow RFC 7644, section 3.4.2.2")
+    })
+}
+
+fn compared_value(filter: &ValFilter) -> Option<&String> {
+    match filter {
+        ValFilter::Attr(AttrExp::Comparison(path, CompareOp::Eq, CompValue::Str(value))) => {
+            path.name.eq_ignore_ascii_case("value").then_some(value)
+        }
+        ValFilter::And(parts) => parts.iter().find_map(compared_value),
+        _ => None,
+    }
 }
 
 /// Returns lookups that together find every match of a filter. Filters that need a scan are refused.
@@ -30,7 +52,7 @@ pub(super) fn lookups(schema: &Schema, filter: &Filter) -> Result<Vec<Lookup>> {
     indexed(schema, filter).ok_or_else(|| {
         ScimError::bad(
             "invalidFilter",
-            format!("a filter must compare id, externalId or {} with `eq`", schema.key),
+            format!("a filter must compare id, externalId, emails or {} with `eq`", schema.key),
         )
     })
 }
@@ -38,14 +60,19 @@ pub(super) fn lookups(schema: &Schema, filter: &Filter) -> Result<Vec<Lookup>> {
 fn indexed(schema: &Schema, filter: &Filter) -> Option<Vec<Lookup>> {
     match filter {
         Filter::Attr(AttrExp::Comparison(path, CompareOp::Eq, CompValue::Str(value))) => {
-            let (name, None) = schema.names(path)? else { return None };
+            let (name, part) = schema.names(path)?;
             let lookup = match name.to_ascii_lowercase().as_str() {
+                "emails" if part.is_none_or(|part| part.eq_ignore_ascii_case("value")) => Lookup::Email,
+                _ if part.is_some() => return None,
                 "id" => Lookup::Id,
                 "externalid" => Lookup::ExternalId,
                 name if name.eq_ignore_ascii_case(schema.key) => Lookup::Name,
                 _ => return None,
             };
             Some(vec![lookup(value.clone())])
+        }
+        Filter::ValuePath(path) if path.attr.name.eq_ignore_ascii_case("emails") => {
+            Some(vec![Lookup::Email(compared_value(&path.filter)?.clone())])
         }
         Filter::And(parts) => parts.iter().find_map(|part| indexed(schema, part)),
         Filter::Or(parts) => {
@@ -107,7 +134,12 @@ const fn path_of(expression: &AttrExp) -> &AttrPath {
 fn holds(expression: &AttrExp, value: &Value) -> bool {
     let AttrExp::Comparison(path, operator, expected) = expression else { return !value.is_null() };
     let is_exact = ["id", "externalId"].iter().any(|name| name.eq_ignore_ascii_case(&path.name));
-    let key = |text: &str| if is_exact { text.to_owned() } else { text.to_lowercase() };
+    let key = |text: &str| match is_exact {
+        true => text.to_owned(),
+        // Names of groups are stored without surrounding blanks.
+        false if matches!(operator, CompareOp::Eq | CompareOp::Ne) => clean_line(text).to_lowercase(),
+        false => text.to_lowercase(),
+    };
     let (found, expected) = match (value, expected) {
         (Value::String(found), CompValue::Str(expected)) => (key(found), key(expected)),
         (Value::Bool(found), CompValue::True | CompValue::False) => (found.to_string(), expected.to_string()),

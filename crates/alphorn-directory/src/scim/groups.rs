@@ -63,9 +63,10 @@ fn look_up(reader: &Reader<'_>, lookups: Vec<Lookup>) -> ReadResult<Vec<LinkedGr
         let groups = match lookup {
             Lookup::Id(id) => Vec::from_iter(find_group(reader, &id)?),
             Lookup::Name(name) => {
-                let id = reader.group_by_name(&name)?.map(|group| group.id).unwrap_or_default();
+                let id = reader.group_by_name(&clean_line(&name))?.map(|group| group.id).unwrap_or_default();
                 Vec::from_iter(find_group(reader, &id)?)
             }
+            Lookup::Email(_) => Vec::new(),
             Lookup::ExternalId(id) => reader.linked_groups_by_external_id(Scim, &id, RESULTS_MAX)?,
         };
         found.extend(groups.into_iter().map(|group| (group.id.clone(), group)));

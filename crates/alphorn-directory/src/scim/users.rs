@@ -23,6 +23,7 @@ use crate::{
     people::{FIELDS, Outcome, PEOPLE_MAX, Update},
     removal_limit::allows,
     report::{Problem, ProblemKind, note_scim_result},
+    service::Directory,
     text::clean_line,
 };
 
@@ -67,6 +68,7 @@ pub(super) async fn find(call: &Call, search: Search) -> Result<Page> {
             let people = match lookup {
                 Lookup::Id(id) => Vec::from_iter(find_user(reader, &id)?),
                 Lookup::Name(name) => Vec::from_iter(reader.linked_person_by_name(Scim, &name)?),
+                Lookup::Email(address) => reader.linked_people_by_email(Scim, &address, RESULTS_MAX)?,
                 Lookup::ExternalId(id) => reader.linked_people_by_external_id(Scim, &id, RESULTS_MAX)?,
             };
             found.extend(people.into_iter().map(|person| (person.user.clone(), resource(&base, person))));
@@ -107,6 +109,10 @@ pub(super) async fn create(call: Call, search: Search, Body(body): Body) -> Resu
 pub(super) async fn replace(call: Call, Id(id): Id, search: Search, Body(body): Body) -> Result {
     let result = modify(&call, &id, |old| {
         let mut attributes = USER.clean(&body)?;
+        // Okta may leave it out, and does not mean to remove the identity.
+        if let Some(external_id) = &old.external_id {
+            attributes.entry("externalId").or_insert(external_id.as_str().into());
+        }
         attributes.entry("active").or_insert((old.status == PersonStatus::Active).into());
         Ok(entry(&call, &id, attributes, old.status))
     });
@@ -139,14 +145,37 @@ fn is_false(value: Option<&Value>) -> bool {
 /// Locks a leaver also if the rest of the request is refused. Returns that refusal.
 async fn lock_despite_error(call: &Call, id: &str, result: Result<()>, disables: bool) -> Result<()> {
     if disables && result.is_err() {
-        let disable = |old: &DirectoryPerson| {
-            let mut entry = DirectoryPerson { status: PersonStatus::Disabled, ..old.clone() };
-            entry.attributes.insert("active".to_owned(), false.into());
-            Ok(entry)
-        };
-        modify(call, id, disable).await?;
+        modify(call, id, |old| Ok(disabled(old))).await?;
     }
     result
+}
+
+fn disabled(old: &DirectoryPerson) -> DirectoryPerson {
+    let mut entry = DirectoryPerson { status: PersonStatus::Disabled, ..old.clone() };
+    entry.attributes.insert("active".to_owned(), false.into());
+    entry
+}
+
+/// Locks the people whose lock was refused for the limit. Their provider may repeat its request only hours later.
+pub(crate) async fn lock_refused(
+    directory: &Directory,
+    problems: Vec<Problem>,
+) -> std::result::Result<(), Refusal> {
+    for Problem { name, .. } in
+        problems.into_iter().filter(|problem| problem.kind == ProblemKind::TooManyLocks)
+    {
+        let person =
+            directory.engine().read(move |reader| Ok(reader.linked_person_by_name(Scim, &name)?)).await?;
+        let Some(old) = person.map(|person| person.entry).filter(|old| old.status == PersonStatus::Active)
+        else {
+            continue;
+        };
+        let (name, update) = (old.name.clone(), Update { entry: disabled(&old), previous: Some(old) });
+        if let Outcome::Refusal(problem) = Box::pin(directory.save_person(update)).await? {
+            note_scim_result(directory.engine(), &name, Some(problem)).await;
+        }
+    }
+    Ok(())
 }
 
 /// Locks the account, and removes it from the groups of SCIM. Its messages stay.

@@ -5,6 +5,7 @@ mod glob;
 
 use std::collections::BTreeMap;
 use std::ops::RangeBounds as _;
+use std::sync::LazyLock;
 
 use alphorn_model::{OwnedRoomId, UserId};
 use js_int::{Int, UInt};
@@ -24,10 +25,50 @@ use glob::{Budget, Extent, matches};
 
 pub use event::PushEvent;
 
+/// The default rules that the specification lacks. Apps apply the rules again after decrypting, so without these they would
+/// silence what the server has pushed.
+static FURTHER_RULES: LazyLock<Ruleset> = LazyLock::new(|| {
+    let (loud, notify) = (json!(["notify", { "set_tweak": "sound", "value": "default" }]), json!(["notify"]));
+    let is = |key: &str, value: &str| json!({ "kind": "event_property_is", "key": key, "value": value });
+    let rule = |id: String, conditions: Value, actions: &Value| {
+        parse_rule(
+            json!({ "rule_id": id, "default": true, "enabled": true, "conditions": conditions, "actions": actions }),
+        )
+    };
+    let mut rules = Ruleset::new();
+    for priority in ["urgent", "critical"] {
+        let conditions = json!([
+            is(r"content.io\.alphorn\.priority", priority),
+            { "kind": "event_match", "key": "type", "pattern": "m.room.*" },
+            { "kind": "sender_notification_permission", "key": "room" },
+        ]);
+        rules.override_.extend(rule(format!(".io.alphorn.rule.{priority}"), conditions, &loud));
+    }
+    let ring = json!(["notify", { "set_tweak": "sound", "value": "ring" }]);
+    for kind in
+        ["m.rtc.notification", "org.matrix.msc4075.rtc.notification", "org.matrix.msc4075.call.notify"]
+    {
+        rules.underride.extend(rule(format!(".io.alphorn.rule.{kind}"), json!([is("type", kind)]), &ring));
+    }
+    // MSC3930.
+    let id = |name: &str| format!(".org.matrix.msc3930.rule.poll_{name}");
+    let poll = |name: &str| is("type", &format!("org.matrix.msc3381.poll.{name}"));
+    rules.override_.extend(rule(id("response"), json!([poll("response")]), &json!([])));
+    for name in ["start", "end"] {
+        let is_direct = json!([{ "kind": "room_member_count", "is": "2" }, poll(name)]);
+        rules.underride.extend(rule(id(&format!("{name}_one_to_one")), is_direct, &loud));
+        rules.underride.extend(rule(id(name), json!([poll(name)]), &notify));
+    }
+    rules
+});
+
 /// The default rules of new users.
 #[must_use]
 pub fn default_ruleset(user: &UserId) -> Ruleset {
-    Ruleset::server_default(user)
+    let mut rules = Ruleset::server_default(user);
+    rules.override_.extend(FURTHER_RULES.override_.iter().cloned());
+    rules.underride.extend(FURTHER_RULES.underride.iter().cloned());
+    rules
 }
 
 /// Adds the default rules that search messages without `m.mentions` for names, unless they exist. The specification had

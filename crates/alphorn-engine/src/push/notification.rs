@@ -228,7 +228,9 @@ impl<'a> Candidate<'a> {
         if is_priority && !outcome.notify {
             tweaks.insert("sound".to_owned(), "default".into());
         }
-        let is_urgent = is_priority || outcome.highlight || tweaks.contains_key("sound");
+        // An encrypted event may be a mention or a call.
+        let is_encrypted = self.head.event_type == "m.room.encrypted";
+        let is_urgent = is_priority || is_encrypted || outcome.highlight || tweaks.contains_key("sound");
         Ok(Some(Verdict { user, event: visible_event, tweaks, is_urgent, is_priority }))
     }
 }
@@ -279,12 +281,26 @@ pub fn missed_notifications(
     after: Position,
     limit: usize,
 ) -> Result<Vec<Notification>, ReadError> {
+    unread_notifications(engine, reader, pusher, (after, Position::END), (1, limit))
+}
+
+/// Like [`missed_notifications`], for the positions in `(after, up_to]`, and with several events of each room.
+///
+/// # Errors
+/// If the store fails.
+pub fn unread_notifications(
+    engine: &Engine,
+    reader: &Reader<'_>,
+    pusher: &Arc<Pusher>,
+    (after, up_to): (Position, Position),
+    (per_room_max, limit): (usize, usize),
+) -> Result<Vec<Notification>, ReadError> {
     if pusher.needs_activation() {
         let found = activation(engine, reader, Arc::clone(pusher))?;
         return Ok(found.into_iter().filter(|found| found.position > after).collect());
     }
     let Ok(user) = UserId::parse(&pusher.user) else { return Ok(Vec::new()) };
-    let (after, end) = (after.max(pusher.position), Position::end_of(reader.applied()?));
+    let (after, end) = (after.max(pusher.position), up_to.min(Position::end_of(reader.applied()?)));
     let (alert_room, is_alert_topic) =
         (reader.alert_room(&pusher.user)?, pusher.kind == PusherKind::AlertTopic);
     let mut rooms = reader.room_list(&pusher.user)?;
@@ -298,8 +314,9 @@ pub fn missed_notifications(
         let is_joined = listed.membership == Membership::Join;
         // Invited users see only their invite, which is in no timeline if it is from another server.
         let count = if is_joined { MISSED_EVENTS_MAX } else { 0 };
-        let invite =
-            (!is_joined && listed.position > after).then(|| reader.event_at(listed.position).transpose());
+        let is_invited = !is_joined && listed.position > after && listed.position <= end;
+        let invite = is_invited.then(|| reader.event_at(listed.position).transpose());
+        let count_max = missed.len().saturating_add(per_room_max);
         for event in reader.timeline_backwards(room.nid, after, end, count)?.chain(invite.flatten()) {
             let event = event?;
             reader.check_time()?;
@@ -308,10 +325,12 @@ pub fn missed_notifications(
                 missed.push(found);
                 continue;
             }
-            if !is_joined || !engine.unread().has_read(reader, &user, &room, listed.since, &event)? {
-                missed.push(found);
+            let has_read =
+                is_joined && engine.unread().has_read(reader, &user, &room, listed.since, &event)?;
+            missed.extend((!has_read).then_some(found));
+            if has_read || missed.len() >= count_max {
+                break;
             }
-            break;
         }
     }
     missed.retain(|found| found.time_ms >= oldest);

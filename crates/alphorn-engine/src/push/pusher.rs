@@ -96,6 +96,13 @@ impl Pusher {
         self.data.get("url").and_then(Value::as_str).unwrap_or_default()
     }
 
+    /// The host of that URL, with its port. The rest can contain a secret.
+    #[must_use]
+    pub fn gateway(&self) -> &str {
+        let authority = self.url().split(['/', '?', '#']).nth(2).unwrap_or_default();
+        authority.rsplit('@').next().unwrap_or_default()
+    }
+
     /// Returns when the pusher was last changed.
     ///
     /// # Errors

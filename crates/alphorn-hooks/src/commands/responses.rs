@@ -8,17 +8,15 @@ use alphorn_model::{
     json,
     text::shorten,
 };
+use alphorn_payloads::{Markup, Text, slack};
 use alphorn_store::StoredHook;
 use axum::Extension;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::{
-    formats::slack,
-    markup::Markup,
     membership,
     service::{Hooks, INCOMING_PATH, is_active, is_encrypted, joined, parse_room, require_joined},
-    text::Text,
 };
 
 const PURPOSE: &str = "command response";

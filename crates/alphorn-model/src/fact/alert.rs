@@ -3,8 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    OwnedRoomId, Position,
+    OwnedRoomId, Position, TimestampMs,
     alert::{Answer, Channel, Closure, Contact, DeliveryOutcome, Notice, Plan, Proposal, Roles, Stage},
+    site_alert::{SiteProblem, SiteReport},
 };
 
 /// A person who becomes a recipient.
@@ -57,6 +58,13 @@ pub enum AlertFact {
     ShortfallReported {},
     /// The alert is over.
     Closed(Closure),
+    /// The site that has sent the alert says how it stands there.
+    OriginReported {
+        /// The sender and the site, as recipients see them.
+        sender_name: String,
+        /// Whether enough people have accepted, at all sites together.
+        filled: bool,
+    },
 }
 
 /// What happened to messages and recipients. These facts have no precondition, so that nodes never conflict.
@@ -95,6 +103,34 @@ pub enum AlertProgressFact {
         user: String,
         /// The text.
         text: String,
+    },
+    /// A gateway has reported a reply to a text message.
+    ReplyNoted {
+        /// The id of the alert.
+        alert: String,
+        /// The recipient.
+        user: String,
+        /// A hash by which a repeated report is recognised.
+        key: String,
+        /// When the reply was sent, if the gateway says so.
+        sent_at: Option<TimestampMs>,
+        /// Whether the recipient has to be told how to answer.
+        needs_hint: bool,
+    },
+    /// Another site has confirmed the state of an alert, and has reported on its recipients.
+    SiteReported(Box<SiteReport>),
+    /// An exchange with another site about an alert has failed.
+    SiteFailed {
+        /// The id of the alert.
+        alert: String,
+        /// The server name of the site.
+        site: String,
+        /// Why it failed.
+        problem: SiteProblem,
+        /// The error.
+        detail: String,
+        /// Whether no further exchange is tried.
+        is_final: bool,
     },
     /// The officers were alerted that these people need help.
     HelpAlerted {

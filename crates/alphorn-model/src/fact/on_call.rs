@@ -57,6 +57,8 @@ pub enum SourceFact {
     SignalResolved(String),
     /// The signals at these positions belong to the alert that the same record raises (aggregate: the alert).
     SignalsAlerted(Vec<Position>),
+    /// A request was refused for this reason. Not every refusal is recorded.
+    RequestRefused(String),
 }
 
 /// What happened to an outgoing webhook. The aggregate is the server, unless stated otherwise.

@@ -94,6 +94,8 @@ struct Refresh {
     new_access_hash: String,
     new_key: String,
     now: TimestampMs,
+    /// Whether the token was first used from the same address a moment ago, as by two processes of one app.
+    is_same_sender: bool,
 }
 
 impl Refresh {
@@ -109,11 +111,12 @@ impl Refresh {
         // A token of a later generation was issued in records that a restore or failover has lost.
         let is_rotated = own_access_hash.is_none() && *generation <= stored.generation;
         let is_race = is_repeat && since_refresh_ms < RACE_MS;
-        if (is_rotated && !is_race) || (is_repeat && stored.earlier_repeats >= REPEATS_IN_A_ROW_MAX) {
+        let is_suspect = is_repeat && !self.is_same_sender;
+        if (is_rotated && !is_race) || (is_suspect && stored.earlier_repeats >= REPEATS_IN_A_ROW_MAX) {
             return Ok((sign_out_facts(reader, user, |found| found == device)?, false));
         }
         let repeated = Fact::SignIn(SignInFact::RefreshRepeated { device: device.clone() });
-        let mut facts = Vec::from_iter((is_repeat && !stored.is_repeated).then_some(repeated));
+        let mut facts = Vec::from_iter((is_suspect && !stored.is_repeated).then_some(repeated));
         if is_rotated {
             return Ok((facts, true));
         }
@@ -155,12 +158,18 @@ pub(super) async fn refresh(context: &Context, form: &Fields) -> Result<Value, O
     engine.read_barrier().await?;
     let next = RefreshToken { generation: token.generation + 1, ..token.clone() };
     let (session, new_key) = next.issue(&context.service, text);
+    let (addresses, key, now) = (&context.service.refresh_addresses, storage_key(text), engine.now_ms());
+    let first_address = addresses.with(&key, now, |address| *address);
+    if first_address.is_none() {
+        addresses.put(key.clone(), context.address, now);
+    }
     let refresh = Refresh {
+        is_same_sender: first_address == Some(context.address),
         service: Arc::clone(&context.service),
-        key: storage_key(text),
+        key,
         client: token_hash(form.text("client_id")),
         new_access_hash: token_hash(&session.access_token),
-        now: engine.now_ms(),
+        now,
         new_key,
         token,
     };

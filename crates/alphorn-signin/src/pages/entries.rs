@@ -131,7 +131,9 @@ async fn return_from_provider(
         }
         Err(ProviderError::Silent) => return Err(Failure(Text::ProviderSilent)),
         Err(ProviderError::Limited) => return Err(Failure(Text::TooManyAttempts)),
-        Err(ProviderError::Invalid(_)) => return Err(Failure(Text::ProviderRefused)),
+        Err(ProviderError::Invalid(_) | ProviderError::Unauthorised(_)) => {
+            return Err(Failure(Text::ProviderRefused));
+        }
     };
     match (proofs::account_of(context, provider, &visitor, flow.proof.is_none()).await?, &flow.proof) {
         (Some(owner), Some(proof)) if owner != proof.user => return Err(Failure(Text::IdentityTaken)),

@@ -12,7 +12,7 @@ use alphorn_model::{
 use alphorn_store::Reader;
 
 use super::Visitor;
-use crate::context::Context;
+use crate::{context::Context, policy::REASON};
 
 /// How many numbers are tried after a username that is taken.
 const NUMBERS_MAX: usize = 50;
@@ -103,6 +103,14 @@ pub(crate) async fn free_user_id(app: &App, visitor: &Visitor) -> Result<OwnedUs
 pub(crate) async fn create(app: &App, visitor: &Visitor) -> Result<OwnedUserId, Refusal> {
     if let Some(user) = owner(app, visitor).await? {
         return Ok(user);
+    }
+    // A user id can never be changed, so a made-up one is worse than a refusal.
+    if visitor.username.is_empty() {
+        tracing::warn!(
+            issuer = visitor.session.issuer,
+            "the identity provider sent no name for a new account: see `username_claim`"
+        );
+        return Err(Refusal::forbidden("the identity provider sent no name").with(REASON, "no_name"));
     }
     let (user, new) = (free_user_id(app, visitor).await?.to_string(), visitor.clone());
     let decided = app.engine().decide(Aggregate::User(user.clone()), move |reader| {

@@ -7,11 +7,9 @@ use alphorn_model::{
     fact::{AccountFact, Actor, SignInFact},
 };
 use alphorn_store::Reader;
-use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
-use openidconnect::Nonce;
 use serde_json::{Value, json};
 
-use super::{Provider, SKEW_SECONDS};
+use super::{Provider, SKEW_SECONDS, tokens};
 use crate::{context::Context, form::Fields, settings::LogoutEffect};
 
 const EVENT: &str = "http://schemas.openid.net/event/backchannel-logout";
@@ -30,12 +28,10 @@ struct Logout {
 
 async fn check(provider: &Provider, token: &str, now: TimestampMs) -> Option<Logout> {
     let metadata = provider.metadata().await?;
-    let without_nonce = |nonce: Option<&Nonce>| nonce.map_or(Ok(()), |_| Err("unexpected nonce".to_owned()));
-    let claims = provider
-        .verify(&metadata, token, without_nonce)
-        .ok()
-        .filter(|claims| claims["events"][EVENT].is_object())?;
-    let issued_at = claims["iat"].as_u64()?.checked_mul(1_000).filter(|at| at.abs_diff(now) < AGE_MS_MAX)?;
+    let claims = tokens::verify(&metadata, &provider.settings.client_id, token, None, now).ok();
+    let claims = claims.filter(|claims| claims["events"][EVENT].is_object())?;
+    let issued_at =
+        tokens::seconds(&claims["iat"])?.checked_mul(1_000).filter(|at| at.abs_diff(now) < AGE_MS_MAX)?;
     Some(Logout {
         issuer: provider.settings.issuer.clone(),
         subject: provider.subject(&claims).ok()?.to_owned(),
@@ -88,9 +84,7 @@ impl Logout {
 
 /// The issuer that a token claims to have. It only selects the keys.
 fn claimed_issuer(token: &str) -> Option<String> {
-    let claims: Value =
-        alphorn_model::json::parse(&URL_SAFE_NO_PAD.decode(token.split('.').nth(1)?).ok()?).ok()?;
-    claims["iss"].as_str().map(str::to_owned)
+    tokens::decode(token.split('.').nth(1)?)?["iss"].as_str().map(str::to_owned)
 }
 
 pub(crate) async fn post(context: Context, form: Fields) -> Result<Json<Value>> {

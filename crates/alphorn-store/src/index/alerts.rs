@@ -1,6 +1,7 @@
 //! Alerts, with their timers and the messages that still have to be sent. Both are derived from the log, so that a
 //! crash loses neither.
 
+mod answers;
 mod apply;
 mod cap;
 mod check_ins;
@@ -12,6 +13,7 @@ mod recipients;
 mod replies;
 mod rotas;
 mod setup;
+mod sites;
 mod sources;
 mod state;
 mod webhooks;
@@ -30,13 +32,14 @@ pub use incidents::{Incident, IncidentRole, IncidentTask};
 pub(crate) use merge::merge;
 pub(super) use merge::{apply_journal, note_record};
 pub use providers::ProviderHealth;
-pub use recipients::{Recipient, RecipientCount, recipient_handle};
+pub use recipients::{Recipient, RecipientCount, RemoteDetails, recipient_handle};
 pub use replies::Reply;
 pub(super) use replies::note_reply;
 pub(super) use rotas::apply_rota;
 pub use rotas::{RotaMessage, StoredRota};
 pub use setup::RoleHolder;
 pub(super) use setup::apply_setup;
+pub use sites::SiteLink;
 pub(super) use sources::apply_source;
 pub use sources::{StoredSignal, StoredSource};
 pub use state::Alert;

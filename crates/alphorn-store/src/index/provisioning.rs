@@ -130,6 +130,20 @@ impl Reader<'_> {
         self.all(&sql, (source.as_str(), id, limit), person)
     }
 
+    /// Returns at most `limit` entries that are not gone by the e-mail address that they give a profile.
+    pub fn linked_people_by_email(
+        &self,
+        source: DirectorySource,
+        address: &str,
+        limit: usize,
+    ) -> Result<Vec<LinkedPerson>> {
+        let sql = format!(
+            "{PEOPLE} INDEXED BY directory_people_by_email WHERE source = ?1 \
+             AND lower(entry -> 'fields' ->> '$.\"io.alphorn.email\"') = lower(?2) AND gone = 0 LIMIT ?3"
+        );
+        self.all(&sql, (source.as_str(), address, limit), person)
+    }
+
     /// Returns at most `limit` entries after `subject`, including those that are gone.
     pub fn linked_people_after(
         &self,

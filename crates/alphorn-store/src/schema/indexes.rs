@@ -34,6 +34,7 @@ CREATE INDEX IF NOT EXISTS site_people_by_server ON site_people (server, pos);
 CREATE INDEX IF NOT EXISTS remote_words_by_word ON remote_words (word, user, room);
 CREATE INDEX IF NOT EXISTS site_words_by_word ON remote_words (word, user) WHERE room = 0;
 CREATE INDEX IF NOT EXISTS pushers_by_channel ON pushers (channel, pos);
+CREATE INDEX IF NOT EXISTS pushers_delayed ON pushers (pos) WHERE delayed_after IS NOT NULL;
 CREATE INDEX IF NOT EXISTS pushers_by_key ON pushers (app_id, pushkey);
 CREATE INDEX IF NOT EXISTS media_reserved ON media (user, expires_at) WHERE object IS NULL;
 CREATE INDEX IF NOT EXISTS media_by_object ON media (object) WHERE object IS NOT NULL;
@@ -59,6 +60,12 @@ CREATE INDEX IF NOT EXISTS alerts_by_sender ON alerts (sender, open, pos);
 CREATE INDEX IF NOT EXISTS alert_recipients_by_user ON alert_recipients (user, pos);
 CREATE INDEX IF NOT EXISTS alert_recipients_by_handle ON alert_recipients (alert, handle);
 CREATE INDEX IF NOT EXISTS alert_recipients_by_stage ON alert_recipients (alert, stage, user);
+CREATE INDEX IF NOT EXISTS alert_recipients_by_change ON alert_recipients (alert, changed, handle) WHERE changed IS NOT NULL;
+CREATE INDEX IF NOT EXISTS alert_sites_active ON alert_sites (alert, site) WHERE active = 1;
+CREATE INDEX IF NOT EXISTS alert_contacts_by_number ON alert_contacts (substr(contact ->> 'mobile', -6));
+CREATE INDEX IF NOT EXISTS profiles_by_number ON profiles
+    (substr(replace(replace(replace(replace(replace(value, ' ', ''), char(160), ''), '-', ''), '.', ''), '/', ''), -7, 6))
+    WHERE key = 'io.alphorn.phone';
 CREATE INDEX IF NOT EXISTS alert_deliveries_due ON alert_deliveries (channel, priority, due, cause);
 CREATE INDEX IF NOT EXISTS alert_signals_by_source ON alert_signals (source, pos);
 CREATE INDEX IF NOT EXISTS alert_signals_by_alert ON alert_signals (alert, pos);
@@ -144,6 +151,8 @@ CREATE INDEX IF NOT EXISTS accounts_without_password ON accounts (user)
   WHERE password_hash IS NULL AND guest = 0 AND deactivated = 0 AND appservice IS NULL AND directory_password = 0;
 CREATE INDEX IF NOT EXISTS directory_people_by_name ON directory_people (source, name) WHERE gone = 0;
 CREATE INDEX IF NOT EXISTS directory_people_by_external_id ON directory_people (source, external_id) WHERE gone = 0;
+CREATE INDEX IF NOT EXISTS directory_people_by_email ON directory_people
+    (source, lower(entry -> 'fields' ->> '$.\"io.alphorn.email\"')) WHERE gone = 0;
 CREATE INDEX IF NOT EXISTS directory_people_by_age ON directory_people (source, gone, created_at, user, active);
 CREATE INDEX IF NOT EXISTS directory_leavers ON directory_people (source, left_at);
 CREATE INDEX IF NOT EXISTS directory_admins ON directory_people (user) WHERE admin = 1;

@@ -189,7 +189,8 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
     (
         "pushers",
         "user TEXT NOT NULL, app_id TEXT NOT NULL, pushkey TEXT NOT NULL, pusher TEXT NOT NULL, \
-         device TEXT NOT NULL, pos INTEGER NOT NULL, channel TEXT, PRIMARY KEY (user, app_id, pushkey)",
+         device TEXT NOT NULL, pos INTEGER NOT NULL, channel TEXT, delayed_after INTEGER, failing_since INTEGER, \
+         failure TEXT, PRIMARY KEY (user, app_id, pushkey)",
     ),
     ("openid_tokens", "hash TEXT PRIMARY KEY, user TEXT NOT NULL, expires_at INTEGER NOT NULL, device TEXT"),
     (
@@ -413,11 +414,16 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
          open INTEGER NOT NULL, due INTEGER NOT NULL, alert TEXT NOT NULL",
     ),
     // `tried` has a bit for each channel on which the person may have received the alert. That of chat is always set.
+    // `remote` marks people of other sites. `changed` is the position of the last change, in alerts from other sites.
     (
         "alert_recipients",
         "alert TEXT NOT NULL, user TEXT NOT NULL, pos INTEGER NOT NULL, handle TEXT NOT NULL, \
          stage INTEGER NOT NULL DEFAULT 0, choice INTEGER NOT NULL DEFAULT 0, tried INTEGER NOT NULL DEFAULT 1, \
-         recipient TEXT NOT NULL, PRIMARY KEY (alert, user)",
+         remote INTEGER NOT NULL, changed INTEGER, recipient TEXT NOT NULL, PRIMARY KEY (alert, user)",
+    ),
+    (
+        "alert_sites",
+        "alert TEXT NOT NULL, site TEXT NOT NULL, active INTEGER NOT NULL, link TEXT NOT NULL, PRIMARY KEY (alert, site)",
     ),
     (
         "alert_counts",
@@ -498,7 +504,7 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
     (
         "alert_sources",
         "id TEXT PRIMARY KEY, source TEXT NOT NULL, permission TEXT NOT NULL, expected_since INTEGER NOT NULL, \
-         called_at INTEGER",
+         called_at INTEGER, refused TEXT NOT NULL",
     ),
     (
         "alert_signals",

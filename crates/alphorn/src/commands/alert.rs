@@ -1,7 +1,8 @@
 //! `alphorn alert`.
 
-use alphorn_alerts::{Provider as _, ProviderError, parse_phone_number, test_message};
+use alphorn_alerts::{Provider as _, ProviderError, test_message};
 use alphorn_model::SystemEntropy;
+use alphorn_model::phone;
 use anyhow::Context as _;
 use serde_json::{Value, json};
 
@@ -52,7 +53,7 @@ async fn test(config: &Config, output: Output, to: &str) -> anyhow::Result<()> {
     let (route, to) = if to.contains('@') {
         (email_route(config)?, to.to_owned())
     } else {
-        let number = parse_phone_number(to, config.alerts.country_code);
+        let number = phone::parse(to, config.alerts.country_code());
         (sms_route(config)?, number.context("expected an e-mail address, or a number such as +41795550102")?)
     };
     anyhow::ensure!(!route.providers.is_empty(), "no provider is configured for this kind of address");
@@ -65,8 +66,8 @@ async fn test(config: &Config, output: Output, to: &str) -> anyhow::Result<()> {
 }
 
 async fn test_call(config: &Config, output: Output, to: &str) -> anyhow::Result<()> {
-    let to = parse_phone_number(to, config.alerts.country_code)
-        .context("expected a number such as +41795550102")?;
+    let to =
+        phone::parse(to, config.alerts.country_code()).context("expected a number such as +41795550102")?;
     let mut results = Vec::new();
     for system in voice(config)?.systems {
         let message = test_message(&SystemEntropy, config.alerts.language, &to);

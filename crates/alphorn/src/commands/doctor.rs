@@ -3,6 +3,7 @@
 mod address;
 mod backup;
 mod certificate;
+mod channels;
 mod cluster;
 mod machine;
 mod proxy;
@@ -61,7 +62,9 @@ fn examine(config: &Config) -> anyhow::Result<Vec<Finding>> {
     if let (Some(name), true) = (&name, running) {
         findings.extend(runtime.block_on(address::check(config, name)));
         findings.extend(runtime.block_on(sites::check(config, name)));
+        findings.extend(runtime.block_on(channels::check(config)));
     }
+    findings.extend(runtime.block_on(channels::proxy(config)));
     findings.extend(certificate::acme_failure(config));
     findings.extend(runtime.block_on(machine::ports(config, running)));
     findings.extend(runtime.block_on(cluster::check(config)));

@@ -3,10 +3,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use alphorn_alerts::{CheckResult, OnCheck, WatchSettings, WatchState, Watcher, parse_phone_number};
+use alphorn_alerts::{CheckResult, OnCheck, WatchSettings, WatchState, Watcher};
 use alphorn_drill::{Judge, JudgeSettings};
 use alphorn_egress::{Destinations, Egress};
 use alphorn_evidence::{Probe, ProbeResult, Recorder, RecorderSettings};
+use alphorn_model::phone;
 use alphorn_model::{Clock as _, SystemClock};
 use anyhow::Context as _;
 
@@ -108,7 +109,7 @@ fn settings(config: &Config) -> anyhow::Result<WatchSettings> {
     let base_url = config.public_base_url.as_ref().context("`public_base_url` is missing")?;
     let recipient = |to: &String| match to.contains('@') {
         true => Ok(to.clone()),
-        false => parse_phone_number(to, config.alerts.country_code)
+        false => phone::parse(to, config.alerts.country_code())
             .with_context(|| format!("`{to}` in `watch.recipients` is not a phone number")),
     };
     let settings = WatchSettings {

@@ -2,12 +2,13 @@
 
 use std::path::PathBuf;
 
-use alphorn_alerts::BodyFormat;
-use alphorn_model::alert::Language;
+use alphorn_alerts::{BodyFormat, SmsPreset};
+use alphorn_model::{alert::Language, phone};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::sections::{Email, Secret};
+use super::email::Email;
+use super::sections::Secret;
 use super::voice::Voice;
 
 /// Alerts.
@@ -23,7 +24,8 @@ pub(crate) struct Alerts {
     /// Text messages are sent only to numbers that start with one of these, for example `["+417", "+491"]`. Required with
     /// a gateway, because people enter their own numbers.
     pub(crate) sms_prefixes: Vec<String>,
-    /// The country code that replaces the leading 0 of numbers in national format, for example `41`.
+    /// The country of phone numbers in national format, for example `41`. By default, it is that of `sms_prefixes`, if they
+    /// have only one.
     pub(crate) country_code: Option<u16>,
     /// A number that receives a test message from each gateway that was not used for an hour.
     pub(crate) sms_test_number: Option<String>,
@@ -39,6 +41,22 @@ pub(crate) struct Alerts {
     pub(crate) fallback_email: Email,
     /// Phone calls: see docs/voice.md.
     pub(crate) voice: Voice,
+}
+
+impl Alerts {
+    /// The country of phone numbers in national format.
+    pub(crate) fn country_code(&self) -> Option<u16> {
+        let only_country = || {
+            let mut codes = self
+                .sms_prefixes
+                .iter()
+                .chain(&self.voice.prefixes)
+                .map(|prefix| phone::country_code_of(prefix));
+            let first = codes.next()?;
+            first.filter(|_| codes.all(|code| code == first))
+        };
+        self.country_code.or_else(only_country)
+    }
 }
 
 impl Default for Alerts {
@@ -66,7 +84,24 @@ impl Default for Alerts {
 pub(crate) struct SmsGateway {
     /// The name that officers see.
     pub(crate) name: String,
-    /// The URL to which each message is sent with `POST`. It can contain the same placeholders as `body`.
+    /// The kind of gateway. It replaces `format`, `body` and the fields of reports: see docs/sms.md.
+    #[serde(default)]
+    pub(crate) preset: Option<SmsPreset>,
+    /// With a preset: the user name, Twilio's account SID, or Vonage's API key.
+    #[serde(default)]
+    pub(crate) user: String,
+    /// With a preset: the password, secret or token.
+    #[serde(default)]
+    pub(crate) password: Secret,
+    /// With a preset: the number or name that recipients see.
+    #[serde(default)]
+    pub(crate) sender: String,
+    /// Most messages within a minute. By default, there is no limit.
+    #[serde(default)]
+    pub(crate) max_per_minute: Option<u32>,
+    /// The URL to which each message is sent. It can contain the same placeholders as `body`. With a preset, it is the address of
+    /// the gateway without a path, and only needed for your own.
+    #[serde(default)]
     pub(crate) url: Secret,
     /// Further headers, for example `["Authorization: Bearer ..."]`.
     #[serde(default)]
@@ -75,6 +110,7 @@ pub(crate) struct SmsGateway {
     #[serde(default)]
     pub(crate) format: BodyFormat,
     /// The body, with the placeholders `{to}` (`+41795550102`), `{digits}` (the same without `+`), `{text}` and `{id}`.
+    #[serde(default)]
     pub(crate) body: Secret,
     /// A text that the response must contain, for gateways that report errors with status 200.
     #[serde(default)]

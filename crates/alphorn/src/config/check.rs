@@ -1,5 +1,6 @@
 //! Validation beyond types: invalid values, missing files, and keys that depend on each other.
 
+mod channels;
 mod directory;
 mod federation;
 mod sign_in;
@@ -11,7 +12,7 @@ use std::net::SocketAddr;
 use std::path::Path;
 
 use super::acme::{domain_of, is_domain};
-use super::{Config, Email, Problem, Rate, Source, parse_header};
+use super::{Config, Problem, Rate, Source};
 
 const ARGON2_MEMORY_KIB_MAX: u32 = 4 * 1024 * 1024;
 
@@ -84,9 +85,10 @@ pub(super) fn check(
     check.positive("push.max_connections", config.push.max_connections.into());
     check.positive("push.keepalive_seconds", config.push.keepalive_seconds.into());
     for (section, server) in config.mail_servers() {
-        email(&mut check, config, section, server);
+        channels::email(&mut check, config, section, server);
     }
-    alerts(&mut check, config);
+    channels::alerts(&mut check, config);
+    channels::network(&mut check, config);
     voice::check(&mut check, config);
     watch(&mut check, config);
     security_log(&mut check, config);
@@ -363,103 +365,6 @@ fn cluster(check: &mut Check<'_>, config: &Config) {
         if one != other {
             let remedy = "set user and password together, and cert_file and key_file together";
             check.fail(key, "must be set together with its counterpart", remedy);
-        }
-    }
-}
-
-fn email(check: &mut Check<'_>, config: &Config, section: &str, email: &Email) {
-    let key = |name: &str| format!("{section}.{name}");
-    let Some(_) = &email.server else { return };
-    if config.public_base_url.is_none() {
-        let remedy = "set public_base_url: the links in e-mails lead there";
-        check.fail(&key("server"), "needs `public_base_url`", remedy);
-    }
-    if email.sender.is_none() {
-        let remedy = "set it to an address such as \"Hospital <chat@example.org>\"";
-        check.fail(&key("sender"), "is missing", remedy);
-    }
-    if email.password.is_some() && email.password_file.is_some() {
-        check.fail(
-            &key("password_file"),
-            format!("contradicts `{section}.password`"),
-            "set only one of them",
-        );
-    }
-    if email.user.is_some() != (email.password.is_some() || email.password_file.is_some()) {
-        check.fail(&key("user"), "must be set together with a password", "set both or none");
-    }
-    for (key, path) in [(&key("password_file"), &email.password_file), (&key("ca_file"), &email.ca_file)] {
-        if let Some(path) = path {
-            check.file(key, path);
-        }
-    }
-}
-
-fn is_number_prefix(text: &str) -> bool {
-    text.strip_prefix('+').is_some_and(|rest| rest.bytes().all(|byte| byte.is_ascii_digit()))
-}
-
-fn alerts(check: &mut Check<'_>, config: &Config) {
-    const GATEWAYS: &str = "alerts.sms_gateways";
-    let alerts = &config.alerts;
-    if let Some(path) = &alerts.webhook_ca_file {
-        check.file("alerts.webhook_ca_file", path);
-    }
-    if alerts.sms_gateways.is_empty() {
-        return;
-    }
-    if config.public_base_url.is_none() {
-        check.fail(
-            GATEWAYS,
-            "needs `public_base_url`",
-            "set it: text messages contain a link for the answer",
-        );
-    }
-    let is_prefix = |text: &String| is_number_prefix(text);
-    if alerts.sms_prefixes.is_empty() || !alerts.sms_prefixes.iter().all(is_prefix) {
-        check.fail(
-            "alerts.sms_prefixes",
-            "is missing or invalid",
-            r#"list the allowed numbers, such as ["+417"]"#,
-        );
-    }
-    if !alerts.sms_test_number.iter().all(is_prefix) {
-        check.fail("alerts.sms_test_number", "is invalid", "write it like +41795550102");
-    }
-    if let Some(path) = &alerts.sms_ca_file {
-        check.file("alerts.sms_ca_file", path);
-    }
-    for (index, gateway) in alerts.sms_gateways.iter().enumerate() {
-        let (name, url, body) = (&gateway.name, gateway.url.reveal(), gateway.body.reveal());
-        let has = |placeholder| url.contains(placeholder) || body.contains(placeholder);
-        if alerts.sms_gateways.iter().take(index).any(|other| other.name == *name) {
-            check.fail(GATEWAYS, format!("two gateways have the name `{name}`"), "rename one of them");
-        }
-        if !url.starts_with("https://") && !url.starts_with("http://") {
-            check.fail(GATEWAYS, format!("`{name}` has an invalid URL"), "start it with https://");
-        }
-        if !(has("{text}") && (has("{to}") || has("{digits}"))) {
-            check.fail(GATEWAYS, format!("`{name}` lacks a placeholder"), "use {text}, and {to} or {digits}");
-        }
-        let counts = [gateway.reply_fields.len(), gateway.receipt_fields.len()];
-        if counts.iter().any(|count| !matches!(count, 0 | 2))
-            || gateway.receipt_fields.is_empty() != gateway.delivered_status.is_empty()
-        {
-            check.fail(
-                GATEWAYS,
-                format!("`{name}` has invalid fields"),
-                "name two each, and `delivered_status` for receipts",
-            );
-        }
-        if counts != [0, 0] && gateway.callback_token.as_ref().is_none_or(|token| token.reveal().len() < 20) {
-            check.fail(
-                GATEWAYS,
-                format!("`{name}` needs a `callback_token`"),
-                "use 20 or more random characters",
-            );
-        }
-        if gateway.headers.iter().any(|header| parse_header(header).is_none()) {
-            check.fail(GATEWAYS, format!("`{name}` has an invalid header"), "write it like `Name: value`");
         }
     }
 }

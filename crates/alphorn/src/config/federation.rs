@@ -98,6 +98,8 @@ pub(crate) struct Site {
     pub(crate) name: Option<String>,
     /// Its residency labels.
     pub(crate) labels: Vec<String>,
+    /// The site can alert the people of this one, and sees their names, phone numbers and answers: see docs/alerts.md.
+    pub(crate) accept_alerts: bool,
     /// `slow` for a link that carries only a few kilobits a second. Set it on both sides.
     pub(crate) link: Link,
     /// Both sides present certificates of the sites' authority. Disable it for servers other than Alphorn.
@@ -114,6 +116,7 @@ impl Default for Site {
             keys: BTreeMap::new(),
             name: None,
             labels: Vec::new(),
+            accept_alerts: false,
             link: Link::Normal,
             mutual_tls: true,
             urls: Vec::new(),

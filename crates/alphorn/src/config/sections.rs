@@ -127,7 +127,7 @@ pub(crate) enum PeopleDirectory {
 }
 
 /// A string that never appears in logs or debug output.
-#[derive(Clone, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[derive(Clone, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(transparent)]
 pub(crate) struct Secret(String);
 
@@ -142,43 +142,6 @@ impl fmt::Debug for Secret {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str("Secret(..)")
     }
-}
-
-/// The mail server that sends invitations.
-#[derive(Clone, Debug, Default, Deserialize, Serialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub(crate) struct Email {
-    /// Host name of the mail server. Without it, no e-mail is sent. `public_base_url` has to be set, too.
-    pub(crate) server: Option<String>,
-    /// `starttls`, `tls` (encrypted from the beginning) or `none`.
-    pub(crate) encryption: EmailEncryption,
-    /// Port of the mail server. By default 587 with `starttls`, 465 with `tls` and 25 with `none`.
-    pub(crate) port: Option<u16>,
-    /// Sender, for example `Hospital of Hochmatt <chat@example.org>`.
-    pub(crate) sender: Option<String>,
-    /// User name, if the mail server requires one.
-    pub(crate) user: Option<String>,
-    /// Password of `user`.
-    pub(crate) password: Option<Secret>,
-    /// File with the password, instead of `password`.
-    pub(crate) password_file: Option<PathBuf>,
-    /// Certificates of the authority that issued the certificate of the mail server, in PEM format, if this machine does
-    /// not trust it.
-    pub(crate) ca_file: Option<PathBuf>,
-}
-
-/// How the connection to the mail server is encrypted.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema, clap::ValueEnum)]
-#[serde(rename_all = "lowercase")]
-#[value(rename_all = "lower")]
-pub(crate) enum EmailEncryption {
-    /// With STARTTLS.
-    #[default]
-    StartTls,
-    /// From the beginning.
-    Tls,
-    /// Not at all.
-    None,
 }
 
 /// Defaults and permissions for rooms.
@@ -329,7 +292,7 @@ pub(crate) struct Limits {
     pub(crate) max_account_data_bytes: u64,
     /// Bytes of to-device messages sent, for each user. These are mainly keys of encrypted rooms.
     pub(crate) to_device_bytes: Rate,
-    /// Memory in bytes for push notifications whose gateways do not respond. One user can use an eighth of it.
+    /// Memory in bytes for push notifications whose gateways do not respond. Further ones are read from the log again.
     pub(crate) max_waiting_push_bytes: u64,
     /// Disk space in bytes that is reserved for messages, at most a tenth of the disk. When only the reserve is left,
     /// uploads, key backups and account data are refused.
@@ -433,6 +396,16 @@ pub(crate) struct AppServices {
 pub(crate) struct Egress {
     /// Allow connections to private and loopback addresses. Enable this only in closed networks.
     pub(crate) allow_private_addresses: bool,
+    /// The proxy for all HTTP requests, for example `http://user:password@proxy.example.org:3128`. See docs/network.md.
+    pub(crate) proxy: Option<Secret>,
+    /// Hosts that are reached without the proxy, like this machine: names with their subdomains, addresses and networks, for
+    /// example `["example.org", "10.0.0.0/8"]`.
+    pub(crate) proxy_exceptions: Vec<String>,
+    /// Domains that the proxy may look up although a user has chosen them, for example `["ntfy.sh"]`. For other such hosts, it
+    /// receives an address that this server has checked. `matrix.org` and `push.services` are always included.
+    pub(crate) proxy_resolves: Vec<String>,
+    /// The organisation's root certificates in PEM format. All connections trust them in addition to those of this machine.
+    pub(crate) ca_file: Option<PathBuf>,
 }
 
 /// Previews of links: title, description and image of the page, which the sender's client adds to a message. The server

@@ -65,6 +65,9 @@ pub(crate) struct Provider {
     /// A file with the secret of this server at the provider. Empty for a public client.
     #[serde(default)]
     pub(crate) client_secret_file: PathBuf,
+    /// A PEM file with a certificate of this server at the provider and its RSA key, instead of a secret.
+    #[serde(default)]
+    pub(crate) client_certificate_file: Option<PathBuf>,
     /// The scopes to request in addition to `openid`.
     #[serde(default = "default_scopes")]
     pub(crate) scopes: Vec<String>,

@@ -40,9 +40,11 @@ fn serve(mut respond: impl FnMut(&str, Vec<u8>) -> (u16, Vec<u8>) + Send + 'stat
     url
 }
 
-/// Returns the URL of a bucket that says that it has Object Lock, and deletes everything on request.
+/// Returns the URL of a bucket that says that it has Object Lock, and deletes everything on request. It answers its first
+/// write with a conflict, as S3 does when conditional writes meet.
 pub(super) fn bucket_without_locks(replaces_objects: bool) -> String {
     let mut objects: HashMap<String, Vec<u8>> = HashMap::new();
+    let mut has_conflict = true;
     let url = serve(move |head, body| {
         let mut words = head.split([' ', '?']);
         let (method, name) = (words.next().unwrap_or_default(), words.next().unwrap_or_default().to_owned());
@@ -52,6 +54,7 @@ pub(super) fn bucket_without_locks(replaces_objects: bool) -> String {
             ("GET", _) if head.contains("list-type=") => {
                 (200, b"<ListBucketResult></ListBucketResult>".to_vec())
             }
+            ("PUT", _) if std::mem::take(&mut has_conflict) => (409, Vec::new()),
             ("PUT", Some(_)) if must_be_new => (412, Vec::new()),
             ("PUT", _) => {
                 objects.insert(name, body);

@@ -1,19 +1,18 @@
 //! What follows from the facts of alerts: who is a recipient, and which messages are queued and cancelled.
 
 use alphorn_model::{
-    Position,
-    alert::{
-        Answer, Channel, Closure, DeliveryOutcome, Ending, NEED_HELP, Notice, Plan, Severity, Stage, Step,
-    },
+    Position, TimestampMs,
+    alert::{Answer, Channel, Closure, DeliveryOutcome, Ending, Notice, Plan, Severity, Stage},
     fact::{AlertFact, AlertProgressFact, DeliveryKey, NewRecipient},
     integration::WebhookEvent,
 };
 use serde_json::json;
 
 use super::{
+    answers::{count_answer, follow_demand},
     check_ins,
-    deliveries::{self, Selection},
-    providers, recipients, replies, sources,
+    deliveries::{self, ALL_CHANNELS, Selection, uses},
+    providers, recipients, replies, sites, sources,
     state::{self, Alert},
     webhooks::publish,
 };
@@ -22,12 +21,13 @@ use crate::{
     index::{Origin, Write},
 };
 
-/// How often the remaining recipients of one alert are released. Somebody who keeps changing their answer causes no
-/// more messages than that, and the others then remain alerted.
-const STAND_DOWNS_MAX: u8 = 2;
+/// How many replies of a recipient are recognised when they are reported again.
+const REPLIES_MAX: usize = 16;
+
+/// A gateway can report a failure this long before its own response is on the log.
+const EARLY_RECEIPT_MS: TimestampMs = 30_000;
 
 const CHAT: &[Channel] = &[Channel::Chat];
-pub(super) const ALL_CHANNELS: &[Channel] = &[Channel::Chat, Channel::Email, Channel::Sms, Channel::Voice];
 
 pub(in crate::index) fn apply_alert(write: &Write<'_>, fact: &AlertFact) -> Result<()> {
     let alert = match (fact, write.reader().alert(write.subject)?) {
@@ -39,6 +39,11 @@ pub(in crate::index) fn apply_alert(write: &Write<'_>, fact: &AlertFact) -> Resu
         (AlertFact::StepTaken { added }, Some(alert)) => take_step(write, alert, added)?,
         (AlertFact::ShortfallReported {}, Some(alert)) => report_shortfall(write, alert)?,
         (AlertFact::Closed(closure), Some(alert)) => close(write, alert, closure)?,
+        (AlertFact::OriginReported { sender_name, filled }, Some(mut alert)) => {
+            (alert.sender_name, alert.filled_at_origin) = (Some(sender_name.clone()), *filled);
+            follow_demand(write, &mut alert)?;
+            alert
+        }
         _ => return Ok(()),
     };
     state::save(write, &alert)
@@ -62,27 +67,23 @@ fn raise(write: &Write<'_>, sender: &str, plan: &Plan, drill: bool) -> Alert {
         stand_downs: 0,
         closure: None,
         closed_position: None,
-    }
-}
-
-pub(super) const fn uses(step: &Step, channel: Channel) -> bool {
-    match channel {
-        Channel::Chat => true,
-        Channel::Email => step.email,
-        Channel::Sms => step.sms,
-        Channel::Voice => step.voice,
+        awaited_sites: 0,
+        sender_name: None,
+        filled_at_origin: false,
     }
 }
 
 fn take_step(write: &Write<'_>, mut alert: Alert, added: &[NewRecipient]) -> Result<Alert> {
-    // The last missing answer can arrive between the decision and its record.
-    if !alert.steps_at.is_empty() && alert.is_satisfied() {
+    // The last missing answer can arrive between the decision and its record. Another site may still lack answers.
+    let is_demanded = alert.origin().is_some() && !alert.filled;
+    if !alert.steps_at.is_empty() && alert.is_satisfied() && !is_demanded {
         return Ok(alert);
     }
     let Some([step, later @ ..]) = alert.plan.steps.get(alert.next_step_index()..) else { return Ok(alert) };
     for recipient in added {
-        alert.recipients += u32::from(recipients::add(write, &alert.id, recipient)?);
+        alert.recipients += u32::from(recipients::add(write, &alert, recipient)?);
     }
+    alert.awaited_sites += sites::add(write, &alert, step)?;
     for &channel in ALL_CHANNELS {
         if uses(step, channel) {
             deliveries::queue(write, &alert, Notice::Alert, channel, Selection::Unanswered)?;
@@ -115,7 +116,8 @@ fn close(write: &Write<'_>, mut alert: Alert, closure: &Closure) -> Result<Alert
     alert.closed_position.get_or_insert(write.pos);
     sources::release_signals(write, &alert.id)?;
     publish(write, WebhookEvent::Closed, &alert, &json!({ "closure": closure }))?;
-    for notice in [Notice::Alert, Notice::Confirmation, Notice::Closure] {
+    sites::reactivate(write, &alert.id)?;
+    for notice in [Notice::Alert, Notice::Confirmation, Notice::Closure, Notice::Hint] {
         deliveries::cancel(write, &alert.id, notice)?;
     }
     if closure.ending != Ending::Expired {
@@ -142,6 +144,13 @@ pub(in crate::index) fn apply_progress(write: &Write<'_>, fact: &AlertProgressFa
         AlertProgressFact::Remarked { alert, user, text } => {
             recipients::update(write, alert, user, |recipient| recipient.remark = Some(text.clone()))
         }
+        AlertProgressFact::ReplyNoted { alert, user, key, sent_at, needs_hint } => {
+            note_reply(write, (alert, user), key, *sent_at, *needs_hint)
+        }
+        AlertProgressFact::SiteReported(report) => sites::apply_report(write, report),
+        AlertProgressFact::SiteFailed { alert, site, problem, detail, is_final } => {
+            sites::apply_failure(write, (alert, site), (*problem, detail), *is_final)
+        }
         AlertProgressFact::HelpAlerted { alert, users } => check_ins::mark_alerted(write, alert, users),
         AlertProgressFact::RepliesProcessed { up_to } => replies::remove(write, *up_to),
         AlertProgressFact::ProviderUsed { channel, provider, sent, failed, error } => {
@@ -162,18 +171,44 @@ fn end_attempt(write: &Write<'_>, key: &DeliveryKey, outcome: DeliveryOutcome) -
         return Ok(());
     }
     recipients::update(write, &key.alert, &key.user, |recipient| {
-        recipient.attempts.insert(key.channel, (outcome, write.time));
+        let has_failed_already = recipient.attempts.get(&key.channel).is_some_and(|(last, at)| {
+            *last == DeliveryOutcome::Undelivered && write.time.abs_diff(*at) < EARLY_RECEIPT_MS
+        });
+        if !(has_failed_already && outcome == DeliveryOutcome::Sent) {
+            recipient.attempts.insert(key.channel, (outcome, write.time));
+        }
         if outcome == DeliveryOutcome::Sent {
             recipient.stage = recipient.stage.max(Stage::HandedOver);
         }
     })
 }
 
+fn note_reply(
+    write: &Write<'_>,
+    (id, user): (&str, &str),
+    key: &str,
+    sent_at: Option<TimestampMs>,
+    needs_hint: bool,
+) -> Result<()> {
+    let mut is_first_hint = false;
+    recipients::update(write, id, user, |recipient| {
+        recipient.replies.insert(0, key.to_owned());
+        recipient.replies.truncate(REPLIES_MAX);
+        recipient.replied_at = recipient.replied_at.max(sent_at);
+        is_first_hint = needs_hint && !recipient.has_hint;
+        recipient.has_hint |= needs_hint;
+    })?;
+    match write.reader().alert(id)?.filter(|alert| is_first_hint && alert.closure.is_none()) {
+        Some(alert) => deliveries::queue_one(write, &alert, Notice::Hint, Channel::Sms, user),
+        None => Ok(()),
+    }
+}
+
 /// Answers are ordered by the position at which they were given, which does not depend on the clocks of nodes or on when
 /// a reply in a room is processed.
 fn record_answer(write: &Write<'_>, id: &str, user: &str, answer: &Answer, position: Position) -> Result<()> {
     let reader = write.reader();
-    let (Some(mut alert), Some(before)) = (reader.alert(id)?, reader.recipient(id, user)?) else {
+    let (Some(alert), Some(before)) = (reader.alert(id)?, reader.recipient(id, user)?) else {
         return Ok(());
     };
     // The position of an answer from the emergency journal does not say when it was given.
@@ -183,56 +218,8 @@ fn record_answer(write: &Write<'_>, id: &str, user: &str, answer: &Answer, posit
     {
         return Ok(());
     }
-    recipients::update(write, id, user, |recipient| {
-        recipient.stage = Stage::Answered;
-        recipient.answer_position = Some(position);
-        recipient.last_answer_at = Some(answer.at);
-        // A repeated answer keeps its first time.
-        if recipient.choice() != answer.choice {
-            recipient.answer = Some(answer.clone());
-        }
-    })?;
-    if before.choice() != answer.choice {
-        publish(write, WebhookEvent::Answered, &alert, &json!({ "user_id": user, "answer": answer }))?;
-        if alert.plan.check_in && answer.choice == NEED_HELP {
-            check_ins::request_help(write, id, user)?;
-        }
+    if let Some(remote) = &before.remote {
+        sites::relay(write, id, &remote.site, user)?;
     }
-    alert.answered += u32::from(before.answer.is_none());
-    alert.accepted =
-        (alert.accepted + u32::from(answer.choice == 1)).saturating_sub(u32::from(before.choice() == 1));
-    if alert.closure.is_none() {
-        deliveries::cancel_one(write, id, Notice::Alert, user)?;
-        deliveries::cancel_one(write, id, Notice::Filled, user)?;
-        deliveries::queue_one(write, &alert, Notice::Confirmation, Channel::Chat, user)?;
-        match (alert.plan.needed.is_some() && alert.is_satisfied(), alert.filled) {
-            (true, false) if alert.stand_downs < STAND_DOWNS_MAX => stand_down(write, &mut alert)?,
-            (false, true) => resume(write, &mut alert)?,
-            _ => {}
-        }
-    }
-    state::save(write, &alert)
-}
-
-fn stand_down(write: &Write<'_>, alert: &mut Alert) -> Result<()> {
-    alert.filled = true;
-    alert.stand_downs += 1;
-    deliveries::cancel(write, &alert.id, Notice::Alert)?;
-    for &channel in ALL_CHANNELS {
-        deliveries::queue(write, alert, Notice::Filled, channel, Selection::UnansweredAndTried)?;
-    }
-    Ok(())
-}
-
-/// Alerts the remaining recipients again, because somebody who had accepted has declined.
-fn resume(write: &Write<'_>, alert: &mut Alert) -> Result<()> {
-    alert.filled = false;
-    alert.reported_at = None;
-    deliveries::cancel(write, &alert.id, Notice::Filled)?;
-    for &channel in ALL_CHANNELS {
-        let was_used = alert.plan.steps.iter().take(alert.steps_at.len()).any(|step| uses(step, channel));
-        let to = if was_used { Selection::Unanswered } else { Selection::UnansweredAndTried };
-        deliveries::queue(write, alert, Notice::Alert, channel, to)?;
-    }
-    Ok(())
+    count_answer(write, alert, &before, answer, position)
 }

@@ -3,7 +3,7 @@
 
 use alphorn_model::{
     Position, TimestampMs,
-    alert::{Channel, DeliveryOutcome, Ending, Notice, Severity},
+    alert::{Channel, DeliveryOutcome, Ending, Notice, Severity, Step},
     fact::DeliveryKey,
 };
 
@@ -12,6 +12,17 @@ use crate::{
     Reader, Result,
     index::{Origin, Write},
 };
+
+pub(super) const ALL_CHANNELS: &[Channel] = &[Channel::Chat, Channel::Email, Channel::Sms, Channel::Voice];
+
+pub(super) const fn uses(step: &Step, channel: Channel) -> bool {
+    match channel {
+        Channel::Chat => true,
+        Channel::Email => step.email,
+        Channel::Sms => step.sms,
+        Channel::Voice => step.voice,
+    }
+}
 
 /// The priority of messages that can wait for all others. The highest is 0.
 const LOWEST_PRIORITY: u8 = 8;
@@ -30,6 +41,8 @@ pub struct Delivery {
     pub queued_at: TimestampMs,
     /// Whether an attempt has started and has no result, so that the person may already have the message.
     pub in_doubt: bool,
+    /// Whether an attempt has failed.
+    pub has_failed: bool,
 }
 
 /// Selects recipients of an alert.
@@ -52,7 +65,7 @@ fn key_parameters(key: &DeliveryKey) -> Result<(&str, &str, u8, String, i64)> {
 impl Reader<'_> {
     /// Returns at most `limit` messages that are due on a channel, most important first.
     pub fn due_deliveries(&self, channel: Channel, now: TimestampMs, limit: usize) -> Result<Vec<Delivery>> {
-        let sql = "SELECT alert, user, notice, cause, queued_at, in_doubt FROM alert_deliveries \
+        let sql = "SELECT alert, user, notice, cause, queued_at, in_doubt, failures > 0 FROM alert_deliveries \
                    INDEXED BY alert_deliveries_due WHERE channel = ?1 AND priority = ?2 AND due <= ?3 \
                    ORDER BY due, cause LIMIT ?4";
         let mut due = Vec::new();
@@ -60,7 +73,7 @@ impl Reader<'_> {
             due.extend(self.all(sql, (channel as u8, priority, now, limit - due.len()), |row| {
                 let (notice, cause) = (from_json(row, 2)?, Position(row.get(3)?));
                 let key = DeliveryKey { alert: row.get(0)?, user: row.get(1)?, channel, notice, cause };
-                Ok(Delivery { key, queued_at: row.get(4)?, in_doubt: row.get(5)? })
+                Ok(Delivery { key, queued_at: row.get(4)?, in_doubt: row.get(5)?, has_failed: row.get(6)? })
             })?);
         }
         Ok(due)
@@ -70,6 +83,12 @@ impl Reader<'_> {
     pub fn is_delivery_pending(&self, key: &DeliveryKey) -> Result<bool> {
         let sql = format!("SELECT 1 FROM alert_deliveries WHERE {BY_KEY}");
         Ok(self.one(&sql, key_parameters(key)?, |_| Ok(()))?.is_some())
+    }
+
+    /// Returns the channels on which an alert still has to be sent to a person, as their numbers.
+    pub fn pending_channels(&self, alert: &str, user: &str) -> Result<Vec<u8>> {
+        let sql = "SELECT channel FROM alert_deliveries WHERE alert = ?1 AND user = ?2 AND notice = ?3";
+        self.all(sql, (alert, user, to_json(&Notice::Alert)?), |row| row.get(0))
     }
 
     /// Returns how many messages wait on a channel, counted up to `limit`.
@@ -121,7 +140,7 @@ pub(super) fn queue(
     write.run(
         &format!(
             "INSERT INTO alert_deliveries (alert, user, channel, notice, cause, priority, queued_at) \
-             SELECT ?1, user, ?2, ?3, ?4, ?5, ?6 FROM alert_recipients r WHERE alert = ?1 AND {condition} \
+             SELECT ?1, user, ?2, ?3, ?4, ?5, ?6 FROM alert_recipients r WHERE alert = ?1 AND remote = 0 AND {condition} \
              ON CONFLICT DO UPDATE SET queued_at = ?6, due = 0"
         ),
         (&alert.id, channel as u8, to_json(&notice)?, cause(write).0, priority(alert, notice), write.time),
@@ -187,6 +206,11 @@ pub(super) fn end_attempt(write: &Write<'_>, key: &DeliveryKey, outcome: Deliver
         let sql = format!(
             "UPDATE alert_deliveries SET in_doubt = 0, failures = failures + 1, \
              due = ?6 + (2000 << min(failures, 5)) WHERE {BY_KEY}"
+        );
+        write.run(&sql, (alert, user, channel, notice, cause, write.time))?;
+    } else if outcome == DeliveryOutcome::Throttled {
+        let sql = format!(
+            "UPDATE alert_deliveries SET in_doubt = 0, due = ?6 + max(2000, min(64000, (?6 - queued_at) / 4)) WHERE {BY_KEY}"
         );
         write.run(&sql, (alert, user, channel, notice, cause, write.time))?;
     } else {

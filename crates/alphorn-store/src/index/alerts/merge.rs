@@ -11,8 +11,9 @@ use alphorn_model::{
 use rusqlite::Connection;
 
 use super::{
-    apply::{ALL_CHANNELS, apply_alert, apply_progress, uses},
-    deliveries, recipients,
+    apply::{apply_alert, apply_progress},
+    deliveries::{self, ALL_CHANNELS, uses},
+    recipients,
     state::{self, Alert},
     to_json,
 };
@@ -132,7 +133,7 @@ fn merge_alert(write: &Write<'_>, steps_taken: usize, fact: &AlertFact) -> Resul
 fn add_recipients(write: &Write<'_>, mut alert: Alert, step: usize, added: &[NewRecipient]) -> Result<()> {
     let step = alert.plan.steps.get(step).filter(|_| alert.closure.is_none() && !alert.filled).cloned();
     for recipient in added {
-        if !recipients::add(write, &alert.id, recipient)? {
+        if !recipients::add(write, &alert, recipient)? {
             continue;
         }
         alert.recipients += 1;

@@ -6,11 +6,12 @@ use alphorn_model::{
     Position, TimestampMs,
     alert::{Answer, Channel, DeliveryOutcome, Stage},
     fact::NewRecipient,
+    reach::Obstacle,
 };
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use super::{from_json, to_json};
+use super::{from_json, state::Alert, to_json};
 use crate::{Reader, Result, index::Write};
 
 /// A recipient of an alert.
@@ -36,6 +37,31 @@ pub struct Recipient {
     pub remark: Option<String>,
     /// The last attempt to send the alert on each channel, with its time.
     pub attempts: BTreeMap<Channel, (DeliveryOutcome, TimestampMs)>,
+    /// The keys of the last replies by text message.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub replies: Vec<String>,
+    /// When the newest of them was sent, by the clock of the gateway.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replied_at: Option<TimestampMs>,
+    /// Whether the person was told how to answer by text message.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_hint: bool,
+    /// Set for a person of another site.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub remote: Option<Box<RemoteDetails>>,
+}
+
+/// What another site has said about one of its people.
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
+pub struct RemoteDetails {
+    /// The server name of the site.
+    pub site: String,
+    /// The display name.
+    pub name: String,
+    /// The phone number.
+    pub phone: Option<String>,
+    /// What keeps the alert from reaching the person.
+    pub obstacles: Vec<Obstacle>,
 }
 
 impl Recipient {
@@ -96,6 +122,22 @@ impl Reader<'_> {
         self.all(sql, (alert, stage as u8, after, limit), |row| from_json(row, 0))
     }
 
+    /// Returns at most `limit` recipients of an alert from another site in the order of their last change, each with the
+    /// position of that change. `after` is such a position and a handle.
+    pub fn changed_recipients(
+        &self,
+        alert: &str,
+        after: (Position, &str),
+        limit: usize,
+    ) -> Result<Vec<(Position, Recipient)>> {
+        let sql = "SELECT changed, recipient FROM alert_recipients INDEXED BY alert_recipients_by_change \
+                   WHERE alert = ?1 AND changed IS NOT NULL AND (changed, handle) > (?2, ?3) \
+                   ORDER BY changed, handle LIMIT ?4";
+        self.all(sql, (alert, after.0.0, after.1, limit), |row| {
+            Ok((Position(row.get(0)?), from_json(row, 1)?))
+        })
+    }
+
     /// Returns the totals of an alert, ordered by department.
     pub fn recipient_counts(&self, alert: &str) -> Result<Vec<RecipientCount>> {
         let sql = "SELECT department, stage, choice, count FROM alert_counts WHERE alert = ?1 AND count > 0 \
@@ -114,15 +156,29 @@ impl Reader<'_> {
 }
 
 /// Adds a recipient. Returns false if the person already is one.
-pub(super) fn add(write: &Write<'_>, alert: &str, new: &NewRecipient) -> Result<bool> {
+pub(super) fn add(write: &Write<'_>, alert: &Alert, new: &NewRecipient) -> Result<bool> {
     let NewRecipient { user, department, deputy_of } = new.clone();
-    let recipient = Recipient { user, department, deputy_of, ..Recipient::default() };
+    insert(write, alert, &Recipient { user, department, deputy_of, ..Recipient::default() })
+}
+
+/// Like [`add`], with all fields.
+pub(super) fn insert(write: &Write<'_>, alert: &Alert, recipient: &Recipient) -> Result<bool> {
+    let (id, user, changed) = (&alert.id, &recipient.user, alert.origin().map(|_| write.pos.0));
     let is_new = write.run(
-        "INSERT OR IGNORE INTO alert_recipients (alert, user, pos, handle, recipient) VALUES (?1, ?2, ?3, ?4, ?5)",
-        (alert, &new.user, write.pos.0, recipient_handle(alert, &new.user), to_json(&recipient)?),
+        "INSERT OR IGNORE INTO alert_recipients (alert, user, pos, handle, remote, changed, recipient) \
+         VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)",
+        (
+            id,
+            user,
+            write.pos.0,
+            recipient_handle(id, user),
+            recipient.remote.is_some(),
+            changed,
+            to_json(recipient)?,
+        ),
     )? == 1;
     if is_new {
-        count(write, alert, &recipient, 1)?;
+        count(write, id, recipient, 1)?;
     }
     Ok(is_new)
 }
@@ -151,8 +207,9 @@ pub(super) fn update(
         count(write, alert, &after, 1)?;
     }
     write.run(
-        "UPDATE alert_recipients SET stage = ?3, choice = ?4, recipient = ?5 WHERE alert = ?1 AND user = ?2",
-        (alert, user, after.stage as u8, after.choice(), to_json(&after)?),
+        "UPDATE alert_recipients SET stage = ?3, choice = ?4, recipient = ?5, changed = iif(changed IS NULL, NULL, ?6) \
+         WHERE alert = ?1 AND user = ?2",
+        (alert, user, after.stage as u8, after.choice(), to_json(&after)?, write.pos.0),
     )?;
     Ok(())
 }

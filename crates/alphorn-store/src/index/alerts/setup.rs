@@ -59,6 +59,16 @@ impl Reader<'_> {
         Ok(self.one(sql, [user], |row| from_json(row, 0))?.unwrap_or_default())
     }
 
+    /// Returns at most `limit` people with a phone number that ends in the same six digits as `number`.
+    pub fn people_with_similar_number(&self, number: &str, limit: usize) -> Result<Vec<String>> {
+        let sql = "SELECT user FROM alert_contacts INDEXED BY alert_contacts_by_number \
+                   WHERE substr(contact ->> 'mobile', -6) = substr(?1, -6) \
+                   UNION SELECT user FROM profiles INDEXED BY profiles_by_number WHERE key = 'io.alphorn.phone' \
+                   AND substr(replace(replace(replace(replace(replace(value, ' ', ''), char(160), ''), '-', ''), '.', ''), \
+                   '/', ''), -7, 6) = substr(?1, -6) LIMIT ?2";
+        self.all(sql, (number, limit), |row| row.get(0))
+    }
+
     /// Returns the numeric id of a person's alert room.
     pub fn alert_room(&self, user: &str) -> Result<Option<i64>> {
         self.one("SELECT room FROM alert_rooms WHERE user = ?1", [user], |row| row.get(0))

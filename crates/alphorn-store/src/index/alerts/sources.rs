@@ -3,7 +3,7 @@
 use alphorn_model::{
     Position, TimestampMs,
     fact::SourceFact,
-    integration::{SOURCE_PREFIX, Signal, Source, SourceGrant},
+    integration::{REFUSED_REQUESTS_MAX, RefusedRequest, SOURCE_PREFIX, Signal, Source, SourceGrant},
 };
 
 use super::{from_json, to_json};
@@ -12,7 +12,7 @@ use crate::{Reader, Result, index::Write};
 /// How long signals are kept. No repetition looks back further.
 const HISTORY_MS: TimestampMs = 32 * 24 * 3_600_000;
 
-const SOURCES: &str = "SELECT id, source, permission, expected_since, called_at FROM alert_sources";
+const SOURCES: &str = "SELECT id, source, permission, expected_since, called_at, refused FROM alert_sources";
 const SIGNALS: &str = "SELECT pos, time, signal, alert, active FROM alert_signals";
 
 /// A source.
@@ -28,6 +28,8 @@ pub struct StoredSource {
     pub expected_since: TimestampMs,
     /// Its last recorded call.
     pub called_at: Option<TimestampMs>,
+    /// Its last refused requests, newest first.
+    pub refused: Vec<RefusedRequest>,
 }
 
 /// A signal.
@@ -52,6 +54,7 @@ fn source(row: &rusqlite::Row<'_>) -> rusqlite::Result<StoredSource> {
         grant: from_json(row, 2)?,
         expected_since: row.get(3)?,
         called_at: row.get(4)?,
+        refused: from_json(row, 5)?,
     })
 }
 
@@ -142,7 +145,7 @@ pub(in crate::index) fn apply_source(write: &Write<'_>, fact: &SourceFact) -> Re
                 before.filter(|before| before.source.heartbeat_seconds == source.heartbeat_seconds);
             let since = unchanged.map_or(write.time, |before| before.expected_since);
             write.run(
-                "INSERT INTO alert_sources VALUES (?1, ?2, ?3, ?4, NULL) \
+                "INSERT INTO alert_sources VALUES (?1, ?2, ?3, ?4, NULL, '[]') \
                  ON CONFLICT (id) DO UPDATE SET source = ?2, permission = ?3, expected_since = ?4",
                 (subject, to_json(source)?, to_json(grant)?, since),
             )?
@@ -172,6 +175,13 @@ pub(in crate::index) fn apply_source(write: &Write<'_>, fact: &SourceFact) -> Re
              WHERE source = ?1 AND key = ?2 AND active = 1",
             (subject, key),
         )?,
+        SourceFact::RequestRefused(reason) => {
+            let mut refused =
+                write.reader().alert_source(subject)?.map(|stored| stored.refused).unwrap_or_default();
+            refused.insert(0, RefusedRequest { at: write.time, reason: reason.clone() });
+            refused.truncate(REFUSED_REQUESTS_MAX);
+            write.run("UPDATE alert_sources SET refused = ?2 WHERE id = ?1", (subject, to_json(&refused)?))?
+        }
         SourceFact::SignalsAlerted(positions) => {
             let sql = "UPDATE alert_signals SET alert = ?2 WHERE pos = ?1";
             return positions.iter().try_for_each(|position| write.run(sql, (position.0, subject)).map(drop));

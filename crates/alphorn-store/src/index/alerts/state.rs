@@ -2,7 +2,7 @@
 
 use alphorn_model::{
     Position, TimestampMs,
-    alert::{Closure, Plan},
+    alert::{Closure, Plan, SITE_PREFIX},
     integration::SOURCE_PREFIX,
 };
 use serde::{Deserialize, Serialize};
@@ -48,6 +48,15 @@ pub struct Alert {
     pub closure: Option<Closure>,
     /// The position of its end. Later answers do not count.
     pub closed_position: Option<Position>,
+    /// The number of other sites in its audience that have not reported their recipients yet.
+    #[serde(default)]
+    pub awaited_sites: u32,
+    /// For an alert from another site: its sender, as recipients see it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sender_name: Option<String>,
+    /// For an alert from another site: whether enough people have accepted at all sites together.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub filled_at_origin: bool,
 }
 
 impl Alert {
@@ -66,7 +75,18 @@ impl Alert {
     /// Returns true if it has all the answers that it asks for.
     #[must_use]
     pub fn is_satisfied(&self) -> bool {
-        self.plan.needed.map_or(self.answered >= self.recipients, |needed| self.accepted >= needed)
+        self.filled_at_origin
+            || self.plan.needed.map_or_else(|| self.has_all_answers(), |needed| self.accepted >= needed)
+    }
+
+    const fn has_all_answers(&self) -> bool {
+        self.answered >= self.recipients && self.awaited_sites == 0
+    }
+
+    /// The server name of the other site that has sent it.
+    #[must_use]
+    pub fn origin(&self) -> Option<&str> {
+        self.sender.strip_prefix(SITE_PREFIX)
     }
 
     /// Returns true if another system raised it, and not a person.
@@ -109,7 +129,8 @@ impl Alert {
         }
         let (at, step) = self.steps_at.iter().zip(&self.plan.steps).next_back()?;
         // If everybody has answered and too few have accepted, there is nothing to wait for.
-        let wait_seconds = if self.answered < self.recipients { step.wait_seconds } else { 0 };
+        let wait_seconds =
+            if self.has_all_answers() && self.origin().is_none() { 0 } else { step.wait_seconds };
         Some(at.saturating_add(u64::from(wait_seconds) * 1_000))
     }
 }

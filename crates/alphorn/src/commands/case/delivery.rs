@@ -84,6 +84,7 @@ fn mailer(options: &DeliverOptions) -> anyhow::Result<Mailer> {
         port: options.port,
         encryption: options.encryption.into(),
         credentials: options.user.clone().zip(password),
+        oauth: None,
         trusted_ca: options.ca_file.as_deref().map(read).transpose()?.map(|pem| pem.to_vec()),
         sender: options.from.clone(),
         base_url: String::new(),

@@ -43,6 +43,7 @@ pub(super) fn judge(config: &Config, url: &str, presented: &[CertificateDer<'_>]
     let now = Duration::from_millis(SystemClock.now_ms());
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+    roots.add_parsable_certificates(alphorn_egress::organisation_roots());
     let public = verify(roots.clone(), url, presented, now);
     let own = CertificateDer::from_pem_file(config.data_dir.join("tls/ca.pem")).ok();
     let has_authority = own.is_some_and(|authority| roots.add(authority).is_ok());

@@ -12,7 +12,9 @@ pub(super) fn check(check: &mut Check<'_>, config: &Config) {
         return;
     }
     check.positive("alerts.voice.ring_seconds", voice.ring_seconds.into());
-    if voice.prefixes.is_empty() || !voice.prefixes.iter().all(|prefix| super::is_number_prefix(prefix)) {
+    if voice.prefixes.is_empty()
+        || !voice.prefixes.iter().all(|prefix| super::channels::is_number_prefix(prefix))
+    {
         check.fail(
             "alerts.voice.prefixes",
             "is missing or invalid",

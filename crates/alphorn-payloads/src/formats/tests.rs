@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use http::HeaderMap;
 use serde_json::{Value, json};
 
-use super::{Payload, parse_request};
+use super::{Payload, notification_text, parse_request};
 use crate::markup::Markup;
 
 fn content(header: &'static str, body: &Value, template: &str) -> Value {
@@ -100,9 +100,31 @@ fn other_json_is_listed_or_fills_a_template() {
     let body = json!({ "a/b": [{ "c": "<!here> *d*" }, 2], "e": true });
     assert_eq!(content("accept", &body, ""), json!([["/a~1b/0/c", "<!here> *d*"], ["/e", "true"]]));
     assert_eq!(content("accept", &body, "{/a~1b/0/c} is {/e}{/f}")["body"], "<!here> *d* is true");
-    for (body, template) in
-        [("{}", ""), ("7", ""), ("text", ""), (r#"{"text":" "}"#, ""), (r#"{"a":1}"#, "b {/c}")]
-    {
+    for (body, template) in [("{}", ""), ("", ""), (r#"{"text":" "}"#, ""), (r#"{"a":1}"#, "b {/c}")] {
         assert!(parse_request(&HeaderMap::new(), body.as_bytes(), template).is_err(), "{body}");
     }
+}
+
+#[test]
+fn rooms_and_alerts_find_the_text_of_every_slack_message() {
+    let rich = json!({ "type": "rich_text_section", "elements": [{ "type": "text", "text": "Pump" }] });
+    for body in [
+        json!({ "Text": "Pump" }),
+        json!([{ "text": "Pump" }]),
+        json!({ "text": ["Pump"] }),
+        json!({ "text": "Pump", "blocks": [{ "type": "divider" }] }),
+        json!({ "blocks": [{ "type": "rich_text", "elements": [rich] }] }),
+        json!({ "blocks": r#"[{"type": "section", "text": "Pump"}]"# }),
+        json!({ "blocks": [{ "type": "table", "rows": [[{ "type": "raw_text", "text": "Pump" }]] }] }),
+        json!({ "attachments": { "Fallback": "Pump" } }),
+    ] {
+        assert_eq!(content("accept", &body, "")["body"], "Pump", "{body}");
+        assert_eq!(notification_text(&body), "Pump", "{body}");
+    }
+    let attachment = json!({ "color": "danger", "title": "Cellar", "footer": "08:00" });
+    let blocks = json!([{ "type": "section", "text": { "type": "mrkdwn", "text": "Since *7*" } }]);
+    let body = json!({ "text": "Pump", "blocks": blocks, "attachments": [attachment] });
+    assert_eq!(notification_text(&body), "Pump\nSince 7\nCellar");
+    let plain = parse_request(&HeaderMap::new(), b"Pump <b>", "").unwrap().1;
+    assert!(matches!(plain, Payload::Message(text) if text.body() == "Pump <b>"));
 }

@@ -50,7 +50,8 @@ impl Text {
     }
 
     /// Puts each text that is not blank on a line of its own.
-    pub(crate) fn lines(lines: impl IntoIterator<Item = Self>) -> Self {
+    #[must_use]
+    pub fn lines(lines: impl IntoIterator<Item = Self>) -> Self {
         lines.into_iter().filter(|line| !line.is_blank()).reduce(Self::then_line).unwrap_or_default()
     }
 
@@ -65,11 +66,15 @@ impl Text {
         Self::join([name.bold(), value], ": ")
     }
 
-    pub(crate) fn is_blank(&self) -> bool {
+    /// Returns true if there is nothing to read.
+    #[must_use]
+    pub fn is_blank(&self) -> bool {
         self.plain.trim_start().is_empty()
     }
 
-    pub(crate) fn then(mut self, next: impl Into<Self>) -> Self {
+    /// Appends a text.
+    #[must_use]
+    pub fn then(mut self, next: impl Into<Self>) -> Self {
         let next = next.into();
         self.plain.push_str(&next.plain);
         self.html.push_str(&next.html);
@@ -86,7 +91,9 @@ impl Text {
         self.then(next)
     }
 
-    pub(crate) fn tag(self, tag: &'static str) -> Self {
+    /// Wraps the text in an element.
+    #[must_use]
+    pub fn tag(self, tag: &'static str) -> Self {
         if self.is_blank() { self } else { Self { html: format!("<{tag}>{}</{tag}>", self.html), ..self } }
     }
 
@@ -114,7 +121,8 @@ impl Text {
     }
 
     /// The plain text, cut to what fits into a message.
-    pub(crate) fn body(&self) -> String {
+    #[must_use]
+    pub fn body(&self) -> String {
         let plain = self.plain.trim();
         let fitting = plain.char_indices().take_while(|(at, _)| *at < PLAIN_BYTES_MAX).count();
         shorten(plain, fitting)

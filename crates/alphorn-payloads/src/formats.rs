@@ -1,29 +1,28 @@
 //! The formats of incoming requests, and how they are recognised.
 
-mod alertmanager;
+pub mod alertmanager;
 mod github;
 mod gitlab;
 mod jira;
-pub(crate) mod slack;
+pub mod slack;
 mod teams;
 mod template;
 #[cfg(test)]
 mod tests;
 
-use alphorn_model::{
-    ErrorCode, Refusal,
-    json::{self, text_at},
-    text::shorten,
-};
+use alphorn_model::{ErrorCode, Refusal, json::text_at, text::shorten};
 use http::HeaderMap;
 use serde_json::Value;
 
-pub(crate) use template::show_fields;
+pub use template::show_fields;
 
-use crate::{service::BODY_BYTES_MAX, text::Text};
+use crate::{body::Body, text::Text};
+
+/// The largest body that a webhook of a room accepts from senders that can choose its size.
+pub const BODY_BYTES_MAX: usize = 64 << 10;
 
 /// The field of a message that lists the fields of a request in an unknown format.
-pub(crate) const FIELDS_KEY: &str = "io.alphorn.hook_fields";
+pub const FIELDS_KEY: &str = "io.alphorn.hook_fields";
 
 /// The length to which titles, comments and other fields are cut.
 const FIELD_CHARS_MAX: usize = 500;
@@ -64,19 +63,25 @@ pub enum Payload {
     Nothing,
 }
 
-/// Parses JSON, or a form with JSON in its field `payload`.
-pub(crate) fn parse_json(body: &[u8]) -> Result<Value, Refusal> {
-    let is_json = matches!(body.trim_ascii_start().first(), Some(b'{' | b'['));
-    let field = if is_json { None } else { form_urlencoded::parse(body).find(|(name, _)| name == "payload") };
-    json::parse(field.as_ref().map_or(body, |(_, value)| value.as_bytes()))
+/// Returns what a notification says about a message in the formats of Slack and Teams. It is empty for other JSON.
+#[must_use]
+pub fn notification_text(body: &Value) -> String {
+    card(body).map_or_else(|| slack::notification(body), |(_, text)| text).body()
+}
+
+fn card(body: &Value) -> Option<(Format, Text)> {
+    let is_message_card = body["@type"] == "MessageCard" || body["sections"].is_array();
+    let adaptive = teams::adaptive_cards(body).map(|text| (Format::AdaptiveCard, text));
+    adaptive.or_else(|| is_message_card.then(|| (Format::MessageCard, teams::message_card(body))))
 }
 
 /// Parses a request to an incoming hook. Its format is recognised, unless the hook has a template.
 ///
 /// # Errors
-/// If it is not JSON, is too large for its format, or contains nothing to show.
+/// If it is too large for its format, or contains nothing to show.
 pub fn parse_request(headers: &HeaderMap, body: &[u8], template: &str) -> Result<(Format, Payload), Refusal> {
-    let (is_large, body) = (body.len() > BODY_BYTES_MAX, parse_json(body)?);
+    let request = Body::read(headers, body);
+    let (is_large, body) = (request.size_bytes > BODY_BYTES_MAX, &request.json);
     let (github_event, is_gitlab) = (headers.get("x-github-event"), headers.contains_key("x-gitlab-event"));
     let is_jira = body["webhookEvent"].is_string();
     let is_group = body["alerts"].is_array() && body["groupKey"].is_string();
@@ -86,23 +91,23 @@ pub fn parse_request(headers: &HeaderMap, body: &[u8], template: &str) -> Result
     }
     let event = |text: Option<Text>| text.map_or(Payload::Nothing, Payload::Message);
     let (format, payload) = if !template.is_empty() {
-        (Format::Other, Payload::Message(template::fill(template, &body)?))
+        (Format::Other, Payload::Message(template::fill(template, body)?))
     } else if let Some(name) = github_event {
-        (Format::Other, event(github::describe(name.to_str().unwrap_or_default(), &body)))
+        (Format::Other, event(github::describe(name.to_str().unwrap_or_default(), body)))
     } else if is_gitlab {
-        (Format::Other, event(gitlab::describe(&body)))
+        (Format::Other, event(gitlab::describe(body)))
     } else if is_jira {
-        (Format::Other, Payload::Message(jira::describe(&body)))
+        (Format::Other, Payload::Message(jira::describe(body)))
     } else if is_group {
-        (Format::Other, alertmanager::group(&body))
-    } else if let Some(text) = teams::adaptive_cards(&body) {
-        (Format::AdaptiveCard, Payload::Message(text))
-    } else if body["@type"] == "MessageCard" || body["sections"].is_array() {
-        (Format::MessageCard, Payload::Message(teams::message_card(&body)))
-    } else if body["text"].is_string() || body["blocks"].is_array() || body["attachments"].is_array() {
-        (Format::Other, Payload::Message(slack::message(&body)))
+        (Format::Other, alertmanager::group(body))
+    } else if let Some((format, text)) = card(body) {
+        (format, Payload::Message(text))
+    } else if let Some(text) = Some(slack::message(body)).filter(|text| !text.is_blank()) {
+        (Format::Other, Payload::Message(text))
+    } else if (body.is_object() || body.is_array()) && !slack::is_message(body) {
+        (Format::Other, Payload::Fields(template::fields(body)))
     } else {
-        (Format::Other, Payload::Fields(template::fields(&body)))
+        (Format::Other, Payload::Message(request.readable_text().into()))
     };
     match &payload {
         Payload::Message(text) if text.is_blank() => Err(Refusal::bad_json("the request contains no text")),

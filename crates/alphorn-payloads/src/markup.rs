@@ -43,8 +43,10 @@ pub(crate) fn emoji(text: &str) -> Option<(Text, usize)> {
 
 /// A markup language.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Markup {
+pub enum Markup {
+    /// Slack's mrkdwn.
     Slack,
+    /// Markdown.
     Markdown,
 }
 
@@ -57,7 +59,9 @@ fn quoted(line: &str) -> Option<&str> {
 }
 
 impl Markup {
-    pub(crate) fn parse(self, text: &str) -> Text {
+    /// Parses a text.
+    #[must_use]
+    pub fn parse(self, text: &str) -> Text {
         let mut text = shorten(text, CHARS_MAX);
         if self == Self::Markdown {
             text = text.replace("<br>", "\n").replace("<br/>", "\n").replace("<br />", "\n");

@@ -38,7 +38,8 @@ fn collect(value: &Value, pointer: &str, fields: &mut Vec<(String, String)>) {
 }
 
 /// Returns the message for JSON that has no template yet.
-pub(crate) fn show_fields(fields: &[(String, String)]) -> Text {
+#[must_use]
+pub fn show_fields(fields: &[(String, String)]) -> Text {
     let line = |(pointer, value): &(String, String)| format!("{}: {value}", pointer.trim_start_matches('/'));
     Text::lines(fields.iter().map(|field| line(field).into()))
 }

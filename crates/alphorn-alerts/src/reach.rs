@@ -1,0 +1,170 @@
+//! Which channels reach a person, and why the others do not. The form, the board and the list of unreachable people all ask
+//! here.
+
+use std::{collections::HashSet, sync::Arc};
+
+use alphorn_engine::{ReadError, push::Pusher};
+use alphorn_http::SignInRules;
+use alphorn_model::{
+    TimestampMs,
+    alert::{Channel, Stage},
+    reach::{Cause, Obstacle},
+};
+use alphorn_store::{Alert, Reader, Recipient};
+
+use crate::{
+    health::{CHANNELS, GATEWAYS_MAX, provider_states},
+    people::address_or_cause,
+    service::{Alerts, Settings},
+};
+
+/// A gateway that fails for this many people counts as failing for all. One person's error may be that of their own pusher.
+const OUTAGES_MIN: u32 = 2;
+
+/// The state of all channels at one time.
+pub struct Reach {
+    settings: Arc<Settings>,
+    policies: Option<Arc<dyn SignInRules>>,
+    failing_gateways: HashSet<String>,
+    failing_channels: Vec<Channel>,
+    now: TimestampMs,
+}
+
+impl Alerts {
+    /// Reads the state of all channels.
+    ///
+    /// # Errors
+    /// If the store fails.
+    pub fn reach(&self, reader: &Reader<'_>) -> Result<Reach, ReadError> {
+        let (now, mut failing_channels) = (self.engine.now_ms(), Vec::new());
+        for channel in CHANNELS {
+            let states = provider_states(reader, &self.settings, channel, now)?;
+            failing_channels
+                .extend(states.iter().all(|(_, health)| health.error.is_some()).then_some(channel));
+        }
+        let gateways = reader
+            .failing_gateways(GATEWAYS_MAX)?
+            .into_iter()
+            .filter(|gateway| gateway.outages >= OUTAGES_MIN);
+        Ok(Reach {
+            settings: Arc::clone(&self.settings),
+            policies: self.policies(),
+            failing_gateways: gateways.map(|gateway| gateway.failure.gateway).collect(),
+            failing_channels,
+            now,
+        })
+    }
+}
+
+impl Reach {
+    /// Returns chat, and the channels that have a provider.
+    #[must_use]
+    pub fn channels(&self) -> Vec<Channel> {
+        [Channel::Chat]
+            .into_iter()
+            .chain(CHANNELS.into_iter().filter(|channel| self.is_configured(*channel)))
+            .collect()
+    }
+
+    fn is_configured(&self, channel: Channel) -> bool {
+        !self.settings.route(channel).providers.is_empty()
+    }
+
+    /// Returns why a channel does not reach a person with an active account.
+    ///
+    /// # Errors
+    /// If the store fails.
+    pub fn cause(
+        &self,
+        reader: &Reader<'_>,
+        user: &str,
+        channel: Channel,
+    ) -> Result<Option<Cause>, ReadError> {
+        if channel == Channel::Chat {
+            return self.chat_cause(reader, user);
+        }
+        if !self.is_configured(channel) {
+            return Ok(Some(Cause::NotConfigured));
+        }
+        let cause = address_or_cause(reader, &self.settings, user, channel)?.err();
+        Ok(cause.or(self.failing_channels.contains(&channel).then_some(Cause::ProviderFailing)))
+    }
+
+    fn chat_cause(&self, reader: &Reader<'_>, user: &str) -> Result<Option<Cause>, ReadError> {
+        let has_ended = |device: &str| -> Result<bool, ReadError> {
+            // An alert topic has no session.
+            let policies = self.policies.as_ref().filter(|_| !device.is_empty());
+            Ok(policies
+                .map(|policies| policies.session_end(reader, user, device))
+                .transpose()?
+                .is_some_and(|end| end <= self.now))
+        };
+        let (mut cause, pushers) = (None, Pusher::of_user(reader, user)?);
+        let failing = if pushers.is_empty() { Vec::new() } else { reader.failing_pushers(user)? };
+        for pusher in pushers.iter().filter(|pusher| !pusher.needs_activation()) {
+            let is_in_outage = pusher.channel.is_none() && self.failing_gateways.contains(pusher.gateway());
+            cause = cause.max(Some(match has_ended(&pusher.device)? {
+                true => Cause::SessionEnded,
+                false if is_in_outage || failing.contains(&pusher.position) => Cause::GatewayFailing,
+                false => return Ok(None),
+            }));
+        }
+        if cause.is_some() {
+            return Ok(cause);
+        }
+        let devices = reader.devices(user)?;
+        for device in &devices {
+            if !has_ended(&device.device)? {
+                return Ok(Some(Cause::NoNotifications));
+            }
+        }
+        Ok(Some(if devices.is_empty() { Cause::NoDevice } else { Cause::SessionEnded }))
+    }
+
+    /// Returns the obstacles of a person on some channels.
+    ///
+    /// # Errors
+    /// If the store fails.
+    pub fn obstacles(
+        &self,
+        reader: &Reader<'_>,
+        user: &str,
+        channels: &[Channel],
+    ) -> Result<Vec<Obstacle>, ReadError> {
+        let obstacle = |channel: &Channel| {
+            Ok(self.cause(reader, user, *channel)?.map(|cause| Obstacle { channel: *channel, cause }))
+        };
+        channels.iter().filter_map(|channel| obstacle(channel).transpose()).collect()
+    }
+
+    /// Returns what keeps an alert from a recipient whose device has not confirmed it.
+    pub(crate) fn obstacles_of(
+        &self,
+        reader: &Reader<'_>,
+        alert: &Alert,
+        recipient: &Recipient,
+    ) -> Result<Vec<Obstacle>, ReadError> {
+        if recipient.stage >= Stage::OnDevice {
+            return Ok(Vec::new());
+        }
+        if let Some(remote) = &recipient.remote {
+            return Ok(remote.obstacles.clone());
+        }
+        let (pending, mut obstacles) = (reader.pending_channels(&alert.id, &recipient.user)?, Vec::new());
+        for channel in [Channel::Chat].into_iter().chain(CHANNELS) {
+            let (is_pending, attempt) =
+                (pending.contains(&(channel as u8)), recipient.attempts.get(&channel));
+            if !is_pending && attempt.is_none() {
+                continue;
+            }
+            let cause = match self.cause(reader, &recipient.user, channel)? {
+                // The providers matter only while a message waits for them.
+                Some(Cause::ProviderFailing) if !is_pending => None,
+                None if is_pending && attempt.is_none() => Some(Cause::Queued),
+                cause => cause,
+            };
+            obstacles.extend(cause.map(|cause| Obstacle { channel, cause }));
+        }
+        Ok(obstacles)
+    }
+}

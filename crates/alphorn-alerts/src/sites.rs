@@ -1,0 +1,213 @@
+//! Alerts across sites. The site that sends an alert repeats its whole state to each other site in the audience, which raises
+//! an alert of its own, delivers it by its own channels, and responds with its recipients. See decision 0114.
+
+mod receiver;
+mod sender;
+
+use std::time::Duration;
+
+use alphorn_http::federation::{FederationError, FederationRequest};
+use alphorn_model::{
+    Refusal, ServerName, TimestampMs,
+    alert::{Answer, Plan, Target},
+    site_alert::{Progress, RemoteRecipient, SiteProblem},
+    text::shorten,
+};
+use alphorn_store::{Alert, SiteLink};
+use futures_util::future::join_all;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+
+pub use receiver::routes;
+pub(crate) use sender::run;
+
+use crate::{
+    audience::Audiences,
+    plan,
+    preview::{Audience, Preview, SiteState},
+    service::Alerts,
+};
+
+const BASE: &str = "/_alphorn/federation/v1/alerts";
+
+/// Most recipients in one response, and most relayed answers in one request.
+const PAGE_MAX: usize = 500;
+
+/// How long a form waits for another site.
+const QUESTION_TIMEOUT: Duration = Duration::from_secs(3);
+
+const RESPONSE_BYTES_MAX: usize = 4 << 20;
+const DETAIL_CHARS_MAX: usize = 200;
+
+/// The state of an alert, for one other site.
+#[derive(Serialize, Deserialize)]
+struct AlertState {
+    /// Its steps start with the first one for that site, and their audiences are those there.
+    plan: Plan,
+    drill: bool,
+    sender_name: String,
+    /// The rest of its lifetime.
+    remaining_seconds: u32,
+    progress: Progress,
+    /// The note of its end.
+    note: String,
+    /// The answers that officers of the sending site have entered, by user id.
+    relayed: Vec<(String, Answer)>,
+    /// The cursor of the last report that is stored.
+    cursor: String,
+}
+
+/// The response to an [`AlertState`].
+#[derive(Default, Serialize, Deserialize)]
+struct Changes {
+    recipients: Vec<RemoteRecipient>,
+    cursor: String,
+    is_complete: bool,
+    is_closed: bool,
+}
+
+impl SiteState {
+    fn new(alerts: &Alerts, server: &str, failure: Option<Failure>) -> Self {
+        let (problem, detail) = failure.unzip();
+        Self { server: server.to_owned(), name: name_of(alerts, server), problem, detail }
+    }
+}
+
+/// How an alert stands at another site.
+#[derive(Debug, Serialize, JsonSchema)]
+pub(crate) struct SiteProgress {
+    #[serde(flatten)]
+    state: SiteState,
+    /// Since when it has the problem, in milliseconds since the Unix epoch.
+    since: Option<TimestampMs>,
+    /// Whether it has the alert. It then takes further steps by itself, also while the link is cut.
+    has_alert: bool,
+    /// Whether it knows all steps so far, and the end.
+    is_current: bool,
+    /// The number of recipients that it has reported.
+    recipients: u32,
+}
+
+impl SiteProgress {
+    pub(crate) fn of(alert: &Alert, link: SiteLink) -> Self {
+        let is_current = link.confirmed == Some(progress(alert, &link));
+        let (failure, since) =
+            link.problem.map(|(problem, detail, since)| ((problem, detail), since)).unzip();
+        let (problem, detail) = failure.unzip();
+        let state = SiteState { name: link.site.clone(), server: link.site, problem, detail };
+        Self { state, since, has_alert: link.recipients > 0, is_current, recipients: link.recipients }
+    }
+
+    /// Replaces the server name by that of the table of sites.
+    pub(crate) fn add_name(&mut self, alerts: &Alerts) {
+        self.state.name = name_of(alerts, &self.state.server);
+    }
+}
+
+/// Whom this site can alert at another one.
+#[derive(Serialize, JsonSchema)]
+pub(crate) struct SiteAudiences {
+    #[serde(flatten)]
+    state: SiteState,
+    #[serde(flatten)]
+    audiences: Audiences,
+}
+
+type Failure = (SiteProblem, String);
+
+fn progress(alert: &Alert, link: &SiteLink) -> Progress {
+    // A check-in repeats its last step at each site by itself.
+    let steps = alert.steps_at.len().min(alert.plan.steps.len()).saturating_sub(link.first_step);
+    Progress { steps, filled: alert.filled, ending: alert.closure.as_ref().map(|closure| closure.ending) }
+}
+
+fn site_name(alerts: &Alerts, server: &str) -> Option<String> {
+    alerts.federation()?.sites().iter().find(|site| site.server == server).map(|site| site.name.clone())
+}
+
+fn name_of(alerts: &Alerts, server: &str) -> String {
+    site_name(alerts, server).unwrap_or_else(|| server.to_owned())
+}
+
+/// Returns the parts of an audience that are at a site, as that site names them.
+fn targets_at(audience: &[Target], server: &str) -> Vec<Target> {
+    audience
+        .iter()
+        .filter_map(Target::remote)
+        .filter(|(site, _)| *site == server)
+        .map(|(_, target)| target)
+        .collect()
+}
+
+/// Refuses a plan with a site that is not in the table.
+pub(crate) fn check_known(alerts: &Alerts, plan: &Plan) -> Result<(), Refusal> {
+    match plan::targets(plan)
+        .filter_map(Target::remote)
+        .find(|(server, _)| site_name(alerts, server).is_none())
+    {
+        Some((server, _)) => Err(Refusal::invalid_param(format!("{server} is not in the table of sites"))),
+        None => Ok(()),
+    }
+}
+
+async fn ask<T: DeserializeOwned>(
+    alerts: &Alerts,
+    server: &str,
+    request: FederationRequest,
+    timeout: Duration,
+) -> Result<T, Failure> {
+    let known = alerts
+        .federation()
+        .zip(ServerName::parse(server).ok())
+        .filter(|(federation, name)| federation.site(name).is_some());
+    let (federation, name) =
+        known.ok_or_else(|| (SiteProblem::Refused, format!("{server} is not in the table of sites")))?;
+    let request = FederationRequest { timeout, response_bytes_max: RESPONSE_BYTES_MAX, ..request };
+    federation.fetch(&name, request).await.map_err(|error| {
+        let problem = match &error {
+            _ if error.is_unsupported() => SiteProblem::NotAllowed,
+            FederationError::Refused { status: 403, .. } => SiteProblem::NotAllowed,
+            FederationError::Refused { status: 400..500, .. } | FederationError::InvalidResponse(..) => {
+                SiteProblem::Refused
+            }
+            _ => SiteProblem::Unreachable,
+        };
+        (problem, shorten(&error.into_refusal().message, DETAIL_CHARS_MAX))
+    })
+}
+
+/// Asks all sites for their audiences.
+pub(crate) async fn audiences(alerts: &Alerts) -> Vec<SiteAudiences> {
+    let Some(federation) = alerts.federation() else { return Vec::new() };
+    let questions = federation.sites().iter().map(|site| async {
+        let request = FederationRequest::get(format!("{BASE}/audiences"));
+        let (audiences, failure) = match ask(alerts, site.server.as_str(), request, QUESTION_TIMEOUT).await {
+            Ok(audiences) => (audiences, None),
+            Err(failure) => (Audiences::default(), Some(failure)),
+        };
+        SiteAudiences { state: SiteState::new(alerts, site.server.as_str(), failure), audiences }
+    });
+    join_all(questions).await
+}
+
+/// Asks the sites of an audience whom it would reach there.
+pub(crate) async fn add_previews(alerts: &Alerts, audience: &Audience, preview: &mut Preview) {
+    let mut servers: Vec<_> =
+        audience.audience.iter().filter_map(Target::remote).map(|(server, _)| server).collect();
+    servers.sort_unstable();
+    servers.dedup();
+    let questions = servers.iter().map(|server| {
+        let mut part = audience.clone();
+        (part.audience, part.template) = (targets_at(&audience.audience, server), None);
+        ask::<Preview>(
+            alerts,
+            server,
+            FederationRequest::post(format!("{BASE}/preview"), &part),
+            QUESTION_TIMEOUT,
+        )
+    });
+    for (server, result) in servers.iter().zip(join_all(questions).await) {
+        let failure = result.map(|part| preview.add(part)).err();
+        preview.sites.push(SiteState::new(alerts, server, failure));
+    }
+}

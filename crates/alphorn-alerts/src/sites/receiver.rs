@@ -1,0 +1,290 @@
+//! The endpoints with which another site alerts the people of this one.
+
+use std::sync::Arc;
+
+use alphorn_engine::ReadError;
+use alphorn_http::{
+    App, Json, Path, Result,
+    federation::{Origin, SignedRequest, Site},
+};
+use alphorn_model::{
+    Aggregate, Fact, Position, Refusal, ServerName, TimestampMs,
+    alert::{Answer, AnswerWay, Closure, Ending, Plan, SITE_PREFIX, Target},
+    fact::{Actor, AlertFact, AlertProgressFact, AuditAction},
+    site_alert::RemoteRecipient,
+    text::shorten,
+    work_profile::PHONE,
+};
+use alphorn_store::{Alert, Reader, Recipient, recipient_handle};
+use axum::{
+    Extension, Router,
+    extract::State,
+    routing::{get, post, put},
+};
+
+use super::{AlertState, BASE, Changes, PAGE_MAX};
+use crate::{
+    access::officers,
+    audience::{Audiences, check_target, first_recipients},
+    chaser::next_step,
+    commands::{OPEN_ALERTS_MAX, audit, conflict, is_emergency},
+    link::{ID_CHARS, short_hash},
+    people::{Person, profile_text},
+    plan::{self, NOTE_CHARS_MAX, TARGETS_MAX, check_line, check_range},
+    preview::{Audience, Preview},
+    reach::Reach,
+    service::Alerts,
+};
+
+/// Most open alerts of one site, which speaks for many senders. Critical alerts are counted separately.
+const SITE_ALERTS_MAX: usize = 4 * OPEN_ALERTS_MAX;
+
+const NAME_CHARS_MAX: usize = 100;
+
+/// Returns the routes for other sites. Their reports rest on positions, which the emergency journal does not have.
+pub fn routes(mut alerts: Alerts) -> Router<App> {
+    alerts.engine = alerts.engine.without_journal();
+    Router::new()
+        .route(&format!("{BASE}/audiences"), get(audiences))
+        .route(&format!("{BASE}/preview"), post(preview))
+        .route(&format!("{BASE}/state/{{alert_id}}"), put(receive))
+        .layer(Extension(alerts))
+}
+
+fn allowed_site(app: &App, origin: &ServerName) -> Result<Site, Refusal> {
+    let site = app.federation().and_then(|federation| federation.site(origin)).filter(|site| site.can_alert);
+    site.cloned().ok_or_else(|| {
+        Refusal::forbidden(format!("`accept_alerts` is not set for {origin} in its table of sites"))
+    })
+}
+
+/// The sending site learns nothing about rooms, and an alert goes no further than this site.
+fn check_targets<'a>(
+    reader: &Reader<'_>,
+    mut targets: impl Iterator<Item = &'a Target>,
+) -> Result<(), ReadError> {
+    targets.try_for_each(|target| match target {
+        Target::Room(_) | Target::Remote(_) => {
+            Err(Refusal::invalid_param("another site cannot choose this audience").into())
+        }
+        _ => check_target(reader, "", target),
+    })
+}
+
+async fn audiences(State(app): State<App>, Origin(origin): Origin) -> Result<Json<Audiences>> {
+    allowed_site(&app, &origin)?;
+    Ok(Json(app.engine().read(Audiences::read).await?))
+}
+
+async fn preview(
+    State(app): State<App>,
+    Extension(alerts): Extension<Alerts>,
+    request: SignedRequest,
+) -> Result<Json<Preview>> {
+    allowed_site(&app, &request.origin)?;
+    let audience: Audience = request.json(&app).await?;
+    check_range("the number of audiences", audience.audience.len(), 0..=TARGETS_MAX)?;
+    let read = app.engine().read(move |reader| {
+        check_targets(reader, audience.audience.iter())?;
+        Preview::of(reader, &alerts, &audience)
+    });
+    Ok(Json(read.await?))
+}
+
+/// The state of another site's alert, and the alert that stands for it here.
+struct Mirror {
+    id: String,
+    sender: String,
+    sender_name: String,
+    state: AlertState,
+    now: TimestampMs,
+}
+
+impl Mirror {
+    fn raise(&self, reader: &Reader<'_>) -> Result<Vec<Fact>, ReadError> {
+        let AlertState { plan, drill, remaining_seconds, .. } = &self.state;
+        check_targets(reader, plan::targets(plan))?;
+        let open = reader.alerts_from(&self.sender, true, Position::END, 2 * SITE_ALERTS_MAX)?;
+        if open
+            .iter()
+            .filter(|alert| is_emergency(&alert.plan, alert.drill) == is_emergency(plan, *drill))
+            .count()
+            >= SITE_ALERTS_MAX
+        {
+            return Err(conflict("your site has too many open alerts here: end some of them").into());
+        }
+        let added =
+            first_recipients(reader, plan.steps.first().map_or(&[], |step| &step.audience), self.now)?;
+        let duty_officer = officers(reader)?.into_iter().next().or(reader.administrator()?);
+        let plan = Plan {
+            duty_officer,
+            lifetime_seconds: plan.lifetime_seconds.min(*remaining_seconds),
+            ..plan.clone()
+        };
+        let action = self.action("alerts.raise").with("recipients", added.len()).with("drill", *drill);
+        Ok(vec![
+            Fact::Alert(AlertFact::Raised {
+                sender: self.sender.clone(),
+                plan: Box::new(plan),
+                drill: *drill,
+            }),
+            self.origin_fact(false),
+            Fact::Alert(AlertFact::StepTaken { added }),
+            audit(action),
+        ])
+    }
+
+    fn action(&self, name: &str) -> AuditAction {
+        AuditAction::new(Actor::script(), name).on_target(&self.id).with("sender", self.sender.as_str())
+    }
+
+    fn origin_fact(&self, filled: bool) -> Fact {
+        Fact::Alert(AlertFact::OriginReported { sender_name: self.sender_name.clone(), filled })
+    }
+
+    /// Returns the next facts that bring this site up to date; none if it is.
+    fn next_facts(&self, reader: &Reader<'_>) -> Result<Vec<Fact>, ReadError> {
+        let progress = self.state.progress;
+        let Some(alert) = reader.alert(&self.id)? else {
+            // An alert that has become needless while the link was cut wakes nobody.
+            let is_needed = progress.ending.is_none() && !progress.filled && self.state.remaining_seconds > 0;
+            return if is_needed { self.raise(reader) } else { Ok(Vec::new()) };
+        };
+        let known = alert.closure.as_ref().map(|closure| closure.ending);
+        Ok(match progress.ending {
+            Some(ending) if known.is_none_or(|known| ending == Ending::Withdrawn && known != ending) => {
+                let closure = Closure { ending, at: self.now, by: None, note: self.state.note.clone() };
+                let name = if ending == Ending::Withdrawn { "alerts.withdraw" } else { "alerts.end" };
+                vec![Fact::Alert(AlertFact::Closed(closure)), audit(self.action(name))]
+            }
+            _ if !alert.is_open(self.now) => Vec::new(),
+            _ if progress.filled != alert.filled_at_origin => vec![self.origin_fact(progress.filled)],
+            _ if alert.steps_at.len() < progress.steps.min(alert.plan.steps.len()) && !alert.filled => {
+                vec![Fact::Alert(next_step(reader, &alert, self.now)?)]
+            }
+            _ => Vec::new(),
+        })
+    }
+
+    /// Returns the relayed answers that are newer than what their people have said here.
+    fn relayed_answers(&self, reader: &Reader<'_>) -> Result<Vec<AlertProgressFact>, ReadError> {
+        let mut facts = Vec::new();
+        for (user, answer) in &self.state.relayed {
+            let at = answer.at.min(self.now);
+            let is_news = |recipient: Recipient| {
+                recipient.last_answer_at < Some(at) && recipient.choice() != answer.choice
+            };
+            if reader.recipient(&self.id, user)?.is_some_and(is_news) {
+                let answer = Answer { at, way: AnswerWay::Officer, ..answer.clone() };
+                facts.push(AlertProgressFact::Answered {
+                    alert: self.id.clone(),
+                    user: user.clone(),
+                    answer,
+                    event: None,
+                });
+            }
+        }
+        Ok(facts)
+    }
+
+    fn changes(&self, reader: &Reader<'_>, reach: &Reach) -> Result<Changes, ReadError> {
+        let Some(alert) = reader.alert(&self.id)? else {
+            return Ok(Changes { is_complete: true, ..Changes::default() });
+        };
+        // After a restore, positions have another meaning, and everything is reported again.
+        let prefix = format!("{} {} ", reader.epochs()?.len(), alert.position.0);
+        let cursor = self.state.cursor.strip_prefix(&prefix).and_then(|cursor| cursor.split_once(' '));
+        let after = cursor.and_then(|(position, handle)| Some((Position(position.parse().ok()?), handle)));
+        let changed =
+            reader.changed_recipients(&alert.id, after.unwrap_or((Position::START, "")), PAGE_MAX)?;
+        let cursor = changed.last().map(|(position, last)| {
+            format!("{prefix}{} {}", position.0, recipient_handle(&alert.id, &last.user))
+        });
+        let is_complete = changed.len() < PAGE_MAX;
+        let mut recipients: Vec<_> = changed.into_iter().map(|(_, recipient)| recipient).collect();
+        for (user, _) in &self.state.relayed {
+            recipients.extend(reader.recipient(&alert.id, user)?);
+        }
+        Ok(Changes {
+            recipients: recipients
+                .into_iter()
+                .map(|recipient| report(reader, reach, &alert, recipient))
+                .collect::<Result<_, _>>()?,
+            cursor: cursor.unwrap_or_else(|| self.state.cursor.clone()),
+            is_complete,
+            is_closed: alert.closure.is_some_and(|closure| closure.ending != Ending::Expired),
+        })
+    }
+}
+
+fn report(
+    reader: &Reader<'_>,
+    reach: &Reach,
+    alert: &Alert,
+    recipient: Recipient,
+) -> Result<RemoteRecipient, ReadError> {
+    Ok(RemoteRecipient {
+        name: Person::find(reader, &recipient.user)?.name,
+        phone: profile_text(reader, &recipient.user, PHONE)?,
+        obstacles: reach.obstacles_of(reader, alert, &recipient)?,
+        attempts: recipient
+            .attempts
+            .into_iter()
+            .map(|(channel, (outcome, at))| (channel, outcome, at))
+            .collect(),
+        user: recipient.user,
+        department: recipient.department,
+        stage: recipient.stage,
+        answer: recipient.answer,
+        remark: recipient.remark,
+    })
+}
+
+fn check(state: &AlertState) -> Result<(), Refusal> {
+    plan::check(&state.plan)?;
+    check_line("the note", &state.note, 0..=NOTE_CHARS_MAX)?;
+    check_range("the number of answers", state.relayed.len(), 0..=PAGE_MAX)?;
+    state.relayed.iter().try_for_each(|(_, answer)| {
+        check_line("`by`", answer.by.as_deref().unwrap_or_default(), 0..=255)?;
+        check_range("`choice`", usize::from(answer.choice), 1..=state.plan.answers.len())
+    })
+}
+
+async fn receive(
+    State(app): State<App>,
+    Extension(alerts): Extension<Alerts>,
+    Path(id): Path<String>,
+    request: SignedRequest,
+) -> Result<Json<Changes>> {
+    let (site, state) = (allowed_site(&app, &request.origin)?, request.json::<AlertState>(&app).await?);
+    check(&state)?;
+    let (engine, sender) = (app.engine(), format!("{SITE_PREFIX}{}", site.server));
+    let sender_name = format!(
+        "{} ({})",
+        shorten(&state.sender_name.replace(char::is_control, " "), NAME_CHARS_MAX),
+        site.name
+    );
+    let mirror = Arc::new(Mirror {
+        id: short_hash(&format!("{sender} {id}"), ID_CHARS),
+        sender,
+        sender_name,
+        state,
+        now: engine.now_ms(),
+    });
+    engine.read_barrier().await?;
+    let shared = Arc::clone(&mirror);
+    alerts.record(engine.read(move |reader| shared.relayed_answers(reader)).await?).await?;
+    // Each step depends on the recipients of the previous one, and so has a record of its own.
+    for _ in 0..mirror.state.plan.steps.len() + 2 {
+        let shared = Arc::clone(&mirror);
+        let decision = engine.decide(Aggregate::Alert(mirror.id.clone()), move |reader| {
+            let facts = shared.next_facts(reader)?;
+            let is_current = facts.is_empty();
+            Ok((facts, is_current))
+        });
+        if decision.await? {
+            break;
+        }
+    }
+    Ok(Json(engine.read(move |reader| mirror.changes(reader, &alerts.reach(reader)?)).await?))
+}

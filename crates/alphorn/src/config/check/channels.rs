@@ -1,0 +1,190 @@
+//! Validation of the ways out: the proxy, mail servers and SMS gateways.
+
+use alphorn_alerts::SmsPreset;
+
+use super::{Check, sign_in::is_secure};
+use crate::config::{Config, Email, SmsGateway, parse_header};
+use crate::outgoing;
+
+const GATEWAYS: &str = "alerts.sms_gateways";
+
+pub(super) fn network(check: &mut Check<'_>, config: &Config) {
+    if let Err(error) = outgoing::proxy(config) {
+        check.fail(
+            "egress.proxy",
+            error.to_string(),
+            "write it like http://user:password@proxy.example.org:3128",
+        );
+    }
+    if let Err(error) = outgoing::organisation_roots(config) {
+        check.fail(
+            "egress.ca_file",
+            format!("{error:#}"),
+            "specify a file with certificates that the server's user can read",
+        );
+    }
+}
+
+pub(super) fn email(check: &mut Check<'_>, config: &Config, section: &str, email: &Email) {
+    let key = |name: &str| format!("{section}.{name}");
+    let Some(_) = &email.server else { return };
+    if config.public_base_url.is_none() {
+        let remedy = "set public_base_url: the links in e-mails lead there";
+        check.fail(&key("server"), "needs `public_base_url`", remedy);
+    }
+    if email.sender.is_none() {
+        let remedy = "set it to an address such as \"Hospital <chat@example.org>\"";
+        check.fail(&key("sender"), "is missing", remedy);
+    }
+    if email.password.is_some() && email.password_file.is_some() {
+        check.fail(
+            &key("password_file"),
+            format!("contradicts `{section}.password`"),
+            "set only one of them",
+        );
+    }
+    let (oauth, has_password) = (&email.oauth, email.password.is_some() || email.password_file.is_some());
+    let parts = [oauth.token_url.is_some(), oauth.client_id.is_some(), oauth.client_secret_file.is_some()];
+    if parts.contains(&true) {
+        if parts.contains(&false) || email.user.is_none() || has_password {
+            let remedy = "set `user` to the mailbox, `token_url`, `client_id` and `client_secret_file`, and no password";
+            check.fail(&key("oauth"), "is incomplete, or contradicts a password", remedy);
+        }
+        if !oauth.token_url.as_deref().is_none_or(is_secure) {
+            check.fail(&key("oauth.token_url"), "is invalid", "start it with https://");
+        }
+    } else if email.user.is_some() != has_password {
+        check.fail(&key("user"), "must be set together with a password", "set both or none");
+    }
+    check.positive(&key("max_per_minute"), email.max_per_minute.map_or(1, u64::from));
+    check.positive(&key("max_connections"), email.max_connections.map_or(1, u64::from));
+    let secret_file = (&key("oauth.client_secret_file"), &oauth.client_secret_file);
+    for (key, path) in
+        [(&key("password_file"), &email.password_file), (&key("ca_file"), &email.ca_file), secret_file]
+    {
+        if let Some(path) = path {
+            check.file(key, path);
+        }
+    }
+}
+
+pub(super) fn is_number_prefix(text: &str) -> bool {
+    text.strip_prefix('+').is_some_and(|rest| rest.bytes().all(|byte| byte.is_ascii_digit()))
+}
+
+pub(super) fn alerts(check: &mut Check<'_>, config: &Config) {
+    let alerts = &config.alerts;
+    if let Some(path) = &alerts.webhook_ca_file {
+        check.file("alerts.webhook_ca_file", path);
+    }
+    if alerts.sms_gateways.is_empty() {
+        return;
+    }
+    if config.public_base_url.is_none() {
+        check.fail(
+            GATEWAYS,
+            "needs `public_base_url`",
+            "set it: text messages contain a link for the answer",
+        );
+    }
+    let is_prefix = |text: &String| is_number_prefix(text);
+    if alerts.sms_prefixes.is_empty() || !alerts.sms_prefixes.iter().all(is_prefix) {
+        check.fail(
+            "alerts.sms_prefixes",
+            "is missing or invalid",
+            r#"list the allowed numbers, such as ["+417"]"#,
+        );
+    }
+    if !alerts.sms_test_number.iter().all(is_prefix) {
+        check.fail("alerts.sms_test_number", "is invalid", "write it like +41795550102");
+    }
+    if let Some(path) = &alerts.sms_ca_file {
+        check.file("alerts.sms_ca_file", path);
+    }
+    for (index, gateway) in alerts.sms_gateways.iter().enumerate() {
+        let name = &gateway.name;
+        if alerts.sms_gateways.iter().take(index).any(|other| other.name == *name) {
+            check.fail(GATEWAYS, format!("two gateways have the name `{name}`"), "rename one of them");
+        }
+        check.positive("alerts.sms_gateways.max_per_minute", gateway.max_per_minute.map_or(1, u64::from));
+        match gateway.preset {
+            Some(preset) => preset_gateway(check, gateway, preset),
+            None => described_gateway(check, gateway),
+        }
+        if gateway.headers.iter().any(|header| parse_header(header).is_none()) {
+            check.fail(GATEWAYS, format!("`{name}` has an invalid header"), "write it like `Name: value`");
+        }
+    }
+}
+
+fn described_gateway(check: &mut Check<'_>, gateway: &SmsGateway) {
+    let (name, url, body) = (&gateway.name, gateway.url.reveal(), gateway.body.reveal());
+    let has = |placeholder| url.contains(placeholder) || body.contains(placeholder);
+    if !url.starts_with("https://") && !url.starts_with("http://") {
+        check.fail(GATEWAYS, format!("`{name}` has an invalid URL"), "start it with https://");
+    }
+    if !(has("{text}") && (has("{to}") || has("{digits}"))) {
+        check.fail(GATEWAYS, format!("`{name}` lacks a placeholder"), "use {text}, and {to} or {digits}");
+    }
+    let counts = [gateway.reply_fields.len(), gateway.receipt_fields.len()];
+    if counts.iter().any(|count| !matches!(count, 0 | 2))
+        || gateway.receipt_fields.is_empty() != gateway.delivered_status.is_empty()
+    {
+        check.fail(
+            GATEWAYS,
+            format!("`{name}` has invalid fields"),
+            "name two each, and `delivered_status` for receipts",
+        );
+    }
+    if counts != [0, 0] && gateway.callback_token.as_ref().is_none_or(|token| token.reveal().len() < 20) {
+        check.fail(
+            GATEWAYS,
+            format!("`{name}` needs a `callback_token`"),
+            "use 20 or more random characters",
+        );
+    }
+}
+
+fn preset_gateway(check: &mut Check<'_>, gateway: &SmsGateway, preset: SmsPreset) {
+    let (name, url) =
+        (&gateway.name, Some(gateway.url.reveal()).filter(|url| !url.is_empty()).or(preset.origin()));
+    if !url.is_some_and(super::is_base_url) {
+        check.fail(
+            GATEWAYS,
+            format!("`{name}` lacks a valid `url`"),
+            "write it like http://sms.example.org:13013",
+        );
+    }
+    let needs_account = preset != SmsPreset::SmsEagle;
+    if gateway.password.reveal().is_empty()
+        || (needs_account && (gateway.user.is_empty() || gateway.sender.is_empty()))
+    {
+        let remedy = if needs_account {
+            "set `user`, `password` and `sender`"
+        } else {
+            "set `password` to its access token"
+        };
+        check.fail(GATEWAYS, format!("`{name}` lacks its account"), remedy);
+    }
+    if !gateway.body.reveal().is_empty()
+        || !gateway.reply_fields.is_empty()
+        || !gateway.receipt_fields.is_empty()
+    {
+        check.fail(
+            GATEWAYS,
+            format!("`{name}` has a preset and a description"),
+            "remove `preset`, or `body` and the fields",
+        );
+    }
+    // Gateways receive it within a URL, and some of them expand percent signs.
+    let is_fit = |token: &str| {
+        token.len() >= 20 && token.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
+    };
+    if gateway.callback_token.as_ref().is_some_and(|token| !is_fit(token.reveal())) {
+        check.fail(
+            GATEWAYS,
+            format!("`{name}` has an invalid `callback_token`"),
+            "use 20 or more random letters and digits",
+        );
+    }
+}
