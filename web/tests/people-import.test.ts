@@ -79,7 +79,7 @@ test("people get usernames that they know, or names without umlauts", () => {
         suggested: true,
         display_name: "Beat Lüthi",
         groups: ["IT", "Bed coordination"],
-        phone: "044 - 1",
+        phone: "Tel. 044 – 1",
     });
     expect(people[1]).toMatchObject({ username: "zoe.celik", email: "zoe.celik@example.org", groups: [] });
 });

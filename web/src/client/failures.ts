@@ -4,6 +4,9 @@ export type FailureKind =
     | "offline"
     | "wrong-password"
     | "password-not-allowed"
+    | "password-expired"
+    | "logon-restricted"
+    | "bad-phone"
     | "wrong-network"
     | "locked-account"
     | "suspended-account"
@@ -115,6 +118,9 @@ export function failureOf(errcode: unknown, retryAfterMs?: unknown, reason?: unk
     if (kind === "forbidden" && reason === "room_closed") return new Failure("closed-room");
     if (kind === "forbidden" && reason === "network") return new Failure("wrong-network");
     if (kind === "forbidden" && reason === "password_not_allowed") return new Failure("password-not-allowed");
+    if (kind === "forbidden" && reason === "password_expired") return new Failure("password-expired");
+    if (kind === "forbidden" && reason === "logon_restricted") return new Failure("logon-restricted");
+    if (reason === "invalid_phone") return new Failure("bad-phone");
     return new Failure(kind, typeof retryAfterMs === "number" ? Math.ceil(retryAfterMs / 1000) : null);
 }
 

@@ -5,6 +5,9 @@ import type { TranslationKey } from "../i18n/i18n.ts";
 export const ERROR_MESSAGES: Record<FailureKind, TranslationKey> = {
     offline: "errors.offline",
     "wrong-password": "errors.wrongPassword",
+    "password-expired": "errors.passwordExpired",
+    "logon-restricted": "errors.logonRestricted",
+    "bad-phone": "errors.badPhone",
     "password-not-allowed": "errors.passwordNotAllowed",
     "wrong-network": "errors.wrongNetwork",
     "locked-account": "errors.lockedAccount",

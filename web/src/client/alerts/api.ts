@@ -50,6 +50,7 @@ export class AlertsApi {
     saveTemplate = (id: string, plan: Plan) => this.#call("PUT", apiPath`/templates/${id}`, plan);
     deleteTemplate = (id: string) => this.#call("DELETE", apiPath`/templates/${id}`);
     choices = () => this.#call<"Choices">("GET", "/audiences");
+    remoteChoices = () => this.#call<"RemoteChoices">("GET", "/audiences/remote");
     preview = (audience: Schemas["Audience"]) => this.#call<"Preview">("POST", "/audiences/preview", audience);
 
     setRoles = (user: string, roles: Roles) => this.#call("PUT", apiPath`/roles/${user}`, roles);

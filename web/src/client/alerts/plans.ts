@@ -41,3 +41,9 @@ export function unusedId(title: string, existing: readonly { id: string }[], kin
     for (let number = 2; taken.includes(id); number++) id = `${base}-${number}`;
     return id;
 }
+
+/** What a preview needs to count the first recipients of a plan. */
+export function firstAudience({ steps, severity }: Plan, template: string | null | undefined): Schemas["Audience"] {
+    const channels = (["email", "sms", "voice"] as const).filter((channel) => steps.some((step) => step[channel]));
+    return { audience: steps[0]!.audience, template, channels, severity };
+}

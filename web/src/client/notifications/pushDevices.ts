@@ -19,10 +19,17 @@ export interface PushDevices {
     devices: PushDevice[];
 }
 
+type Channel = "email" | "sms" | "voice";
+
 export interface UnreachablePerson {
     user_id: string;
     display_name: string | null;
-    reason: "no_device" | "disconnected" | "needs_internet";
+    reason: "no_device" | "disconnected" | "needs_internet" | "session_ended" | "gateway_failing";
+    channels: Channel[];
+    obstacles: {
+        channel: Channel;
+        cause: "no_address" | "unusable_address" | "number_not_allowed" | "provider_failing";
+    }[];
     connected_at: number | null;
 }
 

@@ -48,7 +48,33 @@ export const OUTCOME_LABELS: Labels<"DeliveryOutcome"> = {
     not_configured: "alerts.outcomeNotConfigured",
     over_budget: "alerts.outcomeOverBudget",
     expired: "alerts.outcomeExpired",
+    throttled: "alerts.outcomeThrottled",
+    undelivered: "alerts.outcomeUndelivered",
 };
+
+export const CAUSE_LABELS: Labels<"Cause"> = {
+    no_device: "alerts.causeNoDevice",
+    session_ended: "alerts.causeSessionEnded",
+    no_notifications: "alerts.causeNoNotifications",
+    gateway_failing: "alerts.causeGatewayFailing",
+    no_address: "alerts.outcomeNoAddress",
+    unusable_address: "alerts.causeUnusableAddress",
+    number_not_allowed: "alerts.causeNumberNotAllowed",
+    not_configured: "alerts.outcomeNotConfigured",
+    provider_failing: "alerts.causeProviderFailing",
+    over_budget: "alerts.outcomeOverBudget",
+    queued: "alerts.causeQueued",
+};
+
+export const SITE_PROBLEM_LABELS: Labels<"SiteProblem"> = {
+    unreachable: "alerts.siteUnreachable",
+    not_allowed: "alerts.siteNotAllowed",
+    refused: "alerts.siteRefused",
+    ended: "alerts.siteEnded",
+};
+
+export const obstacleText = (t: (key: TranslationKey) => string, { channel, cause }: Schemas["Obstacle"]): string =>
+    `${t(CHANNEL_LABELS[channel])} · ${t(CAUSE_LABELS[cause])}`;
 
 /** `06:42`, or `1:06:42`. */
 export function stopwatch(ms: number): string {

@@ -43,7 +43,7 @@ export function readPeople(rows: readonly TableRow[], columns: Columns, departme
                 department: cell("department") || null,
                 role: cell("role") || null,
                 site: cell("site") || null,
-                phone: readPhone(cell("phone")) || null,
+                phone: cell("phone") || null,
                 email: email || null,
                 groups: [...new Set(groups.filter(Boolean))],
             },
@@ -55,13 +55,4 @@ export function readPeople(rows: readonly TableRow[], columns: Columns, departme
 function suggestUsername(name: string, email: string): string {
     const known = (email.split("@")[0] ?? "").toLowerCase().replace(/\+.*$/, "");
     return isValidUsername(known) && /^[a-z0-9]/.test(known) ? known : proposeUsername(name) || "person";
-}
-
-/** Spreadsheets contain numbers with invisible characters, and label them. */
-function readPhone(text: string): string {
-    return text
-        .replace(/[\u00a0\u2007\u202f]/g, " ")
-        .replace(/[\u2010-\u2015]/g, "-")
-        .replace(/^(tel|phone|mobile|natel)\b\.?:?\s*/i, "")
-        .trim();
 }

@@ -22,6 +22,7 @@ const REASONS: Record<Problem["kind"], TranslationKey> = {
     administrator_identity: "adminDirectory.administratorIdentity",
     identity_changed: "adminDirectory.identityChanged",
     group_name_taken: "adminDirectory.groupNameTaken",
+    invalid_phone: "adminDirectory.invalidPhone",
     too_many: "adminDirectory.tooMany",
 };
 

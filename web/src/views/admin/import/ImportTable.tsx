@@ -28,6 +28,8 @@ const PROBLEMS: Record<ImportProblem, TranslationKey> = {
     former_person: "adminImport.formerPerson",
     unconfirmed_account: "adminImport.unconfirmed",
     invalid_phone: "adminImport.invalidPhone",
+    rounded_phone: "adminImport.roundedPhone",
+    phone_without_country: "adminImport.phoneWithoutCountry",
     invalid_email: "adminImport.invalidEmail",
     field_too_long: "adminImport.fieldTooLong",
     invalid_group: "adminImport.invalidGroup",

@@ -17,7 +17,36 @@ const REASONS: Record<UnreachablePerson["reason"], readonly [tone: string, text:
     no_device: ["critical", "adminPush.noDevice"],
     disconnected: ["urgent", "adminPush.disconnected"],
     needs_internet: ["info", "adminPush.needsInternet"],
+    session_ended: ["critical", "adminPush.sessionEnded"],
+    gateway_failing: ["critical", "adminPush.gatewayFailing"],
 };
+
+const CHANNELS: Record<UnreachablePerson["channels"][number], TranslationKey> = {
+    email: "adminPush.email",
+    sms: "adminPush.sms",
+    voice: "adminPush.voice",
+};
+
+const CAUSES: Record<UnreachablePerson["obstacles"][number]["cause"], TranslationKey> = {
+    no_address: "adminPush.noAddress",
+    unusable_address: "adminPush.unusableAddress",
+    number_not_allowed: "adminPush.numberNotAllowed",
+    provider_failing: "adminPush.providerFailing",
+};
+
+function OtherChannels({ person: { channels, obstacles } }: { person: UnreachablePerson }) {
+    const t = useTranslation();
+    return (
+        <div>
+            {channels.length === 0 ? t("adminPush.noChannel") : channels.map((one) => t(CHANNELS[one])).join(", ")}
+            {obstacles.map(({ channel, cause }) => (
+                <p key={channel} className="sm muted">
+                    {t(CHANNELS[channel])} · {t(CAUSES[cause])}
+                </p>
+            ))}
+        </div>
+    );
+}
 
 export function UnreachablePage() {
     const t = useTranslation();
@@ -33,6 +62,7 @@ export function UnreachablePage() {
             head: t("adminPush.reason"),
             cell: ({ reason }) => <span className={`tag ${REASONS[reason][0]}`}>{t(REASONS[reason][1])}</span>,
         },
+        { head: t("adminPush.otherChannels"), cell: (one) => <OtherChannels person={one} />, named: true },
         {
             head: t("adminPush.connectedAt"),
             cell: (one) => (one.connected_at ? dateAndTime(one.connected_at, language) : null),

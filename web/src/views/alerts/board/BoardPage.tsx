@@ -15,6 +15,7 @@ import { Freshness, Figures, Departments, Curve } from "./Figures.tsx";
 import { NeedHelp } from "./NeedHelp.tsx";
 import { Recipients } from "./Recipients.tsx";
 import { ReportButtons } from "./Report.tsx";
+import { Sites } from "./Sites.tsx";
 import { FormDialog } from "../controls.tsx";
 import { useInbox, useResource } from "../useAlerts.ts";
 
@@ -33,7 +34,7 @@ export function BoardPage({ id }: { id: string }) {
         );
     const { alert } = board;
     const responsible =
-        isFromSource(alert) || alert.sender.user_id.startsWith("@_alerts:") ? board.duty_officer : alert.sender;
+        isFromSource(alert) || /^(@_alerts|site):/.test(alert.sender.user_id) ? board.duty_officer : alert.sender;
     const canManage = !!roles && (roles.officer || (roles.sender !== null && responsible.user_id === session.userId));
     return (
         <AlertPage
@@ -49,6 +50,7 @@ export function BoardPage({ id }: { id: string }) {
                 <SignalsButton alert={alert} />
                 <Freshness at={at} />
             </div>
+            <Sites sites={board.sites} />
             <Figures board={board} at={at} />
             {board.check_in && <NeedHelp alert={alert} />}
             <div className="al-columns">

@@ -11,7 +11,7 @@ import { Trans } from "../../Trans.tsx";
 import { useTranslation, useLanguage } from "../../useTranslation.ts";
 import { STATUSES, STATUS_LABELS, byStatus } from "./Figures.tsx";
 import { Select, FormDialog, PersonButton } from "../controls.tsx";
-import { CHANNEL_LABELS, STAGE_LABELS, WAY_LABELS, OUTCOME_LABELS } from "../labels.ts";
+import { CAUSE_LABELS, CHANNEL_LABELS, STAGE_LABELS, WAY_LABELS, OUTCOME_LABELS } from "../labels.ts";
 import { useResource } from "../useAlerts.ts";
 
 const PAGE = "50";
@@ -106,7 +106,7 @@ export function RecipientTable({ alert, recipients, onAnswer }: TableProps) {
             </thead>
             <tbody>
                 {recipients.map((recipient) => {
-                    const { person, department, phone, deputy_of, answer, stage, remark, attempts } = recipient;
+                    const { person, department, phone, deputy_of, answer, stage, remark } = recipient;
                     return (
                         <tr key={person.user_id}>
                             <td>
@@ -131,12 +131,7 @@ export function RecipientTable({ alert, recipients, onAnswer }: TableProps) {
                                 )}
                             </td>
                             <td>
-                                {attempts.map(({ channel, outcome, at }) => (
-                                    <p key={channel} className={outcome === "sent" ? "muted" : "critical ct"}>
-                                        {t(CHANNEL_LABELS[channel])} · {t(OUTCOME_LABELS[outcome])} ·{" "}
-                                        {clockTime(at, language)}
-                                    </p>
-                                ))}
+                                <Channels recipient={recipient} />
                             </td>
                             {onAnswer && (
                                 <td className="num">
@@ -151,6 +146,27 @@ export function RecipientTable({ alert, recipients, onAnswer }: TableProps) {
             </tbody>
         </table>
     );
+}
+
+/** What became of the alert on each channel. An obstacle says more than "sent" or "failed so far". */
+function Channels({ recipient: { attempts, obstacles } }: { recipient: Recipient }) {
+    const t = useTranslation();
+    const language = useLanguage();
+    return (["chat", "email", "sms", "voice"] as const).map((channel) => {
+        const attempt = attempts.find((one) => one.channel === channel);
+        const cause = obstacles.find((one) => one.channel === channel)?.cause;
+        const label = cause ? CAUSE_LABELS[cause] : attempt && OUTCOME_LABELS[attempt.outcome];
+        const isFine = cause ? cause === "queued" : attempt?.outcome === "sent";
+        return (
+            label && (
+                <p key={channel} className={isFine ? "muted" : "critical ct"}>
+                    {[t(CHANNEL_LABELS[channel]), t(label), attempt && clockTime(attempt.at, language)]
+                        .filter(Boolean)
+                        .join(" · ")}
+                </p>
+            )
+        );
+    });
 }
 
 function AnswerDialog({ alert, person, onClose }: { alert: Summary; person: Schemas["Person"]; onClose: () => void }) {

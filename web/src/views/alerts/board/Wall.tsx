@@ -9,6 +9,7 @@ import { Link } from "../../Link.tsx";
 import { useTranslation } from "../../useTranslation.ts";
 import { toneOf, AlertTitle, AlertHead } from "../AlertCard.tsx";
 import { Freshness, Figures, Departments, Curve } from "./Figures.tsx";
+import { Sites } from "./Sites.tsx";
 import { useResource } from "../useAlerts.ts";
 
 const REFRESH_MS = 1_000;
@@ -51,6 +52,7 @@ export function Wall({ id }: { id?: string }) {
             {board && (
                 <>
                     <AlertHead of={board.alert} />
+                    <Sites sites={board.sites.filter(({ problem }) => problem)} />
                     <Figures board={board} at={at} />
                     <div className="al-columns">
                         <Curve board={board} />

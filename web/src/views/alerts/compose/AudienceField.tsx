@@ -1,4 +1,4 @@
-/** An audience: rotas, groups, departments, roles, sites, rooms and people. */
+/** An audience: rotas, groups, departments, roles, sites, rooms and people, and those of other sites. */
 import { Plus, X } from "lucide-react";
 import { useState } from "react";
 import type { Schemas, Target } from "../../../client/alerts/api.ts";
@@ -12,6 +12,7 @@ import { useClient } from "../../ClientContext.ts";
 import { usePeople } from "../../people/usePeople.ts";
 import { useTranslation } from "../../useTranslation.ts";
 import { PersonName } from "../controls.tsx";
+import { useResource } from "../useAlerts.ts";
 
 const KIND_LABELS: Record<Target["kind"], TranslationKey> = {
     everybody: "alerts.everybody",
@@ -22,6 +23,7 @@ const KIND_LABELS: Record<Target["kind"], TranslationKey> = {
     site: "alerts.site",
     room: "alerts.room",
     person: "alerts.person",
+    remote: "alerts.otherSite",
 };
 
 const SHOWN_MAX = 60;
@@ -40,11 +42,36 @@ interface Props {
     onChange?: (audience: Target[]) => void;
 }
 
+/** A site whose link is cut can still be chosen as a whole: it receives the alert later. */
+function useRemoteOptions(): Option[] {
+    const t = useTranslation();
+    const sites = useResource("remote choices", (api) => api.remoteChoices()).value?.sites ?? [];
+    return sites
+        .filter(({ problem }) => problem !== "not_allowed")
+        .flatMap((site) => {
+            const option = (path: string, name: string): Option => ({
+                target: { kind: "remote", id: site.server + path },
+                name: `${site.name} · ${name}`,
+            });
+            return [
+                option("", t("alerts.everybody")),
+                ...site.rotas.map(({ id, name }) => option(`/on_call/${id}`, t("alerts.onDutyIn", { name }))),
+                ...site.groups.map(({ id, name }) => option(`/group/${id}`, name)),
+                ...site.departments.map((name) => option(`/department/${name}`, name)),
+                ...site.roles.map((name) => option(`/role/${name}`, name)),
+                ...site.sites.map((name) => option(`/site/${name}`, name)),
+            ];
+        });
+}
+
 function useOptions(choices: Props["choices"]): Option[] {
     const t = useTranslation();
     const rooms = useStore(useClient().rooms).filter((room) => room.kind !== "person" && room.membership === "join");
+    const remote = useRemoteOptions();
+    const isWholeSite = ({ target }: Option): boolean => target.kind === "remote" && !target.id.includes("/");
     return [
         { target: { kind: "everybody" }, name: t("alerts.everybody") },
+        ...remote.filter(isWholeSite),
         ...(choices?.rotas ?? []).map(
             ({ id, name }): Option => ({ target: { kind: "on_call", id }, name: t("alerts.onDutyIn", { name }) }),
         ),
@@ -53,6 +80,7 @@ function useOptions(choices: Props["choices"]): Option[] {
         ...(choices?.roles ?? []).map((id): Option => ({ target: { kind: "role", id }, name: id })),
         ...(choices?.sites ?? []).map((id): Option => ({ target: { kind: "site", id }, name: id })),
         ...rooms.map(({ id, name }): Option => ({ target: { kind: "room", id }, name })),
+        ...remote.filter((option) => !isWholeSite(option)),
     ];
 }
 
@@ -64,7 +92,8 @@ export function AudienceField({ audience, choices, onChange }: Props) {
     const nameOf = (target: Target): string =>
         target.kind === "department" || target.kind === "role" || target.kind === "site"
             ? target.id
-            : (options.find((option) => keyOf(option.target) === keyOf(target))?.name ?? t(KIND_LABELS[target.kind]));
+            : (options.find((option) => keyOf(option.target) === keyOf(target))?.name ??
+              (target.kind === "remote" ? target.id : t(KIND_LABELS[target.kind])));
     return (
         <div className="row wrap">
             {audience.map((target) => (

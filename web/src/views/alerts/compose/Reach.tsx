@@ -1,9 +1,10 @@
-/** How many people an audience reaches, and who cannot be reached at all. */
+/** How many people an audience reaches, who cannot be reached at all, and why. */
 import { Fragment } from "react";
 import type { Schemas } from "../../../client/alerts/api.ts";
 import { Name } from "../../../design/Name.tsx";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useTranslation } from "../../useTranslation.ts";
+import { obstacleText, SITE_PROBLEM_LABELS } from "../labels.ts";
 import type { Resource } from "../useAlerts.ts";
 
 export function Reach({ preview }: { preview: Resource<Schemas["Preview"]> }) {
@@ -30,15 +31,33 @@ export function Reach({ preview }: { preview: Resource<Schemas["Preview"]> }) {
             {value.unreachable > 0 && (
                 <details className="al-note urgent">
                     <summary>{t("alerts.unreachable", { count: value.unreachable })}</summary>
+                    {value.obstacles.map((obstacle) => (
+                        <p key={obstacleText(t, obstacle)} className="sm">
+                            <b>{obstacle.count}</b> {obstacleText(t, obstacle)}
+                        </p>
+                    ))}
                     <ul>
                         {value.unreachable_people.map((person) => (
                             <li key={person.user_id}>
                                 <Name of={person.name} />
+                                <p className="sm">{person.obstacles.map((one) => obstacleText(t, one)).join(", ")}</p>
                             </li>
                         ))}
                         {value.unreachable > value.unreachable_people.length && <li>…</li>}
                     </ul>
                 </details>
+            )}
+            {value.only_while_open > 0 && (
+                <p className="al-note offline">{t("alerts.onlyWhileOpen", { count: value.only_while_open })}</p>
+            )}
+            {value.sites.map(
+                ({ server, name, problem }) =>
+                    problem && (
+                        <p key={server} className="al-note urgent">
+                            <Name of={name} className="b" /> · {t(SITE_PROBLEM_LABELS[problem])}.{" "}
+                            {t("alerts.siteNotCounted")}
+                        </p>
+                    ),
             )}
         </>
     );

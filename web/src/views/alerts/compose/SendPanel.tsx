@@ -1,6 +1,7 @@
 /** How an alert will arrive, and the buttons that send it. A drill has another colour, button and question. */
 import { useRef, useState } from "react";
 import type { Schemas, Plan, AlertsApi } from "../../../client/alerts/api.ts";
+import { firstAudience } from "../../../client/alerts/plans.ts";
 import { Button } from "../../../design/Button.tsx";
 import { Switch } from "../../../design/Switch.tsx";
 import { toasts } from "../../../design/Toasts.tsx";
@@ -36,7 +37,7 @@ export function SendPanel({ plan, request, validate }: { plan: Plan; request: Re
     const raise = useSender();
     const [drill, setDrill] = useState(false);
     const [confirming, setConfirming] = useState(false);
-    const audience = { audience: plan.steps[0]!.audience, template: request.template };
+    const audience = firstAudience(plan, request.template);
     const preview = useResource(JSON.stringify(audience), (api) => api.preview(audience));
     const count = preview.value?.recipients ?? 0;
     const critical = plan.severity === "critical" && !drill;
@@ -45,7 +46,9 @@ export function SendPanel({ plan, request, validate }: { plan: Plan; request: Re
     const test = (api: AlertsApi) =>
         raise(api, { ...request, only_me: true }).then(() => toasts.show({ title: t("alerts.testSent") }));
     const confirm = (): void => setConfirming(validate());
-    const disabled = action.busy || count === 0;
+    // A site that cannot be reached now receives the alert later.
+    const hasCutSite = preview.value?.sites.some(({ problem }) => problem === "unreachable");
+    const disabled = action.busy || (count === 0 && !hasCutSite);
     const label = t(drill ? "alerts.sendDrill" : "alerts.send", { count });
     const head = <AlertHead of={{ ...plan, title: plan.title || "…", drill }} />;
     return (

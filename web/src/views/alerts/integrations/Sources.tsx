@@ -59,7 +59,7 @@ export function Sources() {
 }
 
 function SourceCard({
-    status: { id, source, silent, called_at, can_edit },
+    status: { id, source, silent, called_at, can_edit, refused },
     onEdit,
 }: {
     status: Status;
@@ -82,6 +82,16 @@ function SourceCard({
                         ? t("onCall.lastCall", { time: dateAndTime(called_at, language) })
                         : t("onCall.neverCalled")}
                 </p>
+                {refused.length > 0 && (
+                    <details className="sm" open={refused[0]!.at > (called_at ?? 0)}>
+                        <summary className="critical ct">{t("onCall.refusedRequests")}</summary>
+                        {refused.map(({ at, reason }) => (
+                            <p key={`${at} ${reason}`}>
+                                {dateAndTime(at, language)} · <span lang="en">{reason}</span>
+                            </p>
+                        ))}
+                    </details>
+                )}
             </div>
             <div className="row wrap">
                 {(roles?.officer || roles?.auditor) && (

@@ -18,6 +18,7 @@ export function ChannelsPage() {
     return (
         <AlertPage title={t("alerts.channels")}>
             <ErrorLine error={error} />
+            {value && <Gateways failing={value.failing_gateways} />}
             {value?.channels.map((status) => (
                 <ChannelCard key={status.channel} status={status} />
             ))}
@@ -26,6 +27,30 @@ export function ChannelsPage() {
                 <Reach preview={preview} />
             </div>
         </AlertPage>
+    );
+}
+
+function Gateways({ failing }: { failing: Schemas["GatewayStatus"][] }) {
+    const t = useTranslation();
+    const language = useLanguage();
+    return (
+        <div className="card al-box al-narrow">
+            <h2>{t("alerts.pushGateways")}</h2>
+            {failing.length === 0 && <p className="sm muted">{t("alerts.noGatewayFails")}</p>}
+            {failing.map(({ name, error, failing_since, people }) => (
+                <div key={name} className="al-note critical">
+                    <b>
+                        {name} · {t("alerts.failing")}
+                    </b>
+                    <p className="sm" lang="en">
+                        {error}
+                    </p>
+                    <p className="sm">
+                        {dateAndTime(failing_since, language)} · {t("alerts.peopleWaiting", { count: people })}
+                    </p>
+                </div>
+            ))}
+        </div>
     );
 }
 

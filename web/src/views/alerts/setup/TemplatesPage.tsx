@@ -1,7 +1,7 @@
 /** Templates, with their editor and examples to start from. */
 import { useState } from "react";
 import type { Plan, AlertsApi } from "../../../client/alerts/api.ts";
-import { defaultSteps, unusedId } from "../../../client/alerts/plans.ts";
+import { firstAudience, defaultSteps, unusedId } from "../../../client/alerts/plans.ts";
 import { Button } from "../../../design/Button.tsx";
 import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { router } from "../../router.ts";
@@ -73,7 +73,7 @@ function TemplateEditor({ id, initial }: { id?: string; initial: Plan }) {
     const [plan, setPlan] = useState(initial);
     const [deleting, setDeleting] = useState(false);
     const choices = useResource("choices", (api) => api.choices()).value;
-    const audience = { audience: plan.steps[0]!.audience, template: id };
+    const audience = firstAudience(plan, id);
     const preview = useResource(JSON.stringify(audience), (api) => api.preview(audience));
     const save = async (api: AlertsApi): Promise<void> => {
         await api.saveTemplate(id ?? unusedId(plan.title, (await api.templates()).templates, "template"), plan);
