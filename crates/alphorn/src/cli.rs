@@ -261,6 +261,9 @@ pub(crate) enum UserCommand {
         /// Sign out all devices of the account.
         #[arg(long)]
         log_out: bool,
+        /// Leave the devices signed in, which is the default.
+        #[arg(long, conflicts_with = "log_out")]
+        keep_devices: bool,
         /// Sign them out even if the person loses encrypted history.
         #[arg(long, requires = "log_out")]
         accept_history_loss: bool,

@@ -155,7 +155,7 @@ pub(crate) fn user(config: &Config, output: Output, command: &UserCommand) -> an
             let answer = execute(config, ControlRequest::UserAdd { name, password, admin })?;
             output.print(&obtained.add_to(answer), show::created_user)
         }
-        UserCommand::Passwd { name, log_out, accept_history_loss, password } => {
+        UserCommand::Passwd { name, log_out, accept_history_loss, password, .. } => {
             let obtained = password::obtain(*password)?;
             let answer = execute(
                 config,

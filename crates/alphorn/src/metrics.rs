@@ -1,5 +1,6 @@
 //! Prometheus metrics. No label has values that clients choose, except for a limited number of push gateways.
 
+mod aliases;
 mod appservices;
 mod archive;
 mod backup;
@@ -225,6 +226,7 @@ impl Metrics {
                 tracing::error!(%error, "could not encode the metrics");
             }
         }
+        aliases::append(&mut page);
         page
     }
 }

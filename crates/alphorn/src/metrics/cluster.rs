@@ -81,6 +81,8 @@ mod tests {
             "alphorn_cluster_node_ready{node=\"2\"} 0",
             "alphorn_cluster_node_last_sequence{node=\"2\"} 41",
             "alphorn_cluster_site_lag_records{node=\"2\",site=\"seeburg\"} 3",
+            "alphorn_cluster_node_applied{node=\"2\"} 41",
+            "alphorn_cluster_site_lag{node=\"2\",site=\"seeburg\"} 3",
         ] {
             assert!(page.lines().any(|found| found == line), "{line}\nis not in\n{page}");
         }

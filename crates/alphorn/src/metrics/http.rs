@@ -194,6 +194,11 @@ mod tests {
             "alphorn_http_request_duration_seconds_bucket{endpoint_group=\"sync\",le=\"0.005\"} 1",
             "alphorn_http_request_duration_seconds_bucket{endpoint_group=\"sync\",le=\"+Inf\"} 2",
             "alphorn_http_request_duration_seconds_sum{endpoint_group=\"sync\"} 60.003",
+            "alphorn_requests_total{class=\"sync\",status=\"429\"} 1",
+            "alphorn_requests_running{class=\"shell\"} 0",
+            "# TYPE alphorn_request_seconds histogram",
+            "alphorn_request_seconds_bucket{class=\"sync\",le=\"0.100\"} 1",
+            "alphorn_request_seconds_bucket{class=\"sync\",le=\"+Inf\"} 2",
         ] {
             assert!(page.lines().any(|found| found == line), "{line}\nis not in\n{page}");
         }
