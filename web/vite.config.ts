@@ -13,7 +13,7 @@ const proxy = Object.fromEntries(
     ]),
 );
 
-/** The same policy as in `crates/alphorn-web`. */
+/** The same policy as in `crates/client/web`. */
 const policy = [
     "default-src 'none'",
     "script-src 'self' 'wasm-unsafe-eval'",

@@ -234,7 +234,7 @@ export function nextVersion() {
     return { folder, settings, entry: renamed.get(entry) };
 }
 
-/** The same policy as in `crates/alphorn-web`. */
+/** The same policy as in `crates/client/web`. */
 function policy(addresses) {
     const self = [
         "script-src 'self' 'wasm-unsafe-eval'",

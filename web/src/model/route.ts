@@ -27,7 +27,7 @@ export type Route =
 
 export type Page = Route["page"];
 
-/** The first path segments of the client. `crates/alphorn-web` contains the same list. */
+/** The first path segments of the client. `crates/client/web` contains the same list. */
 export const CLIENT_PATHS = [
     "chats",
     "alerts",

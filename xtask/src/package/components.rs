@@ -49,7 +49,7 @@ fn font(checkout: &Checkout) -> Component {
         licence: Some("Bitstream-Vera".to_owned()),
         checksum: None,
         dependencies: BTreeSet::new(),
-        folder: Some(checkout.root().join("crates/alphorn-cases/font")),
+        folder: Some(checkout.root().join("crates/compliance/cases/font")),
     }
 }
 

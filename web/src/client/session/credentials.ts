@@ -19,7 +19,7 @@ export interface UnlockCredentials {
     pairing?: string;
 }
 
-/** The server's sign-in pages use the same names: crates/alphorn-signin/src/pages/script.js. */
+/** The server's sign-in pages use the same names: crates/identity/signin/src/pages/script.js. */
 export const KEYRING = "io.alphorn.keyring";
 export const PASSKEY_CHANNEL = "alphorn-passkeys";
 const DETOUR_ENTRY = "alphorn-credentials";

@@ -4,7 +4,7 @@ use std::path::Path;
 
 #[test]
 fn the_document_is_up_to_date() {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/admin-api.openapi.json");
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../docs/admin-api.openapi.json");
     let settings = serde_json::to_string_pretty(&crate::document()).unwrap() + "\n";
     if std::env::var_os("ALPHORN_WRITE_DOCS").is_some() {
         std::fs::write(&path, &settings).unwrap();

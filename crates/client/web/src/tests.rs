@@ -97,7 +97,7 @@ async fn pages_can_access_only_the_nodes() {
 
 #[test]
 fn the_client_paths_match_the_web_clients_routes() {
-    let routes = include_str!("../../../web/src/model/route.ts");
+    let routes = include_str!("../../../../web/src/model/route.ts");
     let list = routes.split_once("export const CLIENT_PATHS").unwrap().1.split_once(';').unwrap().0;
     let listed: Vec<&str> = list.split('"').skip(1).step_by(2).collect();
     assert_eq!(listed, CLIENT_PATHS);

@@ -57,7 +57,7 @@ mod tests {
 
     #[test]
     fn the_package_knows_its_feature_level() {
-        let script = include_str!("../../../packaging/debian/preinst");
+        let script = include_str!("../../../../packaging/debian/preinst");
         assert!(script.contains(&format!("\nhighest_level={FEATURE_LEVEL}\n")));
     }
 }
