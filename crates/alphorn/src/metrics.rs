@@ -54,7 +54,7 @@ pub(crate) struct Metrics {
     /// The last known status of backups.
     pub(crate) backup: parking_lot::Mutex<alphorn_backup::Status>,
     /// The last known status of the journal of archived rooms.
-    pub(crate) room_journal: parking_lot::Mutex<alphorn_journal::Status>,
+    pub(crate) room_journal: parking_lot::Mutex<alphorn_room_journal::Status>,
     /// The channels of alerts, and push gateways.
     pub(crate) channels: channels::ChannelMetrics,
     /// The state of LDAP and SCIM.

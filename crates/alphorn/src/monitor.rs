@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use alphorn_engine::{Engine, supervise};
 use alphorn_model::{Clock as _, SystemClock};
-use alphorn_operation::{Histories, History, HistorySource, Reading, SAMPLE_INTERVAL};
+use alphorn_monitoring::{Histories, History, HistorySource, Reading, SAMPLE_INTERVAL};
 use axum::routing::post;
 use axum::{Json, Router};
 use futures_util::FutureExt as _;

@@ -1,11 +1,11 @@
 //! Starts the moves of accounts between sites.
 
+use alphorn_account_moves::{Moves, Options};
 use alphorn_cluster::Members;
 use alphorn_engine::budget::Rate;
 use alphorn_http::App;
 use alphorn_log::jetstream::leases::Leases;
 use alphorn_model::ServerName;
-use alphorn_moves::{Moves, Options};
 use axum::Router;
 
 use crate::background::start_on_one_node;

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use alphorn_alerts::Alerts;
 use alphorn_cluster::Members;
-use alphorn_journal::Journal;
 use alphorn_log::jetstream::leases::Leases;
 use alphorn_media::MediaRepository;
 use alphorn_model::{ErrorCode, Refusal};
+use alphorn_room_journal::Journal;
 use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Response};

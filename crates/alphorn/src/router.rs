@@ -30,10 +30,10 @@ pub(crate) struct Subsystems {
     pub(crate) calls: Option<Calls>,
     pub(crate) alerts: Alerts,
     pub(crate) federation: Arc<Federation>,
-    pub(crate) histories: alphorn_operation::HistorySource,
+    pub(crate) histories: alphorn_monitoring::HistorySource,
     pub(crate) backups: alphorn_backup::Backups,
-    pub(crate) room_journal: alphorn_journal::Journal,
-    pub(crate) drills: alphorn_drill::Drills,
+    pub(crate) room_journal: alphorn_room_journal::Journal,
+    pub(crate) drills: alphorn_self_drill::Drills,
 }
 
 /// Creates the router of the API.
@@ -91,14 +91,15 @@ pub(crate) fn router(
         federation_routes.merge(alphorn_alerts::site_routes(alerts.clone())),
     );
     let routes = routes.merge(appservices.routes()).merge(federation_routes);
-    let routes = routes.merge(alphorn_operation::routes(histories)).merge(alphorn_backup::routes(backups));
-    let routes = routes.merge(alphorn_journal::routes(room_journal.clone()));
+    let routes = routes.merge(alphorn_monitoring::routes(histories)).merge(alphorn_backup::routes(backups));
+    let routes = routes.merge(alphorn_room_journal::routes(room_journal.clone()));
     let routes = routes.merge(alphorn_cases::routes(Arc::new(room_journal)));
     let push_server = crate::push::start(config, &app, alerts.clone(), members);
     metrics.set_push_server(push_server.statistics());
     let routes = routes.merge(alphorn_push_server::routes(push_server));
-    let routes = routes.merge(alphorn_alerts::routes(alerts.clone())).merge(alphorn_drill::routes(drills));
-    let routes = routes.merge(alphorn_compliance::routes(Arc::clone(&media))).merge(evidence.routes(&app));
+    let routes =
+        routes.merge(alphorn_alerts::routes(alerts.clone())).merge(alphorn_self_drill::routes(drills));
+    let routes = routes.merge(alphorn_holds::routes(Arc::clone(&media))).merge(evidence.routes(&app));
     let routes = routes.merge(crate::remote_data::start(config, &app, media, members)?);
     let routes = routes.merge(alphorn_approvals::routes(alphorn_approvals::Settings {
         base_url: app.config().public_base_url.clone(),

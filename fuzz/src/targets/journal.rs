@@ -1,6 +1,6 @@
 //! What the journal reads from its target, from a timestamp authority, and from an export.
 
-use alphorn_journal_format::{
+use alphorn_room_journal_format::{
     ChainEnd, ChainState, Disposal, Entry, FileContent, Hash, Head, HeadFile, Kind, PeriodCheck, ProvenEntry,
     Segment, SegmentBuilder, SigningKey, timestamp,
 };

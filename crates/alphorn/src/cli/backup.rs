@@ -118,7 +118,7 @@ pub(crate) struct RestoreOptions {
 pub(crate) struct RestoreTime(pub(crate) Option<TimestampMs>);
 
 pub(super) fn time(text: &str) -> Result<TimestampMs, &'static str> {
-    alphorn_target::parse_time(text)
+    alphorn_object_storage::parse_time(text)
         .ok_or("expected a time with its offset from UTC, such as 2027-01-14T09:30:00+01:00")
 }
 

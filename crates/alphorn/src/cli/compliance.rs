@@ -1,6 +1,6 @@
 //! Definition of `alphorn role`, `alphorn hold` and `alphorn class`.
 
-use alphorn_compliance::ExportCursor;
+use alphorn_holds::ExportCursor;
 use clap::Subcommand;
 use serde::{Deserialize, Serialize};
 

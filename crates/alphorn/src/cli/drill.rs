@@ -1,6 +1,6 @@
 //! The commands for self-drills.
 
-use alphorn_drill::Kind;
+use alphorn_self_drill::Kind;
 use clap::{Args, Subcommand};
 
 /// Commands for self-drills.

@@ -1,6 +1,6 @@
 //! `alphorn journal`
 
-use alphorn_journal_format::{Hash, PublicKey};
+use alphorn_room_journal_format::{Hash, PublicKey};
 use clap::{Subcommand, value_parser};
 
 /// The journal of archived rooms.

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use alphorn_backup::{Alarm, KeyFile, NewKeys, PlanRequest, Status};
 use alphorn_model::{ErrorCode, SystemEntropy, alert::Language};
-use alphorn_target::format_time;
+use alphorn_object_storage::format_time;
 use anyhow::Context as _;
 
 use self::location::{absolute, s3_access};

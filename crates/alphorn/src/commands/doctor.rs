@@ -10,7 +10,7 @@ mod proxy;
 mod sites;
 pub(super) mod upgrade;
 
-use alphorn_operation::support::Filter;
+use alphorn_monitoring::support::Filter;
 use serde::Serialize;
 use serde_json::json;
 

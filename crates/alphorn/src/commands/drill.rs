@@ -5,8 +5,10 @@ mod promote;
 use std::path::Path;
 use std::time::Duration;
 
-use alphorn_drill::{DrillResult, Kind, Outcome, Plan, PlanChange, Readiness, Slot, Status, result_sentence};
 use alphorn_model::alert::Language;
+use alphorn_self_drill::{
+    DrillResult, Kind, Outcome, Plan, PlanChange, Readiness, Slot, Status, result_sentence,
+};
 use anyhow::Context as _;
 use serde::de::DeserializeOwned;
 use serde_json::json;

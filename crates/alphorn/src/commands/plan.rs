@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use alphorn_model::{Clock as _, SystemClock, TimestampMs};
-use alphorn_operation::{Outlook, Storage, StoragePlan};
+use alphorn_monitoring::{Outlook, Storage, StoragePlan};
 use serde_json::json;
 use time::OffsetDateTime;
 
@@ -30,7 +30,7 @@ pub(super) fn measurements(data_dir: &Path) -> anyhow::Result<Measurements> {
 
 /// `alphorn plan`
 pub(crate) fn plan(config: &Config, output: Output) -> anyhow::Result<()> {
-    let plans = alphorn_operation::plan(&measurements(&config.data_dir)?.histories, SystemClock.now_ms());
+    let plans = alphorn_monitoring::plan(&measurements(&config.data_dir)?.histories, SystemClock.now_ms());
     anyhow::ensure!(
         !plans.is_empty(),
         "{} contains no measurements: the server takes them while it runs",

@@ -1,9 +1,9 @@
 //! `alphorn journal`: the commands of the journal of archived rooms.
 
-use alphorn_journal::{PlanRequest, Status, Verification};
-use alphorn_journal_format::{Hash, PublicKey};
 use alphorn_model::alert::Language;
-use alphorn_target::format_time;
+use alphorn_object_storage::format_time;
+use alphorn_room_journal::{PlanRequest, Status, Verification};
+use alphorn_room_journal_format::{Hash, PublicKey};
 use anyhow::Context as _;
 
 use super::Output;
@@ -57,7 +57,7 @@ async fn verify(
         }
     };
     let (access, expected) = (s3_access(&location)?, [expected, last_head].into_iter().flatten().collect());
-    let verified = Box::pin(alphorn_journal::verify(&location, access.as_ref(), key, expected)).await;
+    let verified = Box::pin(alphorn_room_journal::verify(&location, access.as_ref(), key, expected)).await;
     // The message already contains its cause.
     verified.map_err(|error| anyhow::anyhow!("{error}"))
 }

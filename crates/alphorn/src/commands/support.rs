@@ -1,5 +1,5 @@
 //! `alphorn support`: a file for those who help an operator. It never opens the database, and
-//! `alphorn_operation::support` decides what it contains of everything else.
+//! `alphorn_monitoring::support` decides what it contains of everything else.
 
 mod parts;
 mod sources;
@@ -10,7 +10,7 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::Path;
 
 use alphorn_model::{SystemEntropy, secret};
-use alphorn_operation::support::{Filter, pseudonym};
+use alphorn_monitoring::support::{Filter, pseudonym};
 use anyhow::Context as _;
 use serde_json::{Map, Value, json};
 use zip::ZipWriter;

@@ -4,11 +4,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use alphorn_alerts::{CheckResult, OnCheck, WatchSettings, WatchState, Watcher};
-use alphorn_drill::{Judge, JudgeSettings};
 use alphorn_egress::{Destinations, Egress};
 use alphorn_evidence::{Probe, ProbeResult, Recorder, RecorderSettings};
 use alphorn_model::phone;
 use alphorn_model::{Clock as _, SystemClock};
+use alphorn_self_drill::{Judge, JudgeSettings};
 use anyhow::Context as _;
 
 use crate::alerts::{email_route, sms_route};

@@ -1,6 +1,6 @@
 //! Requests about the journal of archived rooms, which only a running server executes.
 
-use alphorn_journal::PlanRequest;
+use alphorn_room_journal::PlanRequest;
 use serde::{Deserialize, Serialize};
 
 /// The path of requests on the control socket.

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use alphorn_client_calls::Calls;
 use alphorn_cluster::{DRILL_HOLDER, Machines, Maintenance, Members, Obstacle};
-use alphorn_drill::{ClusterView, Kind, Machine, NodeView, StandbyView};
+use alphorn_self_drill::{ClusterView, Kind, Machine, NodeView, StandbyView};
 use futures_util::{FutureExt as _, future::BoxFuture};
 use rustix::process::{Signal, getpid, kill_process};
 use tokio::sync::Notify;

@@ -38,7 +38,7 @@ pub(crate) fn undo(data_dir: &Path) {
 pub(super) async fn wait_for_end(data_dir: &Path) {
     let duration_ms =
         read_text(&path(data_dir, FILE)).ok().flatten().and_then(|text| text.parse::<u64>().ok());
-    let duration_ms = duration_ms.unwrap_or(0).min(alphorn_drill::LIMIT_MS_MAX);
+    let duration_ms = duration_ms.unwrap_or(0).min(alphorn_self_drill::LIMIT_MS_MAX);
     tracing::warn!(duration_ms, "a drill has killed the NATS server");
     let end = Instant::now() + Duration::from_millis(duration_ms);
     while is_active(data_dir) && Instant::now() < end {

@@ -2,7 +2,7 @@
 //! waits for a disk or a log server that hangs.
 
 use alphorn_cluster::ReplicaCount;
-use alphorn_operation::Storage;
+use alphorn_monitoring::Storage;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::registry::Registry;

@@ -1,6 +1,6 @@
 //! Metrics of the journal of archived rooms. All nodes report the same values, which are 0 without a plan.
 
-use alphorn_journal::{Alarm, Status};
+use alphorn_room_journal::{Alarm, Status};
 use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::registry::Registry;
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use alphorn_cluster::{Members, NodeStatus, count_replicas};
 use alphorn_log::jetstream::State;
 use alphorn_model::{Clock as _, SystemClock};
-use alphorn_operation::Storage;
+use alphorn_monitoring::Storage;
 use serde_json::Value;
 
 use crate::certificates::Certificates;

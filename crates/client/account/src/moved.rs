@@ -1,4 +1,4 @@
-//! Accounts that have moved to another site (`docs/decisions/0077`). Only `alphorn-moves` sets their data.
+//! Accounts that have moved to another site (`docs/decisions/0077`). Only `alphorn-account-moves` sets their data.
 
 use alphorn_engine::ReadError;
 use alphorn_model::Refusal;

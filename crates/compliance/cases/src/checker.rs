@@ -1,10 +1,10 @@
 //! Checks the approvals of a case, and that the entries after them are exactly those of its rooms and its period.
 
 use alphorn_domain::jws::{Flaw, ensure};
-use alphorn_journal_format::{
+use alphorn_model::TimestampMs;
+use alphorn_room_journal_format::{
     ChainState, Entry, FileContent, Head, Kind, PeriodCheck, ProvenEntry, Signed, timestamp,
 };
-use alphorn_model::TimestampMs;
 use serde::{Deserialize, Serialize};
 
 use crate::{

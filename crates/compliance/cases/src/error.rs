@@ -2,7 +2,7 @@
 
 use alphorn_archive_keys::KeyError;
 use alphorn_domain::jws::Flaw;
-use alphorn_journal_format::FormatError;
+use alphorn_room_journal_format::FormatError;
 
 /// An error of the commands that need no server.
 #[derive(Debug, thiserror::Error)]

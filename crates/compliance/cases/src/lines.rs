@@ -4,8 +4,8 @@ use std::io::{BufRead, Read as _};
 
 use alphorn_archive_keys::SealedKey;
 use alphorn_domain::jws::{Flaw, ensure};
-use alphorn_journal_format::{ProvenEntry, Signed};
 use alphorn_model::{approval::Jws, json};
+use alphorn_room_journal_format::{ProvenEntry, Signed};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use serde::{Deserialize, Serialize};
 

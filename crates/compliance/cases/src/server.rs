@@ -10,8 +10,8 @@ use std::sync::Arc;
 use alphorn_http::{
     ApiBuilder, ApiError, App, Path, PersonClient, Result, download_response, openapi::Empty,
 };
-use alphorn_journal_format::Source;
 use alphorn_model::{Refusal, approval::Jws};
+use alphorn_room_journal_format::Source;
 use axum::{Extension, Router, body::Body, extract::FromRequestParts, response::Response, routing::get};
 use futures_util::stream;
 use http::{Method, request::Parts};

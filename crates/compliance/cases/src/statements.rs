@@ -5,8 +5,8 @@ use std::collections::HashSet;
 use alphorn_domain::jws::{
     Flaw, Purpose, check_signature, decode, ensure, is_id, is_visible, only_signature, parse, sha256,
 };
-use alphorn_journal_format::PublicKey;
 use alphorn_model::{OwnedRoomId, TimestampMs, approval::Jws};
+use alphorn_room_journal_format::PublicKey;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

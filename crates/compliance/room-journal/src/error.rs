@@ -1,8 +1,8 @@
 //! Why the journal cannot be written or read.
 
-use alphorn_journal_format::{FormatError, SourceError};
 use alphorn_model::Refusal;
-use alphorn_target::TargetError;
+use alphorn_object_storage::TargetError;
+use alphorn_room_journal_format::{FormatError, SourceError};
 
 /// Why the journal cannot be written or read. Messages contain no secrets and no content.
 #[derive(Debug, thiserror::Error)]

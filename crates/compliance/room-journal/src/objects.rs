@@ -1,7 +1,7 @@
 //! The objects in the journal's target: their names, and reading them with their signatures checked.
 
-use alphorn_journal_format::{Disposal, Hash, HeadFile, PublicKey, Segment};
-use alphorn_target::{Layout, S3Access, Target};
+use alphorn_object_storage::{Layout, S3Access, Target};
+use alphorn_room_journal_format::{Disposal, Hash, HeadFile, PublicKey, Segment};
 
 use crate::error::{JournalError, Result, blocking};
 

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use alphorn_engine::Engine;
 use alphorn_model::{TimestampMs, fact::JOURNAL_SETTING};
+use alphorn_object_storage::{S3Access, Target};
 use alphorn_store::{AuditEntry, AuditFilter, Reader, StoreError};
-use alphorn_target::{S3Access, Target};
 use serde::{Deserialize, Serialize};
 
 use crate::error::{JournalError, Result};

@@ -3,12 +3,12 @@
 use std::{sync::Arc, time::Duration};
 
 use alphorn_engine::{AdministratorAlerts, Cursors, Engine, OtherClocks};
-use alphorn_journal_format::SigningKey;
 use alphorn_media::storage::Storage;
 use alphorn_model::{
     Aggregate, Fact,
     fact::{Actor, AdministrationFact, AuditAction, JOURNAL_SETTING},
 };
+use alphorn_room_journal_format::SigningKey;
 use serde_json::Map;
 use tokio::sync::Notify;
 

@@ -13,9 +13,9 @@ use std::time::Duration;
 
 use alphorn_egress::{Destinations, Egress};
 use alphorn_engine::Engine;
-use alphorn_journal_format::SigningKey;
 use alphorn_media::storage::Storage;
 use alphorn_model::{Aggregate, Fact, TimestampMs, fact::ComplianceFact};
+use alphorn_room_journal_format::SigningKey;
 use alphorn_store::StoredSegment;
 
 use crate::{

@@ -1,9 +1,9 @@
 //! Reads entries with their proofs for exports. The store's index names the segments, so no other segment is read.
 
-use alphorn_journal_format::{
+use alphorn_model::Position;
+use alphorn_room_journal_format::{
     ChainState, Hash, Kind, Page, PageQuery, PublicKey, Segment, Signed, Source, SourceFuture,
 };
-use alphorn_model::Position;
 
 use crate::{
     CLOCK_ERROR_MS,

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use alphorn_engine::Cursors;
-use alphorn_journal_format::PublicKey;
 use alphorn_model::TimestampMs;
+use alphorn_room_journal_format::PublicKey;
 use alphorn_store::{Reader, StoreError};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -2,10 +2,10 @@
 
 use std::collections::HashMap;
 
-use alphorn_journal_format::{
+use alphorn_object_storage::S3Access;
+use alphorn_room_journal_format::{
     ChainEnd, FileContent, Hash, Hasher, HeadFile, Kind, PublicKey, Segment, timestamp,
 };
-use alphorn_target::S3Access;
 use serde::Serialize;
 
 use crate::{

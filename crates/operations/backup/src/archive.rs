@@ -4,11 +4,11 @@ use std::{fs::File, io::Write as _, os::unix::fs::OpenOptionsExt as _, path::Pat
 
 use alphorn_media::{BlobKey, PutError, storage::Storage};
 use alphorn_model::{Seq, TimestampMs};
+use alphorn_object_storage::format_time;
 use alphorn_store::{
     MediaRow,
     maintenance::{self, RawRecord},
 };
-use alphorn_target::format_time;
 use bytes::Bytes;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use serde::{Deserialize, Serialize};

@@ -1,8 +1,8 @@
 //! Why a backup, restore or rehearsal failed.
 
 use alphorn_model::Refusal;
+use alphorn_object_storage::TargetError;
 use alphorn_store::StoreError;
-use alphorn_target::TargetError;
 
 /// Why a backup, restore or rehearsal failed. Messages contain no secrets.
 #[derive(Debug, thiserror::Error)]

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use alphorn_engine::Engine;
 use alphorn_model::{TimestampMs, secret};
+use alphorn_object_storage::S3Access;
 use alphorn_store::{Reader, StoreError};
-use alphorn_target::S3Access;
 use ed25519_dalek::SigningKey;
 use serde::{Deserialize, Serialize};
 

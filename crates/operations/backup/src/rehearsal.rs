@@ -5,8 +5,8 @@ use std::{path::Path, time::Instant};
 
 use alphorn_media::storage::Storage;
 use alphorn_model::{Clock, Entropy, TimestampMs};
+use alphorn_object_storage::format_time;
 use alphorn_store::maintenance;
-use alphorn_target::format_time;
 
 use crate::{
     archive::{Archive, Period, RestoredFiles, RestoredLog},

@@ -7,7 +7,7 @@
 use std::io::{Read as _, Write as _};
 
 use age::pq::{Identity, Recipient};
-use alphorn_target::OBJECT_BYTES_MAX;
+use alphorn_object_storage::OBJECT_BYTES_MAX;
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use ed25519_dalek::{Signature, Signer as _, SigningKey, VerifyingKey};
 use flate2::{Compression, read::GzDecoder, write::GzEncoder};

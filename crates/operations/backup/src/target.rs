@@ -2,7 +2,7 @@
 
 use std::ops::Deref;
 
-use alphorn_target::{Layout, S3Access};
+use alphorn_object_storage::{Layout, S3Access};
 
 use crate::{
     error::{BackupError, Result},
@@ -18,12 +18,12 @@ const LAYOUT: Layout =
     Layout { marker: MARKER, file_mode: 0o644, folder_mode: 0o755, open_folder: Some(RESULTS) };
 
 /// A folder or a bucket with backups.
-pub struct Target(alphorn_target::Target);
+pub struct Target(alphorn_object_storage::Target);
 
 impl Deref for Target {
-    type Target = alphorn_target::Target;
+    type Target = alphorn_object_storage::Target;
 
-    fn deref(&self) -> &alphorn_target::Target {
+    fn deref(&self) -> &alphorn_object_storage::Target {
         &self.0
     }
 }
@@ -32,7 +32,7 @@ impl Target {
     /// Returns true if a location is the URL of a bucket.
     #[must_use]
     pub fn is_bucket(location: &str) -> bool {
-        alphorn_target::Target::is_bucket(location)
+        alphorn_object_storage::Target::is_bucket(location)
     }
 
     /// Prepares access to a folder, or to `https://HOST/BUCKET/PREFIX`.
@@ -40,7 +40,7 @@ impl Target {
     /// # Errors
     /// If the location is invalid, or a bucket lacks its access key.
     pub fn new(location: &str, access: Option<&S3Access>) -> Result<Self> {
-        Ok(Self(alphorn_target::Target::new(location, access, LAYOUT)?))
+        Ok(Self(alphorn_object_storage::Target::new(location, access, LAYOUT)?))
     }
 
     /// Reserves the target for a server. Two servers would delete each other's backups.

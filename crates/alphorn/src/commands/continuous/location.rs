@@ -1,6 +1,6 @@
 //! The target of backups or of the journal, as the command line names it.
 
-use alphorn_target::{S3Access, Target};
+use alphorn_object_storage::{S3Access, Target};
 use anyhow::Context as _;
 
 use crate::config::Environment;

@@ -9,8 +9,8 @@ use alphorn_backup::{
 use alphorn_media::storage::Storage;
 use alphorn_model::data_map::KnownErasure;
 use alphorn_model::{Clock as _, SystemClock, SystemEntropy, TimestampMs, secret};
+use alphorn_object_storage::format_time;
 use alphorn_store::maintenance;
-use alphorn_target::format_time;
 use anyhow::Context as _;
 use serde_json::{Value, json};
 use tokio::runtime::Runtime;

@@ -2,7 +2,7 @@
 
 use alphorn_backup::Alarm;
 use alphorn_model::alert::Language;
-use alphorn_target::format_time;
+use alphorn_object_storage::format_time;
 
 use super::{Finding, machine};
 use crate::commands::continuous::request;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use alphorn_alerts::{ChannelList, ChannelStatus};
 use alphorn_model::alert::Channel;
-use alphorn_target::format_time;
+use alphorn_object_storage::format_time;
 use anyhow::Context as _;
 
 use super::Finding;

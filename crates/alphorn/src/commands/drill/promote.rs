@@ -3,9 +3,9 @@
 use std::path::Path;
 use std::time::Duration;
 
-use alphorn_drill::{CurrentDrill, Kind, Stage, Status};
 use alphorn_log::jetstream::{Cluster, ClusterError};
 use alphorn_model::{Clock as _, SystemClock};
+use alphorn_self_drill::{CurrentDrill, Kind, Stage, Status};
 use anyhow::Context as _;
 
 use super::{Output, report, send};

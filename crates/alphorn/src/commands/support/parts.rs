@@ -3,7 +3,7 @@
 use std::os::unix::fs::MetadataExt as _;
 
 use alphorn_model::{Clock as _, SystemClock};
-use alphorn_operation::support::{self, Filter};
+use alphorn_monitoring::support::{self, Filter};
 use serde_json::{Map, Value, json};
 
 use super::sources;

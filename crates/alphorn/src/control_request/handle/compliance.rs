@@ -1,7 +1,7 @@
 //! Executes `alphorn role`, `alphorn hold` and `alphorn class`.
 
-use alphorn_compliance::Principal;
 use alphorn_engine::Engine;
+use alphorn_holds::Principal;
 use alphorn_model::compliance::{Archiving, Class, ComplianceChange, ComplianceRoles, Hold, Invitees};
 use alphorn_model::{ErrorCode, Refusal, fact::Actor, secret};
 use serde_json::{Value, json};

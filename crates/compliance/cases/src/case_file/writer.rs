@@ -1,8 +1,8 @@
 //! Fills a case file with lines that were checked.
 
 use alphorn_domain::jws::ensure;
-use alphorn_journal_format::FileContent;
 use alphorn_model::text;
+use alphorn_room_journal_format::FileContent;
 use rusqlite::{Connection, OptionalExtension as _};
 use sha2::{Digest as _, Sha256};
 

@@ -10,8 +10,10 @@ use alphorn_archive_keys::{Manifest, Receipt, SealedKey};
 use alphorn_domain::jws::decode;
 use alphorn_engine::ReadError;
 use alphorn_engine::sealed_entries::{REPLACEMENTS_MAX, further_sender_id, replaced_ids};
-use alphorn_journal_format::{ChainState, Entry, FileContent, Kind, Page, PageQuery, ProvenEntry, Signed};
 use alphorn_model::{ErrorCode, Refusal, TimestampMs, approval::State};
+use alphorn_room_journal_format::{
+    ChainState, Entry, FileContent, Kind, Page, PageQuery, ProvenEntry, Signed,
+};
 use alphorn_store::{Reader, StoredCase};
 use tokio::{sync::mpsc, time};
 use zeroize::Zeroizing;

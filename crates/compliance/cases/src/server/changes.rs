@@ -2,12 +2,12 @@
 
 use alphorn_domain::jws::{ensure, only_signature, signer};
 use alphorn_engine::{ReadError, key_chain, master_key};
-use alphorn_journal_format::ChainState;
 use alphorn_model::{
     Fact, Refusal, TimestampMs,
     approval::{Jws, State},
     fact::ComplianceFact,
 };
+use alphorn_room_journal_format::ChainState;
 use alphorn_store::{Reader, StoredCase};
 
 use super::{

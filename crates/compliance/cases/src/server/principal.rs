@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use alphorn_engine::{Engine, ReadError};
-use alphorn_journal_format::{Source, SourceError};
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, Refusal,
     approval::State,
     fact::{Actor, AdministrationFact, AuditAction},
 };
+use alphorn_room_journal_format::{Source, SourceError};
 use alphorn_store::{Reader, StoredCase};
 use tokio::sync::Semaphore;
 

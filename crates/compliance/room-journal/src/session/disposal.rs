@@ -4,8 +4,8 @@
 use std::collections::HashSet;
 
 use alphorn_engine::ReadError;
-use alphorn_journal_format::Disposal;
 use alphorn_model::{Aggregate, Fact, TimestampMs, fact::ComplianceFact};
+use alphorn_room_journal_format::Disposal;
 use alphorn_store::{Reader, StoredClass, StoredSegment};
 
 use super::{Session, YEAR_MS};

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, HashSet};
 
 use alphorn_engine::ReadError;
-use alphorn_journal_format::{ChainEnd, FileContent, Head, Kind, SegmentBuilder};
 use alphorn_model::TimestampMs;
+use alphorn_room_journal_format::{ChainEnd, FileContent, Head, Kind, SegmentBuilder};
 use alphorn_store::{JournalItem, MediaRow, Reader, StoredClass, StoredSegment};
 
 use super::{Session, YEAR_MS};

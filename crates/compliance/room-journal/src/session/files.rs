@@ -1,8 +1,8 @@
 //! Copies the files of a segment, before the segment itself.
 
-use alphorn_journal_format::{FILE_PART_BYTES, FileContent, Hash, Hasher};
 use alphorn_media::{BlobKey, StorageError};
 use alphorn_model::TimestampMs;
+use alphorn_room_journal_format::{FILE_PART_BYTES, FileContent, Hash, Hasher};
 use alphorn_store::MediaRow;
 use futures_util::StreamExt as _;
 

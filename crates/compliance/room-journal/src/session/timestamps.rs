@@ -1,8 +1,8 @@
 //! Fetches a timestamp for each head. Segments never wait for the authority.
 
 use alphorn_egress::Egress;
-use alphorn_journal_format::{Hash, timestamp};
 use alphorn_model::fact::ComplianceFact;
+use alphorn_room_journal_format::{Hash, timestamp};
 use bytes::Bytes;
 use http::{Request, header::CONTENT_TYPE};
 
