@@ -8,6 +8,7 @@ use alphorn_http::{App, Path, RawBody};
 use alphorn_model::{
     ErrorCode, Refusal, TimestampMs,
     alert::{Answer, AnswerWay, Severity},
+    text::escape_markup,
 };
 use alphorn_store::{Alert, Recipient};
 use axum::{
@@ -87,10 +88,6 @@ fn status_of(refusal: &Refusal) -> StatusCode {
     StatusCode::from_u16(refusal.status.unwrap_or(refusal.code.status())).unwrap_or(StatusCode::BAD_REQUEST)
 }
 
-pub(crate) fn escape(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
-}
-
 async fn respond(alerts: &Alerts, token: &str, status: StatusCode) -> Response {
     let (alert, recipient) = match find(alerts, token).await {
         Ok(found) => found,
@@ -108,7 +105,11 @@ async fn respond(alerts: &Alerts, token: &str, status: StatusCode) -> Response {
     page(
         status,
         texts,
-        &format!("<h1>{}</h1><p>{}</p>", escape(&headline(&alert, label)), escape(&lines.join("\n"))),
+        &format!(
+            "<h1>{}</h1><p>{}</p>",
+            escape_markup(&headline(&alert, label)),
+            escape_markup(&lines.join("\n"))
+        ),
     )
 }
 
@@ -119,19 +120,22 @@ fn form(alert: &Alert, recipient: &Recipient, digits: u8, has_failed: bool) -> S
         Severity::Critical => "critical",
         _ => "",
     };
-    let title = escape(&headline(alert, severity_label(texts, plan.severity)));
-    let mut html = format!(r#"<h1 class="{class}">{title}</h1><p>{}</p>"#, escape(&plan.text));
+    let title = escape_markup(&headline(alert, severity_label(texts, plan.severity)));
+    let mut html = format!(r#"<h1 class="{class}">{title}</h1><p>{}</p>"#, escape_markup(&plan.text));
     if has_failed {
         html += &format!(r#"<p role="alert">{}</p>"#, texts.not_recorded);
     } else if let Some(answer) = answer_text(alert, recipient) {
-        html += &format!(r#"<p role="status">✓ {}</p>"#, escape(&texts.labelled(texts.your_answer, answer)));
+        html += &format!(
+            r#"<p role="status">✓ {}</p>"#,
+            escape_markup(&texts.labelled(texts.your_answer, answer))
+        );
     } else if alert.filled {
         html += &format!(r#"<p role="status">{}</p>"#, texts.filled_text);
     }
     html += r#"<form method="post">"#;
     for (number, answer) in (1..).zip(&plan.answers) {
         let input = format!(r#"<input type="radio" name="choice" value="{number}" required>"#);
-        html += &format!(r#"<label class="answer">{input} {}</label>"#, escape(answer));
+        html += &format!(r#"<label class="answer">{input} {}</label>"#, escape_markup(answer));
     }
     let prompt = texts.labelled(texts.type_digits, &format!("<b>{digits}</b>"));
     let input = r#"<input name="digits" inputmode="numeric" maxlength="2" autocomplete="off" required>"#;

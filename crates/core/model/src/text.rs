@@ -1,5 +1,4 @@
-//! Unicode normalisation of passwords, usernames and search terms, so that the same text matches whatever keyboard it
-//! was typed on.
+//! Users' text: its Unicode normalisation, so that it matches whatever keyboard it was typed on, and its escaping.
 
 use std::{borrow::Cow, iter};
 
@@ -10,6 +9,12 @@ const NFC: ComposingNormalizerBorrowed<'static> = ComposingNormalizerBorrowed::n
 const NFKC: ComposingNormalizerBorrowed<'static> = ComposingNormalizerBorrowed::new_nfkc();
 const NFD: DecomposingNormalizerBorrowed<'static> = DecomposingNormalizerBorrowed::new_nfd();
 const NFKD: DecomposingNormalizerBorrowed<'static> = DecomposingNormalizerBorrowed::new_nfkd();
+
+/// Escapes text for HTML and XML, between tags or in double quotes.
+#[must_use]
+pub fn escape_markup(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
+}
 
 /// Normalises a password before it is hashed, to Unicode's NFKC. Some keyboards send a letter and its accent as one
 /// character, others as two. RFC 8265 (`OpaqueString`) demands such a normalisation; Synapse uses NFKC, too.

@@ -1,5 +1,6 @@
 //! The text of a message, as plain text and as HTML. All HTML is created here, from escaped text and fixed tags.
 
+use alphorn_model::text::escape_markup;
 use alphorn_model::text::shorten;
 use serde_json::{Value, json};
 
@@ -17,10 +18,6 @@ pub struct Text {
     mentions_room: bool,
 }
 
-fn escape(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
-}
-
 fn without_controls(text: &str) -> String {
     text.replace('\t', "    ").replace(|character: char| character.is_control() && character != '\n', "")
 }
@@ -28,7 +25,7 @@ fn without_controls(text: &str) -> String {
 impl From<&str> for Text {
     fn from(text: &str) -> Self {
         let plain = without_controls(text);
-        Self { html: escape(&plain).replace('\n', "<br>"), plain, mentions_room: false }
+        Self { html: escape_markup(&plain).replace('\n', "<br>"), plain, mentions_room: false }
     }
 }
 
@@ -46,7 +43,11 @@ impl Text {
 
     pub(crate) fn code_block(code: &str) -> Self {
         let plain = without_controls(code.trim_matches('\n'));
-        Self { html: format!("<pre><code>{}</code></pre>", escape(&plain)), plain, mentions_room: false }
+        Self {
+            html: format!("<pre><code>{}</code></pre>", escape_markup(&plain)),
+            plain,
+            mentions_room: false,
+        }
     }
 
     /// Puts each text that is not blank on a line of its own.
@@ -116,7 +117,7 @@ impl Text {
         }
         let label = if self.is_blank() { url.into() } else { self };
         let plain = if label.plain == url { label.plain } else { format!("{} ({url})", label.plain) };
-        let html = format!("<a href=\"{}\">{}</a>", escape(url), label.html);
+        let html = format!("<a href=\"{}\">{}</a>", escape_markup(url), label.html);
         Self { plain, html, mentions_room: label.mentions_room }
     }
 

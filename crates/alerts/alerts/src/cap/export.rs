@@ -4,13 +4,13 @@ use alphorn_model::{
     Position, Refusal, TimestampMs,
     alert::{Closure, Ending, SERVICE_LOCALPART, Severity},
     cap::CAP_PREFIX,
+    text::escape_markup,
 };
 use alphorn_store::Alert;
 
 use crate::{
     access::require,
     commands::conflict,
-    link_page::escape,
     principal::Principal,
     schedule::format_utc,
     texts::{IncidentTexts, Texts},
@@ -31,7 +31,7 @@ fn elements(elements: &[(&str, &str)]) -> String {
     let is_forbidden = |c: char| (c.is_control() && c != '\n') || matches!(c, '\u{fffe}' | '\u{ffff}');
     let mut xml = String::new();
     for &(name, text) in elements.iter().filter(|(_, text)| !text.is_empty()) {
-        xml.extend(["<", name, ">", &escape(&text.replace(is_forbidden, " ")), "</", name, ">\n"]);
+        xml.extend(["<", name, ">", &escape_markup(&text.replace(is_forbidden, " ")), "</", name, ">\n"]);
     }
     xml
 }

@@ -1,6 +1,6 @@
 //! The closing report of an incident.
 
-use alphorn_model::{Refusal, TimestampMs};
+use alphorn_model::{Refusal, TimestampMs, text::escape_markup};
 use alphorn_store::Incident;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -11,8 +11,8 @@ use super::{
     views::{IncidentContent, content},
 };
 use crate::{
-    commands::conflict, link_page::escape, people::Person, principal::Principal, report::cell,
-    schedule::format_utc, texts::IncidentTexts,
+    commands::conflict, people::Person, principal::Principal, report::cell, schedule::format_utc,
+    texts::IncidentTexts,
 };
 
 const STYLE: &str = "body{font:15px/1.4 system-ui,sans-serif;max-width:70em;margin:2em auto;padding:0 1em}\
@@ -108,7 +108,7 @@ fn csv(sections: [Section; 4]) -> String {
 
 fn html(incident: &Incident, sections: [Section; 4]) -> String {
     let (texts, title) =
-        (IncidentTexts::of(incident.opening.template.language), escape(&heading(&incident.opening)));
+        (IncidentTexts::of(incident.opening.template.language), escape_markup(&heading(&incident.opening)));
     let mut html = format!(
         "<!doctype html>\n<html lang=\"{}\"><meta charset=\"utf-8\"><title>{title}</title>\n\
          <style>{STYLE}</style>\n<h1>{title}</h1>\n",
@@ -123,7 +123,7 @@ fn html(incident: &Incident, sections: [Section; 4]) -> String {
             "</thead>\n",
         ]);
         for row in rows {
-            html.extend(["<tr><td>", &row.map(|text| escape(&text)).join("<td>"), "</tr>\n"]);
+            html.extend(["<tr><td>", &row.map(|text| escape_markup(&text)).join("<td>"), "</tr>\n"]);
         }
         html.push_str("</table>\n");
     }

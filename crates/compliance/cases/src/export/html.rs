@@ -1,5 +1,7 @@
 //! Pages to read and print. They have no scripts, load nothing, and show the markup of messages as text.
 
+use alphorn_model::text::escape_markup;
+
 use super::{
     FILES,
     transcript::{Item, Transcript, room_title},
@@ -16,12 +18,8 @@ const STYLE: &str = "body{font:15px/1.45 sans-serif;max-width:60em;margin:2em au
     th{width:14em;font-weight:normal}p{margin:0 0 .3em}.note{font-style:italic;color:#8a3b00}\
     blockquote{margin:0;padding-left:.6em;border-left:3px solid #bbb;white-space:pre-wrap;unicode-bidi:plaintext}";
 
-fn escape(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
-}
-
 fn document(title: &str, body: &str) -> String {
-    let title = escape(title);
+    let title = escape_markup(title);
     format!(
         "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n\
          <meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'\">\n\
@@ -32,16 +30,16 @@ fn document(title: &str, body: &str) -> String {
 
 fn row(Item { number, time_ms, sender, notes, lines, file }: &Item) -> String {
     let mut parts: Vec<String> =
-        notes.iter().map(|note| format!("<p class=\"note\">{}</p>", escape(note))).collect();
+        notes.iter().map(|note| format!("<p class=\"note\">{}</p>", escape_markup(note))).collect();
     if !lines.is_empty() {
-        parts.push(format!("<blockquote>{}</blockquote>", escape(&lines.join("\n"))));
+        parts.push(format!("<blockquote>{}</blockquote>", escape_markup(&lines.join("\n"))));
     }
     parts.extend(
         file.iter().map(|file| format!("<p><a href=\"../{FILES}/{0}\">{FILES}/{0}</a></p>", file.name)),
     );
     format!(
         "<tr id=\"n{number}\"><th scope=\"row\"><b>{}</b><br>{}<br>no. {number}</th><td>{}</td></tr>\n",
-        escape(sender),
+        escape_markup(sender),
         utc_time(*time_ms),
         parts.concat()
     )
@@ -49,7 +47,7 @@ fn row(Item { number, time_ms, sender, notes, lines, file }: &Item) -> String {
 
 pub(super) fn page(request: &Request, transcript: &Transcript) -> String {
     let rows: String = transcript.items.iter().map(row).collect();
-    let case = escape(&request.id);
+    let case = escape_markup(&request.id);
     let body = format!(
         "<p><a href=\"../index.html\">Case {case}</a>. All times are UTC. The journal also numbers room keys, so numbers can be left out here.</p>\n<table>\n{rows}</table>\n"
     );
@@ -73,7 +71,7 @@ pub(super) fn index(Summary { coverage, contents }: &Summary, transcripts: &[(us
         ("Digest", contents.digest.clone()),
     ];
     let fact = |(name, value): &(&str, String)| {
-        format!("<tr><th scope=\"row\">{name}</th><td>{}</td></tr>\n", escape(&one_line(value)))
+        format!("<tr><th scope=\"row\">{name}</th><td>{}</td></tr>\n", escape_markup(&one_line(value)))
     };
     let mut parts = vec![format!(
         "<p>This page proves nothing by itself. README.txt says how to verify the export.</p>\n<table>\n{}</table>\n",
@@ -82,7 +80,7 @@ pub(super) fn index(Summary { coverage, contents }: &Summary, transcripts: &[(us
     for (place, room) in (1..).zip(&coverage.rooms) {
         parts.push(format!(
             "<h2>{}</h2>\n<p>Events: {}</p>\n",
-            escape(&room_title(request, place)),
+            escape_markup(&room_title(request, place)),
             room.events
         ));
         let limits = room.limits(request.until_ms);

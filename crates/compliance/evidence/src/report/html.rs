@@ -1,5 +1,7 @@
 //! A report as a page for reading and printing. It loads nothing, and has no scripts.
 
+use alphorn_model::text::escape_markup;
+
 use super::{
     Report,
     line::{Basis, Line},
@@ -15,10 +17,6 @@ const INTRODUCTION: &str = "Each section is about something that an auditor may 
                             The report says what was measured, what a named person declared, and what nobody checked. \
                             It does not say whether the organisation meets a law or standard. \
                             <code>alphorn evidence verify</code> checks the signature in the last line of this file.";
-
-fn escape(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;")
-}
 
 fn section(line: &Line) -> String {
     let people = line.people.join(", ");
@@ -39,15 +37,15 @@ fn section(line: &Line) -> String {
         ("Records", &records),
         ("Articles", line.articles.unwrap_or_default()),
     ];
-    let mut html = format!("<section><h2>{}</h2><dl>\n", escape(line.statement));
+    let mut html = format!("<section><h2>{}</h2><dl>\n", escape_markup(line.statement));
     for (name, text) in rows.into_iter().filter(|(_, text)| !text.is_empty()) {
-        html.push_str(&format!("<dt>{name}</dt><dd>{}</dd>\n", escape(text)));
+        html.push_str(&format!("<dt>{name}</dt><dd>{}</dd>\n", escape_markup(text)));
     }
     html + "</dl></section>\n"
 }
 
 pub(super) fn render(report: &Report) -> String {
-    let title = escape(&format!("Evidence of {} for the quarter {}", report.server, report.quarter));
+    let title = escape_markup(&format!("Evidence of {} for the quarter {}", report.server, report.quarter));
     let [from, until, issued] = [report.from_ms, report.until_ms, report.issued_at_ms].map(format_time);
     let mut html = format!(
         "<!doctype html>\n<html lang=\"en\"><meta charset=\"utf-8\"><title>{title}</title>\n\

@@ -1,5 +1,7 @@
 //! Converts the markup of Slack and Mattermost to plain text and HTML. Lists, quotations and tables stay plain text.
 
+use alphorn_model::text::escape_markup;
+
 use super::emoji;
 
 /// Longer texts become several events.
@@ -48,10 +50,6 @@ pub(super) fn convert<'a>(text: &str, dialect: Dialect, find: FindPerson<'a>) ->
     (plain, html)
 }
 
-fn escape(text: &str) -> String {
-    text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;").replace('"', "&quot;")
-}
-
 /// Splits a text that starts with `open` into what precedes `close` in the same line, and the rest.
 fn span<'t>(text: &'t str, open: &str, close: &str) -> Option<(&'t str, &'t str)> {
     let text = text.strip_prefix(open)?;
@@ -88,7 +86,7 @@ impl Converter<'_> {
 
     fn literal(&mut self, text: &str) {
         self.plain.push_str(text);
-        self.html.push_str(&escape(text).replace('\n', "<br>"));
+        self.html.push_str(&escape_markup(text).replace('\n', "<br>"));
     }
 
     fn markup(&mut self, plain: &str, html: &str) {
@@ -119,12 +117,15 @@ impl Converter<'_> {
             // In Markdown, the first line names the language.
             let lines = block.split_once('\n').filter(|_| self.dialect == Dialect::Mattermost);
             let code = lines.map_or(block.as_str(), |(_, code)| code).trim_matches('\n');
-            self.markup(&format!("```{block}```"), &format!("<pre><code>{}</code></pre>", escape(code)));
+            self.markup(
+                &format!("```{block}```"),
+                &format!("<pre><code>{}</code></pre>", escape_markup(code)),
+            );
             return Some(rest);
         }
         let (code, rest) = span(text, "`", "`")?;
         let code = self.unescape(code);
-        self.markup(&format!("`{code}`"), &format!("<code>{}</code>", escape(&code)));
+        self.markup(&format!("`{code}`"), &format!("<code>{}</code>", escape_markup(&code)));
         Some(rest)
     }
 
@@ -189,7 +190,10 @@ impl Converter<'_> {
         let is_label = address.trim_start_matches("mailto:") == label;
         let plain = if is_label { label.to_owned() } else { format!("{label} ({address})") };
         if ["https://", "http://", "mailto:"].iter().any(|scheme| address.starts_with(scheme)) {
-            self.markup(&plain, &format!("<a href=\"{}\">{}</a>", escape(address), escape(label)));
+            self.markup(
+                &plain,
+                &format!("<a href=\"{}\">{}</a>", escape_markup(address), escape_markup(label)),
+            );
         } else {
             self.literal(&plain);
         }
@@ -205,7 +209,10 @@ impl Converter<'_> {
 
     fn mention(&mut self, id: &str) -> Option<()> {
         let (user, name) = (self.find)(id)?;
-        self.markup(name, &format!("<a href=\"https://matrix.to/#/{}\">{}</a>", escape(user), escape(name)));
+        self.markup(
+            name,
+            &format!("<a href=\"https://matrix.to/#/{}\">{}</a>", escape_markup(user), escape_markup(name)),
+        );
         Some(())
     }
 }
