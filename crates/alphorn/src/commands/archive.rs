@@ -71,7 +71,7 @@ fn read_all(source: &mut File, mut sink: impl FnMut(&[u8]) -> io::Result<()>) ->
         sink(piece)?;
         bytes += u64::try_from(piece.len()).unwrap_or(u64::MAX);
     }
-    let sha256 = hash.finalize().iter().map(|byte| format!("{byte:02x}")).collect();
+    let sha256 = hex::encode(hash.finalize());
     Ok(FileEntry { bytes, sha256 })
 }
 

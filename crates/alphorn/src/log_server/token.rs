@@ -72,7 +72,7 @@ pub(super) struct Permission {
 }
 
 fn file(data_dir: &Path, secret: &str) -> PathBuf {
-    let hash = Sha256::digest(secret).iter().map(|byte| format!("{byte:02x}")).collect::<String>();
+    let hash = hex::encode(Sha256::digest(secret));
     path(data_dir, FOLDER).join(hash)
 }
 

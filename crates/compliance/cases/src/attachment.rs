@@ -56,8 +56,7 @@ impl Attachment {
     /// Returns the cipher for an upload with this hash, unless the message names another hash or has no valid key.
     pub(crate) fn cipher(&self, upload_sha256: &str) -> Option<Cipher> {
         let Some(file) = &self.encryption else { return Some(Cipher(None)) };
-        let hash: String =
-            decode::<32>(&file["hashes"]["sha256"])?.iter().map(|byte| format!("{byte:02x}")).collect();
+        let hash: String = hex::encode(decode::<32>(&file["hashes"]["sha256"])?);
         let (key, iv) = (decode::<32>(&file["key"]["k"])?, decode::<16>(&file["iv"])?);
         // Clients count in the last 64 bits, and `openssl` in all 128. Both agree unless those 64 bits overflow.
         (hash == upload_sha256 && iv[8] < 0x80)

@@ -43,11 +43,6 @@ impl Hasher {
     }
 }
 
-pub(crate) fn to_hex(bytes: &[u8]) -> String {
-    let digits = bytes.iter().flat_map(|byte| [byte >> 4, byte & 15]);
-    digits.filter_map(|digit| char::from_digit(digit.into(), 16)).collect()
-}
-
 /// Accepts only lower case, so that each value has one text.
 pub(crate) fn from_hex<const N: usize>(text: &str) -> Result<[u8; N]> {
     let digit = |digit: &u8| match digit {
@@ -63,7 +58,7 @@ pub(crate) fn from_hex<const N: usize>(text: &str) -> Result<[u8; N]> {
 
 impl fmt::Display for Hash {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&to_hex(&self.0))
+        formatter.write_str(&hex::encode(self.0))
     }
 }
 
@@ -77,7 +72,7 @@ impl FromStr for Hash {
 
 impl From<Hash> for String {
     fn from(hash: Hash) -> Self {
-        to_hex(&hash.0)
+        hex::encode(hash.0)
     }
 }
 

@@ -5,11 +5,7 @@ use std::{fmt, str::FromStr};
 use ed25519_dalek::{Signature, Signer as _, VerifyingKey};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-use crate::{
-    FormatError, Hash, Result, ensure,
-    hash::{from_hex, to_hex},
-    invalid, parse_line, to_line,
-};
+use crate::{FormatError, Hash, Result, ensure, hash::from_hex, invalid, parse_line, to_line};
 
 const HEAD: &str = "alphorn.journal.head.v1";
 const CHAIN: &str = "alphorn.journal.chain.v1";
@@ -25,7 +21,7 @@ pub struct PublicKey(pub [u8; 32]);
 
 impl fmt::Display for PublicKey {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.write_str(&to_hex(&self.0))
+        formatter.write_str(&hex::encode(self.0))
     }
 }
 
@@ -39,7 +35,7 @@ impl FromStr for PublicKey {
 
 impl From<PublicKey> for String {
     fn from(key: PublicKey) -> Self {
-        to_hex(&key.0)
+        hex::encode(key.0)
     }
 }
 
@@ -70,7 +66,7 @@ impl SigningKey {
 
     fn sign(&self, kind: &str, body: &impl Serialize) -> Result<Signed> {
         let text = to_line(&Statement { kind: kind.to_owned(), body })?;
-        Ok(Signed { signature: to_hex(&self.0.sign(text.as_bytes()).to_bytes()), text })
+        Ok(Signed { signature: hex::encode(self.0.sign(text.as_bytes()).to_bytes()), text })
     }
 }
 

@@ -21,7 +21,7 @@ impl BlobKey {
     /// Creates a key from random bytes.
     #[must_use]
     pub fn from_random(random: [u8; 16]) -> Self {
-        Self(hex(&random))
+        Self(hex::encode(random))
     }
 
     /// Parses a key.
@@ -52,16 +52,6 @@ impl fmt::Display for BlobKey {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(&self.0)
     }
-}
-
-/// Encodes bytes as lowercase hexadecimal digits.
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    use fmt::Write as _;
-    bytes.iter().fold(String::with_capacity(bytes.len().saturating_mul(2)), |mut text, byte| {
-        // Writing into a String cannot fail.
-        let _ = write!(text, "{byte:02x}");
-        text
-    })
 }
 
 #[cfg(test)]

@@ -103,7 +103,7 @@ fn percent_encode(name: &str) -> String {
             text.push(char::from(byte));
         } else {
             text.push('%');
-            text.push_str(&crate::blob_key::hex(&[byte]).to_ascii_uppercase());
+            text.push_str(&hex::encode_upper([byte]));
         }
     }
     text

@@ -16,7 +16,7 @@ use bytes::Bytes;
 use futures_util::{Stream, StreamExt as _, stream::BoxStream};
 use sha2::{Digest as _, Sha256};
 
-use crate::blob_key::{BlobKey, hex};
+use crate::blob_key::BlobKey;
 
 pub use replicated::{SharedStore, SharedStoreReader};
 
@@ -75,7 +75,7 @@ impl ContentHash {
     /// The hash in lowercase hexadecimal digits.
     #[must_use]
     pub fn to_hex(self) -> String {
-        hex(&self.0)
+        hex::encode(self.0)
     }
 }
 
@@ -302,7 +302,7 @@ impl Storage {
 
     /// Lists at most `count_max` uploads of one of 256 equal shards.
     pub async fn list_blobs(&self, shard: u8, count_max: usize) -> Result<Vec<StoredBlob>, StorageError> {
-        let folder = hex(&[shard]);
+        let folder = hex::encode([shard]);
         let listed = match &self.0 {
             Backend::Local(files) => files.list_below(&folder, count_max).await?,
             Backend::Replicated(replicated) => replicated.files.list_below(&folder, count_max).await?,

@@ -51,7 +51,7 @@ pub(crate) fn digest_matches(connection: &Connection) -> Result<bool> {
 
 /// Returns a digest as hexadecimal text.
 pub(crate) fn encode_hex(digest: &Digest) -> String {
-    digest.iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(digest)
 }
 
 fn decode_hex(text: &str) -> Option<Digest> {

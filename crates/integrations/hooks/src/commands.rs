@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use self::responses::{Invocation, Response};
 use crate::{
-    service::{Hooks, describe_failure, hex, is_active, require_joined, room_name},
+    service::{Hooks, describe_failure, is_active, require_joined, room_name},
     setup::check_text,
 };
 
@@ -114,7 +114,7 @@ async fn post(
     let request = Request::post(hooks.url(&stored.hook)?)
         .header(header::CONTENT_TYPE, "application/x-www-form-urlencoded")
         .header("x-slack-request-timestamp", seconds)
-        .header("x-slack-signature", format!("v0={}", hex(&signature)))
+        .header("x-slack-signature", format!("v0={}", hex::encode(signature)))
         .body(body.into())
         .map_err(|_| "the URL is invalid")?;
     let response = hooks.settings.egress.exchange(request).await.map_err(|error| describe_failure(&error))?;

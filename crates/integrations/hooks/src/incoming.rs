@@ -20,7 +20,7 @@ use subtle::ConstantTimeEq as _;
 use crate::{
     groups,
     listing::{Obstacle, obstacle},
-    service::{Hooks, ID_CHARS, hex, parse_room},
+    service::{Hooks, ID_CHARS, parse_room},
 };
 
 /// Larger bodies take so long to parse that other requests would wait for a thread.
@@ -103,10 +103,10 @@ fn authenticate(
     }
     for key in hooks.keys(&stored.hook) {
         let secret = hooks.secret_text(key);
-        let signature = format!("sha256={}", hex(&hmac_sha256(secret.as_bytes(), body)));
+        let signature = format!("sha256={}", hex::encode(hmac_sha256(secret.as_bytes(), body)));
         if has("x-hub-signature-256", &signature) || has("x-hub-signature", &signature) {
             // The signature does not cover the delivery id, so a replay could have any.
-            return Ok(Some(hex(&hmac_sha256(b"delivery", body))));
+            return Ok(Some(hex::encode(hmac_sha256(b"delivery", body))));
         }
         if has("x-gitlab-token", &secret) {
             return Ok(id);

@@ -113,7 +113,7 @@ impl Hooks {
 
     /// Returns the secret in the form that Slack, GitHub, GitLab and Jira use: the text itself is the key.
     pub(crate) fn secret_text(&self, key: &HookKey) -> String {
-        hex(&self.secret(key))
+        hex::encode(self.secret(key))
     }
 
     /// Returns the URL of an outgoing hook or command.
@@ -169,10 +169,6 @@ impl Hooks {
             tracing::debug!(%error, "could not record the use of a hook");
         }
     }
-}
-
-pub(crate) fn hex(bytes: &[u8]) -> String {
-    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 /// Describes a failed request for the people who set up the hook.

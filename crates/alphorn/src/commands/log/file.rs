@@ -44,10 +44,6 @@ fn checksum(before: &Digest, seq: Seq, body: &[u8]) -> Digest {
     Sha256::new().chain_update(before).chain_update(seq.to_be_bytes()).chain_update(body).finalize().into()
 }
 
-fn hex(digest: &Digest) -> String {
-    digest.iter().map(|byte| format!("{byte:02x}")).collect()
-}
-
 /// Writes a file from the first record to the last.
 pub(super) struct LogWriter {
     file: BufWriter<File>,
@@ -73,14 +69,14 @@ impl LogWriter {
         self.file.write_all(body)?;
         self.file.write_all(b"\n")?;
         if seq.is_multiple_of(RECORDS_PER_CHECKSUM) {
-            writeln!(self.file, "sum {seq} {}", hex(&self.digest))?;
+            writeln!(self.file, "sum {seq} {}", hex::encode(self.digest))?;
         }
         Ok(())
     }
 
     /// Finishes the file, flushes it to disk, and returns the digest of the log.
     pub(super) fn finish(mut self) -> io::Result<String> {
-        let digest = hex(&self.digest);
+        let digest = hex::encode(self.digest);
         writeln!(self.file, "end {} {digest}", self.last)?;
         self.file.flush()?;
         self.file.get_ref().sync_all()?;
@@ -153,7 +149,7 @@ impl LogReader {
     fn verify(&self, seq: &str, sum: &str) -> anyhow::Result<()> {
         let last = self.last;
         anyhow::ensure!(
-            seq.parse() == Ok(last) && sum == hex(&self.digest),
+            seq.parse() == Ok(last) && sum == hex::encode(self.digest),
             "the file is damaged in the records up to {last}"
         );
         Ok(())

@@ -248,7 +248,7 @@ fn chain(
     let action = serde_json::to_vec(action).map_err(|error| StoreError::Inconsistent(error.to_string()))?;
     let head = format!("{before}\n{entry}\n{}\n{time}\n{node}\n", position.0);
     let hash = Sha256::new().chain_update(head).chain_update(action).finalize();
-    Ok(hash.iter().map(|byte| format!("{byte:02x}")).collect())
+    Ok(hex::encode(hash))
 }
 
 /// Appends an entry.
