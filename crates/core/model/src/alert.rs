@@ -49,6 +49,21 @@ pub enum Language {
 }
 
 impl Language {
+    /// Parses a language tag such as `de-CH;q=0.8`.
+    #[must_use]
+    pub fn from_tag(tag: &str) -> Option<Self> {
+        let primary = tag.trim().split(['-', '_', ';']).next()?;
+        [Self::En, Self::De, Self::Fr, Self::It]
+            .into_iter()
+            .find(|language| language.code().eq_ignore_ascii_case(primary))
+    }
+
+    /// Returns its code of ISO 639-1.
+    #[must_use]
+    pub const fn code(self) -> &'static str {
+        self.choose(["en", "de", "fr", "it"])
+    }
+
     /// Returns the value for this language, of those for English, German, French and Italian.
     #[must_use]
     pub const fn choose<T: Copy>(self, [en, de, fr, it]: [T; 4]) -> T {

@@ -8,7 +8,7 @@ use alphorn_model::{ErrorCode, Refusal, alert::Language};
 use axum::extract::FromRequestParts;
 use http::{HeaderMap, header, request::Parts};
 
-use crate::{SignIn, form::Fields, texts::parse_language};
+use crate::{SignIn, form::Fields};
 
 /// A request to a server that offers the OAuth 2.0 API. Other servers refuse it as unrecognised.
 pub(crate) struct Context {
@@ -74,7 +74,7 @@ impl Context {
     pub(crate) fn language(&self) -> Language {
         let wanted = self.query.text("ui_locales").split(' ');
         let accepted = self.header("accept-language").unwrap_or_default().split(',');
-        wanted.chain(accepted).find_map(parse_language).unwrap_or_default()
+        wanted.chain(accepted).find_map(Language::from_tag).unwrap_or_default()
     }
 
     /// The name of the organisation, or else of the server.

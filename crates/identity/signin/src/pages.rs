@@ -12,6 +12,7 @@ mod steps;
 mod views;
 
 use alphorn_http::{ApiError, App};
+use alphorn_model::alert::Language;
 use alphorn_model::{ErrorCode, Refusal};
 use axum::{
     Router,
@@ -30,7 +31,7 @@ use crate::{
     flow::{Flow, Goal, with_cookie},
     form::{Fields, clean},
     providers::logout,
-    texts::{Text, parse_language},
+    texts::Text,
 };
 
 pub(crate) fn routes() -> Router<App> {
@@ -115,7 +116,7 @@ fn expired(context: &Context) -> Response {
 
 async fn show(context: Context) -> Response {
     let Some(mut flow) = Flow::of(&context) else { return expired(&context) };
-    flow.language = context.query.get("lang").and_then(parse_language).unwrap_or(flow.language);
+    flow.language = context.query.get("lang").and_then(Language::from_tag).unwrap_or(flow.language);
     if let Some(view) = context.query.get("view") {
         flow.view = clean(view, 20);
     }

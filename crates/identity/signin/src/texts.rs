@@ -11,12 +11,6 @@ pub(crate) const LANGUAGES: [(Language, &str, &str); 4] = [
     (Language::It, "it", "Italiano"),
 ];
 
-/// Parses a language tag such as `de-CH;q=0.8`.
-pub(crate) fn parse_language(tag: &str) -> Option<Language> {
-    let primary = tag.trim().split(['-', ';']).next()?;
-    LANGUAGES.iter().find(|(_, code, _)| code.eq_ignore_ascii_case(primary)).map(|(language, ..)| *language)
-}
-
 macro_rules! texts {
     ($($name:ident: $en:literal, $de:literal, $fr:literal, $it:literal;)*) => {
         /// A text. `{}` stands for a value.

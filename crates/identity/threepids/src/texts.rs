@@ -1,35 +1,15 @@
 //! The texts of validation e-mails and their pages, in English, German, French and Italian.
 
+use alphorn_model::alert::Language;
 use http::HeaderMap;
-
-const LANGUAGES: [&str; 4] = ["en", "de", "fr", "it"];
 
 /// A text in all languages. `{}` stands for a value.
 pub(crate) type Text = [&'static str; 4];
 
-#[derive(Clone, Copy)]
-pub(crate) struct Language(usize);
-
-impl Language {
-    /// Returns the language that a browser prefers.
-    pub(crate) fn of(headers: &HeaderMap) -> Self {
-        let accepted =
-            headers.get("accept-language").and_then(|value| value.to_str().ok()).unwrap_or_default();
-        let index = |tag: &str| LANGUAGES.iter().position(|code| tag.trim().starts_with(code));
-        Self(accepted.split(',').find_map(index).unwrap_or(0))
-    }
-
-    pub(crate) fn code(self) -> &'static str {
-        self.text(LANGUAGES)
-    }
-
-    pub(crate) fn text(self, text: Text) -> &'static str {
-        text.get(self.0).copied().unwrap_or_default()
-    }
-
-    pub(crate) fn with(self, text: Text, value: &str) -> String {
-        self.text(text).replacen("{}", value, 1)
-    }
+/// Returns the language that a browser prefers.
+pub(crate) fn language_of(headers: &HeaderMap) -> Language {
+    let accepted = headers.get("accept-language").and_then(|value| value.to_str().ok()).unwrap_or_default();
+    accepted.split(',').find_map(Language::from_tag).unwrap_or_default()
 }
 
 pub(crate) const ADDRESS_TITLE: Text = [

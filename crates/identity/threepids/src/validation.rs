@@ -8,7 +8,8 @@ use std::sync::Arc;
 use alphorn_engine::{Engine, budget::Subject, credentials_stamp, token_hash};
 use alphorn_http::{App, JsonBody, JsonResponse, MaybeClient, PeerAddr, Query, Result};
 use alphorn_model::{
-    Aggregate, ErrorCode, Fact, Refusal, TimestampMs, fact::SignInFact, text::normalize_user_name,
+    Aggregate, ErrorCode, Fact, Refusal, TimestampMs, alert::Language, fact::SignInFact,
+    text::normalize_user_name,
 };
 use axum::{
     Extension,
@@ -23,7 +24,7 @@ use serde_json::json;
 
 use crate::{
     settings::{EmailSettings, Mail, Requirement, Threepids, VALIDATION_MS},
-    texts::{self, Language, Text},
+    texts::{self, Text, language_of},
 };
 
 pub(crate) const PATH: &str = "/_matrix/client/unstable/io.alphorn/email";
@@ -180,7 +181,7 @@ pub(crate) async fn for_account(
     let client = client.ok().and_then(|client| client.0).filter(|client| !client.guest);
     let caller =
         client.map_or_else(|| Subject::address(peer.ip()), |client| Subject::User(client.user.to_string()));
-    service.request_token(&app, Purpose::Account, caller, Language::of(&headers), request).await
+    service.request_token(&app, Purpose::Account, caller, language_of(&headers), request).await
 }
 
 pub(crate) async fn for_password(
@@ -190,7 +191,7 @@ pub(crate) async fn for_password(
     JsonBody(request): JsonBody<Request>,
 ) -> Result {
     service
-        .request_token(&app, Purpose::Password, Subject::address(peer.ip()), Language::of(&headers), request)
+        .request_token(&app, Purpose::Password, Subject::address(peer.ip()), language_of(&headers), request)
         .await
 }
 
@@ -205,7 +206,7 @@ pub(crate) async fn for_registration(
             &app,
             Purpose::Registration,
             Subject::address(peer.ip()),
-            Language::of(&headers),
+            language_of(&headers),
             request,
         )
         .await
@@ -274,11 +275,11 @@ fn mail(app: &App, email: &EmailSettings, language: Language, validation: Valida
     let link = format!("{}{PATH}?token={}", email.base_url, app.engine().seal(LINK_PURPOSE, &validation));
     let body = format!(
         "{} {}\r\n\r\n{link}\r\n\r\n{}\r\n",
-        language.with(request, &organisation(app)),
-        language.text(texts::OPEN_LINK),
-        language.text(texts::OTHERWISE),
+        language.choose(request).replacen("{}", &organisation(app), 1),
+        language.choose(texts::OPEN_LINK),
+        language.choose(texts::OTHERWISE),
     );
-    Mail { address: validation.address, subject: language.text(title).to_owned(), body }
+    Mail { address: validation.address, subject: language.choose(title).to_owned(), body }
 }
 
 #[derive(Deserialize)]
@@ -303,11 +304,11 @@ pub(crate) async fn open_link(
     let has_button = service.settings.email.as_ref().is_none_or(|email| email.confirm_with_button);
     let validation = link.open(app.engine()).filter(|link| has_button || link.purpose == Purpose::Password);
     let Some(validation) = validation else { return confirm(State(app), (peer, headers), Query(link)).await };
-    let (language, (title, request)) = (Language::of(&headers), validation.purpose.texts());
+    let (language, (title, request)) = (language_of(&headers), validation.purpose.texts());
     let body = html! {
         p { b { (validation.address) } }
-        p { (language.with(request, &organisation(&app))) " " (language.text(texts::OTHERWISE)) }
-        form method="post" { button { (language.text(texts::CONFIRM)) } }
+        p { (language.choose(request).replacen("{}", &organisation(&app), 1)) " " (language.choose(texts::OTHERWISE)) }
+        form method="post" { button { (language.choose(texts::CONFIRM)) } }
     };
     page(language, StatusCode::OK, title, &body)
 }
@@ -318,7 +319,7 @@ pub(crate) async fn confirm(
     (peer, headers): (PeerAddr, HeaderMap),
     Query(link): Query<Link>,
 ) -> Response {
-    let (language, validation) = (Language::of(&headers), link.open(app.engine()));
+    let (language, validation) = (language_of(&headers), link.open(app.engine()));
     let title = validation.as_ref().map_or(Purpose::Account, |validation| validation.purpose).texts().0;
     let (status, text) = match validation {
         None => (StatusCode::BAD_REQUEST, texts::EXPIRED),
@@ -327,7 +328,7 @@ pub(crate) async fn confirm(
             Err(_) => (StatusCode::SERVICE_UNAVAILABLE, texts::UNAVAILABLE),
         },
     };
-    page(language, status, title, &html! { p { (language.text(text)) } })
+    page(language, status, title, &html! { p { (language.choose(text)) } })
 }
 
 async fn record(app: &App, peer: PeerAddr, validation: Validation) -> Result<()> {
@@ -365,10 +366,10 @@ fn page(language: Language, status: StatusCode, title: Text, body: &Markup) -> R
             head {
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width, initial-scale=1";
-                title { (language.text(title)) }
+                title { (language.choose(title)) }
                 style { (STYLE) }
             }
-            body { main { h1 { (language.text(title)) } (body) } }
+            body { main { h1 { (language.choose(title)) } (body) } }
         }
     };
     let policy = "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'";

@@ -43,7 +43,7 @@ fn document(
     title: Text,
     body: &Markup,
 ) -> Response {
-    let code = LANGUAGES.iter().find(|(known, ..)| *known == language).map_or("en", |(_, code, _)| code);
+    let code = language.code();
     let page = html! {
         (DOCTYPE)
         html lang=(code) {
