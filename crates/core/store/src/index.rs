@@ -24,6 +24,7 @@ pub mod epochs;
 mod event_sequence;
 mod events;
 pub mod evidence;
+mod file_references;
 mod filters;
 pub mod follow_ups;
 pub mod graph;

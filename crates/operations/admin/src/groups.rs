@@ -7,8 +7,6 @@ use http::Method;
 
 use crate::api::ApiBuilder;
 
-pub(crate) use change::new_group_rooms;
-
 pub(crate) fn add(api: ApiBuilder) -> ApiBuilder {
     api.on(Method::GET, "/groups", ("groups.listGroups", "Lists groups by name."), show::list)
         .on(Method::POST, "/groups", ("groups.createGroup", "Creates a group."), change::create)

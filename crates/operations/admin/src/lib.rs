@@ -4,6 +4,7 @@
 
 mod api;
 mod audit;
+mod group_rooms;
 mod groups;
 mod host;
 mod invitations;

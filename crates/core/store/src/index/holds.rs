@@ -13,7 +13,7 @@ use alphorn_model::{
 
 pub use self::files::MediaRemoval;
 use super::{
-    Write, media,
+    Write, file_references,
     protection::{extend_protection, json_column, to_json},
     timeline::Head,
 };
@@ -136,7 +136,8 @@ impl Reader<'_> {
         let is_expired = fact.kept_pdu.is_some() || fact.is_purged;
         let pdu = fact.kept_pdu.unwrap_or(fact.pdu);
         let head = serde_json::from_str::<Head<'_>>(pdu.get()).ok();
-        let files = head.map(|head| media::files(&head.kind, head.raw_content())).unwrap_or_default();
+        let files =
+            head.map(|head| file_references::files(&head.kind, head.raw_content())).unwrap_or_default();
         let (event_id, files) = (fact.event_id.to_string(), files.into_iter().collect());
         Ok(Some(OriginalEvent { event_id, pdu, sent_at, is_expired, files }))
     }

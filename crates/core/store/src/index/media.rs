@@ -1,11 +1,12 @@
 //! Media: the metadata of uploaded files, and which events refer to them. The contents are in the media storage.
 
-use std::collections::BTreeSet;
-
 use alphorn_model::{Position, fact::MediaFact};
-use serde_json::Value;
 
-use super::{Write, timeline::Head};
+use super::{
+    Write,
+    file_references::{attachments, avatar_of, files},
+    timeline::Head,
+};
 use crate::{Reader, Result};
 
 /// An uploaded file, or an id that was reserved for one.
@@ -324,20 +325,6 @@ pub(super) fn apply(write: &Write<'_>, fact: &MediaFact) -> Result<()> {
     Ok(())
 }
 
-/// Returns the files to which an event refers. Membership events are left out, because most of them contain the avatar
-/// of the user's profile.
-pub(super) fn files(kind: &str, content: &str) -> BTreeSet<String> {
-    let mut found = BTreeSet::new();
-    // A URI may be escaped. So if there is a backslash, the JSON is parsed, too.
-    if kind != "m.room.member"
-        && (content.contains("mxc:") || content.contains('\\'))
-        && let Ok(content) = serde_json::from_str::<Value>(content)
-    {
-        collect_files(&content, &mut found);
-    }
-    found
-}
-
 /// Stores to which files an event refers.
 pub(super) fn add_uses(write: &Write<'_>, head: &Head<'_>) -> Result<()> {
     for media in files(&head.kind, head.raw_content()) {
@@ -352,31 +339,6 @@ pub(super) fn add_uses(write: &Write<'_>, head: &Head<'_>) -> Result<()> {
         write.run("INSERT OR IGNORE INTO media_uses VALUES (?1, ?2)", (write.pos.0, media))?;
     }
     Ok(())
-}
-
-/// Returns the avatar of a membership event as `server/id`.
-fn avatar_of(content: &str) -> Option<String> {
-    #[derive(serde::Deserialize)]
-    struct Member {
-        avatar_url: Option<String>,
-    }
-    let member: Member = serde_json::from_str(content).ok()?;
-    member.avatar_url?.strip_prefix("mxc://").map(str::to_owned)
-}
-
-/// Returns the attachments of a message with their thumbnails. Other images, such as custom emoji in the text, may be
-/// part of a collection and are not deleted with the message.
-fn attachments(kind: &str, content: &str) -> BTreeSet<String> {
-    let mut found = BTreeSet::new();
-    if kind == "m.room.message"
-        && let Ok(content) = serde_json::from_str::<Value>(content)
-    {
-        for part in [&content, &content["m.new_content"]] {
-            collect_files(&part["url"], &mut found);
-            collect_files(&part["info"]["thumbnail_url"], &mut found);
-        }
-    }
-    found
 }
 
 /// Removes the references of an event whose content was removed. A file is deleted with the last event that refers to
@@ -460,26 +422,4 @@ fn is_avatar(write: &Write<'_>, user: &str, media: &str) -> Result<bool> {
     let avatar = write.reader().profile_field(user, "avatar_url")?;
     let avatar: Option<String> = avatar.and_then(|avatar| serde_json::from_str(avatar.get()).ok());
     Ok(avatar.is_some_and(|avatar| avatar.strip_prefix("mxc://") == Some(media)))
-}
-
-/// Most files of one event. An event of 65,536 bytes cannot contain more URIs, so none is missed: its file could
-/// otherwise be deleted too early.
-const FILES_PER_EVENT_MAX: usize = 8_000;
-
-/// Collects the files whose `mxc` URIs are in any string of a content, including formatted text.
-fn collect_files(value: &Value, found: &mut BTreeSet<String>) {
-    match value {
-        Value::String(text) => {
-            for address in text.split("mxc://").skip(1) {
-                let end = address.find(|c: char| !(c.is_ascii_alphanumeric() || "-_.:/[]".contains(c)));
-                let media = address.get(..end.unwrap_or(address.len())).unwrap_or_default();
-                if found.len() < FILES_PER_EVENT_MAX && media.len() <= 255 && media.contains('/') {
-                    found.insert(media.to_owned());
-                }
-            }
-        }
-        Value::Array(items) => items.iter().for_each(|item| collect_files(item, found)),
-        Value::Object(fields) => fields.values().for_each(|field| collect_files(field, found)),
-        _ => {}
-    }
 }

@@ -14,7 +14,7 @@ use alphorn_model::{
 
 pub(super) use self::apply::{add_receipt, add_upload, confirm, dispose, end_class, end_room, stamp};
 pub use self::segments::{JournalChain, JournalTotals, StoredSegment};
-use super::{media, protection::to_json, timeline::Head};
+use super::{file_references, protection::to_json, timeline::Head};
 use crate::{Reader, Result, RoomRow, StoreError};
 
 /// Selects the positions in the log of what the journal copies from room `?1` in `(?2, ?3]`: each event of the timeline,
@@ -45,7 +45,8 @@ fn item(record: &Record, position: Position, room: &str) -> Result<Option<Journa
     Ok(match record.facts.get(position.index()) {
         Some(Fact::Room(RoomFact::Event(event))) => {
             let head = Head::parse(event).ok();
-            let files = head.map(|head| media::files(&head.kind, head.raw_content())).unwrap_or_default();
+            let files =
+                head.map(|head| file_references::files(&head.kind, head.raw_content())).unwrap_or_default();
             Some(JournalItem {
                 position,
                 id: event.event_id.to_string(),

@@ -1,14 +1,14 @@
 //! Changes of groups.
 
-use alphorn_engine::NewGroupRooms;
-use alphorn_http::{App, Json, Result};
-use alphorn_model::{OwnedUserId, Refusal, RoomVersionId};
+use alphorn_http::{Json, Result};
+use alphorn_model::OwnedUserId;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::show::{GroupDetails, find};
 use crate::{
     api::{AdminRequest, Empty, Reason, local_user},
+    group_rooms::new_group_rooms,
     rooms::parse_room_id,
 };
 
@@ -25,15 +25,6 @@ pub(super) struct NewGroup {
     /// The reason, recorded in the audit log.
     #[serde(default)]
     reason: Option<String>,
-}
-
-/// Which rooms a new group gets.
-pub(crate) fn new_group_rooms(app: &App, with_room: bool) -> Result<NewGroupRooms> {
-    if !with_room {
-        return Ok(NewGroupRooms::None);
-    }
-    let version = RoomVersionId::try_from(app.config().default_room_version.as_str());
-    Ok(NewGroupRooms::OfSameName(version.map_err(|_| Refusal::internal())?))
 }
 
 pub(super) async fn create(call: AdminRequest<(), Empty, NewGroup>) -> Result<Json<GroupDetails>> {

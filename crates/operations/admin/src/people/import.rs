@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use super::import_row::{ImportProblem, ImportRow, profile_text, resolve_username};
 use crate::{
     api::{AdminRequest, Empty},
-    groups::new_group_rooms,
+    group_rooms::new_group_rooms,
 };
 
 /// The maximum number of people in one request.
