@@ -15,23 +15,16 @@ fn main() -> io::Result<()> {
         collect(&dist, &dist, &mut files)?;
     }
     files.sort();
-    let mut list = String::from("pub(crate) static FILES: &[File] = &[\n");
+    let mut list = format!("pub(crate) static FILES: [File; {}] = [\n", files.len());
     for (name, path) in &files {
-        // Compressed versions are next to each file, if they are smaller.
-        let with = |ending: &str| {
-            let packed = PathBuf::from(format!("{}.{ending}", path.display()));
-            if packed.is_file() {
-                format!("Some(include_bytes!({:?}))", packed.display().to_string())
-            } else {
-                "None".to_owned()
-            }
-        };
+        // The compressed version is next to each file, if it is smaller.
+        let packed = PathBuf::from(format!("{}.br", path.display()));
+        let is_packed = packed.is_file();
+        let stored = if is_packed { &packed } else { path }.display().to_string();
         writeln!(
             list,
-            "    File {{ path: {name:?}, plain: include_bytes!({:?}), brotli: {}, gzip: {} }},",
-            path.display().to_string(),
-            with("br"),
-            with("gz"),
+            "    File {{ path: {name:?}, stored: include_bytes!({stored:?}), is_packed: {is_packed}, \
+             plain: OnceCell::const_new(), gzip: OnceCell::const_new() }},"
         )
         .map_err(io::Error::other)?;
     }
@@ -50,7 +43,7 @@ fn collect(root: &Path, folder: &Path, files: &mut Vec<(String, PathBuf)>) -> io
         }
         if path.is_dir() {
             collect(root, &path, files)?;
-        } else if !matches!(path.extension().and_then(|ending| ending.to_str()), Some("br" | "gz")) {
+        } else if path.extension().is_none_or(|ending| ending != "br") {
             files.push((format!("/{name}"), path.canonicalize()?));
         }
     }

@@ -1,15 +1,22 @@
 //! The embedded files, and the encoding that a browser receives.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::io::{self, Read as _};
 
+use brotli_decompressor::Decompressor;
+use flate2::{Compression, read::GzEncoder};
 use http::{HeaderMap, header};
+use tokio::{sync::OnceCell, task::spawn_blocking};
 
 /// A file of the web client.
 pub(crate) struct File {
     pub(crate) path: &'static str,
-    pub(crate) plain: &'static [u8],
-    pub(crate) brotli: Option<&'static [u8]>,
-    pub(crate) gzip: Option<&'static [u8]>,
+    stored: &'static [u8],
+    /// Whether it is stored with brotli, which all browsers accept over HTTPS.
+    pub(crate) is_packed: bool,
+    /// For other clients, each of these copies is made at most once.
+    plain: OnceCell<Vec<u8>>,
+    gzip: OnceCell<Vec<u8>>,
 }
 
 include!(concat!(env!("OUT_DIR"), "/files.rs"));
@@ -26,7 +33,7 @@ impl File {
             return format!("\"{}\"", self.path.rsplit('/').next().unwrap_or_default());
         }
         let mut hasher = DefaultHasher::new();
-        self.plain.hash(&mut hasher);
+        self.stored.hash(&mut hasher);
         format!("\"{:016x}\"", hasher.finish())
     }
 
@@ -55,7 +62,10 @@ impl File {
     }
 
     /// Returns the smallest version that the browser supports, and its encoding.
-    pub(crate) fn encoded(&self, headers: &HeaderMap) -> (&'static [u8], Option<&'static str>) {
+    pub(crate) async fn encoded(
+        &'static self,
+        headers: &HeaderMap,
+    ) -> io::Result<(&'static [u8], Option<&'static str>)> {
         let accepted =
             headers.get(header::ACCEPT_ENCODING).and_then(|value| value.to_str().ok()).unwrap_or("");
         let accepts = |name: &str| {
@@ -65,10 +75,22 @@ impl File {
                 named && !parts.any(|part| matches!(part.trim(), "q=0" | "q=0.0" | "q=0.00" | "q=0.000"))
             })
         };
-        match (self.brotli, self.gzip) {
-            (Some(bytes), _) if accepts("br") => (bytes, Some("br")),
-            (_, Some(bytes)) if accepts("gzip") => (bytes, Some("gzip")),
-            _ => (self.plain, None),
+        if !self.is_packed || accepts("br") {
+            return Ok((self.stored, self.is_packed.then_some("br")));
         }
+        let (copy, encoding) = if accepts("gzip") { (&self.gzip, Some("gzip")) } else { (&self.plain, None) };
+        let convert = || async { spawn_blocking(move || convert(self.stored, encoding.is_some())).await? };
+        Ok((copy.get_or_try_init(convert).await?, encoding))
     }
+}
+
+fn convert(packed: &[u8], to_gzip: bool) -> io::Result<Vec<u8>> {
+    let (mut plain, mut bytes) = (Decompressor::new(packed, 1 << 16), Vec::new());
+    if to_gzip {
+        GzEncoder::new(plain, Compression::default()).read_to_end(&mut bytes)?;
+    } else {
+        plain.read_to_end(&mut bytes)?;
+    }
+    bytes.shrink_to_fit();
+    Ok(bytes)
 }

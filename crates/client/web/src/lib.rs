@@ -15,7 +15,7 @@ use axum::body::Body;
 use axum::extract::{Request, State};
 use axum::response::Response;
 use axum::routing::{get, post};
-use http::{HeaderValue, StatusCode, header};
+use http::{HeaderMap, HeaderValue, StatusCode, Uri, header};
 use tokio::sync::watch;
 
 use crate::files::{File, find};
@@ -77,23 +77,23 @@ fn is_loose(file: &File) -> bool {
     file.path != "/index.html" && !file.path.starts_with("/assets/")
 }
 
-async fn setup_page(State(other_nodes): State<OtherNodes>, request: Request) -> Response {
+async fn setup_page(State(other_nodes): State<OtherNodes>, headers: HeaderMap) -> Response {
     match find(SETUP_PAGE) {
-        Some(file) => file_response(file, &request, &other_nodes),
+        Some(file) => file_response(file, &headers, &other_nodes).await,
         None => missing_client_page(&other_nodes),
     }
 }
 
-async fn page(State(other_nodes): State<OtherNodes>, request: Request) -> Response {
+async fn page(State(other_nodes): State<OtherNodes>, headers: HeaderMap) -> Response {
     match find("/index.html") {
-        Some(file) => file_response(file, &request, &other_nodes),
+        Some(file) => file_response(file, &headers, &other_nodes).await,
         None => missing_client_page(&other_nodes),
     }
 }
 
-async fn file(State(other_nodes): State<OtherNodes>, request: Request) -> Response {
-    match find(request.uri().path()) {
-        Some(file) => file_response(file, &request, &other_nodes),
+async fn file(State(other_nodes): State<OtherNodes>, uri: Uri, headers: HeaderMap) -> Response {
+    match find(uri.path()) {
+        Some(file) => file_response(file, &headers, &other_nodes).await,
         None => respond(StatusCode::NOT_FOUND, Body::empty(), &other_nodes),
     }
 }
@@ -120,14 +120,15 @@ fn missing_client_page(other_nodes: &OtherNodes) -> Response {
     response
 }
 
-fn file_response(file: &'static File, request: &Request, other_nodes: &OtherNodes) -> Response {
+async fn file_response(file: &'static File, asked: &HeaderMap, other_nodes: &OtherNodes) -> Response {
     let tag = file.etag();
-    let unchanged = request
-        .headers()
+    let unchanged = asked
         .get(header::IF_NONE_MATCH)
         .and_then(|value| value.to_str().ok())
         .is_some_and(|known| known.split(',').any(|one| one.trim().trim_start_matches("W/") == tag));
-    let (bytes, encoding) = file.encoded(request.headers());
+    let Ok((bytes, encoding)) = file.encoded(asked).await else {
+        return respond(StatusCode::INTERNAL_SERVER_ERROR, Body::empty(), other_nodes);
+    };
     let mut response = if unchanged {
         respond(StatusCode::NOT_MODIFIED, Body::empty(), other_nodes)
     } else {

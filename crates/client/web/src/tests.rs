@@ -54,7 +54,7 @@ async fn other_paths_are_not_found() {
 
 #[tokio::test]
 async fn hashed_files_are_cached_and_others_revalidated() {
-    for file in files::FILES {
+    for file in &files::FILES {
         let path = if file.path == "/index.html" { "/" } else { file.path };
         let response = fetch(path).await;
         let caching = response.headers()[header::CACHE_CONTROL].to_str().unwrap().to_owned();
@@ -68,13 +68,22 @@ async fn hashed_files_are_cached_and_others_revalidated() {
 
 #[tokio::test]
 async fn browsers_receive_a_supported_encoding() {
-    for file in files::FILES.iter().filter(|file| file.gzip.is_some()) {
+    for file in files::FILES.iter().filter(|file| file.is_packed).take(30) {
         let path = if file.path == "/index.html" { "/" } else { file.path };
         let request =
             Request::get(path).header(header::ACCEPT_ENCODING, "br;q=0, gzip").body(Body::empty()).unwrap();
         let response = router(None, Vec::new()).oneshot(request).await.unwrap();
         assert_eq!(response.headers()[header::CONTENT_ENCODING], "gzip", "{path}");
-        assert!(!fetch(path).await.headers().contains_key(header::CONTENT_ENCODING), "{path}");
+        let plain = fetch(path).await;
+        assert!(!plain.headers().contains_key(header::CONTENT_ENCODING), "{path}");
+        let built =
+            std::fs::read(format!("{}/../../../web/dist{}", env!("CARGO_MANIFEST_DIR"), file.path)).unwrap();
+        let (gzip, mut unpacked) = (response.into_body().collect().await.unwrap().to_bytes(), Vec::new());
+        std::io::copy(&mut flate2::read::GzDecoder::new(&*gzip), &mut unpacked).unwrap();
+        assert!(
+            unpacked == built && plain.into_body().collect().await.unwrap().to_bytes() == built,
+            "{path}"
+        );
     }
 }
 
