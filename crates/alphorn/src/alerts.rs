@@ -236,6 +236,11 @@ fn provider_error(error: MailError) -> ProviderError {
     match error {
         MailError::Refused(reason) => ProviderError::Refused(reason),
         MailError::Deferred(reason) => ProviderError::Deferred(reason, None),
+        MailError::Unavailable(reason) if reason.contains("STARTTLS is not supported") => {
+            ProviderError::Unavailable(
+                "the mail server does not offer STARTTLS: check `encryption` and `port`".to_owned(),
+            )
+        }
         MailError::Unavailable(reason) | MailError::Settings(reason) => ProviderError::Unavailable(reason),
     }
 }

@@ -85,6 +85,15 @@ pub(crate) enum ControlRequest {
         /// Create the group if it does not exist.
         create: bool,
     },
+    /// Records the result of `alphorn alert test` for one provider.
+    ProviderTested {
+        /// Its channel.
+        channel: alphorn_model::alert::Channel,
+        /// Its name.
+        provider: String,
+        /// Why it did not accept the message.
+        error: Option<String>,
+    },
     /// Sends, shows or ends alerts, or sets roles.
     Alert {
         /// What is requested.

@@ -33,6 +33,7 @@ async fn a_reply_needs_the_code_and_the_phone_of_the_recipient_and_a_receipt_is_
         assert_eq!(officer.get(&fire).await.expect_ok()["totals"]["on_device"], count);
     }
     assert_eq!(submit(&server, &format!("{path}x"), &reply(0, code)).await.status, 401);
+    wait_for_chat(&officer, "A report of an SMS gateway was refused").await;
     for forged in [reply(1, code), reply(0, code + 2_560), reply(0, code + 1), reply(0, 2), String::new()] {
         assert_eq!(submit(&server, &path, &forged).await.status, 200);
     }

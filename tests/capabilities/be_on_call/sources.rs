@@ -195,6 +195,18 @@ async fn an_alarm_is_raised_whatever_its_form_and_a_refusal_is_shown() {
         );
         wait_for_chat(&anna, text).await;
     }
+    // A device that can only open a URL, and a script that forgets `Bearer`.
+    let (token, path) =
+        (add_source(&server, "ups", "--format slack").await, format!("{ALERTS}/sources/ups/signals"));
+    assert_eq!(server.get(&format!("{path}/?state=On+battery&access_token={token}")).await.status, 200);
+    wait_for_chat(&anna, "state: On battery").await;
+    assert!(chat_messages(&anna, &token).await.is_empty());
+    let headers = [("authorization", token.as_str())];
+    assert_eq!(
+        server.client().send(Method::PUT, &path, None, &headers, "Lift stuck".into()).await.unwrap().status,
+        200
+    );
+    wait_for_chat(&anna, "Lift stuck").await;
     for _ in 0..3 {
         call(&server, "s0", "an-old-token", "Fire").await.expect_error(401, "M_UNKNOWN_TOKEN");
     }

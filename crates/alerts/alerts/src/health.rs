@@ -2,9 +2,9 @@
 
 use std::{collections::HashSet, sync::Arc, time::Duration};
 
-use alphorn_engine::ReadError;
+use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{
-    Entropy, Refusal, TimestampMs,
+    Aggregate, Entropy, Fact, Refusal, TimestampMs,
     alert::{Channel, Language},
     fact::AlertProgressFact,
     secret,
@@ -64,7 +64,7 @@ pub(crate) fn provider_states(
 }
 
 /// Mail servers quote addresses, which must be neither stored nor logged.
-fn error_text(error: &ProviderError) -> String {
+fn error_text(error: &impl ToString) -> String {
     let words: Vec<_> = error
         .to_string()
         .split_whitespace()
@@ -112,11 +112,25 @@ pub(crate) async fn test(
     else {
         return Ok(());
     };
-    let error = with_timeout(request).await.err().map(|error| error_text(&error));
+    let error = with_timeout(request).await.err().map(|error| error.to_string());
+    record_test(&alerts.engine, (channel, provider.name()), to.is_some(), error).await
+}
+
+/// Records the result of a provider's test.
+///
+/// # Errors
+/// If the log takes no writes.
+pub async fn record_test(
+    engine: &Engine,
+    (channel, provider): (Channel, &str),
+    has_message: bool,
+    error: Option<String>,
+) -> Result<(), Refusal> {
     let (sent, failed) =
-        (u32::from(to.is_some() && error.is_none()), u32::from(to.is_some() && error.is_some()));
-    let provider = provider.name().to_owned();
-    alerts.record(vec![AlertProgressFact::ProviderUsed { channel, provider, sent, failed, error }]).await
+        (u32::from(has_message && error.is_none()), u32::from(has_message && error.is_some()));
+    let (provider, error) = (provider.to_owned(), error.as_ref().map(error_text));
+    let fact = AlertProgressFact::ProviderUsed { channel, provider, sent, failed, error };
+    engine.append_facts(Aggregate::AlertProgress, vec![Fact::AlertProgress(fact)]).await.map(drop)
 }
 
 /// Tests providers that were not used for an hour, and warns the officers, until the future is dropped.
@@ -213,7 +227,7 @@ async fn watch_channel(
     Ok(())
 }
 
-async fn warn_officers(alerts: &Alerts, id: &str, text: &str) -> Result<(), Refusal> {
+pub(crate) async fn warn_officers(alerts: &Alerts, id: &str, text: &str) -> Result<(), Refusal> {
     let service = alerts.user.clone();
     let officers = alerts.read(move |reader| {
         let mut officers = Vec::new();

@@ -62,7 +62,7 @@ pub use api::{document, routes};
 pub use board::{Board, Summary, board};
 pub use channel_status::{ChannelList, ChannelStatus, GatewayStatus, ProviderStatus};
 pub use commands::{NewAlert, close, raise};
-pub use health::test_message;
+pub use health::{record_test, test_message};
 pub use link::LinkKey;
 pub use operations::{check_watcher, duty_officers};
 pub use plan::fill_blanks;

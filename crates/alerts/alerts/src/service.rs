@@ -2,7 +2,7 @@
 
 use std::{
     net::Ipv4Addr,
-    sync::{Arc, OnceLock, Weak},
+    sync::{Arc, OnceLock, Weak, atomic::AtomicU64},
 };
 
 use alphorn_egress::Egress;
@@ -73,6 +73,8 @@ pub struct Alerts {
     pub(crate) webhook_changes: watch::Receiver<()>,
     /// Replies from one number are judged one after another.
     pub(crate) reply_locks: Arc<[Mutex<()>; REPLY_LOCKS]>,
+    /// The last day on which a report of an SMS gateway was refused, since the Unix epoch.
+    pub(crate) callback_refused_on: Arc<AtomicU64>,
     neighbours: Arc<OnceLock<Neighbours>>,
 }
 
@@ -130,6 +132,7 @@ impl Alerts {
                 matches!(fact, Fact::Webhook(WebhookFact::Saved { .. } | WebhookFact::Deleted(_)))
             }),
             reply_locks: Arc::new(std::array::from_fn(|_| Mutex::default())),
+            callback_refused_on: Arc::default(),
             neighbours: Arc::default(),
             engine,
             sender,

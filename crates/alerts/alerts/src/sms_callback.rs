@@ -1,5 +1,7 @@
 //! Replies to text messages and delivery receipts, which gateways report with a request to this server.
 
+use std::sync::atomic::Ordering;
+
 use alphorn_engine::budget::{Caller, Subject};
 use alphorn_http::{App, RawBody, Result, bearer_token};
 use alphorn_model::{
@@ -17,16 +19,18 @@ use axum::{
 use http::header;
 
 use crate::{
+    health::warn_officers,
     link::{ID_CHARS, token_hash},
     service::{Alerts, Settings},
     sms_replies,
     sms_report::SmsReport,
-    texts::{PhoneTexts, Texts},
+    texts::{DeliveryTexts, PhoneTexts, Texts},
 };
 
 pub(crate) const PATH: &str = "/_alphorn/v1/alerts/channels/sms/callback";
 
 const BODY_BYTES_MAX: usize = 16 << 10;
+const DAY_MS: u64 = 24 * 3_600_000;
 
 /// The lines of a text message that offer a reply. Any gateway may send it, so all of them have to report replies.
 pub(crate) fn reply_prompt(settings: &Settings, alert: &Alert, key: &DeliveryKey) -> String {
@@ -50,7 +54,12 @@ pub(crate) async fn receive(
     let ((parts, body), settings) = (request.into_parts(), &alerts.settings);
     let hash = bearer_token(&parts).map(|token| token_hash(&token));
     let callback = settings.sms_callbacks.iter().find(|callback| Some(token_hash(&callback.token)) == hash);
-    let callback = callback.ok_or_else(|| Refusal::new(ErrorCode::UnknownToken, "unknown token"))?;
+    let Some(callback) = callback else {
+        if !settings.sms_callbacks.is_empty() {
+            Box::pin(warn_of_refusal(&alerts)).await;
+        }
+        return Err(Refusal::new(ErrorCode::UnknownToken, "unknown token").into());
+    };
     Caller::identify("SMS gateways");
     let query = parts.uri.query().unwrap_or_default().to_owned();
     let RawBody(body) = RawBody::from_request(Request::from_parts(parts, body), &app).await?;
@@ -75,6 +84,19 @@ pub(crate) async fn receive(
     } else {
         "".into_response()
     })
+}
+
+/// Strangers can cause this, so officers are warned at most once a day.
+async fn warn_of_refusal(alerts: &Alerts) {
+    let day = alerts.engine.now_ms() / DAY_MS;
+    if alerts.callback_refused_on.swap(day, Ordering::Relaxed) == day {
+        return;
+    }
+    tracing::warn!("refused a report of an SMS gateway: its `callback_token` is missing or wrong");
+    let text = DeliveryTexts::of(alerts.settings.language).callback_refused;
+    if let Err(error) = warn_officers(alerts, &format!("callback {day}"), text).await {
+        tracing::warn!(%error, "could not warn the officers of a refused report");
+    }
 }
 
 async fn record_receipt(alerts: &Alerts, id: String, is_delivered: bool) -> Result<(), Refusal> {

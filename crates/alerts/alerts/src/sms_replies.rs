@@ -13,7 +13,7 @@ use alphorn_store::{Alert, Reader, Recipient};
 
 use crate::{
     answers::{self, take_named_answers},
-    link::short_hash,
+    link::{self, short_hash},
     people::{is_active, numbers},
     plan::NOTE_CHARS_MAX,
     service::{Alerts, Settings},
@@ -90,7 +90,13 @@ fn read_reply(text: &str, own_code: u32, answers: &[String]) -> Reading {
     let first = choices.first().copied().flatten();
     let is_plain =
         !is_question && choices.into_iter().chain(named.into_iter().map(Some)).all(|choice| choice == first);
-    let text = shown.replace(&own_code.to_string(), "…").replace(char::is_control, " ");
+    // Phones quote the whole message in a reaction, and anybody who reads its link could answer.
+    let words = shown.split_whitespace().map(|word| if word.contains(link::PATH) { "…" } else { word });
+    let text = words
+        .collect::<Vec<_>>()
+        .join(" ")
+        .replace(&own_code.to_string(), "…")
+        .replace(char::is_control, " ");
     Reading { choice: first.filter(|_| is_plain), text, says_more: !rest.is_empty() }
 }
 
@@ -294,5 +300,7 @@ mod tests {
             assert!(!reading.text.contains("123456"), "{text}");
         }
         assert_eq!(read_reply("1234561 in 10 min", 123_456, &answers).text, "[Coming] in 10 min");
+        let reaction = "Liked “Fire\nhttps://chat.example.org/_alphorn/a/e8176abc Or reply”";
+        assert_eq!(read_reply(reaction, 123_456, &answers).text, "Liked “Fire … Or reply”");
     }
 }

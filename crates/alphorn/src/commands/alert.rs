@@ -2,6 +2,7 @@
 
 use alphorn_alerts::{Provider as _, ProviderError, test_message};
 use alphorn_model::SystemEntropy;
+use alphorn_model::alert::Channel;
 use alphorn_model::phone;
 use anyhow::Context as _;
 use serde_json::{Value, json};
@@ -50,16 +51,25 @@ pub(crate) fn alert(config: &Config, output: Output, command: &AlertCommand) -> 
 }
 
 async fn test(config: &Config, output: Output, to: &str) -> anyhow::Result<()> {
-    let (route, to) = if to.contains('@') {
-        (email_route(config)?, to.to_owned())
+    let (channel, route, to) = if to.contains('@') {
+        (Channel::Email, email_route(config)?, to.to_owned())
     } else {
         let number = phone::parse(to, config.alerts.country_code());
-        (sms_route(config)?, number.context("expected an e-mail address, or a number such as +41795550102")?)
+        (
+            Channel::Sms,
+            sms_route(config)?,
+            number.context("expected an e-mail address, or a number such as +41795550102")?,
+        )
     };
     anyhow::ensure!(!route.providers.is_empty(), "no provider is configured for this kind of address");
     let mut results = Vec::new();
     for provider in &route.providers {
         let error = provider.send(&test_message(&SystemEntropy, config.alerts.language, &to)).await.err();
+        // A running server notes the result, for `alphorn doctor` and the page of channels.
+        if let Ok(Some(stream)) = client::connect(&config.data_dir).await {
+            let (provider, error) = (provider.name().to_owned(), error.as_ref().map(ToString::to_string));
+            drop(client::send(stream, &ControlRequest::ProviderTested { channel, provider, error }).await);
+        }
         results.push(test_result(provider.name(), error));
     }
     print_tests(output, &results)

@@ -46,6 +46,11 @@ pub(crate) async fn handle(engine: &Engine, passwords: &Passwords, request: Cont
         ControlRequest::GroupMembers { group, add, remove, create } => {
             change_group(engine, group, &add, &remove, create).await
         }
+        ControlRequest::ProviderTested { channel, provider, error } => {
+            Box::pin(alphorn_alerts::record_test(engine, (channel, &provider), true, error))
+                .await
+                .map(|()| json!({}))
+        }
         ControlRequest::Alert { request } => alert::handle(engine, request).await,
         ControlRequest::Rota { request } => on_call::rota(engine, request).await,
         ControlRequest::Incident { request } => incident::incident(engine, request).await,

@@ -16,7 +16,7 @@ use axum::{
     extract::{FromRequest as _, FromRequestParts, Request, State},
     routing::{get, post},
 };
-use http::{Method, request::Parts};
+use http::{HeaderMap, HeaderValue, Method, header, request::Parts};
 
 use super::request::BASE;
 use crate::{
@@ -39,10 +39,13 @@ pub(super) fn add(mut api: ApiBuilder) -> ApiBuilder {
     let summary = "Returns whom a watcher alerts. It needs the token of that watcher.";
     let types = OperationTypes::of::<Empty, Empty, CallList>(true);
     api.document.add(&Method::GET, &path, OperationInfo { id: "sources.getCallList", summary }, &types);
-    api.router = api
-        .router
-        .route(&path, get(call_list))
-        .route(&format!("{BASE}/sources/{{source_id}}/signals"), post(receive));
+    api.router = api.router.route(&path, get(call_list));
+    // Some devices can only open a URL.
+    for end in ["signals", "signals/"] {
+        api.router = api
+            .router
+            .route(&format!("{BASE}/sources/{{source_id}}/{end}"), post(receive).put(receive).get(receive));
+    }
     api
 }
 
@@ -55,8 +58,11 @@ impl FromRequestParts<App> for CallingSource {
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
         let Path(id) = Path::<String>::from_request_parts(parts, app).await?;
         let alerts = parts.extensions.get::<Alerts>().cloned().ok_or_else(Refusal::internal)?;
-        let Some(token) = bearer_token(parts) else {
-            let refusal = Refusal::new(ErrorCode::MissingToken, "missing token");
+        let without_scheme =
+            || Some(parts.headers.get(header::AUTHORIZATION)?.to_str().ok()?.trim().to_owned());
+        let Some(token) = bearer_token(parts).or_else(without_scheme) else {
+            let refusal =
+                Refusal::new(ErrorCode::MissingToken, "missing token: send `Authorization: Bearer TOKEN`");
             return Err(refusals::note(&alerts, id, refusal).await.into());
         };
         let find = || {
@@ -113,13 +119,15 @@ async fn store_signals(
     request: Request,
 ) -> Result<(), Refusal> {
     let (engine, headers, source) = (&alerts.engine, request.headers().clone(), &stored.source);
+    let query = request.uri().query().unwrap_or_default().to_owned();
     let RawBody(body) = RawBody::from_request(request, app).await.map_err(|error| error.0)?;
     let template = source.template.clone();
     let template = engine.read(move |reader| Ok(reader.alert_template(&template)?)).await?;
     let language = template.map_or(alerts.settings.language, |plan| plan.language);
     let label = Texts::of(language).labelled(DeliveryTexts::of(language).unreadable, "");
     let mapping = source.mapping.clone().unwrap_or_default();
-    let parse = || parse_updates(source.format, &mapping, &Body::read(&headers, &body), &label);
+    let read = || if body.is_empty() { read_query(&query) } else { Body::read(&headers, &body) };
+    let parse = || parse_updates(source.format, &mapping, &read(), &label);
     let updates = if body.is_empty() && source.heartbeat_seconds.is_some() {
         Vec::new()
     } else if body.len() <= LARGE_BODY_BYTES && !is_compressed(&body) {
@@ -130,6 +138,14 @@ async fn store_signals(
     };
     drop(body);
     intake::receive(engine, stored, updates).await
+}
+
+/// Reads the parameters of a URL as a form, without its token.
+fn read_query(query: &str) -> Body {
+    let is_token = |field: &&str| field.split('=').next().is_some_and(|name| name.contains("token"));
+    let form = query.split('&').filter(|field| !is_token(field)).collect::<Vec<_>>().join("&");
+    let content_type = HeaderValue::from_static("application/x-www-form-urlencoded");
+    Body::read(&HeaderMap::from_iter([(header::CONTENT_TYPE, content_type)]), form.as_bytes())
 }
 
 async fn call_list(

@@ -6,6 +6,7 @@ use alphorn_model::alert::Language;
 pub(crate) struct DeliveryTexts {
     pub(crate) unreadable: &'static str,
     pub(crate) request_refused: &'static str,
+    pub(crate) callback_refused: &'static str,
     pub(crate) hint: &'static str,
     pub(crate) hint_text: &'static str,
     pub(crate) late_reply: &'static str,
@@ -24,6 +25,7 @@ impl DeliveryTexts {
 const ENGLISH: DeliveryTexts = DeliveryTexts {
     unreadable: "Unknown format",
     request_refused: "A request of this source was refused, so an alert may be missing",
+    callback_refused: "A report of an SMS gateway was refused, so replies may be missing. Check the token in its callback URL.",
     hint: "NOT COUNTED",
     hint_text: "Your reply was passed on as a remark, not as an answer.",
     late_reply: "Arrived late, not counted",
@@ -36,6 +38,7 @@ const ENGLISH: DeliveryTexts = DeliveryTexts {
 const GERMAN: DeliveryTexts = DeliveryTexts {
     unreadable: "Unbekanntes Format",
     request_refused: "Eine Anfrage dieser Quelle wurde abgelehnt, möglicherweise fehlt deshalb ein Alarm",
+    callback_refused: "Eine Meldung eines SMS-Gateways wurde abgelehnt, möglicherweise fehlen deshalb Antworten. Prüfen Sie das Token in seiner Callback-URL.",
     hint: "NICHT GEZÄHLT",
     hint_text: "Ihre Nachricht wurde als Bemerkung weitergegeben, nicht als Antwort.",
     late_reply: "Verspätet eingetroffen, nicht gezählt",
@@ -48,6 +51,7 @@ const GERMAN: DeliveryTexts = DeliveryTexts {
 const FRENCH: DeliveryTexts = DeliveryTexts {
     unreadable: "Format inconnu",
     request_refused: "Une requête de cette source a été refusée, une alerte peut donc manquer",
+    callback_refused: "Un rapport d’une passerelle SMS a été refusé, des réponses peuvent donc manquer. Vérifiez le jeton dans son URL de rappel.",
     hint: "NON PRIS EN COMPTE",
     hint_text: "Votre message a été transmis comme remarque, pas comme réponse.",
     late_reply: "Arrivée en retard, non prise en compte",
@@ -60,6 +64,7 @@ const FRENCH: DeliveryTexts = DeliveryTexts {
 const ITALIAN: DeliveryTexts = DeliveryTexts {
     unreadable: "Formato sconosciuto",
     request_refused: "Una richiesta di questa fonte è stata rifiutata, quindi potrebbe mancare un allarme",
+    callback_refused: "Un rapporto di un gateway SMS è stato rifiutato, quindi potrebbero mancare delle risposte. Controlla il token nel suo URL di callback.",
     hint: "NON CONTEGGIATO",
     hint_text: "Il messaggio è stato inoltrato come nota, non come risposta.",
     late_reply: "Arrivata in ritardo, non conteggiata",

@@ -27,7 +27,14 @@ pub(super) fn network(check: &mut Check<'_>, config: &Config) {
 
 pub(super) fn email(check: &mut Check<'_>, config: &Config, section: &str, email: &Email) {
     let key = |name: &str| format!("{section}.{name}");
-    let Some(_) = &email.server else { return };
+    let Some(server) = &email.server else { return };
+    if server.contains('/') || server.matches(':').count() == 1 {
+        check.fail(
+            &key("server"),
+            "is not a host name",
+            "write only the name, and set `port` and `encryption`",
+        );
+    }
     if config.public_base_url.is_none() {
         let remedy = "set public_base_url: the links in e-mails lead there";
         check.fail(&key("server"), "needs `public_base_url`", remedy);
@@ -107,6 +114,10 @@ pub(super) fn alerts(check: &mut Check<'_>, config: &Config) {
             check.fail(GATEWAYS, format!("two gateways have the name `{name}`"), "rename one of them");
         }
         check.positive("alerts.sms_gateways.max_per_minute", gateway.max_per_minute.map_or(1, u64::from));
+        if gateway.callback_token.as_ref().is_some_and(|token| token.reveal().starts_with("20-OR-MORE")) {
+            let what = format!("`{name}` has the `callback_token` of the manual's example");
+            check.fail(GATEWAYS, what, "use 20 or more random letters and digits");
+        }
         match gateway.preset {
             Some(preset) => preset_gateway(check, gateway, preset),
             None => described_gateway(check, gateway),
@@ -165,6 +176,10 @@ fn preset_gateway(check: &mut Check<'_>, gateway: &SmsGateway, preset: SmsPreset
             "set `password` to its access token"
         };
         check.fail(GATEWAYS, format!("`{name}` lacks its account"), remedy);
+    }
+    let is_national = gateway.sender.starts_with('0') && !gateway.sender.contains(char::is_alphabetic);
+    if matches!(preset, SmsPreset::Twilio | SmsPreset::Vonage) && is_national {
+        check.fail(GATEWAYS, format!("`{name}` has an invalid `sender`"), "write it like +41795550102");
     }
     if !gateway.body.reveal().is_empty()
         || !gateway.reply_fields.is_empty()

@@ -11,6 +11,7 @@ import { SeverityIcon, AlertTitle, SentBy } from "../AlertCard.tsx";
 import { SignalsButton } from "../integrations/SignalsButton.tsx";
 import { AlertPage } from "../AlertPage.tsx";
 import { TakenSteps } from "../StepList.tsx";
+import { FailingProviders } from "./FailingProviders.tsx";
 import { Freshness, Figures, Departments, Curve } from "./Figures.tsx";
 import { NeedHelp } from "./NeedHelp.tsx";
 import { Recipients } from "./Recipients.tsx";
@@ -51,6 +52,7 @@ export function BoardPage({ id }: { id: string }) {
                 <Freshness at={at} />
             </div>
             <Sites sites={board.sites} />
+            {roles?.officer && !alert.closure && <FailingProviders />}
             <Figures board={board} at={at} />
             {board.check_in && <NeedHelp alert={alert} />}
             <div className="al-columns">

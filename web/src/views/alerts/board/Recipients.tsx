@@ -120,12 +120,12 @@ export function RecipientTable({ alert, recipients, onAnswer }: TableProps) {
                             <td>
                                 {answer
                                     ? `${alert.answers[answer.choice - 1]} · ${clockTime(answer.at, language)} · ${t(WAY_LABELS[answer.way])}`
-                                    : t(STAGE_LABELS[stage])}
+                                    : t(isBlocked(recipient) ? "alerts.cannotBeReached" : STAGE_LABELS[stage])}
                                 {!answer && !recipient.has_device && (
                                     <p className="critical ct">{t("alerts.noDevice")}</p>
                                 )}
                                 {remark && (
-                                    <p>
+                                    <p className="al-remark b">
                                         <q dir="auto">{remark}</q>
                                     </p>
                                 )}
@@ -145,6 +145,16 @@ export function RecipientTable({ alert, recipients, onAnswer }: TableProps) {
                 })}
             </tbody>
         </table>
+    );
+}
+
+/** Whether something stands in the way on every channel that was tried. */
+function isBlocked({ attempts, obstacles }: Recipient): boolean {
+    const isOpen = (channel: string) => !obstacles.some((one) => one.channel === channel);
+    return (
+        obstacles.length > 0 &&
+        obstacles.every(({ cause }) => cause !== "queued" && cause !== "no_notifications") &&
+        !attempts.some(({ channel, outcome }) => outcome === "sent" && isOpen(channel))
     );
 }
 

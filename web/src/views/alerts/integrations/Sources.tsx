@@ -69,8 +69,9 @@ function SourceCard({
     const language = useLanguage();
     const roles = useInbox()?.roles;
     const [showing, setShowing] = useState(false);
+    const isRefused = (refused[0]?.at ?? 0) > (called_at ?? 0);
     return (
-        <div className={`al-note al-form ${silent ? "critical" : called_at ? "ok" : "offline"}`}>
+        <div className={`al-note al-form ${silent || isRefused ? "critical" : called_at ? "ok" : "offline"}`}>
             <div>
                 <b>
                     {source.name}
@@ -83,7 +84,7 @@ function SourceCard({
                         : t("onCall.neverCalled")}
                 </p>
                 {refused.length > 0 && (
-                    <details className="sm" open={refused[0]!.at > (called_at ?? 0)}>
+                    <details className="sm" open={isRefused}>
                         <summary className="critical ct">{t("onCall.refusedRequests")}</summary>
                         {refused.map(({ at, reason }) => (
                             <p key={`${at} ${reason}`}>

@@ -1,0 +1,21 @@
+/** Says on a board that messages are held up by a provider. */
+import { Name } from "../../../design/Name.tsx";
+import { useTranslation } from "../../useTranslation.ts";
+import { CHANNEL_LABELS } from "../labels.ts";
+import { useResource } from "../useAlerts.ts";
+
+const REFRESH_MS = 10_000;
+
+export function FailingProviders() {
+    const t = useTranslation();
+    const { value } = useResource("channels", (api) => api.channels(), REFRESH_MS);
+    return value?.channels.flatMap(({ channel, providers, waiting }) =>
+        providers
+            .filter(({ error }) => error && waiting > 0)
+            .map(({ name }) => (
+                <p key={`${channel} ${name}`} role="status" className="al-note critical">
+                    {t(CHANNEL_LABELS[channel])} · <Name of={name} className="b" /> · {t("alerts.failing")}
+                </p>
+            )),
+    );
+}
