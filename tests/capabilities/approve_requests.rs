@@ -3,10 +3,10 @@
 pub(crate) mod bank;
 mod forgeries;
 
-use alphorn_tests::Server;
 use alphorn_tests::alerts::{chat_messages, until, wait_for_chat};
 use alphorn_tests::http::Response;
 use alphorn_tests::nodes::Nodes;
+use alphorn_tests::{Server, User};
 use futures_util::future::join_all;
 use http::Method;
 use serde_json::{Value, json};
@@ -36,6 +36,18 @@ async fn ordered(bank: &Bank, reference: &str) -> Value {
 
 async fn result(bank: &Bank, reference: &str) -> Value {
     bank.ledger.get(&format!("{LEDGER}/{reference}?wait_seconds=30")).await.expect_ok()
+}
+
+/// Sets up a bank, and lets a request be approved. Returns the auditor, and the paths of the proof and the policies.
+pub(crate) async fn approved_request(server: &Server) -> (User, Vec<String>) {
+    let bank = Bank::open(server).await;
+    let [rita, anna, ben, _] = &bank.clerks;
+    let request = rita.request(&bank.policy, "1");
+    rita.ask(&request).await.expect_ok();
+    for approver in [anna, ben] {
+        approver.approve(&request).await.expect_ok();
+    }
+    (bank.auditor.user.clone(), vec![path(&request), format!("{API}/documents")])
 }
 
 #[tokio::test]

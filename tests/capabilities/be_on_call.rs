@@ -25,7 +25,7 @@ pub(crate) async fn hospital<const N: usize>(config: &str) -> (Server, Providers
     (server, providers, officer, nurses.try_into().ok().unwrap())
 }
 
-fn rota(on_duty: &User, fallback: &User) -> Value {
+pub(crate) fn rota(on_duty: &User, fallback: &User) -> Value {
     let layer = json!({
         "name": "Always", "people": [on_duty.user_id], "first_day": "2020-01-06", "weekdays": [1, 2, 3, 4, 5, 6, 7],
         "from": "08:00", "to": "08:00", "shifts_per_turn": 7,

@@ -2,17 +2,20 @@
 //!
 //! `save-data-folder` (`tests/src/bin`) creates the archive. It was run with the program of commit 9a7d1e8.
 
+mod released_data;
+mod released_interfaces;
 mod way_back;
 
 use std::process::Command;
 
-use alphorn_tests::{Server, User, segment};
+use alphorn_tests::{Response, Server, User, segment};
 use serde_json::Value;
 
 const ARCHIVE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/capabilities/upgrade_server/data.tar.gz");
 
 /// Fields that depend on the time of the request or on the position in the log.
-const VARIABLE_FIELDS: [&str; 6] = ["age", "start", "end", "next_batch", "prev_batch", "last_active_ago"];
+const VARIABLE_FIELDS: [&str; 7] =
+    ["age", "now", "start", "end", "next_batch", "prev_batch", "last_active_ago"];
 
 /// Describes the first saved value that is missing in a response. Additional fields are allowed.
 fn first_difference(saved: &Value, response: &Value) -> Option<String> {
@@ -38,6 +41,13 @@ fn first_difference(saved: &Value, response: &Value) -> Option<String> {
     }
 }
 
+/// Returns the body of a successful response, as JSON or as text.
+fn body_of(response: &Response) -> Value {
+    assert_eq!(response.status, 200, "{}", response.summary());
+    let body = String::from_utf8_lossy(&response.bytes);
+    serde_json::from_str(&body).unwrap_or_else(|_| Value::from(&*body))
+}
+
 #[tokio::test]
 async fn a_data_folder_of_an_earlier_version_opens_without_loss() {
     let home = tempfile::tempdir().unwrap();
@@ -57,10 +67,7 @@ async fn a_data_folder_of_an_earlier_version_opens_without_loss() {
             Some("GET") => alice.get(path).await,
             _ => alice.post(path, request["body"].clone()).await,
         };
-        assert_eq!(response.status, 200, "{}", response.summary());
-        let body = String::from_utf8_lossy(&response.bytes);
-        let body = serde_json::from_str(&body).unwrap_or_else(|_| Value::from(&*body));
-        assert_eq!(first_difference(&request["response"], &body), None, "{path}");
+        assert_eq!(first_difference(&request["response"], &body_of(&response)), None, "{path}");
     }
 
     // The sync token of the earlier version is valid, and returns what was sent after it.

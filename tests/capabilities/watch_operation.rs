@@ -1,6 +1,6 @@
 //! Operators see how the server is doing, plan its disks, and ask for help.
 
-mod metrics;
+pub(crate) mod metrics;
 mod support;
 
 use std::time::Duration;
@@ -15,7 +15,7 @@ use crate::admin_api::administrator;
 
 const API: &str = "/_alphorn/v1/operation";
 const DAY_MS: u64 = 86_400_000;
-const TIMEOUT: Duration = Duration::from_secs(60);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(60);
 
 async fn report(root: &User) -> Value {
     root.get(&format!("{API}/report")).await.expect_ok()

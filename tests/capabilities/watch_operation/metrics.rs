@@ -20,7 +20,7 @@ fn names(text: &str) -> BTreeSet<&str> {
     words.filter(|word| word.starts_with("process_") || word.contains("alphorn_")).collect()
 }
 
-async fn series(server: &Server) -> String {
+pub(crate) async fn series(server: &Server) -> String {
     // It makes the node measure itself now.
     run(server, &["plan"]).await;
     let page = String::from_utf8(server.get("/metrics").await.bytes.to_vec()).unwrap();
@@ -28,7 +28,7 @@ async fn series(server: &Server) -> String {
 }
 
 /// A server with everything that adds metrics.
-async fn single_server() -> Server {
+pub(crate) async fn single_server() -> Server {
     let address = Server::builder().prepare().unwrap().address();
     let config = format!(
         "listeners = [{{ address = '{address}', tls = false }}, {{ address = '127.0.0.1:0', tls = true }}]\n\
@@ -43,7 +43,7 @@ async fn single_server() -> Server {
 }
 
 /// A cluster with a standby site.
-async fn sites() -> [Nodes; 2] {
+pub(crate) async fn sites() -> [Nodes; 2] {
     let (nodes, nats) = (Nodes::builder().nodes(1), ClusterBuilder::default().servers(1));
     let first = nodes.clone().nats(nats.clone().domain("first")).try_start().await.unwrap();
     let nats = nats.name("second").domain("second").leaf_of(first.nats.leaf_address(0));

@@ -1,0 +1,200 @@
+//! The data folders and backups of each release open whole. `releases/` has one archive for each release.
+//!
+//! To add one, build the program of the release, and run:
+//!
+//! ```sh
+//! ALPHORN_BIN=PROGRAM ALPHORN_RELEASE=NAME cargo test --workspace --test=capabilities released_data::the_data
+//! ```
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use alphorn_tests::alerts::{ALERTS, nurse, officer, plan, raise, recipient, until};
+use alphorn_tests::sites::Sites;
+use alphorn_tests::user::room_path;
+use alphorn_tests::{Server, User, segment};
+use serde_json::{Value, json};
+
+use super::{body_of, first_difference};
+use crate::approve_requests::approved_request;
+use crate::back_up_continuously::{result_of, start_backups};
+use crate::be_on_call::rota;
+
+const RELEASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/capabilities/upgrade_server/releases");
+const COMPLIANCE: &str = "/_alphorn/v1/compliance";
+
+/// A user, and the paths whose responses are saved.
+type Reads = (User, Vec<String>);
+
+fn run(command: &mut Command) {
+    let output = command.output().unwrap();
+    assert!(output.status.success(), "{command:?}: {output:?}");
+}
+
+fn copy(from: &Path, to: &Path) {
+    run(Command::new("cp").arg("-a").arg(from).arg(to));
+}
+
+fn login_of(user: &User) -> Value {
+    json!({ "user_id": user.user_id, "access_token": user.access_token, "device_id": user.device_id })
+}
+
+async fn has_message(user: &User, room: &str, text: &str) -> bool {
+    user.messages(room).await.iter().any(|event| event["content"]["body"] == text)
+}
+
+/// Creates a rota, a template, and an alert that was answered and has ended.
+async fn create_alerts(officer: &User, [anna, ben]: &[User; 2]) -> Vec<String> {
+    officer.put(&format!("{ALERTS}/rotas/icu"), rota(anna, ben)).await.expect_ok();
+    let mut fire = plan("Fire in the Küche");
+    fire["steps"][0] = json!({ "audience": [{ "kind": "department", "id": "Ward" }], "wait_seconds": 3_600 });
+    officer.put(&format!("{ALERTS}/templates/fire"), fire.clone()).await.expect_ok();
+    let alert = raise(officer, fire).await;
+    anna.put(&format!("{alert}/answer"), json!({ "choice": 2 })).await.expect_ok();
+    until("the delivery", async || recipient(officer, &alert, &ben.user_id).await["stage"] == "handed_over")
+        .await;
+    officer.post(&format!("{alert}/end"), json!({ "note": "Put out" })).await.expect_ok();
+    let lists =
+        ["templates", "roles", "rotas/icu?from=2027-03-27&days=3"].map(|path| format!("{ALERTS}/{path}"));
+    [format!("{alert}/recipients"), alert].into_iter().chain(lists).collect()
+}
+
+/// Creates a room that both sites share. A hold keeps a message there that its sender has deleted.
+async fn create_hold(root: &User, rita: &User, anna: &User, remote: &User) -> (String, [Reads; 2]) {
+    let role = format!("{COMPLIANCE}/roles/{}", segment(&rita.user_id));
+    root.put(&role, json!({ "records_manager": true })).await.expect_ok();
+    let room = anna.create_room(json!({ "preset": "private_chat", "invite": [&remote.user_id] })).await;
+    remote.sync_until(None, |sync| sync["rooms"]["invite"].get(&room).cloned()).await;
+    remote.join(&room).await;
+    let hold = format!("{COMPLIANCE}/holds/meier");
+    rita.put(&hold, json!({ "name": "Case Meier", "people": [anna.user_id] })).await.expect_ok();
+    anna.redact(&room, &anna.send_text(&room, "Deleted, but held").await).await;
+    let file = anna.upload("text/plain", "the content of a file").await;
+    remote.send_text(&room, "From the branch").await;
+    until("the other site's message", async || has_message(anna, &room, "From the branch").await).await;
+    let download = file.replacen("mxc://", "/_matrix/client/v1/media/download/", 1);
+    let of_anna = vec![room_path(&room, "messages?dir=b&limit=100"), room_path(&room, "members"), download];
+    (room, [(anna.clone(), of_anna), (rita.clone(), vec![format!("{COMPLIANCE}/holds")])])
+}
+
+async fn save_the_data_of(release: &str) {
+    let mut sites = Sites::start(2).await;
+    let (server, remote) = (&sites[0], sites[1].register("remote").await);
+    let mut reads = vec![Box::pin(approved_request(server)).await];
+    let (root, rita, officer) =
+        (server.login("root").await, server.login("rita").await, officer(server).await);
+    let nurses = [nurse(server, 0).await, nurse(server, 1).await];
+    reads.push((officer.clone(), create_alerts(&officer, &nurses).await));
+    let (room, of_hold) = create_hold(&root, &rita, &nurses[0], &remote).await;
+    reads.extend(of_hold);
+    let mut responses = Vec::new();
+    for (user, paths) in &reads {
+        for path in paths {
+            let response = body_of(&user.get(path).await);
+            responses.push(json!({ "user": login_of(user), "path": path, "response": response }));
+        }
+    }
+    let folder = tempfile::tempdir().unwrap();
+    let users = [&nurses[0], &rita, &remote].map(login_of);
+    let saved = json!({ "users": users, "room": room, "responses": responses });
+    std::fs::write(folder.path().join("saved.json"), format!("{saved:#}\n")).unwrap();
+    result_of(server, &format!("backup {}", folder.path().join("single-backup").display())).await;
+    for site in 0..2 {
+        sites[site].stop().await;
+        copy(&sites[site].data_dir(), &folder.path().join(Sites::name(site)));
+    }
+    sites[0].start_again().await;
+    let (backups, _) = start_backups(&sites[0]).await;
+    sites[0].stop().await;
+    copy(backups.path(), &folder.path().join("continuous-backup"));
+    let archive = format!("{RELEASES}/{release}.tar.gz");
+    run(Command::new("tar")
+        .args(["--owner=0", "--group=0", "-czf", &archive, "-C"])
+        .arg(folder.path())
+        .arg("."));
+}
+
+/// The content of a release's archive.
+struct Release {
+    folder: tempfile::TempDir,
+    saved: Value,
+}
+
+impl Release {
+    fn all() -> Vec<Self> {
+        let releases: Vec<_> =
+            std::fs::read_dir(RELEASES).unwrap().map(|entry| entry.unwrap().path()).collect();
+        assert!(!releases.is_empty());
+        releases.iter().map(|archive| Self::unpack(archive)).collect()
+    }
+
+    fn unpack(archive: &Path) -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        run(Command::new("tar").args(["--no-same-owner", "-xzf"]).arg(archive).arg("-C").arg(folder.path()));
+        let saved =
+            serde_json::from_slice(&std::fs::read(folder.path().join("saved.json")).unwrap()).unwrap();
+        Self { folder, saved }
+    }
+
+    fn path(&self, name: &str) -> PathBuf {
+        self.folder.path().join(name)
+    }
+
+    fn user(&self, server: &Server, index: usize) -> User {
+        User::from_login(server.client(), &self.saved["users"][index]).unwrap()
+    }
+
+    /// Compares the responses with those of the release, and the tables with the log.
+    async fn assert_is_whole(&self, server: &Server) {
+        for saved in self.saved["responses"].as_array().unwrap() {
+            let (user, path) =
+                (User::from_login(server.client(), &saved["user"]).unwrap(), saved["path"].as_str());
+            let response = body_of(&user.get(path.unwrap()).await);
+            assert_eq!(first_difference(&saved["response"], &response), None, "{path:?}");
+        }
+        let export = self.user(server, 1).get(&format!("{COMPLIANCE}/holds/meier/export")).await;
+        assert!(String::from_utf8_lossy(&export.bytes).contains("Deleted, but held"));
+        result_of(server, "store check").await;
+    }
+}
+
+#[tokio::test]
+async fn the_data_folders_of_two_sites_open_and_the_sites_keep_talking() {
+    if let Some(release) = alphorn_tests::binary::environment("ALPHORN_RELEASE") {
+        Box::pin(save_the_data_of(&release)).await;
+    }
+    for release in Release::all() {
+        let mut sites = Sites::start(2).await;
+        for site in 0..2 {
+            sites[site].stop().await;
+            std::fs::remove_dir_all(sites[site].data_dir()).unwrap();
+            copy(&release.path(&Sites::name(site)), &sites[site].data_dir());
+        }
+        for site in 0..2 {
+            sites[site].start_again().await;
+        }
+        release.assert_is_whole(&sites[0]).await;
+        let (anna, remote) = (release.user(&sites[0], 0), release.user(&sites[1], 2));
+        let room = release.saved["room"].as_str().unwrap();
+        anna.send_text(room, "After the upgrade").await;
+        until("the new message", async || has_message(&remote, room, "After the upgrade").await).await;
+    }
+}
+
+#[tokio::test]
+async fn single_and_continuous_backups_are_restored() {
+    for release in Release::all() {
+        let [single, continuous] = ["single-backup", "continuous-backup"].map(|name| release.path(name));
+        let (single, continuous) = (single.display(), continuous.display());
+        for command in [
+            format!("restore {single}"),
+            format!("restore --at latest --key {continuous}/recovery.key --from {continuous}/target"),
+        ] {
+            let name = format!("server_name = '{}'", Sites::name(0));
+            let mut server = Server::builder().standalone().config(&name).prepare().unwrap();
+            result_of(&server, &command).await;
+            server.start_again().await;
+            release.assert_is_whole(&server).await;
+        }
+    }
+}
