@@ -1,7 +1,8 @@
 //! Import circles: files of one package that use each other, directly or through others. They can only be understood
 //! together, so shared definitions belong into a file below them.
 //!
-//! A module is part of its parent. It can use what its parents define, which is never an edge of a circle.
+//! A module is part of its parent: what it uses, its parent uses. It can use what its parents define, which is never an edge
+//! of a circle.
 
 mod imports;
 
@@ -10,6 +11,21 @@ use std::path::{Path, PathBuf};
 
 use self::imports::Imports;
 use super::Finding;
+
+/// The circles of folders that remain to be opened, each with one of its modules and its size. This list may only shrink.
+const KNOWN: [(&str, usize); 11] = [
+    ("crates/alphorn/src/client_address.rs", 3),
+    ("crates/alphorn/src/control_request.rs", 3),
+    ("crates/core/domain/src/read.rs", 2),
+    ("crates/core/engine/src/admin.rs", 2),
+    ("crates/core/engine/src/budget.rs", 3),
+    ("crates/core/engine/src/graph.rs", 3),
+    ("crates/core/http/src/app.rs", 5),
+    ("crates/core/store/src/index/entered_rooms.rs", 16),
+    ("crates/identity/directory/src/assignments.rs", 5),
+    ("crates/identity/signin/src/policy.rs", 3),
+    ("crates/operations/cluster/src/bootstrap.rs", 2),
+];
 
 /// A module, by its path below the crate root.
 type ModulePath = Vec<String>;
@@ -38,7 +54,16 @@ pub(super) fn check(sources: &[(PathBuf, String)]) -> Vec<Finding> {
             Err(error) => findings.push(Finding::in_file(file, format!("cannot be parsed: {error}"))),
         }
     }
-    for circle in packages.values().flat_map(Package::circles) {
+    let is_known = |circle: &Vec<PathBuf>| {
+        KNOWN
+            .iter()
+            .any(|(first, size)| circle.len() <= *size && circle.iter().any(|file| file == Path::new(first)))
+    };
+    let of_folders =
+        packages.values().flat_map(|package| package.circles(true)).filter(|circle| !is_known(circle));
+    let of_files = packages.values().flat_map(|package| package.circles(false));
+    let circles: BTreeSet<_> = of_files.chain(of_folders).collect();
+    for circle in circles {
         let names: Vec<_> = circle.iter().map(|file| file.display().to_string()).collect();
         if let Some(first) = circle.first() {
             findings.push(Finding::in_file(first, format!("import circle: {}", names.join(", "))));
@@ -64,10 +89,18 @@ fn module_path(file: &Path) -> Option<(PathBuf, ModulePath)> {
 }
 
 impl Package {
-    /// The groups of files that use each other.
-    fn circles(&self) -> Vec<Vec<PathBuf>> {
-        let edges: BTreeMap<&ModulePath, BTreeSet<&ModulePath>> =
-            self.modules.keys().map(|module| (module, self.used_by(module))).collect();
+    /// The groups of files that use each other; with `by_folder`, also through the files in their folders.
+    fn circles(&self, by_folder: bool) -> Vec<Vec<PathBuf>> {
+        let mut edges: BTreeMap<&ModulePath, BTreeSet<&ModulePath>> = BTreeMap::new();
+        for module in self.modules.keys() {
+            for (from, to) in self
+                .used_by(module)
+                .into_iter()
+                .filter_map(|used| if by_folder { self.siblings(module, used) } else { Some((module, used)) })
+            {
+                edges.entry(from).or_default().insert(to);
+            }
+        }
         let reachable: BTreeMap<_, _> =
             edges.keys().map(|module| (*module, reachable(&edges, module))).collect();
         let mut circles = BTreeSet::new();
@@ -81,6 +114,13 @@ impl Package {
             }
         }
         circles.into_iter().collect()
+    }
+
+    /// The two modules with one parent that contain these two. `None` if one contains the other.
+    fn siblings(&self, one: &ModulePath, other: &ModulePath) -> Option<(&ModulePath, &ModulePath)> {
+        let shared = one.iter().zip(other).take_while(|(one, other)| one == other).count();
+        let find = |module: &ModulePath| Some(self.modules.get_key_value(module.get(..=shared)?)?.0);
+        find(one).zip(find(other))
     }
 
     /// The modules that a module uses, without its parents.
@@ -185,7 +225,21 @@ mod tests {
             ("list/item.rs", "use crate::view::View; pub struct Item(View);"),
             ("view.rs", "use crate::List; pub struct View;"),
         ]);
-        assert_eq!(found.len(), 1, "{found:?}");
+        assert_eq!(found.len(), 2, "one of files, one of folders: {found:?}");
+    }
+
+    #[test]
+    fn folders_that_use_each_other_through_different_files_are_found() {
+        let found = circles(&[
+            ("lib.rs", "mod groups; mod people;"),
+            ("groups.rs", "mod change; mod show;"),
+            ("groups/change.rs", "pub struct Rooms;"),
+            ("groups/show.rs", "use crate::people::show::State;"),
+            ("people.rs", "mod import; mod show;"),
+            ("people/import.rs", "use crate::groups::change::Rooms;"),
+            ("people/show.rs", "pub struct State;"),
+        ]);
+        assert_eq!(found, ["a/src/groups.rs: import circle: a/src/groups.rs, a/src/people.rs"]);
     }
 
     #[test]
