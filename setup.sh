@@ -18,6 +18,9 @@ if [ "${for_tests:-}" = true ]; then
   # A second verifier checks the proofs of approvals.
   python3 -c 'import nacl' 2>/dev/null || /usr/bin/python3 -c 'import nacl' 2>/dev/null || packages+=(python3-nacl)
   python3 -c 'import json, zoneinfo' 2>/dev/null || packages+=(python3)
+  # Linters of scripts.
+  need shellcheck || packages+=(shellcheck)
+  python3 -c 'import ensurepip' 2>/dev/null || packages+=(python3-venv)
   # Independent verifiers check signatures and timestamps of the journal.
   need openssl || packages+=(openssl)
   [ -e /usr/share/zoneinfo/Europe/Zurich ] || packages+=(tzdata)

@@ -1,5 +1,6 @@
 //! The checkout on which a task works: its root, and the files that belong to it.
 
+use std::ffi::OsStr;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -38,7 +39,11 @@ impl Checkout {
 
     /// Returns a command for the cargo that runs this task.
     pub(crate) fn cargo(&self) -> Command {
-        let program = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
+        self.command_for_builds(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
+    }
+
+    /// Returns a command that can run cargo.
+    pub(crate) fn command_for_builds(&self, program: impl AsRef<OsStr>) -> Command {
         let mut command = Command::new(program);
         // Cargo has described the running package in these variables. `ring` and all that depends on it would be compiled
         // again whenever they change.
@@ -81,17 +86,18 @@ impl Checkout {
         Ok(host.to_owned())
     }
 
+    /// Returns the output of git.
+    pub(crate) fn git(&self, args: &[&str]) -> Result<String> {
+        let output = self.command("git").args(args).output().context("cannot run git")?;
+        if !output.status.success() {
+            bail!("git {} failed: {}", args.join(" "), String::from_utf8_lossy(&output.stderr).trim());
+        }
+        String::from_utf8(output.stdout).context("the output of git is not UTF-8")
+    }
+
     /// Returns all files that are committed or new and not ignored, relative to the root and sorted.
     pub(crate) fn files(&self) -> Result<Vec<PathBuf>> {
-        let output = self
-            .command("git")
-            .args(["ls-files", "-z", "--cached", "--others", "--exclude-standard"])
-            .output()
-            .context("cannot run git")?;
-        if !output.status.success() {
-            bail!("git ls-files failed: {}", String::from_utf8_lossy(&output.stderr).trim());
-        }
-        let listing = String::from_utf8(output.stdout).context("a file name is not UTF-8")?;
+        let listing = self.git(&["ls-files", "-z", "--cached", "--others", "--exclude-standard"])?;
         let mut files: Vec<PathBuf> = listing.split_terminator('\0').map(PathBuf::from).collect();
         // A file that was deleted but not yet staged is still listed.
         files.retain(|file| self.root.join(file).is_file());

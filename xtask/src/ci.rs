@@ -1,21 +1,28 @@
 //! `cargo xtask ci`: runs all checks that a change must pass, and prints their results and durations.
 
+mod changes;
 mod failures;
 mod steps;
+mod suites;
 
+use std::fmt;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail};
 
 use crate::checkout::Checkout;
 use crate::ci::steps::{Step, Work};
+use crate::ci::suites::Progress;
 use crate::nats;
 use crate::processes::{Exit, run_with_timeout};
 use crate::tidy;
 
 const USAGE: &str = "\
-usage: cargo xtask ci [--quick] [--only STEP] [--list]
+usage: cargo xtask ci [--changed | --all] [--quick] [--only STEP] [--list]
 
+  --changed     run only what the changes since the upstream branch can affect
+  --all         also run the suites with other programs, for several hours. Steps that have passed with the
+                same files are not repeated, and suites whose programs are missing are skipped
   --quick       skip the steps that build and run a whole server
   --only STEP   run only this step; can be repeated
   --list        print the steps and what they run
@@ -28,7 +35,16 @@ const RUN_TIMEOUT: Duration = Duration::from_secs(80 * 60);
 const OUTPUT_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Default, PartialEq, Eq)]
+enum Scope {
+    Changed,
+    #[default]
+    Usual,
+    All,
+}
+
+#[derive(Debug, Default, PartialEq, Eq)]
 struct Options {
+    scope: Scope,
     quick: bool,
     list: bool,
     only: Vec<String>,
@@ -41,6 +57,8 @@ impl Options {
         let mut args = args.iter();
         while let Some(arg) = args.next() {
             match arg.as_str() {
+                "--changed" => options.scope = Scope::Changed,
+                "--all" => options.scope = Scope::All,
                 "--quick" => options.quick = true,
                 "--list" => options.list = true,
                 "--only" => match args.next() {
@@ -72,8 +90,25 @@ impl Options {
 struct Outcome {
     step: &'static str,
     duration: Duration,
-    /// `None` if the step passed.
-    failure: Option<String>,
+    verdict: Verdict,
+}
+
+enum Verdict {
+    Passed,
+    PassedEarlier,
+    Skipped(String),
+    Failed(String),
+}
+
+impl fmt::Display for Verdict {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Passed => f.write_str("passed"),
+            Self::PassedEarlier => f.write_str("passed in an earlier run"),
+            Self::Skipped(missing) => write!(f, "skipped, needs {missing}"),
+            Self::Failed(cause) => f.write_str(cause),
+        }
+    }
 }
 
 pub(crate) fn run(checkout: &Checkout, args: &[String]) -> Result<bool> {
@@ -81,31 +116,48 @@ pub(crate) fn run(checkout: &Checkout, args: &[String]) -> Result<bool> {
         print!("{USAGE}");
         return Ok(true);
     };
-    let steps = options.select(steps::all())?;
+    let steps = options.select(match options.scope {
+        Scope::Changed => changes::select(steps::all(), &changes::changed_files(checkout)?),
+        Scope::Usual => steps::all(),
+        Scope::All => steps::all().into_iter().chain(suites::all()).collect(),
+    })?;
     if options.list {
         for step in &steps {
             println!("{:14} {}", step.name, step.describe());
         }
         return Ok(true);
     }
-    let deadline = Instant::now() + RUN_TIMEOUT;
+    let progress = (options.scope == Scope::All).then(|| Progress::open(checkout)).transpose()?;
+    let deadline = progress.is_none().then(|| Instant::now() + RUN_TIMEOUT);
     let (mut outcomes, mut panics) = (Vec::new(), Vec::new());
     for step in &steps {
         println!("\n=== {}: {}", step.name, step.describe());
         let started = Instant::now();
-        let timeout = step.timeout.min(deadline.saturating_duration_since(started));
-        let failure =
-            run_step(checkout, step, timeout, &mut panics).unwrap_or_else(|error| Some(format!("{error:#}")));
+        let timeout =
+            deadline.map_or(step.timeout, |end| step.timeout.min(end.saturating_duration_since(started)));
+        let missing = suites::missing(checkout, step);
+        let verdict = if progress.as_ref().is_some_and(|progress| progress.has_passed(step)) {
+            Verdict::PassedEarlier
+        } else if missing.is_empty() {
+            let failure = run_step(checkout, step, timeout, &mut panics);
+            failure
+                .unwrap_or_else(|error| Some(format!("{error:#}")))
+                .map_or(Verdict::Passed, Verdict::Failed)
+        } else {
+            Verdict::Skipped(missing.join(", "))
+        };
+        if let (Some(progress), Verdict::Passed) = (&progress, &verdict) {
+            progress.record(step)?;
+        }
         let duration = started.elapsed();
-        let result = failure.as_deref().unwrap_or("passed");
-        println!("=== {}: {result} after {:.1} s", step.name, duration.as_secs_f64());
-        outcomes.push(Outcome { step: step.name, duration, failure });
+        println!("=== {}: {verdict} after {:.1} s", step.name, duration.as_secs_f64());
+        outcomes.push(Outcome { step: step.name, duration, verdict });
     }
     if !panics.is_empty() {
         println!("\n=== messages of failed tests\n{}", panics.join("\n"));
     }
     print_summary(&outcomes);
-    Ok(outcomes.iter().all(|outcome| outcome.failure.is_none()))
+    Ok(!outcomes.iter().any(|outcome| matches!(outcome.verdict, Verdict::Failed(_))))
 }
 
 /// Runs a step, and returns why it failed. Later steps run even if it fails. The messages of its failed tests are
@@ -121,7 +173,15 @@ fn run_step(
         Work::Nats => return Ok((!nats::run(&[])?).then(|| "there is no NATS server".to_owned())),
         Work::Cargo(args) => {
             let mut command = checkout.cargo();
-            command.args(*args);
+            command.args(*args).args(step.filters.first().map(|_| "--")).args(&step.filters);
+            command
+        }
+        Work::Shell(line) => {
+            let (mut command, target) = (checkout.command_for_builds("sh"), checkout.target_folder()?);
+            command
+                .args(["-c", line])
+                .env("ALPHORN_BIN", target.join("debug/alphorn"))
+                .env("CARGO_TARGET_DIR", target);
             command
         }
         Work::Program(name, args) => {
@@ -154,12 +214,17 @@ fn run_step(
 
 fn print_summary(outcomes: &[Outcome]) {
     println!("\n=== summary");
-    for Outcome { step, duration, failure } in outcomes {
-        println!("{step:14} {:7.1} s  {}", duration.as_secs_f64(), failure.as_deref().unwrap_or("passed"));
+    for Outcome { step, duration, verdict } in outcomes {
+        println!("{step:14} {:7.1} s  {verdict}", duration.as_secs_f64());
     }
     let total: Duration = outcomes.iter().map(|outcome| outcome.duration).sum();
-    let failed = outcomes.iter().filter(|outcome| outcome.failure.is_some()).count();
-    println!("ci: {} steps, {failed} failed, {:.1} s", outcomes.len(), total.as_secs_f64());
+    let failed = outcomes.iter().filter(|outcome| matches!(outcome.verdict, Verdict::Failed(_))).count();
+    let skipped = outcomes.iter().filter(|outcome| matches!(outcome.verdict, Verdict::Skipped(_))).count();
+    println!(
+        "ci: {} steps, {failed} failed, {skipped} skipped, {:.1} s",
+        outcomes.len(),
+        total.as_secs_f64()
+    );
 }
 
 #[cfg(test)]
@@ -189,7 +254,7 @@ mod tests {
 
     #[test]
     fn step_names_are_unique() {
-        let mut names: Vec<_> = steps::all().iter().map(|step| step.name).collect();
+        let mut names: Vec<_> = steps::all().into_iter().chain(suites::all()).map(|step| step.name).collect();
         names.sort_unstable();
         let count = names.len();
         names.dedup();

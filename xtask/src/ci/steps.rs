@@ -10,6 +10,10 @@ pub(super) struct Step {
     pub(super) work: Work,
     /// The time after which it is killed.
     pub(super) timeout: Duration,
+    /// The programs without which it is skipped.
+    pub(super) needs: &'static str,
+    /// If there are any, only the tests whose names contain one of them are run.
+    pub(super) filters: Vec<String>,
 }
 
 /// What a step does.
@@ -24,14 +28,22 @@ pub(super) enum Work {
     Program(&'static str, &'static [&'static str]),
     /// `web/ci.sh` with this argument.
     Web(&'static str),
+    /// A command of the shell.
+    Shell(&'static str),
 }
 
 impl Step {
+    pub(super) const fn new(name: &'static str, slow: bool, timeout: Duration, work: Work) -> Self {
+        Self { name, slow, work, timeout, needs: "", filters: Vec::new() }
+    }
+
     pub(super) fn describe(&self) -> String {
         match &self.work {
             Work::Tidy => "cargo xtask tidy".to_owned(),
             Work::Nats => "cargo xtask nats".to_owned(),
-            Work::Cargo(args) => format!("cargo {}", args.join(" ")),
+            Work::Cargo(args) if self.filters.is_empty() => format!("cargo {}", args.join(" ")),
+            Work::Cargo(args) => format!("cargo {} -- {}", args.join(" "), self.filters.join(" ")),
+            Work::Shell(command) => (*command).to_owned(),
             Work::Program(name, args) => format!("{name} {}", args.join(" ")),
             Work::Web(part) => format!("web/ci.sh {part}"),
         }
@@ -58,18 +70,16 @@ const PACKAGE_TESTS: &[&str] = &[
 /// All steps select the whole workspace with its dev-dependencies (`--examples` does that for builds). Any other
 /// selection enables other features of dependencies, and cargo would compile most packages again.
 pub(super) fn all() -> Vec<Step> {
-    let cargo = |name, slow, minutes: u64, args| Step {
-        name,
-        slow,
-        work: Work::Cargo(args),
-        timeout: Duration::from_secs(minutes * 60),
-    };
+    let step =
+        |name, slow, minutes: u64, work| Step::new(name, slow, Duration::from_secs(minutes * 60), work);
+    let cargo = |name, slow, minutes, args| step(name, slow, minutes, Work::Cargo(args));
     vec![
         cargo("format", false, 2, &["fmt", "--all", "--check"]),
-        Step { name: "tidy", slow: false, work: Work::Tidy, timeout: Duration::from_secs(120) },
-        Step { name: "nats", slow: false, work: Work::Nats, timeout: Duration::from_secs(600) },
+        step("tidy", false, 2, Work::Tidy),
+        step("scripts", false, 5, Work::Shell("xtask/check-scripts")),
+        step("nats", false, 10, Work::Nats),
         // This step must run before the program is built, because the program contains the web client.
-        Step { name: "web", slow: false, work: Work::Web("check"), timeout: Duration::from_secs(600) },
+        step("web", false, 10, Work::Web("check")),
         cargo(
             "clippy",
             false,
@@ -80,14 +90,9 @@ pub(super) fn all() -> Vec<Step> {
         cargo("examples", false, 10, &["test", "--workspace", "--locked", "--doc"]),
         cargo("packages", false, 15, PACKAGE_TESTS),
         cargo("programs", true, 20, &["build", "--workspace", "--bins", "--examples", "--locked"]),
-        Step {
-            name: "fuzz",
-            slow: true,
-            work: Work::Program("alphorn-fuzz", &["all", "--seconds", "3"]),
-            timeout: Duration::from_secs(600),
-        },
+        step("fuzz", true, 10, Work::Program("alphorn-fuzz", &["all", "--seconds", "3"])),
         cargo("capabilities", true, 15, &["test", "--workspace", "--locked", "--test=capabilities"]),
-        Step { name: "web-e2e", slow: true, work: Work::Web("e2e"), timeout: Duration::from_secs(3_000) },
+        step("web-e2e", true, 50, Work::Web("e2e")),
         cargo("drills", true, 15, &["test", "--workspace", "--locked", "--test=drills"]),
     ]
 }

@@ -1,0 +1,116 @@
+//! `--all`: the suites that take too long for every change, or need programs that `./test` does not install.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use anyhow::Result;
+use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
+use sha2::{Digest as _, Sha256};
+
+use super::steps::{Step, Work};
+use crate::checkout::Checkout;
+
+/// The name of a suite, its command, and what it needs: programs, or one of [`CONDITIONS`].
+const SUITES: &[(&str, &str, &str)] = &[
+    ("jetstream", "ALPHORN_TEST_LOG=jetstream cargo test --workspace --locked --test=capabilities", ""),
+    ("web-slowest", "npm --prefix web run --silent e2e -- --all", "chromium"),
+    ("web-interop", "npm --prefix web run --silent e2e:interop", "chromium"),
+    ("web-continuity", "npm --prefix web run --silent e2e:continuity", "chromium"),
+    ("sdks", "tests/clients/run", "venv"),
+    ("oauth", "npm --prefix tests/clients/oauth ci && node tests/clients/oauth/scenario.mjs", "chromium"),
+    ("oauth-cluster", "cargo test --workspace --locked --test=sign-in-cluster", ""),
+    ("channels", "tests/clients/channels/run", "root postfix bearerbox tinyproxy ip"),
+    ("hooks", "tests/clients/hooks/run", "venv prometheus-alertmanager"),
+    ("bridges", "tests/clients/bridges/run", "venv ngircd"),
+    ("push", "tests/clients/push/run", "venv ntfy"),
+    ("directory", "tests/clients/directory/run", "root venv slapd ldapsearch samba-tool"),
+    ("migration", "tests/clients/migration/run", "venv"),
+    ("federation", "tests/clients/federation/run interop", "root venv ip"),
+    ("backups", "tests/clients/backups/run", "root micromamba mmdebstrap faketime curl ip"),
+    ("journal", "tests/clients/journal/run", "micromamba faketime curl"),
+    ("archive", "tests/clients/archive/run --minutes 10", "chromium"),
+    ("monitoring", "tests/clients/monitoring/run", "promtool"),
+    (
+        "deployment",
+        "tests/clients/deployment/run lint && tests/clients/deployment/run helm",
+        "root venv helm",
+    ),
+    ("cluster", "tests/clients/cluster/run", "root cgroups mmdebstrap ip"),
+    ("upgrade", "tests/clients/upgrade/run", "root cgroups mmdebstrap ip"),
+    ("self-drill", "tests/clients/self-drill/run", "root cgroups mmdebstrap ip"),
+    ("switched-off", "env -u ALPHORN_BIN tests/clients/switched-off/run", ""),
+];
+
+/// Needs that are no programs: their word, how they are shown, and a command that tests them.
+const CONDITIONS: [(&str, &str, &str); 3] = [
+    ("root", "root", "[ \"$(id -u)\" = 0 ]"),
+    ("venv", "python3-venv", "python3 -c 'import ensurepip'"),
+    ("cgroups", "cgroups of version 2", "grep -q cgroup2 /proc/mounts"),
+];
+
+pub(super) fn all() -> impl Iterator<Item = Step> {
+    SUITES.iter().map(|(name, command, needs)| Step {
+        needs,
+        ..Step::new(name, true, Duration::from_secs(2 * 3_600), Work::Shell(command))
+    })
+}
+
+/// Returns what a step needs and this machine lacks.
+pub(super) fn missing(checkout: &Checkout, step: &Step) -> Vec<&'static str> {
+    let lacks = |need: &'static str| {
+        let condition = CONDITIONS.iter().find(|(word, ..)| *word == need);
+        let test = condition.map_or_else(|| format!("command -v {need}"), |(.., test)| (*test).to_owned());
+        let is_met =
+            checkout.command("sh").args(["-c", &test]).output().is_ok_and(|output| output.status.success());
+        (!is_met).then_some(condition.map_or(need, |(_, shown, _)| shown))
+    };
+    step.needs.split_whitespace().filter_map(lacks).collect()
+}
+
+/// The steps that have passed with exactly the present files.
+pub(super) struct Progress {
+    folder: PathBuf,
+}
+
+impl Progress {
+    pub(super) fn open(checkout: &Checkout) -> Result<Self> {
+        let mut hash = Sha256::new();
+        for file in checkout.files()? {
+            hash.update(Sha256::digest(file.as_os_str().as_encoded_bytes()));
+            hash.update(Sha256::digest(std::fs::read(checkout.root().join(file))?));
+        }
+        Ok(Self {
+            folder: checkout.target_folder()?.join("passed").join(URL_SAFE_NO_PAD.encode(hash.finalize())),
+        })
+    }
+
+    pub(super) fn has_passed(&self, step: &Step) -> bool {
+        self.folder.join(step.name).exists()
+    }
+
+    pub(super) fn record(&self, step: &Step) -> Result<()> {
+        std::fs::create_dir_all(&self.folder)?;
+        Ok(std::fs::write(self.folder.join(step.name), "")?)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_suite_with_other_programs_is_listed() {
+        for file in Checkout::find().unwrap().files().unwrap() {
+            if file.starts_with("tests/clients") && file.ends_with("run") {
+                let path = file.to_string_lossy();
+                assert!(SUITES.iter().any(|(_, command, _)| command.contains(&*path)), "{path}");
+            }
+        }
+    }
+
+    #[test]
+    fn missing_programs_are_named() {
+        let step = Step { needs: "sh no-such-program", ..all().next().unwrap() };
+        assert_eq!(missing(&Checkout::find().unwrap(), &step), ["no-such-program"]);
+    }
+}
