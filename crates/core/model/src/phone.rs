@@ -182,9 +182,13 @@ fn national(code: u16, digits: &str) -> Result<(String, bool), PhoneError> {
             })
     };
     let trunk = plans.iter().find_map(|plan| plan.national_prefix());
+    // No number begins with a trunk prefix of 0, or with another one that is followed by a whole number.
+    let is_whole = |digits: &&str| {
+        let rest = trunk.and_then(|prefix| digits.strip_prefix(prefix));
+        is_possible(digits) && rest.is_none_or(|rest| trunk != Some("0") && !is_possible(&rest))
+    };
     let without_trunk = trunk.and_then(|prefix| digits.strip_prefix(prefix));
-    let whole = Some(digits).filter(|_| trunk != Some("0") || without_trunk.is_none());
-    let digits = without_trunk.filter(is_possible).or(whole.filter(is_possible)).ok_or(PhoneError::Length)?;
+    let digits = without_trunk.into_iter().chain([digits]).find(is_whole).ok_or(PhoneError::Length)?;
     let is_known =
         kinds().any(|kind| kind.national_number().find(digits).is_some_and(|found| found.as_str() == digits));
     Ok((format!("+{code}{digits}"), is_known))

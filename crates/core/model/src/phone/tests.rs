@@ -83,3 +83,9 @@ fn a_profile_keeps_the_spelling_unless_the_number_is_damaged() {
         assert_eq!(for_profile(text, country), expected.map(str::to_owned), "{text}");
     }
 }
+
+#[test]
+fn a_second_trunk_prefix_is_no_part_of_a_number() {
+    assert_eq!(parse("+41 00 79 55 01 02", Some(41)), Err(PhoneError::Length));
+    assert_eq!(parse("8 812 555 35 35", Some(7)).as_deref(), Ok("+78125553535"));
+}
