@@ -123,7 +123,7 @@ async fn a_damaged_number_is_repaired_or_refused_wherever_it_is_entered() {
 #[tokio::test]
 async fn a_test_on_the_command_line_counts_for_the_health_of_providers() {
     let (server, _providers, officer, []) = hospital("").await;
-    alphorn_tests::alerts::command(&server, "alert test +41795550102").await;
+    alphorn_tests::alerts::command(&server, "test +41795550102").await;
     let channels = officer.get(&format!("{ALERTS}/channels")).await.expect_ok();
     assert_eq!(channels["channels"][1]["providers"][0]["sent"], 1, "{channels}");
 }
