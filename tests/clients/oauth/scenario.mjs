@@ -188,7 +188,6 @@ const steps = {
         await look(app, "other-device", { full: true });
         await accessible(app, "the code for another device");
         await zoe.goto(`${server.url}/settings/security?link=${code}`);
-        await click(zoe, "Next");
         await zoe.waitForSelector(`.sign-in-code:has-text("${code}")`);
         await look(zoe, "let-in");
         await click(zoe, "Let it in");

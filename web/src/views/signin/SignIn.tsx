@@ -1,5 +1,5 @@
 /** Signs in with a password, or leads to an identity provider or the sign-in page of the server. */
-import { useState, type FormEvent } from "react";
+import { useEffect, useState, type FormEvent } from "react";
 import { MovedFailure } from "../../client/failures.ts";
 import { goToSignInPage } from "../../client/session/oauth.ts";
 import { ensureFreeSpace, type Session } from "../../client/session/session.ts";
@@ -37,6 +37,10 @@ function firstPage(): Page {
 
 export default function SignIn({ ended, again }: { ended: boolean; again?: Session }) {
     const [page, setPage] = useState(firstPage);
+    // Otherwise the next person would start on that page after a sign-out.
+    useEffect(() => {
+        if (location.hash === "#/phone") history.replaceState(null, "", location.pathname);
+    }, []);
     const go = (to: Page): void => {
         // Removes the code from the address bar and the browser history.
         if (location.hash) history.replaceState(null, "", location.pathname);
