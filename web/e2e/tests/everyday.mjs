@@ -105,7 +105,8 @@ export const tests = {
             await b.waitForSelector(bar, { state: "detached" });
             await b.waitForSelector('.acard:not(.open):has-text("1 of 1 have confirmed")');
             await a.waitForSelector('.acard:has-text("1 of 1 have confirmed")');
-            await b.hover(".msg");
+            // The focus stays on the message while the timeline is still moving.
+            await b.focus('.msg:has-text("Fire in ward 4B")');
             await b.click('.hoverbar button[aria-label="More"]');
             await b.click('[role="menuitem"]:has-text("Save for later")');
             await b.click(".rail .me");
