@@ -209,3 +209,11 @@ async fn a_corrected_email_address_ends_the_invitation() {
     import(&root, &list("eva@example.org"), false).await;
     assert_ne!(check().await.status, 200);
 }
+
+#[tokio::test]
+async fn the_preview_shows_a_phone_number_as_it_is_stored() {
+    let server = Server::start().await;
+    let people = json!([{"username": "ben", "display_name": "Ben", "phone": "41795550102"}]);
+    let preview = import(&administrator(&server).await, &people, true).await;
+    assert_eq!(preview["people"][0]["phone"], "+41795550102");
+}

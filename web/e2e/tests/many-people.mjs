@@ -43,7 +43,7 @@ export const tests = {
             buffer: spreadsheet(),
         });
         await a.waitForSelector('button:has-text("Import 300 people")');
-        await a.waitForSelector('.tbl tr:has-text("302"):has-text("The phone number contains letters")');
+        await a.waitForSelector('.tbl tr:has-text("302"):has-text("not one complete phone number")');
         await a.waitForSelector('.tbl tr:has-text("303"):has-text("Same person as in line 2")');
         await a.waitForSelector('.adm-about:has-text("6 new groups with rooms")');
         await look(a, "import-preview", { full: true });

@@ -50,7 +50,11 @@ export async function previewImport(
             result.people.forEach((found, index) => {
                 const one = part[index]!;
                 const other = found.user_id === null ? undefined : lineByUser.get(found.user_id);
-                if (other && one.person.suggested && !isSamePerson(one.person, other.person)) {
+                if (
+                    other &&
+                    one.person.suggested &&
+                    !isSamePerson({ ...one.person, phone: found.phone ?? one.person.phone }, other.person)
+                ) {
                     next.push({ ...one, person: { ...one.person, skip: one.person.skip + 1 } });
                     return;
                 }
@@ -78,7 +82,8 @@ function importLine(one: PersonLine, found: ServerResult, other: ImportLine | un
     const { username, user_id: userId, effect, changes, problem } = found;
     // The server has chosen the username. If it finds the account during the import, the response to an earlier attempt
     // was lost.
-    const person = { ...one.person, username: username ?? one.person.username, skip: 0 };
+    const phone = found.phone ?? one.person.phone;
+    const person = { ...one.person, username: username ?? one.person.username, phone, skip: 0 };
     const line = { line: one.line, person, userId };
     if (other) return { ...line, effect: "refused", changes: [], problem: "duplicate", sameAs: other.line };
     return { ...line, effect, changes, problem, sameAs: null };

@@ -58,6 +58,9 @@ pub(super) struct ImportedRow {
     username: Option<String>,
     /// The user id.
     user_id: Option<String>,
+    /// The phone number as it is stored: a lost 0 or + is restored.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    phone: Option<String>,
     /// The effect.
     effect: RowEffect,
     /// What changes for an existing person: `display_name`, `department`, `role`, `site`, `phone`, `email`, `groups`.
@@ -109,6 +112,7 @@ impl Plan {
         ImportedRow {
             username: Some(self.user.localpart().to_owned()),
             user_id: Some(self.user.to_string()),
+            phone: self.person.fields.iter().find(|(key, _)| *key == PHONE).map(|(_, number)| number.clone()),
             effect,
             changes,
             problem: None,
@@ -129,7 +133,14 @@ fn field_name(key: &str) -> &'static str {
 
 fn refused(problem: ImportProblem) -> ImportedRow {
     let effect = RowEffect::Refused;
-    ImportedRow { username: None, user_id: None, effect, changes: Vec::new(), problem: Some(problem) }
+    ImportedRow {
+        username: None,
+        user_id: None,
+        phone: None,
+        effect,
+        changes: Vec::new(),
+        problem: Some(problem),
+    }
 }
 
 pub(super) async fn import(call: AdminRequest<(), Empty, ImportRequest>) -> Result<Json<ImportResponse>> {
