@@ -1,46 +1,34 @@
 //! Definition of the command line.
 
-mod alert;
-mod approvals;
-mod backup;
-mod case;
-mod compliance;
-mod drill;
-mod evidence;
-mod federation;
-mod incident;
-mod migration;
-mod on_call;
-mod person;
-mod room_journal;
-mod sealed_archive;
-mod support;
-mod upgrade;
+#[cfg(test)]
+mod tests;
 
-use std::net::IpAddr;
 use std::path::PathBuf;
 
+use alphorn_admin::cli::{AuditCommand, GroupCommand, RoomCommand, TokenCommand, UserCommand};
+use alphorn_alerts::cli::alert::AlertCommand;
+use alphorn_alerts::cli::incident::{CapRequest, IncidentCommand};
+use alphorn_alerts::cli::on_call::{RotaRequest, SourceRequest, WebhookRequest};
+use alphorn_approvals::cli::ApprovalsCommand;
+use alphorn_archive::cli::ArchiveCommand;
+use alphorn_backup::cli::{BackupOptions, RestoreOptions};
+use alphorn_cases::cli::CaseCommand;
+use alphorn_config::Flag;
+use alphorn_evidence::cli::EvidenceOptions;
+use alphorn_federation::cli::FederationCommand;
+use alphorn_holds::cli::{ClassRequest, HoldRequest, RoleRequest};
+use alphorn_host::args::key_and_value;
+use alphorn_log_server::cli::arguments::ClusterCommand;
+use alphorn_maintenance::log::LogCommand;
+use alphorn_maintenance::store::StoreCommand;
+use alphorn_migration::cli::{ExportOptions, ImportOptions};
+use alphorn_monitoring::cli::support::SupportCommand;
+use alphorn_privacy::cli::PersonCommand;
+use alphorn_room_journal::cli::JournalCommand;
+use alphorn_self_drill::cli::DrillCommand;
+use alphorn_setup::cli::SetupOptions;
+use alphorn_upgrade::cli::UpgradeCommand;
 use clap::{Args, Parser, Subcommand};
-
-use crate::config::Flag;
-use crate::log_server::token::Token;
-
-pub(crate) use alert::{AlertCommand, AlertRequest, Closing};
-pub(crate) use approvals::{ApprovalsCommand, VerifyOptions};
-pub(crate) use backup::{ArchiveAccess, BackupCommand, BackupOptions, PlanOptions, RestoreOptions};
-pub(crate) use case::{CaseCommand, DeliverOptions, OpenOptions};
-pub(crate) use compliance::{ClassRequest, HoldRequest, RoleRequest};
-pub(crate) use drill::{DrillCommand, DrillPlanOptions, WEEKDAYS};
-pub(crate) use evidence::{EvidenceCommand, EvidenceOptions};
-pub(crate) use federation::FederationCommand;
-pub(crate) use incident::{CapRequest, IncidentCommand, IncidentRequest};
-pub(crate) use migration::{ArchiveOptions, ExportFormat, ExportOptions, ImportOptions, ImportSystem};
-pub(crate) use on_call::{ChangeOptions, RotaRequest, SourceRequest, WebhookRequest};
-pub(crate) use person::PersonCommand;
-pub(crate) use room_journal::JournalCommand;
-pub(crate) use sealed_archive::{ArchiveCommand, ArchiveRequest, ArchiverOptions, ReplaceKeyOptions};
-pub(crate) use support::{BundleOptions, SupportCommand};
-pub(crate) use upgrade::{RestartOptions, UpgradeCommand};
 
 /// A Matrix homeserver in a single program.
 #[derive(Debug, Parser)]
@@ -204,34 +192,6 @@ pub(crate) struct Serve {
     log_level: Option<String>,
 }
 
-/// Options of `setup`.
-#[derive(Clone, Debug, Args)]
-pub(crate) struct SetupOptions {
-    /// Server name, the part of user ids after the colon. It can never be changed.
-    #[arg(long, value_name = "NAME")]
-    pub(crate) server_name: Option<String>,
-    /// Name of the organisation.
-    #[arg(long, value_name = "TEXT")]
-    pub(crate) organisation: Option<String>,
-    /// URL at which people reach the server.
-    #[arg(long)]
-    pub(crate) url: Option<String>,
-    /// Obtain a certificate for the URL from Let's Encrypt, and accept its terms of service. Needs port 80.
-    #[arg(long)]
-    pub(crate) acme: bool,
-    /// Username of the first administrator.
-    #[arg(long, value_name = "NAME")]
-    pub(crate) admin: Option<String>,
-    #[command(flatten)]
-    pub(crate) password: Password,
-    /// Read the answers from this file in TOML format. Options override it.
-    ///
-    /// Its keys are server_name, organisation, public_base_url, acme, administrator.name, administrator.password,
-    /// certificate.certificate and certificate.key, the last two in PEM format.
-    #[arg(long)]
-    pub(crate) file: Option<PathBuf>,
-}
-
 /// `alphorn config`
 #[derive(Debug, Subcommand)]
 pub(crate) enum ConfigCommand {
@@ -239,280 +199,6 @@ pub(crate) enum ConfigCommand {
     Check,
     /// Print a reference of all keys, in Markdown.
     Reference,
-}
-
-/// `alphorn user`
-#[derive(Debug, Subcommand)]
-pub(crate) enum UserCommand {
-    /// Create an account.
-    Add {
-        /// Username or user id.
-        name: String,
-        /// Make the account an administrator.
-        #[arg(long)]
-        admin: bool,
-        #[command(flatten)]
-        password: Password,
-    },
-    /// Change the password of an account.
-    Passwd {
-        /// Username or user id.
-        name: String,
-        /// Sign out all devices of the account.
-        #[arg(long)]
-        log_out: bool,
-        /// Leave the devices signed in, which is the default.
-        #[arg(long, conflicts_with = "log_out")]
-        keep_devices: bool,
-        /// Sign them out even if the person loses encrypted history.
-        #[arg(long, requires = "log_out")]
-        accept_history_loss: bool,
-        #[command(flatten)]
-        password: Password,
-    },
-    /// Deactivate an account permanently and remove it from all rooms.
-    Deactivate {
-        /// Username or user id.
-        name: String,
-    },
-    /// List accounts.
-    List,
-    /// Make an account an administrator.
-    Admin {
-        /// Username or user id.
-        name: String,
-        /// Revoke the administrator rights instead.
-        #[arg(long)]
-        revoke: bool,
-    },
-}
-
-/// Source of a password. Without an option, the terminal asks for it.
-#[derive(Clone, Copy, Debug, Args)]
-#[group(multiple = false)]
-pub(crate) struct Password {
-    /// Read the password from the first line of standard input.
-    #[arg(long)]
-    pub(crate) password_stdin: bool,
-    /// Generate a password and print it.
-    #[arg(long)]
-    pub(crate) generate: bool,
-}
-
-/// `alphorn group`
-#[derive(Debug, Subcommand)]
-pub(crate) enum GroupCommand {
-    /// List groups.
-    List,
-    /// Add people to a group.
-    Add {
-        /// Create the group if it does not exist.
-        #[arg(long)]
-        create: bool,
-        /// Name of the group.
-        group: String,
-        /// Usernames or user ids.
-        #[arg(required = true)]
-        names: Vec<String>,
-    },
-    /// Remove people from a group.
-    Remove {
-        /// Name of the group.
-        group: String,
-        /// Usernames or user ids.
-        #[arg(required = true)]
-        names: Vec<String>,
-    },
-}
-
-/// `alphorn token`
-#[derive(Debug, Subcommand)]
-pub(crate) enum TokenCommand {
-    /// Create a registration token.
-    Add {
-        /// The token; generated if omitted.
-        #[arg(long)]
-        token: Option<String>,
-        /// Number of accounts that can be created with it; unlimited if omitted.
-        #[arg(long, value_name = "N")]
-        uses: Option<u64>,
-        /// Validity, for example 90m, 12h or 7d; never expires if omitted.
-        #[arg(long, value_name = "DURATION", value_parser = duration_ms)]
-        expires_in: Option<u64>,
-    },
-    /// List registration tokens.
-    List,
-    /// Delete a registration token.
-    Remove {
-        /// The token.
-        token: String,
-    },
-}
-
-/// `alphorn audit`
-#[derive(Debug, Subcommand)]
-pub(crate) enum AuditCommand {
-    /// Check that no entry of the audit log was modified.
-    Verify {
-        /// Entry and hash that an earlier run printed, to compare with.
-        #[arg(long, value_name = "ENTRY:HASH", value_parser = anchor)]
-        expect: Option<(u64, String)>,
-    },
-}
-
-/// Parses an entry of the audit log with its hash.
-fn anchor(text: &str) -> Result<(u64, String), String> {
-    let (entry, hash) = text.split_once(':').ok_or("expected an entry and its hash, for example 12:ab01…")?;
-    let entry = entry.parse().map_err(|_| format!("`{entry}` is not an entry number"))?;
-    if hash.len() != 64 || !hash.bytes().all(|digit| digit.is_ascii_hexdigit()) {
-        return Err("the hash must have 64 hexadecimal digits".to_owned());
-    }
-    Ok((entry, hash.to_ascii_lowercase()))
-}
-
-/// `alphorn room`
-#[derive(Debug, Subcommand)]
-pub(crate) enum RoomCommand {
-    /// List rooms.
-    List,
-    /// Show one room.
-    Show {
-        /// Room id or alias.
-        room: String,
-    },
-    /// Resolve the state of a shared room again from its events; the server must be running.
-    Repair {
-        /// Room id.
-        room: String,
-    },
-}
-
-/// `alphorn store`
-#[derive(Debug, Subcommand)]
-pub(crate) enum StoreCommand {
-    /// Rebuild all derived tables from the log; the server must be stopped.
-    Rebuild,
-    /// Verify the log and the derived tables.
-    Check,
-    /// Prepare clients for missing records after restoring a snapshot; the server must be stopped.
-    ///
-    /// Run it after the data directory was restored by other means than `alphorn restore`, for example from a snapshot
-    /// of the machine. Clients then receive everything that is written from now on.
-    NewEpoch,
-}
-
-/// `alphorn log`
-#[derive(Debug, Subcommand)]
-pub(crate) enum LogCommand {
-    /// Write all records to a file, also while the server runs.
-    Export {
-        /// Target file; must not exist.
-        file: PathBuf,
-    },
-    /// Verify an exported log and create a single server from it.
-    ///
-    /// The data directory must not contain a database.
-    Import {
-        /// File written by `alphorn log export`.
-        file: PathBuf,
-    },
-}
-
-/// `alphorn cluster`
-#[derive(Debug, Subcommand)]
-pub(crate) enum ClusterCommand {
-    /// Turn this server into the first machine of a cluster.
-    ///
-    /// It keeps its accounts, rooms and files. Clients are disconnected while its log is copied. Afterwards, the command
-    /// prints how two other machines join.
-    Create {
-        /// Address at which the other machines reach this one; by default, its first address.
-        #[arg(long, value_name = "IP")]
-        address: Option<IpAddr>,
-    },
-    /// Add this machine to a cluster; its data directory must be new.
-    ///
-    /// Without an address, the machine uses the NATS servers in `cluster.nats`.
-    Join {
-        /// Address of a machine of the cluster.
-        #[arg(value_name = "IP", requires = "token")]
-        machine: Option<IpAddr>,
-        /// Token that `create`, `token` or `replace` printed on that machine.
-        #[arg(long, requires = "machine", allow_hyphen_values = true)]
-        token: Option<Token>,
-        /// Address at which the other machines reach this one; by default, the one from which it reaches them.
-        #[arg(long, value_name = "IP", requires = "machine")]
-        address: Option<IpAddr>,
-    },
-    /// Show cluster status.
-    Status,
-    /// Create a token with which another machine can join.
-    Token,
-    /// Replace a machine that has failed permanently.
-    ///
-    /// Prints a token for the new machine, which can be the same one with an empty disk. The old one is removed when
-    /// the new one has joined. Then the log is copied to it, and until that is done, no other machine may fail.
-    Replace {
-        /// Number of the failed machine: see `alphorn cluster status`.
-        machine: u32,
-    },
-    /// Run the log server of this machine, if systemd does not.
-    LogServer,
-    /// Create the log on NATS servers of your own, with the data of this server; the server must be stopped.
-    Init {
-        /// Number of NATS servers that store the log.
-        #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=5))]
-        replicas: u8,
-    },
-    /// Make this site a standby of another site.
-    Standby {
-        /// Name of the other site; the first site has none.
-        #[arg(long, default_value = "")]
-        of: String,
-        /// JetStream domain of the other site's NATS servers.
-        #[arg(long)]
-        domain: String,
-        /// Number of this site's NATS servers that store the log.
-        #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=5))]
-        replicas: u8,
-        /// Delete this site's own log and files, which ended when the other site was promoted.
-        ///
-        /// Records that were not replicated are then lost. To save them, first run `alphorn cluster lost --to FILE` at
-        /// the other site.
-        #[arg(long)]
-        discard_ended_log: bool,
-    },
-    /// Promote this standby site.
-    Promote {
-        /// Promote it although the other site does not respond; only if nobody can write there any more.
-        #[arg(long)]
-        other_site_is_gone: bool,
-    },
-    /// List records that were not replicated before promotion.
-    Lost {
-        /// Also write the records to this file, one per line.
-        #[arg(long, value_name = "FILE")]
-        to: Option<PathBuf>,
-    },
-    /// Accept only authenticated records from now on, in a cluster created by an older version.
-    ///
-    /// Run it once, after all nodes have been upgraded: nodes of older versions would be taken out of service.
-    Authenticate,
-    /// Trim old records from the cluster log.
-    Trim {
-        /// Number of most recent days whose records are preserved. By default, `cluster.trim_after_days`.
-        #[arg(long)]
-        keep_days: Option<u32>,
-        /// Keep no records for the node with this number, which was removed. If it returns, it fetches a snapshot.
-        #[arg(long, value_name = "NUMBER")]
-        forget_node: Vec<u32>,
-    },
-    /// Turn this stopped node into a standalone server.
-    Leave {
-        /// Do not copy files that only the cluster has; they will be missing.
-        #[arg(long)]
-        without_files: bool,
-    },
 }
 
 impl Cli {
@@ -554,11 +240,6 @@ impl Cli {
     }
 }
 
-fn key_and_value(text: &str) -> Result<(String, String), String> {
-    let (key, value) = text.split_once('=').ok_or("expected KEY=VALUE")?;
-    Ok((key.trim().to_owned(), value.to_owned()))
-}
-
 fn listener(text: &str) -> Result<(String, bool), String> {
     let (scheme, address) =
         text.split_once("://").ok_or("expected http://ADDRESS:PORT or https://ADDRESS:PORT")?;
@@ -568,20 +249,3 @@ fn listener(text: &str) -> Result<(String, bool), String> {
         _ => Err("expected http:// or https:// in front of the address".to_owned()),
     }
 }
-
-fn duration_ms(text: &str) -> Result<u64, String> {
-    let expected = || "expected a number and a unit: s, m, h or d".to_owned();
-    let unit = text.chars().last().ok_or_else(expected)?;
-    let seconds = match unit {
-        's' => 1,
-        'm' => 60,
-        'h' => 3600,
-        'd' => 86_400,
-        _ => return Err(expected()),
-    };
-    let number: u64 = text.trim_end_matches(unit).parse().map_err(|_| expected())?;
-    number.checked_mul(seconds * 1000).filter(|ms| *ms > 0).ok_or_else(|| "out of range".to_owned())
-}
-
-#[cfg(test)]
-mod tests;

@@ -1,276 +1,252 @@
-//! All commands except `serve`. Each sends a request to the running server, or opens the store itself if no server
-//! runs.
+//! Passes each command to its feature, with the configuration if it needs one.
 
-mod alert;
-mod approvals;
-mod archive;
-mod backup;
-mod case;
-mod cluster;
-mod compliance;
-mod continuous;
-mod doctor;
-mod drill;
-mod epoch;
-mod evidence;
-mod federation;
-mod incident;
-mod log;
-mod media;
-mod migration;
-mod on_call;
-mod password;
-mod person;
-mod plan;
-mod progress;
-mod restore;
-mod room_journal;
-mod sealed_archive;
-mod setup;
-mod show;
-mod store;
-mod support;
-mod upgrade;
-mod watch;
+use alphorn_admin::cli as admin;
+use alphorn_alerts::cli::incident::{self, IncidentCommand};
+use alphorn_alerts::cli::{alert, on_call};
+use alphorn_alerts::config::AlertsConfig;
+use alphorn_approvals::cli::{self as approvals, ApprovalsCommand};
+use alphorn_archive::cli::{ArchiveCommand, sealed_archive};
+use alphorn_config::{Config, Environment, Loaded, Problems, outgoing};
+use alphorn_evidence::cli::{EvidenceCommand, EvidenceOptions};
+use alphorn_federation::cli::{self as federation, FederationCommand};
+use alphorn_holds::cli as holds;
+use alphorn_host::output::{Output, print};
+use alphorn_host::services::Services;
+use alphorn_host::{installed, logging, os};
+use alphorn_log_server::cli::arguments::ClusterCommand;
+use alphorn_maintenance::log::LogCommand;
+use alphorn_maintenance::store::{self, StoreCommand};
+use alphorn_monitoring::cli::support::{Program, SupportCommand};
+use alphorn_privacy::cli::PersonCommand;
+use alphorn_push_server::config::PushConfig;
+use alphorn_room_journal::cli::{JournalCommand, journal};
+use alphorn_upgrade::cli::UpgradeCommand;
+use anyhow::Context as _;
+use clap::CommandFactory as _;
 
-use serde_json::{Value, json};
+use crate::cli::{Cli, Command, ConfigCommand};
+use crate::{doctor, features, serve, watch};
 
-use crate::backend;
-use crate::cli::{
-    ArchiveAccess, AuditCommand, BackupOptions, GroupCommand, RestoreOptions, RoomCommand, TokenCommand,
-    UserCommand,
-};
-use crate::config::Config;
-use crate::control_request::{ControlRequest, handle};
-use crate::control_socket::client;
-use crate::data_dir::DataDir;
-
-pub(crate) use alert::alert;
-pub(crate) use approvals::{approval_token, verify_approval};
-pub(crate) use backup::IDENTITY_FILES;
-pub(crate) use case::case;
-pub(crate) use cluster::cluster;
-pub(crate) use compliance::{class, hold, role};
-pub(crate) use doctor::doctor;
-pub(crate) use drill::drill;
-pub(crate) use evidence::evidence;
-pub(crate) use federation::{
-    check_sites, create_authority, issue_certificate, print_entry, print_sites, resume_writing, rotate_key,
-};
-pub(crate) use incident::{cap, incident, verify_report};
-pub(crate) use log::log;
-pub(crate) use migration::{export, import};
-pub(crate) use on_call::{oncall, source, webhook};
-pub(crate) use person::{person, register};
-pub(crate) use plan::plan;
-pub(crate) use room_journal::journal;
-pub(crate) use sealed_archive::sealed_archive;
-pub(crate) use setup::setup;
-pub(crate) use store::{check, new_epoch, rebuild};
-pub(crate) use support::support;
-pub(crate) use upgrade::upgrade;
-pub(crate) use watch::watch;
-
-/// The format of a command's result.
-#[derive(Clone, Copy)]
-pub(crate) struct Output {
-    /// Whether it is JSON.
-    pub(crate) json: bool,
-}
-
-impl Output {
-    /// Prints the result as JSON, or as readable text.
-    pub(crate) fn print(self, result: &Value, text: impl FnOnce(&Value) -> String) -> anyhow::Result<()> {
-        crate::print(&if self.json { format!("{result}\n") } else { text(result) })
+pub(crate) fn run(cli: &Cli) -> anyhow::Result<()> {
+    let output = Output { json: cli.common.json };
+    match &cli.command {
+        Command::Completions { shell } => completions(*shell),
+        Command::Incident(IncidentCommand::Verify { file, key })
+        | Command::Evidence(EvidenceOptions {
+            command: Some(EvidenceCommand::Verify { file, key }), ..
+        }) => incident::verify_report(output, file, key),
+        Command::Case(command) => alphorn_cases::cli::case(output, command),
+        Command::Support(command) => support(cli, command),
+        Command::Person(PersonCommand::Register) => alphorn_privacy::cli::register(output),
+        Command::Man { dir } => man_pages(dir),
+        Command::Config(ConfigCommand::Reference) => print(&features::schema().reference_page()),
+        Command::Config(ConfigCommand::Check) => check_config(cli),
+        Command::Approvals(ApprovalsCommand::Verify(options)) => approvals::verify_approval(output, options),
+        Command::Approvals(ApprovalsCommand::Token) => approvals::approval_token(output),
+        Command::Federation(FederationCommand::Authority { dir }) => {
+            federation::create_authority(output, dir)
+        }
+        Command::Federation(FederationCommand::Certificate { dir, server, days }) => {
+            federation::issue_certificate(output, dir, server, *days)
+        }
+        // The rehearsal machine has no server, and its user may not read the configuration.
+        Command::Backup(options) if options.needs_only_key() => {
+            alphorn_backup::cli::backup(&Config::default(), output, options)
+        }
+        Command::Archive(command) if command.is_standalone() => archive(&Config::default(), output, command),
+        Command::Journal(command @ JournalCommand::Verify { from: Some(_), .. }) => {
+            journal(&Config::default(), output, command)
+        }
+        Command::Serve(_) => set_up_and_serve(cli),
+        _ => administer(cli, output),
     }
 }
 
-/// Sends a request to the running server, or executes it on the store if no server runs.
-fn execute(config: &Config, request: ControlRequest) -> anyhow::Result<Value> {
-    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
-    if let Some(stream) = runtime.block_on(client::connect(&config.data_dir))? {
-        return runtime.block_on(client::send(stream, &request));
+fn set_up_and_serve(cli: &Cli) -> anyhow::Result<()> {
+    os::configure_allocator();
+    let mut loaded = load(cli)?;
+    installed::become_owner(&loaded.config.data_dir)?;
+    logging::start(&loaded.config.log)?;
+    let environment = Environment::of_process();
+    if alphorn_setup::is_needed(&loaded.config)? {
+        if alphorn_setup::run(&loaded.config, &environment)? == alphorn_setup::Ending::Stopped {
+            return Ok(());
+        }
+        loaded = load(cli)?;
     }
-    let folder = DataDir::open(&config.data_dir)?;
-    let passwords = &config.passwords;
-    let outcome =
-        backend::run_stopped(&folder, config, async |engine| handle(engine, passwords, request).await);
-    Ok(outcome??)
+    serve::run(&loaded, &environment)
 }
 
-/// `alphorn backup`
-pub(crate) fn backup(config: &Config, output: Output, options: &BackupOptions) -> anyhow::Result<()> {
-    match (&options.dir, &options.command) {
-        (Some(dir), None) => backup::backup(config, output, dir),
-        (None, Some(command)) => continuous::continuous(config, output, command),
-        _ => anyhow::bail!("expected either a directory or a command"),
+/// Runs the commands that use the data of a server.
+fn administer(cli: &Cli, output: Output) -> anyhow::Result<()> {
+    let loaded = load(cli)?;
+    let config = &loaded.config;
+    if !uses_other_files(&cli.command) {
+        installed::become_owner(&config.data_dir)?;
     }
-}
-
-/// `alphorn restore`
-pub(crate) fn restore(config: &Config, output: Output, options: &RestoreOptions) -> anyhow::Result<()> {
-    let erasures = person::replay::read_list(options.erasures.as_deref())?;
-    match (&options.dir, options.at, options.key.clone()) {
-        (Some(dir), ..) => restore::restore(config, output, dir, options.mute, erasures),
-        (None, Some(at), Some(key)) => continuous::restore_at(
-            config,
-            output,
-            &ArchiveAccess { key, from: options.from.clone() },
-            at.0,
-            erasures,
-        ),
-        _ => anyhow::bail!("expected a directory, or --at and --key"),
-    }
-}
-
-/// `alphorn approvals reset-officers`
-pub(crate) fn reset_officers(config: &Config, output: Output) -> anyhow::Result<()> {
-    output.print(&execute(config, ControlRequest::ResetOfficers)?, |_| {
-        "The key officers were removed. An administrator can now propose new ones.\n".to_owned()
-    })
-}
-
-/// Requests all pages of a list, and joins them.
-fn all_pages(config: &Config, list: &str, page: impl Fn(Value) -> ControlRequest) -> anyhow::Result<Value> {
-    let mut all = Vec::new();
-    let mut next = Value::Null;
-    loop {
-        let mut answer = execute(config, page(next))?;
-        if let Some(Value::Array(items)) = answer.get_mut(list).map(Value::take) {
-            all.extend(items);
+    match &cli.command {
+        Command::Plan => alphorn_monitoring::cli::plan::plan(config, output),
+        Command::Doctor => doctor::doctor(&loaded, output),
+        Command::Upgrade(command) => alphorn_upgrade::cli::upgrade(&loaded, output, command),
+        Command::Drill(command) => alphorn_self_drill::cli::drill(config, output, command),
+        Command::Setup(options) => alphorn_setup::cli::setup(config, output, options),
+        Command::User(command) => admin::user(config, output, command),
+        Command::Person(command) => alphorn_privacy::cli::person(config, output, command),
+        Command::Group(command) => admin::group(config, output, command),
+        Command::Alert(command) => alert::alert(config, output, command),
+        Command::Oncall(request) => on_call::oncall(config, output, request),
+        Command::Incident(command) => incident::incident(config, output, command),
+        Command::Cap(request) => incident::cap(config, output, request),
+        Command::Source(request) => on_call::source(config, output, request),
+        Command::Webhook(request) => on_call::webhook(config, output, request),
+        Command::Role(request) => holds::role(config, output, request),
+        Command::Hold(request) => holds::hold(config, output, request),
+        Command::Class(request) => holds::class(config, output, request),
+        Command::Archive(command) => archive(config, output, command),
+        // Reports of incidents have the same key.
+        Command::Evidence(EvidenceOptions { command: Some(_), .. }) => {
+            incident::incident(config, output, &IncidentCommand::Key)
         }
-        next = answer.get_mut("next").map(Value::take).unwrap_or_default();
-        if next.is_null() {
-            return Ok(json!({ list: all }));
+        Command::Evidence(options) => alphorn_evidence::cli::evidence(config, output, options),
+        Command::Watch => watch::watch(config),
+        Command::Token(command) => admin::token(config, output, command),
+        Command::Approvals(ApprovalsCommand::ResetOfficers { yes: true }) => {
+            approvals::reset_officers(config, output)
         }
-    }
-}
-
-/// `alphorn user`
-pub(crate) fn user(config: &Config, output: Output, command: &UserCommand) -> anyhow::Result<()> {
-    match command {
-        UserCommand::Add { name, admin, password } => {
-            let (name, admin, obtained) = (name.clone(), *admin, password::obtain(*password)?);
-            let password = obtained.text.clone();
-            let answer = execute(config, ControlRequest::UserAdd { name, password, admin })?;
-            output.print(&obtained.add_to(answer), show::created_user)
+        Command::Audit(command) => admin::audit(config, output, command),
+        Command::Room(command) => admin::room(config, output, command),
+        Command::Federation(FederationCommand::Entry { address }) => {
+            federation::print_entry(config, output, address)
         }
-        UserCommand::Passwd { name, log_out, accept_history_loss, password, .. } => {
-            let obtained = password::obtain(*password)?;
-            let answer = execute(
-                config,
-                ControlRequest::UserPasswd {
-                    name: name.clone(),
-                    password: obtained.text.clone(),
-                    log_out: *log_out,
-                    accept_history_loss: *accept_history_loss,
-                },
-            )?;
-            output.print(&obtained.add_to(answer), show::new_password)
+        Command::Federation(FederationCommand::Check { server }) => {
+            federation::check_sites(config, output, server.as_deref())
         }
-        UserCommand::Deactivate { name } => {
-            let answer = execute(config, ControlRequest::UserDeactivate { name: name.clone() })?;
-            output.print(&answer, show::deactivated)
+        Command::Federation(FederationCommand::RotateKey { now }) => {
+            federation::rotate_key(config, output, *now)
         }
-        UserCommand::List => {
-            let page = |next: Value| ControlRequest::UserList { after: text_of(&next) };
-            output.print(&all_pages(config, "users", page)?, show::users)
+        Command::Federation(FederationCommand::Status) => federation::print_sites(config, output),
+        Command::Federation(FederationCommand::Resume) => federation::resume_writing(config, output),
+        Command::Store(StoreCommand::Rebuild) => store::rebuild(config, output),
+        Command::Store(StoreCommand::Check) => store::check(config, output),
+        Command::Store(StoreCommand::NewEpoch) => store::new_epoch(config, output),
+        Command::Log(command) => alphorn_maintenance::log::log(config, output, command),
+        Command::Cluster(command) => {
+            alphorn_log_server::cli::cluster(config, &Environment::of_process(), output, command)
         }
-        UserCommand::Admin { name, revoke } => {
-            let answer = execute(config, ControlRequest::UserAdmin { name: name.clone(), admin: !revoke })?;
-            output.print(&answer, show::admin_rights)
-        }
+        Command::Backup(options) => alphorn_backup::cli::backup(config, output, options),
+        Command::Journal(command) => journal(config, output, command),
+        Command::Restore(options) => alphorn_backup::cli::restore(config, output, options),
+        Command::Import(options) => alphorn_migration::cli::import(config, output, options),
+        Command::Export(options) => alphorn_migration::cli::export(config, output, options),
+        _ => anyhow::bail!("this command needs no configuration"),
+    }?;
+    match &cli.command {
+        Command::Setup(_)
+        | Command::Restore { .. }
+        | Command::Log(LogCommand::Import { .. })
+        | Command::Cluster(ClusterCommand::Leave { .. }) => installed::give_to_owner(&config.data_dir),
+        _ => Ok(()),
     }
 }
 
-/// `alphorn group`
-pub(crate) fn group(config: &Config, output: Output, command: &GroupCommand) -> anyhow::Result<()> {
-    let request = match command {
-        GroupCommand::List => {
-            let page = |next: Value| ControlRequest::GroupList { after: text_of(&next) };
-            return output.print(&all_pages(config, "groups", page)?, show::groups);
-        }
-        GroupCommand::Add { group, names, create } => ControlRequest::GroupMembers {
-            group: group.clone(),
-            add: names.clone(),
-            remove: Vec::new(),
-            create: *create,
-        },
-        GroupCommand::Remove { group, names } => ControlRequest::GroupMembers {
-            group: group.clone(),
-            add: Vec::new(),
-            remove: names.clone(),
-            create: false,
-        },
+fn archive(config: &Config, output: Output, command: &ArchiveCommand) -> anyhow::Result<()> {
+    sealed_archive(config, output, command, config.section::<AlertsConfig>().language)
+}
+
+fn load(cli: &Cli) -> Result<Loaded, Problems> {
+    let environment = Environment::of_process();
+    let chosen = cli.common.config.clone();
+    let file = match environment.get("ALPHORN_CONFIG") {
+        None => chosen.or_else(installed::configuration_file),
+        Some(_) => chosen,
     };
-    output.print(&execute(config, request)?, show::group_members)
+    let loaded = alphorn_config::load(&features::schema(), &environment, file.as_deref(), &cli.flags())?;
+    outgoing::set_network(&loaded.config, &loaded.config.section::<PushConfig>().services);
+    Ok(loaded)
 }
 
-/// `alphorn token`
-pub(crate) fn token(config: &Config, output: Output, command: &TokenCommand) -> anyhow::Result<()> {
-    match command {
-        TokenCommand::Add { token, uses, expires_in } => {
-            let (token, uses, expires_in_ms) = (token.clone(), *uses, *expires_in);
-            let answer = execute(config, ControlRequest::TokenAdd { token, uses, expires_in_ms })?;
-            output.print(&answer, show::created_token)
-        }
-        TokenCommand::List => {
-            let page = |next: Value| ControlRequest::TokenList { after: text_of(&next) };
-            output.print(&all_pages(config, "tokens", page)?, show::tokens)
-        }
-        TokenCommand::Remove { token } => {
-            let answer = execute(config, ControlRequest::TokenRemove { token: token.clone() })?;
-            output.print(&answer, |_| "The token was deleted.\n".to_owned())
-        }
+/// Whether the command uses files outside the data directory or starts services, which perhaps only root can.
+fn uses_other_files(command: &Command) -> bool {
+    if let Command::Cluster(command) = command
+        && matches!(
+            command,
+            ClusterCommand::Create { .. }
+                | ClusterCommand::Join { machine: Some(_), .. }
+                | ClusterCommand::Leave { .. }
+        )
+    {
+        return Services::find() == Services::Systemd;
     }
+    matches!(
+        command,
+        Command::Setup(_)
+            | Command::Backup { .. }
+            | Command::Restore { .. }
+            | Command::Import(_)
+            | Command::Export(_)
+            | Command::Person(PersonCommand::Export { .. })
+            | Command::Log(_)
+            | Command::Archive(ArchiveCommand::Install { .. })
+            | Command::Upgrade(UpgradeCommand::Restart(_))
+            | Command::Cluster(ClusterCommand::Lost { .. })
+    )
 }
 
-/// `alphorn audit`
-pub(crate) fn audit(config: &Config, output: Output, command: &AuditCommand) -> anyhow::Result<()> {
-    let AuditCommand::Verify { expect } = command;
-    let (mut after, mut hash) = (0, None);
-    let verified = loop {
-        let verified = execute(config, ControlRequest::AuditVerify { after, hash })?;
-        let up_to = verified.get("up_to").and_then(Value::as_u64).unwrap_or(0);
-        if let Some(entry) = verified.get("broken").and_then(Value::as_u64) {
-            anyhow::bail!("entry {entry} of the audit log was modified; the entries up to {up_to} are valid");
+/// `alphorn support` also works if the configuration is invalid, which may be why the server is down.
+fn support(cli: &Cli, command: &SupportCommand) -> anyhow::Result<()> {
+    let output = Output { json: cli.common.json };
+    let program = Program { schema: features::schema(), examine: doctor::examine };
+    let problems = match load(cli) {
+        Ok(loaded) => {
+            return alphorn_monitoring::cli::support::support(&program, &loaded.config, &[], output, command);
         }
-        if verified.get("complete").is_some_and(|complete| *complete == Value::Bool(true)) || up_to == after {
-            break verified;
-        }
-        (after, hash) = (up_to, verified.get("hash").and_then(Value::as_str).map(str::to_owned));
+        Err(problems) => problems.0,
     };
-    if let Some((entry, expected)) = expect {
-        let found = execute(config, ControlRequest::AuditHash { entry: *entry })?;
-        let same = found.get("hash").and_then(Value::as_str) == Some(expected.as_str());
-        anyhow::ensure!(
-            same,
-            "entry {entry} of the audit log or an earlier one was modified since the expected hash was printed"
-        );
+    let mut config = Config::default();
+    let option = cli.flags().into_iter().find(|flag| flag.key == "data_dir");
+    let installed = installed::is_installed().then_some("/var/lib/alphorn");
+    if let Some(data_dir) = option.as_ref().and_then(|flag| flag.value.as_str()).or(installed) {
+        config.data_dir = data_dir.into();
     }
-    output.print(&verified, show::verified_audit)
+    alphorn_monitoring::cli::support::support(&program, &config, &problems, output, command)
 }
 
-/// `alphorn room`
-pub(crate) fn room(config: &Config, output: Output, command: &RoomCommand) -> anyhow::Result<()> {
-    match command {
-        RoomCommand::List => {
-            let page = |next: Value| ControlRequest::RoomList { after: next.as_i64().unwrap_or(i64::MIN) };
-            output.print(&all_pages(config, "rooms", page)?, show::rooms)
-        }
-        RoomCommand::Show { room } => {
-            let answer = execute(config, ControlRequest::RoomShow { room: room.clone() })?;
-            output.print(&answer, show::room)
-        }
-        RoomCommand::Repair { room } => {
-            let result = execute(config, ControlRequest::RoomRepair { room: room.clone() })?;
-            output.print(&result, |result| {
-                format!("The state was resolved again. Changed entries: {}.\n", result["changed"])
+fn check_config(cli: &Cli) -> anyhow::Result<()> {
+    let outcome = load(cli);
+    if cli.common.json {
+        let problems = outcome.as_ref().err().map_or(&[][..], |problems| &problems.0);
+        let problems: Vec<_> = problems
+            .iter()
+            .map(|problem| {
+                serde_json::json!({
+                    "source": problem.source.to_string(), "key": problem.key,
+                    "what": problem.what, "remedy": problem.remedy,
+                })
             })
-        }
+            .collect();
+        let warnings = outcome.as_ref().map(|loaded| loaded.warnings.clone()).unwrap_or_default();
+        print(&format!("{}\n", serde_json::json!({ "problems": problems, "warnings": warnings })))?;
+        return outcome.map(drop).context("the configuration is not valid");
     }
+    let loaded = outcome?;
+    let mut text = String::from("the configuration is valid\n");
+    for (key, source) in &loaded.origins {
+        text.push_str(&format!("  {key}: {source}\n"));
+    }
+    for warning in &loaded.warnings {
+        text.push_str(&format!("warning: {warning}\n"));
+    }
+    print(&text)
 }
 
-fn text_of(next: &Value) -> String {
-    next.as_str().unwrap_or_default().to_owned()
+fn completions(shell: clap_complete::Shell) -> anyhow::Result<()> {
+    let mut script = Vec::new();
+    clap_complete::generate(shell, &mut Cli::command(), "alphorn", &mut script);
+    print(&String::from_utf8_lossy(&script))
+}
+
+fn man_pages(dir: &std::path::Path) -> anyhow::Result<()> {
+    std::fs::create_dir_all(dir).with_context(|| format!("cannot create the directory {}", dir.display()))?;
+    clap_mangen::generate_to(Cli::command(), dir)
+        .with_context(|| format!("cannot write man pages to {}", dir.display()))
 }

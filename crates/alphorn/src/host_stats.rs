@@ -3,15 +3,15 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use alphorn_admin::{CallNode, Disk, HostInfo, Node};
+use alphorn_admin::{CallNode, Disk, HostInfo, UpgradeStatus};
 use alphorn_client_calls::Calls;
 use alphorn_cluster::{CallLoad, Members, NodeStatus};
 use alphorn_engine::Engine;
-
-use crate::backend::DATABASE;
-use crate::config::Config;
-use crate::metrics::Metrics;
-use crate::{calls, cluster, os};
+use alphorn_host::backend::DATABASE;
+use alphorn_host::metrics::Metrics;
+use alphorn_host::node::Node;
+use alphorn_host::{cluster, os};
+use parking_lot::Mutex;
 
 /// The program and its machine.
 pub(crate) struct HostStats {
@@ -22,35 +22,31 @@ pub(crate) struct HostStats {
     members: Option<Members>,
     calls: Option<Calls>,
     metrics: Arc<Metrics>,
+    upgrade: Arc<Mutex<UpgradeStatus>>,
 }
 
 impl HostStats {
     /// Describes the configured data directory, and the nodes in `members`.
-    pub(crate) fn new(
-        config: &Config,
-        engine: Engine,
-        members: Option<Members>,
-        calls: Option<Calls>,
-        metrics: Arc<Metrics>,
-    ) -> Self {
+    pub(crate) fn new(node: &Node, calls: Option<Calls>, upgrade: Arc<Mutex<UpgradeStatus>>) -> Self {
         Self {
-            data_dir: config.data_dir.clone(),
-            node: cluster::number(config),
-            url: config.public_base_url.clone(),
-            engine,
-            members,
+            data_dir: node.config.data_dir.clone(),
+            node: cluster::number(&node.config),
+            url: node.config.public_base_url.clone(),
+            engine: node.engine.clone(),
+            members: node.members.clone(),
+            metrics: Arc::clone(&node.metrics),
             calls,
-            metrics,
+            upgrade,
         }
     }
 }
 
 impl HostInfo for HostStats {
-    fn nodes(&self) -> Vec<Node> {
+    fn nodes(&self) -> Vec<alphorn_admin::Node> {
         if let Some(members) = &self.members {
             return members.nodes().into_iter().map(node).collect();
         }
-        vec![Node {
+        vec![alphorn_admin::Node {
             node: self.node,
             url: self.url.clone(),
             ready: !self.metrics.writes_refused(self.engine.now_ms()),
@@ -62,12 +58,15 @@ impl HostInfo for HostStats {
         }]
     }
 
-    fn upgrade(&self) -> alphorn_admin::UpgradeStatus {
-        self.metrics.upgrade.lock().clone()
+    fn upgrade(&self) -> UpgradeStatus {
+        self.upgrade.lock().clone()
     }
 
     fn call_nodes(&self) -> Vec<CallNode> {
-        let own = self.calls.iter().map(|own| call_node(self.node, calls::load(own), own.turn_urls()));
+        let own = self
+            .calls
+            .iter()
+            .map(|own| call_node(self.node, alphorn_client_calls::start::load(own), own.turn_urls()));
         let others = self.members.iter().flat_map(|members| members.other_calls().borrow().clone());
         own.chain(others.map(|(node, contact)| call_node(node, contact.load, contact.turn_urls))).collect()
     }
@@ -88,8 +87,8 @@ fn call_node(node: u32, load: CallLoad, turn_urls: Vec<String>) -> CallNode {
 }
 
 /// The administration API computes `behind` itself.
-fn node(status: NodeStatus) -> Node {
-    Node {
+fn node(status: NodeStatus) -> alphorn_admin::Node {
+    alphorn_admin::Node {
         node: status.node,
         url: status.url,
         ready: status.ready,

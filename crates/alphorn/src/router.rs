@@ -1,143 +1,126 @@
-//! The router of the complete HTTP API: the packages of layer 4 with their settings, and the web client.
+//! The router of the complete HTTP API: the features with their settings, and the web client.
 
 use std::sync::Arc;
 
-use alphorn_alerts::Alerts;
-use alphorn_client_calls::Calls;
+use alphorn_alerts::config::AlertsConfig;
+use alphorn_backup::start::refuse_servers_when_muted;
 use alphorn_client_media::LinkPreviews;
 use alphorn_client_sync::Connections;
 use alphorn_cluster::Members;
-use alphorn_engine::{Engine, budget::Rate, supervise};
+use alphorn_config::{Config, PeopleDirectory, RegistrationMode};
+use alphorn_engine::{budget::Rate, supervise};
+use alphorn_federation::config::FederationConfig;
+use alphorn_federation::start::with_compression;
+use alphorn_host::metrics::http::{observe_request, with_metrics};
+use alphorn_host::node::Node;
 use alphorn_http::{App, HandlerConfig, RateLimits, Shutdown};
-use alphorn_media::MediaRepository;
+use alphorn_listener::proxy_probe;
+use alphorn_mail::config::Email;
 use alphorn_model::Clock;
+use alphorn_monitoring::HistorySource;
+use alphorn_push_server::config::PushConfig;
+use anyhow::Context as _;
 use axum::Router;
 use tokio::sync::watch;
 
-use crate::appservices::Appservices;
-use crate::cluster::SlidingSyncConnections;
-use crate::config::{self, Config, PeopleDirectory, RegistrationMode};
-use crate::federation::{self, Federation};
+use crate::connections::{AlertAdapter, SlidingSyncConnections};
+use crate::features::{self, Features};
 use crate::host_stats::HostStats;
-use crate::metrics::{Metrics, observe_request, with_metrics};
-use crate::{outgoing, proxy_probe};
 
-/// What endpoints use in addition to the engine.
-pub(crate) struct Subsystems {
-    pub(crate) media: Arc<MediaRepository>,
-    pub(crate) evidence: crate::evidence::EvidenceHandle,
-    pub(crate) appservices: Appservices,
-    pub(crate) calls: Option<Calls>,
-    pub(crate) alerts: Alerts,
-    pub(crate) federation: Arc<Federation>,
-    pub(crate) histories: alphorn_monitoring::HistorySource,
-    pub(crate) backups: alphorn_backup::Backups,
-    pub(crate) room_journal: alphorn_room_journal::Journal,
-    pub(crate) drills: alphorn_self_drill::Drills,
-}
-
-/// Creates the router of the API.
+/// Creates the router of the API, and starts the features that need it.
 pub(crate) fn router(
-    config: &Config,
-    engine: Engine,
-    Subsystems {
-        media,
-        evidence,
-        appservices,
-        calls,
-        alerts,
-        federation,
-        histories,
-        backups,
-        room_journal,
-        drills,
-    }: Subsystems,
+    node: &Node,
+    features: &Features,
+    histories: HistorySource,
     stopping: watch::Receiver<bool>,
-    members: Option<&Members>,
-    metrics: Arc<Metrics>,
 ) -> anyhow::Result<Router> {
-    let directory_health = Arc::clone(&metrics.directory);
-    let connections = Connections::default();
-    if let Some(members) = members {
-        let connections = SlidingSyncConnections { connections: connections.clone(), engine: engine.clone() };
-        tokio::spawn(alphorn_cluster::replicate_connections(members.cluster(), connections));
-    }
-    metrics.set_appservices(&appservices.registry);
-    let host = HostStats::new(config, engine.clone(), members.cloned(), calls.clone(), Arc::clone(&metrics));
-    let machine = Arc::new(host);
-    let clock = engine.clock();
-    let calls_path = calls.as_ref().map(|_| alphorn_client_calls::SERVICE);
-    let nodes = members.map(Members::ready_urls);
-    let handler_config = HandlerConfig { nodes, calls_path, ..handler_config(config) };
-    let web = alphorn_web::router(members.map(Members::all_urls), config.federation.site_origins());
+    let (config, members, alerts) = (&node.config, node.members.as_ref(), &features.alerts);
+    let calls_path = features.calls.as_ref().map(|_| alphorn_client_calls::SERVICE);
     let app = App::new(
-        engine,
-        handler_config,
-        rates(config, clock),
+        node.engine.clone(),
+        HandlerConfig { nodes: members.map(Members::ready_urls), calls_path, ..handler_config(config) },
+        rates(config, node.engine.clock()),
         Shutdown::new(stopping),
-        appservices.for_endpoints(),
+        features.appservices.for_endpoints(),
     );
-    let federation_routes = federation.start(config, &app, members, &metrics)?;
-    let sweep = (app.clone(), Arc::clone(&media));
-    tokio::spawn(async move {
-        let sweep = || alphorn_client_media::collect_garbage_regularly(sweep.0.clone(), Arc::clone(&sweep.1));
-        supervise("unused files", sweep).await;
-    });
-    let routes = routes(Arc::clone(&media), machine, &connections, calls, outgoing::link_previews(config)?);
-    let routes = routes.merge(crate::hooks::start(config, &app, members)?);
-    let routes = routes.merge(crate::third_parties::start(config, &app, members)?);
-    let routes = routes.merge(crate::moves::start(config, &app, members));
-    let federation_routes = crate::backup::refuse_servers_when_muted(
-        federation_routes.merge(alphorn_alerts::site_routes(alerts.clone())),
-    );
-    let routes = routes.merge(appservices.routes()).merge(federation_routes);
-    let routes = routes.merge(alphorn_monitoring::routes(histories)).merge(alphorn_backup::routes(backups));
-    let routes = routes.merge(alphorn_room_journal::routes(room_journal.clone()));
-    let routes = routes.merge(alphorn_cases::routes(Arc::new(room_journal)));
-    let push_server = crate::push::start(config, &app, alerts.clone(), members);
-    metrics.set_push_server(push_server.statistics());
-    let routes = routes.merge(alphorn_push_server::routes(push_server));
-    let routes =
-        routes.merge(alphorn_alerts::routes(alerts.clone())).merge(alphorn_self_drill::routes(drills));
-    let routes = routes.merge(alphorn_holds::routes(Arc::clone(&media))).merge(evidence.routes(&app));
-    let routes = routes.merge(crate::remote_data::start(config, &app, media, members)?);
-    let routes = routes.merge(alphorn_approvals::routes(alphorn_approvals::Settings {
+    // Other features ask whether the server federates.
+    let federation =
+        features.federation.start(node, &app)?.merge(alphorn_alerts::site_routes(alerts.clone()));
+    let push_server = alphorn_push_server::start::start(node, &app, Box::new(AlertAdapter(alerts.clone())));
+    let sign_in = alphorn_signin::start::start(node, &app, Arc::new(alerts.clone()))?;
+    let host = HostStats::new(node, features.calls.clone(), Arc::clone(&features.upgrade));
+    let approvals = alphorn_approvals::Settings {
         base_url: app.config().public_base_url.clone(),
-        language: config.alerts.language,
-    }));
-    let sign_in = crate::sign_in::start(config, &app, members, &alerts)?;
+        language: config.section::<AlertsConfig>().language,
+    };
+    let routes = [
+        client_routes(node, &app)?,
+        refuse_servers_when_muted(federation),
+        alphorn_account_moves::start::start(node, &app),
+        alphorn_admin::routes(Arc::clone(&node.media), Arc::new(host)),
+        alphorn_alerts::routes(alerts.clone()),
+        alphorn_approvals::routes(approvals),
+        features.appservices.routes(),
+        alphorn_archive::routes(Arc::clone(&node.media)),
+        alphorn_backup::routes(features.backups.clone()),
+        alphorn_cases::routes(Arc::new(features.room_journal.clone())),
+        alphorn_client_calls::routes(features.calls.clone()),
+        alphorn_directory::start::start(node, &app)?,
+        features.evidence.clone().routes(&app),
+        alphorn_holds::routes(Arc::clone(&node.media)),
+        alphorn_hooks::start::start(node, &app)?,
+        alphorn_monitoring::routes(histories),
+        alphorn_privacy::routes(),
+        alphorn_push_server::routes(push_server),
+        alphorn_room_journal::routes(features.room_journal.clone()),
+        alphorn_self_drill::routes(features.drills.clone()),
+        alphorn_signin::routes(Arc::clone(&sign_in)),
+        alphorn_threepids::start::start(node, &app)?,
+    ];
     alerts.connect(&app);
-    let routes = routes.merge(alphorn_signin::routes(Arc::clone(&sign_in)));
-    let routes = routes.merge(crate::directory::start(config, &app, members, directory_health)?);
-    let routes = federation::with_compression(config, routes);
+    let routes = with_compression(config, routes.into_iter().fold(Router::new(), Router::merge));
     let routes = match members {
         Some(members) => alphorn_cluster::reject_when_fenced(routes, members.state()),
         None => routes,
     };
     let routes = routes.merge(alphorn_signin::token_routes(sign_in));
+    let web = alphorn_web::router(
+        members.map(Members::all_urls),
+        config.section::<FederationConfig>().site_origins(),
+    );
+    let metrics = Arc::clone(&node.metrics);
     let pages = with_metrics(web.merge(proxy_probe::routes(config.proxy_header)), Arc::clone(&metrics));
     Ok(alphorn_http::with_middleware(routes, app, move |request| observe_request(&metrics, request))
         .merge(pages))
 }
 
-/// Returns the routes of all packages of layer 4.
-fn routes(
-    media: Arc<MediaRepository>,
-    host: Arc<HostStats>,
-    connections: &Connections,
-    calls: Option<Calls>,
-    link_previews: Arc<LinkPreviews>,
-) -> Router<App> {
-    Router::new()
-        .merge(alphorn_admin::routes(Arc::clone(&media), host))
-        .merge(alphorn_archive::routes(Arc::clone(&media)))
-        .merge(alphorn_client_account::routes())
-        .merge(alphorn_client_calls::routes(calls))
+/// Returns the routes of the Client-Server API, and starts its tasks.
+fn client_routes(node: &Node, app: &App) -> anyhow::Result<Router<App>> {
+    let connections = Connections::default();
+    if let Some(cluster) = node.cluster.clone() {
+        let connections =
+            SlidingSyncConnections { connections: connections.clone(), engine: node.engine.clone() };
+        tokio::spawn(alphorn_cluster::replicate_connections(cluster, connections));
+    }
+    let (sweeping, media) = (app.clone(), Arc::clone(&node.media));
+    tokio::spawn(supervise("unused files", move || {
+        alphorn_client_media::collect_garbage_regularly(sweeping.clone(), Arc::clone(&media))
+    }));
+    if node.config.compatibility.self_destructing_messages {
+        node.start_on_one_node("self-destruction", alphorn_client_rooms::redact_expired_messages);
+    }
+    // `egress.allow_private_addresses` does not apply: users choose the URLs, and see the responses.
+    let previews = LinkPreviews::new(
+        node.config.link_previews.internal_hosts.clone(),
+        node.trusted_authorities.as_deref(),
+    );
+    let previews = previews.context("cannot create the HTTP client for link previews")?;
+    Ok(alphorn_client_account::routes()
         .merge(alphorn_client_keys::routes())
-        .merge(alphorn_client_media::link_preview_routes(media, link_previews))
+        .merge(alphorn_client_media::link_preview_routes(Arc::clone(&node.media), Arc::new(previews)))
+        .merge(crate::remote_data::start(node, app)?)
         .merge(alphorn_client_rooms::routes())
-        .merge(alphorn_privacy::routes())
-        .merge(alphorn_client_sync::routes(connections))
+        .merge(alphorn_client_sync::routes(&connections)))
 }
 
 fn handler_config(config: &Config) -> HandlerConfig {
@@ -157,7 +140,7 @@ fn handler_config(config: &Config) -> HandlerConfig {
         body_bytes_max: limit(config.limits.max_body_bytes),
         body_memory_bytes_max: config.limits.max_receiving_bytes,
         link_previews: config.link_previews.enabled,
-        web_push_services: config.push.services.clone(),
+        web_push_services: config.section::<PushConfig>().services.clone(),
         upload_bytes_max: config.limits.max_upload_bytes,
         media_bytes_per_user_max: Some(config.limits.max_media_bytes_per_user).filter(|bytes| *bytes > 0),
         anyone_may_publish: config.rooms.anyone_may_publish,
@@ -166,14 +149,14 @@ fn handler_config(config: &Config) -> HandlerConfig {
             PeopleDirectory::Everybody => Some(true),
             PeopleDirectory::Acquainted => Some(false),
         },
-        country_code: config.alerts.country_code(),
-        email: config.email.server.is_some(),
+        country_code: config.section::<AlertsConfig>().country_code(),
+        email: config.section::<Email>().server.is_some(),
         peeking: config.compatibility.peeking,
         synapse_pagination: config.compatibility.synapse_pagination,
         mark_unread: config.compatibility.mark_unread,
         repeated_joins: config.compatibility.repeated_joins,
         events_follow_sync: config.compatibility.events_follow_sync,
-        copy_fallback_keys: config.federation.copy_fallback_keys,
+        copy_fallback_keys: config.section::<FederationConfig>().copy_fallback_keys,
         public_directory_open: !config.rooms.public_directory_requires_auth,
         ..HandlerConfig::default()
     }
@@ -181,20 +164,16 @@ fn handler_config(config: &Config) -> HandlerConfig {
 
 fn rates(config: &Config, clock: Arc<dyn Clock>) -> RateLimits {
     let limits = &config.limits;
-    let times = |rate: config::Rate, times: f64, at_once: f64| Rate {
+    let times = |rate: alphorn_config::Rate, times: f64, at_once: f64| Rate {
         per_second: rate.per_second * times,
         burst: f64::from(rate.burst) * at_once,
     };
-    let rate = |rate: config::Rate| times(rate, 1.0, 1.0);
+    let rate = |rate: alphorn_config::Rate| times(rate, 1.0, 1.0);
     let all = [
         // A single address cannot reach the last two limits.
         ("login", rate(limits.login)),
         ("login of account", times(limits.login, 5.0, 10.0)),
         ("login of network", times(limits.login, 10.0, 10.0)),
-        ("sign-in page", Rate { per_second: 50.0, burst: 2_000.0 }),
-        ("device request", Rate { per_second: 0.2, burst: 100.0 }),
-        ("device code", Rate { per_second: 1.0 / 30.0, burst: 30.0 }),
-        ("sign-in code", Rate { per_second: 0.1, burst: 100.0 }),
         ("name", times(limits.registration, 5.0, 10.0)),
         ("registration", rate(limits.registration)),
         ("message", rate(limits.message)),
@@ -205,33 +184,7 @@ fn rates(config: &Config, clock: Arc<dyn Clock>) -> RateLimits {
         ("unknown server", Rate { per_second: 1.0 / 60.0, burst: 50.0 }),
         ("upload", rate(limits.upload)),
         ("upload bytes", rate(limits.upload_bytes)),
-        ("unknown scim token", Rate { per_second: 1.0, burst: 30.0 }),
-        ("scim", Rate { per_second: 100.0, burst: 2_000.0 }),
-        ("call", Rate { per_second: 0.2, burst: 20.0 }),
-        // Critical alerts have a limit of their own, which drills and less serious alerts cannot use up.
-        ("alert", Rate { per_second: 1.0 / 60.0, burst: 10.0 }),
-        ("critical alert", Rate { per_second: 1.0 / 30.0, burst: 10.0 }),
-        ("alert reply", Rate { per_second: 0.02, burst: 20.0 }),
-        ("incident", Rate { per_second: 1.0 / 120.0, burst: 5.0 }),
-        ("incident report", Rate { per_second: 0.1, burst: 10.0 }),
-        ("alert answer", Rate { per_second: 0.5, burst: 50.0 }),
-        ("alert setup", Rate { per_second: 1.0, burst: 60.0 }),
-        ("alert overview", Rate { per_second: 2.0, burst: 100.0 }),
-        ("alert source", Rate { per_second: 5.0, burst: 300.0 }),
-        ("hook", Rate { per_second: 1.0, burst: 60.0 }),
         ("hooks of owner", times(limits.message, 1.0, 3.0)),
-        ("hook setup by moderator", Rate { per_second: 100.0 / 86_400.0, burst: 100.0 }),
-        ("unknown hook", Rate { per_second: 1.0, burst: 60.0 }),
-        ("hook setup", Rate { per_second: 0.1, burst: 100.0 }),
-        ("hook query", Rate { per_second: 10.0, burst: 300.0 }),
-        ("command", Rate { per_second: 0.2, burst: 20.0 }),
-        // As in Slack, a service can respond five times to one call.
-        ("command response", Rate { per_second: 1.0 / 3_600.0, burst: 5.0 }),
-        // Each request for a swap notifies a colleague.
-        ("rota swap", Rate { per_second: 1.0 / 300.0, burst: 20.0 }),
-        ("rota calendar", Rate { per_second: 1.0 / 30.0, burst: 20.0 }),
-        ("appservice query", Rate { per_second: 1.0, burst: 30.0 }),
-        ("room bridges", Rate { per_second: 5.0, burst: 200.0 }),
         ("unknown delay", Rate { per_second: 10.0, burst: 1_000.0 }),
         ("compliance query", Rate { per_second: 10.0, burst: 300.0 }),
         ("compliance change", Rate { per_second: 0.2, burst: 100.0 }),
@@ -241,8 +194,6 @@ fn rates(config: &Config, clock: Arc<dyn Clock>) -> RateLimits {
         // Each request for lost history concerns several people.
         ("recovery", Rate { per_second: 1.0 / 600.0, burst: 10.0 }),
     ];
-    let all =
-        all.into_iter().chain(crate::push::RATES).chain(federation::RATES).chain(alphorn_threepids::RATES);
-    let all = all.chain(crate::moves::RATES).chain(alphorn_privacy::RATES);
-    RateLimits::new(clock, all.chain(crate::remote_data::RATES).filter(|_| limits.rate_limits))
+    let of_features = features::RATES.iter().copied().flatten().copied();
+    RateLimits::new(clock, all.into_iter().chain(of_features).filter(|_| limits.rate_limits))
 }

@@ -8,43 +8,44 @@ use std::time::Duration;
 
 use alphorn_client_calls::Calls;
 use alphorn_cluster::{Members, report_positions};
+use alphorn_config::network::{InvalidNetwork, Network, parse_network};
+use alphorn_config::{Config, Environment, Loaded};
 use alphorn_engine::{Engine, report_panics, supervise};
+use alphorn_federation::config::FederationConfig;
+use alphorn_federation::start::Federation;
+use alphorn_host::backend::{Backend, WriterHandle};
+use alphorn_host::control::socket;
+use alphorn_host::data_dir::DataDir;
+use alphorn_host::identity::SigningKey;
+use alphorn_host::metrics::Metrics;
+use alphorn_host::metrics::http::with_metrics;
+use alphorn_host::node::Node;
+use alphorn_host::systemd::Systemd;
+use alphorn_host::{backend, cluster, identity, os};
+use alphorn_listener::acme::AcmeClient;
+use alphorn_listener::certificates::Certificates;
+use alphorn_listener::http_server;
+use alphorn_listener::http_server::HttpServer;
 use alphorn_log::jetstream::ClusterHandle;
+use alphorn_log_server::node_connection::has_own_address;
 use alphorn_model::{Clock, OwnedServerName, SystemClock, SystemEntropy};
+use alphorn_monitoring::health;
+use alphorn_monitoring::health::HealthState;
+use alphorn_monitoring::health::self_check::{Condition, SelfCheck};
+use alphorn_monitoring::monitor::Monitor;
 use anyhow::Context as _;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio_rustls::TlsAcceptor;
 
-use crate::acme::AcmeClient;
-use crate::appservices::Appservices;
-use crate::backend::{self, Backend, WriterHandle};
-use crate::background;
-use crate::certificates::Certificates;
-use crate::client_address::{InvalidNetwork, Network, parse_network};
-use crate::config::{Config, Environment, Loaded};
-use crate::data_dir::DataDir;
-use crate::federation::Federation;
-use crate::health::{self, Condition, HealthState, SelfCheck};
-use crate::http_server::{self, HttpServer};
-use crate::identity::{self, SigningKey};
-use crate::log_server::node_connection::has_own_address;
-use crate::metrics::{Metrics, with_metrics};
-use crate::monitor::Monitor;
-use crate::router;
-use crate::systemd::Systemd;
-use crate::{
-    alerts, backup, calls, cluster, control_socket, drill, evidence, journal, os, room_journal, upgrade,
-};
+use crate::{features::Features, router};
 
 /// Threads for reads from the store, password hashes and files. More would only need memory, and wait for a connection
 /// to the store.
 const BLOCKING_THREADS: usize = 24;
-
 /// How often certificates are checked for changes and expiry.
 const CERTIFICATE_CHECK_INTERVAL: Duration = Duration::from_secs(60);
-
 /// When the watchdog checks again after a failure.
 const WATCHDOG_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -109,51 +110,34 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
     let metrics = Arc::new(Metrics::new());
     let prepared = prepare(config, Arc::clone(&clock)).await?;
     let ServerIdentity { folder, name, key, federation, .. } = &prepared;
-    let mut backend =
-        Backend::open(folder, config, name, key, Arc::clone(&clock), Arc::clone(&metrics)).await?;
+    let mut backend = Backend::open(folder, config, name, key, clock, Arc::clone(&metrics)).await?;
     alphorn_backup::Backups::follow_mute(&backend.engine).await?;
     let ((stop, stopping), (leave, leaving)) = (watch::channel(false), watch::channel(false));
     let members = members(config, &backend, leaving.clone());
     let health = health_state(config, &prepared, &metrics, &backend, members.clone(), leaving)?;
     let monitor = Monitor::new(config, &backend.engine, &health, &prepared.certificates);
     let media = backend::open_media(folder, &config.limits, &backend.engine, backend.cluster.as_ref())?;
-    let (engine, cluster) = (backend.engine.clone(), backend.cluster.as_ref());
-    background::start(config, folder, &engine, cluster, members.as_ref(), &media, &metrics)?;
-    let sender = journal::start(config, folder, key, &backend, &metrics).await?;
-    let alerts = alerts::service(config, key, &engine, sender)?;
-    background::start_alerts(alerts.clone(), &engine, cluster, &metrics);
-    background::start_trimming(config, &engine, members.as_ref(), &alerts, &metrics);
-    let backups = backup::start(config, &backend, &media, &alerts, &metrics);
-    let room_journal = room_journal::start(config, &backend, &media, &alerts, members.as_ref(), &metrics);
-    let appservices = Appservices::start(config, &engine, cluster).await?;
-    let calls = calls::start(config, key, clock);
-    let call_server = share_calls(calls.clone(), members.clone(), &metrics);
-    let (drills, drain) =
-        drill::start(config, environment, &engine, &alerts, members.as_ref(), calls.as_ref());
-    let evidence = evidence::start(config, &engine, &alerts, cluster)?;
-    let parts = router::Subsystems {
+    let node = Node {
+        config: config.clone(),
+        engine: backend.engine.clone(),
         media,
-        evidence: evidence.clone(),
-        appservices,
-        calls,
-        alerts,
-        federation: Arc::clone(federation),
-        histories: monitor.source(),
-        backups,
-        room_journal,
-        drills,
+        metrics: Arc::clone(&metrics),
+        cluster: backend.cluster.clone(),
+        members: members.clone(),
+        trusted_authorities: alphorn_federation::config::trusted_authorities(config)?,
     };
-    let own_commands = control_routes(&parts).merge(monitor.control_routes());
-    let api =
-        router::router(config, engine, parts, stopping.clone(), members.as_ref(), Arc::clone(&metrics))?;
+    let features = Features::start(&node, key, Arc::clone(federation), environment).await?;
+    let api = router::router(&node, &features, monitor.source(), stopping.clone())?;
     let check = Arc::clone(&health.check);
     let challenges = start_acme(config, &prepared, &metrics, stopping.clone())?;
     let router = api.merge(with_metrics(challenges.merge(health::routes(health)), Arc::clone(&metrics)));
-    let commands = upgrade::start(loaded, &backend.engine, members.as_ref(), &metrics).await?;
+    let upgrades = alphorn_upgrade::start(&node, loaded, Arc::clone(&features.upgrade)).await?;
+    let commands = features.control_routes(&node).merge(monitor.control_routes()).merge(upgrades);
     let server = HttpServer::new(router, config, metrics, stopping.clone())?;
-    server.share_with_calls(call_server.clone());
+    server.share_with_calls(features.calls.clone());
     // The control socket is opened first, so that a server that responds also accepts commands.
-    open_control_socket(config, &prepared, &backend.engine, commands.merge(own_commands), stopping)?;
+    let listener = socket::bind(folder).context("cannot open the control socket")?;
+    tokio::spawn(socket::serve(listener, commands, stopping));
     let addresses = open_listeners(config, &prepared, &server).await?;
     // Signals are handled before the server reports that it is ready, because it may be stopped immediately.
     let mut signals = Signals::listen()?;
@@ -165,25 +149,16 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
         () = wait_for_stop(&mut signals, &prepared) => Exit::Stop,
         () = watchdog(&systemd, &check) => Exit::Stop,
         () = store_quarantined(backend.quarantine.take()) => Exit::RebuildStore,
-        () = drain.notified() => Exit::Drill,
+        () = features.drain.notified() => Exit::Drill,
     };
     systemd.notify("STOPPING=1");
     // A node with a quarantined store serves no clients that would have to move to another node.
     let leave = (members.is_some() && exit != Exit::RebuildStore).then_some(&leave);
-    stop_serving(config, &server, call_server, leave, &stop).await;
-    tokio::join!(monitor.stop(), evidence.stop());
-    control_socket::unbind(folder);
+    stop_serving(config, &server, features.calls.clone(), leave, &stop).await;
+    tokio::join!(monitor.stop(), features.evidence.stop());
+    socket::unbind(folder);
     tracing::info!("stopped");
     Ok((backend.into_writer(), exit))
-}
-
-/// Returns the routes with which the command line reaches the subsystems.
-fn control_routes(parts: &router::Subsystems) -> axum::Router {
-    backup::control_routes(parts.backups.clone())
-        .merge(drill::control_routes(parts.drills.clone()))
-        .merge(room_journal::control_routes(parts.room_journal.clone()))
-        .merge(alerts::control_routes(parts.alerts.clone()))
-        .merge(parts.evidence.control_routes())
 }
 
 /// Ends calls and requests. With `leave`, it first tells the cluster.
@@ -207,21 +182,6 @@ async fn stop_serving(
     }
 }
 
-/// Serves the commands, and `further` routes, at the control socket.
-fn open_control_socket(
-    config: &Config,
-    identity: &ServerIdentity,
-    engine: &Engine,
-    further: axum::Router,
-    stopping: watch::Receiver<bool>,
-) -> anyhow::Result<()> {
-    let listener = control_socket::bind(&identity.folder).context("cannot open the control socket")?;
-    let federation = Arc::clone(&identity.federation);
-    let commands = control_socket::routes(engine.clone(), config.passwords.clone(), federation);
-    tokio::spawn(control_socket::serve(listener, commands.merge(further), stopping));
-    Ok(())
-}
-
 /// Starts to renew the certificate with ACME, if that is enabled. Returns the route for challenges.
 fn start_acme(
     config: &Config,
@@ -241,15 +201,6 @@ fn start_acme(
         signal(SignalKind::hangup())?,
     ));
     Ok(routes)
-}
-
-/// Connects the media server to the metrics and to the other nodes, and returns it.
-fn share_calls(calls: Option<Calls>, members: Option<Members>, metrics: &Metrics) -> Option<Calls> {
-    metrics.set_calls(calls.clone());
-    if let Some((calls, members)) = calls.clone().zip(members) {
-        tokio::spawn(calls::connect_nodes(calls, members));
-    }
-    calls
 }
 
 /// Moves the participants of calls to other nodes within this time.
@@ -332,7 +283,7 @@ async fn open_listeners(
     }
     let mut for_sites = Vec::new();
     if let Some(tls) = prepared.federation.acceptor()? {
-        for address in &config.federation.site_listeners {
+        for address in &config.section::<FederationConfig>().site_listeners {
             let socket = http_server::bind(address.parse()?).await.with_context(|| {
                 format!("cannot listen on {address}: see `federation.site_listeners` in the configuration")
             })?;

@@ -1,7 +1,7 @@
 //! Layers: which packages each package can depend on.
 //!
-//! A package depends only on packages of lower layers, so there are no cycles. ARCHITECTURE.md shows the layers, and
-//! `docs/decisions/0002-layers-as-crates.md` explains them.
+//! A package depends on packages of lower layers, and a feature also on the few others that are listed for it. ARCHITECTURE.md
+//! shows the layers, and `docs/decisions/0117-features-own-their-settings-and-commands.md` explains them.
 
 use super::Finding;
 use super::manifests::{Kind, Manifest};
@@ -16,60 +16,11 @@ struct Layer {
 }
 
 const MODEL: &str = "alphorn-model";
-/// The dependencies of packages with endpoints. They read and write only through the engine, and use domain and store
-/// for the types that the engine returns.
-const BELOW_HANDLERS: &[&str] = &[MODEL, "alphorn-domain", "alphorn-store", "alphorn-engine", "alphorn-http"];
+/// What every feature can use. It reads and writes through the engine, and never appends to the log itself.
+const CORE: &[&str] = &[MODEL, "alphorn-config", "alphorn-domain", "alphorn-egress", "alphorn-engine", "alphorn-host", "alphorn-http", "alphorn-media", "alphorn-store", "alphorn-texts"];
 const BELOW_ENGINE: &[&str] = &[MODEL, "alphorn-domain", "alphorn-log", "alphorn-store", "alphorn-media"];
-const ALL: &[&str] = &[
-    MODEL,
-    "alphorn-domain",
-    "alphorn-log",
-    "alphorn-store",
-    "alphorn-media",
-    "alphorn-egress",
-    "alphorn-payloads",
-    "alphorn-sfu",
-    "alphorn-turn",
-    "alphorn-object-storage",
-    "alphorn-engine",
-    "alphorn-http",
-    "alphorn-mail",
-    "alphorn-push",
-    "alphorn-admin",
-    "alphorn-alerts",
-    "alphorn-approvals",
-    "alphorn-holds",
-    "alphorn-client-account",
-    "alphorn-client-calls",
-    "alphorn-client-rooms",
-    "alphorn-client-sync",
-    "alphorn-client-keys",
-    "alphorn-client-media",
-    "alphorn-cluster",
-    "alphorn-push-server",
-    "alphorn-signin",
-    "alphorn-directory",
-    "alphorn-appservices",
-    "alphorn-hooks",
-    "alphorn-monitoring",
-    "alphorn-threepids",
-    "alphorn-migration",
-    "alphorn-account-moves",
-    "alphorn-federation",
-    "alphorn-federation-rooms",
-    "alphorn-federation-sender",
-    "alphorn-privacy",
-    "alphorn-backup",
-    "alphorn-self-drill",
-    "alphorn-room-journal-format",
-    "alphorn-archive-keys",
-    "alphorn-room-journal",
-    "alphorn-archive",
-    "alphorn-archiver",
-    "alphorn-cases",
-    "alphorn-evidence",
-    "alphorn-web",
-];
+/// Stands for all packages in `crates`.
+const ALL: &[&str] = &["*"];
 
 const RUNTIME: &[&str] = &["tokio", "tokio-rustls", "tokio-util", "async-std", "smol"];
 const HTTP: &[&str] = &["axum", "http-body-util", "hyper", "hyper-util", "tower", "tower-http", "reqwest"];
@@ -79,7 +30,7 @@ const RANDOMNESS: &[&str] = &["rand", "getrandom", "fastrand"];
 const CLOCK: &[&str] = &["chrono", "time", "jiff"];
 /// Handlers parse requests with types of their own (`docs/decisions/0003-own-request-types-over-ruma-client-api.md`).
 const CLIENT_API_TYPES: &[&str] = &["ruma", "ruma-client-api"];
-/// Generic error types are only for programs. Libraries have specific ones.
+/// Generic error types are only for commands and the start of features. The core has specific ones.
 const ANY_ERROR: &[&str] = &["anyhow", "eyre", "clap"];
 
 const LAYERS: &[Layer] = &[
@@ -125,111 +76,6 @@ const LAYERS: &[Layer] = &[
         never: &[RUNTIME, HTTP, DATABASE, BROKER, RANDOMNESS, CLOCK, CLIENT_API_TYPES, ANY_ERROR],
     },
     Layer {
-        package: "alphorn-push",
-        may_use: &[&[MODEL, "alphorn-domain", "alphorn-store", "alphorn-egress", "alphorn-engine"]],
-        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    Layer {
-        package: "alphorn-mail",
-        may_use: &[&[MODEL, "alphorn-store", "alphorn-egress", "alphorn-engine"]],
-        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    Layer {
-        package: "alphorn-engine",
-        may_use: &[BELOW_ENGINE],
-        never: &[HTTP, DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    Layer {
-        package: "alphorn-http",
-        may_use: &[&[MODEL, "alphorn-domain", "alphorn-store", "alphorn-engine"]],
-        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    handlers("alphorn-approvals"),
-    Layer {
-        package: "alphorn-holds",
-        may_use: &[BELOW_HANDLERS, &["alphorn-media"]],
-        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    handlers("alphorn-monitoring"),
-    handlers("alphorn-privacy"),
-    handlers("alphorn-client-account"),
-    handlers("alphorn-client-rooms"),
-    handlers("alphorn-client-sync"),
-    handlers("alphorn-client-keys"),
-    Layer {
-        package: "alphorn-client-calls",
-        may_use: &[BELOW_HANDLERS, &["alphorn-sfu", "alphorn-turn"]],
-        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    Layer {
-        package: "alphorn-admin",
-        may_use: &[BELOW_HANDLERS, &["alphorn-media"]],
-        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    Layer {
-        package: "alphorn-alerts",
-        may_use: &[BELOW_HANDLERS, &["alphorn-egress", "alphorn-payloads"]],
-        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    Layer {
-        package: "alphorn-client-media",
-        may_use: &[BELOW_HANDLERS, &["alphorn-media", "alphorn-egress"]],
-        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    Layer {
-        package: "alphorn-push-server",
-        may_use: &[BELOW_HANDLERS],
-        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    Layer {
-        package: "alphorn-signin",
-        may_use: &[BELOW_HANDLERS, &["alphorn-egress"]],
-        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    Layer {
-        package: "alphorn-directory",
-        may_use: &[BELOW_HANDLERS, &["alphorn-egress"]],
-        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    Layer {
-        package: "alphorn-appservices",
-        may_use: &[BELOW_HANDLERS, &["alphorn-egress"]],
-        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    Layer {
-        package: "alphorn-threepids",
-        may_use: &[BELOW_HANDLERS, &["alphorn-egress"]],
-        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    Layer {
-        package: "alphorn-hooks",
-        may_use: &[BELOW_HANDLERS, &["alphorn-egress", "alphorn-payloads"]],
-        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    Layer {
-        package: "alphorn-federation",
-        may_use: &[BELOW_HANDLERS, &["alphorn-egress"]],
-        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    handlers("alphorn-account-moves"),
-    handlers("alphorn-federation-rooms"),
-    handlers("alphorn-federation-sender"),
-    Layer {
-        package: "alphorn-object-storage",
-        may_use: &[&[MODEL, "alphorn-egress"]],
-        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    Layer {
-        package: "alphorn-backup",
-        may_use: &[BELOW_HANDLERS, &["alphorn-media", "alphorn-egress", "alphorn-object-storage"]],
-        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    Layer {
-        package: "alphorn-self-drill",
-        may_use: &[BELOW_HANDLERS, &["alphorn-egress"]],
-        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    Layer {
         package: "alphorn-room-journal-format",
         may_use: &[&[MODEL]],
         never: &[RUNTIME, HTTP, DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
@@ -240,43 +86,14 @@ const LAYERS: &[Layer] = &[
         never: &[RUNTIME, HTTP, DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
     },
     Layer {
-        package: "alphorn-room-journal",
-        may_use: &[
-            BELOW_HANDLERS,
-            &["alphorn-media", "alphorn-egress", "alphorn-object-storage", "alphorn-room-journal-format"],
-        ],
+        package: "alphorn-engine",
+        may_use: &[BELOW_ENGINE],
+        never: &[HTTP, DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    Layer {
+        package: "alphorn-http",
+        may_use: &[&[MODEL, "alphorn-domain", "alphorn-store", "alphorn-engine"]],
         never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    Layer {
-        package: "alphorn-archive",
-        may_use: &[BELOW_HANDLERS, &["alphorn-media", "alphorn-archive-keys"]],
-        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    // A client on another machine, without access to engine or store.
-    Layer {
-        package: "alphorn-archiver",
-        may_use: &[&[MODEL, "alphorn-egress", "alphorn-archive-keys"]],
-        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    // A case file is a database of its own.
-    Layer {
-        package: "alphorn-cases",
-        may_use: &[
-            BELOW_HANDLERS,
-            &["alphorn-media", "alphorn-egress", "alphorn-room-journal-format", "alphorn-archive-keys"],
-        ],
-        never: &[BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    Layer {
-        package: "alphorn-evidence",
-        may_use: &[BELOW_HANDLERS, &["alphorn-egress"]],
-        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
-    },
-    // It reads the databases of other homeservers.
-    Layer {
-        package: "alphorn-migration",
-        may_use: &[BELOW_HANDLERS, &["alphorn-media"]],
-        never: &[BROKER, CLIENT_API_TYPES, ANY_ERROR],
     },
     // Besides the log, this is the only package that uses NATS.
     Layer {
@@ -291,11 +108,55 @@ const LAYERS: &[Layer] = &[
         ]],
         never: &[DATABASE, CLIENT_API_TYPES, ANY_ERROR],
     },
+    // A client on another machine, without access to engine or store.
     Layer {
-        package: "alphorn-web",
-        may_use: &[],
-        never: &[DATABASE, BROKER, RANDOMNESS, CLOCK, CLIENT_API_TYPES, ANY_ERROR],
+        package: "alphorn-archiver",
+        may_use: &[&[MODEL, "alphorn-egress", "alphorn-archive-keys"]],
+        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
     },
+    Layer { package: "alphorn-texts", may_use: &[], never: &[RUNTIME, HTTP, DATABASE, BROKER] },
+    Layer { package: "alphorn-config", may_use: &[&[MODEL, "alphorn-egress"]], never: &[DATABASE, BROKER, CLIENT_API_TYPES] },
+    Layer { package: "alphorn-host", may_use: &[CORE, &["alphorn-log", "alphorn-cluster"]], never: &[DATABASE, BROKER, CLIENT_API_TYPES] },
+    Layer { package: "alphorn-object-storage", may_use: &[&[MODEL, "alphorn-config", "alphorn-egress"]], never: &[DATABASE, BROKER, CLIENT_API_TYPES] },
+    Layer { package: "alphorn-web", may_use: &[&["alphorn-config"]], never: &[DATABASE, BROKER, RANDOMNESS, CLOCK, CLIENT_API_TYPES, ANY_ERROR] },
+    feature("alphorn-account-moves", &[CORE, &["alphorn-federation"]]),
+    feature("alphorn-admin", &[CORE]),
+    feature("alphorn-alerts", &[CORE, &["alphorn-mail", "alphorn-payloads"]]),
+    feature("alphorn-approvals", &[CORE]),
+    feature("alphorn-appservices", &[CORE]),
+    feature("alphorn-archive", &[CORE, &["alphorn-archive-keys", "alphorn-archiver", "alphorn-cases"]]),
+    feature("alphorn-backup", &[CORE, &["alphorn-log", "alphorn-maintenance", "alphorn-object-storage", "alphorn-privacy"]]),
+    // A case file is a database of its own.
+    Layer { package: "alphorn-cases", may_use: &[CORE, &["alphorn-archive-keys", "alphorn-mail", "alphorn-room-journal-format"]], never: &[BROKER, CLIENT_API_TYPES] },
+    feature("alphorn-client-account", &[CORE]),
+    feature("alphorn-client-calls", &[CORE, &["alphorn-cluster", "alphorn-sfu", "alphorn-turn"]]),
+    feature("alphorn-client-keys", &[CORE]),
+    feature("alphorn-client-media", &[CORE]),
+    feature("alphorn-client-rooms", &[CORE]),
+    feature("alphorn-client-sync", &[CORE]),
+    feature("alphorn-directory", &[CORE]),
+    feature("alphorn-evidence", &[CORE]),
+    feature("alphorn-federation", &[CORE, &["alphorn-client-keys", "alphorn-federation-rooms", "alphorn-federation-sender"]]),
+    feature("alphorn-federation-rooms", &[CORE]),
+    feature("alphorn-federation-sender", &[CORE]),
+    feature("alphorn-holds", &[CORE]),
+    feature("alphorn-hooks", &[CORE, &["alphorn-payloads"]]),
+    feature("alphorn-listener", &[CORE, &["alphorn-client-calls", "alphorn-federation"]]),
+    feature("alphorn-log-server", &[CORE, &["alphorn-cluster", "alphorn-listener", "alphorn-log", "alphorn-maintenance"]]),
+    feature("alphorn-mail", &[CORE]),
+    feature("alphorn-maintenance", &[CORE]),
+    // It reads the databases of other homeservers.
+    Layer { package: "alphorn-migration", may_use: &[CORE, &["alphorn-cluster", "alphorn-log", "alphorn-maintenance"]], never: &[BROKER, CLIENT_API_TYPES] },
+    feature("alphorn-monitoring", &[CORE, &["alphorn-cluster", "alphorn-listener", "alphorn-log", "alphorn-log-server"]]),
+    feature("alphorn-privacy", &[CORE, &["alphorn-maintenance"]]),
+    feature("alphorn-push", &[CORE, &["alphorn-log"]]),
+    feature("alphorn-push-server", &[CORE, &["alphorn-log"]]),
+    feature("alphorn-room-journal", &[CORE, &["alphorn-object-storage", "alphorn-room-journal-format"]]),
+    feature("alphorn-self-drill", &[CORE, &["alphorn-cluster", "alphorn-log", "alphorn-log-server"]]),
+    feature("alphorn-setup", &[CORE, &["alphorn-admin", "alphorn-listener", "alphorn-web"]]),
+    feature("alphorn-signin", &[CORE, &["alphorn-cluster", "alphorn-log"]]),
+    feature("alphorn-threepids", &[CORE, &["alphorn-mail"]]),
+    feature("alphorn-upgrade", &[CORE, &["alphorn-admin", "alphorn-backup", "alphorn-cluster", "alphorn-log", "alphorn-log-server"]]),
     Layer { package: "alphorn", may_use: &[ALL], never: &[] },
     Layer { package: "alphorn-nats-server", may_use: &[], never: &[RUNTIME, HTTP, ANY_ERROR] },
     Layer { package: "alphorn-tests", may_use: &[ALL, &["alphorn-nats-server"]], never: &[] },
@@ -304,9 +165,8 @@ const LAYERS: &[Layer] = &[
     Layer { package: "xtask", may_use: &[&["alphorn-nats-server"]], never: &[] },
 ];
 
-/// Returns the rule for a package with endpoints.
-const fn handlers(package: &'static str) -> Layer {
-    Layer { package, may_use: &[BELOW_HANDLERS], never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR] }
+const fn feature(package: &'static str, may_use: &'static [&'static [&'static str]]) -> Layer {
+    Layer { package, may_use, never: &[DATABASE, BROKER, CLIENT_API_TYPES] }
 }
 
 pub(super) fn check(manifests: &[Manifest]) -> Vec<Finding> {
@@ -329,8 +189,9 @@ impl Layer {
         let package = self.package;
         if LAYERS.iter().any(|layer| layer.package == listed) {
             // This also holds for tests. Otherwise, a change of a higher layer would rebuild them.
-            return (!self.may_use.iter().any(|group| group.contains(&listed)))
-                .then(|| format!("`{package}` depends on `{listed}`, which is not in a lower layer"));
+            let is_tool = matches!(listed, "alphorn" | "alphorn-nats-server" | "alphorn-tests" | "alphorn-bench" | "alphorn-fuzz" | "xtask");
+            return (!self.may_use.iter().any(|group| group.contains(&listed) || (*group == ALL && !is_tool)))
+                .then(|| format!("`{package}` depends on `{listed}`, which is not listed for it"));
         }
         let forbidden = kind != Kind::Dev && self.never.iter().any(|group| group.contains(&listed));
         forbidden.then(|| format!("`{package}` depends on `{listed}`, which is not allowed in its layer"))
@@ -389,7 +250,7 @@ mod tests {
     #[test]
     fn every_listed_package_has_a_layer() {
         for layer in LAYERS {
-            for used in layer.may_use.iter().copied().flatten() {
+            for used in layer.may_use.iter().filter(|group| **group != ALL).copied().flatten() {
                 assert!(LAYERS.iter().any(|layer| layer.package == *used), "{used}");
             }
         }

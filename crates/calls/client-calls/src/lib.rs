@@ -6,10 +6,13 @@
 mod access;
 mod addresses;
 mod calls;
+pub mod config;
 mod media_thread;
+mod metrics;
 mod port;
 mod signalling;
 mod sockets;
+pub mod start;
 mod streams;
 mod token;
 mod transports;
@@ -24,7 +27,7 @@ pub use media_thread::CallStatistics;
 pub use port::PortStatistics;
 
 /// The path at which old versions of Element Call request tokens, and clients open the WebSocket for media.
-pub const SERVICE: &str = "/_alphorn/v1/calls";
+pub const SERVICE: &str = alphorn_host::metrics::http::CALLS_PATH;
 
 /// Returns the endpoints of this package. If calls are disabled, discovery returns an empty list.
 pub fn routes(calls: Option<Calls>) -> Router<App> {

@@ -1,6 +1,7 @@
 //! Security headers: pages load resources only from this server, run no inline scripts, and cannot be embedded in
 //! frames.
 
+use alphorn_config::urls::origin;
 use http::{HeaderMap, HeaderName, HeaderValue, header};
 
 const CROSS_ORIGIN_OPENER_POLICY: HeaderName = HeaderName::from_static("cross-origin-opener-policy");
@@ -42,17 +43,4 @@ pub(crate) fn content_security_policy(nodes: &[String]) -> String {
          img-src 'self' blob:; media-src 'self' blob:; connect-src {connect}; worker-src 'self'; \
          manifest-src 'self'; frame-ancestors 'none'; base-uri 'none'; form-action 'none'"
     )
-}
-
-/// Returns the origin of a URL, `https://host:port`, or `None` if it contains characters that could end the directive.
-#[must_use]
-pub fn origin(url: &str) -> Option<String> {
-    let (scheme, rest) = url.split_once("://")?;
-    let authority = rest.split(['/', '?', '#']).next()?;
-    let is_allowed = |character: char| {
-        character.is_ascii_alphanumeric() || matches!(character, '.' | '-' | ':' | '[' | ']')
-    };
-    let is_valid =
-        matches!(scheme, "http" | "https") && !authority.is_empty() && authority.chars().all(is_allowed);
-    is_valid.then(|| format!("{scheme}://{authority}"))
 }

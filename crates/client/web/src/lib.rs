@@ -20,8 +20,6 @@ use tokio::sync::watch;
 
 use crate::files::{File, find};
 
-pub use headers::origin;
-
 /// The first segments of the client's own paths, the same as `CLIENT_PATHS` in `web/src/model/route.ts`.
 const CLIENT_PATHS: &[&str] =
     &["chats", "alerts", "approvals", "calls", "people", "records", "settings", "admin", "help", "invite"];

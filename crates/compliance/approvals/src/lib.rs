@@ -4,7 +4,9 @@
 
 mod access;
 mod api;
+pub mod cli;
 mod context;
+pub mod control;
 mod documents;
 mod keys;
 mod notices;

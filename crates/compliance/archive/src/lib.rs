@@ -3,7 +3,9 @@
 //! in its rooms.
 
 mod api;
+pub mod cli;
 mod completeness;
+pub mod control;
 mod earlier;
 mod entries;
 mod exchange;
@@ -14,6 +16,7 @@ mod notices;
 mod replacement;
 mod review;
 mod shares;
+pub mod start;
 mod status;
 mod texts;
 

@@ -6,6 +6,7 @@
 mod attachment;
 mod case_file;
 mod checker;
+pub mod cli;
 mod error;
 mod export;
 mod lines;

@@ -6,12 +6,15 @@
 mod access_review;
 mod api;
 mod availability;
+pub mod cli;
+pub mod config;
 mod deadlines;
 mod probes;
 mod quarter;
 mod report;
 mod security_log;
 mod service;
+pub mod start;
 
 pub use api::routes;
 pub use probes::{Probe, ProbeResult, Recorder, RecorderSettings};

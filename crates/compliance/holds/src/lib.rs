@@ -5,8 +5,10 @@
 mod api;
 mod changes;
 mod classes;
+pub mod cli;
 mod content_checks;
 mod content_rules;
+pub mod control;
 mod export;
 mod holds;
 mod preview;

@@ -2,6 +2,8 @@
 //! [data map](alphorn_model::data_map). `docs/privacy.md` describes what people see, and decision 0085 the design.
 
 mod api;
+pub mod cli;
+pub mod control;
 mod erasure;
 mod file;
 mod follower;

@@ -4,13 +4,16 @@
 
 mod alarm;
 mod api;
+pub mod cli;
 mod error;
 mod leader;
+mod metrics;
 mod objects;
 mod plan;
 mod service;
 mod session;
 mod source;
+pub mod start;
 mod status;
 mod verify;
 

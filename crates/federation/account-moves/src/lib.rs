@@ -9,6 +9,7 @@ mod departure;
 mod old_site;
 mod protocol;
 mod rooms;
+pub mod start;
 mod state;
 mod tasks;
 

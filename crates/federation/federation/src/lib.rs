@@ -5,17 +5,23 @@
 mod api;
 pub mod authorization;
 pub mod canonical;
+pub mod cli;
 mod client;
 mod compression;
+pub mod config;
 mod connection;
+pub mod control;
 mod discovery;
 mod dns;
+pub mod doctor;
 mod health;
 mod keys;
 mod labels;
+mod metrics;
 mod probe;
 mod settings;
 mod signatures;
+pub mod start;
 mod tls;
 mod transport;
 

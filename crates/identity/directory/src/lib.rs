@@ -4,9 +4,11 @@
 
 mod api;
 mod assignments;
+pub mod config;
 mod groups;
 mod health;
 mod ldap;
+mod metrics;
 mod people;
 mod placement;
 mod removal_limit;
@@ -14,6 +16,7 @@ mod report;
 mod roles;
 mod scim;
 mod service;
+pub mod start;
 mod text;
 
 use alphorn_http::App;

@@ -2,6 +2,7 @@
 //! Specification: Client-Server API, "OAuth 2.0 API". See docs/sign-in.md and decisions 0062 to 0064.
 
 mod api;
+pub mod config;
 mod confirmation;
 mod context;
 mod device_requests;
@@ -17,6 +18,7 @@ mod rules;
 mod service;
 mod settings;
 mod shared;
+pub mod start;
 mod texts;
 
 use std::{net::IpAddr, sync::Arc};

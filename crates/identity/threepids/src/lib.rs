@@ -4,12 +4,14 @@
 mod addresses;
 mod bindings;
 mod captcha;
+pub mod config;
 mod exchange;
 mod identity_server;
 mod invites;
 mod password_reset;
 mod room;
 mod settings;
+pub mod start;
 mod texts;
 mod third_parties;
 mod validation;

@@ -2,15 +2,18 @@
 //! sends it transactions. `docs/bridges.md` describes what administrators see. Specification: Application Service API.
 
 mod api;
+pub mod config;
 mod cursor;
 mod ephemeral;
 mod interest;
+mod metrics;
 mod namespaces;
 mod registration;
 mod registry;
 mod sender;
 mod service;
 mod setup;
+pub mod start;
 mod transaction;
 
 pub use api::routes;

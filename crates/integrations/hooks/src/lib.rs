@@ -4,6 +4,7 @@
 mod api;
 mod bots;
 mod commands;
+pub mod config;
 mod groups;
 mod incoming;
 mod listing;
@@ -11,6 +12,7 @@ mod membership;
 mod outgoing;
 mod service;
 mod setup;
+pub mod start;
 
 pub use api::routes;
 pub use commands::typed::run_typed_commands;

@@ -1,10 +1,12 @@
 //! Layer 4: sends invitations by e-mail. Administrators request them, and the store knows which are waiting, so that a
 //! restart or an unavailable mail server loses none.
 
+pub mod config;
 mod helo;
 mod mailer;
 mod oauth;
 mod replies;
+pub mod start;
 mod texts;
 
 use std::{collections::HashMap, sync::Arc, time::Duration};

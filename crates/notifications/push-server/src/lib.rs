@@ -4,6 +4,7 @@
 mod alert_message;
 mod alert_topic;
 mod api;
+pub mod config;
 mod confirmation;
 mod exchange;
 mod follower;
@@ -17,6 +18,7 @@ mod publish;
 mod reachability;
 mod service;
 mod socket;
+pub mod start;
 mod status;
 mod subscriber;
 

@@ -9,6 +9,7 @@ mod lanes;
 mod notification;
 mod queues;
 mod request;
+pub mod start;
 mod statistics;
 mod unconfirmed;
 

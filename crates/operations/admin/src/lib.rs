@@ -4,6 +4,8 @@
 
 mod api;
 mod audit;
+pub mod cli;
+pub mod control;
 mod group_rooms;
 mod groups;
 mod host;

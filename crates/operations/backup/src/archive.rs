@@ -2,9 +2,9 @@
 
 use std::{fs::File, io::Write as _, os::unix::fs::OpenOptionsExt as _, path::Path, time::Duration};
 
+use alphorn_config::time::format_time;
 use alphorn_media::{BlobKey, PutError, storage::Storage};
 use alphorn_model::{Seq, TimestampMs};
-use alphorn_object_storage::format_time;
 use alphorn_store::{
     MediaRow,
     maintenance::{self, RawRecord},

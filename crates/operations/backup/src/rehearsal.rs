@@ -3,9 +3,9 @@
 
 use std::{path::Path, time::Instant};
 
+use alphorn_config::time::format_time;
 use alphorn_media::storage::Storage;
 use alphorn_model::{Clock, Entropy, TimestampMs};
-use alphorn_object_storage::format_time;
 use alphorn_store::maintenance;
 
 use crate::{

@@ -3,6 +3,7 @@
 
 mod account;
 mod archive;
+pub mod cli;
 mod destination;
 mod error;
 mod fields;

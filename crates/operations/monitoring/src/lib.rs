@@ -3,9 +3,13 @@
 //! can contain. See `docs/decisions/0082-nodes-keep-a-history-of-their-metrics.md`.
 
 mod api;
+pub mod cli;
 mod exposition;
 mod figures;
+pub mod health;
 mod history;
+mod metrics;
+pub mod monitor;
 mod plan;
 mod reading;
 pub mod support;

@@ -1,15 +1,14 @@
 //! Layer 2: where backups and the journal store their objects: a folder, or a bucket of an S3 server. Names have `/` between
 //! their parts. Every function that returns a [`TargetError`] fails if the target is absent, full or too slow.
 
+pub mod arguments;
 mod folder;
 mod s3;
-mod time;
 
 use alphorn_model::TimestampMs;
 use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
-pub use self::time::{format_time, parse_time};
 use self::{folder::Folder, s3::Bucket};
 
 /// The size of the largest object.

@@ -1,5 +1,6 @@
 //! A bucket of an S3 server, with Object Lock in compliance mode.
 
+use alphorn_config::time::{format_time, parse_http_date, parse_time};
 use std::time::{Duration, Instant};
 
 use alphorn_egress::{Destinations, Egress};
@@ -11,10 +12,7 @@ use md5::{Digest as _, Md5};
 use parking_lot::Mutex;
 use rusty_s3::{Credentials, S3Action, UrlStyle, actions::ListObjectsV2};
 
-use crate::{
-    OBJECT_BYTES_MAX, Result, S3Access, TargetError,
-    time::{format_time, parse_http_date, parse_time},
-};
+use crate::{OBJECT_BYTES_MAX, Result, S3Access, TargetError};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 const SIGNATURE_LIFETIME: Duration = Duration::from_secs(900);

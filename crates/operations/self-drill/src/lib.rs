@@ -5,6 +5,7 @@
 //! the fault into its own machine. The *judge* runs in `alphorn watch`. Each step is a record of the log.
 
 mod api;
+pub mod cli;
 mod conditions;
 mod coordinator;
 mod drill;
@@ -16,6 +17,7 @@ mod protocol;
 mod service;
 mod sites;
 mod situation;
+pub mod start;
 mod state;
 mod status;
 mod texts;

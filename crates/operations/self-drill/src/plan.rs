@@ -12,7 +12,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The longest pause that a drill may tolerate. No fault lasts longer.
-pub const LIMIT_MS_MAX: u64 = 120_000;
+pub const LIMIT_MS_MAX: u64 = alphorn_log_server::fault::DURATION_MS_MAX;
 
 const USUAL_PAUSE_MS_MIN: u64 = 100;
 const NOTICE_SECONDS_MAX: u32 = 24 * 3_600;

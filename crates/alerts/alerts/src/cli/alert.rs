@@ -1,0 +1,258 @@
+//! `alphorn alert`.
+
+use alphorn_config::Config;
+use alphorn_host::args::key_and_value;
+use alphorn_host::control::{client, execute};
+use alphorn_host::output::Output;
+use alphorn_host::show::{is, items, table, text, timestamp};
+use alphorn_model::alert::{Channel, Severity};
+use alphorn_model::{SystemEntropy, phone};
+use anyhow::Context as _;
+use clap::{ArgGroup, Args, Subcommand};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::cli::on_call::ChangeOptions;
+use crate::config::AlertsConfig;
+use crate::control::ControlRequest;
+use crate::start::{email_route, sms_route, voice};
+use crate::{Provider as _, ProviderError, test_message};
+
+/// `alphorn alert`
+#[derive(Debug, Subcommand)]
+pub enum AlertCommand {
+    /// A command that the server executes.
+    #[command(flatten)]
+    Request(AlertRequest),
+    /// Send a test message through each mail server or SMS gateway.
+    Test {
+        /// E-mail address or phone number.
+        to: String,
+        /// Call the number through each phone system instead; the server has to be running.
+        #[arg(long)]
+        call: bool,
+    },
+}
+
+/// The commands that the server executes.
+#[derive(Clone, Debug, Subcommand, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum AlertRequest {
+    /// Send an alert from a template.
+    Send {
+        /// Id of the template.
+        template: String,
+        /// Username of the sender, who needs permission.
+        #[arg(long, value_name = "NAME")]
+        from: String,
+        /// Value for a blank of the template, for example room=401; can be repeated.
+        #[arg(long, value_name = "BLANK=VALUE", value_parser = key_and_value)]
+        fill: Vec<(String, String)>,
+        /// Mark the alert as a drill.
+        #[arg(long)]
+        drill: bool,
+        /// With the same id, repeating the command sends no second alert.
+        #[arg(long, value_name = "ID")]
+        transaction_id: Option<String>,
+    },
+    /// List open and recent alerts.
+    List,
+    /// Show how many people have answered.
+    Board {
+        /// Id of the alert.
+        id: String,
+    },
+    /// Print the report of an alert as CSV.
+    Report {
+        /// Id of the alert.
+        id: String,
+    },
+    /// Enter the answer of a recipient for them.
+    Answer {
+        /// What is changed, and in whose name.
+        #[command(flatten)]
+        change: ChangeOptions,
+        /// Username of the recipient.
+        person: String,
+        /// Number of the answer.
+        choice: u8,
+        /// How the answer is known.
+        #[arg(long, value_name = "TEXT")]
+        how: String,
+    },
+    /// End an alert.
+    End(Closing),
+    /// Withdraw an alert, on all channels on which it was sent.
+    Withdraw(Closing),
+    /// Replace all alert roles of a person.
+    #[command(group(ArgGroup::new("roles").required(true).multiple(true).args(["sender", "officer", "planner", "auditor", "none"])))]
+    Roles {
+        /// Username or user id.
+        name: String,
+        /// Allow sending up to this severity: information, urgent or critical.
+        #[arg(long, value_name = "SEVERITY", value_parser = severity)]
+        sender: Option<Severity>,
+        /// Allow sending only this template; can be repeated.
+        #[arg(long = "template", value_name = "ID", requires = "sender")]
+        templates: Vec<String>,
+        /// Allow following and managing all alerts.
+        #[arg(long)]
+        officer: bool,
+        /// Allow editing templates and rotas.
+        #[arg(long)]
+        planner: bool,
+        /// Allow reading everything.
+        #[arg(long)]
+        auditor: bool,
+        /// Revoke all roles.
+        #[arg(long, conflicts_with_all = ["sender", "officer", "planner", "auditor"])]
+        #[serde(skip)]
+        none: bool,
+    },
+}
+
+/// Options of `end` and `withdraw`.
+#[derive(Clone, Debug, Args, Serialize, Deserialize)]
+pub struct Closing {
+    /// Id of the alert.
+    pub id: String,
+    /// Username of its sender or of an officer.
+    #[arg(long, value_name = "NAME")]
+    pub from: String,
+    /// Text for the recipients.
+    #[arg(long, value_name = "TEXT")]
+    pub(crate) note: Option<String>,
+}
+
+fn severity(text: &str) -> Result<Severity, &'static str> {
+    serde_json::from_value(text.into()).map_err(|_| "expected information, urgent or critical")
+}
+
+/// `alphorn alert`
+pub fn alert(config: &Config, output: Output, command: &AlertCommand) -> anyhow::Result<()> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    let request = match command {
+        AlertCommand::Test { to, call: true } => return runtime.block_on(test_call(config, output, to)),
+        AlertCommand::Test { to, .. } => return runtime.block_on(test(config, output, to)),
+        AlertCommand::Request(request) => request,
+    };
+    let control_request = ControlRequest::Alert { request: request.clone() };
+    let result = if matches!(
+        request,
+        AlertRequest::Send { .. }
+            | AlertRequest::Answer { .. }
+            | AlertRequest::End(_)
+            | AlertRequest::Withdraw(_)
+    ) {
+        // Without a server, the command would succeed and nobody would be notified.
+        let stream = runtime.block_on(client::connect(&config.data_dir))?;
+        let stream = stream.context("nothing was sent, because the server is not running")?;
+        runtime.block_on(client::send(stream, &control_request))?
+    } else {
+        execute(config, control_request)?
+    };
+    output.print(&result, |result| match request {
+        AlertRequest::Send { .. } => format!("Raised the alert {}.\n", text(result, "id")),
+        AlertRequest::List => list(result),
+        AlertRequest::Board { .. } => board(result),
+        AlertRequest::Report { .. } => result["csv"].as_str().unwrap_or_default().to_owned(),
+        AlertRequest::Answer { .. } => "Entered the answer.\n".to_owned(),
+        AlertRequest::End(_) => "The alert has ended.\n".to_owned(),
+        AlertRequest::Withdraw(_) => "The alert is withdrawn.\n".to_owned(),
+        AlertRequest::Roles { .. } => format!("Set the alert roles of {}.\n", text(result, "user_id")),
+    })
+}
+
+async fn test(config: &Config, output: Output, to: &str) -> anyhow::Result<()> {
+    let (channel, route, to) = if to.contains('@') {
+        (Channel::Email, email_route(config)?, to.to_owned())
+    } else {
+        let number = phone::parse(to, config.section::<AlertsConfig>().country_code());
+        (
+            Channel::Sms,
+            sms_route(config)?,
+            number.context("expected an e-mail address, or a number such as +41795550102")?,
+        )
+    };
+    anyhow::ensure!(!route.providers.is_empty(), "no provider is configured for this kind of address");
+    let mut results = Vec::new();
+    for provider in &route.providers {
+        let error = provider
+            .send(&test_message(&SystemEntropy, config.section::<AlertsConfig>().language, &to))
+            .await
+            .err();
+        // A running server notes the result, for `alphorn doctor` and the page of channels.
+        if let Ok(Some(stream)) = client::connect(&config.data_dir).await {
+            let (provider, error) = (provider.name().to_owned(), error.as_ref().map(ToString::to_string));
+            drop(client::send(stream, &ControlRequest::ProviderTested { channel, provider, error }).await);
+        }
+        results.push(test_result(provider.name(), error));
+    }
+    print_tests(output, &results)
+}
+
+async fn test_call(config: &Config, output: Output, to: &str) -> anyhow::Result<()> {
+    let to = phone::parse(to, config.section::<AlertsConfig>().country_code())
+        .context("expected a number such as +41795550102")?;
+    let mut results = Vec::new();
+    for system in voice(config)?.systems {
+        let message = test_message(&SystemEntropy, config.section::<AlertsConfig>().language, &to);
+        results.push(test_result(system.name(), system.announce(&message, None).await.err()));
+    }
+    anyhow::ensure!(!results.is_empty(), "no phone system is configured");
+    print_tests(output, &results)
+}
+
+fn test_result(name: &str, error: Option<ProviderError>) -> Value {
+    json!({ "name": name, "accepted": error.is_none(), "error": error.map(|error| error.to_string()) })
+}
+
+fn print_tests(output: Output, results: &[Value]) -> anyhow::Result<()> {
+    output.print(&json!({ "providers": results }), |_| {
+        let row = |result| ["name", "accepted", "error"].map(|field| text(result, field));
+        table(["PROVIDER", "ACCEPTED", "ERROR"], results.iter().map(row).collect())
+    })?;
+    anyhow::ensure!(results.iter().all(|result| is(result, "accepted")), "a provider failed");
+    Ok(())
+}
+
+fn title(alert: &Value) -> String {
+    format!("{}{}", if is(alert, "drill") { "DRILL - " } else { "" }, text(alert, "title"))
+}
+
+fn state(alert: &Value) -> String {
+    alert["closure"]["ending"].as_str().unwrap_or("open").to_owned()
+}
+
+fn list(result: &Value) -> String {
+    let row = |alert| {
+        [
+            text(alert, "id"),
+            timestamp(alert, "raised_at"),
+            text(alert, "severity"),
+            state(alert),
+            title(alert),
+        ]
+    };
+    table(["ID", "SENT", "SEVERITY", "STATE", "TITLE"], items(result, "alerts").map(row).collect())
+}
+
+fn board(result: &Value) -> String {
+    let alert = &result["alert"];
+    let row = |name: String, of: &Value| {
+        let count = |stage| text(&of["totals"], stage);
+        [name, count("answered"), count("seen"), count("on_device"), count("handed_over"), count("waiting")]
+    };
+    let mut rows = vec![row("(all)".to_owned(), result)];
+    rows.extend(items(result, "departments").map(|department| row(text(department, "name"), department)));
+    let stages = table(["DEPARTMENT", "ANSWERED", "SEEN", "ON DEVICE", "HANDED OVER", "WAITING"], rows);
+    let answers = items(alert, "answers").zip(items(result, "answer_counts"));
+    let answers =
+        answers.map(|(answer, count)| [answer.as_str().unwrap_or_default().to_owned(), count.to_string()]);
+    format!(
+        "{} ({})\n\n{stages}\n{}",
+        title(alert),
+        state(alert),
+        table(["ANSWER", "PEOPLE"], answers.collect())
+    )
+}

@@ -1,0 +1,291 @@
+//! The alert service and its providers, as configured.
+
+use alphorn_engine::budget::Rate;
+use std::sync::Arc;
+use std::time::Duration;
+
+use alphorn_config::Config;
+use alphorn_egress::{Destinations, Egress};
+use alphorn_engine::AlertSender;
+use alphorn_host::identity::SigningKey;
+use alphorn_host::node;
+use alphorn_host::node::Node;
+use alphorn_mail::config::Email;
+use alphorn_mail::start::mailer_of;
+use alphorn_mail::{MailError, Mailer};
+use alphorn_model::SystemEntropy;
+use anyhow::Context as _;
+use axum::http::StatusCode;
+use axum::routing::post;
+use axum::{Json, Router};
+use futures_util::future::BoxFuture;
+use futures_util::{FutureExt as _, TryFutureExt as _};
+use hkdf::Hkdf;
+use sha2::Sha256;
+use zeroize::Zeroizing;
+
+use crate::config::voice::audio_url;
+use crate::config::{AlertsConfig, parse_header};
+use crate::metrics::observe;
+use crate::voice::{Asterisk, AsteriskSettings, Speech, Voice};
+use crate::{
+    Alerts, Envelope, LinkKey, Pace, Provider, ProviderError, ReceiptFields, Route, Settings, SmsAccount,
+    SmsCallback, SmsGateway, SmsRequest, config,
+};
+
+/// The rate limits of the endpoints.
+pub const RATES: [(&str, Rate); 11] = [
+    // Critical alerts have a limit of their own, which drills and less serious alerts cannot use up.
+    ("alert", Rate { per_second: 1.0 / 60.0, burst: 10.0 }),
+    ("critical alert", Rate { per_second: 1.0 / 30.0, burst: 10.0 }),
+    ("alert reply", Rate { per_second: 0.02, burst: 20.0 }),
+    ("incident", Rate { per_second: 1.0 / 120.0, burst: 5.0 }),
+    ("incident report", Rate { per_second: 0.1, burst: 10.0 }),
+    ("alert answer", Rate { per_second: 0.5, burst: 50.0 }),
+    ("alert setup", Rate { per_second: 1.0, burst: 60.0 }),
+    ("alert overview", Rate { per_second: 2.0, burst: 100.0 }),
+    ("alert source", Rate { per_second: 5.0, burst: 300.0 }),
+    // Each request for a swap notifies a colleague.
+    ("rota swap", Rate { per_second: 1.0 / 300.0, burst: 20.0 }),
+    ("rota calendar", Rate { per_second: 1.0 / 30.0, burst: 20.0 }),
+];
+
+/// The path of [`control_routes`].
+pub(crate) const CONTROL_PATH: &str = "/_alphorn/local/v1/channels";
+/// The timeout of requests to SMS gateways.
+const SMS_TIMEOUT: Duration = Duration::from_secs(10);
+/// The timeout of requests to Asterisk.
+const ASTERISK_TIMEOUT: Duration = Duration::from_secs(10);
+/// The timeout of requests to webhooks.
+const WEBHOOK_TIMEOUT: Duration = Duration::from_secs(15);
+/// The hosts at which mailboxes of Exchange Online send, and the limits of such a mailbox.
+const EXCHANGE_HOSTS: [&str; 2] = ["smtp.office365.com", "smtp-mail.outlook.com"];
+const EXCHANGE_PACE: Pace = Pace { parallel_max: Some(3), per_minute_max: Some(30) };
+
+/// Creates the alert service, and starts its followers.
+pub fn start(node: &Node, key: &SigningKey, sender: AlertSender) -> anyhow::Result<Alerts> {
+    let (config, engine) = (&node.config, &node.engine);
+    let settings = Settings {
+        base_url: config.public_base_url.as_deref().unwrap_or_default().trim_end_matches('/').to_owned(),
+        language: config.section::<AlertsConfig>().language,
+        room_version: config.rooms.default_version.as_str().try_into()?,
+        link_key: link_key(key)?,
+        email: email_route(config)?,
+        sms: sms_route(config)?,
+        sms_prefixes: config.section::<AlertsConfig>().sms_prefixes.clone(),
+        sms_callbacks: sms_callbacks(config),
+        voice: voice(config)?,
+        country_code: config.section::<AlertsConfig>().country_code(),
+        webhook_egress: webhook_egress(config)?,
+    };
+    let alerts = Alerts::new(engine.with_journal(), settings, sender)?;
+    observe(node, alerts.clone());
+    tokio::spawn(node::after_unmute(crate::run_sender(alerts.clone())));
+    let running = alerts.clone();
+    node.start_on_one_node("alerts", move |_| crate::run(running.clone()));
+    Ok(alerts)
+}
+
+/// Derives the key for answer links, from which the other keys of alerts are derived.
+pub(crate) fn link_key(key: &SigningKey) -> anyhow::Result<LinkKey> {
+    // All nodes share the signing key, so each of them accepts the links of the others.
+    let mut secret = Zeroizing::new([0; 64]);
+    let derived =
+        Hkdf::<Sha256>::new(None, key.seed.as_ref()).expand(b"alphorn alert links", secret.as_mut());
+    derived.ok().context("cannot derive the key for answer links")?;
+    Ok(LinkKey::new(&secret))
+}
+
+/// Planners choose these URLs, so private addresses need the consent of the operator.
+fn webhook_egress(config: &Config) -> anyhow::Result<Egress> {
+    let alerts = config.section::<AlertsConfig>();
+    let authorities = alerts.webhook_ca_file.as_ref().map(std::fs::read).transpose();
+    let authorities = authorities.context("cannot read alerts.webhook_ca_file")?;
+    let destinations = Destinations::Public { internal_hosts: alerts.webhook_internal_hosts.clone() };
+    Ok(Egress::new(destinations, WEBHOOK_TIMEOUT, authorities.as_deref())?)
+}
+
+/// Returns the configured mail servers.
+pub fn email_route(config: &Config) -> anyhow::Result<Route> {
+    let mut providers: Vec<Arc<dyn Provider>> = Vec::new();
+    for (section, email) in config.section::<AlertsConfig>().mail_servers(config) {
+        let Some((mailer, host)) = mailer_of(config, section, email)?.zip(email.server.as_ref()) else {
+            continue;
+        };
+        let is_taken = providers.iter().any(|provider| provider.name() == host);
+        let name = if is_taken { format!("{host} (2)") } else { host.clone() };
+        providers.push(Arc::new(MailProvider { name, mailer, pace: pace(email) }));
+    }
+    Ok(Route {
+        providers,
+        messages_per_day_max: config.section::<AlertsConfig>().max_emails_per_day,
+        test_address: None,
+    })
+}
+
+/// Returns the configured SMS gateways.
+pub fn sms_route(config: &Config) -> anyhow::Result<Route> {
+    let alerts = config.section::<AlertsConfig>();
+    let authorities = alerts.sms_ca_file.as_ref().map(std::fs::read).transpose();
+    let authorities = authorities.context("cannot read alerts.sms_ca_file")?;
+    let mut providers: Vec<Arc<dyn Provider>> = Vec::new();
+    for gateway in &alerts.sms_gateways {
+        let SmsRequest { url, mut headers, format, body } = sms_request(config, gateway);
+        headers.extend(gateway.headers.iter().filter_map(parse_header));
+        providers.push(Arc::new(SmsGateway {
+            name: gateway.name.clone(),
+            url,
+            headers,
+            format,
+            body,
+            preset: gateway.preset,
+            pace: Pace { parallel_max: None, per_minute_max: gateway.max_per_minute },
+            success_text: gateway.success_text.clone(),
+            // Only the operator chooses these addresses, and gateways are often in the local network.
+            egress: Arc::new(Egress::new(Destinations::All, SMS_TIMEOUT, authorities.as_deref())?),
+        }));
+    }
+    Ok(Route {
+        providers,
+        messages_per_day_max: alerts.max_sms_per_day,
+        test_address: alerts.sms_test_number.clone(),
+    })
+}
+
+fn sms_request(config: &Config, gateway: &config::SmsGateway) -> SmsRequest {
+    let (url, body) = (gateway.url.reveal(), gateway.body.reveal().to_owned());
+    let Some(preset) = gateway.preset else {
+        return SmsRequest { url: url.to_owned(), headers: Vec::new(), format: gateway.format, body };
+    };
+    let base_url = config.public_base_url.as_deref().unwrap_or_default().trim_end_matches('/');
+    preset.request(&SmsAccount {
+        origin: preset.origin().filter(|_| url.is_empty()).unwrap_or(url),
+        user: &gateway.user,
+        password: gateway.password.reveal(),
+        sender: &gateway.sender,
+        callback: gateway.callback_token.as_ref().map(|token| (base_url, token.reveal())),
+    })
+}
+
+fn sms_callbacks(config: &Config) -> Vec<SmsCallback> {
+    let callbacks = config.section::<AlertsConfig>().sms_gateways.iter().filter_map(|gateway| {
+        let token = gateway.callback_token.as_ref()?.reveal().to_owned();
+        if let Some(preset) = gateway.preset {
+            return Some(preset.callback(token));
+        }
+        let receipt = <[String; 2]>::try_from(gateway.receipt_fields.clone()).ok();
+        let receipt = receipt.map(|[id, status]| ReceiptFields {
+            id,
+            status,
+            delivered: gateway.delivered_status.clone(),
+            failures: &[],
+        });
+        Some(SmsCallback { token, reply: gateway.reply_fields.clone().try_into().ok(), receipt })
+    });
+    callbacks.collect()
+}
+
+/// The request with which `alphorn doctor` learns the state of the channels.
+pub fn control_routes(alerts: Alerts) -> Router {
+    let respond = move || async move {
+        alerts.channel_list().await.map(Json).map_err(|_| StatusCode::SERVICE_UNAVAILABLE)
+    };
+    Router::new().route(CONTROL_PATH, post(respond))
+}
+
+/// Returns the configured phone systems.
+pub(crate) fn voice(config: &Config) -> anyhow::Result<Voice> {
+    let (voice, audio_url) =
+        (&config.section::<AlertsConfig>().voice, audio_url(config).unwrap_or_default().to_owned());
+    let authorities = voice.ca_file.as_ref().map(std::fs::read).transpose();
+    let authorities = authorities.context("cannot read alerts.voice.ca_file")?;
+    let speech = Arc::new(Speech::new(
+        voice.speech_command.clone(),
+        audio_url,
+        config.section::<AlertsConfig>().language,
+        &SystemEntropy,
+    ));
+    let mut systems = Vec::new();
+    for system in &voice.asterisk {
+        systems.push(Asterisk::new(AsteriskSettings {
+            name: system.name.clone(),
+            url: system.url.trim_end_matches('/').to_owned(),
+            credentials: format!("{}:{}", system.user, system.password.reveal()),
+            endpoint: system.endpoint.clone(),
+            caller_id: system.caller_id.clone(),
+            ring_seconds: voice.ring_seconds,
+            egress: Egress::new(Destinations::All, ASTERISK_TIMEOUT, authorities.as_deref())?,
+            speech: Arc::clone(&speech),
+            entropy: Arc::new(SystemEntropy),
+        }));
+    }
+    let providers = systems.iter().map(|system| Arc::new(system.clone()) as Arc<dyn Provider>).collect();
+    let route = Route { providers, messages_per_day_max: voice.max_calls_per_day, test_address: None };
+    Ok(Voice {
+        route,
+        systems,
+        speech,
+        prefixes: voice.prefixes.clone(),
+        calls_max: voice.max_concurrent_calls,
+    })
+}
+
+struct MailProvider {
+    name: String,
+    mailer: Mailer,
+    pace: Pace,
+}
+
+impl Provider for MailProvider {
+    fn name(&self) -> &str {
+        &self.name
+    }
+
+    fn send<'a>(&'a self, envelope: &'a Envelope) -> BoxFuture<'a, Result<(), ProviderError>> {
+        async move {
+            let Envelope { id, to, subject, text } = envelope;
+            let result = self.mailer.send(to, None, subject.clone(), text.clone(), Some(id)).await;
+            // A refused connection looks like the refusal of one e-mail, but means that the provider fails. A mail server that
+            // asks to wait gets no further connection.
+            if matches!(result, Err(MailError::Refused(_))) {
+                self.mailer.check_connection().await?;
+            }
+            result
+        }
+        .map_err(provider_error)
+        .boxed()
+    }
+
+    fn pace(&self) -> Pace {
+        self.pace
+    }
+
+    fn check(&self) -> Option<BoxFuture<'_, Result<(), ProviderError>>> {
+        Some(self.mailer.check().map_err(provider_error).boxed())
+    }
+}
+
+fn provider_error(error: MailError) -> ProviderError {
+    match error {
+        MailError::Refused(reason) => ProviderError::Refused(reason),
+        MailError::Deferred(reason) => ProviderError::Deferred(reason, None),
+        MailError::Unavailable(reason) if reason.contains("STARTTLS is not supported") => {
+            ProviderError::Unavailable(
+                "the mail server does not offer STARTTLS: check `encryption` and `port`".to_owned(),
+            )
+        }
+        MailError::Unavailable(reason) | MailError::Settings(reason) => ProviderError::Unavailable(reason),
+    }
+}
+
+/// Returns how fast a mail server takes e-mail.
+pub(crate) fn pace(email: &Email) -> Pace {
+    let is_exchange = EXCHANGE_HOSTS
+        .iter()
+        .any(|host| email.server.as_ref().is_some_and(|own| own.eq_ignore_ascii_case(host)));
+    let usual = if is_exchange { EXCHANGE_PACE } else { Pace::default() };
+    Pace {
+        parallel_max: email.max_connections.or(usual.parallel_max),
+        per_minute_max: email.max_per_minute.or(usual.per_minute_max),
+    }
+}

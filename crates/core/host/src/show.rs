@@ -1,0 +1,53 @@
+//! Formats results as readable text.
+
+use serde_json::Value;
+use time::OffsetDateTime;
+
+/// Formats a field.
+pub fn text(value: &Value, field: &str) -> String {
+    match value.get(field) {
+        None | Some(Value::Null) => "-".to_owned(),
+        // Users choose some of these texts, such as room names. Control characters in them could change the terminal.
+        Some(Value::String(text)) => text.chars().map(|c| if c.is_control() { '?' } else { c }).collect(),
+        Some(other) => other.to_string(),
+    }
+}
+
+/// Returns whether a field is true.
+pub fn is(value: &Value, field: &str) -> bool {
+    value.get(field).and_then(Value::as_bool).unwrap_or(false)
+}
+
+/// Formats a field with a time in milliseconds.
+pub fn timestamp(value: &Value, field: &str) -> String {
+    let ms = value.get(field).and_then(Value::as_i64);
+    let when = ms.and_then(|ms| OffsetDateTime::from_unix_timestamp(ms / 1000).ok());
+    when.map_or_else(
+        || "-".to_owned(),
+        |when| format!("{} {:02}:{:02}Z", when.date(), when.hour(), when.minute()),
+    )
+}
+
+/// Formats a table. Each column is as wide as its widest cell.
+pub fn table<const N: usize>(heads: [&str; N], rows: Vec<[String; N]>) -> String {
+    let width = |column: usize| {
+        let cells = rows.iter().filter_map(|row| row.get(column)).map(|cell| cell.chars().count());
+        cells.chain(heads.get(column).map(|head| head.len())).max().unwrap_or(0)
+    };
+    let widths: Vec<usize> = (0..N).map(width).collect();
+    let mut page = String::new();
+    for row in std::iter::once(heads.map(str::to_owned)).chain(rows) {
+        let mut line = String::new();
+        for (cell, width) in row.iter().zip(&widths) {
+            line.push_str(&format!("{cell:<width$}  "));
+        }
+        page.push_str(line.trim_end());
+        page.push('\n');
+    }
+    page
+}
+
+/// Returns the items of a field with a list.
+pub fn items<'a>(result: &'a Value, list: &str) -> impl Iterator<Item = &'a Value> {
+    result.get(list).and_then(Value::as_array).into_iter().flatten()
+}

@@ -1,0 +1,253 @@
+//! Starts federation: the transport, the rooms that servers share, and the transactions to other servers.
+
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use alphorn_client_keys::RemoteDeviceLists;
+use alphorn_config::Config;
+use alphorn_egress::Egress;
+use alphorn_engine::budget::Rate;
+use alphorn_engine::{Engine, supervise};
+use alphorn_federation_rooms::{Options, SharedRooms};
+use alphorn_federation_sender::{Sender, send_transactions};
+use alphorn_host::control::Operation as _;
+use alphorn_host::node;
+use alphorn_host::node::Node;
+use alphorn_http::App;
+use alphorn_http::federation::{EduReceiver, Site};
+use alphorn_model::fact::Actor;
+use alphorn_model::{OwnedRoomId, OwnedServerName, Refusal, ServerName, SystemClock};
+use anyhow::Context as _;
+use axum::Router;
+use futures_util::future::BoxFuture;
+use serde_json::{Value, json};
+use tokio_rustls::TlsAcceptor;
+
+use crate::config::{FederationConfig, Link, host_and_port, trusted_authorities};
+use crate::control::ControlRequest;
+use crate::metrics::register_sender;
+use crate::{
+    Backlog, Client, Difference, Operations, Settings, SiteSettings, SiteTls, Transport, normalise_key,
+};
+
+/// The rate limits of federation.
+pub const RATES: [(&str, Rate); 3] = [
+    ("invite from server", Rate { per_second: 10.0 / 3_600.0, burst: 10.0 }),
+    ("invite to user", Rate { per_second: 3.0 / 3_600.0, burst: 3.0 }),
+    ("key query", Rate { per_second: 10.0, burst: 1_000.0 }),
+];
+/// The names of leases. The first is also that of the folder with the cursors of a single server.
+const SENDER: &str = "federation-sender";
+const DEVICE_LISTS: &str = "remote-device-lists";
+
+/// What listeners and the control socket need from federation.
+pub struct Federation {
+    site_tls: Option<Arc<SiteTls>>,
+    transport: OnceLock<Arc<Transport>>,
+    operations: OnceLock<Arc<dyn Operations>>,
+}
+
+impl Federation {
+    /// Checks the server's name and reads the certificates, before anything starts.
+    pub fn prepare(config: &Config, name: &ServerName) -> anyhow::Result<Self> {
+        let (section, mut site_tls) = (config.section::<FederationConfig>(), None);
+        if section.enabled {
+            anyhow::ensure!(
+                !name.as_str().eq_ignore_ascii_case("localhost"),
+                "a server named `localhost` cannot federate, because other servers cannot tell it from themselves, and \
+                 the name cannot change; set `federation.enabled = false`, or move to a new server with a real name"
+            );
+            if let (Some(ca), Some(cert), Some(key)) =
+                (&section.site_ca_file, &section.site_cert_file, &section.site_key_file)
+            {
+                site_tls = Some(SiteTls::load(name, ca, cert, key)?);
+            }
+        }
+        Ok(Self { site_tls, transport: OnceLock::new(), operations: OnceLock::new() })
+    }
+
+    /// Returns the TLS of the listeners for sites, if there are any.
+    pub fn acceptor(&self) -> anyhow::Result<Option<TlsAcceptor>> {
+        let config = self.site_tls.as_ref().map(SiteTls::server_config).transpose()?;
+        Ok(config.map(|config| Arc::new(config).into()))
+    }
+
+    /// Creates the client for other servers.
+    pub fn client(&self, config: &Config, name: &ServerName) -> anyhow::Result<Client> {
+        let destinations = config.egress.destinations();
+        let authorities = trusted_authorities(config)?;
+        let tls = Egress::new(destinations.clone(), Duration::ZERO, authorities.as_deref())
+            .context("cannot create the HTTP client for other servers")?
+            .tls_config();
+        Ok(Client::new(
+            settings(config, name),
+            self.site_tls.clone(),
+            &tls,
+            destinations,
+            Arc::new(SystemClock),
+        )?)
+    }
+
+    /// Starts federation, if it is enabled, and returns its routes.
+    pub fn start(&self, node: &Node, app: &App) -> anyhow::Result<Router<App>> {
+        let config = &node.config;
+        if !config.section::<FederationConfig>().enabled {
+            return Ok(crate::routes(None));
+        }
+        let engine = app.engine();
+        let transport = Transport::new(engine.clone(), self.client(config, engine.server_name())?);
+        app.set_federation(transport.clone());
+        let probes = Arc::clone(&transport);
+        tokio::spawn(async move { supervise("sites", || Arc::clone(&probes).run()).await });
+
+        let (sender, receive_edus) = start_sender(node, app, transport.clone());
+        let (counted, sent) = (Arc::downgrade(&transport), sender.statistics());
+        node.metrics.collect(move |registry| {
+            if let Some(transport) = counted.upgrade() {
+                crate::metrics::register(registry, &transport.statistics());
+            }
+            register_sender(registry, &sent);
+        });
+
+        let options =
+            Options { invites_from_strangers: config.section::<FederationConfig>().invites_from_strangers };
+        let rooms = SharedRooms::start(app.clone(), transport.clone(), options, receive_edus);
+        // The minute in which a restored server waits for the other sites starts when it may ask them.
+        tokio::spawn(node::after_unmute(rooms.clone().run()));
+        let routes = rooms.routes();
+
+        self.transport.get_or_init(|| Arc::clone(&transport));
+        let operations = self.operations.get_or_init(|| Arc::new(Subsystems { rooms, sender }));
+        Ok(routes.merge(crate::routes(Some((transport, Arc::clone(operations))))))
+    }
+
+    /// Executes a request of the command line on the running server.
+    pub async fn handle(
+        &self,
+        engine: &Engine,
+        config: &Config,
+        request: ControlRequest,
+    ) -> Result<Value, Refusal> {
+        match request {
+            ControlRequest::FederationStatus => self.status().await,
+            ControlRequest::RoomRepair { room } => self.repair_room(engine, &room).await,
+            request => request.handle(engine, config).await,
+        }
+    }
+
+    /// `alphorn federation status`
+    async fn status(&self) -> Result<Value, Refusal> {
+        let (Some(transport), Some(operations)) = (self.transport.get(), self.operations.get()) else {
+            return Err(Refusal::forbidden(
+                "the server runs without federation; enable it, and restart the server",
+            ));
+        };
+        let sites = crate::site_statuses(transport, &**operations).await?;
+        Ok(json!({ "sites": sites }))
+    }
+
+    /// `alphorn room repair`
+    async fn repair_room(&self, engine: &Engine, room: &str) -> Result<Value, Refusal> {
+        let operations = self.operations.get().ok_or_else(|| Refusal::forbidden("federation is disabled"))?;
+        let room = OwnedRoomId::try_from(room).map_err(|_| Refusal::invalid_param("expected a room id"))?;
+        let changed = crate::repair_room(engine, &**operations, Actor::command_line(), &room).await?;
+        Ok(json!({ "changed": changed }))
+    }
+}
+
+/// Adds compression to all routes if a site has a slow link.
+pub fn with_compression(config: &Config, routes: Router<App>) -> Router<App> {
+    let section = config.section::<FederationConfig>();
+    match section.enabled && section.sites.values().any(|site| site.link == Link::Slow) {
+        true => crate::with_compression(routes),
+        false => routes,
+    }
+}
+
+/// The sender and the shared rooms, as the administration sees them.
+struct Subsystems {
+    rooms: SharedRooms,
+    sender: Arc<Sender>,
+}
+
+impl Operations for Subsystems {
+    fn backlog<'a>(&'a self, site: &'a ServerName) -> BoxFuture<'a, Result<Backlog, Refusal>> {
+        Box::pin(async move {
+            let backlog = self.sender.backlog(site).await?;
+            Ok(Backlog { events: backlog.events, oldest_at: backlog.oldest })
+        })
+    }
+
+    fn differences(&self, site: &ServerName) -> Vec<Difference> {
+        let convert = |found: alphorn_federation_rooms::Difference| Difference {
+            room_id: found.room_id,
+            found_at: found.found_at,
+            missing_events: found.missing_events,
+            is_repaired: found.is_repaired,
+        };
+        self.rooms.differences(site).into_iter().map(convert).collect()
+    }
+
+    fn repair<'a>(&'a self, room: &'a OwnedRoomId) -> BoxFuture<'a, Result<usize, Refusal>> {
+        Box::pin(self.rooms.repair(room))
+    }
+}
+
+/// Converts the validated configuration. It may contain this server, so that all sites can use the same table.
+fn settings(config: &Config, own: &ServerName) -> Settings {
+    let section = config.section::<FederationConfig>();
+    let names = |list: &[String]| list.iter().filter_map(|name| ServerName::parse(name).ok()).collect();
+    let own_entry = section.sites.get(own.as_str());
+    let others = section.sites.iter().filter(|(name, _)| *name != own.as_str());
+    let public_url = config.public_base_url.as_ref().and_then(|url| url.parse::<http::Uri>().ok());
+    let public_address = public_url
+        .filter(|url| url.scheme_str() == Some("https"))
+        .and_then(|url| Some(format!("{}:{}", url.host()?, url.port_u16().unwrap_or(443))));
+    Settings {
+        mode: section.mode,
+        allowed_servers: names(&section.allowed_servers),
+        blocked_servers: names(&section.blocked_servers),
+        notaries: names(&section.notaries),
+        sites: others.filter_map(|(name, entry)| Some(site(ServerName::parse(name).ok()?, entry))).collect(),
+        name: section.name.clone().or_else(|| own_entry?.name.clone()).unwrap_or_else(|| own.to_string()),
+        labels: own_entry
+            .filter(|_| section.labels.is_empty())
+            .map_or(&section.labels, |entry| &entry.labels)
+            .clone(),
+        delegation: section.public_address.clone().or(public_address),
+        probe_seconds: section.probe_seconds,
+        has_rate_limits: config.limits.rate_limits,
+    }
+}
+
+fn site(server: OwnedServerName, entry: &crate::config::Site) -> SiteSettings {
+    let name = entry.name.clone().unwrap_or_else(|| server.to_string());
+    SiteSettings {
+        site: Site {
+            server,
+            name,
+            labels: entry.labels.clone(),
+            is_slow: entry.link == Link::Slow,
+            can_alert: entry.accept_alerts,
+        },
+        addresses: entry.addresses.iter().filter_map(|address| host_and_port(address)).collect(),
+        keys: entry.keys.iter().filter_map(|(id, key)| Some((id.clone(), normalise_key(id, key)?))).collect(),
+        has_mutual_tls: entry.mutual_tls,
+        urls: entry.origins().collect(),
+    }
+}
+
+/// Returns the sender, and the receiver of the EDUs of other servers.
+pub(crate) fn start_sender(
+    node: &Node,
+    app: &App,
+    federation: Arc<dyn alphorn_http::federation::Federation>,
+) -> (Arc<Sender>, EduReceiver) {
+    let sender = Sender::new(app, Arc::clone(&federation), node.cursors(SENDER));
+    let running = Arc::clone(&sender);
+    node.start_on_one_node(SENDER, move |_| send_transactions(Arc::clone(&running)));
+    let lists = RemoteDeviceLists::new(app.clone(), Arc::clone(&federation));
+    node.start_on_one_node(DEVICE_LISTS, move |_| Arc::clone(&lists).run());
+    let keys = alphorn_client_keys::edu_receiver(app.clone());
+    (sender, alphorn_federation_sender::edu_receiver(app.clone(), federation, keys))
+}

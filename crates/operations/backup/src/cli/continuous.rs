@@ -1,0 +1,235 @@
+//! `alphorn backup plan|status|stop|unmute`: the commands of continuous backups that the running server executes.
+
+pub(crate) mod restore;
+
+use std::io::Write as _;
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use alphorn_config::Config;
+use alphorn_config::time::format_time;
+use alphorn_host::control::{ControlError, client};
+use alphorn_host::data_dir::make_private_folder;
+use alphorn_host::output::Output;
+use alphorn_maintenance::archive;
+use alphorn_model::alert::Language;
+use alphorn_model::{ErrorCode, SystemEntropy};
+use alphorn_object_storage::arguments::{absolute, s3_access};
+use anyhow::Context as _;
+use restore::{list, rehearse};
+
+use crate::cli::{BackupCommand, PlanOptions};
+use crate::start::{BackupRequest, CONTROL_PATH};
+use crate::{Alarm, KeyFile, NewKeys, PlanRequest, Status};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Sends a request to the running server, and returns the status of backups.
+pub(crate) fn request(config: &Config, request: &BackupRequest) -> anyhow::Result<Status> {
+    tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
+        let stream = client::connect(&config.data_dir).await?;
+        let stream = stream.context("the server is not running: start it first")?;
+        Ok(serde_json::from_value(client::post(stream, CONTROL_PATH, serde_json::to_vec(request)?).await?)?)
+    })
+}
+
+/// `alphorn backup COMMAND`
+pub(crate) fn continuous(config: &Config, output: Output, command: &BackupCommand) -> anyhow::Result<()> {
+    let print =
+        |status: &Status, text: &str| output.print(&serde_json::to_value(status)?, |_| text.to_owned());
+    match command {
+        BackupCommand::Plan(options) if *options == PlanOptions::default() => {
+            let status = request(config, &BackupRequest::Status)?;
+            print(&status, &describe(&status))
+        }
+        BackupCommand::Plan(options) => plan(config, output, options),
+        BackupCommand::Status { wait } => {
+            let mut status =
+                request(config, if *wait { &BackupRequest::Hurry } else { &BackupRequest::Status })?;
+            if *wait {
+                status = wait_for(config, status)?;
+            }
+            print(&status, &describe(&status))?;
+            anyhow::ensure!(status.alarms.is_empty(), "the backups need attention");
+            Ok(())
+        }
+        BackupCommand::Stop => print(
+            &request(config, &BackupRequest::Stop)?,
+            "Continuous backups are stopped. The target keeps what it has, and nothing deletes it any more.\n",
+        ),
+        BackupCommand::Unmute => {
+            let status = request(config, &BackupRequest::Unmute)?;
+            let next = status.plan.as_ref().filter(|_| status.paused).map(|plan| {
+                format!(
+                    "Backups are paused until you confirm their plan: `alphorn backup plan --to {}`.\n\
+                     If the keys were replaced after the restored time, add `--keys DIR`.\n",
+                    plan.target
+                )
+            });
+            let text = "The server now sends notifications and connects to other systems.\n";
+            print(&status, &(text.to_owned() + &next.unwrap_or_default()))
+        }
+        BackupCommand::List(access) => list(output, access),
+        BackupCommand::Rehearse { access, at, work_dir } => rehearse(output, access, *at, work_dir),
+    }
+}
+
+fn wait_for(config: &Config, mut status: Status) -> anyhow::Result<Status> {
+    let (last_record, mut reported) = (status.last_record, Vec::new());
+    while !(status.complete && status.records >= last_record || status.alarms.contains(&Alarm::Stalled)) {
+        anyhow::ensure!(
+            status.plan.is_some(),
+            "there is no plan: run `alphorn backup plan --to TARGET --keys DIR`"
+        );
+        anyhow::ensure!(status.muted_restore_ms.is_none(), "a mute server makes no backups");
+        if status.errors != reported {
+            status.errors.iter().for_each(|error| eprintln!("still waiting: {error}"));
+            reported = status.errors;
+        }
+        std::thread::sleep(POLL_INTERVAL);
+        status = request(config, &BackupRequest::Status)?;
+    }
+    Ok(status)
+}
+
+fn plan(config: &Config, output: Output, options: &PlanOptions) -> anyhow::Result<()> {
+    let current = request(config, &BackupRequest::Status)?.plan.map(|plan| plan.target);
+    let target = options.to.as_deref().map(absolute).transpose()?.or_else(|| current.clone());
+    let target = target.context("the first plan needs --to and --keys")?;
+    let (mut keys, mut files) = (None, Vec::new());
+    if let Some(dir) = &options.keys {
+        let is_exposed = [config.data_dir.as_path(), Path::new(&target)]
+            .into_iter()
+            .any(|other| std::path::absolute(dir).is_ok_and(|dir| dir.starts_with(other)));
+        anyhow::ensure!(!is_exposed, "the keys must be neither in the data directory nor in the target");
+        let (new, key_files) = NewKeys::generate(&target, &SystemEntropy);
+        // The keys are stored before anything is encrypted for them.
+        (keys, files) = (Some(new), write_keys(dir, &key_files)?);
+    }
+    let PlanOptions { keep_days, snapshot_days, interval_seconds, new_chain, .. } = *options;
+    let access = if options.to.is_some() { s3_access(&target)? } else { None };
+    let new = PlanRequest {
+        target: Some(target.clone()),
+        access,
+        keys,
+        keep_days,
+        snapshot_days,
+        interval_seconds,
+        new_chain,
+    };
+    let status = request(config, &BackupRequest::Plan(Box::new(new))).map_err(|error| {
+        if error
+            .downcast_ref::<ControlError>()
+            .is_some_and(|error| error.errcode == ErrorCode::InvalidParam.as_str())
+        {
+            files.iter().for_each(|file| drop(std::fs::remove_file(file)));
+        }
+        match error.to_string().contains("Read-only file system") {
+            true => {
+                error.context("systemd lets the server write only to the directories in `ReadWritePaths`")
+            }
+            false => error,
+        }
+    })?;
+    let mut result = serde_json::to_value(&status)?;
+    result["key_files"] = serde_json::to_value(&files)?;
+    let previous = current.filter(|current| *current != target);
+    output.print(&result, |_| describe_change(&status, &target, previous.as_deref(), &files))
+}
+
+fn describe_change(status: &Status, target: &str, previous: Option<&str>, key_files: &[PathBuf]) -> String {
+    let mut text = format!("Backups go to {target}.\n");
+    if !status.complete {
+        text += "Nothing new can be restored until the snapshot is there: `alphorn backup status --wait` waits for it.\n";
+    }
+    if let [recovery, rehearsal] = key_files {
+        text += &format!(
+            "Only these keys open them. Move both off this machine:\n  {}  into a safe, with a copy elsewhere\n  {}  to \
+             the machine that runs `alphorn backup rehearse` every night\n",
+            recovery.display(),
+            rehearsal.display()
+        );
+    } else if previous.is_some() {
+        text += "The key files still name the previous target: change their line `# target:`.\n";
+    }
+    if let Some(previous) = previous {
+        text +=
+            &format!("Nothing deletes the backups in {previous} any more: do that when they have expired.\n");
+    }
+    text
+}
+
+fn write_keys(dir: &Path, [recovery, rehearsal]: &[KeyFile; 2]) -> anyhow::Result<Vec<PathBuf>> {
+    let files = [
+        (dir.join("recovery.key"), recovery.text("The recovery key for the backups of an Alphorn server")),
+        (dir.join("rehearsal.key"), rehearsal.text("The rehearsal key for the backups of an Alphorn server")),
+    ];
+    for (path, _) in &files {
+        anyhow::ensure!(
+            !path.exists(),
+            "{} exists, and older backups may need it: use another directory",
+            path.display()
+        );
+    }
+    if !dir.exists() {
+        make_private_folder(dir)?;
+    }
+    for (path, text) in &files {
+        let file = std::fs::File::options().write(true).create_new(true).mode(0o600).open(path);
+        let written =
+            file.and_then(|mut file| file.write_all(text.as_bytes()).and_then(|()| file.sync_all()));
+        written.with_context(|| format!("cannot write {}", path.display()))?;
+    }
+    archive::sync_folder(dir).with_context(|| format!("cannot flush {} to disk", dir.display()))?;
+    Ok(files.into_iter().map(|(path, _)| path).collect())
+}
+
+fn describe(status: &Status) -> String {
+    let time = |at: Option<u64>| at.map_or_else(|| "none".to_owned(), format_time);
+    let mut lines = Vec::new();
+    if let Some(at) = status.muted_restore_ms {
+        lines.push((
+            "mute",
+            format!("restored to {}; check it, then run `alphorn backup unmute`", format_time(at)),
+        ));
+    }
+    if let Some(plan) = &status.plan {
+        let lock = match (plan.object_lock, status.lock_verified) {
+            (false, _) => "none: an attacker on this server can delete the backups",
+            (true, None) => "not tested yet",
+            (true, Some(true)) => "Object Lock; an attempt to delete a locked object failed, as it must",
+            (true, Some(false)) => "the bucket claims Object Lock, but a locked object could be deleted",
+        };
+        let (interval, days, keep) = (plan.interval_seconds, plan.snapshot_days, plan.keep_days);
+        let lag = format!("{} s behind the server", status.lag_ms / 1_000);
+        lines.extend([
+            ("target", plan.target.clone()),
+            (
+                "plan",
+                format!(
+                    "a segment every {interval} s, a snapshot every {days} days, deleted after {keep} days"
+                ),
+            ),
+            ("lock", lock.to_owned()),
+            ("backup", if status.complete { lag } else { "not complete yet".to_owned() }),
+            ("earliest", time(status.earliest_at_ms.map(|at| at + 999))),
+            ("last snapshot", time(status.last_snapshot_at_ms)),
+            ("last segment", time(status.last_segment_at_ms)),
+        ]);
+        let rehearsal = status.rehearsals.first().map(|last| {
+            let result =
+                last.problem.as_ref().map_or("passed".to_owned(), |problem| format!("failed: {problem}"));
+            format!("{}, {} s, {result}", format_time(last.finished_at_ms), last.duration_ms.div_ceil(1_000))
+        });
+        lines.push(("last rehearsal", rehearsal.unwrap_or_else(|| "none".to_owned())));
+    } else {
+        lines.push((
+            "plan",
+            "none; `alphorn backup plan --to TARGET --keys DIR` starts continuous backups".to_owned(),
+        ));
+    }
+    lines.extend(status.errors.iter().map(|error| ("error", error.clone())));
+    lines.extend(status.alarms.iter().map(|alarm| ("ALARM", alarm.title(Language::En).to_owned())));
+    lines.iter().map(|(name, text)| format!("{name:<15} {text}\n")).collect()
+}

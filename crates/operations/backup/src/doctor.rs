@@ -1,0 +1,57 @@
+//! Continuous backups, and whether the server is still mute after a restore.
+
+use alphorn_config::Config;
+use alphorn_config::time::format_time;
+use alphorn_host::doctor::{Finding, machine};
+use alphorn_model::alert::Language;
+
+use crate::Alarm;
+use crate::cli::continuous::request;
+use crate::start::BackupRequest;
+
+const CHECK: &str = "backup";
+
+/// Returns the findings of `alphorn doctor`.
+pub fn check(config: &Config) -> Vec<Finding> {
+    let status = request(config, &BackupRequest::Status).unwrap_or_default();
+    if let Some(at) = status.muted_restore_ms {
+        let found = format!("the server was restored to {}, and notifies nobody", format_time(at));
+        return vec![Finding::problem(
+            "restore",
+            found,
+            "check the server, then run `alphorn backup unmute`",
+        )];
+    }
+    let Some(plan) = &status.plan else { return machine::last_copy(config).into_iter().collect() };
+    let mut findings = Vec::new();
+    for alarm in &status.alarms {
+        let remedy = match alarm {
+            Alarm::Stalled => "check that the target is reachable and has space: see `alphorn backup status`",
+            Alarm::RehearsalFailed => "`alphorn backup status` says why; see docs/backups.md",
+            Alarm::RehearsalOverdue => "check alphorn-rehearsal.timer on the rehearsal machine",
+            Alarm::LockBroken => "use an S3 server that enforces Object Lock in compliance mode",
+        };
+        findings.push(Finding::problem(CHECK, alarm.title(Language::En), remedy));
+    }
+    for error in &status.errors {
+        findings.push(Finding::warning(
+            CHECK,
+            error,
+            "the server retries by itself once the cause is removed",
+        ));
+    }
+    if findings.is_empty() {
+        findings.push(match status.last_success_at_ms {
+            Some(at) => Finding::good(
+                CHECK,
+                format!("continuous, to {}; rehearsed at {}", plan.target, format_time(at)),
+            ),
+            None => Finding::warning(
+                CHECK,
+                "no restore was rehearsed yet",
+                "run `alphorn backup rehearse` on another machine",
+            ),
+        });
+    }
+    findings
+}

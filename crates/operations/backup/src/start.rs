@@ -1,0 +1,139 @@
+//! Starts continuous backups, and keeps a restored server mute.
+
+use std::io;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
+
+use alphorn_host::control::response;
+use alphorn_host::data_dir::read_text;
+use alphorn_host::node::Node;
+use alphorn_host::os;
+use alphorn_http::{ApiError, App};
+use alphorn_log::jetstream::leases::Leases;
+use alphorn_model::fact::Actor;
+use alphorn_model::{ErrorCode, Refusal};
+use axum::extract::{Request, State};
+use axum::middleware::{Next, from_fn};
+use axum::response::{IntoResponse as _, Response};
+use axum::routing::post;
+use axum::{Json, Router};
+use serde::{Deserialize, Serialize};
+
+use crate::cli::copy::IDENTITY_FILES;
+use crate::{BackupError, Backups, Host, IdentityFiles, PlanRequest};
+
+/// The name of the lease, of the folder with the state of a single server, and of the cursor that limits trimming.
+const NAME: &str = "backup";
+/// The path of requests on the control socket.
+pub(crate) const CONTROL_PATH: &str = "/_alphorn/local/v1/backup";
+
+struct Machine {
+    data_dir: PathBuf,
+}
+
+impl Host for Machine {
+    fn identity_files(&self) -> io::Result<IdentityFiles> {
+        let mut files = IdentityFiles::new();
+        // Unlike a copy of the data directory, these backups are encrypted, and can contain the authority's secret.
+        for name in IDENTITY_FILES.into_iter().chain(["authority.secret"]) {
+            let text = read_text(&self.data_dir.join(name)).map_err(io::Error::other)?;
+            files.extend(text.map(|text| (name.to_owned(), text)));
+        }
+        Ok(files)
+    }
+
+    fn free_bytes(&self) -> Option<u64> {
+        os::disk_space(&self.data_dir).map(|(free, _)| free)
+    }
+}
+
+/// Starts the tasks of backups. They wait until there is a plan.
+pub fn start(node: &Node, alerts: Arc<dyn alphorn_engine::AdministratorAlerts>) -> Backups {
+    let Node { config, engine, cluster, media, .. } = node;
+    if cluster.is_some() {
+        // The state from its time as a single server must not be used when this node leaves the cluster.
+        drop(std::fs::remove_dir_all(config.data_dir.join(NAME)));
+    }
+    let host = Arc::new(Machine { data_dir: config.data_dir.clone() });
+    let cursors = node.cursors(NAME);
+    let backups = Backups::new(engine.clone(), media.storage().clone(), cursors, host, alerts);
+    let (observed, reported) = (backups.clone(), node.metrics.report(crate::metrics::register));
+    tokio::spawn(async move {
+        let update = |status| {
+            *reported.lock() = status;
+            std::future::ready(())
+        };
+        observed.observe(update).await;
+    });
+    let (running, trimming) = (backups.clone(), node.leases());
+    node.start_on_one_node(NAME, move |_| run(running.clone(), trimming.clone()));
+    backups
+}
+
+async fn run(backups: Backups, leases: Option<Leases>) {
+    tokio::join!(Box::pin(backups.run()), Box::pin(allow_trimming(&backups, leases.as_ref())));
+}
+
+/// Reports to the cluster up to which record the backup is complete.
+async fn allow_trimming(backups: &Backups, leases: Option<&Leases>) {
+    let (Some(leases), reported) = (leases, &AtomicU64::new(0)) else { return };
+    let report = |status: crate::Status| async move {
+        if status.records > reported.load(Ordering::Relaxed)
+            && leases.save_cursor(NAME, status.records).await.is_ok()
+        {
+            reported.store(status.records, Ordering::Relaxed);
+        }
+    };
+    backups.observe(report).await;
+}
+
+/// The requests of `alphorn backup` on the control socket.
+pub fn control_routes(backups: Backups) -> Router {
+    Router::new().route(CONTROL_PATH, post(respond)).with_state(backups)
+}
+
+async fn respond(State(backups): State<Backups>, Json(request): Json<BackupRequest>) -> Response {
+    let done = match request {
+        BackupRequest::Status => Ok(()),
+        BackupRequest::Hurry => {
+            backups.hurry();
+            Ok(())
+        }
+        BackupRequest::Plan(plan) => backups.set_plan(*plan).await,
+        BackupRequest::Stop => backups.stop().await,
+        BackupRequest::Unmute => backups.unmute(Actor::command_line()).await,
+    };
+    // Only a request that has certainly changed nothing is called invalid.
+    let unknown = |error: BackupError| Refusal::new(ErrorCode::Unknown, error.to_string());
+    let status = match done {
+        Ok(()) => backups.status().await.map_err(unknown),
+        Err(error) => Err(error.into()),
+    };
+    response(status)
+}
+
+/// Lets other servers try again later while this one is mute. It could neither fetch their keys nor missing events.
+pub fn refuse_servers_when_muted(routes: Router<App>) -> Router<App> {
+    routes.layer(from_fn(async |request: Request, next: Next| {
+        if request.uri().path().starts_with("/_matrix/federation/")
+            && alphorn_egress::check_unmuted().is_err()
+        {
+            return ApiError::from(Refusal::writes_unavailable("this server was restored and is mute"))
+                .into_response();
+        }
+        next.run(request).await
+    }))
+}
+
+/// A request of the command line. The response is the status.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum BackupRequest {
+    Status,
+    /// Writes what the backup lacks without waiting for the interval.
+    Hurry,
+    Plan(Box<PlanRequest>),
+    Stop,
+    Unmute,
+}

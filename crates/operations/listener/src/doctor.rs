@@ -1,0 +1,91 @@
+//! Checks the server's name, its ports, and the address at which people reach it.
+
+pub mod certificate;
+mod proxy;
+
+use std::net::SocketAddr;
+
+use alphorn_config::Config;
+use alphorn_host::doctor::Finding;
+
+use crate::reach::Reach;
+use crate::{http_server, reach};
+
+const NAME: &str = "name";
+const ADDRESS: &str = "address";
+/// A request that every running server answers with its name.
+const IDENTITY: &str = "/_alphorn/v1/organisation";
+
+/// Checks whether other servers could find one with this name.
+pub fn name(name: Option<&str>) -> Finding {
+    let Some(name) = name else {
+        return Finding::problem(NAME, "the server has no name yet", "run `alphorn setup`");
+    };
+    let host = name.split(':').next().unwrap_or(name);
+    let is_domain = host.contains('.') && host.parse::<std::net::IpAddr>().is_err();
+    if is_domain {
+        return Finding::good(NAME, name);
+    }
+    let found = format!("`{name}` is not a domain, so this server can never exchange messages with others");
+    let remedy =
+        "if nobody uses it yet, start again with an empty data directory and your organisation's domain";
+    Finding::warning(NAME, found, remedy)
+}
+
+/// Checks whether the public address leads to this server, with a certificate that devices accept.
+pub async fn check(config: &Config, name: &str, has_calls: bool) -> Vec<Finding> {
+    let Some(url) = &config.public_base_url else {
+        let found = "no public address is configured, so links contain the address that each person uses";
+        let remedy = "set `public_base_url` to the address that works on all devices";
+        return vec![Finding::warning(ADDRESS, found, remedy)];
+    };
+    match reach::get(url, IDENTITY).await {
+        Ok(answer) if answer.json_text("server_name").as_deref() == Some(name) => {
+            let mut findings = vec![Finding::good(ADDRESS, format!("{url} leads to this server"))];
+            if url.starts_with("https") {
+                findings.push(certificate::judge(config, url, &answer.certificates));
+            } else {
+                let found = format!("{url} is not encrypted: everybody on the network can read passwords");
+                findings.push(Finding::warning("certificate", found, "use an https address"));
+            }
+            findings.extend(proxy::check(config, url, has_calls).await);
+            findings
+        }
+        Ok(_) | Err(Reach::Here | Reach::Elsewhere) => {
+            let remedy = "correct the DNS entry, or let the proxy forward all paths to Alphorn";
+            vec![Finding::problem(ADDRESS, format!("another server answers at {url}"), remedy)]
+        }
+        Err(Reach::UnknownHost) => {
+            let remedy = "add the host name to your DNS, or correct `public_base_url`";
+            vec![Finding::problem(ADDRESS, format!("the host name of {url} is unknown"), remedy)]
+        }
+        Err(Reach::NoAnswer | Reach::Invalid) => {
+            let remedy = "check `listeners`, the port and the firewall, or correct `public_base_url`";
+            vec![Finding::problem(ADDRESS, format!("nobody answers at {url}"), remedy)]
+        }
+    }
+}
+
+/// Checks whether somebody listens on the configured ports, or whether a stopped server could.
+pub async fn ports(config: &Config, running: bool) -> Vec<Finding> {
+    let mut findings = Vec::new();
+    for listener in &config.listeners {
+        let Ok(address) = listener.address.parse::<SocketAddr>() else { continue };
+        if address.port() == 0 {
+            continue;
+        }
+        let free = http_server::bind(address).await;
+        findings.push(match (free, running) {
+            (Ok(_), true) => {
+                let remedy = "restart it, so that it uses the current configuration; if it runs with --listen, use `listeners` instead";
+                Finding::problem("port", format!("the server does not listen on {address}"), remedy)
+            }
+            (Err(error), false) => {
+                let remedy = "stop the other program, or change `listeners`";
+                Finding::problem("port", format!("cannot listen on {address}: {error}"), remedy)
+            }
+            _ => Finding::good("port", address.to_string()),
+        });
+    }
+    findings
+}

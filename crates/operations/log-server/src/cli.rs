@@ -1,0 +1,290 @@
+//! `alphorn cluster`: creates, joins and manages a cluster.
+
+pub mod arguments;
+mod machines;
+mod sites;
+mod status;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use alphorn_cluster::SharedMedia;
+use alphorn_config::{Config, Environment};
+use alphorn_host::backend::{DATABASE, MEDIA};
+use alphorn_host::cluster::{is_node, seal, settings};
+use alphorn_host::data_dir::DataDir;
+use alphorn_host::output::Output;
+use alphorn_host::progress::Progress;
+use alphorn_host::services::Services;
+use alphorn_host::{identity, services};
+use alphorn_log::jetstream::{Cluster, TrimOutcome};
+use alphorn_maintenance::{epoch, media, store};
+use alphorn_media::storage::Storage;
+use alphorn_model::{Clock as _, Digest, OwnedServerName, SystemClock, SystemEntropy};
+use alphorn_store::maintenance;
+use anyhow::Context as _;
+use arguments::ClusterCommand;
+use futures_util::FutureExt as _;
+use serde_json::json;
+
+use crate::files::LocalCluster;
+
+/// Records that are sent to the cluster's log at the same time.
+const IMPORT_BATCH: usize = 250;
+
+/// `alphorn cluster`
+pub fn cluster(
+    config: &Config,
+    environment: &Environment,
+    output: Output,
+    command: &ClusterCommand,
+) -> anyhow::Result<()> {
+    let needs_node = !matches!(
+        command,
+        ClusterCommand::Create { .. }
+            | ClusterCommand::Join { machine: Some(_), .. }
+            | ClusterCommand::LogServer
+            | ClusterCommand::Leave { without_files: true }
+    );
+    anyhow::ensure!(
+        !needs_node || is_node(config),
+        "this server does not belong to a cluster: `alphorn cluster create` turns it into one, and `alphorn cluster join` adds \
+         a new machine"
+    );
+    let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build()?;
+    runtime.block_on(async {
+        match command {
+            ClusterCommand::Create { address } => {
+                machines::create(config, environment, output, *address).await
+            }
+            ClusterCommand::Join { machine: Some(machine), token: Some(token), address } => {
+                machines::join(config, environment, output, (*machine, token), *address).await
+            }
+            ClusterCommand::Join { .. } => join(config, output).await,
+            ClusterCommand::Token => machines::token(config, output),
+            ClusterCommand::Replace { machine } => machines::replace(config, output, *machine).await,
+            ClusterCommand::LogServer => machines::run_log_server(config, environment).await,
+            ClusterCommand::Init { replicas } => init(config, output, usize::from(*replicas)).await,
+            ClusterCommand::Status => status::status(config, output).await,
+            ClusterCommand::Standby { of, domain, replicas, discard_ended_log } => {
+                let options = sites::StandbyOptions {
+                    of,
+                    domain,
+                    replicas: usize::from(*replicas),
+                    discard_ended: *discard_ended_log,
+                };
+                sites::standby(config, output, &options).await
+            }
+            ClusterCommand::Promote { other_site_is_gone } => {
+                sites::promote(config, output, *other_site_is_gone).await
+            }
+            ClusterCommand::Lost { to } => sites::lost(config, output, to.as_deref()).await,
+            ClusterCommand::Authenticate => authenticate(config, output).await,
+            ClusterCommand::Trim { keep_days, forget_node } => {
+                Box::pin(trim(config, output, *keep_days, forget_node)).await
+            }
+            ClusterCommand::Leave { without_files } => leave(config, output, *without_files).await,
+        }
+    })
+}
+
+async fn init(config: &Config, output: Output, replicas: usize) -> anyhow::Result<()> {
+    let created = create_log(config, output, replicas).await?;
+    let result = json!({
+        "server_name": created.server_name, "cluster": config.cluster.name, "replicas": replicas,
+        "records": created.records, "files": created.files,
+    });
+    output.print(&result, |_| {
+        format!(
+            "Created the cluster {:?} for {}, with {} records and {} files of this server.\nStart all nodes with `alphorn \
+             serve`, each with its own `cluster.node` and data directory.\n",
+            config.cluster.name, created.server_name, created.records, created.files
+        )
+    })
+}
+
+/// What a new log contains.
+struct NewLog {
+    server_name: OwnedServerName,
+    records: u64,
+    files: u64,
+}
+
+/// Creates the cluster's log with the data of this server.
+async fn create_log(config: &Config, output: Output, replicas: usize) -> anyhow::Result<NewLog> {
+    let folder = DataDir::open_or_create(&config.data_dir)?;
+    let name = identity::server_name(&folder, config.server_name.as_deref())?;
+    identity::signing_key(&folder, &SystemEntropy)?;
+    let key = identity::key_text(&folder)?.context("the signing key is missing")?;
+    let secret = config.cluster.secret.as_ref().context("cluster.secret is missing")?;
+    let cluster = Cluster::connect(settings(&config.cluster, name.as_str())?).await?;
+    if let Some(log) = cluster.describe().await? {
+        anyhow::bail!(
+            "the cluster {:?} has a log already, with the data of {}: to add this machine, run `alphorn cluster join` \
+             with a new data directory",
+            config.cluster.name,
+            log.server_name
+        );
+    }
+    let sealed = seal(secret.reveal(), name.as_str(), &key, &SystemEntropy)?;
+    cluster.create(replicas, &sealed).await?;
+    let records = import(&folder, &cluster, config.cluster.node, output).await?;
+    let mut files = 0;
+    if records > 0 {
+        maintenance::set_cluster_at(&folder.path(DATABASE), Some(&config.cluster.name))?;
+        files = replicate_media(&folder, &cluster, output).await?;
+    }
+    let (mut epochs, mut digest) = (Vec::new(), Digest::default());
+    if records > 0 {
+        let path = folder.path(DATABASE);
+        epochs = maintenance::epochs_at(&path)?.iter().map(|epoch| (epoch.number, epoch.first)).collect();
+        digest = maintenance::snapshot_digest(&path)?.1;
+    }
+    cluster.open(&epochs, &digest, SystemClock.now_ms()).await?;
+    Ok(NewLog { server_name: name, records, files })
+}
+
+/// Appends all records of this server to the cluster's log, with the same sequence numbers.
+async fn import(folder: &DataDir, cluster: &Cluster, node: u32, output: Output) -> anyhow::Result<u64> {
+    let path = folder.path(DATABASE);
+    if !path.exists() {
+        return Ok(0);
+    }
+    if maintenance::cluster_at(&path)?.is_some() {
+        // The store belongs to a cluster whose log was lost. Other nodes may have had more records.
+        maintenance::set_cluster_at(&path, None)?;
+        epoch::start(&path, node)?;
+    }
+    let all = maintenance::last_record_at(&path)?;
+    let mut progress = Progress::of("copying records to the cluster", output.json);
+    let mut done = 0;
+    while done < all {
+        let batch = maintenance::bodies_at(&path, done, IMPORT_BATCH)?;
+        let Some((last, _, _)) = batch.last() else { break };
+        let last = *last;
+        cluster.import(&batch).await.with_context(|| {
+            format!(
+                "record {} and later ones could not be copied: delete the stream and run the command again",
+                done + 1
+            )
+        })?;
+        done = last;
+        progress.show(done, all);
+    }
+    Ok(done)
+}
+
+/// Copies media files between this data directory and the cluster, so that both have all of them.
+async fn replicate_media(folder: &DataDir, cluster: &Cluster, output: Output) -> anyhow::Result<u64> {
+    let database = folder.path(DATABASE);
+    let hashes = move |object: String| {
+        let hash = maintenance::hash_of_object_at(&database, &object).ok().flatten();
+        std::future::ready(hash).boxed()
+    };
+    let remote = SharedMedia::new(cluster.client().clone(), cluster.names().clone(), Arc::new(hashes));
+    let storage = Storage::replicated(&folder.path(MEDIA), Arc::new(remote));
+    let storage = storage.context("cannot open the media folder")?;
+    media::replicate(&folder.path(DATABASE), &storage, output).await
+}
+
+async fn leave(config: &Config, output: Output, without_files: bool) -> anyhow::Result<()> {
+    let services = Services::find();
+    services.stop(services::NODE)?;
+    let folder = DataDir::open(&config.data_dir)?;
+    let path = store::database(folder.root())?;
+    let of = maintenance::cluster_at(&path)?;
+    anyhow::ensure!(
+        of.as_deref() == Some(config.cluster.name.as_str()),
+        "this data directory does not belong to a node of the cluster {:?}",
+        config.cluster.name
+    );
+    let records = maintenance::last_record_at(&path)?;
+    let (mut files, mut complete) = (0, false);
+    if !without_files {
+        let name = identity::server_name(&folder, None)?;
+        let cluster = Cluster::connect(settings(&config.cluster, name.as_str())?).await?;
+        if let Some(log) = cluster.describe().await? {
+            anyhow::ensure!(
+                log.last <= records,
+                "this node has the records up to {records}, but the log ends with record {}: stop all other nodes, start this \
+                 one, and stop it when it is ready",
+                log.last
+            );
+            complete = true;
+        }
+        files = replicate_media(&folder, &cluster, output).await?;
+    }
+    maintenance::set_cluster_at(&path, None)?;
+    if !complete {
+        // Other nodes may have had more records.
+        epoch::start(&path, config.cluster.node)?;
+    }
+    let is_managed = LocalCluster::read(folder.root())?.is_some();
+    if is_managed {
+        LocalCluster::forget(folder.root())?;
+        services.disable(services::LOG_SERVER)?;
+    }
+    let result = json!({ "records": records, "files": files });
+    output.print(&result, |_| {
+        let next = if is_managed { "Start it again." } else { "Remove `cluster.nats` from its configuration before you start it." };
+        format!(
+            "This is now a standalone server with {records} records. {files} files were copied.\n{next} Do not start the other \
+             nodes again.\n"
+        )
+    })
+}
+
+async fn join(config: &Config, output: Output) -> anyhow::Result<()> {
+    let folder = DataDir::open_or_create(&config.data_dir)?;
+    anyhow::ensure!(
+        !identity::has_key(&folder)?,
+        "the data directory {} already belongs to a server: a new node needs a new data directory",
+        folder.root().display()
+    );
+    alphorn_host::cluster::join(&folder, config).await?;
+    let name = identity::server_name(&folder, None)?;
+    let result = json!({ "server_name": name, "cluster": config.cluster.name, "node": config.cluster.node });
+    output.print(&result, |_| {
+        format!(
+            "This machine is now node {} of {name}. Start it with `alphorn serve`.\n",
+            config.cluster.node
+        )
+    })
+}
+
+/// Requires authenticated records in a cluster that an older version created.
+async fn authenticate(config: &Config, output: Output) -> anyhow::Result<()> {
+    let cluster = Cluster::connect(settings(&config.cluster, "")?).await?;
+    let from = cluster.authenticate(None, SystemClock.now_ms()).await?;
+    output.print(&json!({ "from": from }), |_| {
+        format!("From record {from} on, the log accepts only records of nodes with `cluster.secret`.\n")
+    })
+}
+
+/// Trims the log now, as the nodes do every ten minutes.
+async fn trim(
+    config: &Config,
+    output: Output,
+    keep_days: Option<u32>,
+    removed_nodes: &[u32],
+) -> anyhow::Result<()> {
+    let configured = (config.cluster.trim_after_days > 0).then_some(config.cluster.trim_after_days);
+    let keep_days =
+        keep_days.or(configured).context("expected --keep-days, because `cluster.trim_after_days` is 0")?;
+    let cluster = Cluster::connect(settings(&config.cluster, "")?).await?;
+    for node in removed_nodes {
+        cluster.forget_position(*node).await?;
+    }
+    let keep = Duration::from_secs(u64::from(keep_days) * 24 * 3600);
+    let trimmed = cluster.trim(keep, SystemClock.now_ms()).await?;
+    let result = match &trimmed {
+        TrimOutcome::Trimmed { records, first } => json!({ "records": records, "first": first }),
+        TrimOutcome::Skipped(why) => json!({ "records": 0, "why": why }),
+    };
+    output.print(&result, |_| match &trimmed {
+        TrimOutcome::Trimmed { records, first } => {
+            format!("Deleted {records} records. The log now starts with record {first}.\n")
+        }
+        TrimOutcome::Skipped(why) => format!("Nothing was deleted: {why}.\n"),
+    })
+}

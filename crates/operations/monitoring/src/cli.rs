@@ -1,0 +1,4 @@
+//! `alphorn plan` and `alphorn support`.
+
+pub mod plan;
+pub mod support;
