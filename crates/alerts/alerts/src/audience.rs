@@ -18,6 +18,7 @@ use crate::{
     people::{is_active, is_active_account, is_member, profile_text},
     plan::check_line,
 };
+use crate::queries::Queries as _;
 
 /// Most recipients of one alert.
 pub(crate) const RECIPIENTS_MAX: usize = 20_000;

@@ -5,11 +5,14 @@ use alphorn_model::{
     TimestampMs,
     alert::{Closure, Severity, Stage, Step},
 };
-use alphorn_store::{Alert, Reader, RecipientCount};
+use alphorn_store::{Alert, Reader};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::{people::Person, sites::SiteProgress};
+use crate::queries::Queries as _;
+use crate::queries::RecipientCount;
+use crate::queries::sites::SiteQueries as _;
 
 /// Most departments on a board.
 const DEPARTMENTS_MAX: usize = 100;

@@ -20,6 +20,7 @@ use crate::{
     schedule::{DAY_MS, periods_of},
     service::Settings,
 };
+use crate::queries::Queries as _;
 
 /// How far ahead shifts are listed.
 const AHEAD_MS: TimestampMs = 14 * DAY_MS;

@@ -10,6 +10,7 @@ use crate::{
     health::{CHANNELS, GATEWAYS_MAX, provider_states},
     service::{Alerts, Settings},
 };
+use crate::queries::Queries as _;
 
 const WAITING_MAX: usize = 50_000;
 const DAY_MS: TimestampMs = 24 * 3_600_000;

@@ -19,6 +19,7 @@ use crate::{
     sources::shorten,
     texts::{IncidentTexts, Texts},
 };
+use crate::queries::Queries as _;
 
 /// Most people in one alert to the officers.
 const PEOPLE_MAX: usize = 1_000;

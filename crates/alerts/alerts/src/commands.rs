@@ -20,6 +20,7 @@ use crate::{
     link::{ID_CHARS, short_hash},
     plan::{self, NOTE_CHARS_MAX, check_line},
 };
+use crate::queries::Queries as _;
 
 /// Most open alerts of one sender. Critical alerts are counted separately, so that others cannot block them.
 pub(crate) const OPEN_ALERTS_MAX: usize = 25;

@@ -28,6 +28,7 @@ use crate::{
     people::address,
     service::Settings,
 };
+use crate::queries::Queries as _;
 
 pub(crate) use calls::make_calls;
 pub(crate) use chat::send_chat;

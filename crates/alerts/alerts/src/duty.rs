@@ -14,6 +14,7 @@ use crate::{
     people::is_active,
     schedule::{Shift, final_shifts},
 };
+use crate::queries::rotas::RotaQueries as _;
 
 /// Returns the final shifts of rules and overrides that need not be stored.
 pub(crate) fn shifts_with(

@@ -9,7 +9,7 @@ use alphorn_model::{
     fact::AlertProgressFact,
     secret,
 };
-use alphorn_store::{ProviderHealth, Reader};
+use alphorn_store::{Reader};
 use serde_json::json;
 
 use crate::{
@@ -19,6 +19,8 @@ use crate::{
     service::{Alerts, Settings},
     texts::{DeliveryTexts, Texts},
 };
+use crate::queries::ProviderHealth;
+use crate::queries::Queries as _;
 
 /// The channels that have providers.
 pub(crate) const CHANNELS: [Channel; 3] = [Channel::Email, Channel::Sms, Channel::Voice];

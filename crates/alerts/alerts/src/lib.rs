@@ -2,6 +2,7 @@
 //! take the steps, send the messages and read the replies. `docs/alerts.md` describes what users see.
 
 mod access;
+mod queries;
 mod administrators;
 mod answers;
 mod api;

@@ -28,6 +28,7 @@ use crate::{
     service::Alerts,
     texts::Texts,
 };
+use crate::queries::Queries as _;
 
 const STYLE: &str = include_str!("link_page.css");
 

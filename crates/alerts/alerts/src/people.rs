@@ -14,6 +14,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::service::Settings;
+use crate::queries::Queries as _;
 
 /// Profile fields are cut to this length, because people can store long texts in them.
 const FIELD_CHARS_MAX: usize = 100;

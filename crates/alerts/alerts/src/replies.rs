@@ -9,7 +9,7 @@ use alphorn_model::{
     alert::{Answer, AnswerWay, Severity, Stage},
     fact::AlertProgressFact,
 };
-use alphorn_store::{Alert, Reader, Reply, StoredEvent};
+use alphorn_store::{Alert, Reader, StoredEvent};
 use futures_util::future::join_all;
 use serde_json::{Value, json};
 
@@ -21,6 +21,8 @@ use crate::{
     service::Alerts,
     texts::Texts,
 };
+use crate::queries::Queries as _;
+use crate::queries::Reply;
 
 /// Replies that are processed in one round.
 const REPLIES_MAX: usize = 100;

@@ -12,6 +12,7 @@ use crate::{
     message::answer_text,
     people::Person,
 };
+use crate::queries::Queries as _;
 
 /// With the byte order mark, spreadsheets recognise UTF-8.
 const HEADER: &str = "\u{feff}alert,drill,raised_at,user_id,name,department,deputy_of,stage,reached_at,answer,\

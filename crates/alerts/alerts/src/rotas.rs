@@ -26,6 +26,7 @@ use crate::{
     schedule::{DAY_MS, Shift, Zone, periods_of},
     texts::Texts,
 };
+use crate::queries::rotas::RotaQueries as _;
 
 pub use overrides::{NewOverride, add_override, remove_override};
 pub use rules::{delete, save};

@@ -26,6 +26,7 @@ use crate::{
     sms_report::SmsReport,
     texts::{DeliveryTexts, PhoneTexts, Texts},
 };
+use crate::queries::Queries as _;
 
 pub(crate) const PATH: &str = "/_alphorn/v1/alerts/channels/sms/callback";
 

@@ -20,6 +20,7 @@ use crate::{
     sms_report::SmsReply,
     texts::{DeliveryTexts, Texts},
 };
+use crate::queries::Queries as _;
 
 /// The digits of a code, with that of the answer.
 const CODE_DIGITS: usize = 7;

@@ -13,6 +13,7 @@ use crate::{
     plan::{check_id, check_line, check_range},
     principal::Principal,
 };
+use crate::queries::webhooks::WebhookQueries as _;
 
 const WEBHOOKS_MAX: usize = 10;
 

@@ -15,6 +15,7 @@ use crate::{
     notices::Notice,
     policy::{Identity, OFFICERS, OfficerList, Policy, check_officer, check_two_officers, key_of},
 };
+use crate::queries::Queries as _;
 
 const DOCUMENTS_MAX: usize = 100;
 

@@ -10,6 +10,7 @@ use crate::{
     jws::{ensure, only_signature, signer},
     policy::{Identity, check_confirmation},
 };
+use crate::queries::Queries as _;
 
 /// Limits each signed statement, and with it the size of a proof.
 const PART_BYTES_MAX: usize = 4 << 10;

@@ -3,6 +3,7 @@
 //! `docs/approval-proofs.md` defines the format.
 
 mod access;
+mod queries;
 mod api;
 pub mod cli;
 mod context;

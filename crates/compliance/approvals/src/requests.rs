@@ -20,6 +20,7 @@ use crate::{
     proof::{FORMAT, Proof},
     tally::{Decision, Request, Tally, text_hash},
 };
+use crate::queries::Queries as _;
 
 /// How far the time in a signed statement can differ from that of the server.
 const CLOCK_TOLERANCE_MS: u64 = 5 * 60_000;

@@ -9,6 +9,8 @@ use alphorn_engine::{
 use alphorn_store::Reader;
 use serde_json::Value;
 
+use crate::queries::Queries as _;
+
 /// Returns the user to whom a session belongs, as far as sealed keys or earlier messages tell.
 pub(crate) fn known_owner(
     reader: &Reader<'_>,

@@ -21,6 +21,7 @@ use crate::{
     shares::share_status,
     status::is_archiver_silent,
 };
+use crate::queries::Queries as _;
 
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 

@@ -3,6 +3,7 @@
 //! in its rooms.
 
 mod api;
+mod queries;
 pub mod cli;
 mod completeness;
 pub mod control;

@@ -11,6 +11,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::{conflict, require_archive};
+use crate::queries::Queries as _;
 
 const DAY_MS: TimestampMs = 24 * 3_600_000;
 

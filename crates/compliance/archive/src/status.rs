@@ -16,6 +16,7 @@ use crate::{
     review::{SupervisionStatus, supervision_status},
     shares::{ShareStatus, share_status},
 };
+use crate::queries::Queries as _;
 
 /// The latest messages without a key that are listed.
 const GAPS_LISTED_MAX: usize = 500;

@@ -4,6 +4,7 @@
 //! The *recorder* runs in `alphorn watch` on another machine. Everything else runs in the server.
 
 mod access_review;
+mod queries;
 mod api;
 mod availability;
 pub mod cli;

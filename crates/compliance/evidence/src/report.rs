@@ -21,6 +21,7 @@ use crate::{
     security_log::{Forwarding, forwarding},
     service::{Principal, Role, audit, check_text},
 };
+use crate::queries::Queries as _;
 
 pub use mappings::Framework;
 

@@ -19,6 +19,7 @@ use crate::{
     content_rules::{check_rule, escapes_rule},
     principal::{Principal, audit, check_id, conflict},
 };
+use crate::queries::Queries as _;
 
 /// For how long expired messages are only hidden after their lifetime has changed.
 const DESTRUCTION_DELAY_MS: TimestampMs = 7 * 24 * 3_600_000;

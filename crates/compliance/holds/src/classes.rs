@@ -12,6 +12,7 @@ use serde::Serialize;
 use serde_json::json;
 
 use crate::principal::{Principal, audit, check_count, check_id, check_name, conflict};
+use crate::queries::Queries as _;
 
 const LIFETIME_MS_MIN: TimestampMs = 1_000;
 const LIFETIME_MS_MAX: TimestampMs = 1 << 53;

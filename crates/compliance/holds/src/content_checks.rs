@@ -14,6 +14,7 @@ use crate::{
     changes::room_name,
     principal::{Principal, check_id, check_text},
 };
+use crate::queries::Queries as _;
 
 const REASON_CHARS_MAX: usize = 300;
 

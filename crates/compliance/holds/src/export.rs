@@ -9,6 +9,7 @@ use crate::{
     holds::HoldStatus,
     principal::{Principal, audit},
 };
+use crate::queries::Queries as _;
 
 /// Most events or files that one page examines.
 const ITEMS_MAX: usize = 200;

@@ -3,6 +3,7 @@
 //! web client checks before it sends (`docs/content-checks.md`).
 
 mod api;
+mod queries;
 mod changes;
 mod classes;
 pub mod cli;

@@ -3,6 +3,7 @@
 //! unrelated.
 
 mod alarm;
+mod queries;
 mod api;
 pub mod cli;
 mod error;

@@ -11,6 +11,7 @@ use crate::{
     objects::{file_name, segment_name, token_name},
     service::Journal,
 };
+use crate::queries::Queries as _;
 
 impl Journal {
     async fn signed_state(&self, chain: &str) -> Result<Signed> {

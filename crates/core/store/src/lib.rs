@@ -1,5 +1,5 @@
 //! Layer 1: the tables that every node derives from the log, in one SQLite database. Each subject has a file in
-//! `index/`. Only this package and the embedded log contain SQL. The database also has a table with the records of the
+//! `index/`. Queries that only one feature needs are in that feature ([`sql`]). The database also has a table with the records of the
 //! log: on a single server this table is the log, and in a cluster it is the node's copy.
 //!
 //! Only the [`Writer`] writes, record by record in the order of the log. All other tables can be rebuilt from the `log`
@@ -21,6 +21,7 @@ mod query_cache;
 mod reader;
 mod rebuild;
 mod schema;
+pub mod sql;
 mod transaction_filter;
 mod writer;
 
@@ -28,11 +29,11 @@ pub use index::{
     account_data::AccountDataRow,
     accounts::{Account, AccountKind},
     alerts::{
-        Alert, Delivery, Incident, IncidentRole, IncidentTask, ProviderHealth, Recipient, RecipientCount,
-        RemoteDetails, Reply, RoleHolder, RotaMessage, SiteLink, StoredCapSource, StoredRota, StoredSignal,
-        StoredSource, StoredWebhook, WebhookDelivery, recipient_handle,
+        Alert, Delivery, Incident, IncidentRole, IncidentTask,  Recipient, 
+        RemoteDetails,  RoleHolder,  SiteLink, StoredCapSource, StoredRota, StoredSignal,
+        StoredSource, StoredWebhook,  recipient_handle,
     },
-    appservices::{StoredAppservice, instance_id},
+    appservices::{ instance_id},
     archive::{ARCHIVE_BACKUP_VERSION, ArchiveCount, ArchiveSetup, StoredArchiver},
     audit::{AuditCheck, AuditEntry, AuditFilter},
     backups::{Backup, BackupSession},
@@ -47,7 +48,7 @@ pub use index::{
     earlier_messages::EarlierCount,
     entered_rooms::{EnteredRoom, StagedChange},
     epochs::Epoch,
-    evidence::{AccessDecision, IncidentReporting, RecordedReport, StoredDeclaration},
+    evidence::{AccessDecision, IncidentReporting, RecordedReport, },
     graph::GraphEvent,
     groups::{Group, GroupRoomChange},
     history_purges::{HistoryPurge, HistoryRow, PurgeStatus, PurgedPage},
@@ -61,9 +62,8 @@ pub use index::{
     members::{ListedRoom, Member, Membership},
     outgoing::{Lane, Outgoing, OutgoingItem},
     privacy::{Erasure, KeepRules, PersonEntry},
-    provisioning::{DirectoryState, LinkedGroup, LinkedPerson, ScimToken},
-    pushers::{DelayedPusher, FailingGateway, PushRoute, StoredPusher},
-    queued_invites::QueuedInvite,
+    provisioning::{ LinkedGroup, LinkedPerson, ScimToken},
+    pushers::{  PushRoute, StoredPusher},
     receipts::StoredReceipt,
     recovery::{Consent, EndReason, StoredRequest, StoredSealedKeys},
     relations::{AnnotationQuery, Relation, RelationQuery, ThreadSummary},

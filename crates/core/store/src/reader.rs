@@ -101,7 +101,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Returns the first row, if any.
-    pub(crate) fn one<T>(
+    pub fn one<T>(
         &self,
         sql: &str,
         params: impl Params,
@@ -111,7 +111,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Returns all rows. The statement must limit their number.
-    pub(crate) fn all<T>(
+    pub fn all<T>(
         &self,
         sql: &str,
         params: impl Params,

@@ -13,6 +13,7 @@ use crate::{
     report::{Problem, ProblemKind},
     service::{Directory, action, actor, audit},
 };
+use crate::queries::Queries as _;
 
 /// Most groups of one directory.
 pub(crate) const GROUPS_MAX: usize = 5_000;

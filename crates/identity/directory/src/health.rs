@@ -11,6 +11,7 @@ use crate::{
     report::{Report, scim_problems},
     service::Directory,
 };
+use crate::queries::Queries as _;
 
 const INTERVAL: Duration = Duration::from_secs(10);
 

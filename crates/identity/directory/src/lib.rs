@@ -3,6 +3,7 @@
 //! see.
 
 mod api;
+mod queries;
 mod assignments;
 pub mod config;
 mod groups;

@@ -16,6 +16,7 @@ use crate::{
     report::{Problem, ProblemKind},
     service::{Directory, action, audit},
 };
+use crate::queries::Queries as _;
 
 /// Most people of one directory.
 pub(crate) const PEOPLE_MAX: usize = 100_000;

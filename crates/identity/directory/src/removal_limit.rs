@@ -4,6 +4,8 @@ use alphorn_engine::ReadError;
 use alphorn_model::{TimestampMs, provisioning::DirectorySource};
 use alphorn_store::Reader;
 
+use crate::queries::Queries as _;
+
 /// Fewer people never need a confirmation.
 const PEOPLE_MIN: usize = 10;
 

@@ -12,6 +12,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use crate::settings::Threepids;
+use crate::queries::Queries as _;
 
 /// Most bindings of one account.
 const BINDINGS_MAX: usize = 20;

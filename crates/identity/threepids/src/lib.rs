@@ -2,6 +2,7 @@
 //! Everything is off unless the administrator configures it. See docs/addresses.md and decision 0078.
 
 mod addresses;
+mod queries;
 mod bindings;
 mod captcha;
 pub mod config;

@@ -2,6 +2,7 @@
 //! sends it transactions. `docs/bridges.md` describes what administrators see. Specification: Application Service API.
 
 mod api;
+mod queries;
 pub mod config;
 mod cursor;
 mod ephemeral;

@@ -7,7 +7,6 @@ use alphorn_egress::{Egress, EgressError};
 use alphorn_engine::{Engine, token_hash};
 use alphorn_http::Appservice;
 use alphorn_model::{ErrorCode, Refusal};
-use alphorn_store::StoredAppservice;
 use axum::body::Bytes;
 use http::{Method, Request, header};
 use parking_lot::Mutex;
@@ -20,6 +19,7 @@ use tokio::{
 };
 
 use crate::{namespaces::NamespaceSet, registration::Registration};
+use crate::queries::StoredAppservice;
 
 /// The timeout of a transaction, and so of the client for all requests.
 pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);

@@ -7,9 +7,11 @@ use alphorn_model::{
     Aggregate, ErrorCode, Fact, Refusal,
     fact::{Actor, AppserviceFact},
 };
-use alphorn_store::{Membership, Reader, StoredAppservice};
+use alphorn_store::{Membership, Reader};
 
 use crate::registration::{InvalidRegistration, Registration};
+use crate::queries::Queries as _;
+use crate::queries::StoredAppservice;
 
 const SERVICES_MAX: usize = 100;
 

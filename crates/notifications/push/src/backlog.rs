@@ -12,6 +12,7 @@ use crate::{
     notification::PusherKey,
     queues::{Batches, Queue},
 };
+use crate::queries::Queries as _;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 

@@ -4,6 +4,7 @@
 //! Specification: Client-Server API, "Push Notifications"; Push Gateway API.
 
 mod backlog;
+mod queries;
 mod delivery;
 mod lanes;
 mod notification;

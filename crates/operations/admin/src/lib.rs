@@ -3,6 +3,7 @@
 //! is generated from its types, so that the two cannot differ.
 
 mod api;
+mod queries;
 mod audit;
 pub mod cli;
 pub mod control;

@@ -10,6 +10,7 @@ use crate::{
     api::{AdminRequest, ApiBuilder},
     host::{CallNode, Node},
 };
+use crate::queries::Queries as _;
 
 pub(crate) fn add(api: ApiBuilder) -> ApiBuilder {
     api.on(

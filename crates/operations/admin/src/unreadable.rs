@@ -8,6 +8,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::api::{AdminRequest, ApiBuilder};
+use crate::queries::Queries as _;
 
 /// The account data in which the web client lists the keys that it lacks.
 const MISSING_KEYS: &str = "io.alphorn.keyring.missing";

@@ -16,6 +16,7 @@ use alphorn_store::Reader;
 use serde::Serialize;
 
 use crate::{Error, Report, Result};
+use crate::queries::Queries as _;
 
 pub(crate) use accounts::ORIGIN;
 pub(crate) use files::MediaFile;

@@ -2,6 +2,7 @@
 //! through a [`Target`], and can be repeated. Exports read a [`Source`]. See docs/migration.md.
 
 mod account;
+mod queries;
 mod archive;
 pub mod cli;
 mod destination;

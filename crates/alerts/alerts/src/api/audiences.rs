@@ -16,6 +16,7 @@ use crate::{
     preview::{Audience, Preview},
     sites::{self, SiteAudiences},
 };
+use crate::queries::Queries as _;
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     api.on_request(

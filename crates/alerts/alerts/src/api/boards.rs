@@ -25,6 +25,7 @@ use crate::{
     reach::Reach,
     report::report_csv,
 };
+use crate::queries::Queries as _;
 
 const ALERTS_PER_PAGE: usize = 50;
 const RECIPIENTS_PER_PAGE_MAX: usize = 500;

@@ -21,6 +21,7 @@ use crate::{
     health::CHANNELS,
     people::{Person, address, allowed_number, is_active},
 };
+use crate::queries::Queries as _;
 
 const OPEN_ALERTS_MAX: usize = 50;
 const RECENT_ALERTS_MAX: usize = 20;

@@ -16,6 +16,7 @@ use crate::{
     commands::{audit, check_plan, conflict},
     plan::{TEMPLATES_MAX, check_id},
 };
+use crate::queries::Queries as _;
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     let path = "/templates/{template_id}";

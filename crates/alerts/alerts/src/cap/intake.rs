@@ -22,6 +22,8 @@ use crate::{
     sources::shorten,
     texts::IncidentTexts,
 };
+use crate::queries::Queries as _;
+use crate::queries::cap::CapQueries as _;
 
 const HOUR_MS: TimestampMs = 3_600_000;
 const DAY_MS: TimestampMs = 24 * HOUR_MS;

@@ -21,6 +21,8 @@ use crate::{
     sources::shorten,
     texts::{IncidentTexts, Texts},
 };
+use crate::queries::Queries as _;
+use crate::queries::cap::CapQueries as _;
 
 /// Most warnings about which one alert asks the officers.
 const ASKED_MAX: usize = 200;

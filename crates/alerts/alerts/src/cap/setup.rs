@@ -16,6 +16,7 @@ use crate::{
     plan::{check_id, check_line, check_range},
     principal::Principal,
 };
+use crate::queries::Queries as _;
 
 const SOURCES_MAX: usize = 20;
 

@@ -9,7 +9,7 @@ use alphorn_model::{
     fact::AlertProgressFact,
     feature_level,
 };
-use alphorn_store::{Alert, ProviderHealth, Reader};
+use alphorn_store::{Alert, Reader};
 use futures_util::future::join_all;
 use parking_lot::Mutex;
 use tokio::time::Instant;
@@ -22,6 +22,8 @@ use crate::{
     provider::{Envelope, Provider, ProviderError, with_timeout},
     service::{Alerts, Settings},
 };
+use crate::queries::ProviderHealth;
+use crate::queries::Queries as _;
 
 /// Messages that a provider receives at the same time. After a crash, at most this many are repeated.
 const JOBS_MAX: usize = 10;

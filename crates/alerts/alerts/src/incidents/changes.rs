@@ -24,6 +24,7 @@ use crate::{
     principal::Principal,
     texts::IncidentTexts,
 };
+use crate::queries::incidents::IncidentQueries as _;
 
 /// Most open incidents that one person has opened.
 const OWN_OPEN_MAX: usize = 10;

@@ -24,6 +24,8 @@ use crate::{
     service::Alerts,
     texts::{IncidentTexts, Texts},
 };
+use crate::queries::Queries as _;
+use crate::queries::incidents::IncidentQueries as _;
 
 /// The field of a room's creation event that names its incident.
 const INCIDENT_FIELD: &str = "io.alphorn.incident";

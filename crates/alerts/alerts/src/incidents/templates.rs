@@ -14,6 +14,7 @@ use crate::{
     plan::{check_id, check_line, check_range},
     principal::Principal,
 };
+use crate::queries::incidents::IncidentQueries as _;
 
 const TEMPLATES_MAX: usize = 50;
 const ROLES_MAX: usize = 10;

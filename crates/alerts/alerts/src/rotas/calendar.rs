@@ -13,6 +13,7 @@ use crate::{
     schedule::{DAY_MS, format_utc, periods_of},
     texts::{OnCallTexts, Texts},
 };
+use crate::queries::rotas::RotaQueries as _;
 
 const PAST_MS: TimestampMs = 7 * DAY_MS;
 const FUTURE_MS: TimestampMs = 180 * DAY_MS;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use alphorn_engine::ReadError;
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, fact::RotaFact, rota::HandoverNote};
-use alphorn_store::{Reader, RotaMessage, StoredRota};
+use alphorn_store::{Reader, StoredRota};
 use futures_util::future::join_all;
 use serde_json::json;
 
@@ -21,6 +21,8 @@ use crate::{
     service::Alerts,
     texts::{OnCallTexts, Texts},
 };
+use crate::queries::rotas::RotaMessage;
+use crate::queries::rotas::RotaQueries as _;
 
 /// How often handovers are looked for.
 const INTERVAL: Duration = Duration::from_secs(10);

@@ -22,6 +22,7 @@ use crate::{
     schedule::clip,
     texts::OnCallTexts,
 };
+use crate::queries::rotas::RotaQueries as _;
 
 /// Most recent and future overrides of one rota. Those from swaps have limits of their own.
 const OVERRIDES_MAX: usize = 500;

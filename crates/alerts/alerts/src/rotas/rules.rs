@@ -16,6 +16,9 @@ use crate::{
     schedule::{Zone, parse_day, parse_time},
     texts::OnCallTexts,
 };
+use crate::queries::Queries as _;
+use crate::queries::incidents::IncidentQueries as _;
+use crate::queries::rotas::RotaQueries as _;
 
 const ROTAS_MAX: usize = 200;
 

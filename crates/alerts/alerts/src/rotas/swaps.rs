@@ -23,6 +23,7 @@ use crate::{
     schedule::{clip, periods_of},
     texts::OnCallTexts,
 };
+use crate::queries::rotas::RotaQueries as _;
 
 /// Most open requests of one person in one rota.
 const OPEN_SWAPS_MAX: usize = 5;

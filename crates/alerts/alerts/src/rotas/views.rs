@@ -21,6 +21,7 @@ use crate::{
     principal::{Context, Principal},
     schedule::{DAY_MS, Shift, Zone, clip, days_from, layer_shifts, parse_day},
 };
+use crate::queries::rotas::RotaQueries as _;
 
 /// How far ahead the next handover is looked for.
 const NEXT_HANDOVER_MS: TimestampMs = 8 * DAY_MS;

@@ -35,6 +35,7 @@ use crate::{
     reach::Reach,
     service::Alerts,
 };
+use crate::queries::Queries as _;
 
 /// Most open alerts of one site, which speaks for many senders. Critical alerts are counted separately.
 const SITE_ALERTS_MAX: usize = 4 * OPEN_ALERTS_MAX;

@@ -24,6 +24,7 @@ use crate::{
     service::Alerts,
     texts::{DeliveryTexts, Texts},
 };
+use crate::queries::sites::SiteQueries as _;
 
 /// Most pairs that are served at the same time.
 const LINKS_MAX: usize = 1_000;

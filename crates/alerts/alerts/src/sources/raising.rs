@@ -22,6 +22,7 @@ use crate::{
     service::Alerts,
     texts::{OnCallTexts, Texts},
 };
+use crate::queries::Queries as _;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 

@@ -21,6 +21,7 @@ use crate::{
     plan::{check_id, check_line, check_range},
     principal::Principal,
 };
+use crate::queries::Queries as _;
 
 const SOURCES_MAX: usize = 200;
 const INTERVAL_SECONDS_MAX: u32 = 32 * 24 * 3_600;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use alphorn_egress::{EgressError, SignedWebhook};
 use alphorn_engine::ReadError;
 use alphorn_model::{Aggregate, Fact, Refusal, fact::WebhookFact};
-use alphorn_store::{Reader, StoredWebhook, WebhookDelivery};
+use alphorn_store::{Reader, StoredWebhook};
 use futures_util::future::join_all;
 use serde_json::json;
 
@@ -16,6 +16,8 @@ use crate::{
     schedule::format_utc,
     service::Alerts,
 };
+use crate::queries::webhooks::WebhookDelivery;
+use crate::queries::webhooks::WebhookQueries as _;
 
 /// Events that one webhook receives at the same time.
 const EVENTS_MAX: usize = 10;

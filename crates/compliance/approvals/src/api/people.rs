@@ -12,6 +12,7 @@ use crate::{
     context::Context,
     requests::{self, Details, policy_of},
 };
+use crate::queries::Queries as _;
 
 const PAGE: usize = 30;
 const INBOX_MAX: usize = 100;

@@ -16,6 +16,7 @@ use crate::{
     keys,
     policy::{OFFICERS, check_confirmation},
 };
+use crate::queries::Queries as _;
 
 const PAGE: usize = 100;
 

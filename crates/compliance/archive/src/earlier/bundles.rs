@@ -12,6 +12,7 @@ use alphorn_store::Reader;
 use futures_util::StreamExt as _;
 
 use super::{archive_in, joined, parse};
+use crate::queries::Queries as _;
 
 /// The messages of a session that are tried as its sample. The content of some may have expired, or been deleted.
 const CANDIDATES_MAX: usize = 20;

@@ -12,6 +12,7 @@ use serde_json::Value;
 
 use super::{OPEN_ITEMS_MAX, parse_event, require_supervision, text};
 use crate::require_archive;
+use crate::queries::Queries as _;
 
 /// Records that are examined for one batch.
 const RECORDS_MAX: usize = 500;

@@ -18,6 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{SupervisionStatus, parse_event, supervision_status, text};
 use crate::conflict;
+use crate::queries::Queries as _;
 
 /// Most items in a list.
 const ITEMS_MAX: usize = 20;

@@ -12,6 +12,7 @@ use crate::{
     quarter::format_time,
     security_log::Forwarding,
 };
+use crate::queries::Queries as _;
 
 /// The statements that the server cannot measure, by their ids.
 pub(super) const DECLARED: [(&str, &str); 4] = [

@@ -14,6 +14,7 @@ use crate::{
     error::{JournalError, Result},
     objects::{disposal_name, head_name, segment_name, token_name},
 };
+use crate::queries::Queries as _;
 
 const SEGMENTS_PER_READ_MAX: usize = 200;
 const ROOMS_PER_UPLOADER_MAX: usize = 10_000;

@@ -6,6 +6,7 @@ use alphorn_store::{JournalItem, MediaRow, Reader};
 
 use super::{Session, draft::Draft};
 use crate::error::{JournalError, Result};
+use crate::queries::Queries as _;
 
 const ROOMS_PER_READ_MAX: usize = 200;
 const ITEMS_PER_READ_MAX: usize = 100;

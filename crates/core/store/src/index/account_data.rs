@@ -34,24 +34,6 @@ impl Reader<'_> {
         .transpose()
     }
 
-    /// Returns the active accounts in whose global account data of a type one of two top-level fields is a positive
-    /// number, with these numbers, each at most `max`. This looks up one row for each account.
-    pub fn account_data_counts(
-        &self,
-        kind: &str,
-        [first, second]: [&str; 2],
-        max: u32,
-    ) -> Result<Vec<(String, u64, u64)>> {
-        self.all(
-            "SELECT * FROM (SELECT accounts.user, \
-             max(0, min(?4, ifnull(CAST(content ->> ?2 AS INTEGER), 0))) AS one, \
-             max(0, min(?4, ifnull(CAST(content ->> ?3 AS INTEGER), 0))) AS other \
-             FROM accounts CROSS JOIN account_data ON account_data.user = accounts.user AND room = '' AND kind = ?1 \
-             WHERE NOT deactivated) WHERE one + other > 0",
-            (kind, first, second, max),
-            |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)),
-        )
-    }
 
     /// Returns the record that set an entry of account data, or 0 if it is not set.
     pub fn account_datum_seq(&self, user: &str, room: &str, kind: &str) -> Result<Seq> {

@@ -18,11 +18,6 @@ mod sources;
 mod state;
 mod webhooks;
 
-use rusqlite::{Row, types::Type};
-use serde::{Serialize, de::DeserializeOwned};
-
-use crate::{Result, StoreError};
-
 pub(super) use apply::{apply_alert, apply_progress};
 pub use cap::StoredCapSource;
 pub(super) use cap::apply_cap;
@@ -31,12 +26,10 @@ pub(super) use incidents::apply_incident;
 pub use incidents::{Incident, IncidentRole, IncidentTask};
 pub(crate) use merge::merge;
 pub(super) use merge::{apply_journal, note_record};
-pub use providers::ProviderHealth;
-pub use recipients::{Recipient, RecipientCount, RemoteDetails, recipient_handle};
-pub use replies::Reply;
+pub use recipients::{Recipient,  RemoteDetails, recipient_handle};
 pub(super) use replies::note_reply;
 pub(super) use rotas::apply_rota;
-pub use rotas::{RotaMessage, StoredRota};
+pub use rotas::{ StoredRota};
 pub use setup::RoleHolder;
 pub(super) use setup::apply_setup;
 pub use sites::SiteLink;
@@ -44,15 +37,5 @@ pub(super) use sources::apply_source;
 pub use sources::{StoredSignal, StoredSource};
 pub use state::Alert;
 pub(super) use webhooks::apply_webhook;
-pub use webhooks::{StoredWebhook, WebhookDelivery};
+pub use webhooks::{StoredWebhook, };
 
-/// Reads a column with JSON.
-pub(super) fn from_json<T: DeserializeOwned>(row: &Row<'_>, column: usize) -> rusqlite::Result<T> {
-    serde_json::from_str(row.get_ref(column)?.as_str()?)
-        .map_err(|error| rusqlite::Error::FromSqlConversionFailure(column, Type::Text, Box::new(error)))
-}
-
-/// Returns the text for a column with JSON.
-pub(super) fn to_json(value: &impl Serialize) -> Result<String> {
-    serde_json::to_string(value).map_err(|error| StoreError::Inconsistent(error.to_string()))
-}

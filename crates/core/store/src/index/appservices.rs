@@ -5,20 +5,6 @@ use alphorn_model::{Position, Seq, fact::AppserviceFact};
 use super::Write;
 use crate::{Reader, Result, RoomRow};
 
-/// An application service.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct StoredAppservice {
-    /// The id.
-    pub id: String,
-    /// The sealed registration; `None` if the service was removed.
-    pub sealed: Option<String>,
-    /// The node that read the registration from a file; `None` if an administrator entered it.
-    pub file_node: Option<u32>,
-    /// Whether it is paused.
-    pub paused: bool,
-    /// The record after which the service receives events.
-    pub since: Seq,
-}
 
 /// The rooms of the directory `?1`. If that is null, the rooms of all directories, including the server's own.
 const LISTED: &str = "FROM rooms WHERE nid IN ( \
@@ -33,32 +19,8 @@ pub fn instance_id(service: &str, network: &str) -> String {
 }
 
 impl Reader<'_> {
-    /// Returns all application services, including removed ones, ordered by id.
-    pub fn appservices(&self) -> Result<Vec<StoredAppservice>> {
-        let sql = "SELECT id, sealed, file_node, paused, since FROM appservices ORDER BY id";
-        self.all(sql, [], |row| {
-            Ok(StoredAppservice {
-                id: row.get(0)?,
-                sealed: row.get(1)?,
-                file_node: row.get(2)?,
-                paused: row.get(3)?,
-                since: row.get(4)?,
-            })
-        })
-    }
 
-    /// Returns true if a room is in the directory of a network.
-    pub fn is_room_in_network(&self, instance: &str, room: i64) -> Result<bool> {
-        let sql = "SELECT 1 FROM appservice_rooms WHERE instance = ?1 AND room = ?2";
-        Ok(self.one(sql, (instance, room), |_| Ok(()))?.is_some())
-    }
 
-    /// Returns the number of entries in the directories of a service.
-    pub fn appservice_rooms_count(&self, service: &str) -> Result<u64> {
-        let sql =
-            "SELECT count(*) FROM appservice_rooms WHERE instance >= ?1 || '|' AND instance < ?1 || '}'";
-        Ok(self.one(sql, [service], |row| row.get(0))?.unwrap_or(0))
-    }
 
     /// Like [`Reader::public_rooms`] and [`Reader::public_rooms_before`], for the directory of a network, or for all
     /// directories if `instance` is `None`.

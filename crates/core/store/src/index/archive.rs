@@ -7,11 +7,8 @@ use alphorn_model::{
 };
 use serde::Deserialize;
 
-use super::{
-    Write, earlier_messages,
-    protection::{json_column, to_json},
-    review,
-};
+use super::{Write, earlier_messages, protection::json_column, review};
+use crate::sql::{to_json};
 use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// The version of the key backup of the archive's account, which has no other.
@@ -119,10 +116,6 @@ impl Reader<'_> {
         Ok(first.is_some_and(|first| first <= index))
     }
 
-    /// Returns the last record whose messages were compared with the keys in the archive.
-    pub fn archive_checked_up_to(&self) -> Result<Seq> {
-        Ok(self.one("SELECT seq FROM archive_checks", [], |row| row.get(0))?.unwrap_or(0))
-    }
 
     /// Returns the numbers of checked messages of each class that has any.
     pub fn archive_counts(&self) -> Result<Vec<ArchiveCount>> {
@@ -131,38 +124,8 @@ impl Reader<'_> {
         })
     }
 
-    /// Returns at most `limit` messages before a position that lack a key, newest first.
-    pub fn key_gaps(&self, before: Position, limit: usize) -> Result<Vec<KeyGap>> {
-        self.all(
-            "SELECT pos, room, session, message_index, class FROM archive_gaps WHERE pos < ?1 \
-             ORDER BY pos DESC LIMIT ?2",
-            (before.0, limit),
-            |row| {
-                Ok(KeyGap {
-                    position: Position(row.get(0)?),
-                    room: row.get(1)?,
-                    session: row.get(2)?,
-                    index: row.get(3)?,
-                    class: row.get(4)?,
-                })
-            },
-        )
-    }
 
-    /// Returns the numbers of the shares that were ever proved, with the time of the latest proof.
-    pub fn share_proofs(&self) -> Result<Vec<(u8, TimestampMs)>> {
-        self.all("SELECT number, proved_at FROM archive_shares ORDER BY number", [], |row| {
-            Ok((row.get(0)?, row.get(1)?))
-        })
-    }
 
-    /// Returns the number of open rooms of a class that have members but not the archive, among its first `limit` rooms.
-    pub fn rooms_without_archive(&self, class: &str, limit: u64) -> Result<u64> {
-        let sql = "SELECT count(*) FROM (SELECT nid, closed, joined FROM rooms INDEXED BY rooms_by_class \
-                   WHERE class = ?1 LIMIT ?2) r WHERE r.closed = 0 AND r.joined > 0 AND NOT EXISTS (SELECT 1 \
-                   FROM members m WHERE m.room = r.nid AND m.user = (SELECT user FROM archive) AND m.membership = 0)";
-        Ok(self.one(sql, (class, limit), |row| row.get(0))?.unwrap_or(0))
-    }
 }
 
 pub(super) fn apply(write: &Write<'_>, fact: &ArchiveFact) -> Result<()> {

@@ -13,12 +13,6 @@ impl Reader<'_> {
         )
     }
 
-    /// Returns the first user after `after` who was deactivated and still has bindings.
-    pub fn next_user_with_orphaned_bindings(&self, after: &str) -> Result<Option<String>> {
-        let sql = "SELECT user FROM bindings INDEXED BY orphaned_bindings WHERE orphaned AND user > ?1 \
-             ORDER BY user LIMIT 1";
-        self.one(sql, [after], |row| row.get(0))
-    }
 }
 
 pub(super) fn set(

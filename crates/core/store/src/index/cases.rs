@@ -5,10 +5,8 @@ use alphorn_model::{
     approval::{Jws, State},
 };
 
-use super::{
-    Write,
-    protection::{json_column, to_json},
-};
+use super::{Write, protection::json_column};
+use crate::sql::{to_json};
 use crate::{Reader, Result};
 
 /// A case.

@@ -2,10 +2,8 @@
 
 use alphorn_model::{Position, TimestampMs, compliance::Class};
 
-use super::{
-    Write,
-    protection::{extend_protection, json_column, to_json},
-};
+use super::{Write, protection::extend_protection, protection::json_column};
+use crate::sql::{to_json};
 use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// Most classes of a server.
@@ -82,12 +80,6 @@ impl Reader<'_> {
         Ok(class.and_then(|stored| stored.class.lifetime_ms).map(|lifetime| now.saturating_sub(lifetime)))
     }
 
-    /// Returns the number of rooms of a class, counted up to `limit`.
-    pub fn class_rooms_count(&self, class: &str, limit: u64) -> Result<u64> {
-        let sql =
-            "SELECT count(*) FROM (SELECT 1 FROM rooms INDEXED BY rooms_by_class WHERE class = ?1 LIMIT ?2)";
-        Ok(self.one(sql, (class, limit), |row| row.get(0))?.unwrap_or(0))
-    }
 
     /// Returns the number of visible messages of a room from `time` or earlier. Each event that is examined is taken from
     /// `budget`, and the count ends when that is 0.

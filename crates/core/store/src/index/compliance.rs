@@ -6,11 +6,8 @@ use alphorn_model::{
     fact::{ComplianceFact, MediaFact, RoomFact},
 };
 
-use super::{
-    Write, cases, classes, content_checks, holds,
-    protection::{json_column, to_json},
-    retention, room_journal,
-};
+use super::{Write, cases, classes, content_checks, holds, protection::json_column, retention, room_journal};
+use crate::sql::{to_json};
 use crate::{Reader, Result};
 
 /// A change that waits for a second person.
@@ -83,11 +80,6 @@ impl Reader<'_> {
         )
     }
 
-    /// Returns the number of a user's proposals.
-    pub fn change_proposals_by(&self, user: &str) -> Result<usize> {
-        let sql = "SELECT count(*) FROM change_proposals WHERE user = ?1";
-        Ok(self.one(sql, [user], |row| row.get(0))?.unwrap_or(0))
-    }
 
     /// Returns the last record that extended what holds and classes protect, or 0.
     pub(super) fn protection_seq(&self) -> Result<Seq> {

@@ -5,11 +5,8 @@ use alphorn_model::{
     content_checks::{ContentCheck, ContentRule},
 };
 
-use super::{
-    Write,
-    protection::{json_column, to_json},
-    room_servers,
-};
+use super::{Write, protection::json_column, room_servers};
+use crate::sql::{to_json};
 use crate::{Reader, Result};
 
 /// Most content rules of a server.
@@ -68,18 +65,7 @@ impl Reader<'_> {
         )
     }
 
-    /// Returns true if a user has reported a check with this id.
-    pub fn has_content_check(&self, user: &str, id: &str) -> Result<bool> {
-        let sql = "SELECT 1 FROM content_checks INDEXED BY content_checks_by_id WHERE user = ?1 AND id = ?2";
-        Ok(self.one(sql, (user, id), |_| Ok(()))?.is_some())
-    }
 
-    /// Returns when the check of a user was recorded that has `later` checks after it.
-    pub fn content_check_time(&self, user: &str, later: usize) -> Result<Option<TimestampMs>> {
-        let sql = "SELECT time FROM content_checks INDEXED BY content_checks_by_user WHERE user = ?1 \
-                   ORDER BY pos DESC LIMIT 1 OFFSET ?2";
-        self.one(sql, (user, later), |row| row.get(0))
-    }
 
     /// Returns at most `limit` checks before a position, the latest first.
     pub fn content_checks_before(&self, before: Position, limit: usize) -> Result<Vec<StoredContentCheck>> {

@@ -48,21 +48,6 @@ impl Reader<'_> {
         )
     }
 
-    /// Returns the first `limit` earlier messages of a session that lack a key, from an index on.
-    pub fn earlier_gaps(
-        &self,
-        room_id: &str,
-        session: &str,
-        index: u32,
-        limit: usize,
-    ) -> Result<Vec<Position>> {
-        self.all(
-            "SELECT pos FROM archive_earlier_gaps WHERE room = ?1 AND session = ?2 AND message_index >= ?3 \
-             ORDER BY message_index, pos LIMIT ?4",
-            (room_id, session, index, limit),
-            |row| row.get(0).map(Position),
-        )
-    }
 }
 
 pub(super) fn add(

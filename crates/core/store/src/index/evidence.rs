@@ -7,22 +7,10 @@ use alphorn_model::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{
-    Write,
-    protection::{json_column, to_json},
-};
+use super::{Write, protection::json_column};
+use crate::sql::{to_json};
 use crate::{Reader, Result};
 
-/// What a person has declared for a quarter.
-#[derive(Debug, Clone)]
-pub struct StoredDeclaration {
-    /// The text.
-    pub text: String,
-    /// The user id.
-    pub by: String,
-    /// When it was declared.
-    pub time: TimestampMs,
-}
 
 /// The last decision about a role in an access review.
 #[derive(Debug, Clone)]
@@ -87,11 +75,6 @@ fn probe_sum(row: &rusqlite::Row<'_>) -> rusqlite::Result<ProbeSum> {
 }
 
 impl Reader<'_> {
-    /// Returns the first watcher after `watcher`, in alphabetical order, that has reported probes.
-    pub fn next_watcher(&self, watcher: &str) -> Result<Option<String>> {
-        let sql = "SELECT watcher FROM probe_sums WHERE watcher > ?1 ORDER BY watcher LIMIT 1";
-        self.one(sql, [watcher], |row| row.get(0))
-    }
 
     /// Returns the sums of the hours that start in `from..until`, oldest first. The caller limits the period.
     pub fn probe_sums(&self, watcher: &str, from: TimestampMs, until: TimestampMs) -> Result<Vec<ProbeSum>> {
@@ -107,13 +90,6 @@ impl Reader<'_> {
         self.one(&format!("{SUMS} ORDER BY hour DESC LIMIT 1"), [watcher], probe_sum)
     }
 
-    /// Returns what was declared about a statement for a quarter.
-    pub fn declaration(&self, quarter: &str, statement: &str) -> Result<Option<StoredDeclaration>> {
-        let sql = "SELECT text, user, time FROM declarations WHERE quarter = ?1 AND statement = ?2";
-        self.one(sql, (quarter, statement), |row| {
-            Ok(StoredDeclaration { text: row.get(0)?, by: row.get(1)?, time: row.get(2)? })
-        })
-    }
 
     /// Returns at most `limit` decisions of an access review, by the holders of the roles.
     pub fn access_decisions(&self, quarter: &str, limit: usize) -> Result<Vec<AccessDecision>> {
@@ -125,15 +101,7 @@ impl Reader<'_> {
         })
     }
 
-    /// Returns who last completed the access review of a quarter, and when.
-    pub fn access_review(&self, quarter: &str) -> Result<Option<(String, TimestampMs)>> {
-        self.one("SELECT user, time FROM access_reviews WHERE quarter = ?1", [quarter], |row| row.try_into())
-    }
 
-    /// Returns the areas of the audit log in which a person has acted, each with the time of the last action.
-    pub fn audit_areas(&self, user: &str) -> Result<Vec<(String, TimestampMs)>> {
-        self.all("SELECT area, time FROM audit_areas WHERE user = ?1", [user], |row| row.try_into())
-    }
 
     /// Returns what is known about the reporting of an incident, if it was assessed.
     pub fn incident_reporting(&self, incident: &str) -> Result<Option<IncidentReporting>> {

@@ -12,11 +12,8 @@ use alphorn_model::{
 };
 
 pub use self::files::MediaRemoval;
-use super::{
-    Write, file_references,
-    protection::{extend_protection, json_column, to_json},
-    timeline::Head,
-};
+use super::{Write, file_references, protection::extend_protection, protection::json_column, timeline::Head};
+use crate::sql::{to_json};
 use crate::{Reader, Result};
 
 /// Kept events that one fact examines after a release.
@@ -108,26 +105,7 @@ impl Reader<'_> {
         )
     }
 
-    /// Returns the numeric id and the id of the first room after `nid` that a hold covers.
-    pub fn next_held_room(&self, hold: &str, nid: i64) -> Result<Option<(i64, String)>> {
-        self.one(
-            "SELECT r.nid, r.room_id FROM held_rooms h INDEXED BY held_rooms_by_hold JOIN rooms r ON r.nid = h.room \
-             WHERE h.hold = ?1 AND h.room > ?2 ORDER BY h.room LIMIT 1",
-            (hold, nid),
-            |row| Ok((row.get(0)?, row.get(1)?)),
-        )
-    }
 
-    /// Returns the positions of at most `limit` events of a room after a position: those of its timeline, and those that
-    /// holds keep. An event that expires between two calls is neither missed nor repeated.
-    pub fn listed_and_kept_events(&self, nid: i64, after: Position, limit: usize) -> Result<Vec<Position>> {
-        self.all(
-            "SELECT pos FROM timeline WHERE room = ?1 AND pos > ?2 \
-             UNION SELECT pos FROM kept_events WHERE room = ?1 AND pos > ?2 ORDER BY pos LIMIT ?3",
-            (nid, after.0, limit),
-            |row| row.get(0).map(Position),
-        )
-    }
 
     /// Returns the event at a position as it was sent. Only the export of a hold may pass it on.
     pub fn original_event(&self, position: Position) -> Result<Option<OriginalEvent>> {

@@ -3,7 +3,8 @@
 
 use alphorn_model::{OwnedEventId, Position};
 
-use super::{Write, entered_rooms::to_json};
+use super::{Write};
+use crate::sql::{to_json};
 use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// A place where a timeline lacks events.

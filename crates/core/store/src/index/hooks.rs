@@ -6,10 +6,8 @@ use alphorn_model::{
     hook::{Hook, HookKind},
 };
 
-use super::{
-    Write,
-    alerts::{from_json, to_json},
-};
+use super::{Write};
+use crate::sql::{from_json, to_json};
 use crate::{Reader, Result};
 
 /// The number of groups of alerts that are stored for one hook. Resolved ones are deleted first.

@@ -138,11 +138,6 @@ impl Reader<'_> {
         self.one("SELECT user, files, bytes FROM media_totals WHERE user = ?1", [user], total_row)
     }
 
-    /// Returns the number and size of all files.
-    pub fn media_total_of_all(&self) -> Result<MediaTotal> {
-        let total = self.media_total("")?;
-        Ok(total.unwrap_or_else(|| MediaTotal { user: String::new(), files: 0, bytes: 0 }))
-    }
 
     /// Returns the size of all copies of other servers' files in bytes.
     pub fn remote_media_bytes(&self) -> Result<u64> {

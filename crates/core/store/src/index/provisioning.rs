@@ -7,10 +7,8 @@ use alphorn_model::{
 };
 use rusqlite::Row;
 
-use super::{
-    Write,
-    alerts::{from_json, to_json},
-};
+use super::{Write};
+use crate::sql::{from_json, to_json};
 use crate::{Reader, Result};
 
 /// An account with its entry in a directory.
@@ -56,20 +54,6 @@ pub struct ScimToken {
     pub created_at: TimestampMs,
 }
 
-/// The state of a directory. Times are 0 for what has never happened.
-#[derive(Debug, Clone, Default)]
-pub struct DirectoryState {
-    /// The last report as JSON, or empty.
-    pub report: String,
-    /// When it was last written or repeated.
-    pub reported_at: TimestampMs,
-    /// When a run was last requested.
-    pub requested_at: TimestampMs,
-    /// What was last confirmed.
-    pub fingerprint: String,
-    /// When that was confirmed.
-    pub confirmed_at: TimestampMs,
-}
 
 const PEOPLE: &str = "SELECT user, entry, holds_lock, admin, created_at, changed_at FROM directory_people";
 const GROUPS: &str = "SELECT g.id, g.name, g.members, g.created_at, d.entry FROM directory_groups d CROSS JOIN people_groups g USING (id)";
@@ -169,31 +153,9 @@ impl Reader<'_> {
         self.all(&sql, (source.as_str(), offset, limit), person)
     }
 
-    /// Counts the entries that are not gone, and the active ones among them.
-    pub fn count_linked_people(&self, source: DirectorySource) -> Result<(usize, usize)> {
-        let sql = "SELECT count(*), coalesce(sum(active), 0) FROM directory_people INDEXED BY directory_people_by_age \
-                   WHERE source = ?1 AND gone = 0";
-        Ok(self.one(sql, [source.as_str()], |row| Ok((row.get(0)?, row.get(1)?)))?.unwrap_or_default())
-    }
 
-    /// Counts the people who stopped being active after a time, and still are not.
-    pub fn count_leavers_since(&self, source: DirectorySource, time: TimestampMs) -> Result<usize> {
-        let sql = "SELECT count(*) FROM directory_people INDEXED BY directory_leavers WHERE source = ?1 AND left_at > ?2";
-        Ok(self.one(sql, (source.as_str(), time), |row| row.get(0))?.unwrap_or(0))
-    }
 
-    /// Returns at most `limit` users whom a group has made administrators.
-    pub fn admins_by_group(&self, limit: usize) -> Result<Vec<String>> {
-        let sql = "SELECT user FROM directory_people INDEXED BY directory_admins WHERE admin = 1 LIMIT ?1";
-        self.all(sql, [limit], |row| row.get(0))
-    }
 
-    /// Returns the sealed hash of the password that the directory last accepted, and when that was.
-    pub fn cached_password(&self, user: &str) -> Result<Option<(String, TimestampMs)>> {
-        let sql =
-            "SELECT password, password_at FROM directory_people WHERE user = ?1 AND password IS NOT NULL";
-        self.one(sql, [user], |row| Ok((row.get(0)?, row.get(1)?)))
-    }
 
     /// Returns the entry of a group.
     pub fn linked_group(&self, id: &str) -> Result<Option<LinkedGroup>> {
@@ -222,18 +184,7 @@ impl Reader<'_> {
         self.all(&sql, (source.as_str(), offset, limit), group)
     }
 
-    /// Counts the groups of a directory.
-    pub fn count_linked_groups(&self, source: DirectorySource) -> Result<usize> {
-        let sql = "SELECT count(*) FROM directory_groups WHERE source = ?1";
-        Ok(self.one(sql, [source.as_str()], |row| row.get(0))?.unwrap_or(0))
-    }
 
-    /// Returns the ids of at most `limit` groups whose members are administrators.
-    pub fn groups_of_admins(&self, limit: usize) -> Result<Vec<String>> {
-        let sql =
-            "SELECT id FROM directory_groups INDEXED BY directory_groups_of_admins WHERE admin = 1 LIMIT ?1";
-        self.all(sql, [limit], |row| row.get(0))
-    }
 
     /// Returns the user ids and subjects of at most `limit` members of a group who have an entry in a directory.
     pub fn linked_members(
@@ -247,23 +198,7 @@ impl Reader<'_> {
         self.all(sql, (source.as_str(), group, limit), |row| Ok((row.get(0)?, row.get(1)?)))
     }
 
-    /// Returns the assignment for a name.
-    pub fn assignment(
-        &self,
-        source: DirectorySource,
-        kind: EntryKind,
-        name: &str,
-    ) -> Result<Option<Assignment>> {
-        let sql =
-            "SELECT assignment FROM directory_assignments WHERE source = ?1 AND kind = ?2 AND name = ?3";
-        self.one(sql, (source.as_str(), kind.as_str(), name.to_lowercase()), |row| from_json(row, 0))
-    }
 
-    /// Returns at most `limit` assignments that were not used yet.
-    pub fn assignments(&self, limit: usize) -> Result<Vec<Assignment>> {
-        let sql = "SELECT assignment FROM directory_assignments ORDER BY source, kind, name LIMIT ?1";
-        self.all(sql, [limit], |row| from_json(row, 0))
-    }
 
     /// Returns a token for SCIM by its hash.
     pub fn scim_token(&self, hash: &str) -> Result<Option<ScimToken>> {
@@ -275,20 +210,6 @@ impl Reader<'_> {
         self.all("SELECT id, name, created_at FROM scim_tokens ORDER BY created_at, id", [], token)
     }
 
-    /// Returns the state of a directory.
-    pub fn directory_state(&self, source: DirectorySource) -> Result<DirectoryState> {
-        let sql = "SELECT report, reported_at, requested_at, fingerprint, confirmed_at FROM directory_states WHERE source = ?1";
-        let state = self.one(sql, [source.as_str()], |row| {
-            Ok(DirectoryState {
-                report: row.get(0)?,
-                reported_at: row.get(1)?,
-                requested_at: row.get(2)?,
-                fingerprint: row.get(3)?,
-                confirmed_at: row.get(4)?,
-            })
-        });
-        Ok(state?.unwrap_or_default())
-    }
 }
 
 pub(super) fn apply(write: &Write<'_>, fact: &ProvisioningFact) -> Result<()> {

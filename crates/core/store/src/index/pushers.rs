@@ -6,11 +6,8 @@ use alphorn_model::{
 };
 use rusqlite::Params;
 
-use super::{
-    Write,
-    alerts::{from_json, to_json},
-    raw,
-};
+use super::{Write, raw};
+use crate::sql::{from_json, to_json};
 use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// Selects the pushers of accounts that are neither locked nor deactivated.
@@ -48,70 +45,11 @@ pub struct StoredPusher {
     pub position: Position,
 }
 
-/// A pusher with notifications that may not have been delivered.
-#[derive(Debug, Clone)]
-pub struct DelayedPusher {
-    /// The user.
-    pub user: String,
-    /// The id of the application.
-    pub app_id: String,
-    /// The push key.
-    pub pushkey: String,
-    /// The position of its last change.
-    pub position: Position,
-    /// The position before the first of these notifications.
-    pub after: Position,
-    /// Why they wait.
-    pub failure: Option<GatewayFailure>,
-}
 
-/// A push gateway for which notifications wait.
-#[derive(Debug, Clone)]
-pub struct FailingGateway {
-    /// Its oldest failure.
-    pub failure: GatewayFailure,
-    /// The time of that failure.
-    pub since: TimestampMs,
-    /// The number of people who are affected.
-    pub people: u32,
-    /// The number of those whose error suggests an outage.
-    pub outages: u32,
-}
 
 impl Reader<'_> {
-    /// Returns at most `limit` pushers with a backlog, after the position of one.
-    pub fn delayed_pushers(&self, after: Position, limit: usize) -> Result<Vec<DelayedPusher>> {
-        let sql = "SELECT user, app_id, pushkey, pos, delayed_after, coalesce(failure, 'null') FROM pushers \
-                   INDEXED BY pushers_delayed WHERE delayed_after IS NOT NULL AND pos > ?1 ORDER BY pos LIMIT ?2";
-        self.all(sql, (after.0, limit), |row| {
-            let (user, app_id, pushkey) = (row.get(0)?, row.get(1)?, row.get(2)?);
-            let (position, after) = (Position(row.get(3)?), Position(row.get(4)?));
-            Ok(DelayedPusher { user, app_id, pushkey, position, after, failure: from_json(row, 5)? })
-        })
-    }
 
-    /// Returns the positions of a user's pushers whose gateway fails.
-    pub fn failing_pushers(&self, user: &str) -> Result<Vec<Position>> {
-        self.all("SELECT pos FROM pushers WHERE user = ?1 AND failure IS NOT NULL", [user], |row| {
-            Ok(Position(row.get(0)?))
-        })
-    }
 
-    /// Returns at most `limit` gateways that fail, those that affect most people first.
-    pub fn failing_gateways(&self, limit: usize) -> Result<Vec<FailingGateway>> {
-        let sql = "SELECT failure, min(failing_since), count(DISTINCT user), \
-                   count(DISTINCT iif(failure ->> 'is_outage', user, NULL)) FROM pushers INDEXED BY pushers_delayed \
-                   WHERE delayed_after IS NOT NULL AND failure IS NOT NULL GROUP BY failure ->> 'gateway' \
-                   ORDER BY 3 DESC, 2 LIMIT ?1";
-        self.all(sql, [limit], |row| {
-            Ok(FailingGateway {
-                failure: from_json(row, 0)?,
-                since: row.get(1)?,
-                people: row.get(2)?,
-                outages: row.get(3)?,
-            })
-        })
-    }
 
     /// Returns true if any user has a pusher of this route.
     pub fn has_pushers(&self, route: PushRoute) -> Result<bool> {

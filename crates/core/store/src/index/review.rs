@@ -5,10 +5,8 @@ use alphorn_model::{
     review::{ReviewExcerpt, ReviewItem, ReviewOutcome, ReviewRules},
 };
 
-use super::{
-    Write,
-    protection::{json_column, to_json},
-};
+use super::{Write, protection::json_column};
+use crate::sql::{to_json};
 use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 const DAY_MS: TimestampMs = 24 * 3_600_000;
@@ -155,39 +153,8 @@ impl Reader<'_> {
         Ok(self.one(sql, [except_sender], |row| row.get(0))?.unwrap_or(0))
     }
 
-    /// Returns the number of open items that use the budget of a user or server.
-    pub fn open_review_items_of(&self, source: &str) -> Result<u64> {
-        let sql =
-            "SELECT count(*) FROM review_items INDEXED BY review_items_open WHERE state = 0 AND source = ?1";
-        Ok(self.one(sql, [source], |row| row.get(0))?.unwrap_or(0))
-    }
 
-    /// Returns the excerpt of the event at a position, as JSON.
-    pub fn review_excerpt(&self, position: Position) -> Result<Option<String>> {
-        self.one("SELECT sealed FROM review_excerpts WHERE pos = ?1", [position.0], |row| row.get(0))
-    }
 
-    /// Returns the positions of at most `before` excerpts of a room before a position, that position, and those of at most
-    /// `after` excerpts after it, in order.
-    pub fn review_context(
-        &self,
-        room: i64,
-        position: Position,
-        before: usize,
-        after: usize,
-    ) -> Result<Vec<Position>> {
-        const EXCERPTS: &str =
-            "SELECT pos FROM review_excerpts INDEXED BY review_excerpts_by_room WHERE room = ?1";
-        let read = |order: &str, limit: usize| {
-            self.all(&format!("{EXCERPTS} AND {order} LIMIT ?3"), (room, position.0, limit), |row| {
-                row.get(0).map(Position)
-            })
-        };
-        let mut positions = read("pos <= ?2 ORDER BY pos DESC", before + 1)?;
-        positions.reverse();
-        positions.extend(read("pos > ?2 ORDER BY pos", after)?);
-        Ok(positions)
-    }
 
     /// Returns the sums of the days (UTC) from that of `from` to that of `until`.
     pub fn review_totals(&self, from: TimestampMs, until: TimestampMs) -> Result<ReviewTotals> {

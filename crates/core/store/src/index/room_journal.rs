@@ -14,7 +14,8 @@ use alphorn_model::{
 
 pub(super) use self::apply::{add_receipt, add_upload, confirm, dispose, end_class, end_room, stamp};
 pub use self::segments::{JournalChain, JournalTotals, StoredSegment};
-use super::{file_references, protection::to_json, timeline::Head};
+use super::{file_references, timeline::Head};
+use crate::sql::{to_json};
 use crate::{Reader, Result, RoomRow, StoreError};
 
 /// Selects the positions in the log of what the journal copies from room `?1` in `(?2, ?3]`: each event of the timeline,
@@ -171,20 +172,6 @@ impl Reader<'_> {
         )
     }
 
-    /// Returns the positions and ids of at most `limit` uploads after a position that the journal must copy for a class.
-    pub fn journal_pending_files(
-        &self,
-        class: &str,
-        after: Position,
-        limit: usize,
-    ) -> Result<Vec<(Position, String)>> {
-        self.all(
-            "SELECT pos, id FROM journal_uploads INDEXED BY journal_uploads_by_class WHERE class = ?1 AND pos > ?2 \
-             ORDER BY pos LIMIT ?3",
-            (class, after.0, limit),
-            |row| Ok((Position(row.get(0)?), row.get(1)?)),
-        )
-    }
 
     /// Returns true if a file is an upload that the journal must still copy.
     pub fn is_journal_upload_pending(&self, id: &str) -> Result<bool> {

@@ -74,11 +74,6 @@ impl Reader<'_> {
         }
     }
 
-    /// Returns the number of the first entry of the security log from a time on.
-    pub fn first_security_entry(&self, from: TimestampMs) -> Result<Option<u64>> {
-        let sql = "SELECT entry FROM security_log WHERE time >= ?1 ORDER BY time, entry LIMIT 1";
-        self.one(sql, [from], |row| row.get(0))
-    }
 }
 
 /// Appends the entries that follow from a fact of a record.

@@ -49,15 +49,6 @@ impl Reader<'_> {
         self.all(&sql, [limit], shutdown)
     }
 
-    /// Returns at most `limit` users who have left a room after a position, and have not come back.
-    pub fn users_who_left(&self, room: i64, after: Position, limit: usize) -> Result<Vec<String>> {
-        self.all(
-            "SELECT user FROM members INDEXED BY members_by_kind WHERE room = ?1 AND membership = ?2 AND pos > ?3 \
-             ORDER BY pos LIMIT ?4",
-            (room, Membership::Leave.number(), after.0, limit),
-            |row| row.get(0),
-        )
-    }
 }
 
 pub(super) fn begin(

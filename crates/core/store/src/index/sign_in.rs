@@ -5,10 +5,8 @@ use alphorn_model::{
     fact::{Factor, GrantedSession, SignInFact},
 };
 
-use super::{
-    Write,
-    alerts::{from_json, to_json},
-};
+use super::{Write};
+use crate::sql::{from_json, to_json};
 use crate::{Reader, Result};
 
 /// A session that was granted for a code.

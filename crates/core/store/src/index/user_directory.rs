@@ -14,23 +14,6 @@ impl Reader<'_> {
         )
     }
 
-    /// Returns at most `limit` users after `(word, user)` who have a word with `prefix` (folded). Each user is returned
-    /// once, with the first matching word.
-    pub fn people_after(
-        &self,
-        prefix: &str,
-        (word, user): (&str, &str),
-        limit: usize,
-    ) -> Result<Vec<(String, String)>> {
-        self.all(
-            "SELECT w.word, w.user FROM people_words w WHERE w.word >= ?1 AND w.word < ?2 \
-             AND (w.word, w.user) > (?3, ?4) AND NOT EXISTS (SELECT 1 FROM people_words o \
-             INDEXED BY people_words_by_user WHERE o.user = w.user AND o.word >= ?1 AND o.word < w.word) \
-             ORDER BY w.word, w.user LIMIT ?5",
-            (prefix, format!("{prefix}\u{10FFFF}"), word, user, limit),
-            |row| Ok((row.get(0)?, row.get(1)?)),
-        )
-    }
 
     /// Returns the words by which a user can be found.
     pub fn words_of(&self, user: &str) -> Result<Vec<String>> {

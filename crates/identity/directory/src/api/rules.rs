@@ -20,6 +20,7 @@ use crate::{
     roles::{ADMIN_GROUPS_MAX, ADMINS_PER_GROUP_MAX},
     text::clean_line,
 };
+use crate::queries::Queries as _;
 
 /// Most assignments in a request or response.
 const ASSIGNMENTS_MAX: usize = 200;

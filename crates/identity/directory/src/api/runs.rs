@@ -15,6 +15,7 @@ use crate::{
     report::{Problem, Report, change_scim_problems, scim_problems},
     scim,
 };
+use crate::queries::Queries as _;
 
 pub(super) const RUN_REQUEST: Fact = Fact::Provisioning(ProvisioningFact::RunRequested {});
 

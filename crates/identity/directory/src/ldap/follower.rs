@@ -24,6 +24,7 @@ use crate::{
     report::{Problem, ProblemKind, Report},
     service::Directory,
 };
+use crate::queries::Queries as _;
 
 /// Longest time to read everything from one server.
 const LISTING_TIMEOUT: Duration = Duration::from_secs(600);

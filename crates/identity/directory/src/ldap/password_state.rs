@@ -5,6 +5,8 @@ use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, fact::ProvisioningFac
 use alphorn_store::Reader;
 use serde::{Deserialize, Serialize};
 
+use crate::queries::Queries as _;
+
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct PasswordState {

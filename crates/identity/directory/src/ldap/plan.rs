@@ -21,6 +21,7 @@ use crate::{
     report::{ChangeKind, Problem, ProblemKind, Report, Stop},
     service::Directory,
 };
+use crate::queries::Queries as _;
 
 /// People in one read of the store.
 pub(super) const PEOPLE_PER_READ: usize = 1_000;

@@ -26,6 +26,7 @@ use crate::{
     service::actor,
     text::clean_line,
 };
+use crate::queries::Queries as _;
 
 type ReadResult<T> = std::result::Result<T, ReadError>;
 

@@ -26,6 +26,7 @@ use crate::{
     service::Directory,
     text::clean_line,
 };
+use crate::queries::Queries as _;
 
 /// Attempts of a change that conflicts with other requests.
 const ATTEMPTS_MAX: usize = 20;

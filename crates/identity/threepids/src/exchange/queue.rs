@@ -11,6 +11,7 @@ use futures_util::future::join_all;
 use serde_json::json;
 
 use super::{Claim, forward};
+use crate::queries::Queries as _;
 
 /// The purpose of the seal.
 const PURPOSE: &str = "queued invite";

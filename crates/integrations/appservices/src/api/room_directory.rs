@@ -11,6 +11,7 @@ use serde::Deserialize;
 
 use super::Services;
 use crate::{interest::Interest, registry::Registry};
+use crate::queries::Queries as _;
 
 /// The rooms in all directories of one service. Each page of a directory sorts them.
 const ROOMS_MAX: u64 = 5_000;

@@ -11,6 +11,7 @@ use crate::{
     api::AdminRequest,
     page::{self, Page, SCANNED_MAX, bad_cursor},
 };
+use crate::queries::Queries as _;
 
 /// Which people to list.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize, JsonSchema)]

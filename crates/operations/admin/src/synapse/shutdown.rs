@@ -13,6 +13,7 @@ use crate::{
     api::{AdminRequest, Empty, local_user},
     rooms::parse_room_id,
 };
+use crate::queries::Queries as _;
 
 /// The texts of the new room, unless the request has others.
 const ROOM_NAME: &str = "Closed room";

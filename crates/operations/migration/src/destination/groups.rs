@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Target, digest, marked};
 use crate::Result;
+use crate::queries::Queries as _;
 
 /// The start of the key of a group's mark, which ends with its id.
 const GROUP: &str = "[group] ";

@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Batch, Target, marked};
 use crate::{Error, Result, account::storable};
+use crate::queries::Queries as _;
 
 /// The largest event. The specification allows 64 KiB, but old servers did not count everything.
 const EVENT_BYTES_MAX: usize = 128 << 10;

@@ -11,6 +11,7 @@ use crate::{
     account::{Account, Contents, DeviceMessage, Item, Receipt, Token},
     source::PAGE,
 };
+use crate::queries::Queries as _;
 
 /// Parses an identifier from the store.
 pub(super) fn id<T: for<'a> TryFrom<&'a str>>(text: &str) -> Result<T> {

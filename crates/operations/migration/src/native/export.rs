@@ -25,6 +25,7 @@ use crate::{
     destination::{Event, Group, MediaFile, Room, event_fact},
     source::PAGE,
 };
+use crate::queries::Queries as _;
 
 const WITHOUT_FACTORS: &str =
     "Passkeys and second factors are not exported; after an import, the password is enough for";

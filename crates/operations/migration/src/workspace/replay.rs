@@ -21,6 +21,7 @@ use crate::{
     destination::{MediaFile, RoomWriter, marked},
     report::printable,
 };
+use crate::queries::Queries as _;
 
 /// Most administrators of a room. All must fit into one event.
 const ADMINS_MAX: usize = 100;

@@ -7,7 +7,8 @@ use alphorn_model::{
     fact::DeliveryKey,
 };
 
-use super::{from_json, state::Alert, to_json};
+use super::{state::Alert};
+use crate::sql::{from_json, to_json};
 use crate::{
     Reader, Result,
     index::{Origin, Write},
@@ -91,12 +92,6 @@ impl Reader<'_> {
         self.all(sql, (alert, user, to_json(&Notice::Alert)?), |row| row.get(0))
     }
 
-    /// Returns how many messages wait on a channel, counted up to `limit`.
-    pub fn pending_deliveries(&self, channel: Channel, limit: usize) -> Result<u32> {
-        let sql = "SELECT count(*) FROM (SELECT 1 FROM alert_deliveries INDEXED BY alert_deliveries_due \
-                   WHERE channel = ?1 LIMIT ?2)";
-        Ok(self.one(sql, (channel as u8, limit), |row| row.get(0))?.unwrap_or(0))
-    }
 }
 
 fn priority(alert: &Alert, notice: Notice) -> u8 {

@@ -9,7 +9,7 @@ use alphorn_model::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{from_json, to_json};
+use crate::sql::{from_json, to_json};
 use crate::{Reader, Result, index::Write};
 
 /// An incident.
@@ -115,12 +115,6 @@ fn new_task(text: &str, role: usize) -> IncidentTask {
 }
 
 impl Reader<'_> {
-    /// Returns all templates of incidents, ordered by id. Their number is limited where they are created.
-    pub fn incident_templates(&self) -> Result<Vec<(String, IncidentTemplate)>> {
-        self.all("SELECT id, content FROM incident_templates ORDER BY id", [], |row| {
-            Ok((row.get(0)?, from_json(row, 1)?))
-        })
-    }
 
     /// Returns an incident by its id.
     pub fn incident(&self, id: &str) -> Result<Option<Incident>> {
@@ -141,18 +135,7 @@ impl Reader<'_> {
         self.all(sql, (id, before, limit), |row| Ok((row.get(0)?, from_json(row, 1)?)))
     }
 
-    /// Returns the entry that a person added with a transaction id.
-    pub fn incident_entry(&self, id: &str, author: &str, transaction: &str) -> Result<Option<Entry>> {
-        let sql = "SELECT content FROM incident_entries INDEXED BY incident_entries_by_author \
-                   WHERE incident = ?1 AND author = ?2 AND txn = ?3";
-        self.one(sql, (id, author, transaction), |row| from_json(row, 0))
-    }
 
-    /// Counts the entries of one person. Those that follow from answers have an empty author.
-    pub fn incident_entry_count(&self, id: &str, author: &str) -> Result<u32> {
-        let sql = "SELECT count(*) FROM incident_entries WHERE incident = ?1 AND author = ?2";
-        Ok(self.one(sql, (id, author), |row| row.get(0))?.unwrap_or(0))
-    }
 }
 
 fn open(write: &Write<'_>, opening: &Opening, people: &[String]) -> Incident {

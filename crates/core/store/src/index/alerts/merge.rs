@@ -10,13 +10,8 @@ use alphorn_model::{
 };
 use rusqlite::Connection;
 
-use super::{
-    apply::{apply_alert, apply_progress},
-    deliveries::{self, ALL_CHANNELS, uses},
-    recipients,
-    state::{self, Alert},
-    to_json,
-};
+use super::{apply::apply_alert, apply::apply_progress, deliveries, deliveries::ALL_CHANNELS, deliveries::uses, recipients, state, state::Alert};
+use crate::sql::{to_json};
 use crate::{
     Reader, Result,
     index::{Origin, Write, audit},

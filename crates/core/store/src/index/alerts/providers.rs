@@ -12,20 +12,6 @@ const EXEMPT: &str = "\n";
 /// A provider that refuses this many messages in a row is misconfigured, or has no credit.
 const REFUSALS_MAX: u32 = 3;
 
-/// What is known about a provider.
-#[derive(Debug, Clone, Default)]
-pub struct ProviderHealth {
-    /// When it was last used or tested.
-    pub checked_at: Option<TimestampMs>,
-    /// Since when it does not work.
-    pub failing_since: Option<TimestampMs>,
-    /// Why it does not work.
-    pub error: Option<String>,
-    /// The messages that it accepted within the last 24 hours.
-    pub sent: u32,
-    /// The messages that it did not accept within the last 24 hours.
-    pub failed: u32,
-}
 
 const fn day_before(now: TimestampMs) -> u64 {
     (now / HOUR_MS).saturating_sub(24)
@@ -39,28 +25,7 @@ impl Reader<'_> {
         Ok(self.one(sql, (channel as u8, EXEMPT, day_before(now)), |row| row.get(0))?.unwrap_or(0))
     }
 
-    /// Returns how many of these messages each source has caused, by the sender of its alerts.
-    pub fn used_source_budgets(&self, channel: Channel, now: TimestampMs) -> Result<Vec<(String, u32)>> {
-        let sql = "SELECT sender, sum(sent) FROM alert_source_usage WHERE channel = ?1 AND hour >= ?2 GROUP BY sender";
-        self.all(sql, (channel as u8, day_before(now)), |row| Ok((row.get(0)?, row.get(1)?)))
-    }
 
-    /// Returns what is known about a provider.
-    pub fn provider_health(
-        &self,
-        channel: Channel,
-        provider: &str,
-        now: TimestampMs,
-    ) -> Result<ProviderHealth> {
-        let sql = "SELECT p.checked_at, p.failing_since, p.error, coalesce(sum(u.sent), 0), coalesce(sum(u.failed), 0) \
-                   FROM alert_providers p LEFT JOIN alert_usage u ON u.channel = ?1 AND u.provider = ?2 \
-                   AND u.hour >= ?3 WHERE p.channel = ?1 AND p.provider = ?2";
-        let health = self.one(sql, (channel as u8, provider, day_before(now)), |row| {
-            let (checked_at, failing_since, error) = (row.get(0)?, row.get(1)?, row.get(2)?);
-            Ok(ProviderHealth { checked_at, failing_since, error, sent: row.get(3)?, failed: row.get(4)? })
-        });
-        Ok(health?.unwrap_or_default())
-    }
 }
 
 pub(super) fn record_use(

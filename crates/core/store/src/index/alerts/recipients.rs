@@ -11,7 +11,8 @@ use alphorn_model::{
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use super::{from_json, state::Alert, to_json};
+use super::{state::Alert};
+use crate::sql::{from_json, to_json};
 use crate::{Reader, Result, index::Write};
 
 /// A recipient of an alert.
@@ -72,18 +73,6 @@ impl Recipient {
     }
 }
 
-/// The number of recipients with the same department, stage and answer.
-#[derive(Debug, Clone)]
-pub struct RecipientCount {
-    /// The department.
-    pub department: String,
-    /// The stage.
-    pub stage: Stage,
-    /// The number of the answer; 0 without one.
-    pub choice: u8,
-    /// The number of recipients.
-    pub count: u32,
-}
 
 /// Returns 12 characters that identify a recipient within an alert. Links contain them instead of the user id.
 #[must_use]
@@ -99,60 +88,11 @@ impl Reader<'_> {
         self.one(sql, (alert, user), |row| from_json(row, 0))
     }
 
-    /// Returns a recipient by [`recipient_handle`].
-    pub fn recipient_by_handle(&self, alert: &str, handle: &str) -> Result<Option<Recipient>> {
-        let sql = "SELECT recipient FROM alert_recipients INDEXED BY alert_recipients_by_handle \
-                   WHERE alert = ?1 AND handle = ?2";
-        self.one(sql, (alert, handle), |row| from_json(row, 0))
-    }
 
-    /// Returns at most `limit` recipients of open alerts whose handle starts with a prefix, as `(alert, user)`, those of
-    /// the newest alert first.
-    pub fn open_recipients_by_handle(&self, prefix: &str, limit: usize) -> Result<Vec<(String, String)>> {
-        let sql = "SELECT r.alert, r.user FROM alerts a INDEXED BY alerts_by_pos \
-                   CROSS JOIN alert_recipients r INDEXED BY alert_recipients_by_handle \
-                   ON r.alert = a.id AND r.handle BETWEEN ?1 AND ?2 WHERE a.open = 1 ORDER BY a.pos DESC LIMIT ?3";
-        self.all(sql, (prefix, format!("{prefix}g"), limit), |row| Ok((row.get(0)?, row.get(1)?)))
-    }
 
-    /// Returns at most `limit` recipients at a stage, after a user id in alphabetical order.
-    pub fn recipients(&self, alert: &str, stage: Stage, after: &str, limit: usize) -> Result<Vec<Recipient>> {
-        let sql = "SELECT recipient FROM alert_recipients INDEXED BY alert_recipients_by_stage \
-                   WHERE alert = ?1 AND stage = ?2 AND user > ?3 ORDER BY user LIMIT ?4";
-        self.all(sql, (alert, stage as u8, after, limit), |row| from_json(row, 0))
-    }
 
-    /// Returns at most `limit` recipients of an alert from another site in the order of their last change, each with the
-    /// position of that change. `after` is such a position and a handle.
-    pub fn changed_recipients(
-        &self,
-        alert: &str,
-        after: (Position, &str),
-        limit: usize,
-    ) -> Result<Vec<(Position, Recipient)>> {
-        let sql = "SELECT changed, recipient FROM alert_recipients INDEXED BY alert_recipients_by_change \
-                   WHERE alert = ?1 AND changed IS NOT NULL AND (changed, handle) > (?2, ?3) \
-                   ORDER BY changed, handle LIMIT ?4";
-        self.all(sql, (alert, after.0.0, after.1, limit), |row| {
-            Ok((Position(row.get(0)?), from_json(row, 1)?))
-        })
-    }
 
-    /// Returns the totals of an alert, ordered by department.
-    pub fn recipient_counts(&self, alert: &str) -> Result<Vec<RecipientCount>> {
-        let sql = "SELECT department, stage, choice, count FROM alert_counts WHERE alert = ?1 AND count > 0 \
-                   ORDER BY department";
-        self.all(sql, [alert], |row| {
-            let (department, stage) = (row.get(0)?, from_json(row, 1)?);
-            Ok(RecipientCount { department, stage, choice: row.get(2)?, count: row.get(3)? })
-        })
-    }
 
-    /// Returns how many people were reached and answered at each time, as `(seconds, reached, answered)`.
-    pub fn alert_curve(&self, alert: &str) -> Result<Vec<(u64, u32, u32)>> {
-        let sql = "SELECT seconds, reached, answered FROM alert_curve WHERE alert = ?1 ORDER BY seconds";
-        self.all(sql, [alert], |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)))
-    }
 }
 
 /// Adds a recipient. Returns false if the person already is one.

@@ -4,31 +4,7 @@ use alphorn_model::{Position, TimestampMs};
 
 use crate::{Reader, Result, index::Write};
 
-/// An event or a read receipt of a person in their alert room.
-#[derive(Debug, Clone)]
-pub struct Reply {
-    /// The position of the event or receipt.
-    pub position: Position,
-    /// The person.
-    pub user: String,
-    /// The numeric id of the room.
-    pub room: i64,
-    /// When it was sent.
-    pub time: TimestampMs,
-    /// For a receipt, the position of the event that was read.
-    pub read_up_to: Option<Position>,
-}
 
-impl Reader<'_> {
-    /// Returns at most `limit` unprocessed replies, oldest first.
-    pub fn alert_replies(&self, limit: usize) -> Result<Vec<Reply>> {
-        let sql = "SELECT pos, user, room, time, read_up_to FROM alert_replies ORDER BY pos LIMIT ?1";
-        self.all(sql, [limit], |row| {
-            let (position, read_up_to) = (Position(row.get(0)?), row.get::<_, Option<i64>>(4)?.map(Position));
-            Ok(Reply { position, user: row.get(1)?, room: row.get(2)?, time: row.get(3)?, read_up_to })
-        })
-    }
-}
 
 /// Notes an event or receipt, if the room is the user's alert room.
 pub(in crate::index) fn note_reply(

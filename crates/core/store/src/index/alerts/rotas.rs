@@ -6,7 +6,7 @@ use alphorn_model::{
     rota::{HISTORY_MS, HandoverNote, Override, Period, Rota, Swap},
 };
 
-use super::{from_json, to_json};
+use crate::sql::{from_json, to_json};
 use crate::{Reader, Result, index::Write};
 
 /// A rota.
@@ -22,18 +22,6 @@ pub struct StoredRota {
     pub note: Option<HandoverNote>,
 }
 
-/// A chat message about a rota.
-#[derive(Debug, Clone)]
-pub struct RotaMessage {
-    /// The position at which it was queued.
-    pub position: Position,
-    /// When it was queued.
-    pub time: TimestampMs,
-    /// The recipient.
-    pub user: String,
-    /// The text.
-    pub text: String,
-}
 
 fn stored(row: &rusqlite::Row<'_>) -> rusqlite::Result<StoredRota> {
     Ok(StoredRota {
@@ -55,46 +43,11 @@ impl Reader<'_> {
         self.all("SELECT id, rota, announced, note FROM rotas ORDER BY id", [], stored)
     }
 
-    /// Returns the overrides of a rota that overlap a period, in the order in which they apply.
-    pub fn rota_overrides(&self, id: &str, period: Period) -> Result<Vec<Override>> {
-        let sql =
-            "SELECT content FROM rota_overrides WHERE rota = ?1 AND ends > ?2 AND starts < ?3 ORDER BY pos";
-        self.all(sql, (id, period.start, period.end), |row| from_json(row, 0))
-    }
 
-    /// Returns true if an override of a rota that has not ended names a person.
-    pub fn has_rota_override(&self, id: &str, user: &str, now: TimestampMs) -> Result<bool> {
-        let sql = "SELECT 1 FROM rota_overrides WHERE rota = ?1 AND ends > ?2 AND person = ?3 LIMIT 1";
-        Ok(self.one(sql, (id, now, user), |_| Ok(()))?.is_some())
-    }
 
-    /// Returns the swaps of a rota that can still be accepted.
-    pub fn rota_swaps(&self, id: &str, now: TimestampMs) -> Result<Vec<Swap>> {
-        let sql = "SELECT content FROM rota_swaps WHERE rota = ?1 AND ends > ?2 ORDER BY ends, id";
-        self.all(sql, (id, now), |row| from_json(row, 0))
-    }
 
-    /// Returns the oldest `limit` messages that have to be sent.
-    pub fn rota_messages(&self, limit: usize) -> Result<Vec<RotaMessage>> {
-        self.all("SELECT pos, time, user, text FROM rota_messages ORDER BY pos LIMIT ?1", [limit], |row| {
-            Ok(RotaMessage {
-                position: Position(row.get(0)?),
-                time: row.get(1)?,
-                user: row.get(2)?,
-                text: row.get(3)?,
-            })
-        })
-    }
 
-    /// Returns whose calendar feed has a token with this hash.
-    pub fn rota_feed_owner(&self, token_hash: &str) -> Result<Option<String>> {
-        self.one("SELECT user FROM rota_feeds WHERE token_hash = ?1", [token_hash], |row| row.get(0))
-    }
 
-    /// Returns true if a person has a calendar feed.
-    pub fn has_rota_feed(&self, user: &str) -> Result<bool> {
-        Ok(self.one("SELECT 1 FROM rota_feeds WHERE user = ?1", [user], |_| Ok(()))?.is_some())
-    }
 }
 
 pub(in crate::index) fn apply_rota(write: &Write<'_>, fact: &RotaFact) -> Result<()> {

@@ -5,7 +5,7 @@ use alphorn_model::{
     fact::AlertSetupFact,
 };
 
-use super::{from_json, to_json};
+use crate::sql::{from_json, to_json};
 use crate::{Reader, Result, index::Write};
 
 /// The rows of the index `profiles_by_audience`.
@@ -29,16 +29,7 @@ fn holder(row: &rusqlite::Row<'_>) -> rusqlite::Result<RoleHolder> {
 }
 
 impl Reader<'_> {
-    /// Returns a template by its id.
-    pub fn alert_template(&self, id: &str) -> Result<Option<Plan>> {
-        self.one("SELECT content FROM alert_templates WHERE id = ?1", [id], |row| from_json(row, 0))
-    }
 
-    /// Returns at most `limit` templates, ordered by id.
-    pub fn alert_templates(&self, limit: usize) -> Result<Vec<(String, Plan)>> {
-        let sql = "SELECT id, content FROM alert_templates ORDER BY id LIMIT ?1";
-        self.all(sql, [limit], |row| Ok((row.get(0)?, from_json(row, 1)?)))
-    }
 
     /// Returns the roles of a person.
     pub fn alert_roles(&self, user: &str) -> Result<RoleHolder> {
@@ -53,21 +44,7 @@ impl Reader<'_> {
         self.all(sql, (after, limit), holder)
     }
 
-    /// Returns how a person is reached.
-    pub fn alert_contact(&self, user: &str) -> Result<Contact> {
-        let sql = "SELECT contact FROM alert_contacts WHERE user = ?1";
-        Ok(self.one(sql, [user], |row| from_json(row, 0))?.unwrap_or_default())
-    }
 
-    /// Returns at most `limit` people with a phone number that ends in the same six digits as `number`.
-    pub fn people_with_similar_number(&self, number: &str, limit: usize) -> Result<Vec<String>> {
-        let sql = "SELECT user FROM alert_contacts INDEXED BY alert_contacts_by_number \
-                   WHERE substr(contact ->> 'mobile', -6) = substr(?1, -6) \
-                   UNION SELECT user FROM profiles INDEXED BY profiles_by_number WHERE key = 'io.alphorn.phone' \
-                   AND substr(replace(replace(replace(replace(replace(value, ' ', ''), char(160), ''), '-', ''), '.', ''), \
-                   '/', ''), -7, 6) = substr(?1, -6) LIMIT ?2";
-        self.all(sql, (number, limit), |row| row.get(0))
-    }
 
     /// Returns the numeric id of a person's alert room.
     pub fn alert_room(&self, user: &str) -> Result<Option<i64>> {

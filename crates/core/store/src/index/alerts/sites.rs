@@ -7,13 +7,8 @@ use alphorn_model::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{
-    answers::count_answer,
-    from_json,
-    recipients::{self, Recipient, RemoteDetails},
-    state::{self, Alert},
-    to_json,
-};
+use super::{answers::count_answer, recipients, recipients::Recipient, recipients::RemoteDetails, state, state::Alert};
+use crate::sql::{from_json, to_json};
 use crate::{Reader, Result, index::Write};
 
 /// How an alert stands at another site.
@@ -38,12 +33,6 @@ pub struct SiteLink {
 }
 
 impl Reader<'_> {
-    /// Returns the other sites in the audience of an alert.
-    pub fn site_links(&self, alert: &str) -> Result<Vec<SiteLink>> {
-        self.all("SELECT link FROM alert_sites WHERE alert = ?1 ORDER BY site", [alert], |row| {
-            from_json(row, 0)
-        })
-    }
 
     fn site_link(&self, alert: &str, site: &str) -> Result<Option<SiteLink>> {
         self.one("SELECT link FROM alert_sites WHERE alert = ?1 AND site = ?2", (alert, site), |row| {
@@ -51,22 +40,7 @@ impl Reader<'_> {
         })
     }
 
-    /// Returns one of them, if something may still have to be exchanged with it.
-    pub fn active_site_link(&self, alert: &str, site: &str) -> Result<Option<SiteLink>> {
-        self.one(
-            "SELECT link FROM alert_sites WHERE alert = ?1 AND site = ?2 AND active = 1",
-            (alert, site),
-            |row| from_json(row, 0),
-        )
-    }
 
-    /// Returns at most `limit` pairs of an alert and a site between which something may still have to be exchanged, those of
-    /// the newest alert first.
-    pub fn active_site_links(&self, limit: usize) -> Result<Vec<(String, String)>> {
-        let sql = "SELECT s.alert, s.site FROM alert_sites s INDEXED BY alert_sites_active CROSS JOIN alerts a \
-                   ON a.id = s.alert WHERE s.active = 1 ORDER BY a.open DESC, a.pos DESC LIMIT ?1";
-        self.all(sql, [limit], |row| Ok((row.get(0)?, row.get(1)?)))
-    }
 }
 
 fn save(write: &Write<'_>, alert: &str, link: &SiteLink, is_active: bool) -> Result<()> {

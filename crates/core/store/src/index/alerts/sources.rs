@@ -6,7 +6,7 @@ use alphorn_model::{
     integration::{REFUSED_REQUESTS_MAX, RefusedRequest, SOURCE_PREFIX, Signal, Source, SourceGrant},
 };
 
-use super::{from_json, to_json};
+use crate::sql::{from_json, to_json};
 use crate::{Reader, Result, index::Write};
 
 /// How long signals are kept. No repetition looks back further.
@@ -101,11 +101,6 @@ impl Reader<'_> {
         self.all(&format!("{SIGNALS} INDEXED BY alert_signals_active {filter}"), (source, limit), signal)
     }
 
-    /// Returns when the oldest signal that waits for an alert was received.
-    pub fn signal_waiting_since(&self) -> Result<Option<TimestampMs>> {
-        let sql = "SELECT min(time) FROM alert_signals INDEXED BY alert_signals_active WHERE active = 1 AND alert IS NULL";
-        Ok(self.one(sql, [], |row| row.get::<_, Option<TimestampMs>>(0))?.flatten())
-    }
 
     /// Returns the signals of an alert, newest first.
     pub fn signals_of_alert(&self, alert: &str) -> Result<Vec<StoredSignal>> {

@@ -7,7 +7,7 @@ use alphorn_model::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{from_json, to_json};
+use crate::sql::{from_json, to_json};
 use crate::{Reader, Result, index::Write};
 
 /// The pause between the further rounds of a check-in doubles up to this time.
@@ -154,33 +154,8 @@ impl Reader<'_> {
         self.all(sql, (open, before.0, limit), |row| from_json(row, 0))
     }
 
-    /// Like [`Reader::alerts`], for the alerts of one sender.
-    pub fn alerts_from(
-        &self,
-        sender: &str,
-        open: bool,
-        before: Position,
-        limit: usize,
-    ) -> Result<Vec<Alert>> {
-        let sql = "SELECT alert FROM alerts INDEXED BY alerts_by_sender WHERE sender = ?1 AND open = ?2 \
-                   AND pos < ?3 ORDER BY pos DESC LIMIT ?4";
-        self.all(sql, (sender, open, before.0, limit), |row| from_json(row, 0))
-    }
 
-    /// Returns at most `limit` open alerts to a person: unanswered ones first, then by severity and age.
-    pub fn open_alerts_to(&self, user: &str, limit: usize) -> Result<Vec<Alert>> {
-        let sql = "SELECT a.alert FROM alerts a INDEXED BY alerts_by_pos CROSS JOIN alert_recipients r \
-                   ON r.alert = a.id AND r.user = ?1 WHERE a.open = 1 \
-                   ORDER BY r.choice > 0, a.severity DESC, a.pos LIMIT ?2";
-        self.all(sql, (user, limit), |row| from_json(row, 0))
-    }
 
-    /// Returns the last `limit` alerts to a person, newest first.
-    pub fn recent_alerts_to(&self, user: &str, limit: usize) -> Result<Vec<Alert>> {
-        let sql = "SELECT a.alert FROM alert_recipients r INDEXED BY alert_recipients_by_user \
-                   CROSS JOIN alerts a ON a.id = r.alert WHERE r.user = ?1 ORDER BY r.pos DESC LIMIT ?2";
-        self.all(sql, (user, limit), |row| from_json(row, 0))
-    }
 }
 
 /// Stores an alert, and sets its timer.

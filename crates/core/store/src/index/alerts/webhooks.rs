@@ -7,7 +7,8 @@ use alphorn_model::{
 };
 use serde_json::{Value, json};
 
-use super::{from_json, state::Alert, to_json};
+use super::{state::Alert};
+use crate::sql::{from_json, to_json};
 use crate::{Reader, Result, index::Write};
 
 /// How long an event is tried.
@@ -34,22 +35,6 @@ pub struct StoredWebhook {
     pub expired: u64,
 }
 
-/// An event that has to be sent to a webhook.
-#[derive(Debug, Clone)]
-pub struct WebhookDelivery {
-    /// The position of the fact that caused it.
-    pub position: Position,
-    /// When it happened.
-    pub time: TimestampMs,
-    /// When it is tried next.
-    pub due: TimestampMs,
-    /// What happened.
-    pub event: WebhookEvent,
-    /// The id of the alert; empty for a test.
-    pub alert: String,
-    /// An object with what is specific to the event.
-    pub details: Value,
-}
 
 impl Reader<'_> {
     /// Returns all webhooks, ordered by id. Their number is limited where they are created.
@@ -70,26 +55,7 @@ impl Reader<'_> {
         )
     }
 
-    /// Returns a webhook by its id.
-    pub fn webhook(&self, id: &str) -> Result<Option<StoredWebhook>> {
-        Ok(self.webhooks()?.into_iter().find(|stored| stored.id == id))
-    }
 
-    /// Returns the next `limit` events for a webhook.
-    pub fn webhook_deliveries(&self, id: &str, limit: usize) -> Result<Vec<WebhookDelivery>> {
-        let sql = "SELECT pos, time, due, event, alert, details FROM webhook_deliveries \
-                   INDEXED BY webhook_deliveries_due WHERE webhook = ?1 ORDER BY due, pos LIMIT ?2";
-        self.all(sql, (id, limit), |row| {
-            Ok(WebhookDelivery {
-                position: Position(row.get(0)?),
-                time: row.get(1)?,
-                due: row.get(2)?,
-                event: from_json(row, 3)?,
-                alert: row.get(4)?,
-                details: from_json(row, 5)?,
-            })
-        })
-    }
 }
 
 /// Queues an event for the webhooks that want it.

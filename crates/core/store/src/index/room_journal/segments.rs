@@ -8,8 +8,6 @@ use crate::{Reader, Result};
 /// The most segments without a timestamp that are counted.
 const COUNT_MAX: u64 = 10_000;
 
-/// The most ranges of disposed entries of one chain.
-const GAPS_MAX: usize = 10_000;
 
 /// The end of the entries of one room, or of one uploader's files.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -90,11 +88,6 @@ impl Reader<'_> {
         Ok(found.unwrap_or_default())
     }
 
-    /// Returns the first and last number of each range of a chain's entries that were disposed of.
-    pub fn journal_gaps(&self, chain: &str) -> Result<Vec<(u64, u64)>> {
-        let sql = "SELECT first, last FROM journal_gaps WHERE chain = ?1 ORDER BY first LIMIT ?2";
-        self.all(sql, (chain, GAPS_MAX), |row| row.try_into())
-    }
 
     /// Returns the number of the chain's first entry in the last kept segment that starts before a time.
     pub fn journal_part_before(&self, chain: &str, time: TimestampMs) -> Result<Option<u64>> {
@@ -112,10 +105,6 @@ impl Reader<'_> {
         self.one(sql, (chain, bounded(entry)), |row| row.get(0))
     }
 
-    /// Returns the segment that has a file, by its media id.
-    pub fn journal_segment_of_file(&self, id: &str) -> Result<Option<u64>> {
-        self.one("SELECT segment FROM journal_files WHERE id = ?1", [id], |row| row.get(0))
-    }
 
     /// Returns the chains of a segment that is kept.
     pub fn journal_chains_of(&self, segment: u64) -> Result<Vec<String>> {
@@ -168,10 +157,4 @@ impl Reader<'_> {
         Ok(found.unwrap_or_default())
     }
 
-    /// Returns true if a hold names a person, or covers a room in which they have or had a membership.
-    pub fn is_uploader_held(&self, user: &str) -> Result<bool> {
-        let sql = "SELECT 1 FROM members m INDEXED BY members_by_user CROSS JOIN held_rooms r ON r.room = m.room \
-                   WHERE m.user = ?1 LIMIT 1";
-        Ok(self.is_person_held(user)? || self.one(sql, [user], |_| Ok(()))?.is_some())
-    }
 }

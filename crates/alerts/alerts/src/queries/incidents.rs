@@ -1,0 +1,30 @@
+//! Queries about incidents.
+
+
+use alphorn_model::incident::{Entry, IncidentTemplate};
+use alphorn_store::{Result};
+use alphorn_store::sql::{from_json};
+
+
+#[easy_ext::ext(IncidentQueries)]
+pub(crate) impl Reader<'_> {
+    /// Returns all templates of incidents, ordered by id. Their number is limited where they are created.
+    fn incident_templates(&self) -> Result<Vec<(String, IncidentTemplate)>> {
+        self.all("SELECT id, content FROM incident_templates ORDER BY id", [], |row| {
+            Ok((row.get(0)?, from_json(row, 1)?))
+        })
+    }
+
+    /// Returns the entry that a person added with a transaction id.
+    fn incident_entry(&self, id: &str, author: &str, transaction: &str) -> Result<Option<Entry>> {
+        let sql = "SELECT content FROM incident_entries INDEXED BY incident_entries_by_author \
+                   WHERE incident = ?1 AND author = ?2 AND txn = ?3";
+        self.one(sql, (id, author, transaction), |row| from_json(row, 0))
+    }
+
+    /// Counts the entries of one person. Those that follow from answers have an empty author.
+    fn incident_entry_count(&self, id: &str, author: &str) -> Result<u32> {
+        let sql = "SELECT count(*) FROM incident_entries WHERE incident = ?1 AND author = ?2";
+        Ok(self.one(sql, (id, author), |row| row.get(0))?.unwrap_or(0))
+    }
+}
