@@ -6,7 +6,7 @@ import { Browser, Server } from "./harness.mjs";
 
 const folder = fileURLToPath(new URL("./tests/", import.meta.url));
 const words = process.argv.slice(2).filter((word) => word !== "--all");
-// These tests take 10 seconds or more each. With them, `./test` would exceed its 45 minutes on two cores.
+// Only `./test --all` runs these. Together they take too long for CI on two cores.
 const SLOWEST = [
     "a device whose clock is an hour fast",
     "a full device loses neither",
@@ -77,9 +77,7 @@ const skipsSlowest = process.argv.length === 2;
 const files = readdirSync(folder)
     .filter((name) => name.endsWith(".mjs"))
     .sort();
-// On a busy machine a browser can be too slow, so each test may run twice. The output says so. E2E_CHANCES=1 saves time.
-const CHANCES = Number(process.env.E2E_CHANCES ?? 2);
-const counts = { passed: 0, unsteady: 0, failed: 0 };
+let passed = 0;
 const failures = [];
 
 for (const file of files) {
@@ -88,31 +86,19 @@ for (const file of files) {
         if (words.length > 0 && !words.some((word) => `${file} ${name}`.includes(word))) continue;
         if (skipsSlowest && SLOWEST.some((start) => name.startsWith(start))) continue;
         const title = `web::${file.replace(".mjs", "")}::${name.replace(/\W+/g, "_")}`;
-        const errors = [];
         const started = Date.now();
-        while (errors.length < CHANCES) {
-            // A second attempt has it too, so a test that is missing from the list is reported, but does not fail.
-            const serviceWorker =
-                errors.length > 0 || WITH_SERVICE_WORKER.some((start) => `${file} ${name}`.startsWith(start));
-            const error = await once(test, name, { shell: !needsFullBrowser, serviceWorker });
-            if (!error) break;
-            errors.push(error);
-            console.log(`${title}, attempt ${errors.length}: ${error.stack ?? error}`);
-        }
-        const outcome = errors.length === 0 ? "passed" : errors.length < CHANCES ? "unsteady" : "failed";
-        counts[outcome] += 1;
-        if (outcome === "failed") failures.push(title);
-        const took = `${((Date.now() - started) / 1000).toFixed(1)} s`;
-        const said = { passed: "ok", unsteady: "ok, at the second attempt", failed: "FAILED" };
-        console.log(`test ${title} ... ${said[outcome]} (${took})`);
+        const serviceWorker = WITH_SERVICE_WORKER.some((start) => `${file} ${name}`.startsWith(start));
+        const error = await once(test, name, { shell: !needsFullBrowser, serviceWorker });
+        if (error) {
+            failures.push(title);
+            console.log(`${title}: ${error.stack ?? error}`);
+        } else passed += 1;
+        console.log(`test ${title} ... ${error ? "FAILED" : "ok"} (${((Date.now() - started) / 1000).toFixed(1)} s)`);
     }
 }
-const good = counts.passed + counts.unsteady;
 if (failures.length > 0) console.log(`\nfailures:\n${failures.map((title) => `    ${title}`).join("\n")}`);
-const result = failures.length === 0 && good > 0 ? "ok" : "FAILED";
-console.log(
-    `\ntest result: ${result}. ${good} passed; ${counts.failed} failed; ${counts.unsteady} needed a second attempt`,
-);
+const result = failures.length === 0 && passed > 0 ? "ok" : "FAILED";
+console.log(`\ntest result: ${result}. ${passed} passed; ${failures.length} failed`);
 process.exit(result === "ok" ? 0 : 1);
 
 /** Runs a test with its own server and browser. Returns the error, or null. */

@@ -3,8 +3,7 @@
 
 use alphorn_model::{OwnedEventId, Position};
 
-use super::{Write};
-use crate::sql::{to_json};
+use super::{Write, entered_rooms::to_json};
 use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// A place where a timeline lacks events.
