@@ -1,11 +1,13 @@
 //! Passes each command to its feature, with the configuration if it needs one.
 
 use alphorn_admin::cli as admin;
-use alphorn_alerts::cli::incident::{self, IncidentCommand};
+use alphorn_alerts::arguments::incident::IncidentCommand;
+use alphorn_alerts::cli::incident;
 use alphorn_alerts::cli::{alert, on_call};
 use alphorn_alerts::config::AlertsConfig;
 use alphorn_approvals::cli::{self as approvals, ApprovalsCommand};
-use alphorn_archive::cli::{ArchiveCommand, sealed_archive};
+use alphorn_archive::arguments::ArchiveCommand;
+use alphorn_archive::cli::sealed_archive;
 use alphorn_config::{Config, Environment, Loaded, Problems, outgoing};
 use alphorn_evidence::cli::{EvidenceCommand, EvidenceOptions};
 use alphorn_federation::cli::{self as federation, FederationCommand};

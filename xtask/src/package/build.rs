@@ -55,7 +55,7 @@ pub(super) fn build(checkout: &Checkout, profile: Profile) -> Result<Programs> {
             command.env("CARGO_ENCODED_RUSTFLAGS", map("--remap-path-prefix", "\u{1f}"));
             command.env("CFLAGS", map("-ffile-prefix-map", " "));
         }
-        run(command.args(["--", "-C", "strip=debuginfo"]).args(flags))?;
+        run(command.args(["--", "-C", "strip=symbols"]).args(flags))?;
         fs::read(&built).with_context(|| format!("cannot read {}", built.display()))
     };
     println!("package: building the program with its own C library");

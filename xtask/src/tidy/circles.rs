@@ -13,9 +13,7 @@ use self::imports::Imports;
 use super::Finding;
 
 /// The circles of folders that remain to be opened, each with one of its modules and its size. This list may only shrink.
-const KNOWN: [(&str, usize); 11] = [
-    ("crates/alphorn/src/client_address.rs", 3),
-    ("crates/alphorn/src/control_request.rs", 3),
+const KNOWN: [(&str, usize); 9] = [
     ("crates/core/domain/src/read.rs", 2),
     ("crates/core/engine/src/admin.rs", 2),
     ("crates/core/engine/src/budget.rs", 3),

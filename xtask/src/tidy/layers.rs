@@ -17,7 +17,18 @@ struct Layer {
 
 const MODEL: &str = "alphorn-model";
 /// What every feature can use. It reads and writes through the engine, and never appends to the log itself.
-const CORE: &[&str] = &[MODEL, "alphorn-config", "alphorn-domain", "alphorn-egress", "alphorn-engine", "alphorn-host", "alphorn-http", "alphorn-media", "alphorn-store", "alphorn-texts"];
+const CORE: &[&str] = &[
+    MODEL,
+    "alphorn-config",
+    "alphorn-domain",
+    "alphorn-egress",
+    "alphorn-engine",
+    "alphorn-host",
+    "alphorn-http",
+    "alphorn-media",
+    "alphorn-store",
+    "alphorn-texts",
+];
 const BELOW_ENGINE: &[&str] = &[MODEL, "alphorn-domain", "alphorn-log", "alphorn-store", "alphorn-media"];
 /// Stands for all packages in `crates`.
 const ALL: &[&str] = &["*"];
@@ -115,19 +126,42 @@ const LAYERS: &[Layer] = &[
         never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
     },
     Layer { package: "alphorn-texts", may_use: &[], never: &[RUNTIME, HTTP, DATABASE, BROKER] },
-    Layer { package: "alphorn-config", may_use: &[&[MODEL, "alphorn-egress"]], never: &[DATABASE, BROKER, CLIENT_API_TYPES] },
-    Layer { package: "alphorn-host", may_use: &[CORE, &["alphorn-log", "alphorn-cluster"]], never: &[DATABASE, BROKER, CLIENT_API_TYPES] },
-    Layer { package: "alphorn-object-storage", may_use: &[&[MODEL, "alphorn-config", "alphorn-egress"]], never: &[DATABASE, BROKER, CLIENT_API_TYPES] },
-    Layer { package: "alphorn-web", may_use: &[&["alphorn-config"]], never: &[DATABASE, BROKER, RANDOMNESS, CLOCK, CLIENT_API_TYPES, ANY_ERROR] },
+    Layer {
+        package: "alphorn-config",
+        may_use: &[&[MODEL, "alphorn-egress"]],
+        never: &[DATABASE, BROKER, CLIENT_API_TYPES],
+    },
+    Layer {
+        package: "alphorn-host",
+        may_use: &[CORE, &["alphorn-log", "alphorn-cluster"]],
+        never: &[DATABASE, BROKER, CLIENT_API_TYPES],
+    },
+    Layer {
+        package: "alphorn-object-storage",
+        may_use: &[&[MODEL, "alphorn-config", "alphorn-egress"]],
+        never: &[DATABASE, BROKER, CLIENT_API_TYPES],
+    },
+    Layer {
+        package: "alphorn-web",
+        may_use: &[&["alphorn-config"]],
+        never: &[DATABASE, BROKER, RANDOMNESS, CLOCK, CLIENT_API_TYPES, ANY_ERROR],
+    },
     feature("alphorn-account-moves", &[CORE, &["alphorn-federation"]]),
     feature("alphorn-admin", &[CORE]),
     feature("alphorn-alerts", &[CORE, &["alphorn-mail", "alphorn-payloads"]]),
     feature("alphorn-approvals", &[CORE]),
     feature("alphorn-appservices", &[CORE]),
     feature("alphorn-archive", &[CORE, &["alphorn-archive-keys", "alphorn-archiver", "alphorn-cases"]]),
-    feature("alphorn-backup", &[CORE, &["alphorn-log", "alphorn-maintenance", "alphorn-object-storage", "alphorn-privacy"]]),
+    feature(
+        "alphorn-backup",
+        &[CORE, &["alphorn-log", "alphorn-maintenance", "alphorn-object-storage", "alphorn-privacy"]],
+    ),
     // A case file is a database of its own.
-    Layer { package: "alphorn-cases", may_use: &[CORE, &["alphorn-archive-keys", "alphorn-mail", "alphorn-room-journal-format"]], never: &[BROKER, CLIENT_API_TYPES] },
+    Layer {
+        package: "alphorn-cases",
+        may_use: &[CORE, &["alphorn-archive-keys", "alphorn-mail", "alphorn-room-journal-format"]],
+        never: &[BROKER, CLIENT_API_TYPES],
+    },
     feature("alphorn-client-account", &[CORE]),
     feature("alphorn-client-calls", &[CORE, &["alphorn-cluster", "alphorn-sfu", "alphorn-turn"]]),
     feature("alphorn-client-keys", &[CORE]),
@@ -136,18 +170,31 @@ const LAYERS: &[Layer] = &[
     feature("alphorn-client-sync", &[CORE]),
     feature("alphorn-directory", &[CORE]),
     feature("alphorn-evidence", &[CORE]),
-    feature("alphorn-federation", &[CORE, &["alphorn-client-keys", "alphorn-federation-rooms", "alphorn-federation-sender"]]),
+    feature(
+        "alphorn-federation",
+        &[CORE, &["alphorn-client-keys", "alphorn-federation-rooms", "alphorn-federation-sender"]],
+    ),
     feature("alphorn-federation-rooms", &[CORE]),
     feature("alphorn-federation-sender", &[CORE]),
     feature("alphorn-holds", &[CORE]),
     feature("alphorn-hooks", &[CORE, &["alphorn-payloads"]]),
     feature("alphorn-listener", &[CORE, &["alphorn-client-calls", "alphorn-federation"]]),
-    feature("alphorn-log-server", &[CORE, &["alphorn-cluster", "alphorn-listener", "alphorn-log", "alphorn-maintenance"]]),
+    feature(
+        "alphorn-log-server",
+        &[CORE, &["alphorn-cluster", "alphorn-listener", "alphorn-log", "alphorn-maintenance"]],
+    ),
     feature("alphorn-mail", &[CORE]),
     feature("alphorn-maintenance", &[CORE]),
     // It reads the databases of other homeservers.
-    Layer { package: "alphorn-migration", may_use: &[CORE, &["alphorn-cluster", "alphorn-log", "alphorn-maintenance"]], never: &[BROKER, CLIENT_API_TYPES] },
-    feature("alphorn-monitoring", &[CORE, &["alphorn-cluster", "alphorn-listener", "alphorn-log", "alphorn-log-server"]]),
+    Layer {
+        package: "alphorn-migration",
+        may_use: &[CORE, &["alphorn-cluster", "alphorn-log", "alphorn-maintenance"]],
+        never: &[BROKER, CLIENT_API_TYPES],
+    },
+    feature(
+        "alphorn-monitoring",
+        &[CORE, &["alphorn-cluster", "alphorn-listener", "alphorn-log", "alphorn-log-server"]],
+    ),
     feature("alphorn-privacy", &[CORE, &["alphorn-maintenance"]]),
     feature("alphorn-push", &[CORE, &["alphorn-log"]]),
     feature("alphorn-push-server", &[CORE, &["alphorn-log"]]),
@@ -156,7 +203,10 @@ const LAYERS: &[Layer] = &[
     feature("alphorn-setup", &[CORE, &["alphorn-admin", "alphorn-listener", "alphorn-web"]]),
     feature("alphorn-signin", &[CORE, &["alphorn-cluster", "alphorn-log"]]),
     feature("alphorn-threepids", &[CORE, &["alphorn-mail"]]),
-    feature("alphorn-upgrade", &[CORE, &["alphorn-admin", "alphorn-backup", "alphorn-cluster", "alphorn-log", "alphorn-log-server"]]),
+    feature(
+        "alphorn-upgrade",
+        &[CORE, &["alphorn-admin", "alphorn-backup", "alphorn-cluster", "alphorn-log", "alphorn-log-server"]],
+    ),
     Layer { package: "alphorn", may_use: &[ALL], never: &[] },
     Layer { package: "alphorn-nats-server", may_use: &[], never: &[RUNTIME, HTTP, ANY_ERROR] },
     Layer { package: "alphorn-tests", may_use: &[ALL, &["alphorn-nats-server"]], never: &[] },
@@ -189,9 +239,20 @@ impl Layer {
         let package = self.package;
         if LAYERS.iter().any(|layer| layer.package == listed) {
             // This also holds for tests. Otherwise, a change of a higher layer would rebuild them.
-            let is_tool = matches!(listed, "alphorn" | "alphorn-nats-server" | "alphorn-tests" | "alphorn-bench" | "alphorn-fuzz" | "xtask");
-            return (!self.may_use.iter().any(|group| group.contains(&listed) || (*group == ALL && !is_tool)))
-                .then(|| format!("`{package}` depends on `{listed}`, which is not listed for it"));
+            let is_tool = matches!(
+                listed,
+                "alphorn"
+                    | "alphorn-nats-server"
+                    | "alphorn-tests"
+                    | "alphorn-bench"
+                    | "alphorn-fuzz"
+                    | "xtask"
+            );
+            return (!self
+                .may_use
+                .iter()
+                .any(|group| group.contains(&listed) || (*group == ALL && !is_tool)))
+            .then(|| format!("`{package}` depends on `{listed}`, which is not listed for it"));
         }
         let forbidden = kind != Kind::Dev && self.never.iter().any(|group| group.contains(&listed));
         forbidden.then(|| format!("`{package}` depends on `{listed}`, which is not allowed in its layer"))

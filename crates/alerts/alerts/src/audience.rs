@@ -13,12 +13,12 @@ use alphorn_store::{Alert, Membership, Reader};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::queries::Queries as _;
 use crate::{
     duty::on_call,
     people::{is_active, is_active_account, is_member, profile_text},
     plan::check_line,
 };
-use crate::queries::Queries as _;
 
 /// Most recipients of one alert.
 pub(crate) const RECIPIENTS_MAX: usize = 20_000;

@@ -9,10 +9,10 @@ use alphorn_store::{Alert, Reader};
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::{people::Person, sites::SiteProgress};
 use crate::queries::Queries as _;
 use crate::queries::RecipientCount;
 use crate::queries::sites::SiteQueries as _;
+use crate::{people::Person, sites::SiteProgress};
 
 /// Most departments on a board.
 const DEPARTMENTS_MAX: usize = 100;

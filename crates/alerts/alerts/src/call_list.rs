@@ -12,6 +12,7 @@ use alphorn_store::{Reader, StoredSource};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::queries::Queries as _;
 use crate::{
     access::duty_officer_of,
     audience::resolve,
@@ -20,7 +21,6 @@ use crate::{
     schedule::{DAY_MS, periods_of},
     service::Settings,
 };
-use crate::queries::Queries as _;
 
 /// How far ahead shifts are listed.
 const AHEAD_MS: TimestampMs = 14 * DAY_MS;

@@ -6,11 +6,11 @@ use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::queries::Queries as _;
 use crate::{
     health::{CHANNELS, GATEWAYS_MAX, provider_states},
     service::{Alerts, Settings},
 };
-use crate::queries::Queries as _;
 
 const WAITING_MAX: usize = 50_000;
 const DAY_MS: TimestampMs = 24 * 3_600_000;

@@ -10,6 +10,7 @@ use alphorn_model::{
 };
 use alphorn_store::Reader;
 
+use crate::queries::Queries as _;
 use crate::{
     automatic::{NextRecord, advance, call_for_one, officer_targets, raising},
     follower::NextRound,
@@ -19,7 +20,6 @@ use crate::{
     sources::shorten,
     texts::{IncidentTexts, Texts},
 };
-use crate::queries::Queries as _;
 
 /// Most people in one alert to the officers.
 const PEOPLE_MAX: usize = 1_000;

@@ -13,6 +13,7 @@ use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::queries::Queries as _;
 use crate::{
     access::{Access, require},
     audience::{check_target, first_recipients},
@@ -20,7 +21,6 @@ use crate::{
     link::{ID_CHARS, short_hash},
     plan::{self, NOTE_CHARS_MAX, check_line},
 };
-use crate::queries::Queries as _;
 
 /// Most open alerts of one sender. Critical alerts are counted separately, so that others cannot block them.
 pub(crate) const OPEN_ALERTS_MAX: usize = 25;

@@ -13,9 +13,9 @@ use futures_util::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::cli::alert::AlertRequest;
-use crate::cli::incident::{CapRequest, IncidentRequest};
-use crate::cli::on_call::{RotaRequest, SourceRequest, WebhookRequest};
+use crate::arguments::alert::AlertRequest;
+use crate::arguments::incident::{CapRequest, IncidentRequest};
+use crate::arguments::on_call::{RotaRequest, SourceRequest, WebhookRequest};
 
 /// A request to the server.
 #[derive(Clone, Serialize, Deserialize)]

@@ -21,6 +21,7 @@ use alphorn_model::{
 use alphorn_store::{Alert, Delivery, Reader, recipient_handle};
 use serde_json::json;
 
+use crate::queries::Queries as _;
 use crate::{
     follower::NextRound,
     link::short_hash,
@@ -28,7 +29,6 @@ use crate::{
     people::address,
     service::Settings,
 };
-use crate::queries::Queries as _;
 
 pub(crate) use calls::make_calls;
 pub(crate) use chat::send_chat;

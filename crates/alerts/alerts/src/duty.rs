@@ -9,12 +9,12 @@ use alphorn_model::{
 };
 use alphorn_store::{Reader, StoredRota};
 
+use crate::queries::rotas::RotaQueries as _;
 use crate::{
     access::officers,
     people::is_active,
     schedule::{Shift, final_shifts},
 };
-use crate::queries::rotas::RotaQueries as _;
 
 /// Returns the final shifts of rules and overrides that need not be stored.
 pub(crate) fn shifts_with(

@@ -9,9 +9,11 @@ use alphorn_model::{
     fact::AlertProgressFact,
     secret,
 };
-use alphorn_store::{Reader};
+use alphorn_store::Reader;
 use serde_json::json;
 
+use crate::queries::ProviderHealth;
+use crate::queries::Queries as _;
 use crate::{
     access,
     provider::{Envelope, Provider, ProviderError, Route, with_timeout},
@@ -19,8 +21,6 @@ use crate::{
     service::{Alerts, Settings},
     texts::{DeliveryTexts, Texts},
 };
-use crate::queries::ProviderHealth;
-use crate::queries::Queries as _;
 
 /// The channels that have providers.
 pub(crate) const CHANNELS: [Channel; 3] = [Channel::Email, Channel::Sms, Channel::Voice];

@@ -2,10 +2,10 @@
 //! take the steps, send the messages and read the replies. `docs/alerts.md` describes what users see.
 
 mod access;
-mod queries;
 mod administrators;
 mod answers;
 mod api;
+pub mod arguments;
 mod audience;
 mod automatic;
 mod board;
@@ -35,6 +35,7 @@ mod preview;
 mod principal;
 mod provider;
 mod push;
+mod queries;
 mod reach;
 mod replies;
 mod report;

@@ -20,6 +20,7 @@ use base64::{Engine as _, engine::general_purpose::STANDARD};
 use http::{StatusCode, header};
 use sha2::{Digest as _, Sha256};
 
+use crate::queries::Queries as _;
 use crate::{
     access::unknown_alert,
     answers,
@@ -28,7 +29,6 @@ use crate::{
     service::Alerts,
     texts::Texts,
 };
-use crate::queries::Queries as _;
 
 const STYLE: &str = include_str!("link_page.css");
 

@@ -4,7 +4,7 @@ use alphorn_domain::{MemberDetails, NewRoom};
 use alphorn_engine::{ReadError, RoomCommand, member_details};
 use alphorn_model::{
     Aggregate, Fact, OwnedRoomId, OwnedUserId, Refusal, TimestampMs,
-    alert::{Language, Severity},
+    alert::Severity,
     fact::{Actor, AuditAction, IncidentFact},
     incident::{Entry, IncidentChange, IncidentTemplate, Opening, RoleTemplate},
     integration::SourceFormat,
@@ -132,7 +132,10 @@ impl Alerts {
         rota: Option<&str>,
     ) -> Result<(), Refusal> {
         let (language, now) = (self.settings.language, self.engine.now_ms());
-        let role = RoleTemplate { name: lead_name(language).to_owned(), rota: rota.map(str::to_owned) };
+        let role = RoleTemplate {
+            name: crate::texts::IncidentTexts::of(language).lead.to_owned(),
+            rota: rota.map(str::to_owned),
+        };
         let template = IncidentTemplate {
             name: title.to_owned(),
             severity: Severity::Urgent,
@@ -170,14 +173,5 @@ impl Alerts {
             self.alert_administrators(id, title, text).await?;
         }
         Ok(())
-    }
-}
-
-const fn lead_name(language: Language) -> &'static str {
-    match language {
-        Language::En => "Lead",
-        Language::De => "Leitung",
-        Language::Fr => "Direction",
-        Language::It => "Direzione",
     }
 }

@@ -13,8 +13,8 @@ use alphorn_store::{Account, Alert, Membership, Reader, Recipient};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::service::Settings;
 use crate::queries::Queries as _;
+use crate::service::Settings;
 
 /// Profile fields are cut to this length, because people can store long texts in them.
 const FIELD_CHARS_MAX: usize = 100;

@@ -133,3 +133,42 @@ pub(crate) fn fill(mut plan: Plan, values: &BTreeMap<String, String>) -> Result<
     }
     missing.map_or(Ok(plan), |name| Err(Refusal::missing_param(format!("the blank `{name}` has no value"))))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn plan(changes: &serde_json::Value) -> Plan {
+        let mut plan = serde_json::json!({
+            "severity": "urgent", "title": "Fire in {place}", "answers": ["Coming", "Cannot come"], "lifetime_seconds": 61,
+            "steps": [{ "audience": [Target::OnCall("ward".to_owned())], "wait_seconds": 60 }],
+        });
+        plan.as_object_mut().unwrap().extend(changes.as_object().unwrap().clone());
+        serde_json::from_value(plan).unwrap()
+    }
+
+    #[test]
+    fn a_plan_that_cannot_work_is_refused_with_the_cause() {
+        assert!(check(&plan(&serde_json::json!({}))).is_ok());
+        for (changes, cause) in [
+            (serde_json::json!({ "title": " " }), "the length of the title"),
+            (serde_json::json!({ "title": "Fire\nEverybody out" }), "control characters"),
+            (serde_json::json!({ "answers": ["Déjà là", "deja la "] }), "must differ"),
+            (serde_json::json!({ "answers": ["2"] }), "single digits"),
+            (serde_json::json!({ "needed": 0 }), "`needed`"),
+            (serde_json::json!({ "lifetime_seconds": 60 }), "`lifetime_seconds` must be 61"),
+            (serde_json::json!({ "check_in": true }), "three answers"),
+        ] {
+            let message = check(&plan(&changes)).unwrap_err().message;
+            assert!(message.contains(cause), "{changes}: {message}");
+        }
+    }
+
+    #[test]
+    fn a_value_is_not_searched_for_blanks() {
+        let template = || plan(&serde_json::json!({}));
+        let values = BTreeMap::from([("place".to_owned(), "{place} 3".to_owned())]);
+        assert_eq!(fill(template(), &values).unwrap().title, "Fire in {place} 3");
+        assert_eq!(fill(template(), &BTreeMap::new()).unwrap_err().message, "the blank `place` has no value");
+    }
+}

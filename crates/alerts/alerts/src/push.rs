@@ -16,16 +16,7 @@ impl Alerts {
     /// # Errors
     /// If nothing can be written now.
     pub async fn send_ring_test(&self, user: &str, language: Language) -> Result<(), Refusal> {
-        let body = match language {
-            Language::En => "Test: this device rings\nYou asked for this test. It needs no answer.",
-            Language::De => {
-                "Test: Dieses Gerät klingelt\nSie haben diesen Test ausgelöst. Eine Antwort ist nicht nötig."
-            }
-            Language::Fr => "Test\u{a0}: cet appareil sonne\nVous avez demandé ce test. Inutile de répondre.",
-            Language::It => {
-                "Test: questo dispositivo squilla\nHai richiesto tu questo test. Non serve rispondere."
-            }
-        };
+        let body = crate::texts::PhoneTexts::of(language).ring_test;
         let (service, name) = (self.user.clone(), user.to_owned());
         let found = self.read(move |reader| rooms::find(reader, &service, &name)).await?;
         let room = rooms::open(self, user, found).await?;

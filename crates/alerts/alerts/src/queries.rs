@@ -7,13 +7,11 @@ pub(crate) mod sites;
 pub(crate) mod sources;
 pub(crate) mod webhooks;
 
-
-use alphorn_model::{Position, TimestampMs};
 use alphorn_model::alert::{Channel, Contact, NEED_HELP, Plan, Stage};
-use alphorn_model::fact::{GatewayFailure};
-use alphorn_store::{Alert, Recipient, Result};
-use alphorn_store::sql::{from_json};
-
+use alphorn_model::fact::GatewayFailure;
+use alphorn_model::{Position, TimestampMs};
+use alphorn_store::sql::from_json;
+use alphorn_store::{Alert, Reader, Recipient, Result, day_before};
 
 /// A push gateway for which notifications wait.
 #[derive(Debug, Clone)]
@@ -104,13 +102,7 @@ pub(crate) impl Reader<'_> {
     }
 
     /// Like [`Reader::alerts`], for the alerts of one sender.
-    fn alerts_from(
-        &self,
-        sender: &str,
-        open: bool,
-        before: Position,
-        limit: usize,
-    ) -> Result<Vec<Alert>> {
+    fn alerts_from(&self, sender: &str, open: bool, before: Position, limit: usize) -> Result<Vec<Alert>> {
         let sql = "SELECT alert FROM alerts INDEXED BY alerts_by_sender WHERE sender = ?1 AND open = ?2 \
                    AND pos < ?3 ORDER BY pos DESC LIMIT ?4";
         self.all(sql, (sender, open, before.0, limit), |row| from_json(row, 0))
@@ -132,12 +124,7 @@ pub(crate) impl Reader<'_> {
     }
 
     /// Returns at most `limit` recipients of a check-in whose last answer is that they need help, ordered by user id.
-    fn recipients_needing_help(
-        &self,
-        check_in: &str,
-        after: &str,
-        limit: usize,
-    ) -> Result<Vec<Recipient>> {
+    fn recipients_needing_help(&self, check_in: &str, after: &str, limit: usize) -> Result<Vec<Recipient>> {
         let sql = "SELECT r.recipient FROM help_requests h CROSS JOIN alert_recipients r ON r.alert = h.alert \
                    AND r.user = h.user WHERE h.alert = ?1 AND h.user > ?2 AND r.choice = ?3 ORDER BY h.user LIMIT ?4";
         self.all(sql, (check_in, after, NEED_HELP, limit), |row| from_json(row, 0))
@@ -164,12 +151,7 @@ pub(crate) impl Reader<'_> {
     }
 
     /// Returns what is known about a provider.
-    fn provider_health(
-        &self,
-        channel: Channel,
-        provider: &str,
-        now: TimestampMs,
-    ) -> Result<ProviderHealth> {
+    fn provider_health(&self, channel: Channel, provider: &str, now: TimestampMs) -> Result<ProviderHealth> {
         let sql = "SELECT p.checked_at, p.failing_since, p.error, coalesce(sum(u.sent), 0), coalesce(sum(u.failed), 0) \
                    FROM alert_providers p LEFT JOIN alert_usage u ON u.channel = ?1 AND u.provider = ?2 \
                    AND u.hour >= ?3 WHERE p.channel = ?1 AND p.provider = ?2";

@@ -12,12 +12,12 @@ use alphorn_model::{
 };
 use alphorn_store::{Alert, Reader, Recipient};
 
+use crate::queries::Queries as _;
 use crate::{
     health::{CHANNELS, GATEWAYS_MAX, provider_states},
     people::address_or_cause,
     service::{Alerts, Settings},
 };
-use crate::queries::Queries as _;
 
 /// A gateway that fails for this many people counts as failing for all. One person's error may be that of their own pusher.
 const OUTAGES_MIN: u32 = 2;

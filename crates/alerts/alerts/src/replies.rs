@@ -13,6 +13,8 @@ use alphorn_store::{Alert, Reader, StoredEvent};
 use futures_util::future::join_all;
 use serde_json::{Value, json};
 
+use crate::queries::Queries as _;
+use crate::queries::Reply;
 use crate::{
     answers::{parse_choice, says_more, without_quotation},
     follower::NextRound,
@@ -21,8 +23,6 @@ use crate::{
     service::Alerts,
     texts::Texts,
 };
-use crate::queries::Queries as _;
-use crate::queries::Reply;
 
 /// Replies that are processed in one round.
 const REPLIES_MAX: usize = 100;

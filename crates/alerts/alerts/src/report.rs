@@ -7,12 +7,12 @@ use serde::Serialize;
 use serde_json::json;
 use time::OffsetDateTime;
 
+use crate::queries::Queries as _;
 use crate::{
     audience::{RECIPIENTS_MAX, STAGES},
     message::answer_text,
     people::Person,
 };
-use crate::queries::Queries as _;
 
 /// With the byte order mark, spreadsheets recognise UTF-8.
 const HEADER: &str = "\u{feff}alert,drill,raised_at,user_id,name,department,deputy_of,stage,reached_at,answer,\

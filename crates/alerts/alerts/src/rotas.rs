@@ -19,6 +19,7 @@ use alphorn_store::{Reader, StoredRota};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use crate::queries::rotas::RotaQueries as _;
 use crate::{
     commands::conflict,
     people::is_active,
@@ -26,7 +27,6 @@ use crate::{
     schedule::{DAY_MS, Shift, Zone, periods_of},
     texts::Texts,
 };
-use crate::queries::rotas::RotaQueries as _;
 
 pub use overrides::{NewOverride, add_override, remove_override};
 pub use rules::{delete, save};

@@ -231,3 +231,39 @@ pub(crate) fn periods_of(shifts: &[Shift], user: &str) -> Vec<Period> {
     }
     own.into_iter().map(|shift| shift.period).collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn in_zurich(time: &str) -> String {
+        format_utc(Zone::named("Europe/Zurich").unwrap().parse(time).unwrap(), "%H:%M")
+    }
+
+    #[test]
+    fn a_time_that_clocks_skip_is_the_moment_of_the_change() {
+        assert_eq!(
+            ["2027-03-28T01:30", "2027-03-28T02:30", "2027-03-28T03:30"].map(in_zurich),
+            ["00:30", "01:00", "01:30"]
+        );
+    }
+
+    #[test]
+    fn a_time_that_clocks_show_twice_is_the_first() {
+        assert_eq!(["2027-10-31T02:30", "2027-10-31T02:30+01:00"].map(in_zurich), ["00:30", "01:30"]);
+    }
+
+    #[test]
+    fn days_times_and_zones_have_one_spelling() {
+        assert!(parse_day("2028-02-29").is_ok() && parse_time("08:00").is_ok());
+        for day in ["2027-02-29", "20270104", "1999-12-31", "2027-01-04T08:00"] {
+            assert!(parse_day(day).is_err(), "{day}");
+        }
+        for time in ["8:00", "24:00", "08:00:00"] {
+            assert!(parse_time(time).is_err(), "{time}");
+        }
+        for zone in ["europe/zurich", "Factory", ""] {
+            assert!(Zone::named(zone).is_err(), "{zone}");
+        }
+    }
+}

@@ -18,6 +18,7 @@ use axum::{
 };
 use http::header;
 
+use crate::queries::Queries as _;
 use crate::{
     health::warn_officers,
     link::{ID_CHARS, token_hash},
@@ -26,7 +27,6 @@ use crate::{
     sms_report::SmsReport,
     texts::{DeliveryTexts, PhoneTexts, Texts},
 };
-use crate::queries::Queries as _;
 
 pub(crate) const PATH: &str = "/_alphorn/v1/alerts/channels/sms/callback";
 

@@ -11,6 +11,7 @@ use alphorn_model::{
 };
 use alphorn_store::{Alert, Reader, Recipient};
 
+use crate::queries::Queries as _;
 use crate::{
     answers::{self, take_named_answers},
     link::{self, short_hash},
@@ -20,7 +21,6 @@ use crate::{
     sms_report::SmsReply,
     texts::{DeliveryTexts, Texts},
 };
-use crate::queries::Queries as _;
 
 /// The digits of a code, with that of the answer.
 const CODE_DIGITS: usize = 7;

@@ -7,13 +7,13 @@ use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, fact::WebhookFact, in
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::queries::webhooks::WebhookQueries as _;
 use crate::{
     access::require,
     commands::{audit, conflict},
     plan::{check_id, check_line, check_range},
     principal::Principal,
 };
-use crate::queries::webhooks::WebhookQueries as _;
 
 const WEBHOOKS_MAX: usize = 10;
 

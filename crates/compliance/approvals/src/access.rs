@@ -2,14 +2,14 @@
 
 use alphorn_engine::ReadError;
 use alphorn_model::{ErrorCode, Refusal, TimestampMs};
-use alphorn_store::{Reader};
+use alphorn_store::Reader;
 
+use crate::queries::Queries as _;
+use crate::queries::StoredApproval;
 use crate::{
     jws::{decode, sha256},
     policy::{OFFICERS, OfficerList, Policy, key_of},
 };
-use crate::queries::Queries as _;
-use crate::queries::StoredApproval;
 
 /// Policies contain the hashes of tokens, so shorter ones could be guessed.
 const TOKEN_CHARS_MIN: usize = 32;

@@ -7,6 +7,7 @@ use alphorn_model::{
     fact::{Actor, AdministrationFact, ApprovalFact, AuditAction},
 };
 
+use crate::queries::Queries as _;
 use crate::{
     access::{is_active, require},
     context::{Context, Facts, conflict},
@@ -15,7 +16,6 @@ use crate::{
     notices::Notice,
     policy::{Identity, OFFICERS, OfficerList, Policy, check_officer, check_two_officers, key_of},
 };
-use crate::queries::Queries as _;
 
 const DOCUMENTS_MAX: usize = 100;
 

@@ -4,13 +4,13 @@ use alphorn_engine::{ReadError, key_chain, master_key};
 use alphorn_model::{Fact, approval::Jws, fact::ApprovalFact};
 use alphorn_store::Reader;
 
+use crate::queries::Queries as _;
 use crate::{
     access::{is_active, require},
     context::{Context, Facts, conflict},
     jws::{ensure, only_signature, signer},
     policy::{Identity, check_confirmation},
 };
-use crate::queries::Queries as _;
 
 /// Limits each signed statement, and with it the size of a proof.
 const PART_BYTES_MAX: usize = 4 << 10;

@@ -3,7 +3,6 @@
 //! `docs/approval-proofs.md` defines the format.
 
 mod access;
-mod queries;
 mod api;
 pub mod cli;
 mod context;
@@ -13,6 +12,7 @@ mod keys;
 mod notices;
 mod policy;
 mod proof;
+mod queries;
 mod requests;
 mod tally;
 

@@ -184,3 +184,46 @@ impl TrustedPolicy {
         })
     }
 }
+
+#[cfg(test)]
+impl TrustedPolicy {
+    /// Two of three doctors, and one of two pharmacists.
+    pub(crate) fn example(in_sequence: bool) -> Self {
+        let rules = serde_json::json!({
+            "id": "drugs", "version": 1, "name": "Drugs", "in_sequence": in_sequence, "lifetime_seconds": 60,
+            "requesters": [], "systems": [], "keys": [],
+            "groups": [
+                { "name": "Doctors", "needed": 2, "members": ["anna", "ben", "carla"] },
+                { "name": "Pharmacy", "needed": 1, "members": ["dora", "emil"] },
+            ],
+        });
+        Self { rules: serde_json::from_value(rules).unwrap(), hash: String::new(), keys: Vec::new() }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_policy_that_could_not_be_met_or_lets_one_person_count_twice_is_refused() {
+        let flaw = |change: fn(&mut Policy)| {
+            let mut policy = TrustedPolicy::example(false).rules;
+            change(&mut policy);
+            policy.check(&[]).unwrap_err().0
+        };
+        assert_eq!(flaw(|_| ()), "each person needs a confirmed key");
+        assert!(flaw(|policy| policy.groups[0].needed = 0).starts_with("a group needs"));
+        assert!(flaw(|policy| policy.groups[0].needed = 4).starts_with("a group needs"));
+        assert!(flaw(|policy| policy.groups[1].members.push("anna".to_owned())).contains("only one group"));
+        assert!(flaw(|policy| policy.name.push('\u{202e}')).contains("visible characters"));
+        assert!(flaw(|policy| policy.lifetime_seconds = LIFETIME_SECONDS_MAX + 1).contains("90 days"));
+    }
+
+    #[test]
+    fn two_accounts_with_one_key_are_one_person() {
+        let person = |user: &str, key: &str| Identity { user_id: user.to_owned(), key: key.to_owned() };
+        assert!(check_distinct(&[person("anna", "a"), person("ben", "b")]).is_ok());
+        assert!(check_distinct(&[person("anna", "a"), person("ben", "a")]).is_err());
+    }
+}

@@ -1,12 +1,9 @@
 //! The queries that only this package needs. The store defines the tables, and derives them from the log.
 
-
-
-use alphorn_model::{TimestampMs};
+use alphorn_model::TimestampMs;
 use alphorn_model::approval::{Jws, State, Submission};
-use alphorn_store::{Result};
-use alphorn_store::sql::{from_json};
-
+use alphorn_store::sql::from_json;
+use alphorn_store::{Reader, Result};
 
 /// A policy, or the list of key officers.
 #[derive(Debug, Default)]

@@ -10,6 +10,7 @@ use alphorn_store::Membership;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::queries::Queries as _;
 use crate::{
     access::{is_active, require},
     context::{Context, Facts, conflict},
@@ -20,7 +21,6 @@ use crate::{
     proof::{FORMAT, Proof},
     tally::{Decision, Request, Tally, text_hash},
 };
-use crate::queries::Queries as _;
 
 /// How far the time in a signed statement can differ from that of the server.
 const CLOCK_TOLERANCE_MS: u64 = 5 * 60_000;

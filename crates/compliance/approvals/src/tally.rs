@@ -149,3 +149,52 @@ impl<'a> Tally<'a> {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn tally<'a>(policy: &'a TrustedPolicy, requester: &str, approvers: &[&str]) -> Tally<'a> {
+        let request = Request {
+            id: String::new(),
+            policy_sha256: String::new(),
+            text_sha256: String::new(),
+            requester: Some(requester.to_owned()),
+            system: None,
+            created_at: 0,
+            expires_at: 1,
+        };
+        let mut tally = Tally { policy, request, hash: String::new(), votes: Vec::new(), is_declined: false };
+        for user in approvers.iter().map(ToString::to_string) {
+            let group = tally.check_turn(&user).unwrap();
+            tally.votes.push(Vote { user, group, signature: String::new() });
+        }
+        tally
+    }
+
+    #[test]
+    fn the_turn_follows_the_groups() {
+        let cases: [(bool, &str, &[&str], &[&str]); 7] = [
+            (false, "zoe", &[], &["anna", "ben", "carla", "dora", "emil"]),
+            (false, "anna", &["dora"], &["ben", "carla"]),
+            (true, "zoe", &[], &["anna", "ben", "carla"]),
+            (true, "zoe", &["ben"], &["anna", "carla"]),
+            (true, "zoe", &["ben", "anna"], &["dora", "emil"]),
+            (true, "dora", &["ben", "anna"], &["emil"]),
+            (true, "zoe", &["ben", "anna", "emil"], &[]),
+        ];
+        for (in_sequence, requester, approvers, turn) in cases {
+            let policy = TrustedPolicy::example(in_sequence);
+            let tally = tally(&policy, requester, approvers);
+            assert_eq!(tally.turn(), turn, "after {approvers:?}");
+            assert_eq!(tally.state(), if turn.is_empty() { State::Approved } else { State::Open });
+        }
+    }
+
+    #[test]
+    fn nobody_decides_after_a_refusal() {
+        let policy = TrustedPolicy::example(false);
+        let declined = Tally { is_declined: true, ..tally(&policy, "zoe", &["anna"]) };
+        assert_eq!((declined.turn().len(), declined.state()), (0, State::Declined));
+    }
+}

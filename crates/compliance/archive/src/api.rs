@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use alphorn_archive_keys::protocol;
 use alphorn_engine::Engine;
-use alphorn_http::{ApiBuilder, ApiError, App, Path, PersonClient, Result, openapi::Empty};
+use alphorn_http::{Admit, Admitted, ApiBuilder, ApiError, App, Client, Path, Result, openapi::Empty};
 use alphorn_media::MediaRepository;
 use alphorn_model::{Refusal, compliance::ComplianceRoles, fact::Actor};
 use axum::{Extension, Router, extract::FromRequestParts, routing::post};
@@ -53,11 +53,9 @@ struct Person {
     roles: ComplianceRoles,
 }
 
-impl FromRequestParts<App> for Person {
-    type Rejection = ApiError;
-
-    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
-        let PersonClient(client) = PersonClient::from_request_parts(parts, app).await?;
+impl Admit for Person {
+    async fn admit(client: Client, parts: &Parts, app: &App) -> Result<Self> {
+        client.require_person()?;
         app.limit_compliance_request(&client, parts.method == Method::GET)?;
         let roles = app.roles_of(&client).await?;
         Ok(Self { engine: app.engine().clone(), actor: client.actor(), roles })
@@ -75,7 +73,8 @@ impl FromRequestParts<App> for Visitor {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
-        let PersonClient(client) = PersonClient::from_request_parts(parts, app).await?;
+        let client = Client::from_request_parts(parts, app).await?;
+        client.require_person()?;
         let Path(room_id) = Path::<String>::from_request_parts(parts, app).await?;
         app.limit_compliance_request(&client, true)?;
         Ok(Self { engine: app.engine().clone(), user: client.user.to_string(), room_id })
@@ -89,7 +88,7 @@ struct NewProof {
     proof: String,
 }
 
-async fn status(person: Person, _: Empty, _: Empty) -> Result<ArchiveStatus> {
+async fn status(Admitted(person, ()): Admitted<Person>, _: Empty, _: Empty) -> Result<ArchiveStatus> {
     if !(person.roles.records_manager || person.roles.auditor) {
         return Err(Refusal::forbidden("only records managers and auditors can see the archive").into());
     }
@@ -102,7 +101,7 @@ async fn earlier_messages(visitor: Visitor, _: Empty, _: Empty) -> Result<Earlie
     Ok(engine.read(move |reader| earlier::of_member(reader, &room_id, &user, now)).await?)
 }
 
-async fn record_proof(person: Person, _: Empty, body: NewProof) -> Result<Empty> {
+async fn record_proof(Admitted(person, ()): Admitted<Person>, _: Empty, body: NewProof) -> Result<Empty> {
     if !person.roles.records_manager {
         return Err(Refusal::forbidden("only records managers can do this").into());
     }

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::Installation;
-use crate::cli::ArchiveRequest;
+use crate::arguments::ArchiveRequest;
 
 /// A request to the server.
 #[derive(Clone, Serialize, Deserialize)]

@@ -3,8 +3,8 @@
 use alphorn_engine::Engine;
 use alphorn_model::{Position, Refusal, TimestampMs};
 
-use crate::status::is_archiver_silent;
 use crate::queries::Queries as _;
+use crate::status::is_archiver_silent;
 
 /// The figures of all classes together. All are zero if no archive is installed.
 #[derive(Debug, Clone, Copy, Default)]

@@ -13,6 +13,7 @@ use tokio::{
     time::sleep,
 };
 
+use crate::queries::Queries as _;
 use crate::{
     completeness::{Findings, examine},
     earlier, find_archive,
@@ -21,7 +22,6 @@ use crate::{
     shares::share_status,
     status::is_archiver_silent,
 };
-use crate::queries::Queries as _;
 
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 

@@ -3,7 +3,7 @@
 //! in its rooms.
 
 mod api;
-mod queries;
+pub mod arguments;
 pub mod cli;
 mod completeness;
 pub mod control;
@@ -14,6 +14,7 @@ mod figures;
 mod follower;
 mod install;
 mod notices;
+mod queries;
 mod replacement;
 mod review;
 mod shares;

@@ -1,11 +1,8 @@
 //! The queries that only this package needs. The store defines the tables, and derives them from the log.
 
-
-
+use alphorn_model::fact::KeyGap;
 use alphorn_model::{Position, Seq, TimestampMs};
-use alphorn_model::fact::{KeyGap};
-use alphorn_store::{Result};
-
+use alphorn_store::{Reader, Result};
 
 #[easy_ext::ext(Queries)]
 pub(crate) impl Reader<'_> {
@@ -48,13 +45,7 @@ pub(crate) impl Reader<'_> {
     }
 
     /// Returns the first `limit` earlier messages of a session that lack a key, from an index on.
-    fn earlier_gaps(
-        &self,
-        room_id: &str,
-        session: &str,
-        index: u32,
-        limit: usize,
-    ) -> Result<Vec<Position>> {
+    fn earlier_gaps(&self, room_id: &str, session: &str, index: u32, limit: usize) -> Result<Vec<Position>> {
         self.all(
             "SELECT pos FROM archive_earlier_gaps WHERE room = ?1 AND session = ?2 AND message_index >= ?3 \
              ORDER BY message_index, pos LIMIT ?4",

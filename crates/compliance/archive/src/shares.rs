@@ -10,8 +10,8 @@ use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::{conflict, require_archive};
 use crate::queries::Queries as _;
+use crate::{conflict, require_archive};
 
 const DAY_MS: TimestampMs = 24 * 3_600_000;
 

@@ -8,6 +8,7 @@ use alphorn_store::{ARCHIVE_BACKUP_VERSION, Reader};
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::queries::Queries as _;
 use crate::{
     SILENCE_MS,
     completeness::{Origin, original_event},
@@ -16,7 +17,6 @@ use crate::{
     review::{SupervisionStatus, supervision_status},
     shares::{ShareStatus, share_status},
 };
-use crate::queries::Queries as _;
 
 /// The latest messages without a key that are listed.
 const GAPS_LISTED_MAX: usize = 500;

@@ -8,15 +8,15 @@ mod queries;
 use std::sync::Arc;
 
 use alphorn_http::{
-    ApiBuilder, ApiError, App, Path, PersonClient, Result, download_response, openapi::Empty,
+    Admit, Admitted, ApiBuilder, App, Client, Result, download_response, openapi::Empty, service,
 };
-use alphorn_model::{Refusal, approval::Jws};
+use alphorn_model::approval::Jws;
 use alphorn_room_journal_format::Source;
-use axum::{Extension, Router, body::Body, extract::FromRequestParts, response::Response, routing::get};
+use axum::{Extension, Router, body::Body, response::Response, routing::get};
 use futures_util::stream;
 use http::{Method, request::Parts};
 use schemars::JsonSchema;
-use serde::{Deserialize, de::DeserializeOwned};
+use serde::Deserialize;
 use tokio::sync::Semaphore;
 
 use crate::statements::Trust;
@@ -56,24 +56,20 @@ pub fn routes(journal: Arc<dyn Source>) -> Router<App> {
 }
 
 /// A person who is signed in, and the parameters of the path.
-struct Person<P = ()>(Principal, P);
+type Person<P = ()> = Admitted<Principal, P>;
 
-impl<P: DeserializeOwned + Send> FromRequestParts<App> for Person<P> {
-    type Rejection = ApiError;
-
-    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
-        let PersonClient(client) = PersonClient::from_request_parts(parts, app).await?;
-        let Path(path) = Path::from_request_parts(parts, app).await?;
+impl Admit for Principal {
+    async fn admit(client: Client, parts: &Parts, app: &App) -> Result<Self> {
+        client.require_person()?;
         // A download writes to the audit log.
         let is_query = parts.method == Method::GET && !parts.uri.path().ends_with("/bundle");
         app.limit_compliance_request(&client, is_query)?;
-        let principal = Principal {
+        Ok(Self {
             engine: app.engine().clone(),
-            services: parts.extensions.get::<Services>().cloned().ok_or_else(Refusal::internal)?,
+            services: service(parts)?,
             user: client.user.to_string(),
             actor: client.actor(),
-        };
-        Ok(Self(principal, path))
+        })
     }
 }
 
@@ -84,32 +80,32 @@ struct Paging {
     from: Option<u64>,
 }
 
-async fn rooms(Person(caller, ()): Person, _: Empty, _: Empty) -> Result<RoomList> {
+async fn rooms(Admitted(caller, ()): Person, _: Empty, _: Empty) -> Result<RoomList> {
     Ok(caller.rooms().await?)
 }
 
-async fn trust(Person(caller, ()): Person, _: Empty, _: Empty) -> Result<Trust> {
+async fn trust(Admitted(caller, ()): Person, _: Empty, _: Empty) -> Result<Trust> {
     Ok(caller.trust().await?)
 }
 
-async fn list(Person(caller, ()): Person, paging: Paging, _: Empty) -> Result<CaseList> {
+async fn list(Admitted(caller, ()): Person, paging: Paging, _: Empty) -> Result<CaseList> {
     Ok(caller.list(paging.from).await?)
 }
 
-async fn request(Person(caller, id): Person<String>, _: Empty, request: Jws) -> Result<Empty> {
+async fn request(Admitted(caller, id): Person<String>, _: Empty, request: Jws) -> Result<Empty> {
     Ok(caller.request(id, request).await.map(|()| Empty {})?)
 }
 
-async fn decide(Person(caller, id): Person<String>, _: Empty, decision: Jws) -> Result<Empty> {
+async fn decide(Admitted(caller, id): Person<String>, _: Empty, decision: Jws) -> Result<Empty> {
     Ok(caller.decide(id, decision).await.map(|()| Empty {})?)
 }
 
-async fn close(Person(caller, id): Person<String>, _: Empty, _: Empty) -> Result<Empty> {
+async fn close(Admitted(caller, id): Person<String>, _: Empty, _: Empty) -> Result<Empty> {
     Ok(caller.close(id).await.map(|()| Empty {})?)
 }
 
 /// An error aborts the response.
-async fn download(Person(caller, id): Person<String>) -> Result<Response> {
+async fn download(Admitted(caller, id): Person<String>) -> Result<Response> {
     let parts = stream::unfold(Box::pin(caller.download(id)).await?, |mut parts| async move {
         parts.recv().await.map(|part| (part, parts))
     });

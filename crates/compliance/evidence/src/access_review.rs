@@ -15,11 +15,11 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
+use crate::queries::Queries as _;
 use crate::{
     quarter::{DAY_MS, Quarter},
     service::{Principal, Role, audit, conflict},
 };
-use crate::queries::Queries as _;
 
 /// Most holders of each kind of role who are read.
 const HOLDERS_MAX: usize = 5_000;

@@ -1,7 +1,9 @@
 //! The API under `/_alphorn/v1/evidence`. Routes and the OpenAPI document are built from the same table.
 
 use alphorn_engine::budget::{Caller, Subject};
-use alphorn_http::{ApiBuilder, ApiError, App, Path, PersonClient, Result, bearer_token, openapi::Empty};
+use alphorn_http::{
+    Admit, Admitted, ApiBuilder, ApiError, App, Client, Path, Result, bearer_token, openapi::Empty, service,
+};
 use alphorn_model::{
     ErrorCode, Refusal,
     evidence::{IncidentAssessment, SentReport},
@@ -10,7 +12,7 @@ use alphorn_model::{
 use axum::{Extension, Router, extract::FromRequestParts};
 use http::{Method, request::Parts};
 use schemars::JsonSchema;
-use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use serde::{Deserialize, Serialize};
 
 use crate::{
     access_review::{AccessReview, RoleDecisions},
@@ -71,20 +73,12 @@ fn add_deadlines(api: ApiBuilder) -> ApiBuilder {
         )
 }
 
-fn service(parts: &Parts) -> Result<Evidence> {
-    // `routes` adds a layer that sets it.
-    Ok(parts.extensions.get().cloned().ok_or_else(Refusal::internal)?)
-}
-
 /// A person who is signed in, and the parameters of the path.
-struct Person<P = ()>(Principal, P);
+type Person<P = ()> = Admitted<Principal, P>;
 
-impl<P: DeserializeOwned + Send> FromRequestParts<App> for Person<P> {
-    type Rejection = ApiError;
-
-    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
-        let PersonClient(client) = PersonClient::from_request_parts(parts, app).await?;
-        let Path(path) = Path::from_request_parts(parts, app).await?;
+impl Admit for Principal {
+    async fn admit(client: Client, parts: &Parts, app: &App) -> Result<Self> {
+        client.require_person()?;
         let is_query = parts.method == Method::GET;
         if !is_query {
             client.require_not_suspended()?;
@@ -93,7 +87,7 @@ impl<P: DeserializeOwned + Send> FromRequestParts<App> for Person<P> {
         let is_cheap =
             is_query && !["/quarters/", "/access-review"].iter().any(|part| parts.uri.path().contains(part));
         app.limit_compliance_request(&client, is_cheap)?;
-        Ok(Self(service(parts)?.principal(client.actor()), path))
+        Ok(service::<Evidence>(parts)?.principal(client.actor()))
     }
 }
 
@@ -107,7 +101,7 @@ impl FromRequestParts<App> for Watcher {
         let Path(source) = Path::<String>::from_request_parts(parts, app).await?;
         let token =
             bearer_token(parts).ok_or_else(|| Refusal::new(ErrorCode::MissingToken, "missing token"))?;
-        let service = service(parts)?;
+        let service: Evidence = service(parts)?;
         let (host, id) = (service.host.clone(), source.clone());
         app.engine().read(move |reader| host.check_watcher(reader, &id, &token)).await?;
         let subject = format!("{SOURCE_PREFIX}{source}");
@@ -145,17 +139,21 @@ fn quarter(text: &str) -> Result<Quarter> {
     Ok(text.parse::<Quarter>().map_err(Refusal::invalid_param)?)
 }
 
-async fn report(Person(caller, name): Person<String>, query: ReportQuery, _: Empty) -> Result<Report> {
+async fn report(Admitted(caller, name): Person<String>, query: ReportQuery, _: Empty) -> Result<Report> {
     Ok(caller.report(quarter(&name)?, query.framework).await?)
 }
 
-async fn export(Person(caller, name): Person<String>, _: Empty, body: ExportRequest) -> Result<SignedReport> {
+async fn export(
+    Admitted(caller, name): Person<String>,
+    _: Empty,
+    body: ExportRequest,
+) -> Result<SignedReport> {
     let file = caller.export(Some(quarter(&name)?), body.framework, body.format).await?;
     Ok(SignedReport { file, key: caller.service.host.public_key() })
 }
 
 async fn declare(
-    Person(caller, (name, id)): Person<(String, String)>,
+    Admitted(caller, (name, id)): Person<(String, String)>,
     _: Empty,
     body: Declaration,
 ) -> Result<Empty> {
@@ -167,33 +165,33 @@ async fn probes(Watcher(service, source): Watcher, _: Empty, report: ProbeReport
 }
 
 async fn security_log(
-    Person(caller, ()): Person,
+    Admitted(caller, ()): Person,
     query: SecurityLogQuery,
     _: Empty,
 ) -> Result<SecurityLogPage> {
     Ok(caller.security_log(query).await?)
 }
 
-async fn access_review(Person(caller, ()): Person, _: Empty, _: Empty) -> Result<AccessReview> {
+async fn access_review(Admitted(caller, ()): Person, _: Empty, _: Empty) -> Result<AccessReview> {
     Ok(caller.access_review().await?)
 }
 
-async fn decide_roles(Person(caller, ()): Person, _: Empty, body: RoleDecisions) -> Result<Empty> {
+async fn decide_roles(Admitted(caller, ()): Person, _: Empty, body: RoleDecisions) -> Result<Empty> {
     Ok(caller.decide_roles(body).await.map(|()| Empty {})?)
 }
 
-async fn deadlines(Person(caller, id): Person<String>, _: Empty, _: Empty) -> Result<IncidentDeadlines> {
+async fn deadlines(Admitted(caller, id): Person<String>, _: Empty, _: Empty) -> Result<IncidentDeadlines> {
     Ok(caller.deadlines(id).await?)
 }
 
-async fn assess(Person(caller, id): Person<String>, _: Empty, body: IncidentAssessment) -> Result<Empty> {
+async fn assess(Admitted(caller, id): Person<String>, _: Empty, body: IncidentAssessment) -> Result<Empty> {
     Ok(caller.assess(id, body).await.map(|()| Empty {})?)
 }
 
-async fn draft(Person(caller, id): Person<String>, query: DraftQuery, _: Empty) -> Result<Draft> {
+async fn draft(Admitted(caller, id): Person<String>, query: DraftQuery, _: Empty) -> Result<Draft> {
     Ok(caller.draft(id, query).await?)
 }
 
-async fn record(Person(caller, id): Person<String>, _: Empty, body: SentReport) -> Result<Empty> {
+async fn record(Admitted(caller, id): Person<String>, _: Empty, body: SentReport) -> Result<Empty> {
     Ok(caller.record_report(id, body).await.map(|()| Empty {})?)
 }

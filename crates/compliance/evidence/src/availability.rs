@@ -7,11 +7,11 @@ use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::queries::Queries as _;
 use crate::{
     quarter::{DAY_MS, HOUR_MS, MINUTE_MS},
     service::Evidence,
 };
-use crate::queries::Queries as _;
 
 /// The path of all endpoints.
 pub(crate) const BASE: &str = "/_alphorn/v1/evidence";

@@ -4,7 +4,6 @@
 //! The *recorder* runs in `alphorn watch` on another machine. Everything else runs in the server.
 
 mod access_review;
-mod queries;
 mod api;
 mod availability;
 pub mod cli;
@@ -12,6 +11,7 @@ pub mod config;
 mod deadlines;
 mod probes;
 mod quarter;
+mod queries;
 mod report;
 mod security_log;
 mod service;

@@ -1,10 +1,10 @@
 //! The queries that only this package needs. The store defines the tables, and derives them from the log.
 
-
-
-use alphorn_model::{TimestampMs};
-use alphorn_store::{Result};
-
+use alphorn_model::TimestampMs;
+use alphorn_model::evidence::ReviewedRole;
+use alphorn_store::IncidentReporting;
+use alphorn_store::sql::from_json;
+use alphorn_store::{Reader, Result};
 
 /// What a person has declared for a quarter.
 #[derive(Debug, Clone)]
@@ -14,6 +14,21 @@ pub(crate) struct StoredDeclaration {
     /// The user id.
     pub(crate) by: String,
     /// When it was declared.
+    pub(crate) time: TimestampMs,
+}
+
+/// The last decision about a role in an access review.
+#[derive(Debug, Clone)]
+pub(crate) struct AccessDecision {
+    /// The holder of the role.
+    pub(crate) user: String,
+    /// The role.
+    pub(crate) role: ReviewedRole,
+    /// Whether the person kept it.
+    pub(crate) is_kept: bool,
+    /// The administrator who decided.
+    pub(crate) by: String,
+    /// When they did.
     pub(crate) time: TimestampMs,
 }
 
@@ -47,5 +62,22 @@ pub(crate) impl Reader<'_> {
     fn first_security_entry(&self, from: TimestampMs) -> Result<Option<u64>> {
         let sql = "SELECT entry FROM security_log WHERE time >= ?1 ORDER BY time, entry LIMIT 1";
         self.one(sql, [from], |row| row.get(0))
+    }
+
+    /// Returns at most `limit` decisions of an access review, by the holders of the roles.
+    fn access_decisions(&self, quarter: &str, limit: usize) -> Result<Vec<AccessDecision>> {
+        let sql = "SELECT user, role, kept, decided_by, time FROM access_decisions WHERE quarter = ?1 \
+                   ORDER BY user, role LIMIT ?2";
+        self.all(sql, (quarter, limit), |row| {
+            let (user, role) = (row.get(0)?, from_json(row, 1)?);
+            Ok(AccessDecision { user, role, is_kept: row.get(2)?, by: row.get(3)?, time: row.get(4)? })
+        })
+    }
+
+    /// Returns at most `limit` incidents after `incident`, in alphabetical order, for which a report has not been sent.
+    fn open_incident_reporting(&self, incident: &str, limit: usize) -> Result<Vec<IncidentReporting>> {
+        let sql = "SELECT content FROM incident_reporting INDEXED BY incident_reporting_open \
+                   WHERE open = 1 AND incident > ?1 ORDER BY incident LIMIT ?2";
+        self.all(sql, (incident, limit), |row| from_json(row, 0))
     }
 }

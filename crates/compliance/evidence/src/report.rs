@@ -16,12 +16,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use self::line::{Line, Period};
+use crate::queries::Queries as _;
 use crate::{
     quarter::Quarter,
     security_log::{Forwarding, forwarding},
     service::{Principal, Role, audit, check_text},
 };
-use crate::queries::Queries as _;
 
 pub use mappings::Framework;
 

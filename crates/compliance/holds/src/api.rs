@@ -5,13 +5,13 @@ mod downloads;
 
 use std::sync::Arc;
 
-use alphorn_http::{ApiBuilder, ApiError, App, Path, PersonClient, Result, openapi::Empty};
+use alphorn_http::{Admit, Admitted, ApiBuilder, App, Client, Result, openapi::Empty};
 use alphorn_media::MediaRepository;
 use alphorn_model::compliance::{ComplianceChange, ComplianceRoles, Hold};
-use axum::{Extension, Router, extract::FromRequestParts};
+use axum::{Extension, Router};
 use http::{Method, request::Parts};
 use schemars::JsonSchema;
-use serde::{Deserialize, de::DeserializeOwned};
+use serde::Deserialize;
 
 use crate::{
     ChangeResult, ClassList, DisposalStatus, HoldList, HoldStatus, Preview, Principal, ProposalList,
@@ -118,20 +118,17 @@ fn add_changes(api: ApiBuilder) -> ApiBuilder {
 }
 
 /// A person who is signed in, and the parameters of the path.
-struct Person<P = ()>(Principal, P);
+type Person<P = ()> = Admitted<Principal, P>;
 
-impl<P: DeserializeOwned + Send> FromRequestParts<App> for Person<P> {
-    type Rejection = ApiError;
-
-    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
-        let PersonClient(client) = PersonClient::from_request_parts(parts, app).await?;
-        let Path(path) = Path::from_request_parts(parts, app).await?;
+impl Admit for Principal {
+    async fn admit(client: Client, parts: &Parts, app: &App) -> Result<Self> {
+        client.require_person()?;
         let is_query = parts.method == Method::GET;
         if !is_query {
             client.require_not_suspended()?;
         }
         app.limit_compliance_request(&client, is_query)?;
-        Ok(Self(Principal::new(app.engine().clone(), client.actor()), path))
+        Ok(Self::new(app.engine().clone(), client.actor()))
     }
 }
 
@@ -143,58 +140,62 @@ struct HoldFilter {
     released: bool,
 }
 
-async fn own_roles(Person(caller, ()): Person, _: Empty, _: Empty) -> Result<ComplianceRoles> {
+async fn own_roles(Admitted(caller, ()): Person, _: Empty, _: Empty) -> Result<ComplianceRoles> {
     Ok(caller.own_roles().await?)
 }
 
-async fn roles(Person(caller, ()): Person, _: Empty, _: Empty) -> Result<RoleList> {
+async fn roles(Admitted(caller, ()): Person, _: Empty, _: Empty) -> Result<RoleList> {
     Ok(caller.roles().await?)
 }
 
-async fn set_roles(Person(caller, user): Person<String>, _: Empty, roles: ComplianceRoles) -> Result<Empty> {
+async fn set_roles(
+    Admitted(caller, user): Person<String>,
+    _: Empty,
+    roles: ComplianceRoles,
+) -> Result<Empty> {
     Ok(caller.set_roles(user, roles).await.map(|()| Empty {})?)
 }
 
-async fn holds(Person(caller, ()): Person, filter: HoldFilter, _: Empty) -> Result<HoldList> {
+async fn holds(Admitted(caller, ()): Person, filter: HoldFilter, _: Empty) -> Result<HoldList> {
     Ok(caller.holds(filter.released).await?)
 }
 
-async fn place_hold(Person(caller, id): Person<String>, _: Empty, hold: Hold) -> Result<HoldStatus> {
+async fn place_hold(Admitted(caller, id): Person<String>, _: Empty, hold: Hold) -> Result<HoldStatus> {
     Ok(caller.place_hold(id, hold).await?)
 }
 
-async fn classes(Person(caller, ()): Person, _: Empty, _: Empty) -> Result<ClassList> {
+async fn classes(Admitted(caller, ()): Person, _: Empty, _: Empty) -> Result<ClassList> {
     Ok(caller.classes().await?)
 }
 
-async fn room_class(Person(caller, room): Person<String>, _: Empty, _: Empty) -> Result<RoomClass> {
+async fn room_class(Admitted(caller, room): Person<String>, _: Empty, _: Empty) -> Result<RoomClass> {
     Ok(caller.room_class(room).await?)
 }
 
-async fn disposal(Person(caller, ()): Person, _: Empty, _: Empty) -> Result<DisposalStatus> {
+async fn disposal(Admitted(caller, ()): Person, _: Empty, _: Empty) -> Result<DisposalStatus> {
     Ok(caller.disposal().await?)
 }
 
-async fn resume_disposal(Person(caller, ()): Person, _: Empty, _: Empty) -> Result<Empty> {
+async fn resume_disposal(Admitted(caller, ()): Person, _: Empty, _: Empty) -> Result<Empty> {
     Ok(caller.resume_disposal().await.map(|()| Empty {})?)
 }
 
-async fn change(Person(caller, ()): Person, _: Empty, change: ComplianceChange) -> Result<ChangeResult> {
+async fn change(Admitted(caller, ()): Person, _: Empty, change: ComplianceChange) -> Result<ChangeResult> {
     Ok(caller.change(change).await?)
 }
 
-async fn preview(Person(caller, ()): Person, _: Empty, change: ComplianceChange) -> Result<Preview> {
+async fn preview(Admitted(caller, ()): Person, _: Empty, change: ComplianceChange) -> Result<Preview> {
     Ok(caller.preview(change).await?)
 }
 
-async fn proposals(Person(caller, ()): Person, _: Empty, _: Empty) -> Result<ProposalList> {
+async fn proposals(Admitted(caller, ()): Person, _: Empty, _: Empty) -> Result<ProposalList> {
     Ok(caller.proposals().await?)
 }
 
-async fn confirm(Person(caller, id): Person<String>, _: Empty, _: Empty) -> Result<Empty> {
+async fn confirm(Admitted(caller, id): Person<String>, _: Empty, _: Empty) -> Result<Empty> {
     Ok(caller.confirm(id).await.map(|()| Empty {})?)
 }
 
-async fn reject(Person(caller, id): Person<String>, _: Empty, _: Empty) -> Result<Empty> {
+async fn reject(Admitted(caller, id): Person<String>, _: Empty, _: Empty) -> Result<Empty> {
     Ok(caller.reject(id).await.map(|()| Empty {})?)
 }

@@ -14,12 +14,12 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 
+use crate::queries::Queries as _;
 use crate::{
     classes::{check_class, residency_content},
     content_rules::{check_rule, escapes_rule},
     principal::{Principal, audit, check_id, conflict},
 };
-use crate::queries::Queries as _;
 
 /// For how long expired messages are only hidden after their lifetime has changed.
 const DESTRUCTION_DELAY_MS: TimestampMs = 7 * 24 * 3_600_000;

@@ -6,15 +6,16 @@ use alphorn_model::{
     content_checks::{ContentCheck, ContentCheckOutcome},
     fact::ComplianceFact,
 };
-use alphorn_store::{Reader, StoredContentCheck};
+use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::queries::Queries as _;
+use crate::queries::StoredContentCheck;
 use crate::{
     changes::room_name,
     principal::{Principal, check_id, check_text},
 };
-use crate::queries::Queries as _;
 
 const REASON_CHARS_MAX: usize = 300;
 

@@ -8,11 +8,13 @@ use alphorn_model::{
     compliance::Class,
     content_checks::{ContentDetector, ContentRule},
 };
-use alphorn_store::{CLASSES_MAX, CONTENT_RULES_MAX, Reader, StoredClass};
+use alphorn_store::{CLASSES_MAX, Reader, StoredClass};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::principal::{Principal, check_count, check_name, check_text, conflict};
+use crate::queries::CONTENT_RULES_MAX;
+use crate::queries::Queries as _;
 
 const WORDS_MAX: usize = 200;
 const FORMATS_MAX: usize = 10;

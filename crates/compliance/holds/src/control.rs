@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::Principal;
-use crate::cli::{ClassRequest, HoldRequest, RoleRequest};
+use crate::arguments::{ClassRequest, HoldRequest, RoleRequest};
 
 const DAY_MS: u64 = 24 * 3_600_000;
 

@@ -5,11 +5,11 @@ use alphorn_model::{Aggregate, Position, RawJson, Refusal, TimestampMs, complian
 use alphorn_store::{MediaRow, Reader};
 use serde::{Deserialize, Serialize};
 
+use crate::queries::Queries as _;
 use crate::{
     holds::HoldStatus,
     principal::{Principal, audit},
 };
-use crate::queries::Queries as _;
 
 /// Most events or files that one page examines.
 const ITEMS_MAX: usize = 200;

@@ -3,7 +3,7 @@
 //! web client checks before it sends (`docs/content-checks.md`).
 
 mod api;
-mod queries;
+pub mod arguments;
 mod changes;
 mod classes;
 pub mod cli;
@@ -14,6 +14,7 @@ mod export;
 mod holds;
 mod preview;
 mod principal;
+mod queries;
 mod roles;
 
 pub use api::routes;

@@ -1,10 +1,28 @@
 //! The queries that only this package needs. The store defines the tables, and derives them from the log.
 
-
-
+use alphorn_model::content_checks::ContentCheck;
+use alphorn_model::content_checks::ContentRule;
 use alphorn_model::{Position, TimestampMs};
-use alphorn_store::{Result};
+use alphorn_store::sql::from_json;
+use alphorn_store::{Reader, Result};
 
+/// Most content rules of a server.
+pub(crate) const CONTENT_RULES_MAX: usize = 30;
+
+/// A check that a client has reported.
+#[derive(Debug, Clone)]
+pub(crate) struct StoredContentCheck {
+    /// The position of its fact.
+    pub(crate) position: Position,
+    /// The person who wanted to send.
+    pub(crate) user: String,
+    /// When the server recorded it.
+    pub(crate) recorded_at: TimestampMs,
+    /// The name of the rule at that time, unless the rule had been removed.
+    pub(crate) rule_name: Option<String>,
+    /// What the client reported.
+    pub(crate) check: ContentCheck,
+}
 
 #[easy_ext::ext(Queries)]
 pub(crate) impl Reader<'_> {
@@ -53,5 +71,33 @@ pub(crate) impl Reader<'_> {
             (nid, after.0, limit),
             |row| row.get(0).map(Position),
         )
+    }
+
+    /// Returns all content rules with their ids.
+    fn content_rules(&self) -> Result<Vec<(String, ContentRule)>> {
+        self.all("SELECT id, rule FROM content_rules ORDER BY id LIMIT ?1", [CONTENT_RULES_MAX], |row| {
+            Ok((row.get(0)?, from_json(row, 1)?))
+        })
+    }
+
+    /// Returns a content rule by its id.
+    fn content_rule(&self, id: &str) -> Result<Option<ContentRule>> {
+        self.one("SELECT rule FROM content_rules WHERE id = ?1", [id], |row| from_json(row, 0))
+    }
+
+    /// Returns at most `limit` checks before a position, the latest first.
+    fn content_checks_before(&self, before: Position, limit: usize) -> Result<Vec<StoredContentCheck>> {
+        let sql = "SELECT pos, user, time, rule_name, report, reason FROM content_checks WHERE pos < ?1 \
+                   ORDER BY pos DESC LIMIT ?2";
+        self.all(sql, (before.0, limit), |row| {
+            let report: ContentCheck = from_json(row, 4)?;
+            Ok(StoredContentCheck {
+                position: Position(row.get(0)?),
+                user: row.get(1)?,
+                recorded_at: row.get(2)?,
+                rule_name: row.get(3)?,
+                check: ContentCheck { reason: row.get(5)?, ..report },
+            })
+        })
     }
 }

@@ -4,9 +4,9 @@ use alphorn_engine::{
     Engine,
     budget::{Rate, Subject},
 };
-use alphorn_http::{ApiBuilder, ApiError, App, Client, Path, Result, openapi::Empty};
+use alphorn_http::{Admit, Admitted, ApiBuilder, App, Client, Result, openapi::Empty};
 use alphorn_model::{Refusal, text::fold};
-use axum::{Router, extract::FromRequestParts};
+use axum::Router;
 use http::{Method, request::Parts};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -88,11 +88,8 @@ struct Call {
     client: Client,
 }
 
-impl FromRequestParts<App> for Call {
-    type Rejection = ApiError;
-
-    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
-        let client = Client::from_request_parts(parts, app).await?;
+impl Admit for Call {
+    async fn admit(client: Client, parts: &Parts, app: &App) -> Result<Self> {
         client.require_not_appservice()?;
         let action = match parts.method {
             Method::POST => ERASURE,
@@ -121,7 +118,7 @@ impl Call {
 }
 
 /// A request about the person in its path.
-type PersonCall = (Call, Path<String>);
+type PersonCall = Admitted<Call, String>;
 
 #[derive(Deserialize, JsonSchema)]
 struct Search {
@@ -164,11 +161,15 @@ struct ErasureRequest {
     reason: String,
 }
 
-async fn register(_: Call, _: Empty, _: Empty) -> Result<Register> {
+async fn register(_: Admitted<Call>, _: Empty, _: Empty) -> Result<Register> {
     Ok(Register::of_program())
 }
 
-async fn find(call: Call, Search { search }: Search, _: Empty) -> Result<FoundPeople> {
+async fn find(
+    Admitted(call, ()): Admitted<Call>,
+    Search { search }: Search,
+    _: Empty,
+) -> Result<FoundPeople> {
     call.require_officer().await?;
     let found = call.engine.read(move |reader| {
         let prefix = format!("@{}", search.trim().trim_start_matches('@').to_lowercase());
@@ -188,17 +189,17 @@ async fn find(call: Call, Search { search }: Search, _: Empty) -> Result<FoundPe
     Ok(FoundPeople { people: found.await? })
 }
 
-async fn show_summary((call, Path(user)): PersonCall, _: Empty, _: Empty) -> Result<Summary> {
+async fn show_summary(Admitted(call, user): PersonCall, _: Empty, _: Empty) -> Result<Summary> {
     call.require_person_or_officer(&user).await?;
     Ok(summary::summary(&call.engine, user).await?)
 }
 
-async fn read_file((call, Path(user)): PersonCall, query: FileQuery, _: Empty) -> Result<FilePage> {
+async fn read_file(Admitted(call, user): PersonCall, query: FileQuery, _: Empty) -> Result<FilePage> {
     call.require_person_or_officer(&user).await?;
     Ok(file::read_file(&call.engine, call.client.actor(), user, query.from.as_deref()).await?)
 }
 
-async fn preview((call, Path(user)): PersonCall, _: Empty, _: Empty) -> Result<Preview> {
+async fn preview(Admitted(call, user): PersonCall, _: Empty, _: Empty) -> Result<Preview> {
     call.require_officer().await?;
     // An officer who is under a hold must not learn of it either.
     if call.client.user == user {
@@ -209,13 +210,17 @@ async fn preview((call, Path(user)): PersonCall, _: Empty, _: Empty) -> Result<P
     Ok(if preview.has_left { preview } else { Preview { is_held: false, held_rooms: 0, ..preview } })
 }
 
-async fn erase((call, Path(user)): PersonCall, _: Empty, body: ErasureRequest) -> Result<Preview> {
+async fn erase(Admitted(call, user): PersonCall, _: Empty, body: ErasureRequest) -> Result<Preview> {
     call.require_officer().await?;
     erasure::request_erasure(&call.engine, call.client.actor(), user.clone(), &body.reason).await?;
     Ok(erasure::preview(&call.engine, user).await?)
 }
 
-async fn list_erasures(call: Call, query: ListQuery, _: Empty) -> Result<ErasureList> {
+async fn list_erasures(
+    Admitted(call, ()): Admitted<Call>,
+    query: ListQuery,
+    _: Empty,
+) -> Result<ErasureList> {
     call.require_officer().await?;
     Ok(erasure::list_erasures(&call.engine, query.from).await?)
 }

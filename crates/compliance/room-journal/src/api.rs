@@ -1,9 +1,9 @@
 //! The API under `/_alphorn/v1/journal`. The plan is not part of it: a stolen session must not be able to send the journal
 //! elsewhere.
 
-use alphorn_http::{ApiBuilder, ApiError, App, Client, Result, openapi::Empty};
+use alphorn_http::{Admit, Admitted, ApiBuilder, App, Client, Result, openapi::Empty, service};
 use alphorn_model::Refusal;
-use axum::{Extension, Router, extract::FromRequestParts};
+use axum::{Extension, Router};
 use http::{Method, request::Parts};
 
 use crate::{service::Journal, status::Status};
@@ -22,13 +22,9 @@ pub fn routes(journal: Journal) -> Router<App> {
 /// A request of somebody who may see the status.
 struct Call(Journal);
 
-impl FromRequestParts<App> for Call {
-    type Rejection = ApiError;
-
-    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
-        let client = Client::from_request_parts(parts, app).await?;
-        // `routes` adds a layer that sets it.
-        let journal: Journal = parts.extensions.get().cloned().ok_or_else(Refusal::internal)?;
+impl Admit for Call {
+    async fn admit(client: Client, parts: &Parts, app: &App) -> Result<Self> {
+        let journal: Journal = service(parts)?;
         let roles = app.roles_of(&client).await?;
         if !(roles.records_manager || roles.auditor) {
             client.require_admin()?;
@@ -37,7 +33,7 @@ impl FromRequestParts<App> for Call {
     }
 }
 
-async fn status(Call(journal): Call, _: Empty, _: Empty) -> Result<Status> {
+async fn status(Admitted(Call(journal), ()): Admitted<Call>, _: Empty, _: Empty) -> Result<Status> {
     Ok(journal.status().await.map_err(|error| {
         tracing::warn!(%error, "could not read the status of the journal");
         Refusal::node_behind()

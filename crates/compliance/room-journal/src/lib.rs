@@ -3,7 +3,6 @@
 //! unrelated.
 
 mod alarm;
-mod queries;
 mod api;
 pub mod cli;
 mod error;
@@ -11,6 +10,7 @@ mod leader;
 mod metrics;
 mod objects;
 mod plan;
+mod queries;
 mod service;
 mod session;
 mod source;

@@ -1,10 +1,7 @@
 //! The queries that only this package needs. The store defines the tables, and derives them from the log.
 
-
-
-use alphorn_model::{Position};
-use alphorn_store::{Result};
-
+use alphorn_model::Position;
+use alphorn_store::{Reader, Result};
 
 /// The most ranges of disposed entries of one chain.
 const GAPS_MAX: usize = 10_000;

@@ -5,13 +5,13 @@ use alphorn_room_journal_format::{
     ChainState, Hash, Kind, Page, PageQuery, PublicKey, Segment, Signed, Source, SourceFuture,
 };
 
+use crate::queries::Queries as _;
 use crate::{
     CLOCK_ERROR_MS,
     error::{JournalError, Result},
     objects::{file_name, segment_name, token_name},
     service::Journal,
 };
-use crate::queries::Queries as _;
 
 impl Journal {
     async fn signed_state(&self, chain: &str) -> Result<Signed> {

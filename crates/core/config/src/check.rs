@@ -6,7 +6,7 @@ use std::path::Path;
 
 use crate::acme::is_domain;
 use crate::network::parse_network;
-use crate::{Config, Problem, Rate, Schema, Source, domain_of, is_base_url, outgoing};
+use crate::{Config, Problem, Rate, Source, domain_of, is_base_url, outgoing};
 
 const ARGON2_MEMORY_KIB_MAX: u32 = 4 * 1024 * 1024;
 
@@ -70,7 +70,7 @@ impl Check<'_> {
 
 /// Validates the merged configuration and adds every error to `problems`.
 pub(super) fn check(
-    schema: &Schema,
+    sections: impl Iterator<Item = fn(&mut Check<'_>, &Config)>,
     config: &Config,
     origins: &BTreeMap<String, Source>,
     problems: &mut Vec<Problem>,
@@ -85,8 +85,8 @@ pub(super) fn check(
     cluster(&mut check, config);
     network(&mut check, config);
     rest(&mut check, config);
-    for section in schema.types {
-        (section.check)(&mut check, config);
+    for check_section in sections {
+        check_section(&mut check, config);
     }
 }
 

@@ -104,8 +104,9 @@ pub struct Config {
     pub log: Log,
     /// Prometheus metrics at `/metrics`.
     pub metrics: Metrics,
+    /// The settings of the features: see [`Config::section`].
     #[serde(skip)]
-    sections: Sections,
+    pub sections: Sections,
 }
 
 impl Config {

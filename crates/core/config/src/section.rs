@@ -62,7 +62,7 @@ impl<S: Section> AnySection for S {
 
 /// The values of all sections, by name.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Sections(BTreeMap<&'static str, Arc<dyn AnySection>>);
+pub struct Sections(BTreeMap<&'static str, Arc<dyn AnySection>>);
 
 impl Sections {
     pub(super) fn get<S: Section>(&self) -> Option<&S> {

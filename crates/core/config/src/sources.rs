@@ -196,7 +196,13 @@ fn finish(
             return Err(Problems(problems));
         }
     };
-    check::check(schema, &config, &origins, &mut problems, &mut warnings);
+    check::check(
+        schema.types.iter().map(|section| section.check),
+        &config,
+        &origins,
+        &mut problems,
+        &mut warnings,
+    );
     if problems.is_empty() {
         Ok(Loaded { config, warnings, origins, ignored: UsedSettings::new() })
     } else {

@@ -2,6 +2,7 @@
 //! path, query and body. The extractors refuse invalid requests with the error codes of the specification.
 
 mod admin_contact;
+mod admission;
 mod api_builder;
 mod app;
 mod appservice;
@@ -36,6 +37,7 @@ mod ttl_cache;
 mod uiaa;
 pub mod usernames;
 
+pub use admission::{Admit, Admitted, service};
 pub use api_builder::{ApiBuilder, ApiRequest, download_response};
 pub use app::App;
 pub use appservice::{AppServices, Appservice, AppserviceRegistry, Namespaces};
@@ -53,7 +55,6 @@ pub use path::{Path, Query};
 pub use peer_addr::PeerAddr;
 pub use pending_joins::{JoinResponse, PendingJoin, PendingJoins};
 pub use response::{ApiError, Json, JsonResponse, Result, empty_object};
-pub use roles::PersonClient;
 pub use router::with_middleware;
 pub use settings::Registration;
 pub use shutdown::Shutdown;

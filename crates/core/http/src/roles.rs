@@ -2,22 +2,18 @@
 
 use alphorn_engine::budget::Subject;
 use alphorn_model::{Refusal, compliance::ComplianceRoles};
-use axum::extract::FromRequestParts;
-use http::request::Parts;
 
-use crate::{ApiError, App, Client, NonGuestClient, Result};
+use crate::{App, Client, Result};
 
-/// A client that can have roles: neither a guest nor an application service.
-#[derive(Debug, Clone)]
-pub struct PersonClient(pub Client);
-
-impl FromRequestParts<App> for PersonClient {
-    type Rejection = ApiError;
-
-    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
-        let NonGuestClient(client) = NonGuestClient::from_request_parts(parts, app).await?;
-        client.require_not_appservice()?;
-        Ok(Self(client))
+impl Client {
+    /// Refuses a client that cannot have roles: a guest or an application service.
+    ///
+    /// # Errors
+    /// `M_FORBIDDEN` or `M_GUEST_ACCESS_FORBIDDEN`.
+    pub fn require_person(&self) -> Result<()> {
+        self.require_not_guest()?;
+        self.require_not_appservice()?;
+        Ok(())
     }
 }
 

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use alphorn_model::{Aggregate, Fact, fact::ProvisioningFact, provisioning::Assignment};
 
-use crate::service::Directory;
 use crate::queries::Queries as _;
+use crate::service::Directory;
 
 pub(crate) const LIFETIME_MS: u64 = 30 * 24 * 3_600_000;
 

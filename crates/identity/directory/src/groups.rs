@@ -9,11 +9,11 @@ use alphorn_model::{
 };
 use alphorn_store::Reader;
 
+use crate::queries::Queries as _;
 use crate::{
     report::{Problem, ProblemKind},
     service::{Directory, action, actor, audit},
 };
-use crate::queries::Queries as _;
 
 /// Most groups of one directory.
 pub(crate) const GROUPS_MAX: usize = 5_000;

@@ -7,11 +7,11 @@ use std::{
 
 use alphorn_model::provisioning::DirectorySource;
 
+use crate::queries::Queries as _;
 use crate::{
     report::{Report, scim_problems},
     service::Directory,
 };
-use crate::queries::Queries as _;
 
 const INTERVAL: Duration = Duration::from_secs(10);
 

@@ -3,7 +3,6 @@
 //! see.
 
 mod api;
-mod queries;
 mod assignments;
 pub mod config;
 mod groups;
@@ -12,6 +11,7 @@ mod ldap;
 mod metrics;
 mod people;
 mod placement;
+mod queries;
 mod removal_limit;
 mod report;
 mod roles;

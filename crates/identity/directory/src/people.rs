@@ -10,13 +10,13 @@ use alphorn_model::{
 };
 use alphorn_store::{Account, LinkedPerson, Reader};
 
+use crate::queries::Queries as _;
 use crate::{
     assignments,
     placement::place,
     report::{Problem, ProblemKind},
     service::{Directory, action, audit},
 };
-use crate::queries::Queries as _;
 
 /// Most people of one directory.
 pub(crate) const PEOPLE_MAX: usize = 100_000;

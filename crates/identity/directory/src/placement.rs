@@ -10,8 +10,8 @@ use alphorn_model::{
 };
 use alphorn_store::{Account, Reader};
 
-use crate::report::{Problem, ProblemKind};
 use crate::queries::Queries as _;
+use crate::report::{Problem, ProblemKind};
 
 /// Usernames with a number that are tried if other entries have the first one.
 const USERNAMES_TRIED_MAX: usize = 200;

@@ -1,12 +1,9 @@
 //! The queries that only this package needs. The store defines the tables, and derives them from the log.
 
-
-
-use alphorn_model::{TimestampMs};
+use alphorn_model::TimestampMs;
 use alphorn_model::provisioning::{Assignment, DirectorySource, EntryKind};
-use alphorn_store::{Result};
-use alphorn_store::sql::{from_json};
-
+use alphorn_store::sql::from_json;
+use alphorn_store::{Reader, Result};
 
 /// The state of a directory. Times are 0 for what has never happened.
 #[derive(Debug, Clone, Default)]
@@ -65,12 +62,7 @@ pub(crate) impl Reader<'_> {
     }
 
     /// Returns the assignment for a name.
-    fn assignment(
-        &self,
-        source: DirectorySource,
-        kind: EntryKind,
-        name: &str,
-    ) -> Result<Option<Assignment>> {
+    fn assignment(&self, source: DirectorySource, kind: EntryKind, name: &str) -> Result<Option<Assignment>> {
         let sql =
             "SELECT assignment FROM directory_assignments WHERE source = ?1 AND kind = ?2 AND name = ?3";
         self.one(sql, (source.as_str(), kind.as_str(), name.to_lowercase()), |row| from_json(row, 0))

@@ -4,13 +4,13 @@ use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{
     Aggregate, Fact, RawJson, Refusal, TimestampMs, fact::ProvisioningFact, provisioning::DirectorySource,
 };
-use alphorn_store::{Reader};
+use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::text::clean_line;
 use crate::queries::DirectoryState;
 use crate::queries::Queries as _;
+use crate::text::clean_line;
 
 /// Most names that a report lists for each kind of change or problem.
 const NAMES_MAX: usize = 50;

@@ -10,11 +10,11 @@ use alphorn_model::{
 };
 use alphorn_store::Reader;
 
+use crate::queries::Queries as _;
 use crate::{
     people::second_password_removal,
     service::{Directory, RETRY_INTERVAL, action, actor, audit},
 };
-use crate::queries::Queries as _;
 
 /// Most groups whose members are administrators, and most members of each who get the rights.
 pub(crate) const ADMIN_GROUPS_MAX: usize = 10;

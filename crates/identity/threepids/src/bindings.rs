@@ -11,8 +11,8 @@ use axum::{Extension, extract::State};
 use serde::Deserialize;
 use serde_json::json;
 
-use crate::settings::Threepids;
 use crate::queries::Queries as _;
+use crate::settings::Threepids;
 
 /// Most bindings of one account.
 const BINDINGS_MAX: usize = 20;

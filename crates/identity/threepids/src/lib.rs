@@ -2,7 +2,6 @@
 //! Everything is off unless the administrator configures it. See docs/addresses.md and decision 0078.
 
 mod addresses;
-mod queries;
 mod bindings;
 mod captcha;
 pub mod config;
@@ -10,6 +9,7 @@ mod exchange;
 mod identity_server;
 mod invites;
 mod password_reset;
+mod queries;
 mod room;
 mod settings;
 pub mod start;

@@ -1,9 +1,6 @@
 //! The queries that only this package needs. The store defines the tables, and derives them from the log.
 
-
-
-use alphorn_store::{Result};
-
+use alphorn_store::{Reader, Result};
 
 /// An invite by address that waits.
 #[derive(Debug, Clone)]

@@ -24,7 +24,7 @@ use serde_json::json;
 
 use crate::{
     settings::{EmailSettings, Mail, Requirement, Threepids, VALIDATION_MS},
-    texts::{self, Text, language_of},
+    texts::{Text, language_of},
 };
 
 pub(crate) const PATH: &str = "/_matrix/client/unstable/io.alphorn/email";
@@ -48,8 +48,8 @@ pub(crate) enum Purpose {
 impl Purpose {
     const fn texts(self) -> (Text, Text) {
         match self {
-            Self::Password => (texts::RESET_TITLE, texts::RESET_REQUEST),
-            Self::Account | Self::Registration => (texts::ADDRESS_TITLE, texts::ADDRESS_REQUEST),
+            Self::Password => (Text::ResetTitle, Text::ResetRequest),
+            Self::Account | Self::Registration => (Text::AddressTitle, Text::AddressRequest),
         }
     }
 }
@@ -275,11 +275,11 @@ fn mail(app: &App, email: &EmailSettings, language: Language, validation: Valida
     let link = format!("{}{PATH}?token={}", email.base_url, app.engine().seal(LINK_PURPOSE, &validation));
     let body = format!(
         "{} {}\r\n\r\n{link}\r\n\r\n{}\r\n",
-        language.choose(request).replacen("{}", &organisation(app), 1),
-        language.choose(texts::OPEN_LINK),
-        language.choose(texts::OTHERWISE),
+        request.in_language(language).replacen("{}", &organisation(app), 1),
+        Text::OpenLink.in_language(language),
+        Text::Otherwise.in_language(language),
     );
-    Mail { address: validation.address, subject: language.choose(title).to_owned(), body }
+    Mail { address: validation.address, subject: title.in_language(language).to_owned(), body }
 }
 
 #[derive(Deserialize)]
@@ -307,8 +307,8 @@ pub(crate) async fn open_link(
     let (language, (title, request)) = (language_of(&headers), validation.purpose.texts());
     let body = html! {
         p { b { (validation.address) } }
-        p { (language.choose(request).replacen("{}", &organisation(&app), 1)) " " (language.choose(texts::OTHERWISE)) }
-        form method="post" { button { (language.choose(texts::CONFIRM)) } }
+        p { (request.in_language(language).replacen("{}", &organisation(&app), 1)) " " (Text::Otherwise.in_language(language)) }
+        form method="post" { button { (Text::Confirm.in_language(language)) } }
     };
     page(language, StatusCode::OK, title, &body)
 }
@@ -322,13 +322,13 @@ pub(crate) async fn confirm(
     let (language, validation) = (language_of(&headers), link.open(app.engine()));
     let title = validation.as_ref().map_or(Purpose::Account, |validation| validation.purpose).texts().0;
     let (status, text) = match validation {
-        None => (StatusCode::BAD_REQUEST, texts::EXPIRED),
+        None => (StatusCode::BAD_REQUEST, Text::Expired),
         Some(validation) => match record(&app, peer, validation).await {
-            Ok(()) => (StatusCode::OK, texts::CONFIRMED),
-            Err(_) => (StatusCode::SERVICE_UNAVAILABLE, texts::UNAVAILABLE),
+            Ok(()) => (StatusCode::OK, Text::Confirmed),
+            Err(_) => (StatusCode::SERVICE_UNAVAILABLE, Text::Unavailable),
         },
     };
-    page(language, status, title, &html! { p { (language.choose(text)) } })
+    page(language, status, title, &html! { p { (text.in_language(language)) } })
 }
 
 async fn record(app: &App, peer: PeerAddr, validation: Validation) -> Result<()> {
@@ -366,10 +366,10 @@ fn page(language: Language, status: StatusCode, title: Text, body: &Markup) -> R
             head {
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width, initial-scale=1";
-                title { (language.choose(title)) }
+                title { (title.in_language(language)) }
                 style { (STYLE) }
             }
-            body { main { h1 { (language.choose(title)) } (body) } }
+            body { main { h1 { (title.in_language(language)) } (body) } }
         }
     };
     let policy = "default-src 'none'; style-src 'unsafe-inline'; form-action 'self'; frame-ancestors 'none'";

@@ -2,13 +2,13 @@
 //! sends it transactions. `docs/bridges.md` describes what administrators see. Specification: Application Service API.
 
 mod api;
-mod queries;
 pub mod config;
 mod cursor;
 mod ephemeral;
 mod interest;
 mod metrics;
 mod namespaces;
+mod queries;
 mod registration;
 mod registry;
 mod sender;

@@ -1,10 +1,7 @@
 //! The queries that only this package needs. The store defines the tables, and derives them from the log.
 
-
-
-use alphorn_model::{Seq};
-use alphorn_store::{Result};
-
+use alphorn_model::Seq;
+use alphorn_store::{Reader, Result};
 
 /// An application service.
 #[derive(Debug, Clone, PartialEq, Eq)]

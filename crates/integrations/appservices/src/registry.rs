@@ -12,14 +12,14 @@ use alphorn_egress::Egress;
 use alphorn_engine::{Cursors, Engine};
 use alphorn_http::{Appservice, AppserviceRegistry, Namespaces as _};
 use alphorn_model::{Aggregate, Fact, Refusal, fact::AppserviceFact};
-use alphorn_store::{StoreError};
+use alphorn_store::StoreError;
 use futures_util::{FutureExt as _, future::BoxFuture};
 use parking_lot::RwLock;
 use tokio::sync::watch;
 
-use crate::service::Service;
 use crate::queries::Queries as _;
 use crate::queries::StoredAppservice;
+use crate::service::Service;
 
 /// The application services.
 pub struct Registry {

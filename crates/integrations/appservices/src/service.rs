@@ -18,8 +18,8 @@ use tokio::{
     time::Instant,
 };
 
-use crate::{namespaces::NamespaceSet, registration::Registration};
 use crate::queries::StoredAppservice;
+use crate::{namespaces::NamespaceSet, registration::Registration};
 
 /// The timeout of a transaction, and so of the client for all requests.
 pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(60);

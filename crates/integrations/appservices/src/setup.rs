@@ -9,9 +9,9 @@ use alphorn_model::{
 };
 use alphorn_store::{Membership, Reader};
 
-use crate::registration::{InvalidRegistration, Registration};
 use crate::queries::Queries as _;
 use crate::queries::StoredAppservice;
+use crate::registration::{InvalidRegistration, Registration};
 
 const SERVICES_MAX: usize = 100;
 

@@ -2,7 +2,7 @@
 
 mod call;
 
-use alphorn_http::{ApiBuilder, App, openapi::Empty};
+use alphorn_http::{Admitted, ApiBuilder, App, openapi::Empty};
 use alphorn_model::OwnedUserId;
 use axum::{Extension, Router, routing::post};
 use http::Method;
@@ -48,7 +48,7 @@ fn add_hooks(api: ApiBuilder) -> ApiBuilder {
         Method::GET,
         "/rooms/{room_id}/hooks",
         ("hooks.listRoomHooks", "Lists the hooks of a room that you are in."),
-        |Call(principal, room): Call<String>, _: Empty, _: Empty| async move {
+        |Admitted(principal, room): Call<String>, _: Empty, _: Empty| async move {
             Ok(principal.room_hooks(room).await?)
         },
     )
@@ -56,7 +56,7 @@ fn add_hooks(api: ApiBuilder) -> ApiBuilder {
         Method::GET,
         "/hooks",
         ("hooks.listHooks", "Lists all hooks and commands, for administrators."),
-        |Call(principal, ()): Call<()>, query: PageQuery, _: Empty| async move {
+        |Admitted(principal, ()): Call<()>, query: PageQuery, _: Empty| async move {
             Ok(principal.all_hooks(query.from).await?)
         },
     )
@@ -64,7 +64,7 @@ fn add_hooks(api: ApiBuilder) -> ApiBuilder {
         Method::POST,
         "/hooks",
         ("hooks.createHook", "Creates a hook or command, and returns its secrets."),
-        |Call(principal, ()): Call<()>, _: Empty, input: HookInput| async move {
+        |Admitted(principal, ()): Call<()>, _: Empty, input: HookInput| async move {
             Ok(principal.create(input).await?)
         },
     )
@@ -72,7 +72,7 @@ fn add_hooks(api: ApiBuilder) -> ApiBuilder {
         Method::PUT,
         "/hooks/{hook_id}",
         ("hooks.changeHook", "Changes a hook, makes you its owner, and brings it back into its room."),
-        |Call(principal, id): Call<String>, _: Empty, input: HookInput| async move {
+        |Admitted(principal, id): Call<String>, _: Empty, input: HookInput| async move {
             principal.change(&id, input).await?;
             Ok(Empty {})
         },
@@ -81,7 +81,7 @@ fn add_hooks(api: ApiBuilder) -> ApiBuilder {
         Method::POST,
         "/hooks/{hook_id}/secrets",
         ("hooks.replaceSecrets", "Replaces the secrets of a hook, and returns the new ones."),
-        |Call(principal, id): Call<String>, _: Empty, body: Replacement| async move {
+        |Admitted(principal, id): Call<String>, _: Empty, body: Replacement| async move {
             Ok(principal.replace_secrets(&id, body.overlap_hours).await?)
         },
     )
@@ -89,7 +89,7 @@ fn add_hooks(api: ApiBuilder) -> ApiBuilder {
         Method::DELETE,
         "/hooks/{hook_id}",
         ("hooks.deleteHook", "Deletes a hook or command. Its messages remain."),
-        |Call(principal, id): Call<String>, _: Empty, _: Empty| async move {
+        |Admitted(principal, id): Call<String>, _: Empty, _: Empty| async move {
             principal.delete(&id).await?;
             Ok(Empty {})
         },
@@ -101,13 +101,13 @@ fn add_commands(api: ApiBuilder) -> ApiBuilder {
         Method::GET,
         "/commands",
         ("commands.listCommands", "Lists the slash commands."),
-        |Call(principal, ()): Call<()>, _: Empty, _: Empty| async move { Ok(principal.commands().await?) },
+        |Admitted(principal, ()): Call<()>, _: Empty, _: Empty| async move { Ok(principal.commands().await?) },
     )
     .on(
         Method::POST,
         "/rooms/{room_id}/commands",
         ("commands.callCommand", "Calls a slash command. A repeated request calls it again."),
-        |Call(principal, room): Call<String>, _: Empty, command: CommandCall| async move {
+        |Admitted(principal, room): Call<String>, _: Empty, command: CommandCall| async move {
             let caller = (&principal.client.user, Some(principal.client.device.clone()));
             Ok(commands::call(&principal.hooks, caller, room, command).await?)
         },
@@ -119,19 +119,19 @@ fn add_bots(api: ApiBuilder) -> ApiBuilder {
         Method::GET,
         "/bots",
         ("bots.listBots", "Lists the bots, for administrators."),
-        |Call(principal, ()): Call<()>, _: Empty, _: Empty| async move { principal.bots().await },
+        |Admitted(principal, ()): Call<()>, _: Empty, _: Empty| async move { principal.bots().await },
     )
     .on(
         Method::POST,
         "/bots",
         ("bots.createBot", "Creates a bot, and returns its first access token."),
-        |Call(principal, ()): Call<()>, _: Empty, bot: NewBot| async move { principal.create_bot(bot).await },
+        |Admitted(principal, ()): Call<()>, _: Empty, bot: NewBot| async move { principal.create_bot(bot).await },
     )
     .on(
         Method::DELETE,
         "/bots/{user_id}",
         ("bots.deleteBot", "Deactivates a bot permanently."),
-        |Call(principal, user): Call<OwnedUserId>, _: Empty, _: Empty| async move {
+        |Admitted(principal, user): Call<OwnedUserId>, _: Empty, _: Empty| async move {
             principal.delete_bot(&user).await?;
             Ok(Empty {})
         },
@@ -140,7 +140,7 @@ fn add_bots(api: ApiBuilder) -> ApiBuilder {
         Method::POST,
         "/bots/{user_id}/devices",
         ("bots.createBotToken", "Creates another device of a bot, and returns its access token."),
-        |Call(principal, user): Call<OwnedUserId>, _: Empty, _: Empty| async move {
+        |Admitted(principal, user): Call<OwnedUserId>, _: Empty, _: Empty| async move {
             principal.create_bot_token(&user).await
         },
     )
@@ -148,7 +148,7 @@ fn add_bots(api: ApiBuilder) -> ApiBuilder {
         Method::DELETE,
         "/bots/{user_id}/devices/{device_id}",
         ("bots.revokeBotToken", "Deletes a device of a bot, with its access token."),
-        |Call(principal, (user, device)): Call<(OwnedUserId, String)>, _: Empty, _: Empty| async move {
+        |Admitted(principal, (user, device)): Call<(OwnedUserId, String)>, _: Empty, _: Empty| async move {
             principal.revoke_bot_token(&user, device).await?;
             Ok(Empty {})
         },
@@ -157,7 +157,7 @@ fn add_bots(api: ApiBuilder) -> ApiBuilder {
         Method::POST,
         "/rooms/{room_id}/messages",
         ("bots.postMessage", "Posts a message as a bot. It first joins the room, if it is invited."),
-        |Call(principal, room): Call<String>, _: Empty, message: BotMessage| async move {
+        |Admitted(principal, room): Call<String>, _: Empty, message: BotMessage| async move {
             principal.post_as_bot(room, message).await
         },
     )

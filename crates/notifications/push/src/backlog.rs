@@ -6,13 +6,13 @@ use std::time::Duration;
 use alphorn_model::{Aggregate, Fact, Position, Refusal, Seq, fact::PushFact, feature_level};
 use tokio::time::Instant;
 
+use crate::queries::Queries as _;
 use crate::{
     RETRY_INTERVAL,
     delivery::{Deliveries, Sender},
     notification::PusherKey,
     queues::{Batches, Queue},
 };
-use crate::queries::Queries as _;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 

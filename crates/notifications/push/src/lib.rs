@@ -4,10 +4,10 @@
 //! Specification: Client-Server API, "Push Notifications"; Push Gateway API.
 
 mod backlog;
-mod queries;
 mod delivery;
 mod lanes;
 mod notification;
+mod queries;
 mod queues;
 mod request;
 pub mod start;

@@ -1,12 +1,9 @@
 //! The queries that only this package needs. The store defines the tables, and derives them from the log.
 
-
-
-use alphorn_model::{Position};
-use alphorn_model::fact::{GatewayFailure};
-use alphorn_store::{Result};
-use alphorn_store::sql::{from_json};
-
+use alphorn_model::Position;
+use alphorn_model::fact::GatewayFailure;
+use alphorn_store::sql::from_json;
+use alphorn_store::{Reader, Result};
 
 /// A pusher with notifications that may not have been delivered.
 #[derive(Debug, Clone)]

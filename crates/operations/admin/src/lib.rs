@@ -3,7 +3,6 @@
 //! is generated from its types, so that the two cannot differ.
 
 mod api;
-mod queries;
 mod audit;
 pub mod cli;
 pub mod control;
@@ -15,6 +14,7 @@ mod media;
 mod operation;
 mod page;
 mod people;
+mod queries;
 mod recovery;
 mod reports;
 mod rooms;

@@ -6,11 +6,11 @@ use http::Method;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::queries::Queries as _;
 use crate::{
     api::{AdminRequest, ApiBuilder},
     host::{CallNode, Node},
 };
-use crate::queries::Queries as _;
 
 pub(crate) fn add(api: ApiBuilder) -> ApiBuilder {
     api.on(

@@ -1,10 +1,7 @@
 //! The queries that only this package needs. The store defines the tables, and derives them from the log.
 
-
-
-use alphorn_model::{Position};
-use alphorn_store::{MediaTotal, Membership, Result};
-
+use alphorn_model::Position;
+use alphorn_store::{MediaTotal, Membership, Reader, Result};
 
 #[easy_ext::ext(Queries)]
 pub(crate) impl Reader<'_> {

@@ -1,9 +1,9 @@
 //! The API under `/_alphorn/admin/v1/backups`. The plan is not part of it: an administrator's stolen session must not
 //! be able to send all data to another key.
 
-use alphorn_http::{ApiBuilder, ApiError, App, Client, Result, openapi::Empty};
+use alphorn_http::{Admit, Admitted, ApiBuilder, App, Client, Result, openapi::Empty, service};
 use alphorn_model::{Refusal, fact::Actor};
-use axum::{Extension, Router, extract::FromRequestParts};
+use axum::{Extension, Router};
 use http::{Method, request::Parts};
 
 use crate::{service::Backups, status::Status};
@@ -28,26 +28,22 @@ struct Call {
     actor: Actor,
 }
 
-impl FromRequestParts<App> for Call {
-    type Rejection = ApiError;
-
-    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
-        let client = Client::from_request_parts(parts, app).await?;
+impl Admit for Call {
+    async fn admit(client: Client, parts: &Parts, app: &App) -> Result<Self> {
         app.require_operator(&client).await?;
-        // `routes` adds a layer that sets it.
-        let backups = parts.extensions.get().cloned().ok_or_else(Refusal::internal)?;
+        let backups = service(parts)?;
         Ok(Self { backups, actor: client.actor() })
     }
 }
 
-async fn status(call: Call, _: Empty, _: Empty) -> Result<Status> {
+async fn status(Admitted(call, ()): Admitted<Call>, _: Empty, _: Empty) -> Result<Status> {
     Ok(call.backups.status().await.map_err(|error| {
         tracing::warn!(%error, "could not read the status of backups");
         Refusal::node_behind()
     })?)
 }
 
-async fn unmute(call: Call, _: Empty, _: Empty) -> Result<Empty> {
+async fn unmute(Admitted(call, ()): Admitted<Call>, _: Empty, _: Empty) -> Result<Empty> {
     call.backups.unmute(call.actor).await.map_err(Refusal::from)?;
     Ok(Empty {})
 }

@@ -5,7 +5,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use alphorn_config::SETUP_FILE;
 use alphorn_host::control::response;
+use alphorn_host::data_dir::ACME_FILE;
 use alphorn_host::data_dir::read_text;
 use alphorn_host::node::Node;
 use alphorn_host::os;
@@ -20,9 +22,24 @@ use axum::routing::post;
 use axum::{Json, Router};
 use serde::{Deserialize, Serialize};
 
-use crate::cli::copy::IDENTITY_FILES;
 use crate::{BackupError, Backups, Host, IdentityFiles, PlanRequest};
 
+/// Small files with the server's identity. They include the private authority, because devices trust it. Its key is
+/// encrypted, and the secret that decrypts it is not part of the backup.
+pub(crate) const IDENTITY_FILES: [&str; 12] = [
+    "server_name",
+    SETUP_FILE,
+    ACME_FILE,
+    "tls/own.pem",
+    "tls/own.key",
+    "signing.key",
+    "tls/ca.pem",
+    "tls/ca.key",
+    "tls/ca.json",
+    "tls/server.pem",
+    "tls/server.key",
+    "tls/server.json",
+];
 /// The name of the lease, of the folder with the state of a single server, and of the cursor that limits trimming.
 const NAME: &str = "backup";
 /// The path of requests on the control socket.

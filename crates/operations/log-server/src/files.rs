@@ -213,9 +213,10 @@ mod tests {
         assert_eq!(node.nats, ["tls://10.0.0.3:4222", "tls://10.0.0.1:4222"]);
         assert_eq!(node.node_url.as_deref(), Some("https://10.0.0.3:8448"));
         let loaded = alphorn_config::load(
-            &Environment::default(),
+            &alphorn_config::Schema::new(&[]),
+            &alphorn_config::Environment::default(),
             None,
-            &[Flag {
+            &[alphorn_config::Flag {
                 name: "--data-dir".to_owned(),
                 key: "data_dir".to_owned(),
                 value: folder.path().to_string_lossy().as_ref().into(),

@@ -15,8 +15,8 @@ use alphorn_model::{
 use alphorn_store::Reader;
 use serde::Serialize;
 
-use crate::{Error, Report, Result};
 use crate::queries::Queries as _;
+use crate::{Error, Report, Result};
 
 pub(crate) use accounts::ORIGIN;
 pub(crate) use files::MediaFile;

@@ -2,7 +2,6 @@
 //! through a [`Target`], and can be repeated. Exports read a [`Source`]. See docs/migration.md.
 
 mod account;
-mod queries;
 mod archive;
 pub mod cli;
 mod destination;
@@ -10,6 +9,7 @@ mod error;
 mod fields;
 pub mod mattermost;
 pub mod native;
+mod queries;
 mod report;
 pub mod slack;
 mod source;

@@ -1,10 +1,7 @@
 //! The queries that only this package needs. The store defines the tables, and derives them from the log.
 
-
-
-use alphorn_model::{Aggregate};
-use alphorn_store::{Result};
-
+use alphorn_model::Aggregate;
+use alphorn_store::{Reader, Result};
 
 /// An access token or a refresh token of a device, or a pair of them.
 #[derive(Clone, Debug)]

@@ -2,7 +2,9 @@
 //! a machine.
 
 use alphorn_engine::budget::{Caller, Subject};
-use alphorn_http::{ApiBuilder, ApiError, App, Path, PersonClient, Result, bearer_token, openapi::Empty};
+use alphorn_http::{
+    Admit, Admitted, ApiBuilder, ApiError, App, Client, Path, Result, bearer_token, openapi::Empty, service,
+};
 use alphorn_model::{ErrorCode, Refusal, fact::Actor, integration::SOURCE_PREFIX};
 use axum::{Extension, Router, extract::FromRequestParts};
 use http::{Method, request::Parts};
@@ -37,11 +39,6 @@ pub fn routes(drills: Drills) -> Router<App> {
         .layer(Extension(drills))
 }
 
-fn service(parts: &Parts) -> Result<Drills> {
-    // `routes` adds a layer that sets it.
-    Ok(parts.extensions.get().cloned().ok_or_else(Refusal::internal)?)
-}
-
 /// A request of a person with a role.
 struct Call {
     app: App,
@@ -56,11 +53,9 @@ impl Call {
     }
 }
 
-impl FromRequestParts<App> for Call {
-    type Rejection = ApiError;
-
-    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
-        let PersonClient(client) = PersonClient::from_request_parts(parts, app).await?;
+impl Admit for Call {
+    async fn admit(client: Client, parts: &Parts, app: &App) -> Result<Self> {
+        client.require_person()?;
         let user = client.user.to_string();
         app.engine().read(move |reader| Right::Stop.require(reader, &user)).await?;
         let actor = client.actor();
@@ -81,7 +76,7 @@ impl FromRequestParts<App> for JudgeCall {
         let Path(source) = Path::<String>::from_request_parts(parts, app).await?;
         let token =
             bearer_token(parts).ok_or_else(|| Refusal::new(ErrorCode::MissingToken, "missing token"))?;
-        let drills = service(parts)?;
+        let drills: Drills = service(parts)?;
         let (host, id) = (drills.host.clone(), source.clone());
         app.engine().read(move |reader| host.check_watcher(reader, &id, &token)).await?;
         let subject = format!("{SOURCE_PREFIX}{source}");
@@ -118,30 +113,38 @@ struct StopResult {
     stopped: bool,
 }
 
-async fn status(call: Call, _: Empty, _: Empty) -> Result<Status> {
+async fn status(Admitted(call, ()): Admitted<Call>, _: Empty, _: Empty) -> Result<Status> {
     call.limit("alert overview")?;
     Ok(call.drills.status(Some(call.user)).await?)
 }
 
-async fn readiness(call: Call, _: Empty, _: Empty) -> Result<ReadinessList> {
+async fn readiness(Admitted(call, ()): Admitted<Call>, _: Empty, _: Empty) -> Result<ReadinessList> {
     call.limit("alert setup")?;
     Ok(ReadinessList { kinds: call.drills.readiness().await? })
 }
 
-async fn approve(call: Call, _: Empty, Approval { kind, terms }: Approval) -> Result<Empty> {
+async fn approve(
+    Admitted(call, ()): Admitted<Call>,
+    _: Empty,
+    Approval { kind, terms }: Approval,
+) -> Result<Empty> {
     call.limit("alert setup")?;
     call.drills.approve(call.actor, kind, Some(terms)).await?;
     Ok(Empty {})
 }
 
-async fn withdraw(call: Call, _: Empty, Withdrawal { kind }: Withdrawal) -> Result<Empty> {
+async fn withdraw(
+    Admitted(call, ()): Admitted<Call>,
+    _: Empty,
+    Withdrawal { kind }: Withdrawal,
+) -> Result<Empty> {
     call.limit("alert setup")?;
     call.drills.approve(call.actor, kind, None).await?;
     Ok(Empty {})
 }
 
 /// It has the limit of answers to alerts, which an open page does not use up.
-async fn stop(call: Call, _: Empty, _: Empty) -> Result<StopResult> {
+async fn stop(Admitted(call, ()): Admitted<Call>, _: Empty, _: Empty) -> Result<StopResult> {
     call.limit("alert answer")?;
     Ok(StopResult { stopped: call.drills.stop(call.actor).await? })
 }

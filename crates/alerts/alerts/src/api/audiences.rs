@@ -8,6 +8,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::request::Request;
+use crate::queries::Queries as _;
 use crate::{
     access::{Access, ROLE_HOLDERS_MAX, require},
     audience::{Audiences, check_target},
@@ -16,7 +17,6 @@ use crate::{
     preview::{Audience, Preview},
     sites::{self, SiteAudiences},
 };
-use crate::queries::Queries as _;
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     api.on_request(

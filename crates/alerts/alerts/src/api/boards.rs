@@ -16,6 +16,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::request::{Request, Session};
+use crate::queries::Queries as _;
 use crate::{
     access::require,
     answers,
@@ -25,7 +26,6 @@ use crate::{
     reach::Reach,
     report::report_csv,
 };
-use crate::queries::Queries as _;
 
 const ALERTS_PER_PAGE: usize = 50;
 const RECIPIENTS_PER_PAGE_MAX: usize = 500;

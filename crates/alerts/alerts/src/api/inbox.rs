@@ -14,6 +14,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::request::Request;
+use crate::queries::Queries as _;
 use crate::{
     access::unknown_alert,
     answers,
@@ -21,7 +22,6 @@ use crate::{
     health::CHANNELS,
     people::{Person, address, allowed_number, is_active},
 };
-use crate::queries::Queries as _;
 
 const OPEN_ALERTS_MAX: usize = 50;
 const RECENT_ALERTS_MAX: usize = 20;

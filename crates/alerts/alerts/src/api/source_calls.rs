@@ -19,6 +19,8 @@ use axum::{
 use http::{HeaderMap, HeaderValue, Method, header, request::Parts};
 
 use super::request::BASE;
+use crate::queries::Queries as _;
+use crate::queries::sources::SourceQueries as _;
 use crate::{
     access::require,
     call_list::CallList,
@@ -27,8 +29,6 @@ use crate::{
     sources::{WINDOW_MS, intake, parse_updates, refusals},
     texts::{DeliveryTexts, Texts},
 };
-use crate::queries::Queries as _;
-use crate::queries::sources::SourceQueries as _;
 
 /// Larger bodies take so long to parse that other requests would wait for a thread.
 const LARGE_BODY_BYTES: usize = 16 << 10;

@@ -11,12 +11,12 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::request::{Request, Session};
+use crate::queries::Queries as _;
 use crate::{
     access::{Access, require},
     commands::{audit, check_plan, conflict},
     plan::{TEMPLATES_MAX, check_id},
 };
-use crate::queries::Queries as _;
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     let path = "/templates/{template_id}";

@@ -14,6 +14,8 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::parse::{Info, Kind, Message, Reference};
+use crate::queries::Queries as _;
+use crate::queries::cap::CapQueries as _;
 use crate::{
     access::require,
     commands::{audit, conflict},
@@ -22,8 +24,6 @@ use crate::{
     sources::shorten,
     texts::IncidentTexts,
 };
-use crate::queries::Queries as _;
-use crate::queries::cap::CapQueries as _;
 
 const HOUR_MS: TimestampMs = 3_600_000;
 const DAY_MS: TimestampMs = 24 * HOUR_MS;

@@ -11,6 +11,8 @@ use alphorn_model::{
 };
 use alphorn_store::{Reader, StoredCapSource};
 
+use crate::queries::Queries as _;
+use crate::queries::cap::CapQueries as _;
 use crate::{
     access::duty_officer_of,
     automatic::{NextRecord, advance, call_for_one, closing, officer_targets, raising},
@@ -21,8 +23,6 @@ use crate::{
     sources::shorten,
     texts::{IncidentTexts, Texts},
 };
-use crate::queries::Queries as _;
-use crate::queries::cap::CapQueries as _;
 
 /// Most warnings about which one alert asks the officers.
 const ASKED_MAX: usize = 200;

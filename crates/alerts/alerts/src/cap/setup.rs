@@ -9,6 +9,7 @@ use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::queries::Queries as _;
 use crate::{
     access::{Access, require},
     commands::{audit, conflict},
@@ -16,7 +17,6 @@ use crate::{
     plan::{check_id, check_line, check_range},
     principal::Principal,
 };
-use crate::queries::Queries as _;
 
 const SOURCES_MAX: usize = 20;
 

@@ -1,216 +1,20 @@
 //! `alphorn incident` and `alphorn cap`.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
+use crate::arguments::incident::{CapRequest, IncidentCommand, IncidentRequest};
 use alphorn_config::Config;
 use alphorn_host::control::{client, execute};
 use alphorn_host::identity;
 use alphorn_host::output::Output;
 use alphorn_host::show::{items, table, text, timestamp};
-use alphorn_model::cap::CapSeverity;
-use alphorn_model::incident::IncidentTemplate;
 use anyhow::{Context as _, ensure};
-use clap::Subcommand;
-use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::cli::on_call::ChangeOptions;
 use crate::control::ControlRequest;
 use crate::incidents;
-use crate::incidents::{ReportFormat, ReportKey};
+use crate::incidents::ReportKey;
 use crate::start::link_key;
-
-/// `alphorn incident`
-#[derive(Clone, Debug, Subcommand)]
-pub enum IncidentCommand {
-    /// A command that the server executes.
-    #[command(flatten)]
-    Request(IncidentRequest),
-    /// Print the public key that verifies reports.
-    Key,
-    /// Check the signature of a report. This needs no server.
-    Verify {
-        /// The report, as HTML, CSV or JSON.
-        file: PathBuf,
-        /// Public key of the server.
-        #[arg(long)]
-        key: String,
-    },
-}
-
-/// The commands of `alphorn incident` that use the store.
-#[derive(Clone, Debug, Subcommand, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum IncidentRequest {
-    /// List the open incidents.
-    List {
-        /// List the last 100 closed ones instead.
-        #[arg(long)]
-        closed: bool,
-    },
-    /// Show roles, checklist and the last 100 entries of the timeline.
-    Show {
-        /// Id of the incident.
-        id: String,
-    },
-    /// Open an incident with an id of your choice.
-    Open {
-        /// What is changed, and in whose name.
-        #[command(flatten)]
-        change: ChangeOptions,
-        /// What happened.
-        title: String,
-        /// Id of its template.
-        #[arg(long, value_name = "ID")]
-        template: String,
-        /// Mark it as a drill.
-        #[arg(long)]
-        drill: bool,
-    },
-    /// Report the situation.
-    Update {
-        /// What is changed, and in whose name.
-        #[command(flatten)]
-        change: ChangeOptions,
-        /// The situation.
-        text: String,
-        /// Time until the next update is due.
-        #[arg(long, value_name = "MINUTES", default_value_t = 30)]
-        next: u16,
-    },
-    /// Add a note to the timeline.
-    Note {
-        /// What is changed, and in whose name.
-        #[command(flatten)]
-        change: ChangeOptions,
-        /// The note.
-        text: String,
-    },
-    /// Add a task to the checklist.
-    AddTask {
-        /// What is changed, and in whose name.
-        #[command(flatten)]
-        change: ChangeOptions,
-        /// What has to be done.
-        text: String,
-    },
-    /// Mark a task as done.
-    Done {
-        /// What is changed, and in whose name.
-        #[command(flatten)]
-        change: ChangeOptions,
-        /// Number of the task, as `show` prints it.
-        task: usize,
-        /// Mark it as open instead.
-        #[arg(long)]
-        undo: bool,
-    },
-    /// Give a role or a task to a person.
-    Assign {
-        /// What is changed, and in whose name.
-        #[command(flatten)]
-        change: ChangeOptions,
-        /// Username of the person.
-        person: String,
-        /// Number of the role, as `show` prints it.
-        #[arg(long, required_unless_present = "task", conflicts_with = "task")]
-        role: Option<usize>,
-        /// Number of the task.
-        #[arg(long)]
-        task: Option<usize>,
-    },
-    /// Close an incident for good.
-    Close {
-        /// What is changed, and in whose name.
-        #[command(flatten)]
-        change: ChangeOptions,
-        /// Summary for the report.
-        text: String,
-    },
-    /// Print the signed report of a closed incident.
-    Report {
-        /// Id of the incident.
-        id: String,
-        /// html, csv or json.
-        #[arg(long, default_value = "html", value_parser = by_name::<ReportFormat>)]
-        format: ReportFormat,
-    },
-    /// Print the templates as JSON.
-    Templates,
-    /// Create or replace a template.
-    SaveTemplate {
-        /// What is changed, and in whose name.
-        #[command(flatten)]
-        change: ChangeOptions,
-        /// File with the template as JSON.
-        #[arg(value_name = "FILE", value_parser = template_file)]
-        template: IncidentTemplate,
-    },
-    /// Delete a template.
-    DeleteTemplate(ChangeOptions),
-}
-
-/// `alphorn cap`
-#[derive(Clone, Debug, Subcommand, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum CapRequest {
-    /// List the CAP sources.
-    Sources,
-    /// Create a CAP source and print its token, or replace all its settings.
-    Save {
-        /// What is changed, and in whose name.
-        #[command(flatten)]
-        change: ChangeOptions,
-        /// Id of the template of its alerts.
-        #[arg(long, value_name = "ID")]
-        template: String,
-        /// Name that recipients see; by default, the id.
-        #[arg(long)]
-        name: Option<String>,
-        /// Atom or RSS feed to poll.
-        #[arg(long, value_name = "URL")]
-        feed: Option<String>,
-        /// Time between two polls.
-        #[arg(long, value_name = "SECONDS", default_value_t = 60)]
-        poll: u32,
-        /// Take only warnings with this geocode or name of an area; can be repeated.
-        #[arg(long)]
-        area: Vec<String>,
-        /// Do not wait for an officer from this severity on: minor, moderate, severe or extreme.
-        #[arg(long, value_name = "SEVERITY", value_parser = by_name::<CapSeverity>)]
-        automatic: Option<CapSeverity>,
-        /// Replace its token.
-        #[arg(long)]
-        renew: bool,
-    },
-    /// Delete a CAP source.
-    Delete(ChangeOptions),
-    /// List the waiting warnings and the latest others.
-    Warnings,
-    /// Send a warning as an alert.
-    Release(ChangeOptions),
-    /// Decide that a warning needs no alert.
-    Dismiss(ChangeOptions),
-    /// Print an alert as CAP.
-    Export {
-        /// Id of the alert.
-        id: String,
-        /// Print the message that cancels it.
-        #[arg(long)]
-        cancel: bool,
-    },
-    /// Print recent alerts as an Atom feed.
-    Feed,
-}
-
-fn template_file(path: &str) -> anyhow::Result<IncidentTemplate> {
-    Ok(serde_json::from_slice(&std::fs::read(path)?)?)
-}
-
-fn by_name<T: DeserializeOwned>(text: &str) -> serde_json::Result<T> {
-    serde_json::from_value(text.into())
-}
 
 fn report_key(config: &Config) -> anyhow::Result<ReportKey> {
     let key = identity::existing_signing_key(&config.data_dir)?.context("the signing key is missing")?;
@@ -230,10 +34,6 @@ fn submit(config: &Config, request: ControlRequest) -> anyhow::Result<Value> {
     let stream = runtime.block_on(client::connect(&config.data_dir))?;
     let stream = stream.context("nothing was sent, because the server is not running")?;
     runtime.block_on(client::send(stream, &request))
-}
-
-fn file(result: &Value) -> String {
-    result["file"].as_str().unwrap_or_default().to_owned()
 }
 
 /// `alphorn incident verify`
@@ -341,4 +141,8 @@ pub fn cap(config: &Config, output: Output, request: &CapRequest) -> anyhow::Res
         CapRequest::Dismiss(_) => "Dismissed the warning.\n".to_owned(),
         CapRequest::Export { .. } | CapRequest::Feed => file(result),
     })
+}
+
+fn file(result: &Value) -> String {
+    result["file"].as_str().unwrap_or_default().to_owned()
 }

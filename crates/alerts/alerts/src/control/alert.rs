@@ -8,7 +8,7 @@ use alphorn_model::{Position, Refusal, secret};
 use alphorn_store::{Alert, Reader};
 use serde_json::{Value, json};
 
-use crate::cli::alert::{AlertRequest, Closing};
+use crate::arguments::alert::{AlertRequest, Closing};
 use crate::control::on_call;
 use crate::{NewAlert, Summary, board, report_csv};
 

@@ -6,8 +6,8 @@ use alphorn_model::incident::IncidentChange;
 use alphorn_model::{Refusal, secret};
 use serde_json::{Value, json};
 
-use crate::cli::incident::{CapRequest, IncidentRequest};
-use crate::cli::on_call::ChangeOptions;
+use crate::arguments::incident::{CapRequest, IncidentRequest};
+use crate::arguments::on_call::ChangeOptions;
 use crate::control::on_call::{author, observer, user};
 use crate::incidents::NewIncident;
 use crate::{cap, incidents};

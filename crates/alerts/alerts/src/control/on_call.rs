@@ -7,7 +7,7 @@ use alphorn_model::integration::{Mapping, Source};
 use alphorn_model::{Refusal, secret};
 use serde_json::{Value, json};
 
-use crate::cli::on_call::{ChangeOptions, RotaRequest, SourceRequest, WebhookRequest};
+use crate::arguments::on_call::{ChangeOptions, RotaRequest, SourceRequest, WebhookRequest};
 use crate::rotas::{Days, LocalPeriod, NewOverride};
 use crate::{Principal, rotas, sources, webhooks};
 

@@ -15,6 +15,8 @@ use parking_lot::Mutex;
 use tokio::time::Instant;
 
 use super::{Batch, Job, is_withdrawal, pace::Pacer};
+use crate::queries::ProviderHealth;
+use crate::queries::Queries as _;
 use crate::{
     commands::is_emergency,
     follower::NextRound,
@@ -22,8 +24,6 @@ use crate::{
     provider::{Envelope, Provider, ProviderError, with_timeout},
     service::{Alerts, Settings},
 };
-use crate::queries::ProviderHealth;
-use crate::queries::Queries as _;
 
 /// Messages that a provider receives at the same time. After a crash, at most this many are repeated.
 const JOBS_MAX: usize = 10;

@@ -14,6 +14,7 @@ use super::{
     AUTHOR_ENTRIES_MAX, ENTRIES_MAX, OPEN_MAX, TASK_CHARS_MAX, TASKS_MAX, UPDATE_SECONDS_MAX, heading,
     views::describe,
 };
+use crate::queries::incidents::IncidentQueries as _;
 use crate::{
     access::{IncidentRight, require},
     automatic::messages,
@@ -24,7 +25,6 @@ use crate::{
     principal::Principal,
     texts::IncidentTexts,
 };
-use crate::queries::incidents::IncidentQueries as _;
 
 /// Most open incidents that one person has opened.
 const OWN_OPEN_MAX: usize = 10;

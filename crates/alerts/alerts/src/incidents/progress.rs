@@ -15,6 +15,8 @@ use alphorn_store::{Incident, IncidentRole, Reader};
 use serde_json::json;
 
 use super::{AUTHOR_ENTRIES_MAX, OPEN_MAX, call_id, heading};
+use crate::queries::Queries as _;
+use crate::queries::incidents::IncidentQueries as _;
 use crate::{
     access::officers,
     automatic::{NextRecord, advance, call_for_one, closing, messages, raising},
@@ -24,8 +26,6 @@ use crate::{
     service::Alerts,
     texts::{IncidentTexts, Texts},
 };
-use crate::queries::Queries as _;
-use crate::queries::incidents::IncidentQueries as _;
 
 /// The field of a room's creation event that names its incident.
 const INCIDENT_FIELD: &str = "io.alphorn.incident";

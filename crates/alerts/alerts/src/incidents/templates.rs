@@ -7,6 +7,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{TASK_CHARS_MAX, TASKS_MAX, UPDATE_SECONDS_MAX};
+use crate::queries::incidents::IncidentQueries as _;
 use crate::{
     access::require,
     audience::check_target,
@@ -14,7 +15,6 @@ use crate::{
     plan::{check_id, check_line, check_range},
     principal::Principal,
 };
-use crate::queries::incidents::IncidentQueries as _;
 
 const TEMPLATES_MAX: usize = 50;
 const ROLES_MAX: usize = 10;

@@ -1,11 +1,9 @@
 //! Queries about CAP.
 
-
-use alphorn_model::{Position, TimestampMs};
 use alphorn_model::cap::{Warning, WarningState};
-use alphorn_store::{Result};
-use alphorn_store::sql::{from_json};
-
+use alphorn_model::{Position, TimestampMs};
+use alphorn_store::sql::from_json;
+use alphorn_store::{Reader, Result};
 
 #[easy_ext::ext(CapQueries)]
 pub(crate) impl Reader<'_> {
@@ -28,12 +26,7 @@ pub(crate) impl Reader<'_> {
     }
 
     /// Returns the oldest `limit` messages of a source in one state that were not processed in it.
-    fn unprocessed_warnings(
-        &self,
-        source: &str,
-        state: WarningState,
-        limit: usize,
-    ) -> Result<Vec<Warning>> {
+    fn unprocessed_warnings(&self, source: &str, state: WarningState, limit: usize) -> Result<Vec<Warning>> {
         let sql = "SELECT content FROM cap_warnings INDEXED BY cap_warnings_unprocessed WHERE processed = 0 \
                    AND source = ?1 AND state = ?2 ORDER BY pos LIMIT ?3";
         self.all(sql, (source, state as u8, limit), |row| from_json(row, 0))

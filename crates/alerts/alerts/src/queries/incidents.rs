@@ -1,10 +1,8 @@
 //! Queries about incidents.
 
-
 use alphorn_model::incident::{Entry, IncidentTemplate};
-use alphorn_store::{Result};
-use alphorn_store::sql::{from_json};
-
+use alphorn_store::sql::from_json;
+use alphorn_store::{Reader, Result};
 
 #[easy_ext::ext(IncidentQueries)]
 pub(crate) impl Reader<'_> {

@@ -1,11 +1,9 @@
 //! Queries about rotas.
 
-
-use alphorn_model::{Position, TimestampMs};
 use alphorn_model::rota::{Override, Period, Swap};
-use alphorn_store::{Result};
-use alphorn_store::sql::{from_json};
-
+use alphorn_model::{Position, TimestampMs};
+use alphorn_store::sql::from_json;
+use alphorn_store::{Reader, Result};
 
 /// A chat message about a rota.
 #[derive(Debug, Clone)]

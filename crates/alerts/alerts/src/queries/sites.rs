@@ -1,9 +1,7 @@
 //! Queries about sites.
 
-
-use alphorn_store::{Result, SiteLink};
-use alphorn_store::sql::{from_json};
-
+use alphorn_store::sql::from_json;
+use alphorn_store::{Reader, Result, SiteLink};
 
 #[easy_ext::ext(SiteQueries)]
 pub(crate) impl Reader<'_> {

@@ -1,9 +1,7 @@
 //! Queries about sources.
 
-
-use alphorn_model::{TimestampMs};
-use alphorn_store::{Result};
-
+use alphorn_model::TimestampMs;
+use alphorn_store::{Reader, Result};
 
 #[easy_ext::ext(SourceQueries)]
 pub(crate) impl Reader<'_> {

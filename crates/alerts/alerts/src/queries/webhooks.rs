@@ -1,12 +1,10 @@
 //! Queries about webhooks.
 
-
+use alphorn_model::integration::WebhookEvent;
 use alphorn_model::{Position, TimestampMs};
-use alphorn_model::integration::{WebhookEvent};
-use alphorn_store::{Result, StoredWebhook};
-use alphorn_store::sql::{from_json};
-use serde_json::{Value};
-
+use alphorn_store::sql::from_json;
+use alphorn_store::{Reader, Result, StoredWebhook};
+use serde_json::Value;
 
 /// An event that has to be sent to a webhook.
 #[derive(Debug, Clone)]

@@ -5,6 +5,7 @@ use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, fact::RotaFact, rota:
 use alphorn_store::Reader;
 
 use super::{recent, takes_part};
+use crate::queries::rotas::RotaQueries as _;
 use crate::{
     duty::shifts,
     link::{short_hash, token_hash},
@@ -13,7 +14,6 @@ use crate::{
     schedule::{DAY_MS, format_utc, periods_of},
     texts::{OnCallTexts, Texts},
 };
-use crate::queries::rotas::RotaQueries as _;
 
 const PAST_MS: TimestampMs = 7 * DAY_MS;
 const FUTURE_MS: TimestampMs = 180 * DAY_MS;

@@ -9,6 +9,8 @@ use futures_util::future::join_all;
 use serde_json::json;
 
 use super::{message, visible_rota};
+use crate::queries::rotas::RotaMessage;
+use crate::queries::rotas::RotaQueries as _;
 use crate::{
     access::{officers, require},
     duty::on_duty,
@@ -21,8 +23,6 @@ use crate::{
     service::Alerts,
     texts::{OnCallTexts, Texts},
 };
-use crate::queries::rotas::RotaMessage;
-use crate::queries::rotas::RotaQueries as _;
 
 /// How often handovers are looked for.
 const INTERVAL: Duration = Duration::from_secs(10);

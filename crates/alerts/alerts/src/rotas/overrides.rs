@@ -13,6 +13,7 @@ use serde::Deserialize;
 use super::{
     LocalPeriod, affected, ahead, check_id_is_free, check_person, message, period_text, recent, visible_rota,
 };
+use crate::queries::rotas::RotaQueries as _;
 use crate::{
     access::require,
     commands::{audit, conflict},
@@ -22,7 +23,6 @@ use crate::{
     schedule::clip,
     texts::OnCallTexts,
 };
-use crate::queries::rotas::RotaQueries as _;
 
 /// Most recent and future overrides of one rota. Those from swaps have limits of their own.
 const OVERRIDES_MAX: usize = 500;

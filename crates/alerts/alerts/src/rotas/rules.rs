@@ -7,6 +7,9 @@ use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, alert::Target, fact::
 use alphorn_store::Reader;
 
 use super::{affected, ahead, check_person, members, message};
+use crate::queries::Queries as _;
+use crate::queries::incidents::IncidentQueries as _;
+use crate::queries::rotas::RotaQueries as _;
 use crate::{
     access::require,
     commands::{audit, conflict},
@@ -16,9 +19,6 @@ use crate::{
     schedule::{Zone, parse_day, parse_time},
     texts::OnCallTexts,
 };
-use crate::queries::Queries as _;
-use crate::queries::incidents::IncidentQueries as _;
-use crate::queries::rotas::RotaQueries as _;
 
 const ROTAS_MAX: usize = 200;
 

@@ -13,6 +13,7 @@ use serde::Deserialize;
 use super::{
     LocalPeriod, ahead, check_id_is_free, check_person, members, message, period_text, recent, visible_rota,
 };
+use crate::queries::rotas::RotaQueries as _;
 use crate::{
     access::require,
     commands::{audit, conflict},
@@ -23,7 +24,6 @@ use crate::{
     schedule::{clip, periods_of},
     texts::OnCallTexts,
 };
-use crate::queries::rotas::RotaQueries as _;
 
 /// Most open requests of one person in one rota.
 const OPEN_SWAPS_MAX: usize = 5;

@@ -13,6 +13,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{ahead, can_open, members, rules, visible_rota};
+use crate::queries::rotas::RotaQueries as _;
 use crate::{
     access::require,
     duty::{on_duty, shifts},
@@ -21,7 +22,6 @@ use crate::{
     principal::{Context, Principal},
     schedule::{DAY_MS, Shift, Zone, clip, days_from, layer_shifts, parse_day},
 };
-use crate::queries::rotas::RotaQueries as _;
 
 /// How far ahead the next handover is looked for.
 const NEXT_HANDOVER_MS: TimestampMs = 8 * DAY_MS;

@@ -23,6 +23,7 @@ use axum::{
 };
 
 use super::{AlertState, BASE, Changes, PAGE_MAX};
+use crate::queries::Queries as _;
 use crate::{
     access::officers,
     audience::{Audiences, check_target, first_recipients},
@@ -35,7 +36,6 @@ use crate::{
     reach::Reach,
     service::Alerts,
 };
-use crate::queries::Queries as _;
 
 /// Most open alerts of one site, which speaks for many senders. Critical alerts are counted separately.
 const SITE_ALERTS_MAX: usize = 4 * OPEN_ALERTS_MAX;

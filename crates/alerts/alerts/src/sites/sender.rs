@@ -16,6 +16,7 @@ use alphorn_store::{Alert, Reader, SiteLink};
 use tokio::task::JoinSet;
 
 use super::{AlertState, BASE, Changes, Failure, PAGE_MAX, ask, name_of, progress, targets_at};
+use crate::queries::sites::SiteQueries as _;
 use crate::{
     audience::RECIPIENTS_MAX,
     message::{headline, severity_label},
@@ -24,7 +25,6 @@ use crate::{
     service::Alerts,
     texts::{DeliveryTexts, Texts},
 };
-use crate::queries::sites::SiteQueries as _;
 
 /// Most pairs that are served at the same time.
 const LINKS_MAX: usize = 1_000;

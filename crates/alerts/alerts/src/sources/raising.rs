@@ -12,6 +12,7 @@ use alphorn_model::{
 use alphorn_store::{Reader, StoredSignal, StoredSource};
 
 use super::{SIGNALS_MAX, SILENCE, WINDOW_MS, call_precision_ms, shorten};
+use crate::queries::Queries as _;
 use crate::{
     access::duty_officer_of,
     audience::{RECIPIENTS_MAX, new_recipient, resolve},
@@ -22,7 +23,6 @@ use crate::{
     service::Alerts,
     texts::{OnCallTexts, Texts},
 };
-use crate::queries::Queries as _;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 

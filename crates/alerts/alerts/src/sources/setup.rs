@@ -13,6 +13,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::{SIGNALS_MAX, call_precision_ms};
+use crate::queries::Queries as _;
 use crate::{
     access::{Access, require},
     commands::{audit, conflict},
@@ -21,7 +22,6 @@ use crate::{
     plan::{check_id, check_line, check_range},
     principal::Principal,
 };
-use crate::queries::Queries as _;
 
 const SOURCES_MAX: usize = 200;
 const INTERVAL_SECONDS_MAX: u32 = 32 * 24 * 3_600;

@@ -10,14 +10,14 @@ use alphorn_store::{Reader, StoredWebhook};
 use futures_util::future::join_all;
 use serde_json::json;
 
+use crate::queries::webhooks::WebhookDelivery;
+use crate::queries::webhooks::WebhookQueries as _;
 use crate::{
     follower::{NextRound, Trigger, follow},
     link::short_hash,
     schedule::format_utc,
     service::Alerts,
 };
-use crate::queries::webhooks::WebhookDelivery;
-use crate::queries::webhooks::WebhookQueries as _;
 
 /// Events that one webhook receives at the same time.
 const EVENTS_MAX: usize = 10;

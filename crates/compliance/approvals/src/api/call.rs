@@ -1,11 +1,9 @@
 //! Calls of the approvals API.
 
 use alphorn_engine::budget::Subject;
-use alphorn_http::{ApiError, App, NonGuestClient, Path, Result, openapi::Empty};
+use alphorn_http::{Admit, Admitted, App, Client, Result, openapi::Empty};
 use alphorn_model::{Refusal, fact::Actor};
-use axum::extract::FromRequestParts;
 use http::{Method, request::Parts};
-use serde::de::DeserializeOwned;
 
 use crate::context::Principal;
 
@@ -19,16 +17,13 @@ pub(super) fn admit(parts: &Parts, app: &App, actor: Actor, caller: String) -> R
 }
 
 /// A person who is signed in, and the parameters of the path.
-pub(super) struct Person<P = String>(pub(super) Principal, pub(super) P);
+pub(super) type Person<P = String> = Admitted<Principal, P>;
 
-impl<P: DeserializeOwned + Send> FromRequestParts<App> for Person<P> {
-    type Rejection = ApiError;
-
-    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
-        let NonGuestClient(client) = NonGuestClient::from_request_parts(parts, app).await?;
-        let Path(path) = Path::from_request_parts(parts, app).await?;
+impl Admit for Principal {
+    async fn admit(client: Client, parts: &Parts, app: &App) -> Result<Self> {
+        client.require_not_guest()?;
         let actor = Actor::person(client.user.clone(), &client.device);
-        Ok(Self(admit(parts, app, actor, client.user.to_string())?, path))
+        admit(parts, app, actor, client.user.to_string())
     }
 }
 

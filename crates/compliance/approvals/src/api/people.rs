@@ -1,18 +1,18 @@
 //! The endpoints for requesters, approvers and auditors.
 
 use alphorn_engine::ReadError;
-use alphorn_http::{ApiBuilder, Result, openapi::Empty};
+use alphorn_http::{Admitted, ApiBuilder, Result, openapi::Empty};
 use alphorn_model::approval::{Content, Jws, Message, State, Submission};
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::call::{Person, done};
+use crate::queries::Queries as _;
 use crate::{
     context::Context,
     requests::{self, Details, policy_of},
 };
-use crate::queries::Queries as _;
 
 const PAGE: usize = 30;
 const INBOX_MAX: usize = 100;
@@ -83,7 +83,7 @@ struct Inbox {
     requests: Vec<Summary>,
 }
 
-async fn inbox(Person(principal, ()): Person<()>, _: Empty, _: Empty) -> Result<Inbox> {
+async fn inbox(Admitted(principal, ()): Person<()>, _: Empty, _: Empty) -> Result<Inbox> {
     let read = principal.read(|context| {
         let ids = context.reader.approvals_waiting_for(&context.access.caller, context.now, INBOX_MAX)?;
         Ok(Inbox {
@@ -107,7 +107,7 @@ struct RequestList {
     next: Option<u64>,
 }
 
-async fn list(Person(principal, ()): Person<()>, query: PageQuery, _: Empty) -> Result<RequestList> {
+async fn list(Admitted(principal, ()): Person<()>, query: PageQuery, _: Empty) -> Result<RequestList> {
     let read = principal.read(move |context| {
         let user = (!context.access.is_auditor).then_some(context.access.caller.as_str());
         let ids =
@@ -118,7 +118,7 @@ async fn list(Person(principal, ()): Person<()>, query: PageQuery, _: Empty) -> 
     Ok(read.await?)
 }
 
-async fn get(Person(principal, id): Person, _: Empty, _: Empty) -> Result<Details> {
+async fn get(Admitted(principal, id): Person, _: Empty, _: Empty) -> Result<Details> {
     Ok(principal.read(move |context| requests::details(context, &id)).await?)
 }
 
@@ -129,17 +129,17 @@ struct NewRequest {
     message: Message,
 }
 
-async fn ask(Person(principal, id): Person, _: Empty, body: NewRequest) -> Result<Empty> {
+async fn ask(Admitted(principal, id): Person, _: Empty, body: NewRequest) -> Result<Empty> {
     let change = principal.change(policy_of(&id), move |context| {
         requests::ask_as_person(context, &id, &body.request, &body.message)
     });
     done(change.await)
 }
 
-async fn decide(Person(principal, id): Person, _: Empty, decision: Jws) -> Result<Empty> {
+async fn decide(Admitted(principal, id): Person, _: Empty, decision: Jws) -> Result<Empty> {
     done(principal.change(policy_of(&id), move |context| requests::decide(context, &id, &decision)).await)
 }
 
-async fn withdraw(Person(principal, id): Person, _: Empty, _: Empty) -> Result<Empty> {
+async fn withdraw(Admitted(principal, id): Person, _: Empty, _: Empty) -> Result<Empty> {
     done(principal.change(policy_of(&id), move |context| requests::withdraw(context, &id)).await)
 }

@@ -1,13 +1,14 @@
 //! The endpoints for policies, key officers and confirmed keys.
 
 use alphorn_engine::ReadError;
-use alphorn_http::{ApiBuilder, Result, openapi::Empty};
+use alphorn_http::{Admitted, ApiBuilder, Result, openapi::Empty};
 use alphorn_model::approval::Jws;
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::call::{Person, done};
+use crate::queries::Queries as _;
 use crate::{
     access::require,
     context::Context,
@@ -16,7 +17,6 @@ use crate::{
     keys,
     policy::{OFFICERS, check_confirmation},
 };
-use crate::queries::Queries as _;
 
 const PAGE: usize = 100;
 
@@ -69,7 +69,7 @@ struct Setup {
     can_see_keys: bool,
 }
 
-async fn setup(Person(principal, ()): Person<()>, _: Empty, _: Empty) -> Result<Setup> {
+async fn setup(Admitted(principal, ()): Person<()>, _: Empty, _: Empty) -> Result<Setup> {
     let read = principal.read(|Context { reader, access, .. }| {
         let mut documents = Vec::new();
         for id in reader.approval_document_ids()? {
@@ -100,15 +100,15 @@ async fn setup(Person(principal, ()): Person<()>, _: Empty, _: Empty) -> Result<
     Ok(read.await?)
 }
 
-async fn sign(Person(principal, id): Person, _: Empty, document: Jws) -> Result<Empty> {
+async fn sign(Admitted(principal, id): Person, _: Empty, document: Jws) -> Result<Empty> {
     done(principal.change(id.clone(), move |context| documents::sign(context, &id, &document)).await)
 }
 
-async fn discard(Person(principal, id): Person, _: Empty, _: Empty) -> Result<Empty> {
+async fn discard(Admitted(principal, id): Person, _: Empty, _: Empty) -> Result<Empty> {
     done(principal.change(id.clone(), move |context| documents::discard(context, &id)).await)
 }
 
-async fn suspend(Person(principal, id): Person, _: Empty, _: Empty) -> Result<Empty> {
+async fn suspend(Admitted(principal, id): Person, _: Empty, _: Empty) -> Result<Empty> {
     done(principal.change(id.clone(), move |context| documents::suspend(context, &id)).await)
 }
 
@@ -146,7 +146,7 @@ struct KeyList {
     next: Option<String>,
 }
 
-async fn list_keys(Person(principal, ()): Person<()>, query: PageQuery, _: Empty) -> Result<KeyList> {
+async fn list_keys(Admitted(principal, ()): Person<()>, query: PageQuery, _: Empty) -> Result<KeyList> {
     let read = principal.read(move |context| {
         require(context.access.can_see_setup())?;
         let people = context.reader.people_with_confirmed_keys(&query.from, PAGE)?;
@@ -159,11 +159,11 @@ async fn list_keys(Person(principal, ()): Person<()>, query: PageQuery, _: Empty
     Ok(read.await?)
 }
 
-async fn get_key(Person(principal, user): Person, _: Empty, _: Empty) -> Result<KeyStatus> {
+async fn get_key(Admitted(principal, user): Person, _: Empty, _: Empty) -> Result<KeyStatus> {
     Ok(principal.read(move |context| key_status(context, user)).await?)
 }
 
-async fn confirm_key(Person(principal, user): Person, _: Empty, confirmation: Jws) -> Result<Empty> {
+async fn confirm_key(Admitted(principal, user): Person, _: Empty, confirmation: Jws) -> Result<Empty> {
     done(
         principal
             .change(OFFICERS.to_owned(), move |context| keys::confirm(context, &user, &confirmation))

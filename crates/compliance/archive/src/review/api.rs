@@ -1,13 +1,12 @@
 //! The endpoints of reviewers, below `/_alphorn/v1/archive/review`.
 
 use alphorn_engine::{Engine, ReadError};
-use alphorn_http::{ApiBuilder, ApiError, App, Path, PersonClient, Result, openapi::Empty};
+use alphorn_http::{Admit, Admitted, ApiBuilder, App, Client, Result, openapi::Empty};
 use alphorn_model::{Aggregate, fact::Actor, review::ReviewOutcome};
 use alphorn_store::Reader;
-use axum::extract::FromRequestParts;
 use http::{Method, request::Parts};
 use schemars::JsonSchema;
-use serde::{Deserialize, de::DeserializeOwned};
+use serde::Deserialize;
 
 use super::{
     queue::{NewDecision, Queue, ReviewContext, ReviewList},
@@ -27,23 +26,19 @@ pub(crate) fn add_routes(api: ApiBuilder) -> ApiBuilder {
         .on(Method::PUT, "/review/items/{item_id}/decision", ("review.decide", about_decision), decide)
 }
 
-/// A person who is signed in, and the parameters of the path. [`Queue::open`] checks the role.
-struct Caller<P = ()> {
+/// A person who is signed in. [`Queue::open`] checks the role.
+struct Reviewer {
     engine: Engine,
     user: String,
     actor: Actor,
-    path: P,
 }
 
-impl<P: DeserializeOwned + Send> FromRequestParts<App> for Caller<P> {
-    type Rejection = ApiError;
-
-    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
-        let PersonClient(client) = PersonClient::from_request_parts(parts, app).await?;
-        let Path(path) = Path::from_request_parts(parts, app).await?;
+impl Admit for Reviewer {
+    async fn admit(client: Client, _parts: &Parts, app: &App) -> Result<Self> {
+        client.require_person()?;
         // A decision counts as cheap, because each item has only one.
         app.limit_compliance_request(&client, true)?;
-        Ok(Self { engine: app.engine().clone(), user: client.user.to_string(), actor: client.actor(), path })
+        Ok(Self { engine: app.engine().clone(), user: client.user.to_string(), actor: client.actor() })
     }
 }
 
@@ -61,14 +56,20 @@ fn item_id(text: &str) -> i64 {
     text.parse().unwrap_or(0)
 }
 
-async fn list(caller: Caller, filter: ItemFilter, _: Empty) -> Result<ReviewList> {
-    let Caller { engine, user, .. } = caller;
+async fn list(
+    Admitted(Reviewer { engine, user, .. }, ()): Admitted<Reviewer>,
+    filter: ItemFilter,
+    _: Empty,
+) -> Result<ReviewList> {
     let now = engine.now_ms();
     Ok(engine.read(move |reader| Queue::open(reader, &user)?.list(filter.outcome, filter.from, now)).await?)
 }
 
-async fn context(caller: Caller<String>, _: Empty, _: Empty) -> Result<ReviewContext> {
-    let Caller { engine, user, path, .. } = caller;
+async fn context(
+    Admitted(Reviewer { engine, user, .. }, path): Admitted<Reviewer, String>,
+    _: Empty,
+    _: Empty,
+) -> Result<ReviewContext> {
     Ok(engine.read(move |reader| Queue::open(reader, &user)?.context(item_id(&path))).await?)
 }
 
@@ -77,8 +78,11 @@ fn supervisor_for(reader: &Reader<'_>, user: &str) -> std::result::Result<String
     Ok(require_supervision(reader)?.user_id)
 }
 
-async fn decide(caller: Caller<String>, _: Empty, decision: NewDecision) -> Result<Empty> {
-    let Caller { engine, user, actor, path } = caller;
+async fn decide(
+    Admitted(Reviewer { engine, user, actor }, path): Admitted<Reviewer, String>,
+    _: Empty,
+    decision: NewDecision,
+) -> Result<Empty> {
     // Roles belong to another aggregate. People without the role must not delay the archiver by taking its lock.
     engine.read_barrier().await?;
     let name = user.clone();

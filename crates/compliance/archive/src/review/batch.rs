@@ -11,8 +11,8 @@ use alphorn_store::{Membership, Reader, server_of};
 use serde_json::Value;
 
 use super::{OPEN_ITEMS_MAX, parse_event, require_supervision, text};
-use crate::require_archive;
 use crate::queries::Queries as _;
+use crate::require_archive;
 
 /// Records that are examined for one batch.
 const RECORDS_MAX: usize = 500;

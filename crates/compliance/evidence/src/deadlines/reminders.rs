@@ -14,6 +14,7 @@ use super::{
     deadlines,
     texts::{Texts, regime_name},
 };
+use crate::queries::Queries as _;
 use crate::{
     quarter::{HOUR_MS, format_time},
     service::Evidence,

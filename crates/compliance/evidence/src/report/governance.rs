@@ -7,12 +7,12 @@ use alphorn_model::{TimestampMs, evidence::ReviewedRole};
 use alphorn_store::{AuditEntry, AuditFilter, Reader, SECURITY_LOG_LIFETIME_MS};
 
 use super::line::{Line, Period, count};
+use crate::queries::Queries as _;
 use crate::{
     access_review::{COMPLETE, DECISIONS_MAX, holders},
     quarter::format_time,
     security_log::Forwarding,
 };
-use crate::queries::Queries as _;
 
 /// The statements that the server cannot measure, by their ids.
 pub(super) const DECLARED: [(&str, &str); 4] = [

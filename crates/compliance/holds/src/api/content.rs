@@ -1,6 +1,6 @@
 //! The endpoints of content checks. Rules are changed like classes, with `POST /changes`.
 
-use alphorn_http::{ApiBuilder, Result, openapi::Empty};
+use alphorn_http::{Admitted, ApiBuilder, Result, openapi::Empty};
 use alphorn_model::content_checks::ContentCheck;
 use http::Method;
 use schemars::JsonSchema;
@@ -40,14 +40,14 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     )
 }
 
-async fn rules(Person(caller, ()): Person, _: Empty, _: Empty) -> Result<ContentRuleSet> {
+async fn rules(Admitted(caller, ()): Person, _: Empty, _: Empty) -> Result<ContentRuleSet> {
     Ok(caller.content_rules().await?)
 }
 
-async fn record(Person(caller, id): Person<String>, _: Empty, check: ContentCheck) -> Result<Empty> {
+async fn record(Admitted(caller, id): Person<String>, _: Empty, check: ContentCheck) -> Result<Empty> {
     Ok(caller.record_content_check(id, check).await.map(|()| Empty {})?)
 }
 
-async fn checks(Person(caller, ()): Person, filter: CheckFilter, _: Empty) -> Result<ContentCheckPage> {
+async fn checks(Admitted(caller, ()): Person, filter: CheckFilter, _: Empty) -> Result<ContentCheckPage> {
     Ok(caller.content_checks(filter.before).await?)
 }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use alphorn_http::{ApiBuilder, Result, download_response};
+use alphorn_http::{Admitted, ApiBuilder, Result, download_response};
 use alphorn_media::{BlobKey, MediaRepository};
 use alphorn_model::Refusal;
 use axum::{Extension, body::Body, response::Response, routing::get};
@@ -24,7 +24,7 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
 }
 
 /// Each page is read when the client has taken the previous one. An error aborts the response.
-async fn export(Person(caller, id): Person<String>) -> Result<Response> {
+async fn export(Admitted(caller, id): Person<String>) -> Result<Response> {
     let ExportPage { lines, next } = caller.export(id.clone(), None).await?;
     let rest = stream::try_unfold(next, move |cursor: Option<ExportCursor>| {
         let (caller, id) = (caller.clone(), id.clone());
@@ -39,7 +39,7 @@ async fn export(Person(caller, id): Person<String>) -> Result<Response> {
 }
 
 async fn file(
-    Person(caller, (hold_id, media_id)): Person<(String, String)>,
+    Admitted(caller, (hold_id, media_id)): Person<(String, String)>,
     Extension(media): Extension<Arc<MediaRepository>>,
 ) -> Result<Response> {
     let key =

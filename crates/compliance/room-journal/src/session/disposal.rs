@@ -9,12 +9,12 @@ use alphorn_room_journal_format::Disposal;
 use alphorn_store::{Reader, StoredClass, StoredSegment};
 
 use super::{Session, YEAR_MS};
+use crate::queries::Queries as _;
 use crate::{
     DAY_MS,
     error::{JournalError, Result},
     objects::{disposal_name, head_name, segment_name, token_name},
 };
-use crate::queries::Queries as _;
 
 const SEGMENTS_PER_READ_MAX: usize = 200;
 const ROOMS_PER_UPLOADER_MAX: usize = 10_000;

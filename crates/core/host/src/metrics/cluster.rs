@@ -58,7 +58,7 @@ pub(super) fn register(registry: &mut Registry, nodes: &[NodeStatus], trim_overd
 mod tests {
     use alphorn_cluster::StandbyStatus;
 
-    use metrics::Metrics;
+    use crate::metrics::Metrics;
 
     use super::*;
 

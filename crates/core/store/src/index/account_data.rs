@@ -34,7 +34,6 @@ impl Reader<'_> {
         .transpose()
     }
 
-
     /// Returns the record that set an entry of account data, or 0 if it is not set.
     pub fn account_datum_seq(&self, user: &str, room: &str, kind: &str) -> Result<Seq> {
         let sql = "SELECT seq FROM account_data WHERE user = ?1 AND room = ?2 AND kind = ?3";

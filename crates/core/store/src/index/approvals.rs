@@ -1,17 +1,13 @@
 //! Approvals: policies, key officers, confirmed keys, and requests with their decisions.
 
 use alphorn_model::{
-    TimestampMs,
-    approval::{Jws, State, Submission},
+    approval::{State, Submission},
     fact::ApprovalFact,
 };
 
-use super::{Write};
-use crate::sql::{from_json, to_json};
-use crate::{Reader, Result};
-
-
-
+use super::Write;
+use crate::Result;
+use crate::sql::to_json;
 
 pub(super) fn apply(write: &Write<'_>, fact: &ApprovalFact) -> Result<()> {
     let (subject, pos) = (write.subject, write.pos.0);

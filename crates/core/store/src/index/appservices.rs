@@ -5,7 +5,6 @@ use alphorn_model::{Position, Seq, fact::AppserviceFact};
 use super::Write;
 use crate::{Reader, Result, RoomRow};
 
-
 /// The rooms of the directory `?1`. If that is null, the rooms of all directories, including the server's own.
 const LISTED: &str = "FROM rooms WHERE nid IN ( \
     SELECT room FROM appservice_rooms WHERE instance = ?1 UNION ALL \
@@ -19,9 +18,6 @@ pub fn instance_id(service: &str, network: &str) -> String {
 }
 
 impl Reader<'_> {
-
-
-
     /// Like [`Reader::public_rooms`] and [`Reader::public_rooms_before`], for the directory of a network, or for all
     /// directories if `instance` is `None`.
     pub fn network_rooms(

@@ -1,14 +1,14 @@
 //! The sealed archive: its account, its archivers, and which messages lack a key (`docs/archive.md`).
 
 use alphorn_model::{
-    Position, RawJson, Seq, TimestampMs,
+    RawJson, TimestampMs,
     alert::Language,
     fact::{ArchiveFact, KeyGap},
 };
 use serde::Deserialize;
 
-use super::{Write, earlier_messages, protection::json_column, review};
-use crate::sql::{to_json};
+use super::{Write, earlier_messages, review};
+use crate::sql::{from_json, to_json};
 use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// The version of the key backup of the archive's account, which has no other.
@@ -66,9 +66,9 @@ impl Reader<'_> {
         self.one("SELECT user, manifest, grace_ms, language, notice FROM archive", [], |row| {
             Ok(ArchiveSetup {
                 user_id: row.get(0)?,
-                manifest: json_column(row, 1)?,
+                manifest: from_json(row, 1)?,
                 grace_ms: row.get(2)?,
-                language: json_column(row, 3)?,
+                language: from_json(row, 3)?,
                 notice: row.get(4)?,
             })
         })
@@ -116,16 +116,12 @@ impl Reader<'_> {
         Ok(first.is_some_and(|first| first <= index))
     }
 
-
     /// Returns the numbers of checked messages of each class that has any.
     pub fn archive_counts(&self) -> Result<Vec<ArchiveCount>> {
         self.all("SELECT class, messages, missing FROM archive_counts ORDER BY class", [], |row| {
             Ok(ArchiveCount { class: row.get(0)?, messages: row.get(1)?, missing: row.get(2)? })
         })
     }
-
-
-
 }
 
 pub(super) fn apply(write: &Write<'_>, fact: &ArchiveFact) -> Result<()> {

@@ -12,7 +12,6 @@ impl Reader<'_> {
             |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)),
         )
     }
-
 }
 
 pub(super) fn set(

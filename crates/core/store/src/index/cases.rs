@@ -5,8 +5,8 @@ use alphorn_model::{
     approval::{Jws, State},
 };
 
-use super::{Write, protection::json_column};
-use crate::sql::{to_json};
+use super::Write;
+use crate::sql::{from_json, to_json};
 use crate::{Reader, Result};
 
 /// A case.
@@ -34,9 +34,9 @@ fn stored_case(row: &rusqlite::Row<'_>) -> rusqlite::Result<StoredCase> {
         position: row.get(1)?,
         requester: row.get(2)?,
         expires_at: row.get(3)?,
-        state: json_column(row, 4)?,
-        request: json_column(row, 5)?,
-        decisions: json_column(row, 6)?,
+        state: from_json(row, 4)?,
+        request: from_json(row, 5)?,
+        decisions: from_json(row, 6)?,
     })
 }
 

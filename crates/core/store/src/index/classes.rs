@@ -2,8 +2,8 @@
 
 use alphorn_model::{Position, TimestampMs, compliance::Class};
 
-use super::{Write, protection::extend_protection, protection::json_column};
-use crate::sql::{to_json};
+use super::{Write, protection::extend_protection};
+use crate::sql::{from_json, to_json};
 use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// Most classes of a server.
@@ -44,7 +44,7 @@ impl Disposal {
 }
 
 fn stored_class(row: &rusqlite::Row<'_>) -> rusqlite::Result<StoredClass> {
-    Ok(StoredClass { id: row.get(0)?, class: json_column(row, 1)?, destroy_from: row.get(2)? })
+    Ok(StoredClass { id: row.get(0)?, class: from_json(row, 1)?, destroy_from: row.get(2)? })
 }
 
 impl Reader<'_> {
@@ -79,7 +79,6 @@ impl Reader<'_> {
         }
         Ok(class.and_then(|stored| stored.class.lifetime_ms).map(|lifetime| now.saturating_sub(lifetime)))
     }
-
 
     /// Returns the number of visible messages of a room from `time` or earlier. Each event that is examined is taken from
     /// `budget`, and the count ends when that is 0.

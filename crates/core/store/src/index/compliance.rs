@@ -6,8 +6,8 @@ use alphorn_model::{
     fact::{ComplianceFact, MediaFact, RoomFact},
 };
 
-use super::{Write, cases, classes, content_checks, holds, protection::json_column, retention, room_journal};
-use crate::sql::{to_json};
+use super::{Write, cases, classes, content_checks, holds, retention, room_journal};
+use crate::sql::{from_json, to_json};
 use crate::{Reader, Result};
 
 /// A change that waits for a second person.
@@ -34,7 +34,7 @@ fn roles(row: &rusqlite::Row<'_>) -> rusqlite::Result<ComplianceRoles> {
 }
 
 fn proposal(row: &rusqlite::Row<'_>) -> rusqlite::Result<ChangeProposal> {
-    let change = json_column(row, 1)?;
+    let change = from_json(row, 1)?;
     Ok(ChangeProposal { id: row.get(0)?, change, by: row.get(2)?, proposed_at: row.get(3)? })
 }
 
@@ -79,7 +79,6 @@ impl Reader<'_> {
             proposal,
         )
     }
-
 
     /// Returns the last record that extended what holds and classes protect, or 0.
     pub(super) fn protection_seq(&self) -> Result<Seq> {

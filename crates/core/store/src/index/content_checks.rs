@@ -1,31 +1,10 @@
 //! The rules that the web client checks before it sends, and the checks that clients have reported.
 
-use alphorn_model::{
-    Position, TimestampMs,
-    content_checks::{ContentCheck, ContentRule},
-};
+use alphorn_model::content_checks::{ContentCheck, ContentRule};
 
-use super::{Write, protection::json_column, room_servers};
-use crate::sql::{to_json};
+use super::{Write, room_servers};
+use crate::sql::to_json;
 use crate::{Reader, Result};
-
-/// Most content rules of a server.
-pub const CONTENT_RULES_MAX: usize = 30;
-
-/// A check that a client has reported.
-#[derive(Debug, Clone)]
-pub struct StoredContentCheck {
-    /// The position of its fact.
-    pub position: Position,
-    /// The person who wanted to send.
-    pub user: String,
-    /// When the server recorded it.
-    pub recorded_at: TimestampMs,
-    /// The name of the rule at that time, unless the rule had been removed.
-    pub rule_name: Option<String>,
-    /// What the client reported.
-    pub check: ContentCheck,
-}
 
 /// What decides which content rules apply in a room.
 #[derive(Debug, Clone)]
@@ -39,18 +18,6 @@ pub struct RoomAudience {
 }
 
 impl Reader<'_> {
-    /// Returns all content rules with their ids.
-    pub fn content_rules(&self) -> Result<Vec<(String, ContentRule)>> {
-        self.all("SELECT id, rule FROM content_rules ORDER BY id LIMIT ?1", [CONTENT_RULES_MAX], |row| {
-            Ok((row.get(0)?, json_column(row, 1)?))
-        })
-    }
-
-    /// Returns a content rule by its id.
-    pub fn content_rule(&self, id: &str) -> Result<Option<ContentRule>> {
-        self.one("SELECT rule FROM content_rules WHERE id = ?1", [id], |row| json_column(row, 0))
-    }
-
     /// Returns at most `limit` rooms that a user has joined. `server` is the name of this server.
     pub fn room_audiences(&self, user: &str, server: &str, limit: usize) -> Result<Vec<RoomAudience>> {
         self.all(
@@ -63,24 +30,6 @@ impl Reader<'_> {
             (user, server, room_servers::OPEN, limit),
             |row| Ok(RoomAudience { room_id: row.get(0)?, class: row.get(1)?, has_outsiders: row.get(2)? }),
         )
-    }
-
-
-
-    /// Returns at most `limit` checks before a position, the latest first.
-    pub fn content_checks_before(&self, before: Position, limit: usize) -> Result<Vec<StoredContentCheck>> {
-        let sql = "SELECT pos, user, time, rule_name, report, reason FROM content_checks WHERE pos < ?1 \
-                   ORDER BY pos DESC LIMIT ?2";
-        self.all(sql, (before.0, limit), |row| {
-            let report: ContentCheck = json_column(row, 4)?;
-            Ok(StoredContentCheck {
-                position: Position(row.get(0)?),
-                user: row.get(1)?,
-                recorded_at: row.get(2)?,
-                rule_name: row.get(3)?,
-                check: ContentCheck { reason: row.get(5)?, ..report },
-            })
-        })
     }
 }
 

@@ -47,7 +47,6 @@ impl Reader<'_> {
             count,
         )
     }
-
 }
 
 pub(super) fn add(

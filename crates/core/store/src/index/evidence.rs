@@ -2,30 +2,14 @@
 
 use alphorn_model::{
     TimestampMs,
-    evidence::{DeadlineReminder, IncidentAssessment, ProbeSum, Regime, ReviewedRole, SentReport},
+    evidence::{DeadlineReminder, IncidentAssessment, ProbeSum, Regime, SentReport},
     fact::EvidenceFact,
 };
 use serde::{Deserialize, Serialize};
 
-use super::{Write, protection::json_column};
-use crate::sql::{to_json};
+use super::Write;
+use crate::sql::{from_json, to_json};
 use crate::{Reader, Result};
-
-
-/// The last decision about a role in an access review.
-#[derive(Debug, Clone)]
-pub struct AccessDecision {
-    /// The holder of the role.
-    pub user: String,
-    /// The role.
-    pub role: ReviewedRole,
-    /// Whether the person kept it.
-    pub is_kept: bool,
-    /// The administrator who decided.
-    pub by: String,
-    /// When they did.
-    pub time: TimestampMs,
-}
 
 /// A report that was sent, with the person who recorded that.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -75,7 +59,6 @@ fn probe_sum(row: &rusqlite::Row<'_>) -> rusqlite::Result<ProbeSum> {
 }
 
 impl Reader<'_> {
-
     /// Returns the sums of the hours that start in `from..until`, oldest first. The caller limits the period.
     pub fn probe_sums(&self, watcher: &str, from: TimestampMs, until: TimestampMs) -> Result<Vec<ProbeSum>> {
         self.all(
@@ -90,30 +73,10 @@ impl Reader<'_> {
         self.one(&format!("{SUMS} ORDER BY hour DESC LIMIT 1"), [watcher], probe_sum)
     }
 
-
-    /// Returns at most `limit` decisions of an access review, by the holders of the roles.
-    pub fn access_decisions(&self, quarter: &str, limit: usize) -> Result<Vec<AccessDecision>> {
-        let sql = "SELECT user, role, kept, decided_by, time FROM access_decisions WHERE quarter = ?1 \
-                   ORDER BY user, role LIMIT ?2";
-        self.all(sql, (quarter, limit), |row| {
-            let (user, role) = (row.get(0)?, json_column(row, 1)?);
-            Ok(AccessDecision { user, role, is_kept: row.get(2)?, by: row.get(3)?, time: row.get(4)? })
-        })
-    }
-
-
-
     /// Returns what is known about the reporting of an incident, if it was assessed.
     pub fn incident_reporting(&self, incident: &str) -> Result<Option<IncidentReporting>> {
         let sql = "SELECT content FROM incident_reporting WHERE incident = ?1";
-        self.one(sql, [incident], |row| json_column(row, 0))
-    }
-
-    /// Returns at most `limit` incidents after `incident`, in alphabetical order, for which a report has not been sent.
-    pub fn open_incident_reporting(&self, incident: &str, limit: usize) -> Result<Vec<IncidentReporting>> {
-        let sql = "SELECT content FROM incident_reporting INDEXED BY incident_reporting_open \
-                   WHERE open = 1 AND incident > ?1 ORDER BY incident LIMIT ?2";
-        self.all(sql, (incident, limit), |row| json_column(row, 0))
+        self.one(sql, [incident], |row| from_json(row, 0))
     }
 }
 

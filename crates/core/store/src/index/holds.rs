@@ -12,8 +12,8 @@ use alphorn_model::{
 };
 
 pub use self::files::MediaRemoval;
-use super::{Write, file_references, protection::extend_protection, protection::json_column, timeline::Head};
-use crate::sql::{to_json};
+use super::{Write, file_references, protection::extend_protection, timeline::Head};
+use crate::sql::{from_json, to_json};
 use crate::{Reader, Result};
 
 /// Kept events that one fact examines after a release.
@@ -63,7 +63,7 @@ fn stored_hold(row: &rusqlite::Row<'_>) -> rusqlite::Result<StoredHold> {
     Ok(StoredHold {
         id: row.get(0)?,
         position: Position(row.get(1)?),
-        hold: json_column(row, 2)?,
+        hold: from_json(row, 2)?,
         placed_by: row.get(3)?,
         placed_at: row.get(4)?,
         released_at: row.get(5)?,
@@ -104,8 +104,6 @@ impl Reader<'_> {
             |row| row.get(0),
         )
     }
-
-
 
     /// Returns the event at a position as it was sent. Only the export of a hold may pass it on.
     pub fn original_event(&self, position: Position) -> Result<Option<OriginalEvent>> {

@@ -6,7 +6,7 @@ use alphorn_model::{
     hook::{Hook, HookKind},
 };
 
-use super::{Write};
+use super::Write;
 use crate::sql::{from_json, to_json};
 use crate::{Reader, Result};
 

@@ -138,7 +138,6 @@ impl Reader<'_> {
         self.one("SELECT user, files, bytes FROM media_totals WHERE user = ?1", [user], total_row)
     }
 
-
     /// Returns the size of all copies of other servers' files in bytes.
     pub fn remote_media_bytes(&self) -> Result<u64> {
         Ok(self.media_total(REMOTE)?.map_or(0, |total| total.bytes))

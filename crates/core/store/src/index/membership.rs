@@ -36,7 +36,9 @@ impl Membership {
         Self::ALL.into_iter().find(|membership| membership.as_str() == name)
     }
 
-    pub(super) const fn number(self) -> i64 {
+    /// Returns the number that stands for it in tables.
+    #[must_use]
+    pub const fn number(self) -> i64 {
         self as i64
     }
 

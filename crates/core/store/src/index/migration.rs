@@ -5,7 +5,6 @@ use alphorn_model::{Aggregate, Position, RawJson, fact::ImportFact};
 use super::{Write, raw};
 use crate::{Reader, Result};
 
-
 /// A one-time key or fallback key.
 #[derive(Clone, Debug)]
 pub struct UploadedKey {
@@ -20,10 +19,6 @@ pub struct UploadedKey {
 }
 
 impl Reader<'_> {
-
-
-
-
     /// Returns the fallback keys and one-time keys of a user, the latter in the order in which they are claimed.
     pub fn uploaded_keys(&self, user: &str) -> Result<Vec<UploadedKey>> {
         let rows: Vec<(String, String, String, Option<bool>)> = self.all(
@@ -36,11 +31,6 @@ impl Reader<'_> {
             .map(|(device, id, key, used)| Ok(UploadedKey { device, id, key: raw(key)?, used }))
             .collect()
     }
-
-
-
-
-
 
     /// Returns the position of the latest event of a room that has not expired, and its time.
     pub fn latest_event(&self, nid: i64) -> Result<Option<(Position, u64)>> {

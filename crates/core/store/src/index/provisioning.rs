@@ -3,11 +3,11 @@
 use alphorn_model::{
     TimestampMs,
     fact::ProvisioningFact,
-    provisioning::{Assignment, DirectoryGroup, DirectoryPerson, DirectorySource, EntryKind, PersonStatus},
+    provisioning::{Assignment, DirectoryGroup, DirectoryPerson, DirectorySource, PersonStatus},
 };
 use rusqlite::Row;
 
-use super::{Write};
+use super::Write;
 use crate::sql::{from_json, to_json};
 use crate::{Reader, Result};
 
@@ -53,7 +53,6 @@ pub struct ScimToken {
     /// When it was created.
     pub created_at: TimestampMs,
 }
-
 
 const PEOPLE: &str = "SELECT user, entry, holds_lock, admin, created_at, changed_at FROM directory_people";
 const GROUPS: &str = "SELECT g.id, g.name, g.members, g.created_at, d.entry FROM directory_groups d CROSS JOIN people_groups g USING (id)";
@@ -153,10 +152,6 @@ impl Reader<'_> {
         self.all(&sql, (source.as_str(), offset, limit), person)
     }
 
-
-
-
-
     /// Returns the entry of a group.
     pub fn linked_group(&self, id: &str) -> Result<Option<LinkedGroup>> {
         self.one(&format!("{GROUPS} WHERE d.id = ?1"), [id], group)
@@ -184,8 +179,6 @@ impl Reader<'_> {
         self.all(&sql, (source.as_str(), offset, limit), group)
     }
 
-
-
     /// Returns the user ids and subjects of at most `limit` members of a group who have an entry in a directory.
     pub fn linked_members(
         &self,
@@ -198,8 +191,6 @@ impl Reader<'_> {
         self.all(sql, (source.as_str(), group, limit), |row| Ok((row.get(0)?, row.get(1)?)))
     }
 
-
-
     /// Returns a token for SCIM by its hash.
     pub fn scim_token(&self, hash: &str) -> Result<Option<ScimToken>> {
         self.one("SELECT id, name, created_at FROM scim_tokens WHERE hash = ?1", [hash], token)
@@ -209,7 +200,6 @@ impl Reader<'_> {
     pub fn scim_tokens(&self) -> Result<Vec<ScimToken>> {
         self.all("SELECT id, name, created_at FROM scim_tokens ORDER BY created_at, id", [], token)
     }
-
 }
 
 pub(super) fn apply(write: &Write<'_>, fact: &ProvisioningFact) -> Result<()> {

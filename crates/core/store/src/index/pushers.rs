@@ -1,13 +1,10 @@
 //! Pushers. Specification: Client-Server API, "Push Notifications".
 
-use alphorn_model::{
-    Position, RawJson, TimestampMs,
-    fact::{GatewayFailure, PushFact},
-};
+use alphorn_model::{Position, RawJson, fact::PushFact};
 use rusqlite::Params;
 
 use super::{Write, raw};
-use crate::sql::{from_json, to_json};
+use crate::sql::to_json;
 use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// Selects the pushers of accounts that are neither locked nor deactivated.
@@ -45,12 +42,7 @@ pub struct StoredPusher {
     pub position: Position,
 }
 
-
-
 impl Reader<'_> {
-
-
-
     /// Returns true if any user has a pusher of this route.
     pub fn has_pushers(&self, route: PushRoute) -> Result<bool> {
         let query = || {

@@ -1,9 +1,7 @@
 //! Invites by address that wait for the server of their inviter.
 
 use super::Write;
-use crate::{Reader, Result};
-
-
+use crate::Result;
 
 pub(super) fn add(write: &Write<'_>, id: &str, room: &str, claim: &str) -> Result<()> {
     let sql = "INSERT OR REPLACE INTO queued_invites VALUES (?1, ?2, ?3, ?4)";

@@ -5,8 +5,8 @@ use alphorn_model::{
     review::{ReviewExcerpt, ReviewItem, ReviewOutcome, ReviewRules},
 };
 
-use super::{Write, protection::json_column};
-use crate::sql::{to_json};
+use super::Write;
+use crate::sql::{from_json, to_json};
 use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 const DAY_MS: TimestampMs = 24 * 3_600_000;
@@ -115,7 +115,7 @@ impl Reader<'_> {
                 user_id: row.get(0)?,
                 notice: row.get(1)?,
                 read_up_to: Position(row.get(2)?),
-                rules: json_column(row, 3)?,
+                rules: from_json(row, 3)?,
             })
         })
     }
@@ -152,9 +152,6 @@ impl Reader<'_> {
         let sql = "SELECT count(*) FROM review_items INDEXED BY review_items_by_state WHERE state = 0 AND sender <> ?1";
         Ok(self.one(sql, [except_sender], |row| row.get(0))?.unwrap_or(0))
     }
-
-
-
 
     /// Returns the sums of the days (UTC) from that of `from` to that of `until`.
     pub fn review_totals(&self, from: TimestampMs, until: TimestampMs) -> Result<ReviewTotals> {

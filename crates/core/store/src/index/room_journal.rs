@@ -15,7 +15,7 @@ use alphorn_model::{
 pub(super) use self::apply::{add_receipt, add_upload, confirm, dispose, end_class, end_room, stamp};
 pub use self::segments::{JournalChain, JournalTotals, StoredSegment};
 use super::{file_references, timeline::Head};
-use crate::sql::{to_json};
+use crate::sql::to_json;
 use crate::{Reader, Result, RoomRow, StoreError};
 
 /// Selects the positions in the log of what the journal copies from room `?1` in `(?2, ?3]`: each event of the timeline,
@@ -171,7 +171,6 @@ impl Reader<'_> {
             |row| row.get(0),
         )
     }
-
 
     /// Returns true if a file is an upload that the journal must still copy.
     pub fn is_journal_upload_pending(&self, id: &str) -> Result<bool> {

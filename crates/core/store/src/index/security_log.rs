@@ -7,7 +7,8 @@ use alphorn_model::{
 };
 use serde_json::{Map, Value, json};
 
-use super::{Write, protection::json_column};
+use super::Write;
+use crate::sql::from_json;
 use crate::{Reader, Result};
 
 /// For how long an entry is kept: 400 days, so that a yearly audit finds the whole year.
@@ -42,7 +43,7 @@ fn entry(row: &rusqlite::Row<'_>) -> rusqlite::Result<SecurityEntry> {
         node: row.get(2)?,
         kind: row.get(3)?,
         user: row.get(4)?,
-        details: json_column(row, 5)?,
+        details: from_json(row, 5)?,
     })
 }
 
@@ -73,7 +74,6 @@ impl Reader<'_> {
             None => self.all(&format!("{ENTRIES} WHERE {rest}"), (before, limit), entry),
         }
     }
-
 }
 
 /// Appends the entries that follow from a fact of a record.

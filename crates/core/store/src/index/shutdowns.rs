@@ -2,7 +2,7 @@
 
 use alphorn_model::{Position, RoomId};
 
-use super::{Write, members::Membership};
+use super::Write;
 use crate::{Reader, Result};
 
 /// The latest shutdown of a room.
@@ -48,7 +48,6 @@ impl Reader<'_> {
         );
         self.all(&sql, [limit], shutdown)
     }
-
 }
 
 pub(super) fn begin(

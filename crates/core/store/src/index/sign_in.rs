@@ -5,7 +5,7 @@ use alphorn_model::{
     fact::{Factor, GrantedSession, SignInFact},
 };
 
-use super::{Write};
+use super::Write;
 use crate::sql::{from_json, to_json};
 use crate::{Reader, Result};
 

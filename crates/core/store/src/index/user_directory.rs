@@ -14,7 +14,6 @@ impl Reader<'_> {
         )
     }
 
-
     /// Returns the words by which a user can be found.
     pub fn words_of(&self, user: &str) -> Result<Vec<String>> {
         self.all("SELECT word FROM people_words WHERE user = ?1", [user], |row| row.get(0))

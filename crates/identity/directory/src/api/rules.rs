@@ -1,7 +1,7 @@
 //! What administrators decide about entries: the rules of groups, and which existing accounts and groups entries get.
 
 use alphorn_engine::ReadError;
-use alphorn_http::{ApiBuilder, App, Result, openapi::Empty};
+use alphorn_http::{Admitted, ApiBuilder, App, Result, openapi::Empty};
 use alphorn_model::{
     Aggregate, Fact, OwnedUserId, Refusal,
     fact::ProvisioningFact,
@@ -13,6 +13,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{call::Call, runs::RUN_REQUEST};
+use crate::queries::Queries as _;
 use crate::{
     assignments::LIFETIME_MS,
     groups::{GROUPS_MAX, group_linked},
@@ -20,7 +21,6 @@ use crate::{
     roles::{ADMIN_GROUPS_MAX, ADMINS_PER_GROUP_MAX},
     text::clean_line,
 };
-use crate::queries::Queries as _;
 
 /// Most assignments in a request or response.
 const ASSIGNMENTS_MAX: usize = 200;
@@ -61,7 +61,7 @@ struct Groups {
     groups: Vec<Group>,
 }
 
-async fn list_groups(call: Call, _: Empty, _: Empty) -> Result<Groups> {
+async fn list_groups(Admitted(call, ()): Admitted<Call>, _: Empty, _: Empty) -> Result<Groups> {
     let read = call.directory.engine().read(|reader| {
         let mut groups = reader.linked_groups(DirectorySource::Ldap, 0, GROUPS_MAX)?;
         groups.extend(reader.linked_groups(DirectorySource::Scim, 0, GROUPS_MAX)?);
@@ -89,11 +89,11 @@ struct Rules {
 }
 
 async fn set_rules(
-    call: Call<String>,
+    Admitted(call, path): Admitted<Call, String>,
     _: Empty,
     Rules { only_adds, grants_admin, reason }: Rules,
 ) -> Result<Empty> {
-    let (admin, id) = (call.admin(reason)?, call.path.clone());
+    let (admin, id) = (call.admin(reason)?, path);
     let group = call.directory.engine().read(move |reader| find_group(reader, &id)).await?;
     let action =
         admin.action("directory.group_rules").on_target(group.id.as_str()).with("name", group.name.as_str());
@@ -127,13 +127,17 @@ struct Assignments {
     assignments: Vec<Assignment>,
 }
 
-async fn list_assignments(call: Call, _: Empty, _: Empty) -> Result<Assignments> {
+async fn list_assignments(Admitted(call, ()): Admitted<Call>, _: Empty, _: Empty) -> Result<Assignments> {
     Ok(Assignments {
         assignments: call.directory.engine().read(|reader| Ok(reader.assignments(ASSIGNMENTS_MAX)?)).await?,
     })
 }
 
-async fn assign(call: Call, _: Empty, Assignments { assignments }: Assignments) -> Result<Empty> {
+async fn assign(
+    Admitted(call, ()): Admitted<Call>,
+    _: Empty,
+    Assignments { assignments }: Assignments,
+) -> Result<Empty> {
     let is_line = |text: &str| text == clean_line(text);
     let is_valid = |one: &Assignment| !one.name.is_empty() && is_line(&one.name) && is_line(&one.target);
     if !(1..=ASSIGNMENTS_MAX).contains(&assignments.len()) || !assignments.iter().all(is_valid) {

@@ -1,6 +1,6 @@
 //! The state of the directories, tests, previews, runs and their confirmation.
 
-use alphorn_http::{ApiBuilder, Result, openapi::Empty, rate_limited};
+use alphorn_http::{Admitted, ApiBuilder, Result, openapi::Empty, rate_limited};
 use alphorn_model::{Aggregate, Fact, Refusal, fact::ProvisioningFact, provisioning::DirectorySource};
 use futures_util::{FutureExt as _, future::join_all};
 use http::Method;
@@ -9,13 +9,13 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::SemaphorePermit;
 
 use super::{call::Call, tokens::Token};
+use crate::queries::Queries as _;
 use crate::{
     ldap::{self, LdapClient},
     removal_limit::scim_unlimited_until,
     report::{Problem, Report, change_scim_problems, scim_problems},
     scim,
 };
-use crate::queries::Queries as _;
 
 pub(super) const RUN_REQUEST: Fact = Fact::Provisioning(ProvisioningFact::RunRequested {});
 
@@ -72,7 +72,11 @@ struct Overview {
     scim: ScimState,
 }
 
-async fn overview(Call { directory, .. }: Call, _: Empty, _: Empty) -> Result<Overview> {
+async fn overview(
+    Admitted(Call { directory, .. }, ()): Admitted<Call>,
+    _: Empty,
+    _: Empty,
+) -> Result<Overview> {
     let urls = directory.ldap.as_ref().map(|ldap| ldap.settings.urls.clone());
     let (url, now) = (format!("{}{}", directory.base_url(), scim::BASE), directory.engine().now_ms());
     let read = directory.engine().read(move |reader| {
@@ -117,7 +121,7 @@ struct ServerTests {
     servers: Vec<ServerTest>,
 }
 
-async fn test(call: Call, _: Empty, _: Empty) -> Result<ServerTests> {
+async fn test(Admitted(call, ()): Admitted<Call>, _: Empty, _: Empty) -> Result<ServerTests> {
     let (client, now) = (client(&call)?, call.directory.engine().now_ms());
     let _permit = start_inspection(client)?;
     let mut tests = Vec::new();
@@ -131,13 +135,13 @@ async fn test(call: Call, _: Empty, _: Empty) -> Result<ServerTests> {
     Ok(ServerTests { servers: join_all(tests).await })
 }
 
-async fn preview(call: Call, _: Empty, _: Empty) -> Result<Report> {
+async fn preview(Admitted(call, ()): Admitted<Call>, _: Empty, _: Empty) -> Result<Report> {
     let client = client(&call)?;
     let _permit = start_inspection(client)?;
     Ok(ldap::preview(&call.directory, client).await?)
 }
 
-async fn run(call: Call, _: Empty, _: Empty) -> Result<Empty> {
+async fn run(Admitted(call, ()): Admitted<Call>, _: Empty, _: Empty) -> Result<Empty> {
     client(&call)?;
     let admin = call.admin(None)?;
     Ok(admin
@@ -159,7 +163,7 @@ struct Confirmation {
 }
 
 async fn confirm(
-    call: Call,
+    Admitted(call, ()): Admitted<Call>,
     _: Empty,
     Confirmation { source, fingerprint, reason }: Confirmation,
 ) -> Result<Empty> {

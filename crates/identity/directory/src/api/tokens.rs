@@ -1,7 +1,7 @@
 //! Tokens for SCIM. The log contains only their hashes.
 
 use alphorn_engine::token_hash;
-use alphorn_http::{ApiBuilder, Result, openapi::Empty};
+use alphorn_http::{Admitted, ApiBuilder, Result, openapi::Empty};
 use alphorn_model::{Aggregate, Fact, Refusal, fact::ProvisioningFact, secret};
 use alphorn_store::ScimToken;
 use http::Method;
@@ -58,7 +58,7 @@ struct NewToken {
     token: String,
 }
 
-async fn create(call: Call, _: Empty, request: TokenRequest) -> Result<NewToken> {
+async fn create(Admitted(call, ()): Admitted<Call>, _: Empty, request: TokenRequest) -> Result<NewToken> {
     let name = clean_line(&request.name);
     if name.is_empty() {
         return Err(Refusal::invalid_param("a token needs a name").into());
@@ -91,12 +91,16 @@ struct Reason {
     reason: Option<String>,
 }
 
-async fn revoke(call: Call<String>, _: Empty, Reason { reason }: Reason) -> Result<Empty> {
+async fn revoke(
+    Admitted(call, path): Admitted<Call, String>,
+    _: Empty,
+    Reason { reason }: Reason,
+) -> Result<Empty> {
     let admin = call.admin(reason)?;
     let tokens = call.directory.engine().read(|reader| Ok(reader.scim_tokens()?)).await?;
     let token = tokens
         .into_iter()
-        .find(|token| token.id == call.path)
+        .find(|token| token.id == path)
         .ok_or_else(|| Refusal::not_found("token not found"))?;
     let action = admin.action("directory.revoke_token").on_target(token.name);
     let fact = Fact::Provisioning(ProvisioningFact::TokenRevoked { id: token.id });

@@ -19,12 +19,12 @@ use super::{
     listing::{STATUS_TIMEOUT, Statuses, read_listing, read_statuses},
     plan::{GroupUpdate, PEOPLE_PER_READ, Plan, plan_leavers, read_accounts},
 };
+use crate::queries::Queries as _;
 use crate::{
     people::{Outcome, Update},
     report::{Problem, ProblemKind, Report},
     service::Directory,
 };
-use crate::queries::Queries as _;
 
 /// Longest time to read everything from one server.
 const LISTING_TIMEOUT: Duration = Duration::from_secs(600);

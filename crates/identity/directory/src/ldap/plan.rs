@@ -13,6 +13,7 @@ use super::{
     listing::{Listing, Statuses},
     members::LdapGroup,
 };
+use crate::queries::Queries as _;
 use crate::{
     groups::{GROUPS_MAX, MEMBERS_MAX, place_group},
     people::Update,
@@ -21,7 +22,6 @@ use crate::{
     report::{ChangeKind, Problem, ProblemKind, Report, Stop},
     service::Directory,
 };
-use crate::queries::Queries as _;
 
 /// People in one read of the store.
 pub(super) const PEOPLE_PER_READ: usize = 1_000;

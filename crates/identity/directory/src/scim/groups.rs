@@ -19,6 +19,7 @@ use super::{
     request::{Body, Call, Id},
     schema::{GROUP, MEMBERS, Object, text_of},
 };
+use crate::queries::Queries as _;
 use crate::{
     groups::{MEMBERS_MAX, group_linked, place_group},
     removal_limit::allows,
@@ -26,7 +27,6 @@ use crate::{
     service::actor,
     text::clean_line,
 };
-use crate::queries::Queries as _;
 
 type ReadResult<T> = std::result::Result<T, ReadError>;
 

@@ -19,6 +19,7 @@ use super::{
     request::{Body, Call, Id},
     schema::{ENTERPRISE, Object, USER, field, text_of},
 };
+use crate::queries::Queries as _;
 use crate::{
     people::{FIELDS, Outcome, PEOPLE_MAX, Update},
     removal_limit::allows,
@@ -26,7 +27,6 @@ use crate::{
     service::Directory,
     text::clean_line,
 };
-use crate::queries::Queries as _;
 
 /// Attempts of a change that conflicts with other requests.
 const ATTEMPTS_MAX: usize = 20;

@@ -80,3 +80,30 @@ impl SignIn {
         decided.await
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The secret of RFC 6238, appendix B.
+    const SECRET: TotpSecret = *b"12345678901234567890";
+
+    #[test]
+    fn a_code_is_valid_for_one_step_before_and_after_its_own() {
+        for (now, step) in [
+            (1_111_111_049_000, None),
+            (1_111_111_050_000, Some(37_037_036)),
+            (1_111_111_139_000, Some(37_037_036)),
+            (1_111_111_140_000, None),
+        ] {
+            assert_eq!(matching_step(SECRET, "081804", now), step, "{now}");
+        }
+    }
+
+    #[test]
+    fn spaces_in_a_code_are_ignored() {
+        assert_eq!(matching_step(SECRET, "287 082", 59_000), Some(1));
+        assert_eq!(matching_step(SECRET, "287083", 59_000), None);
+        assert_eq!(matching_step(SECRET, "", 59_000), None);
+    }
+}

@@ -136,3 +136,30 @@ pub(crate) fn recipient(uri: &str) -> String {
         Err(_) => String::new(),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_legacy_redirect_neither_is_content_nor_hides_an_address() {
+        for uri in ["https://app.example.org/", "element://connect"] {
+            assert_eq!(legacy_redirect(uri).as_deref(), Some(uri));
+        }
+        for uri in [
+            "",
+            "data:text/html,x",
+            "JavaScript:x",
+            "https://bank.example@other.test/",
+            "app://open?to=https%3A%2F%2Fother.test",
+        ] {
+            assert_eq!(legacy_redirect(uri), None, "{uri}");
+        }
+    }
+
+    #[test]
+    fn people_are_told_the_host_or_the_app_that_signs_in() {
+        assert_eq!(recipient("https://app.example.org:8443/done?state=1"), "app.example.org");
+        assert_eq!(recipient("org.example.app:/done?from=bank.example"), "org.example.app:/done");
+    }
+}

@@ -199,3 +199,34 @@ pub(super) async fn register(context: Context, RawBody(body): RawBody) -> Result
     });
     Ok((StatusCode::CREATED, Json(response)).into_response())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_redirect_stays_with_its_client() {
+        // Whether it is valid for a web client, and for a native one.
+        for (uri, web, native) in [
+            ("https://example.org/done", true, true),
+            ("https://app.example.org/done?x=1", true, true),
+            ("https://notexample.org/done", false, false),
+            ("https://example.org.other.test/", false, false),
+            ("https://example.org/#done", false, false),
+            ("https://user@example.org/", false, false),
+            ("http://example.org/", false, false),
+            ("http://localhost/done", false, true),
+            ("http://localhost:8080/done", false, false),
+            ("org.example.app:/done", false, true),
+            ("org.example.app://done", false, false),
+            ("org.other:/done", false, false),
+            ("javascript:alert(1)", false, false),
+        ] {
+            assert_eq!(
+                [false, true].map(|is_native| is_valid_redirect(uri, "example.org", is_native)),
+                [web, native],
+                "{uri}"
+            );
+        }
+    }
+}

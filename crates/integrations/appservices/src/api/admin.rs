@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use alphorn_engine::Admin;
-use alphorn_http::{ApiError, App, Client, Json, JsonBody, Path, Result, empty_object};
+use alphorn_http::{Admit, Admitted, App, Client, Json, JsonBody, Path, Result, empty_object, service};
 use alphorn_model::{
     Refusal,
     fact::{Actor, AppserviceFact},
 };
-use axum::{Extension, extract::FromRequestParts};
+use axum::Extension;
 use http::request::Parts;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -26,17 +26,13 @@ pub(super) struct AdminRequest {
     pub(super) registry: Arc<Registry>,
 }
 
-impl FromRequestParts<App> for AdminRequest {
-    type Rejection = ApiError;
-
-    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
-        let client = Client::from_request_parts(parts, app).await?;
+impl Admit for AdminRequest {
+    async fn admit(client: Client, parts: &Parts, app: &App) -> Result<Self> {
         client.require_admin()?;
         if parts.method != http::Method::GET {
             app.engine().read_barrier().await?;
         }
-        // `routes` adds a layer that sets it.
-        let registry = parts.extensions.get().cloned().ok_or_else(Refusal::internal)?;
+        let registry = service(parts)?;
         Ok(Self { admin: app.engine().admin(Actor::person(client.user.clone(), &client.device)), registry })
     }
 }
@@ -58,7 +54,7 @@ pub(super) struct ServiceId {
 }
 
 pub(super) async fn add(
-    request: AdminRequest,
+    Admitted(request, ()): Admitted<AdminRequest>,
     JsonBody(body): JsonBody<PastedRegistration>,
 ) -> Result<Json<ServiceId>> {
     let mut registration = Registration::parse(&body.registration).map_err(Refusal::from)?;
@@ -70,7 +66,7 @@ pub(super) async fn add(
 }
 
 pub(super) async fn remove(
-    request: AdminRequest,
+    Admitted(request, ()): Admitted<AdminRequest>,
     Extension(files): Extension<RegistrationFiles>,
     Path(id): Path<String>,
 ) -> Result {
@@ -92,7 +88,7 @@ pub(super) struct Pause {
 }
 
 pub(super) async fn set_paused(
-    request: AdminRequest,
+    Admitted(request, ()): Admitted<AdminRequest>,
     Path(id): Path<String>,
     JsonBody(Pause { paused }): JsonBody<Pause>,
 ) -> Result {
@@ -104,7 +100,10 @@ pub(super) async fn set_paused(
     empty_object()
 }
 
-pub(super) async fn discard_backlog(request: AdminRequest, Path(id): Path<String>) -> Result {
+pub(super) async fn discard_backlog(
+    Admitted(request, ()): Admitted<AdminRequest>,
+    Path(id): Path<String>,
+) -> Result {
     let change = setup::change(&request.admin, "bridges.discard_backlog", &id, |stored| {
         Ok(Some(AppserviceFact::BacklogDiscarded { id: stored.id }))
     });
@@ -120,7 +119,10 @@ pub(super) struct TestResult {
 }
 
 /// A failure is not an error response, because clients move to another node after status 502.
-pub(super) async fn ping(request: AdminRequest, Path(id): Path<String>) -> Result<Json<TestResult>> {
+pub(super) async fn ping(
+    Admitted(request, ()): Admitted<AdminRequest>,
+    Path(id): Path<String>,
+) -> Result<Json<TestResult>> {
     let pong = request.registry.service(&id)?.ping(None).await;
     Ok(Json(TestResult { failure: pong.err().map(|error| error.failure) }))
 }

@@ -1,6 +1,6 @@
 //! Generates a registration, for programs that do not generate their own.
 
-use alphorn_http::{Json, JsonBody, Result};
+use alphorn_http::{Admitted, Json, JsonBody, Result};
 use alphorn_model::{Refusal, secret};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -35,7 +35,7 @@ pub(super) struct NewRegistration {
 }
 
 pub(super) async fn post(
-    request: AdminRequest,
+    Admitted(request, ()): Admitted<AdminRequest>,
     JsonBody(body): JsonBody<NewService>,
 ) -> Result<Json<NewRegistration>> {
     let (engine, id) = (&request.registry.engine, body.id);

@@ -10,8 +10,8 @@ use axum::Extension;
 use serde::Deserialize;
 
 use super::Services;
-use crate::{interest::Interest, registry::Registry};
 use crate::queries::Queries as _;
+use crate::{interest::Interest, registry::Registry};
 
 /// The rooms in all directories of one service. Each page of a directory sorts them.
 const ROOMS_MAX: u64 = 5_000;

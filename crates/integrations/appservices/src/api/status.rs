@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use alphorn_http::{Json, Result};
+use alphorn_http::{Admitted, Json, Result};
 use alphorn_model::{Refusal, TimestampMs};
 use axum::Extension;
 use futures_util::future::try_join_all;
@@ -66,7 +66,7 @@ struct Delivery {
 }
 
 pub(super) async fn list(
-    request: AdminRequest,
+    Admitted(request, ()): Admitted<AdminRequest>,
     Extension(files): Extension<RegistrationFiles>,
 ) -> Result<Json<ServiceList>> {
     let (registry, files) = (&request.registry, &files);

@@ -1,10 +1,7 @@
 //! Calls of the integrations API.
 
-use alphorn_http::{ApiError, App, NonGuestClient, Path, Result};
-use alphorn_model::Refusal;
-use axum::extract::FromRequestParts;
+use alphorn_http::{Admit, Admitted, App, Client, Result, service};
 use http::{Method, request::Parts};
-use serde::de::DeserializeOwned;
 
 use crate::{service::Hooks, setup::Principal};
 
@@ -12,16 +9,12 @@ use crate::{service::Hooks, setup::Principal};
 pub(super) const BASE: &str = "/_alphorn/v1/integrations";
 
 /// A caller who is signed in, and the parameters of the path.
-pub(super) struct Call<P>(pub(super) Principal, pub(super) P);
+pub(super) type Call<P> = Admitted<Principal, P>;
 
-impl<P: DeserializeOwned + Send> FromRequestParts<App> for Call<P> {
-    type Rejection = ApiError;
-
-    async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
-        let NonGuestClient(client) = NonGuestClient::from_request_parts(parts, app).await?;
-        let Path(path) = Path::from_request_parts(parts, app).await?;
-        // `routes` adds a layer that sets it.
-        let hooks: Hooks = parts.extensions.get().cloned().ok_or_else(Refusal::internal)?;
+impl Admit for Principal {
+    async fn admit(client: Client, parts: &Parts, app: &App) -> Result<Self> {
+        client.require_not_guest()?;
+        let hooks: Hooks = service(parts)?;
         // Commands and messages have limits of their own.
         let is_setup =
             parts.method != Method::GET && !parts.uri.path().starts_with(&format!("{BASE}/rooms/"));
@@ -39,6 +32,6 @@ impl<P: DeserializeOwned + Send> FromRequestParts<App> for Call<P> {
             // Permissions must not rest on outdated tables.
             app.engine().read_barrier().await?;
         }
-        Ok(Self(Principal { hooks, client }, path))
+        Ok(Self { hooks, client })
     }
 }

@@ -7,11 +7,11 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::show::{PersonState, state_of};
+use crate::queries::Queries as _;
 use crate::{
     api::AdminRequest,
     page::{self, Page, SCANNED_MAX, bad_cursor},
 };
-use crate::queries::Queries as _;
 
 /// Which people to list.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize, JsonSchema)]

@@ -9,11 +9,11 @@ use alphorn_store::{Membership, Purge, Reader, RoomRow, Shutdown, server_of};
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use crate::queries::Queries as _;
 use crate::{
     api::{AdminRequest, Empty, local_user},
     rooms::parse_room_id,
 };
-use crate::queries::Queries as _;
 
 /// The texts of the new room, unless the request has others.
 const ROOM_NAME: &str = "Closed room";

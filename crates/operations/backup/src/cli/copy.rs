@@ -5,9 +5,10 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use alphorn_config::{Config, SETUP_FILE};
+use crate::start::IDENTITY_FILES;
+use alphorn_config::Config;
 use alphorn_host::backend::{DATABASE, MEDIA};
-use alphorn_host::data_dir::{ACME_FILE, LAST_BACKUP, write_file};
+use alphorn_host::data_dir::{LAST_BACKUP, write_file};
 use alphorn_host::output::Output;
 use alphorn_host::progress::Progress;
 use alphorn_host::{cluster, data_dir, installed};
@@ -19,22 +20,6 @@ use alphorn_store::maintenance;
 use anyhow::Context as _;
 use serde_json::json;
 
-/// Small files with the server's identity. They include the private authority, because devices trust it. Its key is
-/// encrypted, and the secret that decrypts it is not part of the backup.
-pub(crate) const IDENTITY_FILES: [&str; 12] = [
-    "server_name",
-    SETUP_FILE,
-    ACME_FILE,
-    "tls/own.pem",
-    "tls/own.key",
-    "signing.key",
-    "tls/ca.pem",
-    "tls/ca.key",
-    "tls/ca.json",
-    "tls/server.pem",
-    "tls/server.key",
-    "tls/server.json",
-];
 /// The saved positions of log followers.
 const CURSORS: [&str; 1] = ["push.cursor"];
 /// Directories of the media storage that can be recreated or contain incomplete files.

@@ -12,11 +12,11 @@ use alphorn_store::{Membership, Reader};
 use serde::Deserialize;
 
 use super::{Target, digest, marked};
+use crate::queries::Queries as _;
 use crate::{
     Error, Result,
     account::{Account, Contents, DeviceMessage, Item, Receipt, removal, storable, without_follow_up},
 };
-use crate::queries::Queries as _;
 
 /// The key of the mark that says where an account came from.
 pub(crate) const ORIGIN: &str = "origin";

@@ -12,8 +12,8 @@ use alphorn_store::Reader;
 use serde::{Deserialize, Serialize};
 
 use super::{Batch, Target, marked};
-use crate::{Error, Result, account::storable};
 use crate::queries::Queries as _;
+use crate::{Error, Result, account::storable};
 
 /// The largest event. The specification allows 64 KiB, but old servers did not count everything.
 const EVENT_BYTES_MAX: usize = 128 << 10;

@@ -6,12 +6,12 @@ use alphorn_model::{OwnedUserId, work_profile};
 use alphorn_store::{Reader, StoreError};
 use serde_json::{Value, json};
 
+use crate::queries::Queries as _;
 use crate::{
     Result,
     account::{Account, Contents, DeviceMessage, Item, Receipt, Token},
     source::PAGE,
 };
-use crate::queries::Queries as _;
 
 /// Parses an identifier from the store.
 pub(super) fn id<T: for<'a> TryFrom<&'a str>>(text: &str) -> Result<T> {

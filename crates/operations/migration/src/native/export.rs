@@ -20,12 +20,12 @@ use super::{
         self, ACCOUNTS, CONTENTS, FILES, FORMAT, GROUPS, MANIFEST, Manifest, ROOMS, SCIM_USERS, SIGNING_KEY,
     },
 };
+use crate::queries::Queries as _;
 use crate::{
     Error, Report, Result, Source,
     destination::{Event, Group, MediaFile, Room, event_fact},
     source::PAGE,
 };
-use crate::queries::Queries as _;
 
 const WITHOUT_FACTORS: &str =
     "Passkeys and second factors are not exported; after an import, the password is enough for";

@@ -11,11 +11,11 @@ use super::{
     database::{Database, Parameter, Row},
     push_rules,
 };
+use crate::queries::Queries as _;
 use crate::{
     Report, Result, Target,
     account::{Account, Contents, DeviceMessage, Item, Receipt, Token},
 };
-use crate::queries::Queries as _;
 
 /// The latest messages that are imported for one device. This server keeps no more of one sender.
 const INBOX_MAX: usize = 10_000;

@@ -15,13 +15,13 @@ use super::{
     room::ImportedRoom,
     text,
 };
+use crate::queries::Queries as _;
 use crate::{
     Error, Result, Target,
     archive::Archive,
     destination::{MediaFile, RoomWriter, marked},
     report::printable,
 };
-use crate::queries::Queries as _;
 
 /// Most administrators of a room. All must fit into one event.
 const ADMINS_MAX: usize = 100;

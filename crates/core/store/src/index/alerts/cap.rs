@@ -1,7 +1,7 @@
 //! CAP sources and their warnings.
 
 use alphorn_model::{
-    Position, TimestampMs,
+    TimestampMs,
     cap::{CapSource, Warning, WarningState},
     fact::CapFact,
     integration::SourceGrant,
@@ -50,11 +50,6 @@ impl Reader<'_> {
     pub fn warning(&self, id: &str) -> Result<Option<Warning>> {
         self.one("SELECT content FROM cap_warnings WHERE id = ?1", [id], |row| from_json(row, 0))
     }
-
-
-
-
-
 }
 
 pub(in crate::index) fn apply_cap(write: &Write<'_>, fact: &CapFact) -> Result<()> {

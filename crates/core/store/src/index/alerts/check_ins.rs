@@ -1,14 +1,9 @@
 //! The people who need help according to a check-in, until the officers are alerted.
 
-use alphorn_model::alert::NEED_HELP;
-
-use super::{Recipient};
-use crate::sql::{from_json};
-use crate::{Reader, Result, index::Write};
+use crate::{Result, index::Write};
 
 /// How often one person can alert the officers in one check-in, by changing their answer.
 const REQUESTS_MAX: u32 = 3;
-
 
 pub(super) fn request_help(write: &Write<'_>, check_in: &str, user: &str) -> Result<()> {
     let sql = "INSERT INTO help_requests VALUES (?1, ?2, 1, 1) ON CONFLICT (alert, user) \

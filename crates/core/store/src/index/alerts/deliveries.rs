@@ -7,7 +7,7 @@ use alphorn_model::{
     fact::DeliveryKey,
 };
 
-use super::{state::Alert};
+use super::state::Alert;
 use crate::sql::{from_json, to_json};
 use crate::{
     Reader, Result,
@@ -91,7 +91,6 @@ impl Reader<'_> {
         let sql = "SELECT channel FROM alert_deliveries WHERE alert = ?1 AND user = ?2 AND notice = ?3";
         self.all(sql, (alert, user, to_json(&Notice::Alert)?), |row| row.get(0))
     }
-
 }
 
 fn priority(alert: &Alert, notice: Notice) -> u8 {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use alphorn_model::{
     OwnedRoomId, Position, TimestampMs,
     fact::IncidentFact,
-    incident::{Entry, IncidentChange, IncidentTemplate, Opening},
+    incident::{Entry, IncidentChange, Opening},
 };
 use serde::{Deserialize, Serialize};
 
@@ -115,7 +115,6 @@ fn new_task(text: &str, role: usize) -> IncidentTask {
 }
 
 impl Reader<'_> {
-
     /// Returns an incident by its id.
     pub fn incident(&self, id: &str) -> Result<Option<Incident>> {
         self.one("SELECT content FROM incidents WHERE id = ?1", [id], |row| from_json(row, 0))
@@ -134,8 +133,6 @@ impl Reader<'_> {
                    ORDER BY number DESC LIMIT ?3";
         self.all(sql, (id, before, limit), |row| Ok((row.get(0)?, from_json(row, 1)?)))
     }
-
-
 }
 
 fn open(write: &Write<'_>, opening: &Opening, people: &[String]) -> Incident {

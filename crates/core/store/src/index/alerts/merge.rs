@@ -10,8 +10,11 @@ use alphorn_model::{
 };
 use rusqlite::Connection;
 
-use super::{apply::apply_alert, apply::apply_progress, deliveries, deliveries::ALL_CHANNELS, deliveries::uses, recipients, state, state::Alert};
-use crate::sql::{to_json};
+use super::{
+    apply::apply_alert, apply::apply_progress, deliveries, deliveries::ALL_CHANNELS, deliveries::uses,
+    recipients, state, state::Alert,
+};
+use crate::sql::to_json;
 use crate::{
     Reader, Result,
     index::{Origin, Write, audit},

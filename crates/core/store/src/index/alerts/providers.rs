@@ -12,8 +12,9 @@ const EXEMPT: &str = "\n";
 /// A provider that refuses this many messages in a row is misconfigured, or has no credit.
 const REFUSALS_MAX: u32 = 3;
 
-
-const fn day_before(now: TimestampMs) -> u64 {
+/// Returns the hour after which the usage of providers counts.
+#[must_use]
+pub const fn day_before(now: TimestampMs) -> u64 {
     (now / HOUR_MS).saturating_sub(24)
 }
 
@@ -24,8 +25,6 @@ impl Reader<'_> {
                    WHERE channel = ?1 AND hour >= ?3";
         Ok(self.one(sql, (channel as u8, EXEMPT, day_before(now)), |row| row.get(0))?.unwrap_or(0))
     }
-
-
 }
 
 pub(super) fn record_use(

@@ -11,7 +11,7 @@ use alphorn_model::{
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use super::{state::Alert};
+use super::state::Alert;
 use crate::sql::{from_json, to_json};
 use crate::{Reader, Result, index::Write};
 
@@ -73,7 +73,6 @@ impl Recipient {
     }
 }
 
-
 /// Returns 12 characters that identify a recipient within an alert. Links contain them instead of the user id.
 #[must_use]
 pub fn recipient_handle(alert: &str, user: &str) -> String {
@@ -87,12 +86,6 @@ impl Reader<'_> {
         let sql = "SELECT recipient FROM alert_recipients WHERE alert = ?1 AND user = ?2";
         self.one(sql, (alert, user), |row| from_json(row, 0))
     }
-
-
-
-
-
-
 }
 
 /// Adds a recipient. Returns false if the person already is one.

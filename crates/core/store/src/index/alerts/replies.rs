@@ -1,10 +1,8 @@
 //! What people did in their alert rooms, until the alert service has processed it.
 
-use alphorn_model::{Position, TimestampMs};
+use alphorn_model::Position;
 
-use crate::{Reader, Result, index::Write};
-
-
+use crate::{Result, index::Write};
 
 /// Notes an event or receipt, if the room is the user's alert room.
 pub(in crate::index) fn note_reply(

@@ -1,9 +1,8 @@
 //! Rotas with their overrides and swaps, calendar feeds, and the messages about them that still have to be sent.
 
 use alphorn_model::{
-    Position, TimestampMs,
     fact::RotaFact,
-    rota::{HISTORY_MS, HandoverNote, Override, Period, Rota, Swap},
+    rota::{HISTORY_MS, HandoverNote, Override, Rota},
 };
 
 use crate::sql::{from_json, to_json};
@@ -21,7 +20,6 @@ pub struct StoredRota {
     /// The note for the next person.
     pub note: Option<HandoverNote>,
 }
-
 
 fn stored(row: &rusqlite::Row<'_>) -> rusqlite::Result<StoredRota> {
     Ok(StoredRota {
@@ -42,12 +40,6 @@ impl Reader<'_> {
     pub fn rotas(&self) -> Result<Vec<StoredRota>> {
         self.all("SELECT id, rota, announced, note FROM rotas ORDER BY id", [], stored)
     }
-
-
-
-
-
-
 }
 
 pub(in crate::index) fn apply_rota(write: &Write<'_>, fact: &RotaFact) -> Result<()> {

@@ -1,7 +1,7 @@
 //! What is prepared for alerts: templates, roles, contact details, rooms, and people by department and role.
 
 use alphorn_model::{
-    alert::{Contact, Plan, Proposal, Roles},
+    alert::{Proposal, Roles},
     fact::AlertSetupFact,
 };
 
@@ -29,8 +29,6 @@ fn holder(row: &rusqlite::Row<'_>) -> rusqlite::Result<RoleHolder> {
 }
 
 impl Reader<'_> {
-
-
     /// Returns the roles of a person.
     pub fn alert_roles(&self, user: &str) -> Result<RoleHolder> {
         let found =
@@ -43,8 +41,6 @@ impl Reader<'_> {
         let sql = "SELECT user, roles, proposal FROM alert_roles WHERE user > ?1 ORDER BY user LIMIT ?2";
         self.all(sql, (after, limit), holder)
     }
-
-
 
     /// Returns the numeric id of a person's alert room.
     pub fn alert_room(&self, user: &str) -> Result<Option<i64>> {

@@ -7,7 +7,9 @@ use alphorn_model::{
 };
 use serde::{Deserialize, Serialize};
 
-use super::{answers::count_answer, recipients, recipients::Recipient, recipients::RemoteDetails, state, state::Alert};
+use super::{
+    answers::count_answer, recipients, recipients::Recipient, recipients::RemoteDetails, state, state::Alert,
+};
 use crate::sql::{from_json, to_json};
 use crate::{Reader, Result, index::Write};
 
@@ -33,14 +35,11 @@ pub struct SiteLink {
 }
 
 impl Reader<'_> {
-
     fn site_link(&self, alert: &str, site: &str) -> Result<Option<SiteLink>> {
         self.one("SELECT link FROM alert_sites WHERE alert = ?1 AND site = ?2", (alert, site), |row| {
             from_json(row, 0)
         })
     }
-
-
 }
 
 fn save(write: &Write<'_>, alert: &str, link: &SiteLink, is_active: bool) -> Result<()> {

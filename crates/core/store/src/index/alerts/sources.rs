@@ -101,7 +101,6 @@ impl Reader<'_> {
         self.all(&format!("{SIGNALS} INDEXED BY alert_signals_active {filter}"), (source, limit), signal)
     }
 
-
     /// Returns the signals of an alert, newest first.
     pub fn signals_of_alert(&self, alert: &str) -> Result<Vec<StoredSignal>> {
         let sql = format!("{SIGNALS} INDEXED BY alert_signals_by_alert WHERE alert = ?1 ORDER BY pos DESC");

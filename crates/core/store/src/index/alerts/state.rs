@@ -153,9 +153,6 @@ impl Reader<'_> {
                    ORDER BY pos DESC LIMIT ?3";
         self.all(sql, (open, before.0, limit), |row| from_json(row, 0))
     }
-
-
-
 }
 
 /// Stores an alert, and sets its timer.

@@ -1,13 +1,13 @@
 //! Outgoing webhooks, and the events that still have to be sent to them.
 
 use alphorn_model::{
-    Position, TimestampMs,
+    TimestampMs,
     fact::WebhookFact,
     integration::{Webhook, WebhookEvent},
 };
 use serde_json::{Value, json};
 
-use super::{state::Alert};
+use super::state::Alert;
 use crate::sql::{from_json, to_json};
 use crate::{Reader, Result, index::Write};
 
@@ -35,7 +35,6 @@ pub struct StoredWebhook {
     pub expired: u64,
 }
 
-
 impl Reader<'_> {
     /// Returns all webhooks, ordered by id. Their number is limited where they are created.
     pub fn webhooks(&self) -> Result<Vec<StoredWebhook>> {
@@ -54,8 +53,6 @@ impl Reader<'_> {
             },
         )
     }
-
-
 }
 
 /// Queues an event for the webhooks that want it.

@@ -8,7 +8,6 @@ use crate::{Reader, Result};
 /// The most segments without a timestamp that are counted.
 const COUNT_MAX: u64 = 10_000;
 
-
 /// The end of the entries of one room, or of one uploader's files.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct JournalChain {
@@ -88,7 +87,6 @@ impl Reader<'_> {
         Ok(found.unwrap_or_default())
     }
 
-
     /// Returns the number of the chain's first entry in the last kept segment that starts before a time.
     pub fn journal_part_before(&self, chain: &str, time: TimestampMs) -> Result<Option<u64>> {
         self.one(
@@ -104,7 +102,6 @@ impl Reader<'_> {
         let sql = "SELECT segment FROM journal_parts WHERE chain = ?1 AND first > ?2 ORDER BY first LIMIT 1";
         self.one(sql, (chain, bounded(entry)), |row| row.get(0))
     }
-
 
     /// Returns the chains of a segment that is kept.
     pub fn journal_chains_of(&self, segment: u64) -> Result<Vec<String>> {
@@ -156,5 +153,4 @@ impl Reader<'_> {
         })?;
         Ok(found.unwrap_or_default())
     }
-
 }
