@@ -159,26 +159,23 @@ fn listeners(check: &mut Check<'_>, config: &Config) {
 fn tls(check: &mut Check<'_>, config: &Config) {
     let tls = &config.tls;
     acme(check, config);
-    match (&tls.cert_file, &tls.key_file) {
-        (Some(cert), Some(key)) => {
-            check.file("tls.cert_file", cert);
-            check.file("tls.key_file", key);
+    let files = [
+        ("tls.cert_file", &tls.cert_file),
+        ("tls.key_file", &tls.key_file),
+        ("tls.password_file", &tls.password_file),
+    ];
+    for (key, path) in files {
+        match path {
+            Some(path) if tls.cert_file.is_some() => check.file(key, path),
+            Some(_) => {
+                check.fail(
+                    key,
+                    "needs `tls.cert_file`",
+                    "set both, or neither for a private certificate authority",
+                );
+            }
+            None => {}
         }
-        (Some(_), None) => {
-            check.fail(
-                "tls.cert_file",
-                "needs `tls.key_file`",
-                "set both, or neither for a private certificate authority",
-            );
-        }
-        (None, Some(_)) => {
-            check.fail(
-                "tls.key_file",
-                "needs `tls.cert_file`",
-                "set both, or neither for a private certificate authority",
-            );
-        }
-        (None, None) => {}
     }
     for name in &tls.extra_names {
         if name.is_empty() || !name.is_ascii() || name.contains(['/', ' ', '@']) {

@@ -44,11 +44,13 @@ impl ProxyHeader {
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct Tls {
-    /// Certificate chain in PEM format. It is reloaded when the file changes. Without it, the server creates a private
-    /// certificate authority at the first start, which devices have to trust.
+    /// Certificate with its chain, in any order, as PEM, DER, PKCS#7 or PFX. It is reloaded when the file changes.
+    /// Without it, the server creates a private certificate authority at the first start, which devices have to trust.
     pub cert_file: Option<PathBuf>,
-    /// Private key of `cert_file`, in PEM format.
+    /// Private key of `cert_file`, as PEM or DER. It is not needed if `cert_file` contains the key.
     pub key_file: Option<PathBuf>,
+    /// File with the password of a PFX file or an encrypted private key.
+    pub password_file: Option<PathBuf>,
     /// Additional host names and IP addresses in the certificate that the private certificate authority issues. Which
     /// names are possible is determined when the authority is created: see docs/operation.md.
     pub extra_names: Vec<String>,
@@ -68,6 +70,7 @@ impl Default for Tls {
         Self {
             cert_file: None,
             key_file: None,
+            password_file: None,
             extra_names: Vec::new(),
             authority_secret_file: None,
             strict_transport_seconds: 365 * 24 * 3600,

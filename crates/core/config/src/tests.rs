@@ -106,11 +106,11 @@ fn keys_of_lists_are_explained() {
 
 #[test]
 fn contradictory_values_are_refused() {
-    let file = "[tls]\ncert_file = '/nowhere/cert.pem'\n[limits.message]\nper_second = 0\n\
+    let file = "[tls]\nkey_file = '/nowhere/key.pem'\n[limits.message]\nper_second = 0\n\
                 [egress]\nca_file = '/nowhere/ca.pem'\n";
     let text = load_text(file, &no_environment(), &[]).unwrap_err().to_string();
     for expected in [
-        "needs `tls.key_file`",
+        "needs `tls.cert_file`",
         "limits.message.per_second: 0 is not a valid rate",
         "/nowhere/ca.pem cannot be read",
     ] {

@@ -5,6 +5,8 @@ pub mod acme_certificate;
 mod authority;
 mod authority_key;
 mod constraints;
+mod files;
+mod formats;
 #[cfg(test)]
 mod tests;
 
@@ -19,12 +21,11 @@ use alphorn_host::data_dir::{DataDir, DataDirError};
 use alphorn_host::sealing::SealError;
 use alphorn_model::{Clock, ServerName, SystemClock};
 use authority::Authority;
+use files::Files;
 use parking_lot::RwLock;
 use rustls::crypto::ring;
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
-use rustls_pki_types::pem::PemObject as _;
-use rustls_pki_types::{CertificateDer, PrivateKeyDer};
 use x509_cert::der::Decode as _;
 
 /// Why no certificate can be used.
@@ -56,7 +57,7 @@ pub enum CertificateError {
 
 enum Origin {
     /// The administrator's files.
-    Files { cert: PathBuf, key: PathBuf },
+    Files(Files),
     /// The private authority.
     Authority(Box<Authority>),
 }
@@ -72,7 +73,7 @@ pub struct Certificates {
 
 struct Current {
     certified: Arc<CertifiedKey>,
-    modified: Option<SystemTime>,
+    modified: Vec<Option<SystemTime>>,
 }
 
 impl fmt::Debug for Certificates {
@@ -97,9 +98,13 @@ impl Certificates {
         host_name: &str,
         clock: Arc<dyn Clock>,
     ) -> Result<Self, CertificateError> {
-        let origin = match (&config.tls.cert_file, &config.tls.key_file) {
-            (Some(cert), Some(key)) => Origin::Files { cert: cert.clone(), key: key.clone() },
-            _ => Origin::Authority(Box::new(Authority::prepare(
+        let origin = match config.tls.cert_file.clone() {
+            Some(cert) => Origin::Files(Files {
+                cert,
+                key: config.tls.key_file.clone(),
+                password: config.tls.password_file.clone(),
+            }),
+            None => Origin::Authority(Box::new(Authority::prepare(
                 config,
                 folder,
                 name,
@@ -114,7 +119,7 @@ impl Certificates {
 
     /// Loads a certificate and its key from files.
     pub fn from_files(cert: PathBuf, key: PathBuf) -> Result<Self, CertificateError> {
-        let origin = Origin::Files { cert, key };
+        let origin = Origin::Files(Files::pair(cert, key));
         let current = RwLock::new(load(&origin)?);
         Ok(Self { origin, current, acme: RwLock::new(None), clock: Arc::new(SystemClock) })
     }
@@ -133,7 +138,7 @@ impl Certificates {
     /// administrator's files.
     pub fn authority_pem(&self) -> Option<&str> {
         match &self.origin {
-            Origin::Files { .. } => None,
+            Origin::Files(_) => None,
             Origin::Authority(authority) => Some(authority.certificate_pem()),
         }
     }
@@ -156,7 +161,7 @@ impl Certificates {
     /// was replaced.
     pub fn refresh(&self) -> Result<bool, CertificateError> {
         let due = match &self.origin {
-            Origin::Files { cert, .. } => modified(cert) != self.current.read().modified,
+            Origin::Files(files) => files.modified() != self.current.read().modified,
             Origin::Authority(authority) => authority.renew_if_due()?,
         };
         if due {
@@ -178,44 +183,21 @@ impl Certificates {
     }
 }
 
-fn modified(path: &Path) -> Option<SystemTime> {
-    std::fs::metadata(path).and_then(|metadata| metadata.modified()).ok()
-}
-
 fn load(origin: &Origin) -> Result<Current, CertificateError> {
-    let (cert, key) = match origin {
-        Origin::Files { cert, key } => (cert.clone(), key.clone()),
-        Origin::Authority(authority) => authority.server_files(),
+    let files = match origin {
+        Origin::Files(files) => files.clone(),
+        Origin::Authority(authority) => {
+            let (cert, key) = authority.server_files();
+            Files::pair(cert, key)
+        }
     };
-    let modified = modified(&cert);
-    let unusable = |path: &Path, what, reason: String| CertificateError::Unusable {
-        path: path.to_path_buf(),
-        what,
-        reason,
-    };
-    let chain = CertificateDer::pem_file_iter(&cert)
-        .and_then(Iterator::collect::<Result<Vec<_>, _>>)
-        .map_err(|error| unusable(&cert, "certificate", error.to_string()))?;
-    if chain.is_empty() {
-        return Err(unusable(&cert, "certificate", "the file contains none".to_owned()));
-    }
-    let private = PrivateKeyDer::from_pem_file(&key)
-        .map_err(|error| unusable(&key, "private key", error.to_string()))?;
-    let certified = CertifiedKey::from_der(chain, private, &ring::default_provider())?;
-    Ok(Current { certified: Arc::new(certified), modified })
+    let modified = files.modified();
+    Ok(Current { certified: Arc::new(files.load()?), modified })
 }
 
-/// Checks that a certificate and a private key in PEM format belong together.
+/// Checks that the texts of two files contain a certificate and its private key. Binary formats can be in Base64, and
+/// `key` is empty if `certificate` contains both.
 pub fn check_pair(certificate: &str, key: &str) -> Result<(), CertificateError> {
-    let unusable =
-        |what, reason: String| CertificateError::Unusable { path: "the text".into(), what, reason };
-    let chain = CertificateDer::pem_slice_iter(certificate.as_bytes()).collect::<Result<Vec<_>, _>>();
-    let chain = chain.map_err(|error| unusable("certificate", error.to_string()))?;
-    if chain.is_empty() {
-        return Err(unusable("certificate", "it contains none".to_owned()));
-    }
-    let private = PrivateKeyDer::from_pem_slice(key.as_bytes())
-        .map_err(|error| unusable("private key", error.to_string()))?;
-    CertifiedKey::from_der(chain, private, &ring::default_provider())?;
-    Ok(())
+    let certificate = (Path::new("the certificate file"), certificate.as_bytes());
+    files::combine(certificate, Some((Path::new("the key file"), key.as_bytes())), None).map(drop)
 }
