@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, io::Write as _};
 use alphorn_tests::{Server, User, user::room_path};
 use serde_json::{Value, json};
 
-use super::commands::{bodies, check_refused, new_server, path, report};
+use super::commands::{bodies, check_refused, contents, new_server, path, report};
 
 fn write_zip(path: &str, files: &[(&str, String)]) {
     let mut zip = zip::ZipWriter::new(std::fs::File::create(path).unwrap());
@@ -199,6 +199,108 @@ fn names_that_have_changed_hands_in_mattermost_do_not_lead_to_what_others_had() 
     std::fs::write(&list, "meier@example.org,ben").unwrap();
     assert_eq!(report(&server, &import)["counts"]["rooms, not encrypted"], 1);
     assert_eq!(report(&server, &import)["counts"], json!({}));
+}
+
+/// Returns how many messages or files were in the export, imported, imported earlier and skipped, which must add up.
+fn balance(report: &Value, kind: &str) -> [u64; 4] {
+    let tally = &report["balance"][kind];
+    let [all, new, earlier] =
+        ["in_export", "imported", "imported_earlier"].map(|key| tally[key].as_u64().unwrap());
+    let skipped: u64 = tally["skipped"].as_object().unwrap().values().filter_map(Value::as_u64).sum();
+    assert_eq!(all, new + earlier + skipped, "{tally}");
+    [all, new, earlier, skipped]
+}
+
+/// Returns the events of each room as text.
+fn exported_rooms(server: &Server) -> Vec<String> {
+    let folder = tempfile::tempdir().unwrap();
+    report(server, &["export", &path(folder.path(), "out")]);
+    contents(&folder.path().join("out/rooms")).into_values().collect()
+}
+
+#[test]
+fn a_repacked_export_of_slack_arrives_whole_and_the_report_adds_up() {
+    let (server, folder) = (new_server(), tempfile::tempdir().unwrap());
+    let files = json!([
+        { "id": "F1", "name": "a:b.txt" }, { "id": "F2", "mode": "tombstone" }, { "id": "F3", "mode": "hidden_by_limit" },
+        { "id": "F4", "name": "Plan", "is_external": true, "url_private": "https://drive.example/plan" },
+    ]);
+    let day = json!([
+        { "user": "U1", "ts": "1.0", "text": "one", "attachments": [{ "is_share": true, "from_url": "x", "text": "forwarded" }] },
+        { "user": "U1", "ts": "1.0", "text": "simultaneous" },
+        { "user": "U1", "ts": "1.0", "text": "simultaneous" },
+        { "user": "U1", "ts": 2.5, "subtype": "of_the_future", "text": "unknown kind" },
+        { "ts": "3.0", "subtype": "file_comment", "comment": { "user": "U1", "comment": "remark" }, "file": { "id": "F1" } },
+        { "user": "U1", "ts": "4.0", "files": files },
+        { "user": "U1", "ts": "5.0", "subtype": "channel_join", "text": "joined" },
+        { "user": "U1", "ts": "6.0", "text": " " },
+    ]);
+    let message = |text: &str| json!([{ "user": "U1", "ts": "1.0", "text": text }]).to_string();
+    let users = json!([{ "id": "U1", "name": "anna" }]);
+    let channels = |id: &str, name: &str| json!([{ "id": id, "name": name, "members": ["U1"] }]).to_string();
+    let archive = path(folder.path(), "slack.zip");
+    write_zip(
+        &archive,
+        &[
+            ("Export/org_users.json", format!("\u{feff}{users}")),
+            ("Export/channels.json", channels("C1", "küche")),
+            ("Export/ku\u{308}che/1970-01-01.json", day.to_string()),
+            ("__MACOSX/Export/ku\u{308}che/._1970-01-01.json", "binary".to_owned()),
+            ("Export/teams/north/users.json", users.to_string()),
+            ("Export/teams/north/channels.json", channels("C2", "ward")),
+            ("Export\\teams\\north\\ward\\1970-01-01.json", message("northern")),
+            ("Export/unlisted/1970-01-01.json", message("secret")),
+            ("Export/__uploads/F1/a_b.txt", "a file".to_owned()),
+            ("Export/__uploads/F9/orphan.txt", "another".to_owned()),
+        ],
+    );
+    let first = report(&server, &["import", "slack", &archive]);
+    assert_eq!((balance(&first, "messages"), balance(&first, "files")), ([10, 6, 0, 4], [5, 1, 0, 4]));
+    let second = report(&server, &["import", "slack", &archive]);
+    assert_eq!((balance(&second, "messages"), balance(&second, "files")), ([10, 0, 6, 4], [5, 0, 1, 4]));
+    let events = exported_rooms(&server).concat();
+    for word in
+        ["forwarded", "simultaneous", "unknown kind", "remark", "https://drive.example/plan", "northern"]
+    {
+        assert!(events.contains(word), "{word}");
+    }
+    assert!(!events.contains("secret"));
+}
+
+#[test]
+fn mattermost_keeps_chats_without_members_apart_and_the_report_adds_up() {
+    let (server, folder) = (new_server(), tempfile::tempdir().unwrap());
+    let direct = |members: Value, user: &str, text: &str| {
+        ("direct_post", json!({ "channel_members": members, "user": user, "message": text, "create_at": 1 }))
+    };
+    let mut card = direct(json!(["anna", "ben"]), "anna", "");
+    card.1["props"] = json!({ "attachments": [{ "fields": [{ "title": "Fridge", "value": "**warm**" }] }] });
+    card.1["attachments"] = json!([{ "path": "data/a/büro.txt" }, { "path": "a/lost.txt" }]);
+    let reply = json!({ "user": "ben", "message": "reply", "create_at": 2, "attachments": [{ "path": "a/old.txt" }] });
+    let lines = [
+        ("version", json!(1)),
+        ("user", json!({ "username": "anna" })),
+        ("user", json!({ "username": "ben" })),
+        (
+            "post",
+            json!({ "team": "a", "channel": "archived", "user": "anna", "create_at": 1, "replies": [reply] }),
+        ),
+        direct(json!([]), "anna", "private one"),
+        direct(Value::Null, "ben", "private two"),
+        direct(json!(["anna"]), "cleo", "private three"),
+        card,
+    ];
+    let lines = lines.map(|(kind, entry)| json!({ "type": kind, kind: entry }).to_string());
+    let archive = path(folder.path(), "export.zip");
+    let files = ["e/data/a/bu\u{308}ro.txt", "e/data/a/old.txt", "e/data/users/profile.png"];
+    let mut files = files.map(|name| (name, "a file".to_owned())).to_vec();
+    files.push(("e/import.jsonl", lines.join("\r\n")));
+    write_zip(&archive, &files);
+    let imported = report(&server, &["import", "mattermost", &archive]);
+    assert_eq!((balance(&imported, "messages"), balance(&imported, "files")), ([6, 4, 0, 2], [4, 1, 0, 3]));
+    let rooms = exported_rooms(&server);
+    assert_eq!(rooms.iter().filter(|events| events.contains("private ")).count(), 3);
+    assert!(rooms.concat().contains("<strong>Fridge</strong>: <strong>warm</strong>"));
 }
 
 #[test]

@@ -188,7 +188,7 @@ const LAYERS: &[Layer] = &[
     // It reads the databases of other homeservers.
     Layer {
         package: "alphorn-migration",
-        may_use: &[CORE, &["alphorn-cluster", "alphorn-log", "alphorn-maintenance"]],
+        may_use: &[CORE, &["alphorn-cluster", "alphorn-log", "alphorn-maintenance", "alphorn-payloads"]],
         never: &[BROKER, CLIENT_API_TYPES],
     },
     feature(
@@ -200,7 +200,10 @@ const LAYERS: &[Layer] = &[
     feature("alphorn-push-server", &[CORE, &["alphorn-log"]]),
     feature("alphorn-room-journal", &[CORE, &["alphorn-object-storage", "alphorn-room-journal-format"]]),
     feature("alphorn-self-drill", &[CORE, &["alphorn-cluster", "alphorn-log", "alphorn-log-server"]]),
-    feature("alphorn-setup", &[CORE, &["alphorn-admin", "alphorn-listener", "alphorn-web"]]),
+    feature(
+        "alphorn-setup",
+        &[CORE, &["alphorn-admin", "alphorn-alerts", "alphorn-listener", "alphorn-web"]],
+    ),
     feature("alphorn-signin", &[CORE, &["alphorn-cluster", "alphorn-log"]]),
     feature("alphorn-threepids", &[CORE, &["alphorn-mail"]]),
     feature(

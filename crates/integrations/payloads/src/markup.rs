@@ -59,10 +59,14 @@ fn quoted(line: &str) -> Option<&str> {
 }
 
 impl Markup {
-    /// Parses a text.
+    /// Parses as much of a text as fits into a message.
     #[must_use]
     pub fn parse(self, text: &str) -> Text {
-        let mut text = shorten(text, CHARS_MAX);
+        self.parse_whole(&shorten(text, CHARS_MAX))
+    }
+
+    pub(crate) fn parse_whole(self, text: &str) -> Text {
+        let mut text = text.trim().to_owned();
         if self == Self::Markdown {
             text = text.replace("<br>", "\n").replace("<br/>", "\n").replace("<br />", "\n");
         }

@@ -121,6 +121,18 @@ impl Text {
         Self { plain, html, mentions_room: label.mentions_room }
     }
 
+    /// The plain text, however long it is.
+    #[must_use]
+    pub fn plain(&self) -> &str {
+        self.plain.trim()
+    }
+
+    /// The HTML, however long it is.
+    #[must_use]
+    pub fn html(&self) -> &str {
+        &self.html
+    }
+
     /// The plain text, cut to what fits into a message.
     #[must_use]
     pub fn body(&self) -> String {

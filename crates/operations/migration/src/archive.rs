@@ -1,6 +1,8 @@
 //! Reads the files of a folder or a ZIP archive that somebody else has made. Nothing is unpacked to the disk, no name
 //! leads outside, and the sizes are limited.
 
+pub(crate) mod names;
+
 use std::{
     fs::File,
     io::{self, Read, Seek, SeekFrom},
@@ -90,28 +92,6 @@ impl Archive {
     /// A folder that need not exist.
     pub(crate) fn folder(path: &Path) -> Self {
         Self::Folder(path.canonicalize().unwrap_or_else(|_| path.to_owned()))
-    }
-
-    /// Returns the sorted names of the files at the top, and of those in the folders at the top.
-    pub(crate) fn names(&self) -> Result<Vec<String>> {
-        let mut names = Vec::new();
-        match self {
-            Self::Zip(zip) => {
-                let all = zip.file_names().flatten().filter(|name| name.matches('/').count() <= 1);
-                names.extend(all.map(std::borrow::Cow::into_owned));
-            }
-            Self::Folder(root) => {
-                for name in list(root)? {
-                    if root.join(&name).is_dir() {
-                        names.extend(list(&root.join(&name))?.iter().map(|file| format!("{name}/{file}")));
-                    } else {
-                        names.push(name);
-                    }
-                }
-            }
-        }
-        names.sort_unstable();
-        Ok(names)
     }
 
     /// Returns the size of a file, or `None` if the archive does not contain it.
@@ -236,21 +216,15 @@ fn parse<T: DeserializeOwned>(text: &[u8], name: &str) -> Result<T> {
         return Err(unreadable(name)("a JSON document has too many values"));
     }
     let text = String::from_utf8_lossy(text);
-    serde_json::from_str(&json::repair(&text, json::RAW_DEPTH_MAX + 10)).map_err(|error| {
-        // The parser's message can quote a secret or a message.
-        unreadable(name)(format!("unexpected JSON at line {}, column {}", error.line(), error.column()))
-    })
+    serde_json::from_str(&json::repair(text.trim_start_matches('\u{feff}'), json::RAW_DEPTH_MAX + 10))
+        .map_err(|error| {
+            // The parser's message can quote a secret or a message.
+            unreadable(name)(format!("unexpected JSON at line {}, column {}", error.line(), error.column()))
+        })
 }
 
 fn unreadable<E: std::fmt::Display>(name: &str) -> impl FnOnce(E) -> Error {
     Error::input(format!("cannot read {}", printable(name)))
-}
-
-fn list(folder: &Path) -> Result<Vec<String>> {
-    let names = std::fs::read_dir(folder).and_then(|entries| {
-        entries.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect::<io::Result<_>>()
-    });
-    names.map_err(Error::input(format!("cannot read {}", folder.display())))
 }
 
 /// Returns the path of a regular file in a folder. Otherwise a link could publish any file of this machine, and `..` in

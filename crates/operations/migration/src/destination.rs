@@ -56,6 +56,7 @@ impl<'a> Target<'a> {
                 .on_target(system)
                 .with("complete", outcome.is_ok())
                 .with("counts", serde_json::to_value(&self.report.counts)?)
+                .with("balance", serde_json::to_value(&self.report.balance)?)
                 .with("notes", serde_json::to_value(&self.report.notes)?);
             let fact = Fact::Administration(AdministrationFact::Acted(action));
             audited = self.append(Aggregate::Server, vec![fact]).await;

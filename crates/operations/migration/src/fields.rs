@@ -11,3 +11,8 @@ pub(crate) fn text(value: &Value) -> &str {
 pub(crate) fn each(value: &Value) -> impl Iterator<Item = &Value> {
     value.as_array().into_iter().flatten()
 }
+
+/// Returns the first text that is not empty.
+pub(crate) fn first<'a>(values: &[&'a Value]) -> &'a str {
+    values.iter().map(|value| text(value)).find(|text| !text.is_empty()).unwrap_or_default()
+}

@@ -18,7 +18,7 @@ use serde_json::{Map, Value, json};
 use crate::{Result, Target, account::Receipt, archive::Archive};
 
 pub(crate) use emoji::short_name;
-pub(crate) use message::{Attachment, Message, Reaction};
+pub(crate) use message::{Attachment, Card, Message, Reaction};
 pub use model::WorkspaceOptions;
 pub(crate) use model::{Channel, ChannelKind, Person, Status, Workspace};
 use replay::Replay;

@@ -5,7 +5,12 @@ use alphorn_model::{Aggregate, Fact, OwnedUserId, TimestampMs, fact::MediaFact};
 use serde::{Deserialize, Serialize};
 
 use super::{Target, marked};
-use crate::{Error, Result, account::storable, archive::Archive, report::printable};
+use crate::{
+    Error, Result,
+    account::storable,
+    archive::Archive,
+    report::{FILE_DAMAGED, FILE_MISSING, printable},
+};
 
 /// The key of the mark of a file. Its value says whether the source had quarantined it.
 const MARK: &str = "quarantined";
@@ -45,7 +50,7 @@ impl Target<'_> {
             return Ok(false);
         }
         let Some(size_bytes) = archive.size_bytes(path)? else {
-            self.report.note("Not imported: files that are missing", path);
+            self.report.note(FILE_MISSING, path);
             return Ok(false);
         };
         let mut random = [0; 16];
@@ -62,7 +67,7 @@ impl Target<'_> {
             sha256 = stored.map(|stored| stored.sha256.to_hex()).unwrap_or_default();
             // Garbage collection deletes what was stored of it.
             if sha256.is_empty() || file.sha256.is_some_and(|expected| expected != sha256) {
-                self.report.note("Not imported: files that are damaged", path);
+                self.report.note(FILE_DAMAGED, path);
                 return Ok(false);
             }
         }

@@ -193,7 +193,7 @@ impl Exporter<'_> {
         if let Some(media) = media.filter(|media| !media.quarantined && !media.deleted) {
             let name = alphorn_media::file_name::sanitize(name).unwrap_or_default().replace(['/', '\\'], "_");
             let name = if name.trim_matches('.').is_empty() { "file".to_owned() } else { name };
-            files.push(Attachment { name, path: media.id, content_type: media.content_type });
+            files.push(Attachment { name, path: media.id, content_type: media.content_type, link: None });
         }
         let text = if files.is_empty() || name != body { body } else { "" };
         let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");

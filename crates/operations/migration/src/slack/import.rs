@@ -5,20 +5,26 @@ use std::{collections::BTreeSet, path::Path};
 use serde::Deserialize;
 use serde_json::{Value, value::RawValue};
 
+use super::{
+    layout::{CONVERT, Folders, Layout, USER_LISTS},
+    messages::MessageReader,
+};
 use crate::{
     Error, Report, Result, Target, WorkspaceOptions,
-    archive::Archive,
-    fields::{each, text},
-    workspace::{
-        self, Attachment, Channel, ChannelKind, Dialect, Message, Person, Reaction, Status, Workspace,
-    },
+    archive::{Archive, names::split},
+    fields::{each, first, text},
+    report::{NO_MESSAGE, OTHER_DATA, printable},
+    workspace::{self, Channel, ChannelKind, Dialect, Person, Status, Workspace},
 };
 
 /// The id of the space that stands for the workspace.
 const SPACE: &str = "workspace";
-/// The subtypes of messages that somebody wrote. The others describe changes of the channel.
-const SUBTYPES: [&str; 7] =
-    ["", "bot_message", "me_message", "thread_broadcast", "reply_broadcast", "file_share", "file_comment"];
+const CHANNEL_LISTS: [(&str, ChannelKind); 4] = [
+    ("channels.json", ChannelKind::Public),
+    ("groups.json", ChannelKind::Private),
+    ("mpims.json", ChannelKind::Direct),
+    ("dms.json", ChannelKind::Direct),
+];
 /// The largest message, user or channel in bytes. Each is parsed alone.
 const ENTRY_BYTES_MAX: usize = 4 << 20;
 
@@ -27,6 +33,14 @@ const ENTRY_BYTES_MAX: usize = 4 << 20;
 struct List(Vec<Box<RawValue>>);
 
 impl List {
+    /// Reads a file. Programs in Go write `null` for an empty list.
+    async fn read(archive: &Archive, name: &str) -> Result<Self> {
+        let list = archive.json::<Option<Self>>(name).await?;
+        let missing =
+            || Error::Input(format!("cannot read {}: it is not a file of the export", printable(name)));
+        Ok(list.ok_or_else(missing)?.unwrap_or_default())
+    }
+
     fn entries(&self) -> impl Iterator<Item = Result<Value>> {
         self.0.iter().map(|entry| match entry.get() {
             text if text.len() > ENTRY_BYTES_MAX => {
@@ -37,11 +51,6 @@ impl List {
     }
 }
 
-/// Returns the first text that is not empty.
-fn first<'a>(values: &[&'a Value]) -> &'a str {
-    values.iter().map(|value| text(value)).find(|text| !text.is_empty()).unwrap_or_default()
-}
-
 /// Imports a ZIP archive or folder.
 ///
 /// # Errors
@@ -49,46 +58,85 @@ fn first<'a>(values: &[&'a Value]) -> &'a str {
 pub async fn import(target: &mut Target<'_>, path: &Path, options: &WorkspaceOptions) -> Result<()> {
     let archive = Archive::open(path)?;
     let mut workspace = Workspace::new(Dialect::Slack, options)?;
-    let users = match archive.json::<List>("users.json").await? {
-        None => archive.json("org_users.json").await?,
-        users => users,
-    };
-    let users =
-        users.ok_or_else(|| Error::Input(format!("{} has no users.json at its top", path.display())))?;
-    let mut space = Channel { id: SPACE.to_owned(), kind: ChannelKind::Space, ..Channel::default() };
-    space.name.clone_from(&options.source);
-    for user in users.entries() {
-        add_user(&mut workspace, &mut space, &user?);
-    }
-    let names = archive.names()?;
-    let lists = [
-        ("channels.json", ChannelKind::Public),
-        ("groups.json", ChannelKind::Private),
-        ("mpims.json", ChannelKind::Direct),
-        ("dms.json", ChannelKind::Direct),
-    ];
-    let mut folders = BTreeSet::new();
-    for (list, kind) in lists {
-        for entry in archive.json::<List>(list).await?.unwrap_or_default().entries() {
-            let entry = entry?;
-            let (id, folder) = (text(&entry["id"]), format!("{}/", first(&[&entry["name"], &entry["id"]])));
-            // Otherwise the members of one channel would get the messages of another.
-            if !folders.insert(folder.clone()) || id == SPACE || workspace.channels.contains_key(id) {
-                return Err(Error::Input(format!("the export lists the channel {folder:?} twice")));
+    let mut layout = Layout::new(&archive.files("")?)
+        .map_err(Error::input(format!("cannot import {}", path.display())))?;
+    let mut folders = Folders::default();
+    for top in [String::new()].into_iter().chain(layout.teams()) {
+        let (id, name) = match split(top.trim_end_matches('/')).1 {
+            "" => (SPACE.to_owned(), options.source.clone()),
+            team => (format!("{SPACE} {team}"), team.to_owned()),
+        };
+        let mut space = Channel { id, name, kind: ChannelKind::Space, ..Channel::default() };
+        if let Some(list) = USER_LISTS.into_iter().find_map(|list| layout.take(&top, list)) {
+            for user in List::read(&archive, &list).await?.entries() {
+                add_user(&mut workspace, &mut space, &user?);
             }
-            workspace.add_channel(channel(&entry, kind, &space));
-            let days = names.iter().skip(names.partition_point(|name| *name < folder));
-            for day in
-                days.take_while(|name| name.starts_with(&folder)).filter(|name| name.ends_with(".json"))
-            {
-                for message in archive.json::<List>(day).await?.unwrap_or_default().entries() {
-                    add_message(&mut workspace, &mut target.report, &archive, (id, &folder), &message?)?;
+        }
+        for (list, kind) in CHANNEL_LISTS {
+            let Some(list) = layout.take(&top, list) else { continue };
+            for entry in List::read(&archive, &list).await?.entries() {
+                add_channel(&mut workspace, &mut folders, &top, channel(&entry?, kind, &space))?;
+            }
+        }
+        workspace.add_channel(space);
+    }
+    let has_channels = workspace.channels.values().any(|channel| channel.kind != ChannelKind::Space);
+    if !has_channels && layout.documents.iter().any(|(folder, names)| !folder.is_empty() && !names.is_empty())
+    {
+        return Err(Error::Input(format!(
+            "{} lists no channels in channels.json; {CONVERT}",
+            path.display()
+        )));
+    }
+    add_messages(&mut workspace, &mut target.report, &archive, &layout, &folders).await?;
+    Box::pin(workspace::import(target, &workspace, &archive, options)).await
+}
+
+fn add_channel(workspace: &mut Workspace, folders: &mut Folders, top: &str, channel: Channel) -> Result<()> {
+    let known = workspace.channels.get(&channel.id);
+    let is_other = known.is_some_and(|known| known.kind != channel.kind || known.name != channel.name);
+    // Otherwise the members of one channel would get the messages of another.
+    if is_other || channel.id.starts_with(SPACE) || !folders.add(top, &channel.name, &channel.id) {
+        return Err(Error::Input(format!("the export lists the channel {:?} twice", channel.name)));
+    }
+    if known.is_none() {
+        workspace.add_channel(channel);
+    }
+    Ok(())
+}
+
+/// Reads all folders, also those of no channel, and reports the files that remain.
+async fn add_messages(
+    workspace: &mut Workspace,
+    report: &mut Report,
+    archive: &Archive,
+    layout: &Layout,
+    folders: &Folders,
+) -> Result<()> {
+    report.found(0, 0);
+    let (mut reader, teams) =
+        (MessageReader { workspace, report, layout, used: BTreeSet::new() }, layout.teams());
+    for (folder, names) in &layout.documents {
+        let channel = folders.channel(folder).map(String::as_str);
+        for (name, stored) in names {
+            let is_day = name.starts_with(|first: char| first.is_ascii_digit());
+            let is_top = folder.is_empty() || teams.contains(folder);
+            let list = if is_top { None } else { Some(List::read(archive, stored).await) };
+            match list {
+                Some(Ok(list)) => {
+                    list.entries().try_for_each(|entry| reader.add(channel, folder, &entry?))?;
                 }
+                Some(Err(error)) if is_day && channel.is_some() => return Err(error),
+                _ => reader.report.note(OTHER_DATA, stored),
             }
         }
     }
-    workspace.add_channel(space);
-    Box::pin(workspace::import(target, &workspace, &archive, options)).await
+    for stored in layout.uploads.values().flatten().chain(&layout.others) {
+        if !reader.used.contains(stored) {
+            reader.report.skip_file(NO_MESSAGE, stored);
+        }
+    }
+    Ok(())
 }
 
 fn add_user(workspace: &mut Workspace, space: &mut Channel, user: &Value) {
@@ -114,7 +162,7 @@ fn add_user(workspace: &mut Workspace, space: &mut Channel, user: &Value) {
         title: text(&profile["title"]).to_owned(),
         status,
     };
-    workspace.people.insert(id, person);
+    workspace.people.entry(id).or_insert(person);
 }
 
 fn channel(entry: &Value, kind: ChannelKind, space: &Channel) -> Channel {
@@ -124,9 +172,9 @@ fn channel(entry: &Value, kind: ChannelKind, space: &Channel) -> Channel {
     let mut admins = space.admins.clone();
     admins.insert(text(&entry["creator"]).to_owned());
     Channel {
-        id: text(&entry["id"]).to_owned(),
+        id: first(&[&entry["id"], &entry["name"]]).to_owned(),
         kind,
-        space: (!is_direct).then(|| SPACE.to_owned()),
+        space: (!is_direct).then(|| space.id.clone()),
         name: first(&[&entry["name"], &entry["id"]]).to_owned(),
         topic: if is_direct { "" } else { first(&[&entry["topic"]["value"], &entry["purpose"]["value"]]) }
             .to_owned(),
@@ -134,75 +182,4 @@ fn channel(entry: &Value, kind: ChannelKind, space: &Channel) -> Channel {
         members: each(&entry["members"]).map(|member| text(member).to_owned()).collect(),
         admins,
     }
-}
-
-/// Parses a timestamp such as `1700000000.000100` to microseconds.
-fn time_us(ts: &str) -> Option<u64> {
-    let (seconds, fraction) = ts.split_once('.').unwrap_or((ts, ""));
-    let fraction: u64 = format!("{fraction:0<6.6}").parse().ok()?;
-    seconds.parse::<u64>().ok()?.checked_mul(1_000_000)?.checked_add(fraction)
-}
-
-fn add_message(
-    workspace: &mut Workspace,
-    report: &mut Report,
-    archive: &Archive,
-    (channel, folder): (&str, &str),
-    entry: &Value,
-) -> Result<()> {
-    let (id, subtype) = (text(&entry["ts"]), text(&entry["subtype"]));
-    if !SUBTYPES.contains(&subtype) {
-        report.note("Not imported: notices about changes of channels, and deleted messages", subtype);
-        return Ok(());
-    }
-    let sender = first(&[&entry["user"], &entry["bot_id"], &entry["username"]]);
-    let Some(time_us) = time_us(id).filter(|_| !sender.is_empty()) else {
-        report.note("Not imported: messages without a time or sender", format!("{folder}{id}"));
-        return Ok(());
-    };
-    // People of other organisations and bots are only described in their messages.
-    let names = [&entry["user_profile"]["real_name"], &entry["username"], &entry["bot_profile"]["name"]];
-    if !first(&names).is_empty() && !workspace.people.contains_key(sender) {
-        let status = if entry["bot_id"].is_string() { Status::Bot } else { Status::Former };
-        workspace.people.insert(sender.to_owned(), Person::named(first(&names), status));
-    }
-    let mut lines = vec![text(&entry["text"])];
-    // Previews of links have `from_url`. Other attachments are what integrations have to say.
-    for attachment in each(&entry["attachments"]).filter(|attachment| attachment["from_url"].is_null()) {
-        let body = first(&[&attachment["text"], &attachment["fallback"]]);
-        lines.extend([text(&attachment["pretext"]), text(&attachment["title"]), body]);
-    }
-    lines.retain(|line| !line.is_empty());
-    let mut message = Message {
-        id: id.to_owned(),
-        time_us,
-        sender: sender.to_owned(),
-        text: lines.join("\n"),
-        is_emote: subtype == "me_message",
-        thread: entry["thread_ts"].as_str().filter(|root| *root != id).map(str::to_owned),
-        ..Message::default()
-    };
-    for file in each(&entry["files"])
-        .chain([&entry["file"]])
-        .filter(|file| file.is_object() && file["mode"] != "tombstone")
-    {
-        let (id, name) = (text(&file["id"]), first(&[&file["name"], &file["title"], &file["id"]]));
-        // `slackdump` has two layouts.
-        let path = format!("{folder}attachments/{id}-{name}");
-        let path = if archive.size_bytes(&path)?.is_some() { path } else { format!("__uploads/{id}/{name}") };
-        let content_type = file["mimetype"].as_str().map(str::to_owned);
-        message.files.push(Attachment { name: name.to_owned(), path, content_type });
-    }
-    for reaction in each(&entry["reactions"]) {
-        let emoji: String = text(&reaction["name"]).chars().take(100).collect();
-        let users = each(&reaction["users"]).filter_map(Value::as_str);
-        message
-            .reactions
-            .extend(users.map(|user| Reaction { sender: user.to_owned(), emoji: emoji.clone() }));
-    }
-    if message.text.is_empty() && message.files.is_empty() {
-        report.note("Not imported: messages without text or files", format!("{folder}{id}"));
-        return Ok(());
-    }
-    workspace.add_message(channel, &message)
 }

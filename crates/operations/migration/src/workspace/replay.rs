@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use alphorn_domain::{NewEvent, NewRoom, choose_room_id};
 use alphorn_engine::token_hash;
-use alphorn_model::{Aggregate, OwnedRoomId, OwnedUserId, RawJson, RoomId, RoomVersionId};
+use alphorn_model::{Aggregate, OwnedRoomId, OwnedUserId, RawJson, RoomId, RoomVersionId, text::shorten};
 use serde_json::{Value, json};
 
 use super::{
@@ -20,13 +20,21 @@ use crate::{
     Error, Result, Target,
     archive::Archive,
     destination::{MediaFile, RoomWriter, marked},
-    report::printable,
+    report::{FILE_DAMAGED, FILE_MISSING, Outcome, REFUSED, printable},
 };
 
 /// Most administrators of a room. All must fit into one event.
 const ADMINS_MAX: usize = 100;
 const TOPIC_CHARS_MAX: usize = 2_000;
 const MEDIA_ID_CHARS: usize = 24;
+const LINK_CHARS_MAX: usize = 2_000;
+
+/// An event of a message.
+struct Part {
+    mark: String,
+    content: Value,
+    is_file: bool,
+}
 
 /// A channel with everything that its import needs.
 pub(super) struct Replay<'a> {
@@ -102,9 +110,31 @@ impl Replay<'_> {
         let room = ImportedRoom::load(target, writer)?;
         if is_closed || room.is_encrypted() {
             target.report.note("Not updated: channels whose room is closed or encrypted now", &channel.name);
+            self.skip_messages(target, &room)?;
             return Ok(None);
         }
         Ok(Some(room))
+    }
+
+    /// Accounts for the messages of a room that takes no more.
+    fn skip_messages(&self, target: &mut Target<'_>, room: &ImportedRoom) -> Result<()> {
+        let outcome = |target: &Target<'_>, key: &str| {
+            let skipped =
+                Outcome::Skipped("Not imported: new messages of rooms that are closed or encrypted now");
+            room.writer.mark(target, key).map(|mark| mark.map_or(skipped, |_| Outcome::ImportedEarlier))
+        };
+        let mut next = self.workspace.messages.next(&self.channel.id, None)?;
+        while let Some(message) = next {
+            let key = format!("message {}", message.id);
+            for index in 0..message.files.len() {
+                let outcome = outcome(target, &format!("{key} file {index}"))?;
+                target.report.balance().files.add(outcome);
+            }
+            let outcome = outcome(target, &key)?;
+            target.report.balance().messages.add(outcome);
+            next = self.workspace.messages.next(&self.channel.id, Some(&message))?;
+        }
+        Ok(())
     }
 
     /// Mattermost's exports identify channels by their names, which can pass to another channel. Returns true if a room
@@ -140,7 +170,8 @@ impl Replay<'_> {
             room.name = Some(printable(&channel.name));
         }
         let topic: String = channel.topic.chars().take(TOPIC_CHARS_MAX).collect();
-        room.topic = Some(self.convert(&topic).0).filter(|topic| !topic.is_empty());
+        room.topic = Some(text::convert(&topic, self.workspace.dialect, &|id| self.find(id)).0)
+            .filter(|topic| !topic.is_empty());
         let admins = self.admins().chain([creator]).map(|admin| (admin.user.to_string(), json!(100)));
         room.power_level_content_override.insert("users".to_owned(), admins.collect());
         let mut state = vec![("m.room.guest_access", "", json!({ "guest_access": "forbidden" }))];
@@ -208,7 +239,8 @@ impl Replay<'_> {
         let root = message.thread.as_ref().map(|root| room.writer.mark(target, &format!("message {root}")));
         let root = root.transpose()?.flatten();
         let mut first = room.writer.mark(target, &key)?;
-        for (part, mut content) in self.parts(target, room, message, sender).await? {
+        let mut outcome = if first.is_some() { Outcome::ImportedEarlier } else { Outcome::Skipped(REFUSED) };
+        for Part { mark: part, mut content, is_file } in self.parts(target, room, message, sender).await? {
             content["m.mentions"] = json!({});
             if let Some(root) = &root {
                 content["m.relates_to"] = json!({
@@ -218,13 +250,22 @@ impl Replay<'_> {
             // The first event stands for the message, whichever part it is.
             let is_first = first.is_none();
             let id = send(target, room, sender, ("m.room.message", "messages"), &content, &part).await?;
+            if is_file {
+                target.report.balance().files.add(if id.is_some() {
+                    Outcome::Imported
+                } else {
+                    Outcome::Skipped(REFUSED)
+                });
+            }
             if let Some(id) = id.filter(|_| is_first) {
+                outcome = Outcome::Imported;
                 if part != key {
                     room.writer.add_to_last(&key, &id);
                 }
                 first = Some(id);
             }
         }
+        target.report.balance().messages.add(outcome);
         let Some(first) = first else { return Ok(()) };
         for reaction in &message.reactions {
             let Some(sender) = self.people.get(&reaction.sender) else { continue };
@@ -239,38 +280,54 @@ impl Replay<'_> {
         Ok(())
     }
 
-    /// Returns the contents of the events of a message that are not imported yet, with the keys of their marks.
+    /// Returns the events of a message that are not imported yet, and accounts for the files that get none.
     async fn parts(
         &self,
         target: &mut Target<'_>,
         room: &ImportedRoom,
         message: &Message,
         sender: &Member,
-    ) -> Result<Vec<(String, Value)>> {
+    ) -> Result<Vec<Part>> {
         let (key, mut parts) = (format!("message {}", message.id), Vec::new());
-        for (index, piece) in text::pieces(&message.text).into_iter().enumerate() {
+        let bodies =
+            text::bodies(&message.text, message.card.as_ref(), self.workspace.dialect, &|id| self.find(id));
+        for (index, (body, html)) in bodies.into_iter().enumerate() {
             let part = if index == 0 { key.clone() } else { format!("{key} text {index}") };
             if room.writer.mark(target, &part)?.is_none() {
-                let (body, html) = self.convert(piece);
                 let mut content =
                     json!({ "msgtype": if message.is_emote { "m.emote" } else { "m.text" }, "body": body });
                 if let Some(html) = html {
                     content["format"] = "org.matrix.custom.html".into();
                     content["formatted_body"] = html.into();
                 }
-                parts.push((part, content));
+                parts.push(Part { mark: part, content, is_file: false });
             }
         }
         for (index, file) in message.files.iter().enumerate() {
             let (part, gap) = (format!("{key} file {index}"), format!("{key} gap {index}"));
             if room.writer.mark(target, &part)?.is_some() {
+                target.report.balance().files.add(Outcome::ImportedEarlier);
                 continue;
             }
-            if let Some(content) = self.upload(target, file, &part, sender, room.time).await? {
-                parts.push((part, content));
-            } else if room.writer.mark(target, &gap)?.is_none() {
-                let body = format!("The export did not contain the file {}.", printable(&file.name));
-                parts.push((gap, json!({ "msgtype": "m.notice", "body": body })));
+            let name = printable(&file.name);
+            let (reason, body) = if let Some(link) = &file.link {
+                let reason = "Not imported: files in other services, to which their messages link";
+                target.report.note(reason, &name);
+                (reason, format!("{name}: {}", shorten(link, LINK_CHARS_MAX)))
+            } else if let Some(content) = self.upload(target, file, &part, sender, room.time).await? {
+                parts.push(Part { mark: part, content, is_file: true });
+                continue;
+            } else {
+                let reason = self.archive.size_bytes(&file.path)?.map_or(FILE_MISSING, |_| FILE_DAMAGED);
+                (reason, format!("The export did not contain the file {name}."))
+            };
+            target.report.balance().files.add(Outcome::Skipped(reason));
+            if room.writer.mark(target, &gap)?.is_none() {
+                parts.push(Part {
+                    mark: gap,
+                    content: json!({ "msgtype": "m.notice", "body": body }),
+                    is_file: false,
+                });
             }
         }
         Ok(parts)
@@ -310,9 +367,9 @@ impl Replay<'_> {
         Ok(target.put_file(media, self.archive, &file.path).await?.then_some(content))
     }
 
-    fn convert(&self, text: &str) -> (String, Option<String>) {
-        let find = |id: &str| self.people.get(id).map(|member| (member.user.as_str(), member.name.as_str()));
-        text::convert(text, self.workspace.dialect, &find)
+    /// Returns the user id and name of a person.
+    fn find(&self, id: &str) -> Option<(&str, &str)> {
+        self.people.get(id).map(|member| (member.user.as_str(), member.name.as_str()))
     }
 }
 

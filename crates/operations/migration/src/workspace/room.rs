@@ -12,7 +12,7 @@ use alphorn_store::{Reader, StoreError};
 use serde_json::{Value, json};
 
 use super::people::Member;
-use crate::{Error, Result, Target, destination::RoomWriter};
+use crate::{Error, Result, Target, destination::RoomWriter, report::REFUSED};
 
 const MEMBER: &str = "m.room.member";
 
@@ -151,7 +151,7 @@ impl ImportedRoom {
             Decision::Existing(id) => Ok(Some(id)),
             Decision::Refuse(refusal) => {
                 let example = format!("{}: {}", self.writer.id, refusal.message);
-                target.report.note("Not imported: events that their room does not allow", example);
+                target.report.note(REFUSED, example);
                 Ok(None)
             }
             Decision::Missing(_) => Ok(None),

@@ -2,7 +2,7 @@
 
 use alphorn_model::text::escape_markup;
 
-use super::emoji;
+use super::{emoji, message::Card};
 
 /// Longer texts become several events.
 const PIECE_BYTES_MAX: usize = 20_000;
@@ -30,7 +30,7 @@ struct Converter<'a> {
 }
 
 /// Splits a text into pieces that fit into an event.
-pub(super) fn pieces(mut text: &str) -> Vec<&str> {
+fn pieces(mut text: &str) -> Vec<&str> {
     let mut pieces = Vec::new();
     while !text.trim().is_empty() {
         let (piece, rest) = text.split_at(text.floor_char_boundary(PIECE_BYTES_MAX));
@@ -38,6 +38,29 @@ pub(super) fn pieces(mut text: &str) -> Vec<&str> {
         text = rest;
     }
     pieces
+}
+
+/// Returns the plain text and HTML of each event that the text and the card of a message need.
+pub(super) fn bodies<'a>(
+    text: &str,
+    card: Option<&Card>,
+    dialect: Dialect,
+    find: FindPerson<'a>,
+) -> Vec<(String, Option<String>)> {
+    let mut bodies: Vec<_> = pieces(text).into_iter().map(|piece| convert(piece, dialect, find)).collect();
+    let Some(card) = card else { return bodies };
+    let (mut plain, mut html) = (card.plain.clone(), card.html.clone());
+    if let Some((text, markup)) = bodies.last() {
+        let markup = markup.clone().unwrap_or_else(|| escape_markup(text).replace('\n', "<br>"));
+        (plain, html) = (format!("{text}\n{plain}"), format!("{markup}<br>{html}"));
+    }
+    if plain.len() + html.len() <= CONTENT_BYTES_MAX {
+        bodies.pop();
+        bodies.push((plain, Some(html)));
+    } else {
+        bodies.extend(pieces(&card.plain).into_iter().map(|piece| (piece.to_owned(), None)));
+    }
+    bodies
 }
 
 /// Returns the plain text, and HTML if the text has any formatting.
@@ -243,6 +266,24 @@ mod tests {
         ] {
             assert_eq!(html(text, dialect).as_deref(), Some(expected), "{text}");
         }
+    }
+
+    #[test]
+    fn a_card_joins_the_text_unless_it_is_too_long() {
+        let with = |plain: String| {
+            bodies(
+                "a < b",
+                Some(&Card { html: format!("<em>{plain}</em>"), plain }),
+                Dialect::Mattermost,
+                &|_| None,
+            )
+        };
+        assert_eq!(
+            with("c".to_owned()),
+            [("a < b\nc".to_owned(), Some("a &lt; b<br><em>c</em>".to_owned()))]
+        );
+        let sizes: Vec<usize> = with("c".repeat(30_000)).iter().map(|(plain, _)| plain.len()).collect();
+        assert_eq!(sizes, [5, 20_000, 10_000]);
     }
 
     #[test]
