@@ -183,3 +183,29 @@ async fn the_presence_of_many_strangers_does_not_displace_that_of_a_colleague() 
     let next = alice.sync_with(sync["next_batch"].as_str(), "set_presence=offline").await;
     assert!(next["presence"]["events"][0].is_null(), "{next}");
 }
+
+#[tokio::test]
+async fn only_the_first_sync_is_compressed() {
+    let server = Server::start().await;
+    let anna = server.register("anna").await;
+    let since = anna.sync(None).await["next_batch"].as_str().unwrap().to_owned();
+    anna.create_room(json!({})).await;
+    for (query, accepted, is_compressed) in
+        [("", "gzip, br", true), ("", "identity", false), (&format!("?since={since}"), "gzip", false)]
+    {
+        let (path, headers) = (format!("/_matrix/client/v3/sync{query}"), [("accept-encoding", accepted)]);
+        let response = server.client().send(
+            http::Method::GET,
+            &path,
+            Some(&anna.access_token),
+            &headers,
+            Vec::new().into(),
+        );
+        let bytes = response.await.unwrap().bytes;
+        assert_eq!(
+            (bytes.starts_with(&[0x1f, 0x8b]), bytes.starts_with(b"{")),
+            (is_compressed, !is_compressed),
+            "{path} {accepted}"
+        );
+    }
+}

@@ -7,6 +7,7 @@ mod classic;
 mod context;
 mod encryption;
 mod ephemeral;
+mod first_response;
 mod heroes;
 mod ignored_invites;
 mod long_poll;
@@ -23,5 +24,5 @@ pub use sliding::Connections;
 
 /// Returns the routes of this package.
 pub fn routes(connections: &Connections) -> Router<App> {
-    classic::routes().merge(sliding::routes(connections))
+    first_response::compressed(classic::routes().merge(sliding::routes(connections)))
 }

@@ -13,6 +13,7 @@ mod config;
 mod failed_sign_ins;
 pub mod federation;
 pub mod filter;
+pub mod gzip;
 mod last_seen;
 mod limit;
 mod login_attempt;

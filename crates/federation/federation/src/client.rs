@@ -14,6 +14,7 @@ use alphorn_domain::Signer;
 use alphorn_egress::Destinations;
 use alphorn_engine::budget::Caller;
 use alphorn_http::federation::{FederationError, FederationRequest};
+use alphorn_http::gzip::{self, GZIP};
 use alphorn_model::{Clock, OwnedServerName, RawJson, ServerName, json};
 use axum::body::Body;
 use bytes::Bytes;
@@ -27,7 +28,7 @@ use tokio::sync::{Notify, Semaphore};
 use crate::{
     authorization::RequestLine,
     canonical::{Numbers, canonicalise},
-    compression::{self, GZIP},
+    compression,
     connection::{Connection, Connector, Route, SLOW_LINK_FACTOR, describe},
     discovery::discover,
     health::{Health, clock_skew_ms},
@@ -370,8 +371,8 @@ async fn send_on(
 async fn compress_request(peer: &Peer, request: &mut Request<Bytes>) {
     request.headers_mut().insert(header::ACCEPT_ENCODING, GZIP);
     if peer.accepts_gzip.load(Relaxed)
-        && request.body().len() >= compression::BODY_BYTES_MIN
-        && let Ok(compressed) = compression::compress(request.body().clone()).await
+        && request.body().len() >= gzip::BODY_BYTES_MIN
+        && let Ok(compressed) = gzip::compress(request.body().clone()).await
     {
         request.headers_mut().insert(header::CONTENT_ENCODING, GZIP);
         *request.body_mut() = compressed;

@@ -1,26 +1,19 @@
 //! Compresses JSON bodies between sites on a slow link. A site announces that it accepts compressed requests with the
 //! response header `Accept-Encoding` (RFC 7694). Signatures cover the uncompressed body.
 
-use std::io::{self, Read as _, Write as _};
+use std::io::{self, Read as _};
 
-use alphorn_http::{App, middleware};
-use axum::{
-    Router,
-    body::{Body, HttpBody as _},
-    extract::Request,
-    response::Response,
+use alphorn_http::{
+    App,
+    gzip::{self, GZIP},
+    middleware,
 };
-use bytes::Bytes;
-use flate2::{Compression, read::GzDecoder, write::GzEncoder};
+use axum::{Router, body::Body, extract::Request, response::Response};
+use flate2::read::GzDecoder;
 use futures_util::{FutureExt as _, future::Either};
-use http::{HeaderMap, HeaderName, HeaderValue, header};
+use http::{HeaderMap, HeaderName, header};
 
 use crate::tls::ClientCertificate;
-
-pub(crate) const GZIP: HeaderValue = HeaderValue::from_static("gzip");
-
-/// Smaller bodies would grow.
-pub(crate) const BODY_BYTES_MIN: usize = 200;
 
 /// The largest request of another server.
 const REQUEST_BYTES_MAX: usize = 13 << 20;
@@ -28,15 +21,6 @@ const REQUEST_BYTES_MAX: usize = 13 << 20;
 /// Returns true if a header names gzip.
 pub(crate) fn has_gzip(headers: &HeaderMap, name: &HeaderName) -> bool {
     headers.get(name).is_some_and(|value| value == GZIP)
-}
-
-pub(crate) async fn compress(bytes: Bytes) -> io::Result<Bytes> {
-    let compress = move || {
-        let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
-        encoder.write_all(&bytes)?;
-        encoder.finish().map(Bytes::from)
-    };
-    tokio::task::spawn_blocking(compress).await?
 }
 
 /// Returns the uncompressed form of a body. Reading it fails if either form is larger than `bytes_max`.
@@ -70,17 +54,5 @@ pub fn with_compression(routes: Router<App>) -> Router<App> {
 
 async fn encode(mut response: Response, accepts_gzip: bool) -> Response {
     response.headers_mut().insert(header::ACCEPT_ENCODING, GZIP);
-    let is_json = response.headers().get(header::CONTENT_TYPE).is_some_and(|kind| kind == "application/json");
-    let is_large = response.body().size_hint().exact().is_some_and(|bytes| bytes >= BODY_BYTES_MIN as u64);
-    if !(accepts_gzip && is_json && is_large) {
-        return response;
-    }
-    let (mut head, body) = response.into_parts();
-    let bytes = axum::body::to_bytes(body, usize::MAX).await.unwrap_or_default();
-    let Ok(compressed) = compress(bytes.clone()).await else {
-        return Response::from_parts(head, bytes.into());
-    };
-    head.headers.remove(header::CONTENT_LENGTH);
-    head.headers.insert(header::CONTENT_ENCODING, GZIP);
-    Response::from_parts(head, compressed.into())
+    if accepts_gzip { gzip::compress_response(response).await } else { response }
 }
