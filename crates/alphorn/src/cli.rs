@@ -1,5 +1,6 @@
 //! Definition of the command line.
 
+mod help;
 #[cfg(test)]
 mod tests;
 
@@ -29,6 +30,8 @@ use alphorn_self_drill::cli::DrillCommand;
 use alphorn_setup::cli::SetupOptions;
 use alphorn_upgrade::cli::UpgradeCommand;
 use clap::{Args, Parser, Subcommand};
+
+pub(crate) use help::parse;
 
 /// A Matrix homeserver in a single program.
 #[derive(Debug, Parser)]
@@ -132,7 +135,7 @@ pub(crate) enum Command {
     /// Open, search, export and verify cases from the archive, without a server.
     #[command(subcommand)]
     Case(CaseCommand),
-    /// Manage registration tokens.
+    /// Manage invitation codes (registration tokens).
     #[command(subcommand)]
     Token(TokenCommand),
     /// Inspect and repair rooms.
@@ -156,7 +159,7 @@ pub(crate) enum Command {
     /// Copy the events of archived rooms to storage that is written once, and verify them.
     #[command(subcommand)]
     Journal(JournalCommand),
-    /// Make continuous backups and rehearse restores, or copy the data directory once.
+    /// Start and check continuous backups, or copy the data directory once.
     Backup(BackupOptions),
     /// Verify and restore a backup, into an empty data directory.
     Restore(RestoreOptions),

@@ -2,8 +2,9 @@
 
 use alphorn_client_calls::config::CallsConfig;
 use alphorn_config::{Config, Loaded};
+use alphorn_federation::config::FederationConfig;
 use alphorn_host::control::client;
-use alphorn_host::data_dir::read_text;
+use alphorn_host::data_dir::{DataDirError, read_text};
 use alphorn_host::doctor::machine::egress_proxy;
 use alphorn_host::doctor::{Finding, machine, report};
 use alphorn_host::output::Output;
@@ -14,7 +15,9 @@ pub(crate) fn examine(config: &Config) -> anyhow::Result<Vec<Finding>> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let name = read_text(&config.data_dir.join("server_name"))?.map(|name| name.trim().to_owned());
     let running = runtime.block_on(client::connect(&config.data_dir))?.is_some();
-    let mut findings = vec![alphorn_listener::doctor::name(name.as_deref()), machine::server(running)];
+    let has_sites = !config.section::<FederationConfig>().sites.is_empty();
+    let mut findings =
+        vec![alphorn_listener::doctor::name(name.as_deref(), has_sites), machine::server(running)];
     if let (Some(name), true) = (&name, running) {
         findings.extend(runtime.block_on(alphorn_listener::doctor::check(
             config,
@@ -35,11 +38,18 @@ pub(crate) fn examine(config: &Config) -> anyhow::Result<Vec<Finding>> {
             .flatten(),
     );
     findings.extend(alphorn_backup::doctor::check(config));
+    if !alphorn_host::cluster::is_node(config) {
+        findings
+            .push(Finding::good("machines", "one: if it fails, Alphorn stops until the backup is restored"));
+    }
     Ok(findings)
 }
 
 /// `alphorn doctor`
 pub(crate) fn doctor(loaded: &Loaded, output: Output) -> anyhow::Result<()> {
+    // Every finding would be about a server that does not exist.
+    let data_dir = &loaded.config.data_dir;
+    anyhow::ensure!(data_dir.exists(), DataDirError::Missing(data_dir.clone()));
     let mut findings = examine(&loaded.config)?;
     findings.extend(ignored_settings(loaded));
     report(&findings, output)

@@ -16,15 +16,12 @@ use std::io::Write as _;
 use std::process::ExitCode;
 
 use alphorn_config::{Environment, SIMULATE_NEXT_RELEASE};
-use clap::Parser as _;
-
-use cli::Cli;
 
 fn main() -> ExitCode {
     if Environment::of_process().get(SIMULATE_NEXT_RELEASE).is_some() {
         alphorn_model::release::simulate_next();
     }
-    let cli = Cli::parse();
+    let cli = cli::parse();
     let json = cli.common.json;
     match commands::run(&cli) {
         Ok(()) => ExitCode::SUCCESS,

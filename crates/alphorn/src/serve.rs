@@ -11,7 +11,7 @@ use alphorn_cluster::{Members, report_positions};
 use alphorn_config::network::{InvalidNetwork, Network, parse_network};
 use alphorn_config::{Config, Environment, Loaded};
 use alphorn_engine::{Engine, report_panics, supervise};
-use alphorn_federation::config::FederationConfig;
+use alphorn_federation::config::site_listeners;
 use alphorn_federation::start::Federation;
 use alphorn_host::backend::{Backend, WriterHandle};
 use alphorn_host::control::socket;
@@ -133,6 +133,7 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
     let router = api.merge(with_metrics(challenges.merge(health::routes(health)), Arc::clone(&metrics)));
     let upgrades = alphorn_upgrade::start(&node, loaded, Arc::clone(&features.upgrade)).await?;
     let commands = features.control_routes(&node).merge(monitor.control_routes()).merge(upgrades);
+    let commands = commands.merge(alphorn_listener::doctor::control_routes(loaded));
     let server = HttpServer::new(router, config, metrics, stopping.clone())?;
     server.share_with_calls(features.calls.clone());
     // The control socket is opened first, so that a server that responds also accepts commands.
@@ -283,7 +284,7 @@ async fn open_listeners(
     }
     let mut for_sites = Vec::new();
     if let Some(tls) = prepared.federation.acceptor()? {
-        for address in &config.section::<FederationConfig>().site_listeners {
+        for address in site_listeners(config) {
             let socket = http_server::bind(address.parse()?).await.with_context(|| {
                 format!("cannot listen on {address}: see `federation.site_listeners` in the configuration")
             })?;

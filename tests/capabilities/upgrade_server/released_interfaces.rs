@@ -48,7 +48,10 @@ fn commands_below(command: &str) -> Names {
             (Some(_), Some(flag)) if section == "Options:" && line.trim_start().starts_with('-') => {
                 names.insert(format!("{command} {flag}").trim().to_owned());
             }
-            (Some(rest), _) if section == "Commands:" && !rest.starts_with(' ') => {
+            (Some(rest), _)
+                if (section == "Commands:" || command.is_empty() && section != "Options:")
+                    && !rest.starts_with(' ') =>
+            {
                 let below = format!("{command} {}", rest.split(' ').next().unwrap()).trim().to_owned();
                 names.extend(commands_below(&below));
                 names.insert(below);

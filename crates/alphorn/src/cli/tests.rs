@@ -10,6 +10,16 @@ fn the_definitions_are_consistent() {
 }
 
 #[test]
+fn the_help_lists_every_command_once() {
+    let program = Cli::command();
+    let mut commands: Vec<_> = program.get_subcommands().map(clap::Command::get_name).collect();
+    let mut listed = super::help::GROUPS.map(|(_, names)| names).concat();
+    commands.sort_unstable();
+    listed.sort_unstable();
+    assert_eq!(listed, commands);
+}
+
+#[test]
 fn options_override_settings() {
     let line = [
         "alphorn",

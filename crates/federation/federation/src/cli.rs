@@ -195,13 +195,13 @@ pub fn resume_writing(config: &Config, output: Output) -> anyhow::Result<()> {
 
 /// Returns the addresses at which sites probably reach this machine.
 fn own_addresses(config: &Config) -> Vec<String> {
-    let listeners: Vec<&String> = match config.section::<FederationConfig>().site_cert_file {
-        Some(_) => config.section::<FederationConfig>().site_listeners.iter().collect(),
+    let listeners: Vec<String> = match config.section::<FederationConfig>().site_cert_file {
+        Some(_) => crate::config::site_listeners(config),
         None => config
             .listeners
             .iter()
             .filter(|listener| listener.tls)
-            .map(|listener| &listener.address)
+            .map(|listener| listener.address.clone())
             .collect(),
     };
     let mut addresses = Vec::new();

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 
 use alphorn_config::urls::origin;
-use alphorn_config::{Check, Config, Section};
+use alphorn_config::{Check, Config, NODE_FILE, Section};
 use alphorn_model::ServerName;
 use anyhow::Context as _;
 use schemars::JsonSchema;
@@ -15,6 +15,8 @@ use crate::{Mode, normalise_key};
 
 /// The port on which sites with mutual TLS connect, unless another one is configured.
 const SITE_PORT: u16 = 8449;
+/// The same in a cluster whose machines use [`SITE_PORT`] among themselves.
+const CLUSTER_SITE_PORT: u16 = 8450;
 const ENTRY: &str = "`alphorn federation entry` on that site prints its entry";
 
 /// Other sites and servers: see docs/federation.md.
@@ -56,12 +58,22 @@ pub struct FederationConfig {
     pub(crate) site_cert_file: Option<PathBuf>,
     /// The private key of `site_cert_file`.
     pub(crate) site_key_file: Option<PathBuf>,
-    /// The addresses on which the server listens for sites with mutual TLS, if `site_cert_file` is set.
-    pub site_listeners: Vec<String>,
+    /// The addresses on which the server listens for sites with mutual TLS, if `site_cert_file` is set. A cluster from
+    /// `alphorn cluster create` needs port 8449 itself, so its default is `0.0.0.0:8450`.
+    site_listeners: Vec<String>,
     /// Seconds between the requests that show whether a site is reachable.
     pub(crate) probe_seconds: u64,
     /// The table of sites, with one entry for each server name. `alphorn federation entry` prints that of this server.
     pub sites: BTreeMap<String, Site>,
+}
+
+/// Returns the addresses on which the server listens for sites with mutual TLS.
+pub fn site_listeners(config: &Config) -> Vec<String> {
+    let configured = &config.section::<FederationConfig>().site_listeners;
+    if *configured == FederationConfig::default().site_listeners && config.data_dir.join(NODE_FILE).exists() {
+        return vec![format!("0.0.0.0:{CLUSTER_SITE_PORT}")];
+    }
+    configured.clone()
 }
 
 impl Default for FederationConfig {
@@ -280,5 +292,29 @@ fn site(check: &mut Check<'_>, federation: &FederationConfig, name: &str, entry:
         let remedy =
             "set `federation.site_cert_file` as docs/federation.md describes, or `mutual_tls = false`";
         check.fail(&key("mutual_tls"), "this server has no certificate for mutual TLS", remedy);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use alphorn_config::{Environment, Flag, Schema, SectionType};
+
+    use super::*;
+
+    #[test]
+    fn a_cluster_and_its_sites_have_different_ports() {
+        const SECTIONS: &[SectionType] = &[SectionType::of::<FederationConfig>()];
+        let folder = tempfile::tempdir().unwrap();
+        let flags = [Flag {
+            name: String::new(),
+            key: "data_dir".to_owned(),
+            value: folder.path().to_str().unwrap().into(),
+        }];
+        let config = alphorn_config::load(&Schema::new(SECTIONS), &Environment::default(), None, &flags)
+            .unwrap()
+            .config;
+        assert_eq!(site_listeners(&config), ["0.0.0.0:8449"]);
+        std::fs::create_dir_all(folder.path().join(NODE_FILE)).unwrap();
+        assert_eq!(site_listeners(&config), ["0.0.0.0:8450"]);
     }
 }

@@ -5,28 +5,33 @@ mod proxy;
 
 use std::net::SocketAddr;
 
-use alphorn_config::Config;
+use alphorn_config::{Config, Listener, Loaded, Source};
+use alphorn_host::control::client;
 use alphorn_host::doctor::Finding;
+use axum::{Json, Router, routing::post};
 
 use crate::reach::Reach;
 use crate::{http_server, reach};
 
+const CONTROL_PATH: &str = "/_alphorn/local/v1/listeners";
 const NAME: &str = "name";
 const ADDRESS: &str = "address";
 /// A request that every running server answers with its name.
 const IDENTITY: &str = "/_alphorn/v1/organisation";
 
 /// Checks whether other servers could find one with this name.
-pub fn name(name: Option<&str>) -> Finding {
+pub fn name(name: Option<&str>, has_sites: bool) -> Finding {
     let Some(name) = name else {
         return Finding::problem(NAME, "the server has no name yet", "run `alphorn setup`");
     };
     let host = name.split(':').next().unwrap_or(name);
     let is_domain = host.contains('.') && host.parse::<std::net::IpAddr>().is_err();
-    if is_domain {
+    // Sites know each other by their addresses, whatever their names are.
+    if is_domain || has_sites {
         return Finding::good(NAME, name);
     }
-    let found = format!("`{name}` is not a domain, so this server can never exchange messages with others");
+    let found =
+        format!("`{name}` is not a domain, so other servers cannot look it up, and it can never be changed");
     let remedy =
         "if nobody uses it yet, start again with an empty data directory and your organisation's domain";
     Finding::warning(NAME, found, remedy)
@@ -66,10 +71,23 @@ pub async fn check(config: &Config, name: &str, has_calls: bool) -> Vec<Finding>
     }
 }
 
+/// The request with which `alphorn doctor` learns listeners that are in no file, such as those of `serve --listen`.
+pub fn control_routes(loaded: &Loaded) -> Router {
+    let is_unwritten =
+        matches!(loaded.origins.get("listeners"), Some(Source::Flag(_) | Source::Environment(_)));
+    let listeners = is_unwritten.then(|| loaded.config.listeners.clone());
+    Router::new().route(CONTROL_PATH, post(move || std::future::ready(Json(listeners.clone()))))
+}
+
+async fn unwritten_listeners(config: &Config) -> Option<Vec<Listener>> {
+    let stream = client::connect(&config.data_dir).await.ok()??;
+    serde_json::from_value(client::post(stream, CONTROL_PATH, Vec::new()).await.ok()?).ok()
+}
+
 /// Checks whether somebody listens on the configured ports, or whether a stopped server could.
 pub async fn ports(config: &Config, running: bool) -> Vec<Finding> {
     let mut findings = Vec::new();
-    for listener in &config.listeners {
+    for listener in unwritten_listeners(config).await.as_ref().unwrap_or(&config.listeners) {
         let Ok(address) = listener.address.parse::<SocketAddr>() else { continue };
         if address.port() == 0 {
             continue;
@@ -77,7 +95,7 @@ pub async fn ports(config: &Config, running: bool) -> Vec<Finding> {
         let free = http_server::bind(address).await;
         findings.push(match (free, running) {
             (Ok(_), true) => {
-                let remedy = "restart it, so that it uses the current configuration; if it runs with --listen, use `listeners` instead";
+                let remedy = "restart it, so that it uses the current configuration";
                 Finding::problem("port", format!("the server does not listen on {address}"), remedy)
             }
             (Err(error), false) => {
