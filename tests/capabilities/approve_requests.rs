@@ -1,6 +1,7 @@
 //! People and systems ask for approvals, and others sign them. Two verifiers judge the proofs that the server returns.
 
 pub(crate) mod bank;
+mod everyday;
 mod forgeries;
 
 use alphorn_tests::alerts::{chat_messages, until, wait_for_chat};

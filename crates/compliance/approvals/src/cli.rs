@@ -13,7 +13,7 @@ use clap::{Args, Subcommand};
 use serde_json::json;
 
 use crate::control::ControlRequest;
-use crate::{Approval, PROOF_BYTES_MAX, Trust, verify};
+use crate::{Approval, PROOF_BYTES_MAX, Trust, verify, verify_everyday};
 
 /// Commands
 #[derive(Debug, Subcommand)]
@@ -38,8 +38,11 @@ pub struct VerifyOptions {
     /// The proof.
     pub(crate) file: PathBuf,
     /// The trust file, with the keys of the key officers and the accepted policies.
-    #[arg(long, value_name = "FILE")]
-    pub(crate) trust: PathBuf,
+    #[arg(long, value_name = "FILE", required_unless_present = "everyday")]
+    pub(crate) trust: Option<PathBuf>,
+    /// Verify an everyday approval instead, and print its keys, which you have to compare with their owners.
+    #[arg(long, conflicts_with = "trust")]
+    pub(crate) everyday: bool,
     /// Require this request id, for example payments.ledger.4711.
     #[arg(long)]
     pub(crate) id: Option<String>,
@@ -72,8 +75,14 @@ fn read(path: &Path) -> anyhow::Result<Vec<u8>> {
 
 /// `alphorn approvals verify`
 pub fn verify_approval(output: Output, options: &VerifyOptions) -> anyhow::Result<()> {
-    let trust = Trust::parse(&read(&options.trust)?).context("the trust file is not valid")?;
-    let approval = verify(&read(&options.file)?, &trust).context("not approved")?;
+    let approval = match &options.trust {
+        Some(file) => {
+            let trust = Trust::parse(&read(file)?).context("the trust file is not valid")?;
+            verify(&read(&options.file)?, &trust)
+        }
+        None => verify_everyday(&read(&options.file)?),
+    };
+    let approval = approval.context("not approved")?;
     let Approval { id, policy, policy_version, requester, system, approvers, text, .. } = &approval;
     ensure!(options.id.as_ref().is_none_or(|expected| expected == id), "not approved: the proof is for {id}");
     ensure!(
@@ -91,9 +100,20 @@ pub fn verify_approval(output: Output, options: &VerifyOptions) -> anyhow::Resul
     let remark = if is_compared { "" } else { " (not proven)" };
     let system = system.as_ref().map(|system| format!("system {system}{remark}"));
     let askers: Vec<_> = system.iter().chain(requester).map(|name| name.escape_debug().to_string()).collect();
+    let keys: String = approval
+        .unconfirmed_keys
+        .iter()
+        .map(|(user, key)| format!("  {}  {}\n", user.escape_debug(), key.escape_debug()))
+        .collect();
+    let verdict = match options.everyday {
+        true => format!(
+            "The signatures are valid. Anybody can make such a proof with other keys, so compare these with their owners:\n{keys}"
+        ),
+        false => "The proof is valid.\n".to_owned(),
+    };
     output.print(&serde_json::to_value(&approval)?, |_| {
         format!(
-            "The proof is valid.\nRequest:      {id}\nPolicy:       {policy}, version {policy_version}\n\
+            "{verdict}Request:      {id}\nPolicy:       {policy}, version {policy_version}\n\
              Requested by: {}\nApproved by:  {}\n\n{}",
             askers.join(" for "),
             approvers.join(", "),

@@ -11,6 +11,7 @@ use crate::queries::Queries as _;
 use crate::{
     access::{is_active, require},
     context::{Context, Facts, conflict},
+    everyday::is_everyday,
     jws::{Purpose, decode, ensure, only_signature, signer},
     keys::check_current,
     notices::Notice,
@@ -99,7 +100,7 @@ pub(crate) fn discard(context: &Context<'_>, id: &str) -> Facts {
 
 /// One officer is enough, because a suspended policy approves nothing.
 pub(crate) fn suspend(context: &Context<'_>, id: &str) -> Facts {
-    require(context.access.is_officer && id != OFFICERS)?;
+    require(context.access.is_officer && id != OFFICERS && !is_everyday(id))?;
     let stored = context.reader.approval_document(id)?;
     stored.current.ok_or_else(|| Refusal::not_found("policy not found"))?;
     if stored.is_suspended {

@@ -8,8 +8,8 @@ use crate::queries::Queries as _;
 use crate::{
     access::{is_active, require},
     context::{Context, Facts, conflict},
-    jws::{ensure, only_signature, signer},
-    policy::{Identity, check_confirmation},
+    jws::{decode, ensure, only_signature, signer},
+    policy::{Identity, OFFICERS, OfficerList, Policy, check_confirmation},
 };
 
 /// Limits each signed statement, and with it the size of a proof.
@@ -28,6 +28,25 @@ pub(crate) fn check_current(
         return Ok(());
     }
     Err(conflict(&format!("{user_id} has no active account with this key")))
+}
+
+/// Returns the people of a policy or list of officers who no longer have the key that it names.
+pub(crate) fn changed_keys(reader: &Reader<'_>, id: &str, document: &Jws) -> Result<Vec<String>, ReadError> {
+    let named: Vec<Identity> = match id {
+        OFFICERS => decode::<OfficerList>(&document.payload)?.officers,
+        _ => decode::<Policy>(&document.payload)?
+            .keys
+            .iter()
+            .map(|key| decode(&key.payload))
+            .collect::<Result<_, _>>()?,
+    };
+    let mut changed = Vec::new();
+    for Identity { user_id, key } in named {
+        if identity_key(reader, &user_id)? != Some(key) {
+            changed.push(user_id);
+        }
+    }
+    Ok(changed)
 }
 
 /// Checks that a small statement has one signature, which names the caller.

@@ -10,46 +10,7 @@ pub struct Settings {
     pub language: Language,
 }
 
-/// The reason for a message.
-#[derive(Clone, Copy)]
-pub(crate) enum Notice {
-    Turn,
-    Approved,
-    Declined,
-    Proposal,
-}
-
-impl Notice {
-    const fn text(self, language: Language) -> &'static str {
-        let texts = match self {
-            Self::Turn => [
-                "A request is waiting for your approval.",
-                "Ein Antrag wartet auf Ihre Freigabe.",
-                "Une demande attend votre validation.",
-                "Una richiesta attende la sua approvazione.",
-            ],
-            Self::Approved => [
-                "Your request was approved.",
-                "Ihr Antrag wurde freigegeben.",
-                "Votre demande a été validée.",
-                "La sua richiesta è stata approvata.",
-            ],
-            Self::Declined => [
-                "Your request was declined.",
-                "Ihr Antrag wurde abgelehnt.",
-                "Votre demande a été refusée.",
-                "La sua richiesta è stata respinta.",
-            ],
-            Self::Proposal => [
-                "A change to the rules for approvals is waiting for your signature.",
-                "Eine Änderung der Freigaberegeln wartet auf Ihre Unterschrift.",
-                "Une modification des règles de validation attend votre signature.",
-                "Una modifica delle regole di approvazione attende la sua firma.",
-            ],
-        };
-        language.choose(texts)
-    }
-}
+alphorn_texts::variants!(Notice);
 
 impl Settings {
     /// The alert service sends the message from the queue that it has for rotas, so that it arrives once.
@@ -57,7 +18,7 @@ impl Settings {
         let link = self.base_url.as_ref().map(|url| format!("\n{url}/approvals/{page}")).unwrap_or_default();
         Fact::Rota(RotaFact::MessageQueued {
             user: user.to_owned(),
-            text: format!("{}{link}", notice.text(self.language)),
+            text: format!("{}{link}", notice.in_language(self.language)),
         })
     }
 }

@@ -42,12 +42,15 @@ pub(crate) struct Policy {
     pub(crate) systems: Vec<System>,
     /// An officer's confirmation for each person.
     pub(crate) keys: Vec<Jws>,
+    /// Only in an everyday approval.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) unconfirmed_keys: Vec<Identity>,
 }
 
 /// People of whom some have to approve.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Group {
-    name: String,
+    pub(crate) name: String,
     pub(crate) needed: usize,
     pub(crate) members: Vec<String>,
 }
@@ -132,8 +135,18 @@ impl Policy {
 
     /// Checks the rules and the confirmations, and returns the keys of all people.
     pub(crate) fn check(&self, officers: &[Identity]) -> Result<Vec<Identity>, Flaw> {
-        let mut names = self.groups.iter().map(|group| &group.name).chain([&self.name]);
         ensure(is_id(&self.id), "an id has 1 to 64 letters, digits, hyphens and underscores")?;
+        ensure(self.unconfirmed_keys.is_empty(), "a formal policy has only confirmed keys")?;
+        self.check_rules()?;
+        let keys =
+            self.keys.iter().map(|key| check_confirmation(key, officers)).collect::<Result<Vec<_>, _>>()?;
+        check_distinct(&keys)?;
+        ensure(self.people().all(|user| key_of(&keys, user).is_some()), "each person needs a confirmed key")?;
+        Ok(keys)
+    }
+
+    pub(crate) fn check_rules(&self) -> Result<(), Flaw> {
+        let mut names = self.groups.iter().map(|group| &group.name).chain([&self.name]);
         ensure(
             names.all(|name| is_visible(name, 60) && !name.contains('\n')),
             "a name has 1 to 60 visible characters",
@@ -154,20 +167,15 @@ impl Policy {
             self.systems.iter().all(|system| is_id(&system.id) && is_hash(&system.token_sha256))
                 && are_distinct(self.systems.iter().flat_map(|system| [&system.id, &system.token_sha256])),
             "each system needs its own id, and the SHA-256 hash of its own token",
-        )?;
-        let keys =
-            self.keys.iter().map(|key| check_confirmation(key, officers)).collect::<Result<Vec<_>, _>>()?;
-        check_distinct(&keys)?;
-        ensure(self.people().all(|user| key_of(&keys, user).is_some()), "each person needs a confirmed key")?;
-        Ok(keys)
+        )
     }
 }
 
-/// A policy that two trusted officers have signed.
+/// A policy that two trusted officers have signed, or that of an everyday approval.
 pub(crate) struct TrustedPolicy {
     pub(crate) rules: Policy,
     pub(crate) hash: String,
-    keys: Vec<Identity>,
+    pub(crate) keys: Vec<Identity>,
 }
 
 impl TrustedPolicy {

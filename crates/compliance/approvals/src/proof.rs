@@ -10,8 +10,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    jws::{Flaw, ensure, parse},
-    policy::{Identity, TrustedPolicy, check_distinct},
+    everyday::{self, is_everyday},
+    jws::{Flaw, decode, ensure, parse},
+    policy::{Identity, Policy, TrustedPolicy, check_distinct},
     tally::{Tally, text_hash},
 };
 
@@ -70,6 +71,9 @@ pub struct Approval {
     pub approvers: Vec<String>,
     /// What they approved.
     pub text: String,
+    /// For an everyday approval, the keys of its people by user id. Nobody has confirmed them.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub unconfirmed_keys: BTreeMap<String, String>,
 }
 
 /// Checks that a proof shows a complete approval.
@@ -77,14 +81,38 @@ pub struct Approval {
 /// # Errors
 /// The first reason why it does not.
 pub fn verify(proof: &[u8], trust: &Trust) -> Result<Approval, Flaw> {
-    ensure(proof.len() <= PROOF_BYTES_MAX, "the proof is too large")?;
-    let proof: Proof = parse(proof)?;
-    ensure(proof.format == FORMAT, "the proof has an unknown format")?;
+    let proof = read(proof)?;
+    ensure(
+        !is_everyday(&decode::<Policy>(&proof.policy.payload)?.id),
+        "this is an everyday approval, which no key officer has vouched for",
+    )?;
     let policy = TrustedPolicy::open(&proof.policy, &trust.officers)?;
     let oldest =
         trust.policies.get(&policy.rules.id).ok_or(Flaw("the trust file does not list the policy"))?;
     ensure(policy.rules.version >= *oldest, "the policy is older than the trust file allows")?;
-    let tally = Tally::new(&policy, &proof.request, &proof.decisions)?;
+    check_complete(proof, &policy)
+}
+
+/// Checks that a proof shows a complete everyday approval. That says nothing about who has the keys in it.
+///
+/// # Errors
+/// The first reason why it does not.
+pub fn verify_everyday(proof: &[u8]) -> Result<Approval, Flaw> {
+    let proof = read(proof)?;
+    let policy = everyday::open(&proof.policy)?;
+    let unconfirmed_keys = policy.keys.iter().map(|one| (one.user_id.clone(), one.key.clone())).collect();
+    Ok(Approval { unconfirmed_keys, ..check_complete(proof, &policy)? })
+}
+
+fn read(bytes: &[u8]) -> Result<Proof, Flaw> {
+    ensure(bytes.len() <= PROOF_BYTES_MAX, "the proof is too large")?;
+    let proof: Proof = parse(bytes)?;
+    ensure(proof.format == FORMAT, "the proof has an unknown format")?;
+    Ok(proof)
+}
+
+fn check_complete(proof: Proof, policy: &TrustedPolicy) -> Result<Approval, Flaw> {
+    let tally = Tally::new(policy, &proof.request, &proof.decisions)?;
     ensure(tally.state() != State::Declined, "the request was declined")?;
     ensure(tally.state() == State::Approved, "the request has too few approvals")?;
     let content =
@@ -99,5 +127,6 @@ pub fn verify(proof: &[u8], trust: &Trust) -> Result<Approval, Flaw> {
         system: tally.request.system,
         created_at: tally.request.created_at,
         text: content.text,
+        unconfirmed_keys: BTreeMap::new(),
     })
 }

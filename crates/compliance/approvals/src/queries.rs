@@ -5,6 +5,8 @@ use alphorn_model::approval::{Jws, State, Submission};
 use alphorn_store::sql::from_json;
 use alphorn_store::{Reader, Result};
 
+use crate::everyday::PREFIX;
+
 /// A policy, or the list of key officers.
 #[derive(Debug, Default)]
 pub(crate) struct StoredDocument {
@@ -46,9 +48,9 @@ pub(crate) impl Reader<'_> {
         Ok(found?.unwrap_or_default())
     }
 
-    /// Returns the ids of all documents. Their number is limited where they are created.
+    /// Returns the ids of all documents, except those of everyday approvals. Their number is limited where they are created.
     fn approval_document_ids(&self) -> Result<Vec<String>> {
-        self.all("SELECT id FROM approval_documents ORDER BY id", [], |row| row.get(0))
+        self.all("SELECT id FROM approval_documents WHERE id < ?1 ORDER BY id", [PREFIX], |row| row.get(0))
     }
 
     /// Returns a version of a document.
@@ -106,6 +108,13 @@ pub(crate) impl Reader<'_> {
     fn approval_concerns(&self, position: u64, user: &str) -> Result<bool> {
         let sql = "SELECT 1 FROM approval_people WHERE user = ?1 AND pos = ?2";
         Ok(self.one(sql, (user, position), |_| Ok(()))?.is_some())
+    }
+
+    /// Counts the open everyday approvals of a person, among the last 1,000 requests that concern them.
+    fn open_everyday_approvals(&self, owner: &str, now: TimestampMs) -> Result<usize> {
+        let sql = "SELECT count(*) FROM (SELECT id FROM approval_people WHERE user = ?1 ORDER BY pos DESC LIMIT 1000) \
+                   CROSS JOIN approvals USING (id) WHERE owner = ?1 AND open_until > ?2 AND policy > ?3";
+        Ok(self.one(sql, (owner, now, PREFIX), |row| row.get(0))?.unwrap_or(0))
     }
 
     /// Counts the open requests of a person or system under a policy.

@@ -14,6 +14,7 @@ use crate::queries::Queries as _;
 use crate::{
     access::{is_active, require},
     context::{Context, Facts, conflict},
+    everyday::{self, is_everyday},
     jws::{Flaw, decode, encode, ensure, only_signature, sha256, withhold_signatures},
     keys::with_chain,
     notices::Notice,
@@ -50,6 +51,9 @@ fn current_policy(context: &Context<'_>, request_id: &str) -> Result<TrustedPoli
     if stored.is_suspended {
         return Err(conflict("the policy is suspended"));
     }
+    if is_everyday(&id) {
+        return Ok(everyday::open(&document)?);
+    }
     TrustedPolicy::open(&document, &context.access.list.officers)
         .map_err(|_| conflict("the key officers have changed, and have to sign the policy again"))
 }
@@ -66,9 +70,20 @@ fn repetition(is_same: bool) -> Facts {
 }
 
 pub(crate) fn ask_as_person(context: &Context<'_>, id: &str, request: &Jws, message: &Message) -> Facts {
+    ensure(!is_everyday(id), "an everyday approval needs its policy")?;
+    ask_under(context, &current_policy(context, id)?, id, request, message)
+}
+
+pub(crate) fn ask_under(
+    context: &Context<'_>,
+    policy: &TrustedPolicy,
+    id: &str,
+    request: &Jws,
+    message: &Message,
+) -> Facts {
     let (reader, user) = (context.reader, &context.access.caller);
-    let (policy, request) = (current_policy(context, id)?, with_chain(context, request)?);
-    let tally = Tally::new(&policy, &request, &[])?;
+    let request = with_chain(context, request)?;
+    let tally = Tally::new(policy, &request, &[])?;
     ensure(tally.request.id == id, "the request has another id")?;
     if let Some(stored) = reader.approval(id, context.now)? {
         return repetition(stored.submission.request.payload == request.payload);
@@ -123,7 +138,11 @@ fn submit(
 ) -> Facts {
     let (rules, owner, requester) = (&tally.policy.rules, &context.access.caller, &tally.request.requester);
     let limit = if tally.request.system.is_some() { OPEN_PER_SYSTEM_MAX } else { OPEN_PER_PERSON_MAX };
-    if context.reader.open_approvals(&rules.id, owner, context.now)? >= limit {
+    let open = match is_everyday(&rules.id) {
+        true => context.reader.open_everyday_approvals(owner, context.now)?,
+        false => context.reader.open_approvals(&rules.id, owner, context.now)?,
+    };
+    if open >= limit {
         let refusal = Refusal::new(ErrorCode::LimitExceeded, "too many of your requests are open");
         return Err(refusal.with("retry_after_ms", 60_000).into());
     }

@@ -14,6 +14,7 @@ import {
     decryptReason,
     encode,
     encryptReason,
+    isEveryday,
     randomHex,
     sha256,
     signersOf,
@@ -136,6 +137,7 @@ export class Approvals {
         const body = {
             request: await this.#sign("request", encode(request)),
             message: { room_id: roomId, event_id: eventId },
+            policy: isEveryday(id) ? { payload: policy, signatures: [] } : undefined,
         };
         await this.#call("PUT", apiPath`/requests/${id}`, body).catch(async (error) => {
             // An earlier attempt may have succeeded without a response.
@@ -202,6 +204,11 @@ export class Approvals {
             apiPath`/requests/${request.id}/decision`,
             await this.#sign("decision", encode(decision)),
         );
+    }
+
+    /** The chat of an everyday approval may be new. Without joining it, the text stays unreadable. */
+    async acceptInvitation(roomId: string): Promise<void> {
+        if (this.sdk.getRoom(roomId)?.getMyMembership() === "invite") await this.sdk.joinRoom(roomId);
     }
 
     /** Edits of the message do not count. */

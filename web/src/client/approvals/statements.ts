@@ -29,6 +29,29 @@ export interface Policy {
     requesters: string[];
     systems: { id: string; token_sha256: string }[];
     keys: Jws[];
+    /** Only in an everyday approval. */
+    unconfirmed_keys?: Identity[];
+}
+
+export const EVERYDAY_APPROVERS_MAX = 10;
+
+/** Whether a policy or request belongs to an everyday approval, which no key officer has vouched for. */
+export const isEveryday = (id: string): boolean => id.startsWith("~");
+
+/** All approvers have to approve, within a week. */
+export function everydayPolicy(requester: Identity, approvers: Identity[]): Policy {
+    return {
+        id: `~${randomHex(8)}`,
+        version: 1,
+        name: "Everyday approval",
+        groups: [{ name: "Colleagues", needed: approvers.length, members: approvers.map(({ user_id }) => user_id) }],
+        in_sequence: false,
+        lifetime_seconds: 7 * 24 * 3_600,
+        requesters: [requester.user_id],
+        systems: [],
+        keys: [],
+        unconfirmed_keys: [...approvers, requester],
+    };
 }
 
 export interface ApprovalRequest {

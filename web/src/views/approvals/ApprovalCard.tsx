@@ -2,12 +2,11 @@
 import { Signature } from "lucide-react";
 import type { ReactNode } from "react";
 import { serverNow } from "../../client/serverTime.ts";
-import { Name } from "../../design/Name.tsx";
 import type { MessageItem } from "../../model/timeline.ts";
 import { useClient } from "../ClientContext.ts";
 import { Link } from "../Link.tsx";
 import { useTranslation } from "../useTranslation.ts";
-import { SignedText, StateTag } from "./parts.tsx";
+import { PolicyName, SignedText, StateTag } from "./parts.tsx";
 import { useRequest } from "./useApprovals.ts";
 
 /** The message is sent before the request. */
@@ -26,7 +25,7 @@ export default function ApprovalCard({ id, item, fallback }: { id: string; item:
         <div className="card ap-card">
             <div className="row wrap">
                 <Signature className="i" aria-hidden="true" />
-                <Name of={view.policy.name} className="grow" />
+                <PolicyName id={id} name={view.policy.name} className="grow" />
                 <StateTag state={view.details.state} myTurn={myTurn} />
             </div>
             <SignedText content={view.content} />

@@ -11,7 +11,6 @@ import {
     type Schemas,
 } from "../../client/approvals/statements.ts";
 import { Button } from "../../design/Button.tsx";
-import { EmptyState } from "../../design/Empty.tsx";
 import { Field } from "../../design/Field.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { formatRoute, type Route } from "../../model/route.ts";
@@ -23,11 +22,14 @@ import { LoadedHint } from "../contentChecks/LoadedHint.tsx";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { router } from "../router.ts";
 import { useTranslation } from "../useTranslation.ts";
+import { EverydayForm } from "./EverydayForm.tsx";
 import { Page, SignDialog } from "./forms.tsx";
-import { SignedText, Signer } from "./parts.tsx";
+import { ChangedKeys, SignedText, Signer } from "./parts.tsx";
 import { useApprovals } from "./useApprovals.ts";
 
 const TITLE_CHARS_MAX = 120;
+/** No formal policy has this id. */
+const EVERYDAY = "~";
 
 export function AskPage({ setup, room }: { setup: Schemas["Setup"]; room?: string }) {
     const t = useTranslation();
@@ -43,11 +45,45 @@ export function AskPage({ setup, room }: { setup: Schemas["Setup"]; room?: strin
     const policies = currentDocuments(setup)
         .policies.map((payload) => ({ ...decode<Policy>(payload), payload }))
         .filter(({ requesters }) => requesters.includes(client.session.userId));
-    const policy = policies.find(({ id }) => id === form.policy) ?? policies[0];
+    const policy =
+        form.policy === EVERYDAY ? undefined : (policies.find(({ id }) => id === form.policy) ?? policies[0]);
+    const choice = policies.length > 0 && (
+        <Select
+            label={t("approvals.policy")}
+            value={policy?.id ?? EVERYDAY}
+            options={[...policies.map(({ id, name }) => [id, name] as const), [EVERYDAY, t("approvals.everyday")]]}
+            onChange={(policy) => change({ policy })}
+        />
+    );
+    const fields = (
+        <>
+            <Field
+                label={t("approvals.subject")}
+                value={form.title}
+                maxLength={TITLE_CHARS_MAX}
+                onChange={(event) => change({ title: event.target.value })}
+            />
+            <label className="field">
+                <span className="lab">{t("approvals.text")}</span>
+                <textarea
+                    className="in"
+                    rows={8}
+                    maxLength={TEXT_CHARS_MAX - TITLE_CHARS_MAX - 1}
+                    value={form.text}
+                    onChange={(event) => change({ text: event.target.value })}
+                />
+            </label>
+        </>
+    );
     if (!policy)
         return (
             <Page title={t("composer.approval")}>
-                <EmptyState title={t("approvals.cannotAsk")}>{t("approvals.cannotAskHint")}</EmptyState>
+                <div className="al-form al-narrow">
+                    {choice}
+                    <EverydayForm title={form.title} text={form.text} room={room}>
+                        {fields}
+                    </EverydayForm>
+                </div>
             </Page>
         );
     const review = async (): Promise<void> => {
@@ -59,12 +95,8 @@ export function AskPage({ setup, room }: { setup: Schemas["Setup"]; room?: strin
     return (
         <Page title={t("composer.approval")}>
             <div className="al-form al-narrow">
-                <Select
-                    label={t("approvals.policy")}
-                    value={policy.id}
-                    options={policies.map(({ id, name }) => [id, name] as const)}
-                    onChange={(policy) => change({ policy })}
-                />
+                {choice}
+                <ChangedKeys document={setup.documents.find(({ id }) => id === policy.id)} />
                 <Select
                     label={t("approvals.room")}
                     value={form.room}
@@ -72,22 +104,7 @@ export function AskPage({ setup, room }: { setup: Schemas["Setup"]; room?: strin
                     onChange={(room) => change({ room })}
                 />
                 <p className="sm muted">{t("approvals.roomHint")}</p>
-                <Field
-                    label={t("approvals.subject")}
-                    value={form.title}
-                    maxLength={TITLE_CHARS_MAX}
-                    onChange={(event) => change({ title: event.target.value })}
-                />
-                <label className="field">
-                    <span className="lab">{t("approvals.text")}</span>
-                    <textarea
-                        className="in"
-                        rows={8}
-                        maxLength={TEXT_CHARS_MAX - TITLE_CHARS_MAX - 1}
-                        value={form.text}
-                        onChange={(event) => change({ text: event.target.value })}
-                    />
-                </label>
+                {fields}
                 <LoadedHint to={[form.room]} texts={[form.title, form.text]} />
                 <div>
                     <Button

@@ -9,6 +9,7 @@ import { Trans } from "../Trans.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { Page, SignDialog } from "./forms.tsx";
 import { Fingerprint, Signer } from "./parts.tsx";
+import { SetupSteps } from "./SetupSteps.tsx";
 import { REFRESH_MS, useApprovals, useOwnKey } from "./useApprovals.ts";
 
 type KeyStatus = Schemas["KeyStatus"];
@@ -52,6 +53,7 @@ export function KeysPage({ setup }: { setup: Schemas["Setup"] }) {
                     </div>
                 ))}
             {chosen && <ConfirmDialog status={chosen} onClose={() => setChosen(null)} />}
+            <SetupSteps setup={setup} />
         </Page>
     );
 }

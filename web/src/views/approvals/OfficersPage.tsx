@@ -15,6 +15,8 @@ import { saveFile } from "../timeline/saveFile.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { DocumentFacts, Proposal, VersionDialog, type Version } from "./documents.tsx";
 import { Page, PeopleField } from "./forms.tsx";
+import { ChangedKeys } from "./parts.tsx";
+import { SetupSteps } from "./SetupSteps.tsx";
 import { useApprovals } from "./useApprovals.ts";
 
 export function OfficersPage({ setup }: { setup: Schemas["Setup"] }) {
@@ -50,6 +52,7 @@ export function OfficersPage({ setup }: { setup: Schemas["Setup"] }) {
             {document && <Proposal setup={setup} document={document} />}
             {list && document?.current && (
                 <div className="card al-box al-narrow">
+                    <ChangedKeys document={document} />
                     <DocumentFacts id={OFFICERS} payload={document.current.payload} />
                     <p className="sm muted">{t("approvals.trustHint")}</p>
                     <div>
@@ -57,6 +60,7 @@ export function OfficersPage({ setup }: { setup: Schemas["Setup"] }) {
                     </div>
                 </div>
             )}
+            <SetupSteps setup={setup} />
         </Page>
     );
 }

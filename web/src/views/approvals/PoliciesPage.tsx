@@ -14,6 +14,8 @@ import { Link } from "../Link.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { DocumentFacts, Proposal } from "./documents.tsx";
 import { Page } from "./forms.tsx";
+import { ChangedKeys } from "./parts.tsx";
+import { SetupSteps } from "./SetupSteps.tsx";
 import { useApprovals } from "./useApprovals.ts";
 
 export function PoliciesPage({ setup }: { setup: Schemas["Setup"] }) {
@@ -30,7 +32,8 @@ export function PoliciesPage({ setup }: { setup: Schemas["Setup"] }) {
                 )
             }
         >
-            {policies.length === 0 && (
+            <SetupSteps setup={setup} />
+            {policies.length === 0 && !setup.can_propose_officers && (
                 <EmptyState title={t("approvals.noPolicies")}>{t("approvals.policiesHint")}</EmptyState>
             )}
             {policies.map((document) => (
@@ -55,6 +58,7 @@ function PolicyCard({ setup, document }: { setup: Schemas["Setup"]; document: Sc
             {(suspended || outdated) && (
                 <p className="al-note urgent">{t(suspended ? "approvals.suspended" : "approvals.outdated")}</p>
             )}
+            <ChangedKeys document={document} />
             {current && <DocumentFacts id={id} payload={current.payload} />}
             {current && setup.is_officer && (
                 <div className="row wrap">

@@ -1,19 +1,21 @@
 /** One request: its text, who has signed, and the user's decision. */
-import { useState } from "react";
+import { useEffect, useState } from "react";
 import type { RequestView } from "../../client/approvals/approvals.ts";
+import { isEveryday } from "../../client/approvals/statements.ts";
 import { Button } from "../../design/Button.tsx";
 import { EmptyState } from "../../design/Empty.tsx";
 import { Field } from "../../design/Field.tsx";
 import { Name } from "../../design/Name.tsx";
 import { dateAndTime } from "../../model/time.ts";
 import { Checkbox, ConfirmButton } from "../alerts/controls.tsx";
+import { useAlertAction } from "../alerts/useAlerts.ts";
 import { useClient } from "../ClientContext.ts";
-import { ErrorLine } from "../ErrorLine.tsx";
+import { ErrorLine, ErrorText } from "../ErrorLine.tsx";
 import { Link } from "../Link.tsx";
 import { saveFile } from "../timeline/saveFile.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { Page, SignDialog } from "./forms.tsx";
-import { Fingerprint, Requester, SignedText, Signer, StateTag } from "./parts.tsx";
+import { Fingerprint, PolicyName, Requester, SignedText, Signer, StateTag } from "./parts.tsx";
 import { useApprovals, useRequest } from "./useApprovals.ts";
 
 export function RequestPage({ id }: { id: string }) {
@@ -29,7 +31,7 @@ export function RequestPage({ id }: { id: string }) {
         );
     return (
         <Page
-            title={<Name of={view.policy.name} />}
+            title={<PolicyName id={id} name={view.policy.name} />}
             actions={
                 <span role="status">
                     <StateTag state={view.details.state} myTurn={view.turn.includes(me)} />
@@ -42,6 +44,9 @@ export function RequestPage({ id }: { id: string }) {
                     <div className="card al-box">
                         <SignedText content={view.content} />
                     </div>
+                    {isEveryday(id) && view.content === "unreadable" && view.details.message && (
+                        <JoinChat room={view.details.message.room_id} />
+                    )}
                     <Actions view={view} />
                     {view.details.state === "approved" && typeof view.content !== "string" && (
                         <p className="hint">{t("approvals.exportHint")}</p>
@@ -52,6 +57,15 @@ export function RequestPage({ id }: { id: string }) {
             </div>
         </Page>
     );
+}
+
+/** Opening an everyday request accepts the invitation to its chat. */
+function JoinChat({ room }: { room: string }) {
+    const approvals = useApprovals();
+    const action = useAlertAction();
+    // biome-ignore lint/correctness/useExhaustiveDependencies: `action` is a new object each time
+    useEffect(() => action.run(() => approvals.acceptInvitation(room)), [approvals, room]);
+    return action.error && <ErrorText text={action.error} />;
 }
 
 function Facts({ view: { request, policy } }: { view: RequestView }) {
@@ -69,7 +83,13 @@ function Facts({ view: { request, policy } }: { view: RequestView }) {
             </dd>
             <dt>{t("approvals.policy")}</dt>
             <dd>
-                <Name of={policy.name} /> · {t("approvals.version", { version: policy.version })}
+                {isEveryday(request.id) ? (
+                    t("approvals.everydayBasis")
+                ) : (
+                    <>
+                        <Name of={policy.name} /> · {t("approvals.version", { version: policy.version })}
+                    </>
+                )}
             </dd>
             <dt>{t("approvals.deadline")}</dt>
             <dd>{dateAndTime(request.expires_at, language)}</dd>
@@ -106,7 +126,7 @@ function Signatures({ view: { policy, request, decisions, turn } }: { view: Requ
                 <section key={members[0]} className="card al-box">
                     <h2>
                         {policy.in_sequence && `${index + 1}. `}
-                        <Name of={name} />
+                        {isEveryday(request.id) ? t("approvals.colleagues") : <Name of={name} />}
                     </h2>
                     <p className="sm muted">
                         {t("approvals.progress", {
@@ -143,7 +163,14 @@ function Actions({ view }: { view: RequestView }) {
                 </ConfirmButton>
             )}
             {state === "approved" && content && (
-                <Button onClick={() => saveFile(new Blob([JSON.stringify({ ...proof, content })]), `${id}.json`)}>
+                <Button
+                    onClick={() =>
+                        saveFile(
+                            new Blob([JSON.stringify({ ...proof, content })]),
+                            `${id.replace("~", "approval-")}.json`,
+                        )
+                    }
+                >
                     {t("approvals.export")}
                 </Button>
             )}

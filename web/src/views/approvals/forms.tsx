@@ -27,10 +27,12 @@ export function SignDialog({ children, disabled, ...props }: ComponentProps<type
 export function PeopleField({
     add,
     people,
+    withMe = true,
     onChange,
 }: {
     add: string;
     people: string[];
+    withMe?: boolean;
     onChange: (people: string[]) => void;
 }) {
     const t = useTranslation();
@@ -49,7 +51,11 @@ export function PeopleField({
                     </li>
                 ))}
             </ul>
-            <PersonButton label={add} withMe onChoose={({ user_id }) => onChange([...new Set([...people, user_id])])} />
+            <PersonButton
+                label={add}
+                withMe={withMe}
+                onChoose={({ user_id }) => onChange([...new Set([...people, user_id])])}
+            />
         </div>
     );
 }

@@ -3,7 +3,6 @@ import { useState } from "react";
 import { decode, type ApprovalRequest, type Schemas } from "../../client/approvals/statements.ts";
 import { Button } from "../../design/Button.tsx";
 import { EmptyState } from "../../design/Empty.tsx";
-import { Name } from "../../design/Name.tsx";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { listTime } from "../../model/time.ts";
 import { useResource } from "../alerts/useAlerts.ts";
@@ -12,7 +11,7 @@ import { Link } from "../Link.tsx";
 import { useNow } from "../rooms/useNow.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { Page } from "./forms.tsx";
-import { Requester, StateTag } from "./parts.tsx";
+import { PolicyName, Requester, StateTag } from "./parts.tsx";
 import { useApprovals } from "./useApprovals.ts";
 
 type Summary = Schemas["Summary"];
@@ -22,9 +21,7 @@ export function InboxPage({ inbox, error }: { inbox: Schemas["Inbox"] | null; er
     return (
         <Page title={t("approvals.inbox")}>
             <ErrorLine error={error} />
-            {inbox?.requests.length === 0 && (
-                <EmptyState title={t("approvals.none")}>{!inbox.in_use && t("approvals.notSetUp")}</EmptyState>
-            )}
+            {inbox?.requests.length === 0 && <EmptyState title={t("approvals.none")} />}
             {inbox?.requests.map((summary) => (
                 <RequestLink key={summary.id} summary={summary} myTurn />
             ))}
@@ -66,6 +63,7 @@ function History({ from, waiting }: { from?: number; waiting: Summary[] }) {
 }
 
 function RequestLink({ summary, myTurn }: { summary: Summary; myTurn: boolean }) {
+    const t = useTranslation();
     const approvals = useApprovals();
     const request = decode<ApprovalRequest>(summary.payload);
     const content = useResource(summary.id, () => approvals.textOf(request, summary)).value;
@@ -76,9 +74,9 @@ function RequestLink({ summary, myTurn }: { summary: Summary; myTurn: boolean })
             className="card al-tile al-narrow ap-link"
         >
             <span className="grow">
-                <b>{content && typeof content !== "string" ? content.text.split("\n")[0] : summary.id}</b>
+                <b>{content && typeof content !== "string" ? content.text.split("\n")[0] : t("approvals.request")}</b>
                 <span className="sm muted">
-                    {time} · <Name of={summary.policy_name} /> · <Requester request={request} />
+                    {time} · <PolicyName id={summary.id} name={summary.policy_name} /> · <Requester request={request} />
                 </span>
             </span>
             <StateTag state={summary.state} myTurn={myTurn} />

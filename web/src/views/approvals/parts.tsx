@@ -1,6 +1,7 @@
 /** What the pages of approvals and the card in the timeline share. */
 import type { RequestText } from "../../client/approvals/approvals.ts";
-import type { ApprovalRequest, Schemas } from "../../client/approvals/statements.ts";
+import { isEveryday, type ApprovalRequest, type Schemas } from "../../client/approvals/statements.ts";
+import { Name } from "../../design/Name.tsx";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { PersonName } from "../alerts/controls.tsx";
 import { ErrorLine } from "../ErrorLine.tsx";
@@ -63,4 +64,16 @@ export function Requester({ request: { system, requester } }: { request: Approva
             {requester && <Signer id={requester} />}
         </>
     );
+}
+
+export function ChangedKeys({ document }: { document?: Schemas["SignedDocument"] }) {
+    const t = useTranslation();
+    if (!document?.changed_keys?.length) return null;
+    return <p className="al-note urgent">{t("approvals.keysChanged", { people: document.changed_keys.join(", ") })}</p>;
+}
+
+/** `id` is that of a request. */
+export function PolicyName({ id, name, className }: { id: string; name: string; className?: string }) {
+    const t = useTranslation();
+    return <Name of={isEveryday(id) ? t("approvals.everyday") : name} className={className} />;
 }

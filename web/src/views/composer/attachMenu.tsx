@@ -6,7 +6,6 @@ import type { Timeline } from "../../client/timeline/timeline.ts";
 import { toasts } from "../../design/Toasts.tsx";
 import { t } from "../../i18n/i18n.ts";
 import type { Urgency } from "../../model/compose.ts";
-import { approvalBadge } from "../approvals/approvalBadge.ts";
 import { router } from "../router.ts";
 import { composerUrgency } from "../timeline/composerState.ts";
 import { type Action, overlay, anchorAt } from "../timeline/overlays.ts";
@@ -31,12 +30,6 @@ function urgencyActions(client: AlphornClient, { roomId, threadId }: Timeline): 
             run: () => mark("critical"),
         },
     ];
-}
-
-function approvalActions(roomId: string): Action[] {
-    if (approvalBadge.getSnapshot() === null) return [];
-    const run = (): void => router.go({ page: "approvals", section: "new", item: roomId });
-    return [{ id: "approval", label: "composer.approval", icon: <Signature className="i" aria-hidden="true" />, run }];
 }
 
 /** `schedule`: sends the text in the message field later; null if there is none. */
@@ -71,7 +64,12 @@ export function openAttachMenu(
                 icon: <MapPin className="i" aria-hidden="true" />,
                 run: () => overlay.set({ kind: "location", roomId, threadId }),
             },
-            ...approvalActions(roomId),
+            {
+                id: "approval",
+                label: "composer.approval",
+                icon: <Signature className="i" aria-hidden="true" />,
+                run: () => router.go({ page: "approvals", section: "new", item: roomId }),
+            },
             ...urgencyActions(client, timeline),
             ...(schedule && scheduledMessagesOf(client).getSnapshot()
                 ? [

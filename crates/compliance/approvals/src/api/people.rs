@@ -11,6 +11,7 @@ use super::call::{Person, done};
 use crate::queries::Queries as _;
 use crate::{
     context::Context,
+    everyday_requests,
     requests::{self, Details, policy_of},
 };
 
@@ -77,7 +78,7 @@ fn summaries(context: &Context<'_>, ids: &[String]) -> Result<Vec<Summary>, Read
 /// What waits for a person.
 #[derive(Serialize, JsonSchema)]
 struct Inbox {
-    /// Whether this server has key officers, or a proposal for them.
+    /// Whether this server has key officers or a proposal for them, or a request has concerned you.
     in_use: bool,
     /// The 100 requests that expire first.
     requests: Vec<Summary>,
@@ -87,7 +88,11 @@ async fn inbox(Admitted(principal, ()): Person<()>, _: Empty, _: Empty) -> Resul
     let read = principal.read(|context| {
         let ids = context.reader.approvals_waiting_for(&context.access.caller, context.now, INBOX_MAX)?;
         Ok(Inbox {
-            in_use: !context.reader.approval_document_ids()?.is_empty(),
+            in_use: !context.reader.approval_document_ids()?.is_empty()
+                || !context
+                    .reader
+                    .approvals_before(Some(&context.access.caller), i64::MAX.unsigned_abs(), 1)?
+                    .is_empty(),
             requests: summaries(context, &ids)?,
         })
     });
@@ -127,11 +132,15 @@ async fn get(Admitted(principal, id): Person, _: Empty, _: Empty) -> Result<Deta
 struct NewRequest {
     request: Jws,
     message: Message,
+    /// Only for an everyday approval: its policy, without signatures.
+    #[serde(default)]
+    policy: Option<Jws>,
 }
 
 async fn ask(Admitted(principal, id): Person, _: Empty, body: NewRequest) -> Result<Empty> {
-    let change = principal.change(policy_of(&id), move |context| {
-        requests::ask_as_person(context, &id, &body.request, &body.message)
+    let change = principal.change(policy_of(&id), move |context| match &body.policy {
+        Some(policy) => everyday_requests::ask(context, &id, policy, &body.request, &body.message),
+        None => requests::ask_as_person(context, &id, &body.request, &body.message),
     });
     done(change.await)
 }

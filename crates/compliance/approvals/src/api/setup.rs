@@ -58,6 +58,8 @@ struct SignedDocument {
     suspended: bool,
     /// Its `signature` is empty.
     proposal: Option<Jws>,
+    /// The people in `current` who cannot sign any more, because their key has changed or their account is not active.
+    changed_keys: Vec<String>,
 }
 
 /// The documents and roles of a person.
@@ -81,7 +83,10 @@ async fn setup(Admitted(principal, ()): Person<()>, _: Empty, _: Empty) -> Resul
                 (stored.current.filter(is_visible), stored.proposal.filter(is_visible));
             proposal.iter_mut().for_each(withhold_signatures);
             if current.is_some() || proposal.is_some() {
+                let changed_keys =
+                    current.as_ref().map(|current| keys::changed_keys(reader, &id, current)).transpose()?;
                 documents.push(SignedDocument {
+                    changed_keys: changed_keys.unwrap_or_default(),
                     id,
                     version: stored.version,
                     current,
