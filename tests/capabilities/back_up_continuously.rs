@@ -1,5 +1,7 @@
 //! Continuous backups, restores to a point in time, and rehearsals. `tests/clients/backups` has the long drills.
 
+mod defaults;
+
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
 use std::time::Duration;

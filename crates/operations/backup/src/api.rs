@@ -1,14 +1,16 @@
-//! The API under `/_alphorn/admin/v1/backups`. The plan is not part of it: an administrator's stolen session must not
-//! be able to send all data to another key.
+//! The API under `/_alphorn/admin/v1/backups`. It can only start the first plan, in the default folder: an
+//! administrator's stolen session must not be able to send all data elsewhere.
 
 use alphorn_http::{Admit, Admitted, ApiBuilder, App, Client, Result, openapi::Empty, service};
-use alphorn_model::{Refusal, fact::Actor};
+use alphorn_model::Refusal;
 use axum::{Extension, Router};
 use http::{Method, request::Parts};
+use schemars::JsonSchema;
+use serde::Deserialize;
 
-use crate::{service::Backups, status::Status};
+use crate::{first_plan::RecoverySheet, service::Backups, status::Status};
 
-/// Returns the routes of the page *Continuity*.
+/// Returns the routes of the page *Backups*.
 pub fn routes(backups: Backups) -> Router<App> {
     ApiBuilder::new("/_alphorn/admin/v1/backups")
         .on(
@@ -16,6 +18,18 @@ pub fn routes(backups: Backups) -> Router<App> {
             "/status",
             ("backups.status", "Returns the status of backups and rehearsals."),
             status,
+        )
+        .on(
+            Method::POST,
+            "/recovery-sheet",
+            ("backups.recoverySheet", "Creates the recovery key of the first plan. For administrators."),
+            recovery_sheet,
+        )
+        .on(
+            Method::POST,
+            "/start",
+            ("backups.start", "Starts the backups of a recovery sheet. For administrators."),
+            start,
         )
         .on(Method::POST, "/unmute", ("backups.unmute", "Lets a restored server open connections."), unmute)
         .finish("Alphorn backup API", "For administrators and operators: see docs/backups.md.")
@@ -25,14 +39,14 @@ pub fn routes(backups: Backups) -> Router<App> {
 /// A request of an administrator or an operator.
 struct Call {
     backups: Backups,
-    actor: Actor,
+    client: Client,
 }
 
 impl Admit for Call {
     async fn admit(client: Client, parts: &Parts, app: &App) -> Result<Self> {
         app.require_operator(&client).await?;
         let backups = service(parts)?;
-        Ok(Self { backups, actor: client.actor() })
+        Ok(Self { backups, client })
     }
 }
 
@@ -43,7 +57,24 @@ async fn status(Admitted(call, ()): Admitted<Call>, _: Empty, _: Empty) -> Resul
     })?)
 }
 
+async fn recovery_sheet(Admitted(call, ()): Admitted<Call>, _: Empty, _: Empty) -> Result<RecoverySheet> {
+    call.client.require_admin()?;
+    Ok(call.backups.recovery_sheet(None).await.map_err(Refusal::from)?)
+}
+
+#[derive(Deserialize, JsonSchema)]
+struct Start {
+    /// That of the recovery sheet, which has been stored.
+    ticket: String,
+}
+
+async fn start(Admitted(call, ()): Admitted<Call>, _: Empty, body: Start) -> Result<Empty> {
+    call.client.require_admin()?;
+    Box::pin(call.backups.start_with(call.client.actor(), &body.ticket)).await.map_err(Refusal::from)?;
+    Ok(Empty {})
+}
+
 async fn unmute(Admitted(call, ()): Admitted<Call>, _: Empty, _: Empty) -> Result<Empty> {
-    call.backups.unmute(call.actor).await.map_err(Refusal::from)?;
+    call.backups.unmute(call.client.actor()).await.map_err(Refusal::from)?;
     Ok(Empty {})
 }

@@ -2,7 +2,10 @@
 
 pub(crate) mod continuous;
 pub(crate) mod copy;
+mod holds;
 mod restore;
+mod source;
+mod words;
 
 use std::path::PathBuf;
 
@@ -13,12 +16,13 @@ use alphorn_model::TimestampMs;
 use alphorn_privacy::cli::replay;
 use clap::{Args, Subcommand, value_parser};
 use continuous::restore::restore_at;
+use source::Source;
 
 /// `alphorn backup`
 #[derive(Debug, Args)]
 #[command(subcommand_negates_reqs = true)]
 pub struct BackupOptions {
-    /// Directory for a single, unencrypted copy; must be empty or not exist.
+    /// Short for `alphorn backup copy DIR`.
     #[arg(required = true)]
     pub dir: Option<PathBuf>,
     /// The subcommand.
@@ -33,10 +37,17 @@ impl BackupOptions {
     }
 }
 
-/// Continuous backups.
+/// Commands of backups.
 #[derive(Debug, Subcommand)]
 pub enum BackupCommand {
-    /// Start continuous backups, or change their plan; without options, show it.
+    /// Start continuous, encrypted backups, which the server rehearses itself every day.
+    ///
+    /// Writes the recovery sheet alphorn-recovery.txt to the current directory. The server must be running.
+    Start {
+        /// An empty directory, best on another machine. Default: /mnt/alphorn-backup, or else next to the data directory.
+        dir: Option<PathBuf>,
+    },
+    /// Change the plan, or start backups that the server cannot open; without options, show the plan.
     ///
     /// The server must be running. In a cluster, run it on one node. A bucket needs the environment variables
     /// AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and perhaps AWS_REGION and AWS_CA_BUNDLE.
@@ -63,8 +74,15 @@ pub enum BackupCommand {
         #[arg(long, value_name = "DIR", default_value = "/var/tmp")]
         work_dir: PathBuf,
     },
+    /// After a restore: unmute the server, and continue the backups with the same target and keys.
+    Resume,
     /// Let a restored server send notifications and connect to other systems.
     Unmute,
+    /// Copy the data directory once, without encryption.
+    Copy {
+        /// Must be empty or not exist.
+        dir: PathBuf,
+    },
 }
 
 /// Options of `backup plan`.
@@ -104,17 +122,17 @@ pub struct ArchiveAccess {
 /// Options of `restore`.
 #[derive(Debug, Args)]
 pub struct RestoreOptions {
-    /// Directory written by `alphorn backup DIR`.
-    #[arg(required_unless_present = "at", conflicts_with = "at")]
+    /// The recovery sheet or key, the target of continuous backups, or a directory from `alphorn backup copy`.
+    #[arg(value_name = "BACKUP", required_unless_present = "key")]
     pub(crate) dir: Option<PathBuf>,
-    /// Restore continuous backups to this time, for example 2027-01-14T09:30:00+01:00, or `latest`.
-    #[arg(long, value_name = "TIME", requires = "key", value_parser = restore_time)]
+    /// Restore continuous backups to this time, for example 2027-01-14T09:30:00+01:00. Default: `latest`.
+    #[arg(long, value_name = "TIME", value_parser = restore_time)]
     pub(crate) at: Option<RestoreTime>,
-    /// The recovery key.
-    #[arg(long, value_name = "FILE", requires = "at")]
+    /// The recovery sheet or key.
+    #[arg(long, value_name = "FILE")]
     pub(crate) key: Option<PathBuf>,
     /// The directory or bucket, if it is not the one that the key file names.
-    #[arg(long, value_name = "TARGET", requires = "at")]
+    #[arg(long, value_name = "TARGET")]
     pub(crate) from: Option<String>,
     /// Repeat these erasures, from `alphorn person erasures --json`. Continuous backups have such a list themselves.
     #[arg(long, value_name = "FILE")]
@@ -135,7 +153,10 @@ fn restore_time(text: &str) -> Result<RestoreTime, &'static str> {
 /// `alphorn backup`
 pub fn backup(config: &Config, output: Output, options: &BackupOptions) -> anyhow::Result<()> {
     match (&options.dir, &options.command) {
-        (Some(dir), None) => copy::backup(config, output, dir),
+        (Some(dir), None) => {
+            words::refuse_command(dir)?;
+            copy::backup(config, output, dir)
+        }
         (None, Some(command)) => continuous::continuous(config, output, command),
         _ => anyhow::bail!("expected either a directory or a command"),
     }
@@ -144,11 +165,10 @@ pub fn backup(config: &Config, output: Output, options: &BackupOptions) -> anyho
 /// `alphorn restore`
 pub fn restore(config: &Config, output: Output, options: &RestoreOptions) -> anyhow::Result<()> {
     let erasures = replay::read_list(options.erasures.as_deref())?;
-    match (&options.dir, options.at, options.key.clone()) {
-        (Some(dir), ..) => restore::restore(config, output, dir, options.mute, erasures),
-        (None, Some(at), Some(key)) => {
-            restore_at(config, output, &ArchiveAccess { key, from: options.from.clone() }, at.0, erasures)
+    match Source::recognise(options)? {
+        Source::Copy(dir) => restore::restore(config, output, dir, options.mute, erasures),
+        Source::Continuous(access) => {
+            restore_at(config, output, &access, options.at.and_then(|at| at.0), erasures)
         }
-        _ => anyhow::bail!("expected a directory, or --at and --key"),
     }
 }

@@ -28,7 +28,9 @@ pub fn check(config: &Config) -> Vec<Finding> {
         let remedy = match alarm {
             Alarm::Stalled => "check that the target is reachable and has space: see `alphorn backup status`",
             Alarm::RehearsalFailed => "`alphorn backup status` says why; see docs/backups.md",
-            Alarm::RehearsalOverdue => "check alphorn-rehearsal.timer on the rehearsal machine",
+            Alarm::RehearsalOverdue => {
+                "check alphorn-rehearsal.timer on the rehearsal machine, or the log of a server that rehearses itself"
+            }
             Alarm::LockBroken => "use an S3 server that enforces Object Lock in compliance mode",
         };
         findings.push(Finding::problem(CHECK, alarm.title(Language::En), remedy));
@@ -45,6 +47,11 @@ pub fn check(config: &Config) -> Vec<Finding> {
             Some(at) => Finding::good(
                 CHECK,
                 format!("continuous, to {}; rehearsed at {}", plan.target, format_time(at)),
+            ),
+            None if config.data_dir.join(crate::own_rehearsal::KEY_FILE).exists() => Finding::warning(
+                CHECK,
+                "no restore was rehearsed yet",
+                "wait: the server rehearses when the first backup is complete",
             ),
             None => Finding::warning(
                 CHECK,

@@ -22,7 +22,7 @@ use crate::{
 const PURPOSE: &str = "backup plan";
 
 /// A new plan, or changes of the current one.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub struct PlanRequest {
     /// A folder, or the URL of a bucket.
     pub target: Option<String>,
@@ -50,6 +50,8 @@ pub(crate) struct Plan {
     pub(crate) changed_at_ms: TimestampMs,
     pub(crate) target: String,
     pub(crate) object_lock: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) same_disk: bool,
     pub(crate) keep_days: u16,
     pub(crate) snapshot_days: u16,
     pub(crate) interval_seconds: u16,
@@ -137,6 +139,7 @@ impl PlanRequest {
             changed_at_ms: engine.now_ms(),
             target: location,
             object_lock,
+            same_disk: false,
             keep_days,
             snapshot_days,
             interval_seconds: self

@@ -1,6 +1,6 @@
 //! The backup service: what every node does.
 
-use std::{io, sync::Arc, time::Duration};
+use std::{io, os::unix::fs::MetadataExt as _, path::Path, sync::Arc, time::Duration};
 
 use alphorn_engine::{AdministratorAlerts, Cursors, Engine};
 use alphorn_media::storage::Storage;
@@ -35,6 +35,12 @@ pub trait Host: Send + Sync + 'static {
 
     /// The free space on the disk of the database, if it is known.
     fn free_bytes(&self) -> Option<u64>;
+
+    /// The data directory.
+    fn data_dir(&self) -> &Path;
+
+    /// Whether the server is a node of a cluster.
+    fn is_node(&self) -> bool;
 }
 
 /// The backup service. Cheap to clone.
@@ -46,6 +52,7 @@ pub struct Backups {
     pub(crate) host: Arc<dyn Host>,
     pub(crate) alerts: Arc<dyn AdministratorAlerts>,
     pub(crate) hurry: Arc<Notify>,
+    pub(crate) starting: Arc<tokio::sync::Mutex<()>>,
     /// Changes with the plan, the epoch, rehearsals and restores.
     pub(crate) changes: watch::Receiver<()>,
 }
@@ -111,7 +118,16 @@ impl Backups {
         host: Arc<dyn Host>,
         alerts: Arc<dyn AdministratorAlerts>,
     ) -> Self {
-        Self { changes: changes_of(&engine), engine, storage, cursors, host, alerts, hurry: Arc::default() }
+        Self {
+            changes: changes_of(&engine),
+            engine,
+            storage,
+            cursors,
+            host,
+            alerts,
+            hurry: Arc::default(),
+            starting: Arc::default(),
+        }
     }
 
     /// Ends the pauses of the tasks that work, if this node writes the backup.
@@ -119,7 +135,7 @@ impl Backups {
         self.hurry.notify_waiters();
     }
 
-    async fn plan(&self) -> Result<Option<Plan>> {
+    pub(crate) async fn plan(&self) -> Result<Option<Plan>> {
         Ok(self.engine.read(|reader| Ok(Plan::read(reader)?)).await?)
     }
 
@@ -158,10 +174,12 @@ impl Backups {
     ///
     /// # Errors
     /// If the request is incomplete, the target does not work, or nothing can be written.
-    pub async fn set_plan(&self, request: PlanRequest) -> Result<()> {
+    pub async fn set_plan(&self, actor: Actor, request: PlanRequest) -> Result<()> {
         let has_new_keys = request.keys.is_some();
-        let plan = Box::pin(request.prepare(&self.engine, self.plan().await?)).await?;
-        let action = AuditAction::new(Actor::command_line(), PLAN).on_target(plan.target.as_str());
+        let mut plan = Box::pin(request.prepare(&self.engine, self.plan().await?)).await?;
+        let disk = async |path: &Path| tokio::fs::metadata(path).await.ok().map(|found| found.dev());
+        plan.same_disk = disk(plan.target.as_ref()).await == disk(self.host.data_dir()).await;
+        let action = AuditAction::new(actor, PLAN).on_target(plan.target.as_str());
         let action = action.with("keep_days", plan.keep_days).with("new_keys", has_new_keys);
         self.store_plan(action, serde_json::to_value(plan)?).await
     }
@@ -177,7 +195,7 @@ impl Backups {
     async fn store_plan(&self, action: AuditAction, plan: Value) -> Result<()> {
         let changes = Map::from_iter([(PLAN_SETTING.to_owned(), plan)]);
         let fact = Fact::Administration(AdministrationFact::SettingsChanged { changes });
-        let admin = self.engine.admin(Actor::command_line());
+        let admin = self.engine.admin(action.actor.clone());
         Ok(admin.execute(Aggregate::Server, action, move |_| Ok((vec![fact.clone()], ()))).await?)
     }
 

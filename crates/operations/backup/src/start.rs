@@ -1,7 +1,7 @@
 //! Starts continuous backups, and keeps a restored server mute.
 
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -44,16 +44,18 @@ pub(crate) const IDENTITY_FILES: [&str; 12] = [
 const NAME: &str = "backup";
 /// The path of requests on the control socket.
 pub(crate) const CONTROL_PATH: &str = "/_alphorn/local/v1/backup";
+pub(crate) const SHEET_PATH: &str = "/_alphorn/local/v1/backup/recovery-sheet";
 
 struct Machine {
     data_dir: PathBuf,
+    is_node: bool,
 }
 
 impl Host for Machine {
     fn identity_files(&self) -> io::Result<IdentityFiles> {
         let mut files = IdentityFiles::new();
         // Unlike a copy of the data directory, these backups are encrypted, and can contain the authority's secret.
-        for name in IDENTITY_FILES.into_iter().chain(["authority.secret"]) {
+        for name in IDENTITY_FILES.into_iter().chain(["authority.secret", crate::own_rehearsal::KEY_FILE]) {
             let text = read_text(&self.data_dir.join(name)).map_err(io::Error::other)?;
             files.extend(text.map(|text| (name.to_owned(), text)));
         }
@@ -62,6 +64,14 @@ impl Host for Machine {
 
     fn free_bytes(&self) -> Option<u64> {
         os::disk_space(&self.data_dir).map(|(free, _)| free)
+    }
+
+    fn data_dir(&self) -> &Path {
+        &self.data_dir
+    }
+
+    fn is_node(&self) -> bool {
+        self.is_node
     }
 }
 
@@ -72,7 +82,7 @@ pub fn start(node: &Node, alerts: Arc<dyn alphorn_engine::AdministratorAlerts>) 
         // The state from its time as a single server must not be used when this node leaves the cluster.
         drop(std::fs::remove_dir_all(config.data_dir.join(NAME)));
     }
-    let host = Arc::new(Machine { data_dir: config.data_dir.clone() });
+    let host = Arc::new(Machine { data_dir: config.data_dir.clone(), is_node: cluster.is_some() });
     let cursors = node.cursors(NAME);
     let backups = Backups::new(engine.clone(), media.storage().clone(), cursors, host, alerts);
     let (observed, reported) = (backups.clone(), node.metrics.report(crate::metrics::register));
@@ -83,6 +93,8 @@ pub fn start(node: &Node, alerts: Arc<dyn alphorn_engine::AdministratorAlerts>) 
         };
         observed.observe(update).await;
     });
+    let rehearsing = backups.clone();
+    tokio::spawn(async move { rehearsing.rehearse_regularly().await });
     let (running, trimming) = (backups.clone(), node.leases());
     node.start_on_one_node(NAME, move |_| run(running.clone(), trimming.clone()));
     backups
@@ -107,7 +119,10 @@ async fn allow_trimming(backups: &Backups, leases: Option<&Leases>) {
 
 /// The requests of `alphorn backup` on the control socket.
 pub fn control_routes(backups: Backups) -> Router {
-    Router::new().route(CONTROL_PATH, post(respond)).with_state(backups)
+    let sheet = async |State(backups): State<Backups>, Json(target)| {
+        response(backups.recovery_sheet(target).await.map_err(Refusal::from))
+    };
+    Router::new().route(CONTROL_PATH, post(respond)).route(SHEET_PATH, post(sheet)).with_state(backups)
 }
 
 async fn respond(State(backups): State<Backups>, Json(request): Json<BackupRequest>) -> Response {
@@ -117,7 +132,8 @@ async fn respond(State(backups): State<Backups>, Json(request): Json<BackupReque
             backups.hurry();
             Ok(())
         }
-        BackupRequest::Plan(plan) => backups.set_plan(*plan).await,
+        BackupRequest::Plan(plan) => backups.set_plan(Actor::command_line(), *plan).await,
+        BackupRequest::Start(ticket) => backups.start_with(Actor::command_line(), &ticket).await,
         BackupRequest::Stop => backups.stop().await,
         BackupRequest::Unmute => backups.unmute(Actor::command_line()).await,
     };
@@ -151,6 +167,8 @@ pub(crate) enum BackupRequest {
     /// Writes what the backup lacks without waiting for the interval.
     Hurry,
     Plan(Box<PlanRequest>),
+    /// With the ticket of a recovery sheet.
+    Start(String),
     Stop,
     Unmute,
 }

@@ -15,8 +15,7 @@ use crate::{
     time::{DAY_MS, HOUR_MS},
 };
 
-const PAUSED: &str =
-    "backups are paused since the restore, until `alphorn backup plan --to TARGET` confirms the plan";
+const PAUSED: &str = "backups are paused since the restore, until `alphorn backup resume` or `alphorn backup plan --to TARGET` confirms the plan";
 
 /// The plan of backups, without its secrets.
 #[derive(Debug, Clone, Serialize, Deserialize, JsonSchema)]
@@ -25,6 +24,9 @@ pub struct PlanSummary {
     pub since_ms: TimestampMs,
     /// A folder, or the URL of a bucket.
     pub target: String,
+    /// Whether the folder was on the disk of the data directory when the plan was made.
+    #[serde(default)]
+    pub same_disk: bool,
     /// Whether the bucket says that it has Object Lock.
     pub object_lock: bool,
     /// After this many days, nothing of a snapshot or segment remains.
@@ -156,9 +158,18 @@ impl Status {
         let is_active = self.muted_restore_ms.is_none();
         self.alarms =
             alarms.into_iter().filter(|(_, holds)| *holds && is_active).map(|(alarm, _)| alarm).collect();
-        let Plan { since_ms, target, object_lock, keep_days, snapshot_days, interval_seconds, .. } = plan;
-        self.plan =
-            Some(PlanSummary { since_ms, target, object_lock, keep_days, snapshot_days, interval_seconds });
+        let Plan {
+            since_ms, target, same_disk, object_lock, keep_days, snapshot_days, interval_seconds, ..
+        } = plan;
+        self.plan = Some(PlanSummary {
+            since_ms,
+            target,
+            same_disk,
+            object_lock,
+            keep_days,
+            snapshot_days,
+            interval_seconds,
+        });
         Ok(())
     }
 }

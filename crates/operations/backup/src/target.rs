@@ -10,7 +10,7 @@ use crate::{
 };
 
 /// Names the server whose backups a target has.
-const MARKER: &str = "alphorn-backups.txt";
+pub(crate) const MARKER: &str = "alphorn-backups.txt";
 
 /// Objects are encrypted, so the rehearsal machine's user may read them. It writes its results as any user, and only signed
 /// ones count as a success.

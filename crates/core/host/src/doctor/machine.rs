@@ -72,7 +72,7 @@ pub fn disk(config: &Config) -> Option<Finding> {
 
 /// Checks the age of the last single copy of the data directory.
 pub fn last_copy(config: &Config) -> Option<Finding> {
-    let remedy = "start continuous backups: `alphorn backup plan --to TARGET --keys DIR`";
+    let remedy = "start continuous backups: `alphorn backup start`";
     let noted = read_text(&config.data_dir.join(LAST_BACKUP)).ok()?;
     let Some(made_at_ms) = noted.and_then(|text| text.trim().parse::<u64>().ok()) else {
         return Some(Finding::warning("backup", "there is no backup yet", remedy));

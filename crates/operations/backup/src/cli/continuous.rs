@@ -1,4 +1,4 @@
-//! `alphorn backup plan|status|stop|unmute`: the commands of continuous backups that the running server executes.
+//! `alphorn backup start|plan|status|stop|resume|unmute`: the commands of continuous backups that the running server executes.
 
 pub(crate) mod restore;
 
@@ -18,19 +18,28 @@ use alphorn_model::{ErrorCode, SystemEntropy};
 use alphorn_object_storage::arguments::{absolute, s3_access};
 use anyhow::Context as _;
 use restore::{list, rehearse};
+use serde::{Serialize, de::DeserializeOwned};
 
-use crate::cli::{BackupCommand, PlanOptions};
-use crate::start::{BackupRequest, CONTROL_PATH};
+use crate::cli::{BackupCommand, PlanOptions, copy};
+use crate::first_plan::RecoverySheet;
+use crate::start::{BackupRequest, CONTROL_PATH, SHEET_PATH};
 use crate::{Alarm, KeyFile, NewKeys, PlanRequest, Status};
 
+const SHEET_FILE: &str = "alphorn-recovery.txt";
+const SAME_DISK: &str = "warning: they are on the same disk as the data, and are lost with it. To move them: \
+                         `alphorn backup plan --to DIR`\n";
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Sends a request to the running server, and returns the status of backups.
 pub(crate) fn request(config: &Config, request: &BackupRequest) -> anyhow::Result<Status> {
+    post(config, CONTROL_PATH, request)
+}
+
+fn post<T: DeserializeOwned>(config: &Config, path: &str, request: &impl Serialize) -> anyhow::Result<T> {
     tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
         let stream = client::connect(&config.data_dir).await?;
         let stream = stream.context("the server is not running: start it first")?;
-        Ok(serde_json::from_value(client::post(stream, CONTROL_PATH, serde_json::to_vec(request)?).await?)?)
+        Ok(serde_json::from_value(client::post(stream, path, serde_json::to_vec(request)?).await?)?)
     })
 }
 
@@ -39,6 +48,15 @@ pub(crate) fn continuous(config: &Config, output: Output, command: &BackupComman
     let print =
         |status: &Status, text: &str| output.print(&serde_json::to_value(status)?, |_| text.to_owned());
     match command {
+        BackupCommand::Start { dir } => start(config, output, dir.as_deref()),
+        BackupCommand::Copy { dir } => copy::backup(config, output, dir),
+        BackupCommand::Resume => {
+            let status = request(config, &BackupRequest::Unmute)?;
+            match status.paused {
+                true => plan(config, output, &PlanOptions::default()),
+                false => print(&status, &describe(&status)),
+            }
+        }
         BackupCommand::Plan(options) if *options == PlanOptions::default() => {
             let status = request(config, &BackupRequest::Status)?;
             print(&status, &describe(&status))
@@ -75,13 +93,62 @@ pub(crate) fn continuous(config: &Config, output: Output, command: &BackupComman
     }
 }
 
+fn start(config: &Config, output: Output, dir: Option<&Path>) -> anyhow::Result<()> {
+    let target = dir.map(|dir| absolute(&dir.to_string_lossy())).transpose()?;
+    let sheet: RecoverySheet = post(config, SHEET_PATH, &target)?;
+    let file = std::path::absolute(SHEET_FILE)?;
+    refuse_exposed(config, &sheet.target, &file)?;
+    // The key is stored before anything is encrypted for it.
+    write_secret(&file, &sheet.text)?;
+    let status = request(config, &BackupRequest::Start(sheet.ticket));
+    let status = status.inspect_err(|error| discard_if_refused(error, std::slice::from_ref(&file)))?;
+    let mut result = serde_json::to_value(&status)?;
+    result["recovery_sheet"] = serde_json::to_value(&file)?;
+    output.print(&result, |_| {
+        let warning = if status.plan.as_ref().is_some_and(|plan| plan.same_disk) { SAME_DISK } else { "" };
+        format!(
+            "Backups go to {}. The server rehearses a restore now, and then every day: see `alphorn backup status`.\n\
+             {warning}Print the recovery sheet, and move the file off this machine. Nothing can be restored without it:\n  {}\n",
+            sheet.target,
+            file.display()
+        )
+    })
+}
+
+fn refuse_exposed(config: &Config, target: &str, keys: &Path) -> anyhow::Result<()> {
+    let keys = std::path::absolute(keys)?;
+    let is_exposed = keys.starts_with(std::path::absolute(&config.data_dir)?) || keys.starts_with(target);
+    anyhow::ensure!(!is_exposed, "the keys must be neither in the data directory nor in the target");
+    Ok(())
+}
+
+/// Deletes new keys if the server has certainly not used them.
+fn discard_if_refused(error: &anyhow::Error, files: &[PathBuf]) {
+    if error
+        .downcast_ref::<ControlError>()
+        .is_some_and(|error| error.errcode == ErrorCode::InvalidParam.as_str())
+    {
+        files.iter().for_each(|file| drop(std::fs::remove_file(file)));
+    }
+}
+
+fn write_secret(path: &Path, text: &str) -> anyhow::Result<()> {
+    anyhow::ensure!(
+        !path.exists(),
+        "{} exists, and older backups may need it: use another directory",
+        path.display()
+    );
+    let file = std::fs::File::options().write(true).create_new(true).mode(0o600).open(path);
+    let written = file.and_then(|mut file| file.write_all(text.as_bytes()).and_then(|()| file.sync_all()));
+    written.with_context(|| format!("cannot write {}", path.display()))?;
+    path.parent().map(archive::sync_folder).transpose().context("cannot flush the key to disk")?;
+    Ok(())
+}
+
 fn wait_for(config: &Config, mut status: Status) -> anyhow::Result<Status> {
     let (last_record, mut reported) = (status.last_record, Vec::new());
     while !(status.complete && status.records >= last_record || status.alarms.contains(&Alarm::Stalled)) {
-        anyhow::ensure!(
-            status.plan.is_some(),
-            "there is no plan: run `alphorn backup plan --to TARGET --keys DIR`"
-        );
+        anyhow::ensure!(status.plan.is_some(), "there is no plan: run `alphorn backup start`");
         anyhow::ensure!(status.muted_restore_ms.is_none(), "a mute server makes no backups");
         if status.errors != reported {
             status.errors.iter().for_each(|error| eprintln!("still waiting: {error}"));
@@ -99,10 +166,7 @@ fn plan(config: &Config, output: Output, options: &PlanOptions) -> anyhow::Resul
     let target = target.context("the first plan needs --to and --keys")?;
     let (mut keys, mut files) = (None, Vec::new());
     if let Some(dir) = &options.keys {
-        let is_exposed = [config.data_dir.as_path(), Path::new(&target)]
-            .into_iter()
-            .any(|other| std::path::absolute(dir).is_ok_and(|dir| dir.starts_with(other)));
-        anyhow::ensure!(!is_exposed, "the keys must be neither in the data directory nor in the target");
+        refuse_exposed(config, &target, dir)?;
         let (new, key_files) = NewKeys::generate(&target, &SystemEntropy);
         // The keys are stored before anything is encrypted for them.
         (keys, files) = (Some(new), write_keys(dir, &key_files)?);
@@ -119,12 +183,7 @@ fn plan(config: &Config, output: Output, options: &PlanOptions) -> anyhow::Resul
         new_chain,
     };
     let status = request(config, &BackupRequest::Plan(Box::new(new))).map_err(|error| {
-        if error
-            .downcast_ref::<ControlError>()
-            .is_some_and(|error| error.errcode == ErrorCode::InvalidParam.as_str())
-        {
-            files.iter().for_each(|file| drop(std::fs::remove_file(file)));
-        }
+        discard_if_refused(&error, &files);
         match error.to_string().contains("Read-only file system") {
             true => {
                 error.context("systemd lets the server write only to the directories in `ReadWritePaths`")
@@ -146,7 +205,7 @@ fn describe_change(status: &Status, target: &str, previous: Option<&str>, key_fi
     if let [recovery, rehearsal] = key_files {
         text += &format!(
             "Only these keys open them. Move both off this machine:\n  {}  into a safe, with a copy elsewhere\n  {}  to \
-             the machine that runs `alphorn backup rehearse` every night\n",
+             the machine that runs `alphorn backup rehearse` every night\nWithout a rehearsal in 48 hours, there is an alarm, and upgrades are refused.\n",
             recovery.display(),
             rehearsal.display()
         );
@@ -176,12 +235,8 @@ fn write_keys(dir: &Path, [recovery, rehearsal]: &[KeyFile; 2]) -> anyhow::Resul
         make_private_folder(dir)?;
     }
     for (path, text) in &files {
-        let file = std::fs::File::options().write(true).create_new(true).mode(0o600).open(path);
-        let written =
-            file.and_then(|mut file| file.write_all(text.as_bytes()).and_then(|()| file.sync_all()));
-        written.with_context(|| format!("cannot write {}", path.display()))?;
+        write_secret(path, text)?;
     }
-    archive::sync_folder(dir).with_context(|| format!("cannot flush {} to disk", dir.display()))?;
     Ok(files.into_iter().map(|(path, _)| path).collect())
 }
 
@@ -204,7 +259,10 @@ fn describe(status: &Status) -> String {
         let (interval, days, keep) = (plan.interval_seconds, plan.snapshot_days, plan.keep_days);
         let lag = format!("{} s behind the server", status.lag_ms / 1_000);
         lines.extend([
-            ("target", plan.target.clone()),
+            (
+                "target",
+                plan.target.clone() + if plan.same_disk { ", on the same disk as the data" } else { "" },
+            ),
             (
                 "plan",
                 format!(
@@ -224,10 +282,7 @@ fn describe(status: &Status) -> String {
         });
         lines.push(("last rehearsal", rehearsal.unwrap_or_else(|| "none".to_owned())));
     } else {
-        lines.push((
-            "plan",
-            "none; `alphorn backup plan --to TARGET --keys DIR` starts continuous backups".to_owned(),
-        ));
+        lines.push(("plan", "none; `alphorn backup start` starts continuous backups".to_owned()));
     }
     lines.extend(status.errors.iter().map(|error| ("error", error.clone())));
     lines.extend(status.alarms.iter().map(|alarm| ("ALARM", alarm.title(Language::En).to_owned())));

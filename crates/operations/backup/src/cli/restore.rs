@@ -90,7 +90,8 @@ fn next_steps(config: &Config, is_mute: bool) -> String {
         );
     }
     steps
-        + "- Start the server: `systemctl start alphorn`, or `alphorn serve`.\n\
+        + "- Place again the legal holds that were placed after the backup: `alphorn hold place`. Do it before the start.\n\
+             - Start the server: `systemctl start alphorn`, or `alphorn serve`.\n\
              - Lock or remove again the accounts that were locked or removed after the backup.\n"
         + if is_mute { "- The server notifies nobody until you run `alphorn backup unmute`.\n" } else { "" }
 }
@@ -163,22 +164,33 @@ pub(super) fn check(root: &Path, output: Output) -> anyhow::Result<()> {
 
 /// Appends the entry of the audit log that keeps a restored server mute.
 pub(super) fn mute(database: &Path, node: u32, restored_to_ms: TimestampMs) -> anyhow::Result<()> {
+    let action = crate::restore_action(restored_to_ms);
+    append(database, node, [vec![Fact::Administration(AdministrationFact::Acted(action))]])
+}
+
+/// Appends records about the server, each with its facts.
+pub(super) fn append(
+    database: &Path,
+    node: u32,
+    records: impl IntoIterator<Item = Vec<Fact>>,
+) -> anyhow::Result<()> {
     let (_store, mut writer) =
         Store::open(database, true, Arc::new(())).context("cannot open the database")?;
-    let action = crate::restore_action(restored_to_ms);
-    let record = Record {
-        v: RECORD_VERSION,
-        id: RecordId(secret::alphanumeric(&SystemEntropy, 16)),
-        aggregate: Aggregate::Server,
-        prev: None,
-        node,
-        time: SystemClock.now_ms(),
-        facts: vec![Fact::Administration(AdministrationFact::Acted(action))],
-    };
-    let outcomes = writer.append_batch(vec![record.into()]).context("cannot write to the database")?;
-    anyhow::ensure!(
-        matches!(outcomes.as_slice(), [AppendOutcome::Committed(_)]),
-        "the database rejected the record"
-    );
+    for facts in records {
+        let record = Record {
+            v: RECORD_VERSION,
+            id: RecordId(secret::alphanumeric(&SystemEntropy, 16)),
+            aggregate: Aggregate::Server,
+            prev: None,
+            node,
+            time: SystemClock.now_ms(),
+            facts,
+        };
+        let outcomes = writer.append_batch(vec![record.into()]).context("cannot write to the database")?;
+        anyhow::ensure!(
+            matches!(outcomes.as_slice(), [AppendOutcome::Committed(_)]),
+            "the database rejected the record"
+        );
+    }
     Ok(())
 }

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
-use crate::cli::restore;
+use crate::cli::{holds, restore};
 use alphorn_config::Config;
 use alphorn_config::time::format_time;
 use alphorn_host::backend::{DATABASE, MEDIA};
@@ -107,9 +107,10 @@ pub(crate) fn restore_at(
     // No server starts while this marker file exists, so an incomplete restore is never used.
     write_file(&root.join(RESTORING), b"", 0o600)?;
     let restored = runtime.block_on(Box::pin(fill(config, output, &archive, at_ms)));
-    let restored = restored.and_then(|(log, files)| Ok((log, files, replay::replay(root, erasures)?)));
+    // The holds come first, because they delay erasures.
+    let restored = restored.and_then(|restored| Ok((restored, replay::replay(root, erasures)?)));
     // The directory was empty, and the next attempt needs that again.
-    let (mut log, files, replayed) = restored.inspect_err(|_| empty(root))?;
+    let (Restored { mut log, files, holds }, replayed) = restored.inspect_err(|_| empty(root))?;
     log.warnings.extend(warnings);
     std::fs::remove_file(root.join(RESTORING))
         .context("cannot remove the marker file of an incomplete restore")?;
@@ -120,24 +121,32 @@ pub(crate) fn restore_at(
     let result = json!({
         "data_dir": root, "server_name": name, "restored_to_ms": log.at_ms, "records": log.records, "digest": log.digest(),
         "files": files.restored, "files_gone": files.gone, "media_problems": problems, "warnings": log.warnings,
-        "erasures": replayed, "duration_ms": start.elapsed().as_millis(),
+        "erasures": replayed, "holds_placed_again": holds, "duration_ms": start.elapsed().as_millis(),
     });
     output.print(&result, |_| {
         let gone = (files.gone > 0).then(|| format!("{} files were deleted before the backup had them", files.gone));
         let problems = log.warnings.iter().chain(&problems).chain(&gone).map(|problem| format!("warning: {problem}\n"));
         let cluster = if cluster::is_node(config) { "- Create the log of the new cluster: `alphorn cluster init`.\n" } else { "" };
+        let holds = if holds.is_empty() { String::new() } else { format!("Legal holds placed again: {}\n", holds.join(", ")) };
         format!(
             "Restored {name} as of {} to {}: {} records and {} files, all verified.\n{}Next steps:\n{cluster}\
              - Start the server. It is mute: it opens no connection, and notifies nobody.\n\
              - Lock or remove again the accounts that were locked or removed since, and end alerts that are over.\n\
-             - Run `alphorn backup unmute`, and then `alphorn backup plan --to TARGET`, which resumes the backups.\n",
+             - Run `alphorn backup resume`, which unmutes it and continues the backups.\n",
             format_time(log.at_ms),
             root.display(),
             log.records,
             files.restored,
-            problems.collect::<String>() + &replay::describe(&replayed),
+            problems.collect::<String>() + &holds + &replay::describe(&replayed),
         )
     })
+}
+
+struct Restored {
+    log: RestoredLog,
+    files: RestoredFiles,
+    /// The ids of later legal holds that were placed again.
+    holds: Vec<String>,
 }
 
 async fn fill(
@@ -145,9 +154,9 @@ async fn fill(
     output: Output,
     archive: &Archive,
     at_ms: Option<TimestampMs>,
-) -> anyhow::Result<(RestoredLog, RestoredFiles)> {
+) -> anyhow::Result<Restored> {
     let (root, database) = (&config.data_dir, config.data_dir.join(DATABASE));
-    let log = archive.restore_database(at_ms, &database).await?;
+    let mut log = archive.restore_database(at_ms, &database).await?;
     complete(root, &log, output)?;
     let storage = Storage::open_local(&root.join(MEDIA)).context("cannot create the media folder")?;
     let mut progress = Progress::of("restoring files", output.json);
@@ -161,7 +170,17 @@ async fn fill(
     }
     epoch::start(&database, cluster::number(config))?;
     restore::mute(&database, cluster::number(config), log.at_ms)?;
-    Ok((log, files))
+    let mut holds = Vec::new();
+    if at_ms.is_some() {
+        // A damaged end of the backup may be the very reason for this restore.
+        match holds::repeat(archive, &database, cluster::number(config)).await {
+            Ok(placed) => holds = placed,
+            Err(error) => log
+                .warnings
+                .push(format!("place later legal holds again before you unmute the server: {error:#}")),
+        }
+    }
+    Ok(Restored { log, files, holds })
 }
 
 /// Deletes the content of a directory, the marker file last.
