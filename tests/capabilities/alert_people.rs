@@ -7,6 +7,7 @@ mod channels;
 mod gateways;
 mod mail_servers;
 mod reach;
+mod readiness;
 mod text_replies;
 
 use alphorn_tests::alerts::{

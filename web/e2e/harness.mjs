@@ -98,7 +98,7 @@ export class Server {
     }
 
     /** A server without a name, which serves the page of the first start. `printed` is the text on its terminal. */
-    static async unnamed() {
+    static async unnamed(settings = {}) {
         const server = new Server();
         server.folder = mkdtempSync(join(tmpdir(), "alphorn-e2e-"));
         server.port = await freePort();
@@ -108,7 +108,11 @@ export class Server {
         server.child = spawn(program(), ["--data-dir", join(server.folder, "data"), "serve", ...listeners], {
             stdio: ["ignore", "pipe", "ignore"],
             // Tests never contact Let's Encrypt.
-            env: { ALPHORN_TLS__ACME__DIRECTORY_URL: "https://127.0.0.1:1", ALPHORN_TLS__ACME__LISTEN: "127.0.0.1:0" },
+            env: {
+                ALPHORN_TLS__ACME__DIRECTORY_URL: "https://127.0.0.1:1",
+                ALPHORN_TLS__ACME__LISTEN: "127.0.0.1:0",
+                ...settings,
+            },
         });
         server.child.stdout.on("data", (data) => (server.printed += data));
         await until("the page of the first start", () => server.printed.includes("press Ctrl-C"));

@@ -106,7 +106,7 @@ async function once(test, name, options) {
     const browser = await Browser.start({ ...options, flags: test.browserFlags });
     let server;
     try {
-        server = await (test.start?.() ?? (test.unnamed ? Server.unnamed() : Server.start(test.server)));
+        server = await (test.start?.() ?? (test.unnamed ? Server.unnamed(test.settings) : Server.start(test.server)));
         await test({ server, browser });
         if (browser.faults.length > 0) throw new Error(browser.faults.join("\n"));
         return null;

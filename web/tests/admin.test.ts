@@ -7,7 +7,6 @@ import {
     isDiskNearlyFull,
     diskUsage,
     nodeHealth,
-    nextStep,
     clusterState,
     withSites,
     type ServerNode,
@@ -252,15 +251,6 @@ describe("cluster health", () => {
         expect(isDiskNearlyFull({ free_bytes: 50, total_bytes: 100 })).toBe(false);
         expect(isDiskNearlyFull({ free_bytes: null, total_bytes: 100 })).toBe(false);
         expect(diskUsage({ free_bytes: 25, total_bytes: 100 })).toBe(0.75);
-    });
-
-    it("suggests the most urgent step first", () => {
-        const calm = { nodes: "all" as const, tight: false, reports: 0, phone: true };
-        expect(nextStep(calm)).toBe("invite");
-        expect(nextStep({ ...calm, phone: false })).toBe("phone");
-        expect(nextStep({ ...calm, phone: false, reports: 2 })).toBe("reports");
-        expect(nextStep({ ...calm, tight: true, reports: 2 })).toBe("storage");
-        expect(nextStep({ ...calm, nodes: "silent", tight: true })).toBe("nodes");
     });
 
     it("adds sites by node number, and validates them", () => {

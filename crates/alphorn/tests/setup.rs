@@ -149,3 +149,37 @@ fn a_backup_does_not_create_the_directory_of_a_missing_disk() {
     assert!(String::from_utf8(output.stderr).unwrap().contains("mount its disk"));
     assert!(!mount_point.path().join("backups").exists());
 }
+
+#[test]
+fn the_first_administrator_can_send_the_standard_templates_unless_that_is_declined() {
+    for (option, can_send) in [("--json", true), ("--no-alert-roles", false)] {
+        let home = tempfile::tempdir().unwrap();
+        let setup =
+            ["setup", "--server-name", "spital.example", "--admin", "anna", "--language", "fr-CH", option];
+        assert!(run(home.path(), &setup).status.success());
+        let sent =
+            run(home.path(), &["alert", "send", "evacuation-fr", "--from", "anna", "--fill", "lieu=B"]);
+        assert_eq!(sent.status.success(), can_send, "{sent:?}");
+    }
+}
+
+#[test]
+fn doctor_knows_the_options_of_a_server_and_a_wrong_directory() {
+    let home = tempfile::tempdir().unwrap();
+    let data_dir = home.path().join("data");
+    let elsewhere = run(&data_dir, &["doctor"]);
+    assert!(
+        elsewhere.stdout.is_empty()
+            && String::from_utf8_lossy(&elsewhere.stderr).contains("no data directory")
+    );
+    let mut server = Unnamed::start(&data_dir);
+    assert!(run(&data_dir, &["setup", "--server-name", "10.2.0.5"]).status.success());
+    server.started();
+    let report = String::from_utf8(run(&data_dir, &["doctor"]).stdout).unwrap();
+    assert!(
+        report.contains("it is running")
+            && !report.contains("does not listen")
+            && !report.contains("never exchange"),
+        "{report}"
+    );
+}

@@ -23,6 +23,8 @@ export interface Answers {
     /** The server obtains its certificate from Let's Encrypt. */
     acme: boolean;
     administrator: { name: string; password: string };
+    /** The administrator gets the roles for alerts. */
+    sendsAlerts: boolean;
 }
 
 export interface Finished {
@@ -76,7 +78,7 @@ export async function checkAddress(code: string, url: string): Promise<Reach> {
     return text((await post("address", { code, url })).result) as Reach;
 }
 
-export async function finishSetup(code: string, answers: Answers): Promise<Finished> {
+export async function finishSetup(code: string, answers: Answers, language: string): Promise<Finished> {
     const done = await post("finish", {
         code,
         answers: {
@@ -86,6 +88,8 @@ export async function finishSetup(code: string, answers: Answers): Promise<Finis
             ...(answers.certificate ? { certificate: answers.certificate } : {}),
             acme: answers.acme,
             administrator: answers.administrator,
+            no_alert_roles: !answers.sendsAlerts,
+            language,
         },
     });
     return {

@@ -15,6 +15,7 @@ import type adminNodes from "./adminNodes.en.json";
 import type adminOperation from "./adminOperation.en.json";
 import type adminPeople from "./adminPeople.en.json";
 import type adminPush from "./adminPush.en.json";
+import type adminReadiness from "./adminReadiness.en.json";
 import type adminRecovery from "./adminRecovery.en.json";
 import type adminRooms from "./adminRooms.en.json";
 import type adminSettings from "./adminSettings.en.json";
@@ -79,6 +80,7 @@ export interface Catalogue {
     adminOperation: typeof adminOperation;
     adminPeople: typeof adminPeople;
     adminPush: typeof adminPush;
+    adminReadiness: typeof adminReadiness;
     adminRecovery: typeof adminRecovery;
     adminRooms: typeof adminRooms;
     adminSettings: typeof adminSettings;

@@ -8,6 +8,7 @@ mod inbox;
 mod incidents;
 mod integrations;
 mod lifecycle;
+mod readiness;
 mod request;
 mod role_holders;
 mod rotas;
@@ -32,6 +33,7 @@ fn api() -> ApiBuilder {
         audiences::add,
         role_holders::add,
         channels::add,
+        readiness::add,
         rotas::add,
         rotas::add_exceptions,
         incidents::add,

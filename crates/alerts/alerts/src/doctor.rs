@@ -1,4 +1,4 @@
-//! Whether messages get out: the providers of alerts, and push gateways.
+//! Whether alerts would arrive: people, senders and tests, the providers, and push gateways.
 
 use alphorn_config::Config;
 use alphorn_config::time::format_time;
@@ -6,18 +6,20 @@ use alphorn_host::control::client;
 use alphorn_host::doctor::Finding;
 use alphorn_model::alert::Channel;
 use anyhow::Context as _;
+use serde::de::DeserializeOwned;
 
-use crate::start::CONTROL_PATH;
+use crate::readiness::{Gap, Readiness};
+use crate::start::{CONTROL_PATH, READINESS_PATH};
 use crate::{ChannelList, ChannelStatus};
 
-async fn request(config: &Config) -> anyhow::Result<ChannelList> {
+async fn request<T: DeserializeOwned>(config: &Config, path: &str) -> anyhow::Result<T> {
     let stream = client::connect(&config.data_dir).await?.context("the server has stopped")?;
-    Ok(serde_json::from_value(client::post(stream, CONTROL_PATH, Vec::new()).await?)?)
+    Ok(serde_json::from_value(client::post(stream, path, Vec::new()).await?)?)
 }
 
 /// Returns the findings of `alphorn doctor`.
 pub async fn check(config: &Config) -> Vec<Finding> {
-    let list = match request(config).await {
+    let list: ChannelList = match request(config, CONTROL_PATH).await {
         Ok(list) => list,
         Err(error) => {
             return vec![Finding::warning(
@@ -47,7 +49,58 @@ pub async fn check(config: &Config) -> Vec<Finding> {
         let found = format!("a request of {name} was refused within the last day");
         findings.push(Finding::warning("sources", found, "the page of the source says why"));
     }
+    // A server of an earlier version does not know this request.
+    findings.extend(request(config, READINESS_PATH).await.iter().flat_map(readiness));
     findings
+}
+
+fn readiness(state: &Readiness) -> Vec<Finding> {
+    let Readiness { people, signed_in, ringing, .. } = state;
+    let senders: Vec<_> = state.senders.iter().take(5).map(|sender| sender.user_id.as_str()).collect();
+    let senders = if senders.is_empty() { "nobody".to_owned() } else { senders.join(", ") };
+    let test = state.last_test.as_ref().map_or("none was sent yet".to_owned(), |test| {
+        format!("{} of {people} people answered the one of {}", test.answered, format_time(test.sent_at))
+    });
+    let lines: [(_, _, &[_], _); 5] = [
+        (
+            "people",
+            format!("{signed_in} of {people} are signed in"),
+            &[Gap::People, Gap::SignedIn],
+            "add and invite people on the page \"People\"",
+        ),
+        (
+            "phones",
+            format!("{ringing} of {people} people have a device that rings"),
+            &[Gap::Ringing],
+            "the page \"Channels\" says whom no alert reaches, and why",
+        ),
+        (
+            "senders",
+            format!("{senders} can send alerts"),
+            &[Gap::Senders],
+            "see `alphorn alert roles --help`",
+        ),
+        (
+            "templates",
+            state.templates.to_string(),
+            &[Gap::Templates],
+            "add the standard ones on the administration's first page",
+        ),
+        (
+            "test alert",
+            test,
+            &[Gap::TestDue, Gap::TestAnswers],
+            "send one on the administration's first page",
+        ),
+    ];
+    let finding = |(check, found, gaps, remedy): (_, String, &[Gap], &str)| match gaps
+        .iter()
+        .any(|gap| state.gaps.contains(gap))
+    {
+        true => Finding::warning(check, found, remedy),
+        false => Finding::good(check, found),
+    };
+    lines.map(finding).into()
 }
 
 fn channel(status: &ChannelStatus) -> Vec<Finding> {

@@ -37,6 +37,7 @@ mod provider;
 mod push;
 mod queries;
 mod reach;
+mod readiness;
 mod replies;
 mod report;
 mod roles;
@@ -53,7 +54,9 @@ mod sms_presets;
 mod sms_replies;
 mod sms_report;
 pub mod sources;
+mod standard;
 pub mod start;
+mod test_alerts;
 #[cfg(test)]
 mod tests;
 mod texts;
@@ -86,6 +89,7 @@ pub use sms::SmsGateway;
 pub use sms_format::BodyFormat;
 pub use sms_presets::{SmsAccount, SmsPreset, SmsRequest};
 pub use sms_report::{ReceiptFields, SmsCallback, SmsReply, SmsReport};
+pub use standard::add_standard_templates;
 pub use watcher::{CheckResult, OnCheck, WatchSettings, WatchState, Watcher};
 
 use follower::{Trigger, follow};
@@ -121,6 +125,7 @@ pub async fn run(mut alerts: Alerts) {
         supervise("alert chat", || follow(alerts, Trigger::AlertFacts, || delivery::send_chat(alerts))),
         supervise("alert replies", || follow(alerts, Trigger::AnyRecord, || replies::process(alerts))),
         supervise("alert providers", || health::watch(alerts)),
+        supervise("test alerts", || test_alerts::send_regularly(alerts)),
         supervise("alerts to sites", || sites::run(alerts)),
         supervise("ending sessions", || sessions::watch(alerts)),
         supervise("alert rooms", || follow(alerts, Trigger::RoleChanges, || rooms::prepare(alerts))),

@@ -1,20 +1,31 @@
-//! Assigning roles. Administrators do that, but no administrator alone can permit critical alerts or extend their own
-//! roles.
+//! Assigning roles. Administrators do that, but as soon as a second person could confirm it, no administrator alone can
+//! permit critical alerts or extend their own roles.
 
-use alphorn_engine::Engine;
+use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{
     Aggregate, Fact, Refusal,
     alert::{Proposal, Roles, Severity},
     fact::{Actor, AlertSetupFact, AuditAction},
 };
+use alphorn_store::{AuditFilter, Reader};
 use serde_json::json;
 
 use crate::{
-    access::{Access, require},
+    access::{Access, officers, require},
     commands::{audit, conflict},
     people::is_active,
     plan::{check_id, check_range},
 };
+
+/// Returns true while one person is the only administrator and officer. Once a second person has confirmed a change, removing
+/// them does not bring this back.
+pub(crate) fn is_alone(reader: &Reader<'_>) -> Result<bool, ReadError> {
+    let administrators = reader.administrators(2)?;
+    let [administrator] = administrators.as_slice() else { return Ok(false) };
+    let filter = AuditFilter { action: Some("alerts.confirm_roles".to_owned()), ..AuditFilter::default() };
+    Ok(officers(reader)?.iter().all(|officer| officer == administrator)
+        && reader.audit_before(&filter, None, 1, 1)?.0.is_empty())
+}
 
 /// Returns the part of a change that applies without a second person. Revocations always do.
 pub(crate) fn immediate_part(old: &Roles, new: &Roles, is_own: bool) -> Roles {
@@ -56,11 +67,14 @@ pub async fn set_roles(engine: &Engine, actor: Actor, user: String, mut new: Rol
     }
     let decision = engine.decide(Aggregate::User(user.clone()), move |reader| {
         let old = reader.alert_roles(&user)?;
-        let (mut roles, mut proposal) = (new.clone(), None);
+        let (mut roles, mut proposal, mut is_unconfirmed) = (new.clone(), None, false);
         if let Some(by) = &actor.user {
             require(Access::of(reader, by.as_str())?.can_assign_roles())?;
-            roles = immediate_part(&old.roles, &new, by.as_str() == user);
-            proposal = (roles != new).then(|| Proposal { roles: new.clone(), by: by.to_string() });
+            let immediate = immediate_part(&old.roles, &new, by.as_str() == user);
+            is_unconfirmed = immediate != new && is_alone(reader)?;
+            if immediate != new && !is_unconfirmed {
+                (roles, proposal) = (immediate, Some(Proposal { roles: new.clone(), by: by.to_string() }));
+            }
         }
         if new != Roles::default() && !is_active(reader, &user)? {
             return Err(Refusal::not_found("there is no active account with this id").into());
@@ -70,6 +84,7 @@ pub async fn set_roles(engine: &Engine, actor: Actor, user: String, mut new: Rol
         }
         let name = if proposal.is_some() { "alerts.propose_roles" } else { "alerts.set_roles" };
         let action = AuditAction::new(actor.clone(), name).on_target(&user).with("roles", json!(new));
+        let action = if is_unconfirmed { action.with("sole_administrator", true) } else { action };
         Ok((vec![Fact::AlertSetup(AlertSetupFact::RolesChanged { roles, proposal }), audit(action)], ()))
     });
     decision.await
@@ -85,7 +100,12 @@ pub(crate) async fn confirm_roles(
 ) -> Result<(), Refusal> {
     let decision = engine.decide(Aggregate::User(user.clone()), move |reader| {
         require(Access::of(reader, &by)?.can_confirm_roles())?;
-        let proposal = reader.alert_roles(&user)?.proposal.filter(|proposal| proposal.roles == roles);
+        let holder = reader.alert_roles(&user)?;
+        // The change of a sole administrator applies already.
+        if holder.proposal.is_none() && holder.roles == roles {
+            return Ok((Vec::new(), ()));
+        }
+        let proposal = holder.proposal.filter(|proposal| proposal.roles == roles);
         let proposal = proposal.ok_or_else(|| conflict("these roles are not proposed"))?;
         if proposal.by == by || user == by {
             return Err(Refusal::forbidden("you cannot confirm your own proposal or your own roles").into());

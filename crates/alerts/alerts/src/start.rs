@@ -7,6 +7,7 @@ use std::time::Duration;
 use alphorn_config::Config;
 use alphorn_egress::{Destinations, Egress};
 use alphorn_engine::AlertSender;
+use alphorn_host::control::response;
 use alphorn_host::identity::SigningKey;
 use alphorn_host::node;
 use alphorn_host::node::Node;
@@ -27,6 +28,7 @@ use zeroize::Zeroizing;
 use crate::config::voice::audio_url;
 use crate::config::{AlertsConfig, parse_header};
 use crate::metrics::observe;
+use crate::readiness::Readiness;
 use crate::voice::{Asterisk, AsteriskSettings, Speech, Voice};
 use crate::{
     Alerts, Envelope, LinkKey, Pace, Provider, ProviderError, ReceiptFields, Route, Settings, SmsAccount,
@@ -50,8 +52,9 @@ pub const RATES: [(&str, Rate); 11] = [
     ("rota calendar", Rate { per_second: 1.0 / 30.0, burst: 20.0 }),
 ];
 
-/// The path of [`control_routes`].
+/// The paths of [`control_routes`].
 pub(crate) const CONTROL_PATH: &str = "/_alphorn/local/v1/channels";
+pub(crate) const READINESS_PATH: &str = "/_alphorn/local/v1/readiness";
 /// The timeout of requests to SMS gateways.
 const SMS_TIMEOUT: Duration = Duration::from_secs(10);
 /// The timeout of requests to Asterisk.
@@ -185,12 +188,17 @@ fn sms_callbacks(config: &Config) -> Vec<SmsCallback> {
     callbacks.collect()
 }
 
-/// The request with which `alphorn doctor` learns the state of the channels.
+/// The requests with which `alphorn doctor` learns whether alerts would arrive.
 pub fn control_routes(alerts: Alerts) -> Router {
+    let service = alerts.clone();
+    let readiness = move || async move {
+        let engine = service.engine.clone();
+        response(engine.read(move |reader| Readiness::read(reader, &service)).await)
+    };
     let respond = move || async move {
         alerts.channel_list().await.map(Json).map_err(|_| StatusCode::SERVICE_UNAVAILABLE)
     };
-    Router::new().route(CONTROL_PATH, post(respond))
+    Router::new().route(CONTROL_PATH, post(respond)).route(READINESS_PATH, post(readiness))
 }
 
 /// Returns the configured phone systems.

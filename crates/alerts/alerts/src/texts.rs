@@ -5,6 +5,7 @@ alphorn_texts::fields!(DeliveryTexts);
 alphorn_texts::fields!(IncidentTexts);
 alphorn_texts::fields!(OnCallTexts);
 alphorn_texts::fields!(PhoneTexts);
+alphorn_texts::fields!(StandardAlerts);
 
 impl Texts {
     /// Joins a label and a value with a colon.

@@ -1,6 +1,6 @@
 //! What has to be decided before a server starts. The setup page, the command line and a file use the same form.
 
-use alphorn_model::{ErrorCode, Refusal};
+use alphorn_model::{ErrorCode, Refusal, alert::Language};
 use serde::{Deserialize, Serialize};
 
 /// The answers of the first start.
@@ -25,6 +25,12 @@ pub struct Answers {
     /// The first administrator.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) administrator: Option<Administrator>,
+    /// Whether the first administrator gets no alert roles, because other people will send alerts.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) no_alert_roles: bool,
+    /// The language of the templates, and of the server's own alerts.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) language: Option<Language>,
 }
 
 /// A certificate with its chain, and its private key, in PEM format.

@@ -5,7 +5,9 @@ use std::net::{SocketAddr, TcpListener};
 use std::sync::Arc;
 
 use alphorn_admin::control::ControlRequest;
+use alphorn_alerts::{add_standard_templates, config::AlertsConfig, set_roles};
 use alphorn_config::{Config, Listener, SETUP_FILE, domain_of, is_base_url};
+use alphorn_engine::Engine;
 use alphorn_host::addresses::{local_addresses, url_of};
 use alphorn_host::control::users::check_account;
 use alphorn_host::control::{ControlError, Operation as _};
@@ -13,6 +15,8 @@ use alphorn_host::data_dir::{DataDir, make_private_folder, write_file};
 use alphorn_host::{backend, identity, os};
 use alphorn_listener::acme;
 use alphorn_listener::certificates::{Certificates, check_pair};
+use alphorn_model::alert::{Roles, Severity};
+use alphorn_model::fact::Actor;
 use alphorn_model::{ErrorCode, OwnedServerName, Refusal, ServerName, SystemClock};
 use serde_json::Value;
 use toml::Table;
@@ -47,6 +51,7 @@ pub(crate) fn apply(
         for request in requests {
             last = request.handle(engine, config).await?;
         }
+        prepare_alerts(engine, config, answers).await?;
         Ok::<_, ControlError>(last)
     });
     let token = replies.map_err(internal)?.map_err(|error| internal(error.into()))?;
@@ -140,6 +145,10 @@ fn store(
         settings.insert("tls".to_owned(), tls.into());
         (chosen.tls.cert_file, chosen.tls.key_file) = (Some(certificate), Some(key));
     }
+    if let Some(language) = answers.language {
+        let alerts = Table::from_iter([("language".to_owned(), language.code().into())]);
+        settings.insert("alerts".to_owned(), alerts.into());
+    }
     if answers.acme {
         settings.insert("tls".to_owned(), toml::toml! { acme.enabled = true }.into());
         chosen.tls.acme.enabled = true;
@@ -169,6 +178,16 @@ fn requests(answers: &Answers) -> Vec<ControlRequest> {
     }
     requests.push(ControlRequest::TokenAdd { token: None, uses: None, expires_in_ms: Some(INVITATION_MS) });
     requests
+}
+
+/// Adds the standard templates, and lets the first administrator send them.
+async fn prepare_alerts(engine: &Engine, config: &Config, answers: &Answers) -> Result<(), Refusal> {
+    let language = answers.language.unwrap_or(config.section::<AlertsConfig>().language);
+    add_standard_templates(engine, Actor::command_line(), language).await?;
+    let administrator = engine.read(|reader| Ok(reader.administrators(1)?.pop())).await?;
+    let Some(user) = administrator.filter(|_| !answers.no_alert_roles) else { return Ok(()) };
+    let roles = Roles { sender: Some(Severity::Critical), officer: true, planner: true, ..Roles::default() };
+    set_roles(engine, Actor::command_line(), user, roles).await
 }
 
 /// The URL that people use, or the best guess.

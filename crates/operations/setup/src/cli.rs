@@ -9,6 +9,7 @@ use alphorn_host::control::client;
 use alphorn_host::data_dir::DataDir;
 use alphorn_host::identity;
 use alphorn_host::output::Output;
+use alphorn_model::alert::Language;
 use anyhow::Context as _;
 use clap::Args;
 use serde_json::Value;
@@ -35,12 +36,18 @@ pub struct SetupOptions {
     /// Username of the first administrator.
     #[arg(long, value_name = "NAME")]
     pub(crate) admin: Option<String>,
+    /// Do not let the first administrator send alerts.
+    #[arg(long)]
+    pub(crate) no_alert_roles: bool,
+    /// Language of the alert templates, and of the server's own alerts: en, de, fr or it.
+    #[arg(long, value_name = "CODE", value_parser = |tag: &str| Language::from_tag(tag).ok_or("expected en, de, fr or it"))]
+    pub(crate) language: Option<Language>,
     #[command(flatten)]
     pub(crate) password: Password,
     /// Read the answers from this file in TOML format. Options override it.
     ///
-    /// Its keys are server_name, organisation, public_base_url, acme, administrator.name, administrator.password,
-    /// certificate.certificate and certificate.key, the last two in PEM format.
+    /// Its keys are server_name, organisation, public_base_url, acme, no_alert_roles, language, administrator.name,
+    /// administrator.password, certificate.certificate and certificate.key, the last two in PEM format.
     #[arg(long)]
     pub(crate) file: Option<PathBuf>,
 }
@@ -57,6 +64,8 @@ pub fn setup(config: &Config, output: Output, options: &SetupOptions) -> anyhow:
     answers.organisation = options.organisation.clone().or(answers.organisation);
     answers.public_base_url = options.url.clone().or(answers.public_base_url);
     answers.acme |= options.acme;
+    answers.no_alert_roles |= options.no_alert_roles;
+    answers.language = options.language.or(answers.language);
     if answers.server_name.is_empty() {
         return explain(config, output);
     }

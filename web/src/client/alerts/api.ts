@@ -58,6 +58,11 @@ export class AlertsApi {
     channels = () => this.#call<"ChannelList">("GET", "/channels");
     testChannel = (channel: string) => this.#call<"ChannelStatus">("POST", apiPath`/channels/${channel}/test`);
 
+    readiness = () => this.#call<"Readiness">("GET", "/readiness");
+    sendTest = () => this.#call<"SentTest">("POST", "/readiness/test");
+    scheduleTests = (firstAt: number | null) => this.#call("PUT", "/readiness/schedule", { first_at: firstAt });
+    addStandardTemplates = (language: string) => this.#call("POST", "/readiness/templates", { language });
+
     rotas = () => this.#call<"RotaList">("GET", "/rotas");
     rota = (id: string, from: string, days?: number) =>
         this.#call<"Schedule">("GET", apiPath`/rotas/${id}` + daysQuery(from, days));

@@ -84,22 +84,6 @@ export function isDiskNearlyFull(disk: Disk): boolean {
     return full !== null && full > 1 - DISK_FREE_MIN;
 }
 
-export type NextStep = "nodes" | "storage" | "reports" | "phone" | "invite";
-
-/** The next step for an administrator: problems first, then missing settings. */
-export function nextStep(found: {
-    nodes: ClusterState["kind"];
-    tight: boolean;
-    reports: number;
-    phone: boolean;
-}): NextStep {
-    const tone = clusterTone(found.nodes);
-    if (tone === "critical" || tone === "urgent") return "nodes";
-    if (found.tight) return "storage";
-    if (found.reports > 0) return "reports";
-    return found.phone ? "invite" : "phone";
-}
-
 /** Adds site and standby from `GET /_alphorn/v1/nodes`. */
 export function withSites<T extends { node: number }>(
     nodes: readonly T[],

@@ -14,7 +14,7 @@ import "../people/people.css";
 import "./admin.css";
 
 const OverviewPage = lazy(() =>
-    import("./operation/OverviewPage.tsx").then((file) => ({ default: file.OverviewPage })),
+    import("./readiness/OverviewPage.tsx").then((file) => ({ default: file.OverviewPage })),
 );
 const OperationPage = lazy(() =>
     import("./operation/OperationPage.tsx").then((file) => ({ default: file.OperationPage })),

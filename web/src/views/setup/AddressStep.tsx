@@ -26,7 +26,8 @@ export function AddressStep({ code, suggestions, answers, error, onDone, ...fram
     const [typed, setTyped] = useState(offered.includes(first) ? "" : first);
     const [asked, setAsked] = useState(false);
     const address = chosen ?? baseUrlOf(typed);
-    const local = address !== null && isLocalUrl(address);
+    // A server without a domain is a trial, which may stay on this machine.
+    const local = address !== null && isLocalUrl(address) && isDomain(answers.serverName);
     const next = (): void => {
         setAsked(true);
         if (address && !local) onDone({ address });
@@ -80,7 +81,8 @@ export function AddressStep({ code, suggestions, answers, error, onDone, ...fram
 function suggestedAddresses(addresses: string[], serverName: string): string[] {
     const offered = addresses.filter((one) => !isLocalUrl(one));
     const [first] = offered;
-    if (!first || !isDomain(serverName)) return offered;
+    if (!isDomain(serverName)) return isLocalUrl(location.origin) ? [location.origin, ...offered] : offered;
+    if (!first) return offered;
     const named = new URL(first);
     named.hostname = serverName;
     return [...offered, named.origin];

@@ -1,4 +1,4 @@
-/** Creates the first administrator. */
+/** Creates the first administrator, and asks whether they send alerts. */
 import { useState } from "react";
 import { Field } from "../../design/Field.tsx";
 import type { TranslationKey } from "../../i18n/i18n.ts";
@@ -13,6 +13,7 @@ export function AdministratorStep({ suggestions, answers, error, onDone, ...fram
     const [name, setName] = useState(answers.administrator.name);
     const [password, setPassword] = useState(answers.administrator.password);
     const [again, setAgain] = useState(answers.administrator.password);
+    const [sendsAlerts, setSendsAlerts] = useState(answers.sendsAlerts);
     const [fault, setFault] = useState<TranslationKey | null>(error);
     const shown = fault ?? error;
     const next = (): void => {
@@ -26,7 +27,7 @@ export function AdministratorStep({ suggestions, answers, error, onDone, ...fram
                     ? "signin.passwordsDiffer"
                     : null;
         setFault(found);
-        if (user !== null && found === null) onDone({ administrator: { name: user, password } });
+        if (user !== null && found === null) onDone({ administrator: { name: user, password }, sendsAlerts });
     };
     const at = (key: TranslationKey): string | null => (shown === key ? t(key) : null);
     const other =
@@ -68,6 +69,18 @@ export function AdministratorStep({ suggestions, answers, error, onDone, ...fram
                 onChange={(event) => setAgain(event.target.value)}
                 error={at("signin.passwordsDiffer")}
             />
+            <label className="row check">
+                <input
+                    type="checkbox"
+                    name="sendsAlerts"
+                    checked={sendsAlerts}
+                    onChange={(event) => setSendsAlerts(event.target.checked)}
+                />
+                <span>
+                    {t("setup.sendAlerts")}
+                    <span className="hint">{t("setup.sendAlertsHint")}</span>
+                </span>
+            </label>
         </StepFrame>
     );
 }

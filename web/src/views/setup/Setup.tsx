@@ -11,7 +11,7 @@ import {
 import { Button } from "../../design/Button.tsx";
 import { Field } from "../../design/Field.tsx";
 import type { TranslationKey } from "../../i18n/i18n.ts";
-import { useTranslation } from "../useTranslation.ts";
+import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { AddressStep } from "./AddressStep.tsx";
 import { AdministratorStep } from "./AdministratorStep.tsx";
 import { CertificateStep } from "./CertificateStep.tsx";
@@ -43,6 +43,7 @@ const EMPTY: Answers = {
     certificate: null,
     acme: false,
     administrator: { name: "", password: "" },
+    sendsAlerts: true,
 };
 
 function refusalOf(error: unknown): [Step | null, TranslationKey] {
@@ -109,6 +110,7 @@ function Questions({ code, suggestions }: { code: string; suggestions: Suggestio
     const steps = (Object.keys(STEPS) as Step[]).filter(
         (one) => !(one === "certificate" && suggestions.ownCertificate),
     );
+    const language = useLanguage();
     const [step, setStep] = useState<Step>("name");
     const [answers, setAnswers] = useState(EMPTY);
     const [error, setError] = useState<TranslationKey | null>(null);
@@ -125,7 +127,7 @@ function Questions({ code, suggestions }: { code: string; suggestions: Suggestio
     const finish = async (all: Answers): Promise<void> => {
         setBusy(true);
         try {
-            setFinished(await finishSetup(code, all));
+            setFinished(await finishSetup(code, all, language));
         } catch (thrown) {
             const [wrong, message] = refusalOf(thrown);
             if (wrong) setStep(wrong);

@@ -13,7 +13,7 @@ const PAGE: usize = 500;
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     let summary = "Sets the roles of a person. For administrators. A second person has to confirm the permission to send \
-                   critical alerts, and roles that administrators give themselves.";
+                   critical alerts, and roles that administrators give themselves, unless there is only one administrator and no other officer.";
     api.on_request(Method::GET, "/roles", ("roles.listRoles", "Lists the people who have roles."), list)
         .on_request(Method::PUT, "/roles/{user_id}", ("roles.setRoles", summary), set)
         .on_request(

@@ -56,6 +56,8 @@ export const AUDIT_LABELS: Record<string, TranslationKey> = {
     "directory.add_token": "adminDirectory.auditAddToken",
     "directory.revoke_token": "adminDirectory.auditRevokeToken",
     "alerts.raise": "audit.alertsRaise",
+    "alerts.test_everybody": "audit.alertsTestEverybody",
+    "alerts.schedule_tests": "audit.alertsScheduleTests",
     "alerts.escalate": "audit.alertsEscalate",
     "alerts.end": "audit.alertsEnd",
     "alerts.withdraw": "audit.alertsWithdraw",

@@ -22,6 +22,7 @@ import { StatusSummary } from "../parts/StatusSummary.tsx";
 import { Table } from "../parts/Table.tsx";
 import { useAdminResource } from "../parts/useAdminApi.ts";
 import { RehearsalCalendar } from "./RehearsalCalendar.tsx";
+import { StartBackups } from "./StartBackups.tsx";
 import "./continuityPage.css";
 
 const REFRESH_MS = 3000;
@@ -57,7 +58,7 @@ export function ContinuityPage() {
                     step={<Button onClick={() => setUnmuting(true)}>{t("adminContinuity.unmute")}</Button>}
                 />
             )}
-            {value && !value.muted_restore_ms && <Summary status={value} />}
+            {value && !value.muted_restore_ms && <Summary status={value} onStart={() => void load()} />}
             {value && !value.plan && <Instructions />}
             {value?.plan && (
                 <div className="backup-cards">
@@ -85,11 +86,18 @@ export function ContinuityPage() {
     );
 }
 
-function Summary({ status }: { status: BackupStatus }) {
+function Summary({ status, onStart }: { status: BackupStatus; onStart: () => void }) {
     const t = useTranslation();
     const language = useLanguage();
     if (!status.plan)
-        return <StatusSummary tone="calm" title={t("adminContinuity.off")} text={t("adminContinuity.offText")} />;
+        return (
+            <StatusSummary
+                tone="calm"
+                title={t("adminContinuity.off")}
+                text={t("adminContinuity.offText")}
+                step={<StartBackups onDone={onStart} />}
+            />
+        );
     if (status.paused)
         return (
             <StatusSummary tone="urgent" title={t("adminContinuity.paused")} text={t("adminContinuity.pausedText")} />
@@ -120,7 +128,7 @@ function Instructions() {
     ] as const;
     return (
         <section className="card backup-card">
-            <h2>{t("adminContinuity.setUp")}</h2>
+            <h2>{t("adminReadiness.otherWay")}</h2>
             <ol>
                 {steps.map(([text, command]) => (
                     <li key={text}>

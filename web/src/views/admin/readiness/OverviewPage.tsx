@@ -1,0 +1,128 @@
+/** "Are we ready?": whether an alert would reach the people, and whether the server would survive a failure. */
+import { ChevronRight } from "lucide-react";
+import { fetchBackupStatus } from "../../../client/admin/backups.ts";
+import { auditName } from "../../../model/admin/audit.ts";
+import { formatBytes, formatCount, formatDateTime } from "../../../model/admin/format.ts";
+import { isDiskNearlyFull } from "../../../model/admin/serverHealth.ts";
+import { useInboxStore } from "../../alerts/useAlerts.ts";
+import { useClient } from "../../ClientContext.ts";
+import { ErrorLine } from "../../ErrorLine.tsx";
+import { errorMessage } from "../../errorMessage.ts";
+import { Link } from "../../Link.tsx";
+import { useLanguage, useTranslation } from "../../useTranslation.ts";
+import { AUDIT_LABELS } from "../audit/auditLabels.ts";
+import { UnreadableMessages } from "../operation/UnreadableMessages.tsx";
+import { UpgradeSummary } from "../operation/UpgradeSummary.tsx";
+import { Skeleton } from "../parts/List.tsx";
+import { Page } from "../parts/PageLayout.tsx";
+import { StatusSummary } from "../parts/StatusSummary.tsx";
+import { useAdminResource } from "../parts/useAdminApi.ts";
+import { alertLines } from "./alertLines.tsx";
+import { Line } from "./Line.tsx";
+import { serverLines } from "./serverLines.tsx";
+import { TestAlerts } from "./TestAlerts.tsx";
+import "./readiness.css";
+
+const REFRESH_MS = 10_000;
+
+export function OverviewPage() {
+    const t = useTranslation();
+    const language = useLanguage();
+    const client = useClient();
+    const { api } = useInboxStore();
+    const {
+        value: seen,
+        failure,
+        load,
+    } = useAdminResource(
+        "",
+        async (admin) => {
+            const [readiness, backups, nodes, storage, reports, settings, acts] = await Promise.all([
+                api.readiness(),
+                fetchBackupStatus(client),
+                admin.nodes(),
+                admin.call("get", "/storage"),
+                admin.call("get", "/reports", { query: { limit: 20 } }),
+                admin.call("get", "/settings"),
+                admin.call("get", "/audit", { query: { limit: 5 } }),
+            ]);
+            return { readiness, backups, nodes, storage, settings, reports, acts: acts.entries };
+        },
+        REFRESH_MS,
+    );
+    if (!seen) {
+        return (
+            <Page title={t("adminReadiness.title")} state={t("adminReadiness.about")}>
+                {failure ? <ErrorLine error={errorMessage(failure)} /> : <Skeleton />}
+            </Page>
+        );
+    }
+    const { readiness, nodes, storage, acts } = seen;
+    const reload = (): void => void load();
+    const lines = [...alertLines(readiness, t, language, reload), ...serverLines(seen, t, language, reload)];
+    const count = lines.filter(({ state }) => state === "gap").length;
+    const [reports, tight] = [seen.reports.entries, isDiskNearlyFull(storage)];
+    const free = storage.free_bytes === null ? null : formatBytes(storage.free_bytes, language);
+    const open = seen.reports.next === null ? formatCount(reports.length, language) : `${reports.length}+`;
+    return (
+        <Page title={t("adminReadiness.title")} state={t("adminReadiness.about")}>
+            {failure ? (
+                <ErrorLine error={errorMessage(failure)} />
+            ) : count > 0 ? (
+                <StatusSummary
+                    tone="urgent"
+                    title={t("adminReadiness.notReady")}
+                    text={t("adminReadiness.notReadyText", { count })}
+                />
+            ) : (
+                <StatusSummary tone="ok" title={t("adminReadiness.ready")} text={t("adminReadiness.readyText")} />
+            )}
+            <UpgradeSummary />
+            <ul className="card readiness">
+                {lines.map((line) => (
+                    <Line key={line.id} {...line} />
+                ))}
+            </ul>
+            <TestAlerts found={readiness} reload={reload} />
+            <div className="figures">
+                <Figure section="nodes" name={t("admin.nodes")} figure={formatCount(nodes.length, language)} />
+                <Figure section="storage" name={t("adminNodes.freeSpace")} figure={free ?? "—"} warn={tight} />
+                <Figure
+                    section="media"
+                    name={t("adminNodes.filesSize")}
+                    figure={formatBytes(storage.media_bytes, language)}
+                />
+                <Figure section="reports" name={t("adminNodes.openReports")} figure={open} warn={reports.length > 0} />
+            </div>
+            <UnreadableMessages />
+            <section className="card recent">
+                <h2>{t("adminNodes.recent")}</h2>
+                <ul>
+                    {acts.map((entry) => {
+                        const words = AUDIT_LABELS[auditName(entry)];
+                        return (
+                            <li key={entry.entry} className="row">
+                                <span className="grow">
+                                    <b>{words ? t(words) : entry.action}</b>{" "}
+                                    {entry.target && <bdi className="dim">{entry.target}</bdi>}
+                                </span>
+                                <time className="sm dim nowrap">{formatDateTime(entry.at_ms, language)}</time>
+                            </li>
+                        );
+                    })}
+                </ul>
+                <Link to={{ page: "admin", section: "audit" }}>{t("adminNodes.wholeLog")}</Link>
+            </section>
+        </Page>
+    );
+}
+
+function Figure({ section, name, figure, warn }: { section: string; name: string; figure: string; warn?: boolean }) {
+    return (
+        <Link to={{ page: "admin", section }} className="card figure">
+            <span className="sm muted">{name}</span>
+            <b className={warn ? "ct urgent" : undefined}>{figure}</b>
+            <ChevronRight className="i s" aria-hidden="true" />
+        </Link>
+    );
+}

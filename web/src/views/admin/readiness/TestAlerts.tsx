@@ -1,0 +1,117 @@
+/** Sends and schedules test alerts, and lists who has not answered the last one. */
+import { useState } from "react";
+import type { Schemas } from "../../../client/alerts/api.ts";
+import { Button } from "../../../design/Button.tsx";
+import { Field } from "../../../design/Field.tsx";
+import { formatCount, formatDateTime } from "../../../model/admin/format.ts";
+import { useInboxStore } from "../../alerts/useAlerts.ts";
+import { ErrorLine } from "../../ErrorLine.tsx";
+import { useAsyncAction } from "../../useAsyncAction.ts";
+import { useLanguage, useTranslation } from "../../useTranslation.ts";
+import { ActionDialog } from "../parts/ActionDialog.tsx";
+
+const DAY_MS = 86_400_000;
+
+/** The value of a date and time field, for ten o'clock some days from now. */
+function tenOClockIn(days: number): string {
+    const day = new Date(Date.now() + days * DAY_MS);
+    return `${new Date(day.getTime() - day.getTimezoneOffset() * 60_000).toISOString().slice(0, 10)}T10:00`;
+}
+
+export function SendTest({ isPrimary, onDone }: { isPrimary?: boolean; onDone: () => void }) {
+    const t = useTranslation();
+    const { api } = useInboxStore();
+    const [isOpen, setOpen] = useState(false);
+    return (
+        <>
+            <Button variant={isPrimary ? "primary" : "default"} size="small" onClick={() => setOpen(true)}>
+                {t("adminReadiness.sendTest")}
+            </Button>
+            {isOpen && (
+                <ActionDialog
+                    title={t("adminReadiness.sendTest")}
+                    effect={t("adminReadiness.sendTestEffect")}
+                    confirmLabel={t("adminReadiness.send")}
+                    doneMessage={t("adminReadiness.testSent")}
+                    asksReason={false}
+                    run={api.sendTest}
+                    onDone={onDone}
+                    onClose={() => setOpen(false)}
+                />
+            )}
+        </>
+    );
+}
+
+function ScheduleDialog({ onDone, onClose }: { onDone: () => void; onClose: () => void }) {
+    const t = useTranslation();
+    const { api } = useInboxStore();
+    const [first, setFirst] = useState(() => tenOClockIn(7));
+    return (
+        <ActionDialog
+            title={t("adminReadiness.schedule")}
+            effect={`${t("adminReadiness.sendTestEffect")} ${t("adminReadiness.scheduleEffect")}`}
+            confirmLabel={t("adminReadiness.scheduleButton")}
+            doneMessage={t("adminReadiness.scheduled")}
+            asksReason={false}
+            run={() => api.scheduleTests(new Date(first).getTime())}
+            onDone={onDone}
+            onClose={onClose}
+        >
+            <Field
+                label={t("adminReadiness.firstTest")}
+                name="first"
+                type="datetime-local"
+                required
+                max={tenOClockIn(50)}
+                value={first}
+                onChange={(event) => setFirst(event.target.value)}
+            />
+        </ActionDialog>
+    );
+}
+
+export function TestAlerts({ found, reload }: { found: Schemas["Readiness"]; reload: () => void }) {
+    const t = useTranslation();
+    const language = useLanguage();
+    const { api } = useInboxStore();
+    const action = useAsyncAction();
+    const [isScheduling, setScheduling] = useState(false);
+    const { last_test: test, next_test_at: next } = found;
+    const stop = (): void => void action.run(() => api.scheduleTests(null)).then(reload);
+    return (
+        <section className="card test-alerts">
+            <h2>{t("adminReadiness.tests")}</h2>
+            <p className="sm muted">
+                {next
+                    ? t("adminReadiness.nextTest", { time: formatDateTime(next, language) })
+                    : t("adminReadiness.noSchedule")}
+            </p>
+            <div className="row">
+                {test && <SendTest onDone={reload} />}
+                <Button size="small" onClick={next ? stop : () => setScheduling(true)}>
+                    {t(next ? "adminReadiness.stopSchedule" : "adminReadiness.schedule")}
+                </Button>
+            </div>
+            <ErrorLine error={action.error} />
+            {test && test.silent.length > 0 && (
+                <details open={!test.open}>
+                    <summary>
+                        {t("adminReadiness.silent", { count: formatCount(found.people - test.answered, language) })}
+                    </summary>
+                    <ul>
+                        {test.silent.map((person) => (
+                            <li key={person.user_id}>
+                                <bdi title={person.user_id}>{person.name}</bdi>{" "}
+                                {person.dropped_out && (
+                                    <span className="tag urgent">{t("adminReadiness.droppedOut")}</span>
+                                )}
+                            </li>
+                        ))}
+                    </ul>
+                </details>
+            )}
+            {isScheduling && <ScheduleDialog onDone={reload} onClose={() => setScheduling(false)} />}
+        </section>
+    );
+}

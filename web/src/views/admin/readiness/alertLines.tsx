@@ -1,0 +1,125 @@
+/** The lines about people, senders and tests. */
+import type { AlertsApi, Schemas } from "../../../client/alerts/api.ts";
+import { Button } from "../../../design/Button.tsx";
+import type { Language, Translate, TranslationKey } from "../../../i18n/i18n.ts";
+import { formatCount, formatDateTime } from "../../../model/admin/format.ts";
+import { useInboxStore } from "../../alerts/useAlerts.ts";
+import { useClient } from "../../ClientContext.ts";
+import { ErrorLine } from "../../ErrorLine.tsx";
+import { useAsyncAction } from "../../useAsyncAction.ts";
+import { useTranslation } from "../../useTranslation.ts";
+import { StepLink, type LineProps } from "./Line.tsx";
+import { SendTest } from "./TestAlerts.tsx";
+
+export type Readiness = Schemas["Readiness"];
+
+const NAMES_MAX = 3;
+const ALL_ROLES = {
+    sender: "critical",
+    templates: [],
+    officer: true,
+    planner: true,
+    auditor: false,
+} satisfies Schemas["Roles"];
+
+export function alertLines(found: Readiness, t: Translate, language: Language, reload: () => void): LineProps[] {
+    const has = (gap: Schemas["Gap"]): boolean => found.gaps.includes(gap);
+    const state = (...gaps: Schemas["Gap"][]): LineProps["state"] => (gaps.some(has) ? "gap" : "ready");
+    const share = (count: number) => ({
+        count: formatCount(count, language),
+        people: formatCount(found.people, language),
+    });
+    const { senders, last_test: test } = found;
+    const more = senders.length > NAMES_MAX ? ` + ${senders.length - NAMES_MAX}` : "";
+    const names =
+        senders
+            .slice(0, NAMES_MAX)
+            .map(({ name }) => name)
+            .join(", ") + more;
+    const testText = test?.open ? "adminReadiness.testOpen" : "adminReadiness.testText";
+    return [
+        has("people")
+            ? {
+                  id: "people",
+                  state: "gap",
+                  title: t("adminReadiness.alone"),
+                  text: t("adminReadiness.aloneText"),
+                  step: <StepLink to={{ page: "admin", section: "import" }} label="adminReadiness.import" />,
+              }
+            : {
+                  id: "people",
+                  state: state("signed_in"),
+                  title: t("adminReadiness.signedIn", share(found.signed_in)),
+                  text: t("adminReadiness.signedInText"),
+                  step: <StepLink to={{ page: "admin", section: "invitations" }} label="adminNodes.stepInvite" />,
+              },
+        {
+            id: "ringing",
+            state: state("ringing"),
+            title: t("adminReadiness.ringing", share(found.ringing)),
+            text: t("adminReadiness.ringingText"),
+            step: <StepLink to={{ page: "admin", section: "unreachable" }} label="adminReadiness.seeWho" />,
+        },
+        {
+            id: "senders",
+            state: state("senders"),
+            title: names ? t("adminReadiness.senders", { names }) : t("adminReadiness.noSenders"),
+            text: t(found.sole_administrator ? "adminReadiness.soleAdministrator" : "adminReadiness.twoPeople"),
+            step: found.sole_administrator ? (
+                <StepButton
+                    label="adminReadiness.letMeSend"
+                    run={(api, me) => api.setRoles(me, ALL_ROLES)}
+                    onDone={reload}
+                />
+            ) : (
+                <StepLink to={{ page: "alerts", section: "roles" }} label="adminReadiness.chooseSenders" />
+            ),
+        },
+        {
+            id: "templates",
+            state: state("templates"),
+            title: t("adminReadiness.templates", { count: formatCount(found.templates, language) }),
+            text: t("adminReadiness.templatesText"),
+            step: (
+                <StepButton
+                    label="adminReadiness.addTemplates"
+                    run={(api) => api.addStandardTemplates(language)}
+                    onDone={reload}
+                />
+            ),
+        },
+        {
+            id: "test",
+            state: state("test_due", "test_answers"),
+            title: test
+                ? t("adminReadiness.test", { ...share(test.answered), time: formatDateTime(test.sent_at, language) })
+                : t("adminReadiness.noTest"),
+            text: t(has("test_due") ? "adminReadiness.testDue" : testText),
+            step: !test?.open && <SendTest isPrimary onDone={reload} />,
+        },
+    ];
+}
+
+interface StepButtonProps {
+    label: TranslationKey;
+    run: (api: AlertsApi, me: string) => Promise<unknown>;
+    onDone: () => void;
+}
+
+function StepButton({ label, run, onDone }: StepButtonProps) {
+    const t = useTranslation();
+    const { session } = useClient();
+    const inbox = useInboxStore();
+    const action = useAsyncAction();
+    const press = async (): Promise<void> => {
+        if (await action.run(() => run(inbox.api, session.userId).then(() => inbox.refresh()))) onDone();
+    };
+    return (
+        <div>
+            <Button variant="primary" size="small" busy={action.busy} onClick={() => void press()}>
+                {t(label)}
+            </Button>
+            <ErrorLine error={action.error} />
+        </div>
+    );
+}
