@@ -12,6 +12,13 @@ export const PATIENCE_MS = Number(process.env.E2E_PATIENCE_MS ?? 30_000);
 /** The access token of each page. */
 const tokens = new WeakMap();
 
+const loggedErrors = new WeakMap();
+/** A server that ignores this parameter answers 404 for what does not exist yet. */
+const EXPECTED_ERRORS = /status of 404 .*\?io\.alphorn\.optional=true$/;
+
+/** The errors in the console of a page. */
+export const consoleErrors = (page) => loggedErrors.get(page).filter((line) => !EXPECTED_ERRORS.test(line));
+
 /** The server: ALPHORN_BIN, otherwise the most recent build. */
 export function program() {
     const target = process.env.CARGO_TARGET_DIR ?? join(root, "../target");
@@ -361,12 +368,15 @@ export class Browser {
         // Scripts that have to run before the client.
         await prepare?.(context);
         const page = await context.newPage();
+        const errors = [];
+        loggedErrors.set(page, errors);
         // Tests fail if the page violates its policy, throws an error, or sends requests to other servers.
         page.on("pageerror", (error) => this.faults.push(`thrown: ${error.stack ?? error.message}`));
         page.on("console", (message) => {
+            if (message.type() === "error") errors.push(`${message.text()} ${message.location().url}`);
             if (/Content Security Policy/.test(message.text())) this.faults.push(message.text());
             if (process.env.E2E_CONSOLE && (message.type() === "error" || message.type() === "warning"))
-                console.log("  console:", message.text().slice(0, 400));
+                console.log("  console:", message.text().slice(0, 400), message.location().url);
         });
         page.on("request", (request) => {
             const { hostname, protocol } = new URL(request.url());

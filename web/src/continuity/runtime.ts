@@ -1,5 +1,7 @@
 /** Clock, randomness and network of the continuity layer, so that tests can replace them. */
 
+import { fetchOptional } from "./optionalResources.ts";
+
 export interface Runtime {
     /** The clock of the device, in milliseconds. It may jump. */
     now(): number;
@@ -19,7 +21,7 @@ export function browserRuntime(): Runtime {
         random: () => Math.random(),
         // Without the HTTP cache for other nodes: signing out only clears the data of this origin.
         fetch: (input, init) =>
-            globalThis.fetch(
+            fetchOptional(
                 input,
                 new URL(input, location.href).origin === location.origin ? init : { cache: "no-store", ...init },
             ),

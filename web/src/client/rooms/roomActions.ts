@@ -4,7 +4,7 @@ import { WritableStore } from "../../model/store.ts";
 import type { Person } from "../../model/timeline.ts";
 import { personOf } from "../timeline/eventToItem.ts";
 import { Failure, isRemoteFailure, toFailure } from "../failures.ts";
-import { networkFetch } from "../network.ts";
+import { request } from "../request.ts";
 import { siteOf } from "../../model/sites.ts";
 import type { Sites } from "../sites.ts";
 
@@ -119,12 +119,10 @@ export class RoomActions {
 
     /** This only controls whether the entry is shown: the server checks every request. */
     async checkAdministrator(): Promise<void> {
-        const answer = await networkFetch(`${this.client.baseUrl}/_alphorn/admin/v1/people?limit=1`, {
-            headers: { Authorization: `Bearer ${this.client.getAccessToken()}` },
-        }).catch(() => null);
-        if (answer?.ok) this.isAdministrator.set(true);
-        // Only a definite response counts. A failed connection says nothing.
-        else if (answer?.status === 403 || answer?.status === 404) this.isAdministrator.set(false);
+        type Answer = { capabilities?: Record<string, unknown> };
+        const answer = await request<Answer>(this.client, "GET", "/capabilities").catch(() => null);
+        // Only administrators have this capability. A failed connection says nothing.
+        if (answer?.capabilities) this.isAdministrator.set("m.account_moderation" in answer.capabilities);
     }
 
     #directRooms(): Record<string, string[]> {
