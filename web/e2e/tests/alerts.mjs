@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { json } from "node:stream/consumers";
-import { signIn, until } from "../harness.mjs";
-import { look } from "../look.mjs";
+import { consoleErrors, signIn, until } from "../harness.mjs";
+import { look, lookAtBothWidths } from "../look.mjs";
 
 const PHONE = { width: 360, height: 740 };
 const DESKTOP = { width: 1366, height: 768 };
@@ -127,6 +127,24 @@ async function answerUrgent(api, phone) {
     assert.deepEqual((await api("GET", `/../../v1/alerts/${id}`)).answer_counts, [0, 1]);
 }
 
+/** The sender's own alert leaves her screen free, unless it is a test for her alone. */
+async function sendToSelf(api, desk, sender) {
+    const steps = [{ audience: [{ kind: "person", id: sender.id }], wait_seconds: 600 }];
+    const plan = { title: "Smoke", severity: "critical", answers: ["I am safe"], steps, lifetime_seconds: 3_600 };
+    await api("POST", "/../../v1/alerts", { transaction_id: "own", plan });
+    await open(desk, "Chats");
+    await desk.getByRole("region", { name: "Smoke" }).waitFor();
+    await open(desk, "Alerts");
+    await open(desk, "Smoke");
+    const own = desk.getByRole("group", { name: "Your own answer is missing" });
+    await own.waitFor();
+    await lookAtBothWidths(desk, "alerts-own");
+    await button(own, "I am safe").click();
+    await figure(desk, "answered", 1);
+    await api("POST", "/../../v1/alerts", { transaction_id: "test", plan, only_me: true });
+    await desk.getByRole("alertdialog", { name: "DRILL Smoke" }).waitFor();
+}
+
 async function scene({ server, browser }) {
     const texts = await smsGateway(server);
     const { mirjam, anna } = await prepare(server);
@@ -150,16 +168,29 @@ async function scene({ server, browser }) {
     await phone.waitForSelector("[data-digit]:enabled");
     await look(phone, "alerts-critical");
 
+    // A dialog that opens below the alert does not hide it from screen readers.
+    await phone.locator('button[aria-label="Neuer Chat"]').dispatchEvent("click");
+    await phone.waitForSelector('#root [aria-hidden="true"][data-base-ui-inert], #root[aria-hidden="true"]', {
+        state: "attached",
+    });
+    assert.equal(await phone.getByRole("alertdialog").count(), 1);
+
     // Somebody who goes on typing a message neither answers nor dismisses the alert.
     await phone.keyboard.type("bed 32\n");
     await phone.keyboard.press("Escape");
     await answerByLink(await phone.context().newPage(), texts);
     await figure(desk, "answered", 1);
     await figure(desk, "no_answer", 1);
-    await look(desk, "alerts-board");
+    // The board starts with those who are missing, whether they were reached or not.
+    for (const name of ["Cleo Dubuis", "Anna Meier"])
+        await desk.waitForSelector(`.al-recipients tr:has-text("${name}")`);
+    const topOf = async (selector) => (await desk.locator(selector).boundingBox()).y;
+    assert.ok((await topOf(".al-recipients")) < (await topOf(".al-figures")));
+    await lookAtBothWidths(desk, "alerts-board");
     await phone.waitForTimeout(1_000);
     await phone.keyboard.type("1\n");
     await until("silence", () => phone.evaluate(() => !globalThis.sounding()));
+    await button(phone.getByRole("dialog"), "Schliessen").click();
     await button(desk.locator('tr:has-text("Cleo Dubuis")'), "Enter answer").click();
     await desk.getByLabel("How do you know?").fill("by phone");
     await button(desk, "Save").click();
@@ -190,7 +221,12 @@ async function scene({ server, browser }) {
     await open(desk, "Wall display");
     await figure(desk, "answered", 3);
     await look(desk, "alerts-wall");
-    await answerUrgent(await server.admin(mirjam), phone);
+    const api = await server.admin(mirjam);
+    await answerUrgent(api, phone);
+    await open(desk, "Close");
+    await desk.getByRole("link", { name: "Past alerts" }).waitFor();
+    assert.equal(await desk.getByRole("link", { name: "Failover drills" }).count(), 0);
+    await sendToSelf(api, desk, mirjam);
 
     // The chat of the alert service does not call critical alerts urgent, and nobody would pick up a call there.
     await phone.getByRole("link", { name: /Lift 2/ }).click();
@@ -198,6 +234,7 @@ async function scene({ server, browser }) {
     await look(phone, "alerts-chat");
     assert.equal(await phone.locator(".msg").getByText("Dringend", { exact: true }).count(), 0);
     assert.equal(await phone.getByRole("button", { name: "Anrufen" }).count(), 0);
+    assert.deepEqual([...consoleErrors(desk), ...consoleErrors(phone)], []);
 }
 
 export const tests = {

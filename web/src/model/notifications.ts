@@ -2,8 +2,8 @@
 import type { Preview } from "./roomSummary.ts";
 
 export interface IncomingMessage {
-    /** For a message of the alert service: its first line, and whether it is the alert itself. */
-    alert?: { headline: string; asks: boolean } | undefined;
+    /** For a message of the alert service: the alert's id, the first line, and whether it is the alert itself. */
+    alert?: { id?: string; headline: string; asks: boolean } | undefined;
     roomId: string;
     roomName: string;
     eventId: string;

@@ -13,8 +13,9 @@ const RECENT_MS = 10 * 60 * 1000;
 const SEEN_IDS_MAX = 500;
 
 function alertOf(event: MatrixEvent): IncomingMessage["alert"] {
-    const content = event.getContent<{ body?: string; "io.alphorn.alert"?: { notice?: string } }>();
-    return { headline: content.body?.split("\n")[0] ?? "", asks: content["io.alphorn.alert"]?.notice === "alert" };
+    const content = event.getContent<{ body?: string; "io.alphorn.alert"?: { id?: string; notice?: string } }>();
+    const { id, notice } = content["io.alphorn.alert"] ?? {};
+    return { id, headline: content.body?.split("\n")[0] ?? "", asks: notice === "alert" };
 }
 
 export class IncomingMessages {

@@ -1,6 +1,6 @@
 /**
  * Critical alerts fill the window, above everything else and regardless of quiet hours, until they are answered.
- * Urgent ones are a card above the page, and so are withdrawals.
+ * Urgent ones are a card above the page, and so are withdrawals and the user's own critical alerts.
  */
 import { VolumeX } from "lucide-react";
 import { useEffect, useRef, useState, type KeyboardEvent } from "react";
@@ -15,6 +15,7 @@ import { router } from "../router.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { AlertHead, SentBy } from "./AlertCard.tsx";
 import { alertBadge } from "./alertBadge.ts";
+import { useMayTakeOver } from "./ownAlerts.ts";
 import { startSiren } from "./siren.ts";
 import { useInboxStore, useInbox, useAlertAction, useSeen } from "./useAlerts.ts";
 import { usePollingInOutage } from "./useOutage.ts";
@@ -37,8 +38,10 @@ export default function AlertLayer() {
     const [postponed, setPostponed] = useState<readonly string[]>([]);
     const [silenced, setSilenced] = useState<readonly string[]>([]);
     const withdrawal = useWithdrawal();
-    const critical = waiting
-        .filter((entry) => entry.alert.severity === "critical" && !postponed.includes(roundOf(entry)))
+    const mayTakeOver = useMayTakeOver(waiting);
+    const due = waiting.filter((entry) => !postponed.includes(roundOf(entry)));
+    const critical = due
+        .filter((entry) => entry.alert.severity === "critical" && mayTakeOver(entry))
         .sort((one, other) => Number(one.alert.drill) - Number(other.alert.drill));
     const audible = critical.find((entry) => !silenced.includes(roundOf(entry)));
     const drill = audible?.alert.drill;
@@ -46,9 +49,8 @@ export default function AlertLayer() {
     useEffect(() => alertBadge.set(waiting.length), [waiting.length]);
     const [first] = critical;
     if (!first) {
-        const urgent = waiting.find(
-            (entry) => entry.alert.severity === "urgent" && !postponed.includes(roundOf(entry)),
-        );
+        const cards = due.filter((entry) => entry.alert.severity !== "information");
+        const urgent = cards.find(mayTakeOver) ?? cards[0];
         // The pages of alerts lead to the inbox, and must stay free for those who send and manage.
         if (route.page === "alerts") return null;
         if (!urgent)
@@ -138,6 +140,8 @@ function FullScreenAlert({ entry, count, onSilence, onPostpone }: Props) {
             ref={dialog}
             className="al-full"
             role="alertdialog"
+            // A dialog that opens below hides everything else from screen readers, except what has this attribute.
+            aria-live="off"
             aria-label={alert.drill ? `${t("alerts.drillMark")} ${alert.title}` : alert.title}
             onClose={(event) => event.currentTarget.showModal()}
             onKeyDown={chooseByDigit}

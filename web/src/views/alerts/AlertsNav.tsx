@@ -17,8 +17,11 @@ import {
 } from "lucide-react";
 import type { Schemas } from "../../client/alerts/api.ts";
 import { needsAnswer } from "../../client/alerts/inbox.ts";
+import { fetchDrillStatus } from "../../client/drills/drills.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
+import { useClient } from "../ClientContext.ts";
 import { Link } from "../Link.tsx";
+import { useConnectionStatus } from "../shell/connection.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { AlertLink } from "./AlertLink.tsx";
 import { useResource } from "./useAlerts.ts";
@@ -29,6 +32,9 @@ export function AlertsNav({ inbox, section, item }: { inbox: Schemas["Inbox"]; s
     const t = useTranslation();
     const { sender, officer, auditor, planner } = inbox.roles;
     const hasBoards = sender !== null || officer || auditor;
+    const isCluster = useConnectionStatus().nodes.length > 1;
+    const isPlanned = useHasDrillPlan(inbox.can_see_setup && !isCluster);
+    const hasDrills = isPlanned || (isCluster && (hasBoards || inbox.can_see_setup));
     const waiting = inbox.entries.filter(needsAnswer).length;
     const link = (to: string, label: TranslationKey, Icon: LucideIcon, badge = 0) => (
         <Link to={{ page: "alerts", section: to }} aria-current={to === section ? "page" : undefined}>
@@ -61,10 +67,17 @@ export function AlertsNav({ inbox, section, item }: { inbox: Schemas["Inbox"]; s
                 {inbox.can_see_setup && link("roles", "alerts.roles", Users)}
                 {inbox.can_see_setup && link("channels", "alerts.channels", RadioTower)}
                 {inbox.can_see_setup && link("integrations", "alerts.integrations", Plug)}
-                {(hasBoards || inbox.can_see_setup) && link("drills", "alerts.failoverDrills", ServerCrash)}
+                {hasDrills && link("drills", "alerts.failoverDrills", ServerCrash)}
             </div>
         </nav>
     );
+}
+
+/** Behind a load balancer, a cluster can look like a single server. Its drills still need approvals. */
+function useHasDrillPlan(shouldAsk: boolean): boolean {
+    const client = useClient();
+    const load = async () => shouldAsk && (await fetchDrillStatus(client)).plan.slot !== null;
+    return useResource(`drill plan ${shouldAsk}`, load).value === true;
 }
 
 function OpenAlerts({ current }: { current?: string }) {

@@ -7,6 +7,7 @@ import { needsAnswer } from "../../client/alerts/inbox.ts";
 import { Button } from "../../design/Button.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { AlertHead, SentBy } from "./AlertCard.tsx";
+import { useMayTakeOver } from "./ownAlerts.ts";
 import { startSiren } from "./siren.ts";
 import { useInbox } from "./useAlerts.ts";
 import { usePollingInOutage } from "./useOutage.ts";
@@ -20,8 +21,10 @@ export default function LockedAlerts() {
     const inbox = useInbox();
     usePollingInOutage();
     const [dismissed, setDismissed] = useState<readonly string[]>([]);
-    const [entry] = (inbox?.entries ?? [])
-        .filter((one) => needsAnswer(one) && ["critical", "urgent"].includes(one.alert.severity))
+    const waiting = inbox?.entries.filter(needsAnswer) ?? [];
+    const mayTakeOver = useMayTakeOver(waiting);
+    const [entry] = waiting
+        .filter((one) => mayTakeOver(one) && ["critical", "urgent"].includes(one.alert.severity))
         .filter((one) => !dismissed.includes(roundOf(one)))
         .sort((one, other) => rankOf(one) - rankOf(other));
     if (!entry) return null;
@@ -45,7 +48,15 @@ function LockedAlert({
         dialog.current?.querySelector("h2")?.focus();
     }, []);
     return (
-        <dialog ref={dialog} className="al-full" role="alertdialog" aria-label={alert.title} onClose={onDismiss}>
+        <dialog
+            ref={dialog}
+            className="al-full"
+            role="alertdialog"
+            // As in AlertLayer.tsx.
+            aria-live="off"
+            aria-label={alert.title}
+            onClose={onDismiss}
+        >
             <AlertHead of={alert}>
                 <SentBy alert={alert} deputyOf={deputyOf} />
             </AlertHead>

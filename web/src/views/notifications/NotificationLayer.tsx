@@ -31,6 +31,9 @@ function useIncomingMessages(): void {
             client.incomingMessages.listen((one) => {
                 const route = router.getSnapshot();
                 const focused = document.visibilityState === "visible" && document.hasFocus();
+                const isOnBoard = route.page === "alerts" && route.section === "board" && route.item === one.alert?.id;
+                // The board shows the alert and its answers, and must not be covered.
+                if (focused && isOnBoard && one.alert?.asks) return;
                 const device = notificationPreferences.getSnapshot();
                 const decision = decideNotification(one, {
                     quiet: isQuiet(client.notificationSettings.getSnapshot().quiet, new Date(serverNow())),

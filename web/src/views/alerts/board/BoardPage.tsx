@@ -1,6 +1,7 @@
 /** The live board of an alert, with the actions of its sender and of officers. */
 import { useState } from "react";
 import { isFromSource, type Board } from "../../../client/alerts/api.ts";
+import { needsAnswer } from "../../../client/alerts/inbox.ts";
 import { Button } from "../../../design/Button.tsx";
 import { Field } from "../../../design/Field.tsx";
 import { useClient } from "../../ClientContext.ts";
@@ -12,8 +13,9 @@ import { SignalsButton } from "../integrations/SignalsButton.tsx";
 import { AlertPage } from "../AlertPage.tsx";
 import { TakenSteps } from "../StepList.tsx";
 import { FailingProviders } from "./FailingProviders.tsx";
-import { Freshness, Figures, Departments, Curve } from "./Figures.tsx";
+import { Freshness, Figures, Departments, Curve, Notices } from "./Figures.tsx";
 import { NeedHelp } from "./NeedHelp.tsx";
+import { OwnAnswer } from "./OwnAnswer.tsx";
 import { Recipients } from "./Recipients.tsx";
 import { ReportButtons } from "./Report.tsx";
 import { Sites } from "./Sites.tsx";
@@ -24,7 +26,9 @@ const REFRESH_MS = 1_000;
 
 export function BoardPage({ id }: { id: string }) {
     const t = useTranslation();
-    const roles = useInbox()?.roles;
+    const inbox = useInbox();
+    const roles = inbox?.roles;
+    const unanswered = inbox?.entries.find((entry) => entry.alert.id === id && needsAnswer(entry));
     const { session } = useClient();
     const { value: board, at, error } = useResource(id, (api) => api.board(id), REFRESH_MS);
     if (!board)
@@ -53,8 +57,11 @@ export function BoardPage({ id }: { id: string }) {
             </div>
             <Sites sites={board.sites} />
             {roles?.officer && !alert.closure && <FailingProviders />}
-            <Figures board={board} at={at} />
+            <Notices board={board} />
+            {unanswered && <OwnAnswer entry={unanswered} />}
             {board.check_in && <NeedHelp alert={alert} />}
+            <Recipients board={board} canAnswer={canManage && !alert.closure} />
+            <Figures board={board} at={at} />
             <div className="al-columns">
                 <div className="card al-box">
                     <h2>{t("alerts.curve")}</h2>
@@ -65,7 +72,6 @@ export function BoardPage({ id }: { id: string }) {
                     <Departments departments={board.departments} />
                 </div>
             </div>
-            <Recipients board={board} canAnswer={canManage && !alert.closure} />
             <div className="row wrap">
                 <ReportButtons id={id} />
                 <Link to={{ page: "alerts", section: "wall", item: id }} className="btn">

@@ -61,17 +61,11 @@ function Bar({ totals }: { totals: Schemas["Totals"] }) {
     );
 }
 
-export function Figures({ board, at }: { board: Board; at: number }) {
+/** That an alert is over, or that something is wrong with it. */
+export function Notices({ board }: { board: Board }) {
     const t = useTranslation();
-    const language = useLanguage();
     const isOutage = useIsOutage();
-    const now = board.now + useAge(at);
     const { alert, totals, needed } = board;
-    const details = {
-        answered: t("alerts.ofTotal", { total: totals.recipients }),
-        no_answer: t("alerts.noAnswerDetails", { seen: totals.seen, device: totals.on_device }),
-        not_reached: t("alerts.notReachedDetails", { sent: totals.handed_over, waiting: totals.waiting }),
-    };
     const lacksAnswers = needed ? (board.answer_counts[0] ?? 0) < needed : totals.answered < totals.recipients;
     return (
         <>
@@ -82,6 +76,22 @@ export function Figures({ board, at }: { board: Board; at: number }) {
                     <Trans of="alerts.shortfall" name={<Name of={board.duty_officer.name} />} />
                 </p>
             )}
+        </>
+    );
+}
+
+export function Figures({ board, at }: { board: Board; at: number }) {
+    const t = useTranslation();
+    const language = useLanguage();
+    const now = board.now + useAge(at);
+    const { alert, totals, needed } = board;
+    const details = {
+        answered: t("alerts.ofTotal", { total: totals.recipients }),
+        no_answer: t("alerts.noAnswerDetails", { seen: totals.seen, device: totals.on_device }),
+        not_reached: t("alerts.notReachedDetails", { sent: totals.handed_over, waiting: totals.waiting }),
+    };
+    return (
+        <>
             <div className="kpis al-figures">
                 {STATUSES.map((status) => (
                     <div key={status} className="kpi" data-figure={status}>

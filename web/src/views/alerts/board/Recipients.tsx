@@ -1,6 +1,7 @@
 /** Who is missing, and why. Officers enter answers that they received in other ways. */
 import { useState } from "react";
 import type { Schemas, Board, Recipient, Summary } from "../../../client/alerts/api.ts";
+import { recipientPage, type Position } from "../../../client/alerts/recipients.ts";
 import { Button } from "../../../design/Button.tsx";
 import { Field } from "../../../design/Field.tsx";
 import { Name } from "../../../design/Name.tsx";
@@ -9,35 +10,46 @@ import { clockTime } from "../../../model/time.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { Trans } from "../../Trans.tsx";
 import { useTranslation, useLanguage } from "../../useTranslation.ts";
-import { STATUSES, STATUS_LABELS, byStatus } from "./Figures.tsx";
+import { STATUS_LABELS, byStatus } from "./Figures.tsx";
 import { Select, FormDialog, PersonButton } from "../controls.tsx";
 import { CAUSE_LABELS, CHANNEL_LABELS, STAGE_LABELS, WAY_LABELS, OUTCOME_LABELS } from "../labels.ts";
 import { useResource } from "../useAlerts.ts";
 
-const PAGE = "50";
 const REFRESH_MS = 2_000;
+
+const FILTERS = {
+    missing: ["not_reached", "no_answer"],
+    not_reached: ["not_reached"],
+    no_answer: ["no_answer"],
+    answered: ["answered"],
+} as const;
+type Filter = keyof typeof FILTERS;
 
 export function Recipients({ board, canAnswer }: { board: Board; canAnswer: boolean }) {
     const t = useTranslation();
-    const [chosenStatus, setStatus] = useState<Schemas["Status"] | null>(null);
-    // Until somebody chooses, the list shows the people who need attention most.
-    const status = chosenStatus ?? STATUSES.findLast((one) => byStatus(board.totals)[one] > 0) ?? "not_reached";
-    const [starts, setStarts] = useState<readonly string[]>([]);
+    const counts = byStatus(board.totals);
+    const countOf = (one: Filter): number => FILTERS[one].reduce((sum, status) => sum + counts[status], 0);
+    const [chosenFilter, setFilter] = useState<Filter | null>(null);
+    const filter = chosenFilter ?? (countOf("missing") === 0 && counts.answered > 0 ? "answered" : "missing");
+    const [starts, setStarts] = useState<readonly Position[]>([]);
     const [sought, setSought] = useState<Schemas["Person"] | null>(null);
     const [answering, setAnswering] = useState<Recipient | null>(null);
-    const query = { status, from: starts.at(-1) ?? "", limit: PAGE, ...(sought && { user_id: sought.user_id }) };
+    const start = starts.at(-1) ?? { statuses: FILTERS[filter], from: "" };
     const { value, error } = useResource(
-        JSON.stringify(query),
-        (api) => api.recipients(board.alert.id, query),
+        JSON.stringify(sought ?? start),
+        async (api) =>
+            sought
+                ? { ...(await api.recipients(board.alert.id, { user_id: sought.user_id })), next: null }
+                : recipientPage(api, board.alert.id, start),
         REFRESH_MS,
     );
-    const options = STATUSES.toReversed().map((one) => ({
+    const options = (Object.keys(FILTERS) as Filter[]).map((one) => ({
         value: one,
-        label: `${t(STATUS_LABELS[one])} ${byStatus(board.totals)[one]}`,
+        label: `${t(one === "missing" ? "alerts.missing" : STATUS_LABELS[one])} ${countOf(one)}`,
     }));
     const next = value?.next;
     return (
-        <div className="card al-box">
+        <div className="card al-box al-recipients">
             <div className="row wrap">
                 <h2 className="grow">{t("alerts.recipients")}</h2>
                 {sought ? (
@@ -45,10 +57,10 @@ export function Recipients({ board, canAnswer }: { board: Board; canAnswer: bool
                 ) : (
                     <Segmented
                         label={t("alerts.recipients")}
-                        value={status}
+                        value={filter}
                         options={options}
                         onChange={(chosen) => {
-                            setStatus(chosen);
+                            setFilter(chosen);
                             setStarts([]);
                         }}
                     />
@@ -59,18 +71,25 @@ export function Recipients({ board, canAnswer }: { board: Board; canAnswer: bool
             {value?.recipients.length === 0 ? (
                 <p className="muted">{t("alerts.nobody")}</p>
             ) : (
-                <RecipientTable
-                    alert={board.alert}
-                    recipients={value?.recipients ?? []}
-                    onAnswer={canAnswer ? setAnswering : undefined}
-                />
+                <section
+                    key={JSON.stringify(start)}
+                    className="al-scroll"
+                    aria-label={t("alerts.recipients")}
+                    tabIndex={0}
+                >
+                    <RecipientTable
+                        alert={board.alert}
+                        recipients={value?.recipients ?? []}
+                        onAnswer={canAnswer ? setAnswering : undefined}
+                    />
+                </section>
             )}
-            <div className="row">
+            <div className="row al-paging">
                 {starts.length > 0 && <Button onClick={() => setStarts(starts.slice(0, -1))}>{t("shell.back")}</Button>}
                 {next && (
                     <Button
                         onClick={() => {
-                            setStatus(status);
+                            setFilter(filter);
                             setStarts([...starts, next]);
                         }}
                     >

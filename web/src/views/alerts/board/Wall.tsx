@@ -8,7 +8,7 @@ import { ErrorLine } from "../../ErrorLine.tsx";
 import { Link } from "../../Link.tsx";
 import { useTranslation } from "../../useTranslation.ts";
 import { toneOf, AlertTitle, AlertHead } from "../AlertCard.tsx";
-import { Freshness, Figures, Departments, Curve } from "./Figures.tsx";
+import { Freshness, Figures, Departments, Curve, Notices } from "./Figures.tsx";
 import { Sites } from "./Sites.tsx";
 import { useResource } from "../useAlerts.ts";
 
@@ -53,6 +53,7 @@ export function Wall({ id }: { id?: string }) {
                 <>
                     <AlertHead of={board.alert} />
                     <Sites sites={board.sites.filter(({ problem }) => problem)} />
+                    <Notices board={board} />
                     <Figures board={board} at={at} />
                     <div className="al-columns">
                         <Curve board={board} />
