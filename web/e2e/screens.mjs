@@ -37,9 +37,19 @@ const PLACES = [
         `/settings/${one}`,
         ".page.settings",
     ]),
-    ...["overview", "nodes", "storage", "media", "people", "tokens", "rooms", "settings", "reports", "audit"].map(
-        (one) => [`admin-${one}`, `/admin/${one}`, ".main h1, .main h2"],
-    ),
+    ...[
+        "overview",
+        "people",
+        "invitations",
+        "rooms",
+        "reports",
+        "media",
+        "continuity",
+        "storage",
+        "nodes",
+        "audit",
+        "settings",
+    ].map((one) => [`admin-${one}`, `/admin/${one}`, ".main h1, .main h2"]),
 ];
 const LANGUAGES = ["en", "fr", "de", "it"];
 /** Width, height, attributes of the page, and languages. */

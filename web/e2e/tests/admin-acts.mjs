@@ -106,7 +106,7 @@ export const tests = {
         await act(a, "Remove administrator rights");
         await gone(a, '.tbl tr:has-text("Beat Lüthi") .tag:has-text("Administrator")');
         // The next request is refused, and the administration disappears.
-        await b.click('.adm-nav a:has-text("Reports")');
+        await b.click('.adm-nav a:has-text("Rooms")');
         await b.waitForSelector("text=Only administrators can open this page");
         await gone(b, '.rail a:has-text("Admin")');
         await look(b, "rights-taken");

@@ -1,14 +1,43 @@
 // The administration: people, audit log, operation.
 import assert from "node:assert/strict";
-import { say, signIn, until } from "../harness.mjs";
+import { consoleErrors, say, signIn, until } from "../harness.mjs";
 import { accessible } from "./accessibility.mjs";
-import { look } from "../look.mjs";
+import { look, lookAtBothWidths } from "../look.mjs";
 
-export const section = async (page, name) => {
-    const link = page.locator(".adm-nav").getByRole("link", { name: new RegExp(`^${name}`) });
-    await link.click();
-    await page.waitForSelector(`.adm-main h1:has-text("${name}")`);
+/** The entries with more than one page. */
+const ENTRIES = {
+    People: ["Invitations", "Groups", "Unreachable people", "Directory", "Move in"],
+    "Rooms and spaces": ["Reports", "Files"],
+    System: ["Operation", "Storage", "Calls", "Nodes", "Sites"],
+    Compliance: ["Audit log", "Records"],
+    Settings: ["Webhooks and bots", "Bridges"],
 };
+
+/** Opens a page of the administration: its entry, and then its tab or its item in the menu. */
+export async function section(page, name) {
+    const entry = Object.keys(ENTRIES).find((one) => ENTRIES[one].includes(name));
+    await page
+        .locator(".adm-nav")
+        .getByRole("link", { name: new RegExp(`^${entry ?? name}`) })
+        .click();
+    if (entry) {
+        const tabs = page.locator(`.adm-tabs[aria-label="${entry}"][aria-busy="false"]`);
+        await tabs.waitFor();
+        const tab = tabs.getByRole("link", { name });
+        if (await tab.count()) await tab.click();
+        else {
+            await tabs.getByRole("button", { name: "More" }).click();
+            await page.getByRole("menuitem", { name }).click();
+        }
+    }
+    await page.waitForSelector(name === "Records" ? ".al-main h1" : `.adm-main h1:has-text("${name}")`);
+}
+
+/** The tabs of the open entry. */
+export async function tabsOf(page) {
+    await page.waitForSelector('.adm-tabs[aria-busy="false"]');
+    return page.locator(".adm-tabs a").allTextContents();
+}
 
 export async function administrator({ server, browser }, options) {
     const anna = await server.person("anna", { admin: true, shown: "Anna Meier" });
@@ -30,7 +59,18 @@ export const tests = {
         const { a } = await administrator(world);
         await a.click('.rail a:has-text("Admin")');
         await section(a, "People");
+        assert.deepEqual(await a.locator(".adm-nav a").allTextContents(), [
+            "Readiness",
+            "People",
+            "Rooms and spaces",
+            "Backups",
+            "System",
+            "Compliance",
+            "Settings",
+        ]);
+        assert.deepEqual(await tabsOf(a), ["People", "Invitations", "Groups", "Unreachable people"]);
         await a.waitForSelector('.tbl tr:has-text("Anna Meier") .tag:has-text("Administrator")');
+        await lookAtBothWidths(a, "people");
         await a.click('button:has-text("Invite")');
         await a.fill('input[name="shown-name"]', "Dr. Chiara Pedretti");
         assert.equal(await a.inputValue('input[name="user-name"]'), "c.pedretti");
@@ -76,8 +116,8 @@ export const tests = {
         await act(a, "Unlock account");
         await a.waitForSelector('.pane button:has-text("Lock account")');
 
-        await section(a, "Registration tokens");
-        await a.click('header button:has-text("Create")');
+        await section(a, "Invitations");
+        await a.click('button:has-text("New code")');
         await a.fill('.dlg input[name="uses"]', "many");
         await a.click('.dlg footer button:has-text("Create")');
         await a.waitForSelector('.dlg .field-error:has-text("Enter a number")');
@@ -87,7 +127,8 @@ export const tests = {
         const token = await a.locator(".dlg .copied output").textContent();
         await a.click('.dlg footer button:has-text("Done")');
         await a.waitForSelector(`.tbl tr:has-text("${token}"):has-text("0 of 12") .tag:has-text("Valid")`);
-        await look(a, "tokens");
+        await lookAtBothWidths(a, "invitations");
+        await accessible(a, "invitations");
         await a.click(`.tbl tr:has-text("${token}") .act button`);
         await act(a, "Revoke");
         await until(
@@ -106,8 +147,18 @@ export const tests = {
         await a.selectOption('select[aria-label="Category"]', "tokens");
         await until("tokens only", async () => {
             const rows = await a.locator(".tbl tbody tr").allTextContents();
-            return rows.length === 2 && rows.every((row) => /token/.test(row));
+            return rows.length === 2 && rows.every((row) => /invitation code/.test(row));
         });
+
+        // Unused features have no tab, and pages that were merged keep their address.
+        await section(a, "Settings");
+        assert.deepEqual(await tabsOf(a), ["Settings"]);
+        await section(a, "Storage");
+        assert.deepEqual(await tabsOf(a), ["Operation", "Storage", "Calls"]);
+        await a.goto(`${server.url}/admin/tokens`);
+        await a.waitForSelector('.adm-tabs [aria-current]:text-is("Invitations")');
+        await a.waitForSelector('.adm-main h2:text-is("Invitation codes")');
+        assert.deepEqual(consoleErrors(a), []);
     },
 
     "the overview shows the next step, and the emergency number is shown when no node answers": async (world) => {
@@ -120,7 +171,7 @@ export const tests = {
             preset: "public_chat",
         });
         await a.click('.rail a:has-text("Admin")');
-        await a.waitForSelector('.adm-main h1:has-text("Overview")');
+        await a.waitForSelector('.adm-main h1:has-text("Readiness")');
         // The disk usage of this machine determines the most urgent problem.
         await a.waitForSelector(
             '.adm-card:has-text("Running on a single node") a:has-text("Add number"), .adm-card a:has-text("View storage")',
@@ -244,6 +295,7 @@ export const tests = {
         await signIn(b, beat);
         await b.waitForTimeout(1500);
         assert.equal(await b.locator('.rail a:has-text("Admin")').count(), 0);
+        assert.deepEqual(consoleErrors(b), []);
         await b.goto(`${server.url}/admin/people`);
         await b.waitForSelector("text=Only administrators can open this page");
     },

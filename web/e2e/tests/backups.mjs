@@ -17,7 +17,7 @@ export const tests = {
         const key = join(server.folder, "rehearsal.key");
         const { a } = await administrator(world);
         await a.click('.rail a:has-text("Admin")');
-        await section(a, "Continuity");
+        await section(a, "Backups");
         await a.waitForSelector('[role=status]:has-text("no continuous backups")');
 
         mkdirSync(target);

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { until } from "../harness.mjs";
 import { look } from "../look.mjs";
 import { accessible } from "./accessibility.mjs";
-import { act, administrator, section } from "./admin.mjs";
+import { act, administrator, section, tabsOf } from "./admin.mjs";
 
 export const tests = {
     "an administrator connects a directory, assigns an account, and gives a group a space": async (world) => {
@@ -32,7 +32,9 @@ export const tests = {
         const { id } = await (await scim("/Users", { userName: "beat@example.org" })).json();
         await scim("/Groups", { displayName: "Ward 4B", members: [{ value: id }] });
 
+        await section(a, "Backups");
         await section(a, "Groups");
+        assert.ok((await tabsOf(a)).includes("Directory"));
         await section(a, "Directory");
         await a.click('tr:has-text("Ward 4B") button:has-text("Edit rules")');
         await a.click('.dlg label:has-text("Only add")');

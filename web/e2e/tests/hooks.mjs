@@ -36,6 +36,8 @@ async function addWebhook(page) {
 
 async function addCommand(page, url) {
     await page.getByRole("link", { name: "Admin", exact: true }).click();
+    await page.click('.adm-nav a:has-text("Settings")');
+    // The room's webhook has turned the page into a tab.
     await page.getByRole("link", { name: "Webhooks and bots" }).click();
     await press(page, "New command");
     await field(page, "Name").fill("beds");

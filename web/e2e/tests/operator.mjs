@@ -1,7 +1,7 @@
 // The role operator: an administrator assigns it, and its holder gets only the pages about operation.
 import assert from "node:assert/strict";
 import { accessible } from "./accessibility.mjs";
-import { act, administrator, section } from "./admin.mjs";
+import { act, administrator, section, tabsOf } from "./admin.mjs";
 import { inOrganisation, signIn } from "../harness.mjs";
 import { lookAtBothWidths } from "../look.mjs";
 
@@ -12,7 +12,7 @@ async function scene(world) {
     const { a } = await administrator(world);
     const otto = await server.person("otto", { shown: "Otto Frei" });
     await a.click('.rail a:has-text("Admin")');
-    await a.click('.adm-nav a:has-text("Records")');
+    await section(a, "Records");
     await a.getByRole("button", { name: "Assign roles" }).click();
     await a.locator(`[role="option"][data-person="${otto.id}"]`).click();
     await a.getByRole("dialog").getByLabel("Operator").check();
@@ -25,14 +25,15 @@ async function scene(world) {
     await signIn(o, otto);
     await o.click('.rail a:has-text("Admin")');
     await o.waitForSelector(".op-figure:nth-child(12)");
-    assert.deepEqual(await o.locator(".adm-nav a").allTextContents(), ["Operation", "Nodes", "Storage", "Continuity"]);
+    assert.deepEqual(await o.locator(".adm-nav a").allTextContents(), ["Backups", "System"]);
+    assert.deepEqual(await tabsOf(o), ["Operation", "Storage"]);
     await lookAtBothWidths(o, "operator");
     await section(o, "Nodes");
     await o.waitForSelector(".tbl tbody tr");
     await section(o, "Storage");
     await o.waitForSelector("dl.figures");
     assert.equal(await o.locator('.adm-main a[href*="media"]').count(), 0);
-    await section(o, "Continuity");
+    await section(o, "Backups");
     await o.waitForSelector(".backup-card");
     await o.click(`${DRILL} button:has-text("Approve")`);
     await act(o, "Approve");

@@ -38,7 +38,8 @@ async function talkAcrossCut({ server: sites, browser }) {
     await look(a, "sites-cut");
     await look(b, "sites-cut-phone");
     await a.click('.rail a:has-text("Admin")');
-    await a.click('.adm-nav a:has-text("Sites")');
+    await a.click('.adm-nav a:has-text("System")');
+    await a.click('.adm-tabs a:has-text("Sites")');
     await a.waitForSelector('.site-card.cut-off div:has(> dt:text("Waiting events")) > dd:text-is("1")');
     await look(a, "sites-admin");
 

@@ -7,7 +7,9 @@ import { useStore } from "../../design/useStore.ts";
 import { language } from "../../i18n/i18n.ts";
 import { useAdministrator } from "../shell/useAdministrator.ts";
 import { useTranslation } from "../useTranslation.ts";
-import { AdminNav, OPERATOR_SECTIONS } from "./AdminNav.tsx";
+import { AdminNav } from "./AdminNav.tsx";
+import { AdminTabs } from "./AdminTabs.tsx";
+import { entriesFor, hasSection } from "./entries.ts";
 import { Skeleton } from "./parts/List.tsx";
 import { lazy } from "../lazy.tsx";
 import "../people/people.css";
@@ -42,7 +44,6 @@ const MoveInPage = lazy(() => import("./migration/MoveInPage.tsx").then((file) =
 const InvitationsPage = lazy(() =>
     import("./invitations/InvitationsPage.tsx").then((file) => ({ default: file.InvitationsPage })),
 );
-const TokensPage = lazy(() => import("./tokens/TokensPage.tsx").then((file) => ({ default: file.TokensPage })));
 const ContinuityPage = lazy(() =>
     import("./continuity/ContinuityPage.tsx").then((file) => ({ default: file.ContinuityPage })),
 );
@@ -58,7 +59,9 @@ export default function Admin({ section, item }: { section?: string; item?: stri
     const roles = useStore(complianceRoles);
     const isOperator = administrator !== true && roles?.operator === true;
     const shown = section ?? (isOperator ? "operation" : "overview");
-    if (administrator === false && !(isOperator && OPERATOR_SECTIONS.includes(shown))) {
+    const entries = entriesFor(isOperator);
+    const entry = entries.find(({ tabs }) => tabs.some((tab) => hasSection(tab, shown)));
+    if (administrator === false && !(isOperator && entry)) {
         return (
             <div className="page">
                 <EmptyState title={t("admin.title")}>{t("admin.onlyAdministrators")}</EmptyState>
@@ -68,7 +71,10 @@ export default function Admin({ section, item }: { section?: string; item?: stri
     const panel = item !== undefined && PANELS.includes(shown);
     return (
         <div className={panel ? "adm with-panel" : "adm"}>
-            {(!phone || !section) && <AdminNav current={phone ? undefined : shown} isOperator={isOperator} />}
+            {(!phone || !section) && <AdminNav entries={entries} current={phone ? undefined : entry} />}
+            {(!phone || (section && !panel)) && entry && entry.tabs.length > 1 && (
+                <AdminTabs key={entry.label} entry={entry} section={shown} />
+            )}
             {(!phone || section) && (
                 <Suspense fallback={<Skeleton />}>
                     <Section section={shown} item={item} hidden={phone && panel} />
@@ -118,9 +124,8 @@ function Section({ section, item, hidden }: { section: string; item?: string; hi
         case "move-in":
             return <MoveInPage />;
         case "invitations":
-            return <InvitationsPage />;
         case "tokens":
-            return <TokensPage />;
+            return <InvitationsPage />;
         case "continuity":
             return <ContinuityPage />;
         case "audit":

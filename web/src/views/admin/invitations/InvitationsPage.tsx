@@ -1,4 +1,4 @@
-/** Invitations for everybody who has not signed in yet: printed cards, or a list for a serial e-mail. */
+/** Personal invitations for everybody who has not signed in yet, as cards or e-mails, and codes for all others. */
 import { Mail, Printer } from "lucide-react";
 import { useState } from "react";
 import type { InvitationMails, Person } from "../../../client/admin/admin.ts";
@@ -14,7 +14,6 @@ import { formatTable } from "../../../model/admin/import/table.ts";
 import { formatCount, formatDateTime } from "../../../model/admin/format.ts";
 import { localpart } from "../../../model/names.ts";
 import { Button } from "../../../design/Button.tsx";
-import { EmptyState } from "../../../design/Empty.tsx";
 import { Name } from "../../../design/Name.tsx";
 import { Segmented } from "../../../design/Segmented.tsx";
 import { useStore } from "../../../design/useStore.ts";
@@ -29,6 +28,7 @@ import { Skeleton } from "../parts/List.tsx";
 import { Page } from "../parts/PageLayout.tsx";
 import { useAdminApi, useAdminResource } from "../parts/useAdminApi.ts";
 import { EXPIRY_MS, ExpiryChoice, type Expiry } from "../people/ExpiryChoice.tsx";
+import { InvitationCodes } from "./InvitationCodes.tsx";
 import { CardPreview, PrintedCards } from "./PrintedCards.tsx";
 import "./cards.css";
 
@@ -75,12 +75,6 @@ export function InvitationsPage() {
         );
         setProgress(null);
     };
-    if (!waiting)
-        return (
-            <Page title={t("adminCards.title")} state={t("adminCards.about")}>
-                {failure ? <ErrorLine error={errorMessage(failure)} /> : <Skeleton />}
-            </Page>
-        );
     if (cards) return <ReadyCards cards={cards} language={language} onLanguage={setLanguage} />;
     return (
         <Page
@@ -107,39 +101,42 @@ export function InvitationsPage() {
                 )
             }
         >
-            {mails.value && <MailState mails={mails.value} people={waiting} />}
-            {waiting.length === 0 && (
-                <EmptyState title={t("adminCards.nobody")}>{t("adminCards.nobodyText")}</EmptyState>
-            )}
-            {waiting.length > 0 && (
-                <div className="settings-form stack act-form">
-                    {fromImport.length > 0 && fromImport.length < waiting.length && (
-                        <div className="field">
-                            <span className="lab">{t("adminCards.who")}</span>
-                            <Segmented
-                                label={t("adminCards.who")}
-                                value={scope}
-                                onChange={setScope}
-                                options={[
-                                    {
-                                        value: "imported",
-                                        label: t("adminCards.imported", { count: fromImport.length }),
-                                    },
-                                    { value: "all", label: t("adminCards.everybody", { count: waiting.length }) },
-                                ]}
-                            />
-                        </div>
-                    )}
-                    <p>{t("adminCards.waiting", { count: people.length })}</p>
-                    {waiting.length === CARDS_MAX && (
-                        <p className="hint">{t("adminCards.first", { count: formatCount(CARDS_MAX, current) })}</p>
-                    )}
-                    <ExpiryChoice value={life} onChange={setLife} />
-                    <p className="hint">{t("adminCards.replaces")}</p>
-                    {progress && <Progress {...progress} />}
-                    <ErrorLine error={action.error} />
-                </div>
-            )}
+            <section className="adm-part">
+                <h2>{t("adminCards.personal")}</h2>
+                {!waiting && (failure ? <ErrorLine error={errorMessage(failure)} /> : <Skeleton />)}
+                {waiting && mails.value && <MailState mails={mails.value} people={waiting} />}
+                {waiting?.length === 0 && <p className="adm-about">{t("adminCards.nobody")}</p>}
+                {waiting && waiting.length > 0 && (
+                    <div className="settings-form stack act-form">
+                        {fromImport.length > 0 && fromImport.length < waiting.length && (
+                            <div className="field">
+                                <span className="lab">{t("adminCards.who")}</span>
+                                <Segmented
+                                    label={t("adminCards.who")}
+                                    value={scope}
+                                    onChange={setScope}
+                                    options={[
+                                        {
+                                            value: "imported",
+                                            label: t("adminCards.imported", { count: fromImport.length }),
+                                        },
+                                        { value: "all", label: t("adminCards.everybody", { count: waiting.length }) },
+                                    ]}
+                                />
+                            </div>
+                        )}
+                        <p>{t("adminCards.waiting", { count: people.length })}</p>
+                        {waiting.length === CARDS_MAX && (
+                            <p className="hint">{t("adminCards.first", { count: formatCount(CARDS_MAX, current) })}</p>
+                        )}
+                        <ExpiryChoice value={life} onChange={setLife} />
+                        <p className="hint">{t("adminCards.replaces")}</p>
+                        {progress && <Progress {...progress} />}
+                        <ErrorLine error={action.error} />
+                    </div>
+                )}
+            </section>
+            <InvitationCodes />
         </Page>
     );
 }

@@ -59,12 +59,9 @@ export function PeoplePage({ item, hidden }: { item?: string; hidden: boolean })
                         <>
                             <Menu
                                 items={[
-                                    ...(phone ? [{ label: t("adminImport.title"), onSelect: openImport }] : []),
-                                    {
-                                        label: t("adminCards.title"),
-                                        onSelect: () => router.go({ page: "admin", section: "invitations" }),
-                                    },
-                                    "line",
+                                    ...(phone
+                                        ? [{ label: t("adminImport.title"), onSelect: openImport }, "line" as const]
+                                        : []),
                                     {
                                         label: t("adminPeople.removeSeveral"),
                                         danger: true,

@@ -1,4 +1,4 @@
-/** Registration tokens, with which a limited number of users can create accounts. */
+/** Invitation codes, with which people create their own accounts. The API calls them registration tokens. */
 import { Ban, Plus } from "lucide-react";
 import { useState } from "react";
 import { serverNow } from "../../../client/serverTime.ts";
@@ -7,10 +7,8 @@ import { formatCount, formatDateTime } from "../../../model/admin/format.ts";
 import { tokenState, type TokenState } from "../../../model/admin/tokens.ts";
 import type { TranslationKey } from "../../../i18n/i18n.ts";
 import { Button, IconButton } from "../../../design/Button.tsx";
-import { EmptyState } from "../../../design/Empty.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { ActionDialog } from "../parts/ActionDialog.tsx";
-import { Page } from "../parts/PageLayout.tsx";
 import { List } from "../parts/List.tsx";
 import { Table } from "../parts/Table.tsx";
 import { useAdminApi, usePagedList } from "../parts/useAdminApi.ts";
@@ -23,7 +21,7 @@ const STATES: Record<TokenState, { words: TranslationKey; tone: string }> = {
     off: { words: "adminTokens.off", tone: "offline" },
 };
 
-export function TokensPage() {
+export function InvitationCodes() {
     const t = useTranslation();
     const language = useLanguage();
     const admin = useAdminApi();
@@ -34,7 +32,6 @@ export function TokensPage() {
     const [changing, setChanging] = useState<RegistrationToken | null>(null);
     const [ending, setEnding] = useState<RegistrationToken | null>(null);
     const now = serverNow();
-    const good = list.rows.filter((one) => tokenState(one, now) === "good").length;
     const columns = [
         {
             head: t("adminTokens.token"),
@@ -66,26 +63,16 @@ export function TokensPage() {
         },
     ];
     return (
-        <Page
-            title={t("admin.tokens")}
-            state={
-                list.state === "loading" && list.rows.length === 0
-                    ? t("adminTokens.about")
-                    : t("adminTokens.count", { count: good })
-            }
-            step={
-                <Button variant="primary" onClick={() => setMaking(true)}>
+        <section className="adm-part">
+            <div className="row wrap">
+                <h2 className="grow">{t("admin.tokens")}</h2>
+                <Button onClick={() => setMaking(true)}>
                     <Plus className="i" aria-hidden="true" />
-                    {t("adminTokens.make")}
+                    {t("adminTokens.newCode")}
                 </Button>
-            }
-        >
-            <p className="muted sm adm-about">{t("adminTokens.about")}</p>
-            <List
-                list={list}
-                of={of}
-                empty={<EmptyState title={t("adminTokens.none")}>{t("adminTokens.noneText")}</EmptyState>}
-            >
+            </div>
+            <p className="adm-about">{t("adminTokens.about")}</p>
+            <List list={list} of={of} empty={<p className="muted">{t("adminTokens.none")}</p>}>
                 <Table
                     label={t("admin.tokens")}
                     rows={list.rows}
@@ -129,6 +116,6 @@ export function TokensPage() {
                     onClose={() => setEnding(null)}
                 />
             )}
-        </Page>
+        </section>
     );
 }
