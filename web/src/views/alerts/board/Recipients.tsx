@@ -68,35 +68,32 @@ export function Recipients({ board, canAnswer }: { board: Board; canAnswer: bool
                 <PersonButton label={t("alerts.findPerson")} onChoose={setSought} />
             </div>
             <ErrorLine error={error} />
-            {value?.recipients.length === 0 ? (
-                <p className="muted">{t("alerts.nobody")}</p>
-            ) : (
-                <section
-                    key={JSON.stringify(start)}
-                    className="al-scroll"
-                    aria-label={t("alerts.recipients")}
-                    tabIndex={0}
-                >
+            <section key={JSON.stringify(start)} className="al-scroll" aria-label={t("alerts.recipients")} tabIndex={0}>
+                {value?.recipients.length === 0 ? (
+                    <p className="muted">{t("alerts.nobody")}</p>
+                ) : (
                     <RecipientTable
                         alert={board.alert}
                         recipients={value?.recipients ?? []}
                         onAnswer={canAnswer ? setAnswering : undefined}
                     />
-                </section>
-            )}
-            <div className="row al-paging">
-                {starts.length > 0 && <Button onClick={() => setStarts(starts.slice(0, -1))}>{t("shell.back")}</Button>}
-                {next && (
-                    <Button
-                        onClick={() => {
-                            setFilter(filter);
-                            setStarts([...starts, next]);
-                        }}
-                    >
-                        {t("alerts.more")}
-                    </Button>
                 )}
-            </div>
+                <div className="row al-paging">
+                    {starts.length > 0 && (
+                        <Button onClick={() => setStarts(starts.slice(0, -1))}>{t("shell.back")}</Button>
+                    )}
+                    {next && (
+                        <Button
+                            onClick={() => {
+                                setFilter(filter);
+                                setStarts([...starts, next]);
+                            }}
+                        >
+                            {t("alerts.more")}
+                        </Button>
+                    )}
+                </div>
+            </section>
             {answering && (
                 <AnswerDialog alert={board.alert} person={answering.person} onClose={() => setAnswering(null)} />
             )}
