@@ -1,12 +1,8 @@
-// @vitest-environment jsdom
-// Importing people from spreadsheets.
-import { deflateRawSync } from "node:zlib";
+// Reading lists of people from text files.
 import { describe, expect, test } from "vitest";
-import type { AdminApi } from "../src/client/admin/admin.ts";
-import { importPeople, previewImport } from "../src/client/admin/peopleImport.ts";
-import { isWorkbook, readWorkbook } from "../src/client/admin/workbook.ts";
-import { assignColumn, recogniseColumns } from "../src/model/admin/import/columns.ts";
-import { readPeople, type ImportedPerson } from "../src/model/admin/import/people.ts";
+import { assignColumn, hasName, recogniseColumns, repeatedHeadings } from "../src/model/admin/import/columns.ts";
+import { toList } from "../src/model/admin/import/list.ts";
+import { readPeople } from "../src/model/admin/import/people.ts";
 import { decodeText, formatTable, parseTable } from "../src/model/admin/import/table.ts";
 
 const utf16 = (text: string): Uint8Array => new Uint8Array(Buffer.from(`\ufeff${text}`, "utf16le"));
@@ -60,7 +56,7 @@ describe("columns", () => {
             "Nome,Cognome,Nome utente,Reparto,Ruolo,Telefono,E-mail,Stanze",
         ])
             expect(recogniseColumns(headings.split(","))).toEqual(fields);
-        expect(recogniseColumns(["Name", "Shoe size", "Telefon", "Mobil"])).toEqual(["name", null, "phone", null]);
+        expect(recogniseColumns(["Name", "Shoe size", "Telefon", "Mobil"])).toEqual(["name", null, "phone", "mobile"]);
         expect(recogniseColumns(["Nom"])).toEqual(["name"]);
     });
 
@@ -84,129 +80,122 @@ test("people get usernames that they know, or names without umlauts", () => {
     expect(people[1]).toMatchObject({ username: "zoe.celik", email: "zoe.celik@example.org", groups: [] });
 });
 
-/** A ZIP archive as Excel writes it, without checksums, which the client does not use. */
-function archive(files: Record<string, string>): Uint8Array<ArrayBuffer> {
-    const parts: Buffer[] = [];
-    const directory: Buffer[] = [];
-    let offset = 0;
-    for (const [name, text] of Object.entries(files)) {
-        const content = deflateRawSync(Buffer.from(text));
-        const header = Buffer.alloc(30);
-        header.writeUInt32LE(0x04034b50, 0);
-        header.writeUInt16LE(name.length, 26);
-        const entry = Buffer.alloc(46);
-        entry.writeUInt32LE(0x02014b50, 0);
-        entry.writeUInt16LE(8, 10);
-        entry.writeUInt32LE(content.length, 20);
-        entry.writeUInt16LE(name.length, 28);
-        entry.writeUInt32LE(offset, 42);
-        parts.push(header, Buffer.from(name), content);
-        directory.push(entry, Buffer.from(name));
-        offset += 30 + name.length + content.length;
-    }
-    const end = Buffer.alloc(22);
-    end.writeUInt32LE(0x06054b50, 0);
-    end.writeUInt16LE(Object.keys(files).length, 10);
-    end.writeUInt32LE(offset, 16);
-    return new Uint8Array(Buffer.concat([...parts, ...directory, end]));
-}
-
-test("the first sheet of a workbook is read", async () => {
-    const bytes = archive({
-        "xl/workbook.xml": `<workbook xmlns:r="r"><sheets><sheet name="People" r:id="rId7"/></sheets></workbook>`,
-        "xl/_rels/workbook.xml.rels": `<Relationships><Relationship Id="rId7" Target="worksheets/sheet3.xml"/></Relationships>`,
-        "xl/sharedStrings.xml": `<sst><si><t>Name</t></si><si><r><t>Nadia </t></r><r><t>Frei</t></r></si></sst>`,
-        "xl/worksheets/sheet3.xml": `<worksheet><sheetData>
-            <row r="1"><c r="A1" t="s"><v>0</v></c><c r="C1" t="inlineStr"><is><t>Phone</t></is></c></row>
-            <row r="2"><c r="A2"/></row>
-            <row r="4"><c r="A4" t="s"><v>1</v></c><c r="C4"><v>4.1445550102E10</v></c></row>
-        </sheetData></worksheet>`,
-    });
-    expect(isWorkbook(bytes)).toBe(true);
-    expect(await readWorkbook(bytes)).toEqual([
-        { line: 1, cells: ["Name", "", "Phone"] },
-        { line: 4, cells: ["Nadia Frei", "", "41445550102"] },
-    ]);
-    await expect(readWorkbook(bytes.slice(0, 100))).rejects.toThrow("ZIP");
-});
-
-/** Answers like the server, for a list of existing usernames. */
-function serverWith(existing: Record<string, string>): { admin: AdminApi; parts: number[] } {
-    const parts: number[] = [];
-    const call = (
-        _method: string,
-        _path: string,
-        { body }: { body: { people: ImportedPerson[]; dry_run?: boolean } },
-    ) => {
-        if (!body.dry_run) parts.push(body.people.length);
-        const people = body.people.map((person) => {
-            let skip = person.skip;
-            let username = person.username;
-            for (let number = 2; ; number++) {
-                const isSuitable = (existing[username] ?? person.display_name) === person.display_name;
-                if (!person.suggested || (isSuitable && skip-- === 0)) break;
-                username = `${person.username}${number}`;
-            }
-            const effect = username in existing ? "unchanged" : "created";
-            if (!body.dry_run) existing[username] = person.display_name;
-            return { username, user_id: `@${username}:here`, effect, changes: [], problem: null };
-        });
-        return Promise.resolve({ people, new_groups: [] });
-    };
-    return { admin: { call } as unknown as AdminApi, parts };
-}
-
-describe("the import", () => {
-    const person = (line: number, name: string, more: Partial<ImportedPerson> = {}) => ({
-        line,
-        person: {
-            username: "a.meier",
-            suggested: true,
-            skip: 0,
-            display_name: name,
-            department: null,
-            role: null,
-            site: null,
-            phone: null,
-            email: null,
-            groups: [],
-            ...more,
-        },
-    });
-
-    test("distinguishes people with the same name, and finds lines that repeat a person", async () => {
-        const { admin } = serverWith({ "a.meier": "Andreas Meier" });
-        const people = [
-            person(2, "Anna Meier", { email: "anna@example.org" }),
-            person(3, "Anna Meier", { email: "a.m@example.org" }),
-            person(4, "Anna Meier", { email: "ANNA@example.org" }),
-            person(5, "Beat", { username: "beat", suggested: false }),
-            person(6, "Berta", { username: "beat", suggested: false }),
-        ];
-        const { lines } = await previewImport(admin, people, () => undefined);
-        expect(lines.map(({ person, problem, sameAs }) => [person.username, problem, sameAs])).toEqual([
-            ["a.meier2", null, null],
-            ["a.meier3", null, null],
-            ["a.meier2", "duplicate", 2],
-            ["beat", null, null],
-            ["beat", "duplicate", 5],
-        ]);
-    });
-
-    test("sends small parts, and has nothing to do the second time", async () => {
-        const { admin, parts } = serverWith({});
-        const people = Array.from({ length: 60 }, (_, at) => person(at + 2, `Person ${at}`, { username: `p${at}` }));
-        const { lines } = await previewImport(admin, people, () => undefined);
-        const progress: number[] = [];
-        expect(await importPeople(admin, lines, (done) => progress.push(done))).toEqual([]);
-        expect(parts).toEqual([25, 25, 10]);
-        expect(progress).toEqual([0, 25, 50, 60]);
-        const again = await previewImport(admin, people, () => undefined);
-        expect(await importPeople(admin, again.lines, () => undefined)).toEqual([]);
-        expect(parts).toHaveLength(3);
-    });
-});
-
 test("qualified headings are recognised, except private ones", () => {
     expect(recogniseColumns(["Tel. privat", "Tel. Geschäft", "E-Mail Geschäft"])).toEqual([null, "phone", "email"]);
+});
+
+function read(file: string | Uint8Array) {
+    const bytes = typeof file === "string" ? new TextEncoder().encode(file) : file;
+    const { rows, columns } = toList("", parseTable(decodeText(bytes)));
+    expect(hasName(columns)).toBe(true);
+    return readPeople(rows, columns, true, Date.UTC(2030, 5, 15));
+}
+
+const CLEAN = "Name,Department,Role,Phone,Email\nZoë Lüthi,Care,Nurse,079 555 01 01,zoe@example.org";
+const ROW = "Care;Nurse;079 555 01 01;zoe@example.org";
+
+test.each<[string, string | Uint8Array]>([
+    [
+        "Entra",
+        "userPrincipalName,displayName,surname,mail,givenName,id,userType,jobTitle,department,accountEnabled,usageLocation,telephoneNumber,mobilePhone,alternateEmailAddress\n" +
+            "Zoe@example.org,Lüthi Zoë,Lüthi,zoe@example.org,Zoë,7,Member,Nurse,Care,True,CH,044 555 01 01,079 555 01 01,z@home.example",
+    ],
+    [
+        "Entra's template",
+        "version:v1.0\nName [displayName] Required,User name [userPrincipalName] Required,Block sign in (Yes/No) [accountEnabled] Required,Job title [jobTitle],Department [department],Mobile phone [mobile],Mail\n" +
+            "Zoë Lüthi,zoe@example.org,No,Nurse,Care,079 555 01 01,zoe@example.org",
+    ],
+    [
+        "Export-Csv",
+        utf16(
+            '#TYPE Selected.Microsoft.ActiveDirectory.Management.ADUser\r\n"Name";"GivenName";"Surname";"Enabled";"Title";"Department";"MobilePhone";"OfficePhone";"EmailAddress";"Manager"\r\n' +
+                '"zluethi";"Zoë";"Lüthi";"True";"Nurse";"Care";"Microsoft.ActiveDirectory.Management.ADPropertyValueCollection";"079 555 01 01";"zoe@example.org";"CN=A,DC=b"',
+        ),
+    ],
+    [
+        "csvde",
+        "DN,cn,sn,givenName,title,department,mobile,proxyAddresses,userAccountControl\n" +
+            '"CN=Z,DC=b","Lüthi, Zoë",Lüthi,Zoë,Nurse,Care,079 555 01 01,smtp:old@example.org;SMTP:zoe@example.org,66048',
+    ],
+    [
+        "Outlook",
+        "Title,First Name,Middle Name,Last Name,Department,Job Title,Assistant's Phone,Business Fax,Business Phone,Home Phone,Mobile Phone,Account,E-mail Type,E-mail Address,E-mail 2 Address\n" +
+            "Ms.,Zoë,,Lüthi,Care,Nurse,1,2,3,4,079 555 01 01,,SMTP,zoe@example.org,z@home.example",
+    ],
+    [
+        "German Outlook",
+        latin(
+            `Anrede;Vorname;Weitere Vornamen;Nachname;Abteilung;Position;Mobiltelefon;E-Mail-Adresse\rFrau;Zoë;;Lüthi;${ROW}`,
+        ),
+    ],
+    ["French HR", `Titre;Nom;Prénom(s);Service;Fonction;N° de portable;Courriel\nMme;Lüthi;Zoë;${ROW}`],
+    ["Italian HR", `Titolo;Cognome e nome;Reparto;Mansione;Cell. aziendale;E-mail\nSig.ra;Lüthi Zoë;${ROW}`],
+    ["two languages", `Name / Nom;Vorname / Prénom;Abteilung / Service;Funktion;Natel;Mail\nLüthi;Zoë;${ROW}`],
+    ["titles", `Staff, by name\nAbteilung;all\n\nName;Abteilung;Funktion;Tel;Mail\n-----;---\nLüthi, Zoë;${ROW}`],
+    ["a declared separator", `sep=;\nName;Vorname;Abteilung;Funktion;Tel;Mail\nZoë Lüthi;Zoë;${ROW}`],
+    ["a second page", `${CLEAN}\n${CLEAN.split("\n")[0]}`],
+    ["a repeated heading", `Name;Tel;Abteilung;Funktion;Tel;Mail\nZoë Lüthi;n/a;${ROW}`],
+    ["a superior", `Name;E-Mail Vorgesetzte;Abteilung;Funktion;Tel;Mail\nZoë Lüthi;boss@example.org;${ROW}`],
+    ["wrapped values", CLEAN.replace("079 555 01 01", '="079 555 01 01"').replace(/zoe@.*/, "Zoë <$&>")],
+    ["UTF-16 without a mark", utf16(CLEAN).subarray(2)],
+    ["separate accents", CLEAN.normalize("NFD")],
+    ["Excel for Mac", latin(CLEAN.replace("ë", "\x91").replace("ü", "\x9f"))],
+    ["MS-DOS", latin(CLEAN.replace("ë", "\x89").replace("ü", "\x81"))],
+])("the people are those of a clean list: %s", (_, file) => {
+    expect(read(file).map(({ person, problem }) => [person, problem])).toEqual([[read(CLEAN)[0]!.person, undefined]]);
+});
+
+test.each([
+    ["Name", "Meier, Anna (IT)", "Anna Meier (IT)", "a.meier"],
+    ["Name", "Anna Meier, PhD", "Anna Meier, PhD", "a.meier"],
+    ["Name", "von Arx, Jürg", "Jürg von Arx", "j.arx"],
+    ["Name Vorname", "von Arx Jürg", "Jürg von Arx", "j.arx"],
+    ["Nom et prénom", "DA SILVA Jean Luc", "Jean Luc DA SILVA", "j.silva"],
+    ["Cognome e nome", "Rossi Maria Grazia", "Rossi Maria Grazia", "r.grazia"],
+    ["Vorname;Vorname 2;Name;Benutzer 1", "Anna;Lea;Meier;x", "Anna Meier", "a.meier"],
+    ["Name;Surname", "Anna;Null", "Anna Null", "a.null"],
+    ["Name;Login", "Anna Meier;CLINIC\\AMeier", "Anna Meier", "ameier"],
+    ["Name;Login", "Anna Meier;am@example.org", "Anna Meier", "am"],
+])("names are read: %s, %s", (headings, row, name, username) => {
+    expect(read(`${headings}\n${row}`)[0]!.person).toMatchObject({ display_name: name, username });
+});
+
+test("a title is a role unless it is a form of address", () => {
+    const roles = read("Name;Title\nA B;Dr. med.\nC D;Mrs\nE F;Driver").map(({ person }) => person.role);
+    expect(roles).toEqual([null, null, "Driver"]);
+});
+
+test.each([
+    ["Enabled", "False", "inactive"],
+    ["Aktiv", "WAHR", undefined],
+    ["Statut", "Sortie", "inactive"],
+    ["Block credential", "True", "inactive"],
+    ["userAccountControl", "514", "inactive"],
+    ["userType", "Guest", "not_staff"],
+    ["UPN", "a_b.example#EXT#@c.example", "not_staff"],
+    ["Austritt", "31.05.2030", "inactive"],
+    ["Austritt", "15.06.2030", undefined],
+    ["Austritt", "45000", "inactive"],
+    ["Austritt", "1900-01-01", undefined],
+    ["Termination date", "01/12/2030", "unclear_date"],
+    ["Department", "Care;night", "extra_cells"],
+    ["Department", "K?che", "damaged_text"],
+])("lines that must not become accounts are named: %s, %s", (heading, value, problem) => {
+    expect(read(`Name;${heading}\nAnna Meier;${value}`)[0]!.problem).toBe(problem);
+});
+
+test("subheadings and totals are not people, and a stray quote costs nobody", () => {
+    const lines = read(
+        'Name;Team;Role\nCare;;\n"Nad Frei;a;b\n"Bo" Roth;a;b\nUrs Page;a;b\nEva Egli;;\nA B;a;b\nTotal;5;',
+    );
+    expect(lines.filter(({ problem }) => problem === "no_person").map(({ line }) => line)).toEqual([2, 8]);
+    expect(lines).toHaveLength(7);
+});
+
+test("unclear names are a question", () => {
+    expect(hasName(recogniseColumns(["Surname", "Called"]))).toBe(false);
+    const headings = ["Name", "Name", "Team"];
+    expect(hasName(recogniseColumns(headings))).toBe(false);
+    expect(repeatedHeadings(headings, recogniseColumns(headings))).toEqual(["Name"]);
+    expect(toList("", parseTable("Anna Meier;anna@example.org\nUrs Graf;urs@example.org")).rows).toHaveLength(2);
 });

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { signIn, until } from "../harness.mjs";
-import { look } from "../look.mjs";
+import { look, lookAtBothWidths } from "../look.mjs";
 import { accessible } from "./accessibility.mjs";
 import { act, administrator, section } from "./admin.mjs";
 
@@ -111,6 +111,38 @@ export const tests = {
             return a.waitForSelector('.cmp :text("49 members aren’t signed in")', { timeout: 5_000 });
         });
         await look(a, "missing-devices");
+    },
+
+    "an export of a directory is imported, and unclear namesakes are a question": async (world) => {
+        const { anna, a } = await administrator(world);
+        const open = async (...rows) => {
+            await section(a, "People");
+            await a.click('.adm-main header button:has-text("Import")');
+            const lines = ["#TYPE ADUser", "Name,GivenName,Surname,Department,MobilePhone,Enabled", ...rows];
+            const buffer = Buffer.from(`\ufeff${lines.join("\r\n")}`, "utf16le");
+            await a.setInputFiles('input[name="people"]', { name: "users.csv", mimeType: "text/csv", buffer });
+        };
+        const eva = (department, phone) => `"Frei, Eva",Eva,Frei,${department},079 555 01 0${phone},True`;
+        await a.click('.rail a:has-text("Admin")');
+        await open(eva("Pharmacy", 1), eva("Radiology", 2), "Urs Graf,Urs,Graf,Pharmacy,,False");
+        await a.waitForSelector('.tbl tr:has-text("Urs Graf"):has-text("Left out")');
+        await a.click('button:has-text("Import 2 people")');
+        await a.waitForSelector('.adm-card:has-text("2 people imported")');
+
+        await open(eva("Pharmacy", 2), eva("Radiology", 1));
+        const choice = a.getByLabel("Account for line 3");
+        await choice.locator('option:has-text("e.frei2 · Radiology")').waitFor({ state: "attached" });
+        await lookAtBothWidths(a, "import-namesakes", ".tbl");
+        await accessible(a, "import, namesakes");
+        await choice.selectOption({ label: "e.frei2 · Radiology" });
+        await a.click('button:has-text("Import 2 people")');
+        await a.waitForSelector('.adm-card:has-text("2 people updated")');
+        const ask = await world.server.admin(anna);
+        const { entries } = await ask("GET", "/people?search=e.frei");
+        assert.deepEqual(entries.map(({ user_id, department }) => `${user_id.split(":")[0]} ${department}`).sort(), [
+            "@e.frei Radiology",
+            "@e.frei2 Pharmacy",
+        ]);
     },
 
     "a person added to a group is in its room, and leaves it when removed from the organisation": async (world) => {

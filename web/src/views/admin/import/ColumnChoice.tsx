@@ -1,13 +1,18 @@
-/** What each column of the list contains. */
-import { COLUMN_FIELDS, hasName, type ColumnField, type Columns } from "../../../model/admin/import/columns.ts";
+/** What each column of the list contains, and what is unclear about them. */
+import { useState } from "react";
+import { hasName, repeatedHeadings, type Columns } from "../../../model/admin/import/columns.ts";
+import { COLUMN_FIELDS, type ColumnField } from "../../../model/admin/import/headings.ts";
+import type { StaffList } from "../../../model/admin/import/list.ts";
+import { Button } from "../../../design/Button.tsx";
 import { ErrorText } from "../../ErrorLine.tsx";
 import { useTranslation } from "../../useTranslation.ts";
 import { COLUMN_LABELS } from "./columnLabels.ts";
 
+/** Exports of directories have up to a hundred columns. Of more than these, only the imported ones are shown at first. */
+const COLUMNS_SHOWN = 10;
+
 interface Props {
-    headings: readonly string[];
-    /** The cells of the first person. */
-    example: readonly string[];
+    list: StaffList;
     columns: Columns;
     departmentRooms: boolean;
     disabled: boolean;
@@ -15,33 +20,49 @@ interface Props {
     onDepartmentRooms: (rooms: boolean) => void;
 }
 
-export function ColumnChoice({ headings, example, columns, departmentRooms, disabled, ...on }: Props) {
+export function ColumnChoice({ list, columns, departmentRooms, disabled, ...on }: Props) {
     const t = useTranslation();
-    const label = (field: ColumnField): string => t(field === "name" ? "adminImport.wholeName" : COLUMN_LABELS[field]);
+    const { headings, examples } = list;
+    const filled = [...columns.keys()].filter((at) => examples[at]);
+    const repeated = repeatedHeadings(headings, columns);
+    const [showsAll, setShowsAll] = useState(
+        filled.length <= COLUMNS_SHOWN || !hasName(columns) || repeated.length > 0,
+    );
+    const shown = filled.filter((at) => showsAll || list.columns[at]);
     return (
         <section className="card import-columns" aria-label={t("adminImport.columns")}>
             <h2>{t("adminImport.columns")}</h2>
             <div className="import-fields">
-                {columns.map((field, at) => (
+                {shown.map((at) => (
                     <label key={at} className="import-field">
                         <b className="ell">{headings[at] || t("adminImport.column", { number: at + 1 })}</b>
-                        <span className="sm muted ell">{example[at] || "–"}</span>
+                        <span className="sm muted ell">{examples[at]}</span>
                         <select
                             className="in adm-select"
-                            value={field ?? ""}
+                            value={columns[at] ?? ""}
                             disabled={disabled}
                             onChange={(event) => on.onChange(at, (event.target.value || null) as ColumnField | null)}
                         >
                             <option value="">{t("adminImport.ignored")}</option>
                             {COLUMN_FIELDS.map((one) => (
                                 <option key={one} value={one}>
-                                    {label(one)}
+                                    {t(COLUMN_LABELS[one])}
                                 </option>
                             ))}
                         </select>
                     </label>
                 ))}
             </div>
+            {shown.length < filled.length && (
+                <div>
+                    <Button onClick={() => setShowsAll(true)}>
+                        {t("adminImport.otherColumns", { count: filled.length - shown.length })}
+                    </Button>
+                </div>
+            )}
+            {repeated.map((heading) => (
+                <p key={heading}>{t("adminImport.repeatedHeading", { heading })}</p>
+            ))}
             {columns.includes("department") && (
                 <label className="row check">
                     <input

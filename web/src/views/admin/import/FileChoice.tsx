@@ -1,19 +1,22 @@
 /** Chooses a file with a list of people, or drops it on the page. */
 import { Download, FileSpreadsheet } from "lucide-react";
 import { useRef, useState, type DragEvent } from "react";
-import { isWorkbook, readWorkbook } from "../../../client/admin/workbook.ts";
-import { decodeText, formatTable, parseTable, type TableRow } from "../../../model/admin/import/table.ts";
+import { isOldOrProtected, isWorkbook, readWorkbook, WorkbookTooLarge } from "../../../client/admin/workbook.ts";
+import { toList, type StaffList } from "../../../model/admin/import/list.ts";
+import { decodeText, formatTable, parseTable } from "../../../model/admin/import/table.ts";
 import { Button } from "../../../design/Button.tsx";
 import { ErrorText } from "../../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
-import { COLUMN_LABELS } from "./columnLabels.ts";
+import { COLUMN_LABELS, TEMPLATE_FIELDS } from "./columnLabels.ts";
 import { saveFile } from "./saveFile.ts";
 
-/** A list of 20,000 people with all columns is smaller. */
-const BYTES_MAX = 10 << 20;
+/** An export of 30,000 people from a directory is smaller. */
+const BYTES_MAX = 50 << 20;
+const ROWS_MAX = 100_000;
+const COLUMNS_MAX = 1000;
 
 interface Props {
-    onChoose: (fileName: string, rows: TableRow[]) => void;
+    onChoose: (fileName: string, lists: StaffList[]) => void;
     onCancel: () => void;
 }
 
@@ -29,11 +32,17 @@ export function FileChoice({ onChoose, onCancel }: Props) {
         try {
             if (file.size > BYTES_MAX) return setError(t("adminImport.tooLarge"));
             const bytes = new Uint8Array(await file.arrayBuffer());
-            const rows = isWorkbook(bytes) ? await readWorkbook(bytes) : parseTable(decodeText(bytes));
-            if (rows.length < 2) return setError(t("adminImport.empty"));
-            onChoose(file.name, rows);
-        } catch {
-            setError(t("adminImport.unreadable"));
+            if (isOldOrProtected(bytes)) return setError(t("adminImport.oldOrProtected"));
+            const sheets = isWorkbook(bytes)
+                ? await readWorkbook(bytes)
+                : [{ name: "", rows: parseTable(decodeText(bytes)) }];
+            if (sheets.some(({ rows }) => rows.length > ROWS_MAX + 1 || (rows[0]?.cells.length ?? 0) > COLUMNS_MAX))
+                return setError(t("adminImport.tooLarge"));
+            const lists = sheets.map(({ name, rows }) => toList(name, rows)).filter(({ rows }) => rows.length > 0);
+            if (lists.length === 0) return setError(t("adminImport.empty"));
+            onChoose(file.name, lists);
+        } catch (thrown) {
+            setError(t(thrown instanceof WorkbookTooLarge ? "adminImport.tooLarge" : "adminImport.unreadable"));
         }
     };
     const drop = (event: DragEvent): void => {
@@ -42,7 +51,7 @@ export function FileChoice({ onChoose, onCancel }: Props) {
         void read(event.dataTransfer.files[0]);
     };
     const template = (): void => {
-        const headings = Object.values(COLUMN_LABELS).map((label) => t(label));
+        const headings = TEMPLATE_FIELDS.map((field) => t(COLUMN_LABELS[field]));
         // Excel expects the separator of the computer's region.
         const separator = language === "en" ? "," : ";";
         saveFile(`${t("adminImport.templateName")}.csv`, formatTable([headings], separator), "text/csv");
@@ -64,7 +73,7 @@ export function FileChoice({ onChoose, onCancel }: Props) {
                 ref={input}
                 type="file"
                 name="people"
-                accept=".csv,.txt,.tsv,.xlsx,text/csv"
+                accept=".csv,.txt,.tsv,.xlsx,.xlsm,.xls,text/csv"
                 hidden
                 onChange={(event) => {
                     void read(event.target.files?.[0]);

@@ -1,5 +1,5 @@
 /** What the import changes, line by line. Lines with a problem come first. */
-import { useState } from "react";
+import { useState, type ReactNode } from "react";
 import type { ImportLine, ImportPreview, ImportProblem } from "../../../client/admin/peopleImport.ts";
 import { formatCount } from "../../../model/admin/format.ts";
 import { Button } from "../../../design/Button.tsx";
@@ -9,18 +9,37 @@ import type { TranslationKey } from "../../../i18n/i18n.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { Table } from "../parts/Table.tsx";
 
-type Effect = ImportLine["effect"];
+type Effect = ImportLine["effect"] | "question" | "leftOut";
+
+/** Not every line that is refused has an error. */
+function effectOf({ effect, problem, choices }: ImportLine): Effect {
+    if (problem === "inactive" || problem === "not_staff" || problem === "no_person") return "leftOut";
+    return problem && choices ? "question" : effect;
+}
 
 const EFFECTS: Record<Effect, { label: TranslationKey; tone: string }> = {
+    question: { label: "adminImport.question", tone: "urgent" },
     refused: { label: "adminImport.refused", tone: "critical" },
     created: { label: "adminImport.created", tone: "ok" },
     changed: { label: "adminImport.changed", tone: "" },
     unchanged: { label: "adminImport.unchanged", tone: "offline" },
+    leftOut: { label: "adminImport.leftOut", tone: "offline" },
 };
 const ORDER = Object.keys(EFFECTS) as Effect[];
 
 const PROBLEMS: Record<ImportProblem, TranslationKey> = {
     duplicate: "adminImport.duplicate",
+    possible_duplicate: "adminImport.possibleDuplicate",
+    shared_email: "adminImport.sharedEmail",
+    shared_username: "adminImport.sharedUsername",
+    namesake: "adminImport.namesake",
+    many_namesakes: "adminImport.manyNamesakes",
+    inactive: "adminImport.inactive",
+    not_staff: "adminImport.notStaff",
+    no_person: "adminImport.noPerson",
+    unclear_date: "adminImport.unclearDate",
+    extra_cells: "adminImport.extraCells",
+    damaged_text: "adminImport.damagedText",
     invalid_name: "adminImport.invalidName",
     invalid_username: "adminImport.invalidUsername",
     reserved_username: "adminImport.reservedUsername",
@@ -47,16 +66,28 @@ const CHANGES: Record<string, TranslationKey> = {
 
 const ROWS_SHOWN = 100;
 
-export function ImportTable({ preview: { lines, newGroups } }: { preview: ImportPreview }) {
+const GROUPS_SHOWN = 30;
+
+interface Props {
+    preview: ImportPreview;
+    /** The control for a line with choices. */
+    question?: (line: ImportLine) => ReactNode;
+}
+
+export function ImportTable({ preview: { lines, newGroups }, question }: Props) {
     const t = useTranslation();
     const language = useLanguage();
-    const [wanted, setWanted] = useState<Effect | "all">("all");
+    const [filter, setWanted] = useState<Effect | "all">("all");
     const [shown, setShown] = useState(ROWS_SHOWN);
-    const count = (effect: Effect): number => lines.filter((line) => line.effect === effect).length;
+    const count = (effect: Effect): number => lines.filter((line) => effectOf(line) === effect).length;
     const effects = ORDER.filter((effect) => count(effect) > 0);
+    const wanted = effects.find((effect) => effect === filter) ?? "all";
+    // A line keeps its place when it is answered.
+    const rank = (line: ImportLine): number => (line.choices ? 0 : ORDER.indexOf(effectOf(line)));
+    const names = newGroups.slice(0, GROUPS_SHOWN).join(", ") + (newGroups.length > GROUPS_SHOWN ? ", …" : "");
     const rows = lines
-        .filter((line) => wanted === "all" || line.effect === wanted)
-        .sort((a, b) => ORDER.indexOf(a.effect) - ORDER.indexOf(b.effect) || a.line - b.line);
+        .filter((line) => wanted === "all" || effectOf(line) === wanted)
+        .sort((a, b) => rank(a) - rank(b) || a.line - b.line);
     const columns = [
         { head: t("adminImport.line"), figure: true, named: true, cell: (one: ImportLine) => one.line },
         {
@@ -65,18 +96,22 @@ export function ImportTable({ preview: { lines, newGroups } }: { preview: Import
                 <span className="who">
                     <Name of={one.person.display_name || "–"} className="b" />
                     {one.userId && <bdi className="dim sub">{one.person.username}</bdi>}
+                    {one.choices && (
+                        <bdi className="dim sub">{[one.person.role, one.person.phone].filter(Boolean).join(" · ")}</bdi>
+                    )}
                 </span>
             ),
         },
         { head: t("adminPeople.rooms"), cell: (one: ImportLine) => <bdi>{one.person.groups.join(", ")}</bdi> },
-        { head: t("adminPeople.state"), cell: (one: ImportLine) => <EffectCell line={one} /> },
+        {
+            head: t("adminPeople.state"),
+            cell: (one: ImportLine) => <EffectCell line={one}>{one.choices && question?.(one)}</EffectCell>,
+        },
     ];
     return (
         <>
             {newGroups.length > 0 && (
-                <p className="muted sm adm-about">
-                    {t("adminImport.newRooms", { count: newGroups.length, names: newGroups.join(", ") })}
-                </p>
+                <p className="muted sm adm-about">{t("adminImport.newRooms", { count: newGroups.length, names })}</p>
             )}
             <div className="row wrap adm-filters">
                 <Segmented
@@ -110,15 +145,16 @@ export function ImportTable({ preview: { lines, newGroups } }: { preview: Import
     );
 }
 
-function EffectCell({ line }: { line: ImportLine }) {
+function EffectCell({ line, children }: { line: ImportLine; children: ReactNode }) {
     const t = useTranslation();
-    const { label, tone } = EFFECTS[line.effect];
+    const { label, tone } = EFFECTS[effectOf(line)];
     const details = line.problem
         ? t(PROBLEMS[line.problem], { line: line.sameAs ?? "" })
         : line.changes.map((change) => t(CHANGES[change] ?? "adminPeople.name")).join(", ");
     return (
         <span className="import-effect">
             <span className={`tag ${tone}`}>{t(label)}</span> <span className="sm muted">{details}</span>
+            {children}
         </span>
     );
 }

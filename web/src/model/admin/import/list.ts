@@ -1,0 +1,24 @@
+/** A sheet or text file as a list with headings. */
+import { headingScore, recogniseColumns, type Columns } from "./columns.ts";
+import type { TableRow } from "./table.ts";
+
+export interface StaffList {
+    /** The name of the sheet; empty for a text file. */
+    sheet: string;
+    headings: readonly string[];
+    rows: readonly TableRow[];
+    /** The first value of each column; empty if it has none. */
+    examples: readonly string[];
+    /** As recognised. */
+    columns: Columns;
+}
+
+/** `table` starts with the headings, unless it has none. */
+export function toList(sheet: string, table: readonly TableRow[]): StaffList {
+    const first = table[0]?.cells ?? [];
+    const isPerson = headingScore(first) === 0 && first.some((cell) => /\w@\w|^\+?[\d ]{9,}$/.test(cell));
+    const headings = isPerson ? first.map(() => "") : first;
+    const rows = isPerson ? table : table.slice(1);
+    const examples = headings.map((_, at) => rows.find(({ cells }) => cells[at])?.cells[at] ?? "");
+    return { sheet, headings, rows, examples, columns: recogniseColumns(headings, (at) => examples[at] !== "") };
+}
