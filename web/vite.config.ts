@@ -1,5 +1,7 @@
 import react from "@vitejs/plugin-react";
-import { defineConfig } from "vite";
+import { fileURLToPath } from "node:url";
+import { defineConfig, mergeConfig, type UserConfig } from "vite";
+import { firstLoadChunks } from "./build/firstLoadChunks.ts";
 import { leftOut } from "./build/leftOut.ts";
 import { liteRtLoader } from "./build/liteRtLoader.ts";
 import { serviceWorker } from "./build/serviceWorker.ts";
@@ -29,11 +31,14 @@ const policy = [
     "form-action 'none'",
 ].join("; ");
 
-export default defineConfig({
-    plugins: [leftOut(), liteRtLoader(), react(), serviceWorker()],
+// Modules of the SDK have no side effects, so unused ones can be removed.
+const treeshake = { moduleSideEffects: [{ test: /node_modules\/matrix-js-sdk\//, sideEffects: false }] };
+
+const common = (): UserConfig & { test: unknown } => ({
+    plugins: [leftOut(), liteRtLoader(), react()],
     server: { proxy },
     preview: { proxy, headers: { "Content-Security-Policy": policy, "X-Content-Type-Options": "nosniff" } },
-    worker: { format: "es", plugins: () => [liteRtLoader()] },
+    worker: { format: "es", plugins: () => [liteRtLoader()], rolldownOptions: { treeshake } },
     build: {
         target: "es2022",
         outDir: "dist",
@@ -49,11 +54,17 @@ export default defineConfig({
         rolldownOptions: {
             // The client, and the page of the first start.
             input: ["index.html", "setup.html"],
-            treeshake: {
-                // Modules of the SDK have no side effects, so unused ones can be removed.
-                moduleSideEffects: [{ test: /node_modules\/matrix-js-sdk\//, sideEffects: false }],
-            },
+            treeshake,
         },
     },
     test: { include: ["tests/**/*.test.ts", "src/**/*.test.ts"], environment: "node" },
-} as Parameters<typeof defineConfig>[0] & { test: unknown });
+});
+
+export default defineConfig(async ({ command }) => {
+    if (command !== "build") return common();
+    const codeSplitting = await firstLoadChunks(fileURLToPath(new URL(".", import.meta.url)), common());
+    return mergeConfig(common(), {
+        plugins: [serviceWorker()],
+        build: { rolldownOptions: { output: { codeSplitting } } },
+    });
+});
