@@ -449,6 +449,12 @@ export async function signIn(page, person) {
     await page.waitForSelector(".side, .tabs");
 }
 
+/** Waits until the pages work without a server. The service worker makes its copy after the first sync. */
+export async function offlineReady(...pages) {
+    for (const page of pages)
+        await until("the client is stored", () => page.evaluate(() => navigator.serviceWorker.controller !== null));
+}
+
 /** Sends a message in the open room, and waits until it is shown. */
 export async function say(page, text) {
     await page.fill(".cmp textarea", text);

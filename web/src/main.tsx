@@ -6,11 +6,10 @@ import "./design/appearance.ts";
 import { followKeyboard } from "./design/keyboardInset.ts";
 import { connect } from "./connect.ts";
 import { language, preferredLanguage } from "./i18n/i18n.ts";
-import { loadWithRetry } from "./model/loadWithRetry.ts";
 import { app } from "./views/app.ts";
 import { updateAvailable } from "./views/shell/updateStore.ts";
 import { registerWorker } from "./worker/register.ts";
-import { Root } from "./views/Root.tsx";
+import { Root, Shell } from "./views/Root.tsx";
 
 const place = document.getElementById("root");
 if (!place) throw new Error("the page has no root");
@@ -32,5 +31,5 @@ if (worded) {
     );
 }
 // Only reads stored addresses: the first page does not wait for a node.
-void continuity.start().then(() => app.start(continuity, () => loadWithRetry(() => import("./views/shell/Shell.tsx"))));
-if (import.meta.env.PROD) void registerWorker(() => updateAvailable.set(true));
+void continuity.start().then(() => app.start(continuity, Shell.preload));
+if (import.meta.env.PROD) void registerWorker(app.firstSync(), () => updateAvailable.set(true));

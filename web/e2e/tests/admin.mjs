@@ -1,6 +1,6 @@
 // The administration: people, audit log, operation.
 import assert from "node:assert/strict";
-import { consoleErrors, say, signIn, until } from "../harness.mjs";
+import { consoleErrors, offlineReady, say, signIn, until } from "../harness.mjs";
 import { accessible } from "./accessibility.mjs";
 import { look, lookAtBothWidths } from "../look.mjs";
 
@@ -213,6 +213,7 @@ export const tests = {
         await stranger.waitForSelector('.si .announcement:has-text("Drill at ten")');
         await look(stranger, "announcement-sign-in");
         await accessible(stranger, "announcement where one signs in");
+        await offlineReady(a);
         await server.kill();
         await a.waitForSelector('.still .emergency:has-text("urgent, call 4400") a[href="tel:4400"]');
         await a.waitForSelector(

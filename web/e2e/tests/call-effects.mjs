@@ -1,6 +1,6 @@
 // Background blur and noise suppression, judged by the frames and sounds that reach the other participant.
 import assert from "node:assert/strict";
-import { until } from "../harness.mjs";
+import { offlineReady, until } from "../harness.mjs";
 import { enterWard, framesOfWard, heardInWard, hearsInWard, seesInWard, watchWard } from "../ward.mjs";
 import { accessible } from "./accessibility.mjs";
 import { choose, groupCall, join, press, withCalls } from "./calls.mjs";
@@ -83,6 +83,7 @@ async function hidesTheWard(world) {
     await press(b, "Muted");
     await Promise.all([seesInWard(a, "person"), hearsInWard(a, "voice")]);
 
+    await offlineReady(a, b);
     await world.server.kill();
     await press(b, "Camera");
     await b.waitForSelector('.call[data-status="reconnecting"]');

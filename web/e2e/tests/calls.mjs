@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { cpus, loadavg } from "node:os";
 import { allowOnly, wayOf } from "../firewall.mjs";
 import { hears, seenColours, withMedia } from "../media.mjs";
-import { signIn, until } from "../harness.mjs";
+import { offlineReady, signIn, until } from "../harness.mjs";
 import { accessible } from "./accessibility.mjs";
 
 /** Ringing and calls have to end on all devices within a second. On a busy machine, everything takes longer. */
@@ -183,6 +183,7 @@ export const tests = {
             await b.waitForSelector(`.call-control:text-is("${label}")`);
         }
         await b.click('button[aria-label="Pin Anna Meier"]');
+        await offlineReady(a, b);
         await world.server.kill();
         await b.waitForSelector('.call[data-status="reconnecting"]');
         await world.server.up();

@@ -1,6 +1,6 @@
 // Rules are checked before anything is encrypted. The test judges by what the recipient and the server received.
 import assert from "node:assert/strict";
-import { say, signIn, until } from "../harness.mjs";
+import { offlineReady, say, signIn } from "../harness.mjs";
 import { lookAtBothWidths } from "../look.mjs";
 import { accessible } from "./accessibility.mjs";
 import { act } from "./messages.mjs";
@@ -186,7 +186,7 @@ async function tryRecipients(server, a, anna) {
 }
 
 async function tryOffline(server, a) {
-    await until("the worker holds the page", () => a.evaluate(() => navigator.serviceWorker.controller !== null));
+    await offlineReady(a);
     await a.waitForSelector(FIELD);
     await server.kill();
     await a.reload();

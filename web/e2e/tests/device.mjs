@@ -1,6 +1,6 @@
 // Problems of the device: a wrong clock, and no free space.
 import assert from "node:assert/strict";
-import { quota, say, until } from "../harness.mjs";
+import { offlineReady, quota, say, until } from "../harness.mjs";
 import { look } from "../look.mjs";
 import { conversation } from "./talking.mjs";
 
@@ -59,6 +59,7 @@ export const tests = {
             async () => JSON.stringify(await shown(a)) === JSON.stringify(await shown(b)),
         );
         // Unsent messages have the right time and position, too.
+        await offlineReady(a, b);
         await world.server.kill();
         await b.waitForSelector('html[data-link="offline"]');
         const [hours] = /\d\d:\d\d/.exec(await b.innerText(".bar.offline"));

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { conversation } from "./talking.mjs";
-import { until } from "../harness.mjs";
+import { offlineReady, until } from "../harness.mjs";
 
 async function look(page, name) {
     if (process.env.E2E_LOOK) await page.screenshot({ path: `${process.env.E2E_LOOK}/${name}.png` });
@@ -150,7 +150,7 @@ export const tests = {
         await until("the picture is seen", () =>
             a.evaluate(() => document.querySelector(".picture img:not(.blur)")?.naturalWidth > 0),
         );
-        await until("the worker holds the page", () => a.evaluate(() => navigator.serviceWorker.controller !== null));
+        await offlineReady(a);
         await world.server.kill();
         const bytes = Buffer.from("kept on this device\n".repeat(20_000));
         await attach(a, "later.txt", "text/plain", bytes);

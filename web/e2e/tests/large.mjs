@@ -1,7 +1,7 @@
 // Accounts with many rooms remain responsive. ROOMS sets their number (300 by default, to keep the test short).
 import assert from "node:assert/strict";
-import { signIn, until } from "../harness.mjs";
-import { look } from "../look.mjs";
+import { offlineReady, signIn, until } from "../harness.mjs";
+import { look, lookAtBothWidths } from "../look.mjs";
 import { seed } from "../seed.mjs";
 
 const ROOMS = Number(process.env.ROOMS ?? 300);
@@ -20,7 +20,7 @@ export const tests = {
         await signIn(page, { name: "seeded", password: "seeded-in-the-alps" });
         await page.waitForSelector(".rrow");
         console.log(`  first row ${Date.now() - started} ms after signing in`);
-        await page.waitForTimeout(3000);
+        await offlineReady(page);
         const drawn = await page.locator(".rrow").count();
         assert.ok(drawn < 60, `only what is seen is drawn, and not ${drawn} rows`);
         // Scrolls through the whole list and measures each frame.
@@ -93,7 +93,6 @@ export const tests = {
 
         // The list is also available without a server, and messages can be read.
         const top = await page.locator(".rrow .nm bdi >> nth=0").textContent();
-        await until("the page is kept", () => page.evaluate(() => navigator.serviceWorker.controller !== null));
         await server.kill();
         const again = Date.now();
         await page.reload();
@@ -103,6 +102,46 @@ export const tests = {
         await page.click(".rrow >> nth=4");
         await page.waitForSelector('.main:not([aria-busy]) .msg:has-text("about bed")');
         console.log(`  and a room after ${Date.now() - again} ms`);
+    },
+
+    "a new device lists the recent rooms before the cryptography has arrived": async ({ server, browser }) => {
+        const [seeded, owner] = [await server.person("seeded"), await server.person("seeded-owner", { shown: "Olga" })];
+        const [own, other] = [await server.as(seeded), await server.as(owner)];
+        const { room_id: old } = await own("POST", "/createRoom", { name: "Old favourite" });
+        await own("PUT", `/user/${seeded.id}/rooms/${old}/tags/m.favourite`, {});
+        await seed(server.api, { rooms: 24, make: false });
+        const { room_id: direct } = await other("POST", "/createRoom", { invite: [seeded.id], is_direct: true });
+        await own("POST", `/rooms/${direct}/join`, {});
+        await own("PUT", `/user/${seeded.id}/account_data/m.direct`, { [owner.id]: [direct] });
+        await other("PUT", `/rooms/${direct}/send/m.room.message/1`, { msgtype: "m.text", body: "Coffee?" });
+        await other("POST", "/createRoom", { name: "Night shift", invite: [seeded.id] });
+
+        const held = [];
+        const prepare = (context) => context.route(/_bg-[\w-]+\.wasm/, (route) => held.push(route));
+        const page = await browser.visit(server, { serviceWorkers: "block", prepare });
+        await until("the cryptography is requested before the sign-in", () => held.length > 0);
+        await signIn(page, seeded);
+        const loading = page.locator('.rscroll [role="status"]');
+        await loading.waitFor();
+        await page.waitForSelector('.rscroll li:has-text("Coffee?")');
+        const top = async () => (await page.locator(".rscroll li").allTextContents()).slice(0, 6).join("\n");
+        assert.match(await top(), /Night shift.*Old favourite.*Olga.*Coffee\?/s);
+        await lookAtBothWidths(page, "recent-rooms");
+        await page.click('.rrow:has-text("Coffee?")');
+        await page.waitForSelector(".main[aria-busy] h2");
+
+        await held[0].continue();
+        await page.waitForSelector('.main:not([aria-busy]) .msg:has-text("Coffee?")');
+        await loading.waitFor({ state: "detached" });
+        assert.match(await top(), /Night shift.*Old favourite.*Olga.*Coffee\?/s);
+        await page.fill("[data-search]", "Cardiology 0");
+        await page.waitForSelector('.rrow .nm:has-text("Cardiology 0")');
+
+        // If the server does not list the recent rooms, they come with the first sync.
+        const second = await browser.visit(server, { serviceWorkers: "block" });
+        await second.route(/simplified_msc3575/, (route) => route.fulfill({ status: 404, json: {} }));
+        await signIn(second, seeded);
+        await second.waitForSelector('.rrow:has-text("Coffee?")');
     },
 
     "the cached room list is shown first, and is stored encrypted": async ({ server, browser }) => {

@@ -1,6 +1,6 @@
 // Encrypted chats between two users.
 import assert from "node:assert/strict";
-import { say, signIn, until } from "../harness.mjs";
+import { offlineReady, say, signIn, until } from "../harness.mjs";
 
 /** Anna starts a chat with Beat. At the end, both have it open. */
 export async function conversation({ server, browser }, devices = {}) {
@@ -141,6 +141,7 @@ export const tests = {
 
     "a second window offers to take over": async (world) => {
         const { a, b } = await conversation(world);
+        await offlineReady(a);
         await world.server.kill();
         await say(a, "written in the first window");
         const second = await a.context().newPage();

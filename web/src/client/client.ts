@@ -22,6 +22,7 @@ import type { Continuity } from "../continuity/continuity.ts";
 import { SessionOutbox } from "./messages/outbox.ts";
 import { NotificationSettings } from "./notifications/notificationSettings.ts";
 import { Reauthentication } from "./session/reauthentication.ts";
+import { fetchRecentRooms } from "./rooms/recentRooms.ts";
 import { RoomActions } from "./rooms/roomActions.ts";
 import { RoomList } from "./rooms/roomList.ts";
 import { SecretStorageKeys } from "./encryption/secretStorageKeys.ts";
@@ -178,7 +179,7 @@ export class AlphornClient {
         ]);
         this.drafts = drafts;
         this.outbox = outbox;
-        this.rooms.showCached(seen.rooms);
+        if (!this.session.fresh) this.rooms.showCached(seen.rooms);
         this.spaces.showCached(seen.spaces);
         this.#roomListCache = new RoomListCache(
             vault,
@@ -187,6 +188,17 @@ export class AlphornClient {
             this.spaces,
             () => this.rooms.isComplete,
         );
+    }
+
+    /** On a new device, lists the most recent rooms until the first sync. Returns false if it has listed none. */
+    async showRecentRooms(): Promise<boolean> {
+        const rooms = await fetchRecentRooms(this.sdk).catch((error: unknown) => {
+            console.warn("cannot list the rooms before the first sync", error);
+            return [];
+        });
+        if (rooms.length === 0 || this.synced.getSnapshot()) return false;
+        this.rooms.showCached(rooms);
+        return true;
     }
 
     /** Opens the stores and starts syncing. Does not wait for the server. */

@@ -12,7 +12,7 @@ import { useTranslation } from "./useTranslation.ts";
 import { lazy } from "./lazy.tsx";
 
 const SignIn = lazy(() => import("./signin/SignIn.tsx"));
-const Shell = lazy(() => import("./shell/Shell.tsx"));
+export const Shell = lazy(() => import("./shell/Shell.tsx"));
 const SharedComputer = lazy(() => language.loadNamespace("keys").then(() => import("./screenLock/SharedComputer.tsx")));
 
 export function Root() {

@@ -54,6 +54,26 @@ class App extends Store<AppState> {
         );
     }
 
+    /** Loads what a session needs while somebody types. The room list comes first, because it needs no cryptography. */
+    preload(): void {
+        Promise.all([import("../client/client.ts"), this.#loadShell()])
+            .then(() => import("../client/preload.ts"))
+            .then((file) => file.preloadSdk())
+            // What is missing is loaded again after the sign-in, which also reports a failure.
+            .catch(() => undefined);
+    }
+
+    /** Resolves when the first session of this page has received its rooms. */
+    firstSync(): Promise<void> {
+        return new Promise((resolve) => {
+            this.subscribe(() => {
+                const synced = this.#client?.synced;
+                if (synced?.getSnapshot()) resolve();
+                else synced?.subscribe(resolve);
+            });
+        });
+    }
+
     /** Opens the stored session, unless another tab uses it. */
     async #restoreSession(): Promise<void> {
         try {
@@ -122,6 +142,7 @@ class App extends Store<AppState> {
             const { AlphornClient } = await loadWithRetry(() => import("../client/client.ts"));
             client = new AlphornClient(session, this.#continuity, (forNow) => void this.#onSessionEnded(forNow));
             this.#client = client;
+            const recentRooms = session.fresh && client.showRecentRooms();
             if (session.fresh) {
                 await client.clearStores();
                 await markSessionStarted(session);
@@ -129,8 +150,9 @@ class App extends Store<AppState> {
             client.onStorageRecovered = reloadAfterRecovery;
             await client.open();
             // Shows the cached room list, because reading the rooms can take long.
-            if (client.rooms.getSnapshot().length > 0) {
+            if (client.rooms.getSnapshot().length > 0 || (await inTime(recentRooms))) {
                 await shell;
+                if (this.#client !== client) return;
                 this.set({ status: "ready", client });
                 await nextPaint();
             }
@@ -147,6 +169,10 @@ class App extends Store<AppState> {
             if (full && session.fresh) await client?.signOut().catch(() => undefined);
             this.#tabLock?.release();
             this.#tabLock = null;
+            if (full && session.fresh && this.getSnapshot().status === "ready") {
+                this.signInFailure = full;
+                return this.set({ status: "signed-out", ended: false });
+            }
             if (full && session.fresh) throw full;
             if (full) return this.set({ status: "failed", why: "full" });
             // Nothing is lost, and a reload often helps.
@@ -207,6 +233,13 @@ function storageFailure(): Promise<Failure | null> {
         () => null,
         (error: unknown) => (toFailure(error).kind === "storage" ? toFailure(error) : null),
     );
+}
+
+const RECENT_ROOMS_TIMEOUT_MS = 3_000;
+
+/** The session starts without the recent rooms if the server is slow to list them. */
+function inTime(shown: Promise<boolean> | false | undefined): Promise<boolean | undefined> {
+    return Promise.race([shown, new Promise<false>((resolve) => setTimeout(resolve, RECENT_ROOMS_TIMEOUT_MS, false))]);
 }
 
 const PAINT_TIMEOUT_MS = 300;

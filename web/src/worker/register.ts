@@ -3,12 +3,15 @@
 const LOOK_EVERY_MS = 60 * 60 * 1000;
 /** Old versions are deleted after startup. */
 const TIDY_AFTER_MS = 15_000;
+/** The first installation waits at most this long for the page. */
+const INSTALL_AFTER_MS = 60_000;
 
 /**
- * Installs the service worker. Without it, the client cannot be opened offline, but works otherwise. `onUpdate`: a new
- * version has been stored, and is used after the next reload.
+ * Installs the service worker. Without it, the client cannot be opened offline, but works otherwise. The first
+ * installation copies the whole client, so it leaves the line to the page until `loaded`. `onUpdate`: a new version has
+ * been stored, and is used after the next reload.
  */
-export async function registerWorker(onUpdate: () => void): Promise<void> {
+export async function registerWorker(loaded: Promise<void>, onUpdate: () => void): Promise<void> {
     const workers = navigator.serviceWorker as ServiceWorkerContainer | undefined;
     if (!workers) return;
     // The script of this page. The service worker keeps its version while the page is open.
@@ -22,6 +25,7 @@ export async function registerWorker(onUpdate: () => void): Promise<void> {
         if (controlled) onUpdate();
         controlled = true;
     });
+    if (!controlled) await Promise.race([loaded, new Promise((resolve) => setTimeout(resolve, INSTALL_AFTER_MS))]);
     try {
         const registered: unknown = await workers.register("/sw.js", { updateViaCache: "none" });
         // Browsers whose settings block service workers return nothing.

@@ -33,13 +33,20 @@ export class RoomList extends Store<readonly RoomSummary[]> {
     #allDirty = true;
     #directUsers = new Map<string, string>();
     readonly #updateFast = debounceOnce(() => this.#update(), 30);
-    // During a large initial sync the list is not sorted for every event.
+    // During a large initial sync the list is not sorted for every event. Only its first rooms appear at once.
     readonly #updateSlow = debounceOnce(() => this.#update(), 500);
     readonly #scheduleUpdate = (): void =>
-        this.client.getSyncState() === null ? this.#updateSlow() : this.#updateFast();
+        this.client.getSyncState() === null && this.#summaries.size > 0 ? this.#updateSlow() : this.#updateFast();
 
     constructor(private readonly client: MatrixClient) {
         super([]);
+    }
+
+    /** The rooms that a client has now. */
+    static summariesOf(client: MatrixClient): readonly RoomSummary[] {
+        const list = new RoomList(client);
+        list.#update();
+        return list.getSnapshot();
     }
 
     start(): void {

@@ -167,6 +167,11 @@ export function RoomListPane({ current, filter, onFilter }: Props) {
                         <NoRooms known={all.length > 0} synced={synced} onNew={() => setMaking(true)} />
                     )
                 )}
+                {!synced && client.session.fresh && all.length > 0 && (
+                    <p className="sm dim skeletons" role="status">
+                        {t("rooms.fetching")}
+                    </p>
+                )}
                 {words.trim() !== "" && opened && (
                     <ErrorBoundary of="line">
                         <Suspense fallback={null}>

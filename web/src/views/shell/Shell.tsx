@@ -39,7 +39,7 @@ const KeyboardShortcuts = lazy(() =>
 );
 const RoomPane = lazy(() => import("../timeline/RoomPane.tsx").then((file) => ({ default: file.RoomPane })));
 // Loaded while the room list is read.
-import("../timeline/RoomPane.tsx").catch(() => undefined);
+RoomPane.preload().catch(() => undefined);
 const RoomPanel = lazy(() => import("../roomPanel/RoomPanel.tsx"));
 const Explore = lazy(() => import("../spaces/Explore.tsx"));
 const SearchPage = lazy(() => import("../search/SearchPage.tsx"));

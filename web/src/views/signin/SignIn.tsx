@@ -37,6 +37,7 @@ function firstPage(): Page {
 
 export default function SignIn({ ended, again }: { ended: boolean; again?: Session }) {
     const [page, setPage] = useState(firstPage);
+    useEffect(() => app.preload(), []);
     // Otherwise the next person would start on that page after a sign-out.
     useEffect(() => {
         if (location.hash === "#/phone") history.replaceState(null, "", location.pathname);
