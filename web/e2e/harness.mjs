@@ -13,11 +13,9 @@ export const PATIENCE_MS = Number(process.env.E2E_PATIENCE_MS ?? 30_000);
 const tokens = new WeakMap();
 
 const loggedErrors = new WeakMap();
-/** A server that ignores this parameter answers 404 for what does not exist yet. */
-const EXPECTED_ERRORS = /status of 404 .*\?io\.alphorn\.optional=true$/;
 
 /** The errors in the console of a page. */
-export const consoleErrors = (page) => loggedErrors.get(page).filter((line) => !EXPECTED_ERRORS.test(line));
+export const consoleErrors = (page) => loggedErrors.get(page);
 
 /** The server: ALPHORN_BIN, otherwise the most recent build. */
 export function program() {

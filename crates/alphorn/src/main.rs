@@ -7,6 +7,7 @@ mod doctor;
 mod emergency_journal;
 mod features;
 mod host_stats;
+mod optional_resources;
 mod remote_data;
 mod router;
 mod serve;

@@ -39,7 +39,7 @@ use tokio::sync::watch;
 use tokio::task::JoinHandle;
 use tokio_rustls::TlsAcceptor;
 
-use crate::{features::Features, router};
+use crate::{features::Features, optional_resources::without_not_found, router};
 
 /// Threads for reads from the store, password hashes and files. More would only need memory, and wait for a connection
 /// to the store.
@@ -134,7 +134,7 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
     let upgrades = alphorn_upgrade::start(&node, loaded, Arc::clone(&features.upgrade)).await?;
     let commands = features.control_routes(&node).merge(monitor.control_routes()).merge(upgrades);
     let commands = commands.merge(alphorn_listener::doctor::control_routes(loaded));
-    let server = HttpServer::new(router, config, metrics, stopping.clone())?;
+    let server = HttpServer::new(without_not_found(router), config, metrics, stopping.clone())?;
     server.share_with_calls(features.calls.clone());
     // The control socket is opened first, so that a server that responds also accepts commands.
     let listener = socket::bind(folder).context("cannot open the control socket")?;

@@ -171,11 +171,16 @@ export const tests = {
             preset: "public_chat",
         });
         await a.click('.rail a:has-text("Admin")');
-        await a.waitForSelector('.adm-main h1:has-text("Readiness")');
-        // The disk usage of this machine determines the most urgent problem.
-        await a.waitForSelector(
-            '.adm-card:has-text("Running on a single node") a:has-text("Add number"), .adm-card a:has-text("View storage")',
-        );
+        await a.waitForSelector('[data-line="machines"]:has-text("Running on a single node")');
+        await a.waitForSelector('[data-line="phone"] a:has-text("Add number")');
+        // A sole administrator closes these gaps alone.
+        for (const [line, button] of [
+            ["senders", "Let me send alerts"],
+            ["templates", "Add standard templates"],
+        ]) {
+            await a.click(`[data-line="${line}"][data-state="gap"] button:has-text("${button}")`);
+            await a.waitForSelector(`[data-line="${line}"][data-state="ready"]`);
+        }
         await look(a, "overview");
         await accessible(a, "overview");
         await section(a, "Settings");

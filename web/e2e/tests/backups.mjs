@@ -38,5 +38,7 @@ export const tests = {
         await look(a, "continuity-unmute");
         await act(a, "Unmute");
         await a.waitForSelector('[role=status]:has-text("Backups are paused")');
+        await a.click('.adm-nav a:has-text("Readiness")');
+        await a.waitForSelector('[data-line="backup"][data-state="gap"]:has-text("needs attention")');
     },
 };
