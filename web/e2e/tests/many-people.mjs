@@ -94,7 +94,7 @@ export const tests = {
         await a.click('.rail a:has-text("Chats")');
         await a.click('.rrow:has-text("Emergency department")');
         await a.fill(".cmp textarea", "Welcome");
-        await a.waitForSelector('.cmp :text("50 members aren’t signed in")');
+        await a.waitForSelector('.cmp :text("50 members can’t read this")');
 
         // A person opens the link, and is in the room of the department.
         const phone = await browser.visit(server, { width: 390, height: 800 });
@@ -108,7 +108,7 @@ export const tests = {
         await until("the new device is known", async () => {
             await a.fill(".cmp textarea", "");
             await a.fill(".cmp textarea", "Welcome");
-            return a.waitForSelector('.cmp :text("49 members aren’t signed in")', { timeout: 5_000 });
+            return a.waitForSelector('.cmp :text("49 members can’t read this")', { timeout: 5_000 });
         });
         await look(a, "missing-devices");
     },
