@@ -130,7 +130,7 @@ async function testAlert(server, page, phones, apps) {
 }
 
 async function approve(page, phones) {
-    await open(page, "Approvals");
+    await page.click('a[href="/approvals"]');
     await open(page, "Ask for approval");
     for (const { id } of phones) {
         await press(page, "Add approver");
@@ -145,7 +145,7 @@ async function approve(page, phones) {
     await press(page, "Sign and send");
     await page.getByRole("button", { name: "Withdraw request" }).waitFor();
     for (const phone of phones) {
-        await open(phone.page, "Approvals");
+        await phone.page.click('a[href="/approvals"]');
         await open(phone.page, "Waiting for you");
         await phone.page.click(".ap-link");
         await press(phone.page, "Approve");

@@ -50,6 +50,16 @@ impl Admit for Call {
     }
 }
 
+/// A request of an administrator.
+struct AdminCall(Call);
+
+impl Admit for AdminCall {
+    async fn admit(client: Client, parts: &Parts, _: &App) -> Result<Self> {
+        client.require_admin()?;
+        Ok(Self(Call { backups: service(parts)?, client }))
+    }
+}
+
 async fn status(Admitted(call, ()): Admitted<Call>, _: Empty, _: Empty) -> Result<Status> {
     Ok(call.backups.status().await.map_err(|error| {
         tracing::warn!(%error, "could not read the status of backups");
@@ -57,8 +67,11 @@ async fn status(Admitted(call, ()): Admitted<Call>, _: Empty, _: Empty) -> Resul
     })?)
 }
 
-async fn recovery_sheet(Admitted(call, ()): Admitted<Call>, _: Empty, _: Empty) -> Result<RecoverySheet> {
-    call.client.require_admin()?;
+async fn recovery_sheet(
+    Admitted(AdminCall(call), ()): Admitted<AdminCall>,
+    _: Empty,
+    _: Empty,
+) -> Result<RecoverySheet> {
     Ok(call.backups.recovery_sheet(None).await.map_err(Refusal::from)?)
 }
 
@@ -68,8 +81,7 @@ struct Start {
     ticket: String,
 }
 
-async fn start(Admitted(call, ()): Admitted<Call>, _: Empty, body: Start) -> Result<Empty> {
-    call.client.require_admin()?;
+async fn start(Admitted(AdminCall(call), ()): Admitted<AdminCall>, _: Empty, body: Start) -> Result<Empty> {
     Box::pin(call.backups.start_with(call.client.actor(), &body.ticket)).await.map_err(Refusal::from)?;
     Ok(Empty {})
 }

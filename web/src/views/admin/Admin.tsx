@@ -1,11 +1,12 @@
 /** The administration. Operators get its pages about operation. */
-import { Suspense } from "react";
+import { Suspense, useEffect } from "react";
 import { complianceRoles } from "../../client/compliance/status.ts";
 import { EmptyState } from "../../design/Empty.tsx";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
 import { useStore } from "../../design/useStore.ts";
 import { language } from "../../i18n/i18n.ts";
 import { useAdministrator } from "../shell/useAdministrator.ts";
+import { router } from "../router.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { AdminNav } from "./AdminNav.tsx";
 import { AdminTabs } from "./AdminTabs.tsx";
@@ -61,6 +62,10 @@ export default function Admin({ section, item }: { section?: string; item?: stri
     const shown = section ?? (isOperator ? "operation" : "overview");
     const entries = entriesFor(isOperator);
     const entry = entries.find(({ tabs }) => tabs.some((tab) => hasSection(tab, shown)));
+    // Printing narrows the page to the width of a phone. Without a section in the address, the menu would then replace it.
+    useEffect(() => {
+        if (administrator === true && !phone && !section) router.go({ page: "admin", section: "overview" }, "replace");
+    }, [administrator, phone, section]);
     if (administrator === false && !(isOperator && entry)) {
         return (
             <div className="page">

@@ -64,7 +64,7 @@ function JoinChat({ room }: { room: string }) {
     const approvals = useApprovals();
     const action = useAlertAction();
     // biome-ignore lint/correctness/useExhaustiveDependencies: `action` is a new object each time
-    useEffect(() => action.run(() => approvals.acceptInvitation(room)), [approvals, room]);
+    useEffect(() => void action.run(() => approvals.acceptInvitation(room)), [approvals, room]);
     return action.error && <ErrorText text={action.error} />;
 }
 
