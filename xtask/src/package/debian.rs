@@ -65,7 +65,6 @@ fn installed_files(contents: &Contents<'_>, release: &Release) -> Result<Tree> {
     for (name, page) in &contents.manual {
         tree.add(&format!("usr/share/man/man1/{name}.gz"), gzip(page)?);
     }
-    tree.add("usr/share/lintian/overrides/alphorn", contents.source("debian/lintian-overrides")?);
     let documents = "usr/share/doc/alphorn";
     tree.add(&format!("{documents}/copyright"), contents.source("debian/copyright")?);
     tree.add(&format!("{documents}/notices.gz"), gzip(contents.notices.as_bytes())?);
