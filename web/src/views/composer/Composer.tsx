@@ -69,7 +69,8 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
 
     useEffect(() => void client.media.fetchUploadLimit(), [client]);
     useEffect(() => {
-        if (matchMedia("(pointer: fine)").matches) field.current?.focus({ preventScroll: true });
+        // A dialog that closes at the same time first returns the focus to its button, in a microtask.
+        if (matchMedia("(pointer: fine)").matches) queueMicrotask(() => field.current?.focus({ preventScroll: true }));
     }, []);
     useLayoutEffect(() => {
         const area = field.current;
