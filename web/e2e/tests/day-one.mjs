@@ -46,8 +46,6 @@ async function setUp(page) {
     await press(page, "Next");
     await page.waitForSelector('.choice:has(:checked):has-text("127.0.0.1") .reach.ok');
     await press(page, "Next");
-    await page.getByText("Create one for this server").waitFor();
-    await press(page, "Next");
     await page.fill('input[name="user"]', ANNA.name);
     for (const name of ["password", "again"]) await page.fill(`input[name="${name}"]`, ANNA.password);
     await look(page, "day-one-account");
@@ -156,6 +154,8 @@ async function approve(page, phones) {
     }
     await page.getByText("No key officer has confirmed them").waitFor();
     const proof = await download(page, "Export proof");
+    await open(page, "Show in chat");
+    await page.waitForSelector('.ap-card:has-text("Everyday approval"):has-text("Approved")');
     assert.match(
         spawnSync(program(), ["approvals", "verify", proof, "--everyday"]).stdout.toString(),
         /> Order a second generator/,

@@ -149,7 +149,7 @@ impl LastTest {
             match has_answered(last, user)? {
                 true => answered += 1,
                 false => {
-                    silent.push((tests.get(1).map_or(Ok(false), |test| has_answered(test, user))?, user))
+                    silent.push((tests.get(1).map_or(Ok(false), |test| has_answered(test, user))?, user));
                 }
             }
         }

@@ -13,13 +13,14 @@ const CHECK: &str = "backup";
 
 /// Returns the findings of `alphorn doctor`.
 pub fn check(config: &Config) -> Vec<Finding> {
-    let status = request(config, &BackupRequest::Status).unwrap_or_default();
+    // Only the running server knows of continuous backups.
+    let Ok(status) = request(config, &BackupRequest::Status) else { return Vec::new() };
     if let Some(at) = status.muted_restore_ms {
         let found = format!("the server was restored to {}, and notifies nobody", format_time(at));
         return vec![Finding::problem(
             "restore",
             found,
-            "check the server, then run `alphorn backup unmute`",
+            "check the server, then run `alphorn backup resume`",
         )];
     }
     let Some(plan) = &status.plan else { return machine::last_copy(config).into_iter().collect() };
@@ -59,6 +60,14 @@ pub fn check(config: &Config) -> Vec<Finding> {
                 "run `alphorn backup rehearse` on another machine",
             ),
         });
+    }
+    if plan.same_disk {
+        let remedy = "move it to another machine: `alphorn backup plan --to DIR`";
+        findings.push(Finding::warning(
+            CHECK,
+            "it is on the same disk as the data, and is lost with it",
+            remedy,
+        ));
     }
     findings
 }

@@ -25,6 +25,8 @@ const PURPOSE: &str = "first backup plan";
 pub(crate) struct RecoverySheet {
     /// The folder of the backups.
     pub(crate) target: String,
+    /// Whether it is on the disk of the data directory.
+    same_disk: bool,
     /// The content of the file that `alphorn restore` reads. The server does not keep it.
     pub(crate) text: String,
     /// Starts the backups, within a day.
@@ -114,6 +116,7 @@ impl Backups {
             expires_at_ms: self.engine.now_ms() + DAY_MS,
         };
         Ok(RecoverySheet {
+            same_disk: self.is_on_same_disk(&target).await,
             target,
             text: recovery.text(&title).to_string(),
             ticket: self.engine.seal(PURPOSE, &ticket),

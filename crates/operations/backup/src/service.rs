@@ -95,7 +95,7 @@ impl Backups {
         let (mut changes, engine) = (changes_of(engine), engine.clone());
         if update(&engine).await? {
             tracing::warn!(
-                "this server was restored and is mute: check it, then run `alphorn backup unmute`"
+                "this server was restored and is mute: check it, then run `alphorn backup resume`"
             );
         }
         tokio::spawn(async move {
@@ -177,11 +177,15 @@ impl Backups {
     pub async fn set_plan(&self, actor: Actor, request: PlanRequest) -> Result<()> {
         let has_new_keys = request.keys.is_some();
         let mut plan = Box::pin(request.prepare(&self.engine, self.plan().await?)).await?;
-        let disk = async |path: &Path| tokio::fs::metadata(path).await.ok().map(|found| found.dev());
-        plan.same_disk = disk(plan.target.as_ref()).await == disk(self.host.data_dir()).await;
+        plan.same_disk = self.is_on_same_disk(&plan.target).await;
         let action = AuditAction::new(actor, PLAN).on_target(plan.target.as_str());
         let action = action.with("keep_days", plan.keep_days).with("new_keys", has_new_keys);
         self.store_plan(action, serde_json::to_value(plan)?).await
+    }
+
+    pub(crate) async fn is_on_same_disk(&self, target: &str) -> bool {
+        let disk = async |path: &Path| tokio::fs::metadata(path).await.ok().map(|found| found.dev());
+        disk(target.as_ref()).await == disk(self.host.data_dir()).await
     }
 
     /// Stops backups. What the target has remains there.

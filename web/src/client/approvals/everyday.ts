@@ -16,6 +16,13 @@ export async function publishedKeys(sdk: MatrixClient, people: string[]): Promis
     return people.map((user_id) => ({ user_id, key: Object.values(master_keys?.[user_id]?.keys ?? {})[0] ?? "" }));
 }
 
+/** The other person of an encrypted chat of two, if there is one. */
+export function partnerIn(sdk: MatrixClient, roomId?: string): string[] {
+    const room = sdk.getRoom(roomId);
+    if (room?.getInvitedAndJoinedMemberCount() !== 2 || !room.hasEncryptionStateEvent()) return [];
+    return [room.guessDMUserId()].filter((id) => id !== sdk.getUserId());
+}
+
 function has(room: Room | null, people: string[]): room is Room {
     const isIn = (id: string): boolean => ["join", "invite"].includes(room?.getMember(id)?.membership ?? "");
     return room?.getMyMembership() === "join" && room.hasEncryptionStateEvent() && people.every(isIn);

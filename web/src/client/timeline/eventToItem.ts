@@ -244,7 +244,7 @@ export function messageContent(content: Record<string, unknown>): MessageContent
 
 function approvalOf(content: Record<string, unknown>): { approval?: string } {
     const id = text(record(content[APPROVAL_FIELD])?.id);
-    return id && /^[\w-]{1,64}\.[\w-]{1,64}$/.test(id) ? { approval: id } : {};
+    return id && /^~?[\w-]{1,64}\.[\w-]{1,64}$/.test(id) ? { approval: id } : {};
 }
 
 function previewsOf(content: Record<string, unknown>, body: string): { previews?: LinkPreview[] } {

@@ -1,7 +1,7 @@
 /** An approval without key officers: pick colleagues and send. */
 import { useRef, useState, type ReactNode } from "react";
 import { newDraft, type Draft } from "../../client/approvals/approvals.ts";
-import { chatWith, publishedKeys } from "../../client/approvals/everyday.ts";
+import { chatWith, partnerIn, publishedKeys } from "../../client/approvals/everyday.ts";
 import { EVERYDAY_APPROVERS_MAX, encode, everydayPolicy, visibleText } from "../../client/approvals/statements.ts";
 import { Button } from "../../design/Button.tsx";
 import { formatRoute, type Route } from "../../model/route.ts";
@@ -29,11 +29,11 @@ export function EverydayForm({ title, text, room, children }: EverydayFormProps)
     const approvals = useApprovals();
     const action = useAlertAction();
     const ownKey = useOwnKey();
-    const [people, setPeople] = useState<string[]>([]);
+    const me = client.session.userId;
+    const [people, setPeople] = useState(() => partnerIn(client.sdk, room));
     const [withoutKey, setWithoutKey] = useState("");
     // Another attempt with the same entries makes no second request.
     const attempt = useRef<{ entries: string; draft: Draft }>(null);
-    const me = client.session.userId;
     const prepare = async (key: string): Promise<Draft | null> => {
         const approvers = await publishedKeys(client.sdk, people);
         const missing = approvers.filter((one) => !one.key).map(({ user_id }) => user_id);
@@ -55,13 +55,13 @@ export function EverydayForm({ title, text, room, children }: EverydayFormProps)
     };
     return (
         <>
+            <p>{t("approvals.everydayHint")}</p>
             <PeopleField
                 add={t("approvals.addApprover")}
                 people={people}
                 withMe={false}
                 onChange={(chosen) => setPeople(chosen.filter((id) => id !== me).slice(0, EVERYDAY_APPROVERS_MAX))}
             />
-            <p className="sm muted">{t("approvals.everydayHint")}</p>
             {children}
             <p className="sm muted">
                 {t("approvals.final")} {t("approvals.everydayBasis")}

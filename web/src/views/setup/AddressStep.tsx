@@ -26,11 +26,10 @@ export function AddressStep({ code, suggestions, answers, error, onDone, ...fram
     const [typed, setTyped] = useState(offered.includes(first) ? "" : first);
     const [asked, setAsked] = useState(false);
     const address = chosen ?? baseUrlOf(typed);
-    // A server without a domain is a trial, which may stay on this machine.
-    const local = address !== null && isLocalUrl(address) && isDomain(answers.serverName);
+    const local = address !== null && isLocalUrl(address);
     const next = (): void => {
         setAsked(true);
-        if (address && !local) onDone({ address });
+        if (address) onDone({ address });
     };
     return (
         <StepFrame
@@ -66,13 +65,12 @@ export function AddressStep({ code, suggestions, answers, error, onDone, ...fram
                         placeholder="https://"
                         value={typed}
                         onChange={(event) => setTyped(event.target.value)}
-                        error={
-                            local ? t("setup.localAddress") : asked && address === null ? t("setup.badAddress") : null
-                        }
+                        error={asked && address === null ? t("setup.badAddress") : null}
                     />
-                    {address && !local && <ReachLine code={code} url={address} />}
+                    {address && <ReachLine code={code} url={address} />}
                 </div>
             )}
+            {local && <p className="notice urgent">{t("setup.localAddress")}</p>}
         </StepFrame>
     );
 }
@@ -81,8 +79,8 @@ export function AddressStep({ code, suggestions, answers, error, onDone, ...fram
 function suggestedAddresses(addresses: string[], serverName: string): string[] {
     const offered = addresses.filter((one) => !isLocalUrl(one));
     const [first] = offered;
-    if (!isDomain(serverName)) return isLocalUrl(location.origin) ? [location.origin, ...offered] : offered;
-    if (!first) return offered;
+    // A trial may stay on this machine.
+    if (!first || !isDomain(serverName)) return isLocalUrl(location.origin) ? [location.origin, ...offered] : offered;
     const named = new URL(first);
     named.hostname = serverName;
     return [...offered, named.origin];

@@ -53,7 +53,7 @@ export function Invite({ finished, organisation }: { finished: Finished; organis
                 <QrCode of={link} label={t("setup.qr")} />
             </div>
             <p className="sm muted">{t("setup.importHint")}</p>
-            {finished.authorityPem && (
+            {finished.authorityPem && finished.url.startsWith("https:") && (
                 <details>
                     <summary className="b">{t("setup.trustFirst")}</summary>
                     <p>

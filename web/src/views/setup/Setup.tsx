@@ -106,10 +106,13 @@ function AskCode({ code, onCode, onBegin }: AskCodeProps) {
     );
 }
 
+/** An address without encryption needs no certificate. */
+function stepsFor({ address }: Answers, { ownCertificate }: Suggestions): Step[] {
+    const needsCertificate = !ownCertificate && !address.startsWith("http:");
+    return (Object.keys(STEPS) as Step[]).filter((one) => one !== "certificate" || needsCertificate);
+}
+
 function Questions({ code, suggestions }: { code: string; suggestions: Suggestions }) {
-    const steps = (Object.keys(STEPS) as Step[]).filter(
-        (one) => !(one === "certificate" && suggestions.ownCertificate),
-    );
     const language = useLanguage();
     const [step, setStep] = useState<Step>("name");
     const [answers, setAnswers] = useState(EMPTY);
@@ -119,6 +122,7 @@ function Questions({ code, suggestions }: { code: string; suggestions: Suggestio
     const [finished, setFinished] = useState<Finished | null>(null);
     if (finished) return <Invite finished={finished} organisation={answers.organisation} />;
 
+    const steps = stepsFor(answers, suggestions);
     const at = steps.indexOf(step);
     const go = (to: Step): void => {
         setError(null);
@@ -148,8 +152,9 @@ function Questions({ code, suggestions }: { code: string; suggestions: Suggestio
         onBack: at > 0 ? () => go(steps[at - 1]!) : undefined,
         onDone: (part) => {
             const all = { ...answers, ...part };
+            if (all.address.startsWith("http:")) Object.assign(all, { acme: false, certificate: null });
             setAnswers(all);
-            const next = steps[at + 1];
+            const next = stepsFor(all, suggestions)[at + 1];
             if (next) go(next);
             else void finish(all);
         },

@@ -38,7 +38,12 @@ pub(crate) fn request(config: &Config, request: &BackupRequest) -> anyhow::Resul
 fn post<T: DeserializeOwned>(config: &Config, path: &str, request: &impl Serialize) -> anyhow::Result<T> {
     tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
         let stream = client::connect(&config.data_dir).await?;
-        let stream = stream.context("the server is not running: start it first")?;
+        let stream = stream.with_context(|| {
+            format!(
+                "the server is not running in {}: start it first, or use --data-dir",
+                config.data_dir.display()
+            )
+        })?;
         Ok(serde_json::from_value(client::post(stream, path, serde_json::to_vec(request)?).await?)?)
     })
 }
@@ -246,7 +251,7 @@ fn describe(status: &Status) -> String {
     if let Some(at) = status.muted_restore_ms {
         lines.push((
             "mute",
-            format!("restored to {}; check it, then run `alphorn backup unmute`", format_time(at)),
+            format!("restored to {}; check it, then run `alphorn backup resume`", format_time(at)),
         ));
     }
     if let Some(plan) = &status.plan {

@@ -94,7 +94,7 @@ pub(crate) fn backup(config: &Config, output: Output, dir: &Path) -> anyhow::Res
     });
     output.print(&result, |_| {
         let (files, bytes) = (manifest.files.len(), manifest.bytes());
-        let saved = format!("Saved {} records and {files} files ({bytes} bytes) in {}.\n", manifest.records, dir.display());
+        let saved = format!("Saved {} records and {files} files ({bytes} bytes) in {}.\nThis copy is not encrypted, and contains the keys: keep it secret.\n", manifest.records, dir.display());
         let secret = root.join("authority.secret");
         if !secret.exists() {
             return saved;

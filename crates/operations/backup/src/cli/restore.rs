@@ -93,7 +93,7 @@ fn next_steps(config: &Config, is_mute: bool) -> String {
         + "- Place again the legal holds that were placed after the backup: `alphorn hold place`. Do it before the start.\n\
              - Start the server: `systemctl start alphorn`, or `alphorn serve`.\n\
              - Lock or remove again the accounts that were locked or removed after the backup.\n"
-        + if is_mute { "- The server notifies nobody until you run `alphorn backup unmute`.\n" } else { "" }
+        + if is_mute { "- The server notifies nobody until you run `alphorn backup resume`.\n" } else { "" }
 }
 
 fn read_manifest(dir: &Path) -> anyhow::Result<Manifest> {

@@ -6,7 +6,7 @@ const START: &str = "alphorn backup start";
 const STATUS: &str = "alphorn backup status";
 
 /// Commands, and words that people take for one, each with the command that they mean.
-const WORDS: [(&str, &str); 17] = [
+const WORDS: [(&str, &str); 20] = [
     ("status", STATUS),
     ("start", START),
     ("stop", "alphorn backup stop"),
@@ -22,6 +22,9 @@ const WORDS: [(&str, &str); 17] = [
     ("verify", "alphorn backup rehearse"),
     ("check", STATUS),
     ("show", STATUS),
+    ("info", STATUS),
+    ("now", START),
+    ("run", START),
     ("create", START),
     ("enable", START),
 ];
@@ -31,7 +34,7 @@ fn meant_command(word: &str) -> Option<&'static str> {
     let word = word.chars().all(char::is_alphabetic).then(|| word.to_lowercase())?;
     let candidates = WORDS.into_iter().filter_map(|(known, command)| {
         let distance = strsim::damerau_levenshtein(&word, known);
-        (distance <= known.len() / 3).then_some((distance, command))
+        (distance * 3 < known.len()).then_some((distance, command))
     });
     candidates.min_by_key(|(distance, _)| *distance).map(|(_, command)| command)
 }
@@ -60,14 +63,23 @@ mod tests {
             ("statsu", STATUS),
             ("Status", STATUS),
             ("stats", STATUS),
+            ("now", START),
             ("lsit", "alphorn backup list"),
             ("rehearsal", "alphorn backup rehearse"),
         ] {
             assert_eq!(meant_command(word), Some(command), "{word}");
         }
-        for dir in
-            ["./restore", "restore/", "copy1", "backup", "monday", "daily", "2027-01-14", "/srv/status"]
-        {
+        for dir in [
+            "./restore",
+            "restore/",
+            "copy1",
+            "backup",
+            "monday",
+            "new",
+            "daily",
+            "2027-01-14",
+            "/srv/status",
+        ] {
             assert_eq!(meant_command(dir), None, "{dir}");
         }
     }

@@ -70,6 +70,7 @@ function SheetDialog({ sheet, onDone, onClose }: { sheet: RecoverySheet; onDone:
             onDone={onDone}
             onClose={onClose}
         >
+            {sheet.same_disk && <p className="notice urgent">{t("adminReadiness.sameDisk")}</p>}
             <div className="row sheet-actions">
                 <Button onClick={save}>{t("adminReadiness.saveSheet")}</Button>
                 <Button onClick={print}>{t("adminReadiness.printSheet")}</Button>
