@@ -152,13 +152,17 @@ fn a_backup_does_not_create_the_directory_of_a_missing_disk() {
 
 #[test]
 fn the_first_administrator_can_send_the_standard_templates_unless_that_is_declined() {
-    for (option, can_send) in [("--json", true), ("--no-alert-roles", false)] {
+    for (option, can_send) in [("", true), ("--no-alert-roles", false)] {
         let home = tempfile::tempdir().unwrap();
-        let setup =
-            ["setup", "--server-name", "spital.example", "--admin", "anna", "--language", "fr-CH", option];
-        assert!(run(home.path(), &setup).status.success());
-        let sent =
-            run(home.path(), &["alert", "send", "evacuation-fr", "--from", "anna", "--fill", "lieu=B"]);
+        let data_dir = home.path().join("data");
+        let run = |line: &str| run(&data_dir, &Vec::from_iter(line.split_whitespace()));
+        let mut server = Unnamed::start(&data_dir);
+        let setup = run(&format!(
+            "setup --server-name spital.example --admin anna --generate --language fr-CH {option}"
+        ));
+        assert!(setup.status.success(), "{setup:?}");
+        server.started();
+        let sent = run("alert send evacuation-fr --from anna --fill lieu=B");
         assert_eq!(sent.status.success(), can_send, "{sent:?}");
     }
 }
