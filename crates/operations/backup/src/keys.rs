@@ -1,4 +1,5 @@
-//! The keys of backups. The server has the key that signs them, and only the public keys of those that open them.
+//! The keys of backups. The server has the key that signs them, and the public keys of those that open them.
+//! It has the rehearsal key itself only after `alphorn backup start`.
 
 use age::{pq::Identity, secrecy::ExposeSecret as _};
 use alphorn_model::Entropy;

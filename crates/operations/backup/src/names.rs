@@ -1,4 +1,4 @@
-//! The names of objects. The server cannot read its backups, so the names say all that it needs to delete them.
+//! The names of objects. The server may have no key for its backups, so the names say all that it needs to delete them.
 //!
 //! A chain is the snapshots and segments of one history of the log. Its name starts with the id of its keys.
 

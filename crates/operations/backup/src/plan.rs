@@ -1,5 +1,5 @@
 //! The plan: where backups go, and who can open them. It is a setting in the log, so that all nodes have it, and only the
-//! command line changes it.
+//! command line changes it. An administrator can start the first one in the browser.
 
 use std::time::Duration;
 

@@ -1,5 +1,5 @@
 //! The result of a rehearsal. It reaches the server through the target, so the rehearsal machine needs no other
-//! connection. It is signed but not encrypted, because the server has no key to decrypt.
+//! connection. It is signed but not encrypted, because the server may have no key to decrypt.
 
 use alphorn_model::{Seq, TimestampMs};
 use schemars::JsonSchema;
