@@ -5,7 +5,6 @@ mod checkout;
 mod ci;
 mod cluster;
 mod dev;
-mod fuzz;
 mod nats;
 mod package;
 mod processes;
@@ -28,7 +27,6 @@ usage: cargo xtask TASK
   drill NAME        inject faults into a cluster under load, and check the clients' history (`cargo xtask drill list`)
   hostile-load      attack a server while users exchange messages (see `cargo xtask hostile-load --help`)
   profile           show where the processor time of a message goes (see `cargo xtask profile --help`)
-  fuzz TARGET       fuzz a parser with libFuzzer (see `cargo xtask fuzz --help`)
   nats              find or download the NATS server for tests, and print its path
   package           create and test a Debian package, a container image and an archive (see `cargo xtask package --help`)
   ci [OPTIONS]      run all checks that a change must pass (see `cargo xtask ci --help`)
@@ -62,7 +60,6 @@ fn run(args: &[String]) -> Result<bool> {
         "drill" => cluster::drill(&checkout, rest),
         "hostile-load" => cluster::hostile_load(&checkout, rest),
         "profile" => profile::run(&checkout, rest),
-        "fuzz" => fuzz::run(&checkout, rest),
         "nats" => nats::run(rest),
         "ci" => ci::run(&checkout, rest),
         "package" => package::run(&checkout, rest),
