@@ -1,5 +1,7 @@
 //! One large call: forwarded packets per processor second, their delay, and losses.
 
+use std::collections::BTreeMap;
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -21,6 +23,9 @@ use crate::{TargetArgs, population};
 const JOIN_INTERVAL: Duration = Duration::from_millis(53);
 const WARM_UP: Duration = Duration::from_secs(5);
 
+const COMPARED: [(&str, &str); 3] =
+    [("packets received", "/s"), ("per processor second", "packets"), ("p99", "ms")];
+
 /// Settings of the measurement.
 #[derive(Args, Clone, Debug)]
 pub(crate) struct CallArgs {
@@ -36,6 +41,12 @@ pub(crate) struct CallArgs {
     /// Duration of the measurement.
     #[arg(long, default_value_t = 20)]
     seconds: u64,
+    /// Only the senders are presenters. Servers without meetings ignore this.
+    #[arg(long)]
+    town_hall: bool,
+    /// Also measure this executable, and report the ratios to it.
+    #[arg(long, conflicts_with = "livekit")]
+    baseline: Option<PathBuf>,
     /// The server of `--attach` is `livekit-server --dev`.
     #[arg(long)]
     livekit: bool,
@@ -43,7 +54,22 @@ pub(crate) struct CallArgs {
 
 /// Runs the measurement.
 pub(crate) async fn run(target: &TargetArgs, arguments: &CallArgs) -> Result<Report> {
-    let &CallArgs { speakers, cameras, listeners, seconds, livekit } = arguments;
+    let (mut report, own) = Box::pin(measure(target, arguments)).await?;
+    if let Some(baseline) = &arguments.baseline {
+        let (_, other) =
+            Box::pin(measure(&TargetArgs { bin: Some(baseline.clone()), ..target.clone() }, arguments))
+                .await?;
+        for ((name, unit), (own, other)) in COMPARED.into_iter().zip(own.into_iter().zip(other)) {
+            report.add_measurement(format!("baseline: {name}"), other, unit);
+            report.add_measurement(format!("ratio to it: {name}"), own / other, "");
+        }
+    }
+    Ok(report)
+}
+
+/// Returns the report, and the figures of [`COMPARED`].
+async fn measure(target: &TargetArgs, arguments: &CallArgs) -> Result<(Report, [f64; 3])> {
+    let &CallArgs { speakers, cameras, listeners, seconds, town_hall, livekit, .. } = arguments;
     let roles = [vec![Role::Speaker; speakers], vec![Role::Camera; cameras], vec![Role::Listener; listeners]]
         .concat();
     ensure!(speakers + cameras > 0 && roles.len() > 1, "a call needs a sender and another participant");
@@ -55,7 +81,10 @@ pub(crate) async fn run(target: &TargetArgs, arguments: &CallArgs) -> Result<Rep
     let (url, tokens) = if livekit {
         (format!("ws://{address}"), (0..roles.len()).map(livekit_token).collect())
     } else {
-        (format!("ws://{address}/_alphorn/v1/calls"), request_tokens(&target, roles.len()).await?)
+        (
+            format!("ws://{address}/_alphorn/v1/calls"),
+            request_tokens(&target, roles.len(), town_hall.then_some(speakers + cameras)).await?,
+        )
     };
     let _callers = join(&url, &tokens, &roles, &delays).await;
     sleep(WARM_UP).await;
@@ -91,14 +120,19 @@ pub(crate) async fn run(target: &TargetArgs, arguments: &CallArgs) -> Result<Rep
     report.add_measurement("sender to receiver, p99", delays.percentile_ms(99.0), "ms");
     report.add_measurement("resident memory after a tenth", early_mb, "MB");
     report.add_measurement("resident memory at the end", target.memory()?.resident_mb, "MB");
-    Ok(report)
+    Ok((report, [packets / elapsed_s, packets / cpu_s, delays.percentile_ms(99.0)]))
 }
 
 /// Creates a user for each participant, and returns their tokens for the call of one room.
-async fn request_tokens(target: &Target, count: usize) -> Result<Vec<String>> {
+async fn request_tokens(target: &Target, count: usize, presenters: Option<usize>) -> Result<Vec<String>> {
     let users = population::users(target.client(), &population::fresh_prefix("c"), count).await?;
     let room = population::public_rooms(&users, 1).await?.pop().context("no room was created")?;
     population::join(users.iter().map(|user| (user, room.as_str()))).await?;
+    if let Some(presenters) = presenters {
+        let people: BTreeMap<_, _> = users[..presenters].iter().map(|user| (&user.user_id, true)).collect();
+        let rules = json!({ "mode": "presenters", "people": people });
+        users[0].send_state(&room, "io.alphorn.call.rules", "", rules).await;
+    }
     let mut tokens = Vec::new();
     for user in &users {
         tokens.push(request_token(user, &room).await);

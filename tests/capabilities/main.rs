@@ -34,6 +34,7 @@ mod follow_directories;
 mod give_evidence;
 mod handle_incidents;
 mod handle_personal_data;
+mod hold_meetings;
 mod ignore_users;
 mod import_people;
 mod invite_by_mail;

@@ -3,7 +3,7 @@
 //! `save-data-folder` (`tests/src/bin`) creates the archive. It was run with the program of commit 9a7d1e8.
 
 mod released_data;
-mod released_interfaces;
+pub(crate) mod released_interfaces;
 mod way_back;
 
 use std::process::Command;

@@ -146,6 +146,12 @@ impl Caller {
         let (signalling, _) = connect_async(url).await.unwrap();
         Self { task: tokio::spawn(connection.run(socket, signalling)) }
     }
+
+    /// Returns whether the node has closed the connection.
+    #[must_use]
+    pub fn has_ended(&self) -> bool {
+        self.task.is_finished()
+    }
 }
 
 struct Connection {

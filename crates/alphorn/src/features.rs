@@ -18,6 +18,7 @@ use alphorn_host::identity::SigningKey;
 use alphorn_host::node::{Node, after_unmute};
 use alphorn_log_server::node_connection::follow_log_servers;
 use alphorn_media::{BlobKey, MediaRepository};
+use alphorn_meetings::Meetings;
 use alphorn_push_server::config::PushConfig;
 use alphorn_room_journal::Journal;
 use alphorn_self_drill::Drills;
@@ -54,6 +55,7 @@ pub(crate) const RATES: &[&[(&str, Rate)]] = &[
     &alphorn_directory::start::RATES,
     &alphorn_federation::start::RATES,
     &alphorn_hooks::start::RATES,
+    &alphorn_meetings::start::RATES,
     &alphorn_privacy::RATES,
     &alphorn_push_server::start::RATES,
     &alphorn_signin::start::RATES,
@@ -77,6 +79,7 @@ pub(crate) struct Features {
     pub(crate) drain: Arc<Notify>,
     pub(crate) evidence: EvidenceHandle,
     pub(crate) federation: Arc<Federation>,
+    pub(crate) meetings: Meetings,
     pub(crate) room_journal: Journal,
     pub(crate) upgrade: Arc<Mutex<UpgradeStatus>>,
 }
@@ -93,7 +96,9 @@ impl Features {
         alphorn_mail::start::start(node)?;
         alphorn_archive::start::start(node)?;
         alphorn_push::start::start(node, &node.config.section::<PushConfig>().services)?;
-        let alerts = alphorn_alerts::start::start(node, key, emergency_journal::start(node, key).await?)?;
+        let meetings = alphorn_meetings::start::start(node, key)?;
+        let sender = emergency_journal::start(node, key).await?;
+        let alerts = alphorn_alerts::start::start(node, key, sender, meetings.clone())?;
         start_trimming(node, &alerts);
         let backups = alphorn_backup::start::start(node, Arc::new(alerts.clone()));
         let room_journal = alphorn_room_journal::start::start(node, Arc::new(alerts.clone()));
@@ -116,6 +121,7 @@ impl Features {
             drain,
             evidence,
             federation,
+            meetings,
             room_journal,
             upgrade,
         })

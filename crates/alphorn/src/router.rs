@@ -69,6 +69,7 @@ pub(crate) fn router(
         features.evidence.clone().routes(&app),
         alphorn_holds::routes(Arc::clone(&node.media)),
         alphorn_hooks::start::start(node, &app)?,
+        alphorn_meetings::routes(features.meetings.clone()),
         alphorn_monitoring::routes(histories),
         alphorn_privacy::routes(),
         alphorn_push_server::routes(push_server),

@@ -23,7 +23,7 @@ const LIST: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/capabilities/upgrade_se
 
 type Names = BTreeSet<String>;
 
-fn released(kind: &str) -> Names {
+pub(crate) fn released(kind: &str) -> Names {
     let list = std::fs::read_to_string(LIST).unwrap();
     let names: Names =
         list.lines().filter_map(|line| Some(line.strip_prefix(kind)?.trim().to_owned())).collect();
@@ -110,7 +110,7 @@ async fn metrics(wanted: &Names) -> Names {
     found
 }
 
-fn documented_routes() -> Names {
+pub(crate) fn documented_routes() -> Names {
     let files = std::fs::read_dir(format!("{ROOT}/docs")).unwrap().map(|entry| entry.unwrap().path());
     let mut routes = Names::new();
     for file in files.filter(|file| file.to_string_lossy().ends_with(".openapi.json")) {

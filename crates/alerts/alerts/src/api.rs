@@ -8,6 +8,7 @@ mod inbox;
 mod incidents;
 mod integrations;
 mod lifecycle;
+mod meetings;
 mod readiness;
 mod request;
 mod role_holders;
@@ -37,6 +38,7 @@ fn api() -> ApiBuilder {
         rotas::add,
         rotas::add_exceptions,
         incidents::add,
+        meetings::add,
         cap::add,
         integrations::add,
         source_calls::add,

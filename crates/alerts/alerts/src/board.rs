@@ -137,6 +137,8 @@ pub struct Board {
     reported_at: Option<TimestampMs>,
     /// The other sites in the audience. The totals include the people whom they have reported.
     pub(crate) sites: Vec<SiteProgress>,
+    /// If it has a meeting: how many text messages with the link could not be sent.
+    meeting_links_unsent: Option<u32>,
     /// The time of the server.
     now: TimestampMs,
 }
@@ -174,6 +176,7 @@ pub fn board(reader: &Reader<'_>, alert: Alert, now: TimestampMs) -> Result<Boar
         next_step_at: alert.next_step_at(),
         duty_officer: Person::find(reader, alert.duty_officer())?,
         reported_at: alert.reported_at,
+        meeting_links_unsent: alert.meeting.map(|(_, unsent)| unsent),
         steps: alert.plan.steps,
         steps_at: alert.steps_at,
         now,

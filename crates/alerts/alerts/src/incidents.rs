@@ -57,12 +57,12 @@ impl Alerts {
 }
 
 /// The id of the alert that calls a role.
-fn call_id(incident: &Incident, role: usize) -> String {
+pub(crate) fn call_id(incident: &Incident, role: usize) -> String {
     short_hash(&format!("incident {} {} {role}", incident.id, incident.opened_at), ID_CHARS)
 }
 
 /// The title, which starts with the word for a drill if it is one.
-fn heading(opening: &Opening) -> String {
+pub(crate) fn heading(opening: &Opening) -> String {
     if opening.drill {
         format!("{} · {}", Texts::of(opening.template.language).drill, opening.title)
     } else {

@@ -26,6 +26,7 @@ mod health;
 pub mod incidents;
 mod link;
 mod link_page;
+mod meetings;
 mod message;
 mod metrics;
 mod operations;

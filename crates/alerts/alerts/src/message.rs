@@ -82,6 +82,11 @@ pub(crate) fn compose(
                 [how_to_answer(settings, alert, delivery), sms_callback::reply_prompt(settings, alert, key)];
             (own.hint, [own.hint_text.to_owned()].into_iter().chain(ways).collect())
         }
+        Notice::Meeting => {
+            let own = DeliveryTexts::of(alert.plan.language);
+            let link = meeting_link(reader, settings, alert)?;
+            (own.meeting, link.iter().map(|link| texts.labelled(own.join_here, link)).collect())
+        }
         Notice::Closure => closure_lines(texts, alert),
         Notice::Shortfall if key.channel == Channel::Voice => {
             (texts.shortfall, vec![texts.shortfall_text.to_owned()])
@@ -138,4 +143,13 @@ fn shortfall_lines(settings: &Settings, alert: &Alert) -> Vec<String> {
         lines.push(format!("{}/alerts/board/{}", settings.base_url, alert.id));
     }
     lines
+}
+
+/// Returns the link of the meeting about an alert.
+pub(crate) fn meeting_link(
+    reader: &Reader<'_>,
+    settings: &Settings,
+    alert: &Alert,
+) -> Result<Option<String>, ReadError> {
+    alert.meeting.as_ref().map_or(Ok(None), |(id, _)| settings.meetings.link(reader, id))
 }

@@ -8,6 +8,7 @@ use std::{
 use alphorn_egress::Egress;
 use alphorn_engine::{AlertSender, Engine, ReadError, budget::Caller};
 use alphorn_http::{App, SignInRules, federation::Federation};
+use alphorn_meetings::Meetings;
 use alphorn_model::{
     Aggregate, Fact, OwnedUserId, Refusal, RoomVersionId, UserId,
     alert::{Channel, Language, SERVICE_LOCALPART},
@@ -28,6 +29,8 @@ pub struct Settings {
     pub room_version: RoomVersionId,
     /// Authenticates answer links. All nodes have the same key.
     pub link_key: LinkKey,
+    /// Opens meetings, and knows their links.
+    pub meetings: Meetings,
     /// How e-mail is sent.
     pub email: Route,
     /// How text messages are sent.

@@ -1,6 +1,7 @@
 //! The alert service and its providers, as configured.
 
 use alphorn_engine::budget::Rate;
+use alphorn_meetings::Meetings;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -66,13 +67,19 @@ const EXCHANGE_HOSTS: [&str; 2] = ["smtp.office365.com", "smtp-mail.outlook.com"
 const EXCHANGE_PACE: Pace = Pace { parallel_max: Some(3), per_minute_max: Some(30) };
 
 /// Creates the alert service, and starts its followers.
-pub fn start(node: &Node, key: &SigningKey, sender: AlertSender) -> anyhow::Result<Alerts> {
+pub fn start(
+    node: &Node,
+    key: &SigningKey,
+    sender: AlertSender,
+    meetings: Meetings,
+) -> anyhow::Result<Alerts> {
     let (config, engine) = (&node.config, &node.engine);
     let settings = Settings {
         base_url: config.public_base_url.as_deref().unwrap_or_default().trim_end_matches('/').to_owned(),
         language: config.section::<AlertsConfig>().language,
         room_version: config.rooms.default_version.as_str().try_into()?,
         link_key: link_key(key)?,
+        meetings,
         email: email_route(config)?,
         sms: sms_route(config)?,
         sms_prefixes: config.section::<AlertsConfig>().sms_prefixes.clone(),

@@ -8,7 +8,9 @@ use std::time::Duration;
 
 use alphorn_model::{Clock, Entropy};
 use alphorn_sfu::protocol::IceServer;
-use alphorn_sfu::{Certificate, ClusterSettings, Join, JoinError, NodeContact, ParticipantId, Settings};
+use alphorn_sfu::{
+    Certificate, ClusterSettings, Join, JoinError, NodeContact, ParticipantId, Settings, Voice,
+};
 use alphorn_turn::CredentialKey;
 use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite};
@@ -16,8 +18,9 @@ use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::addresses::{own_addresses, turn_urls};
 use crate::media_thread::{self, CallStatistics, Command, SharedStatistics};
+use crate::rules::RoomRules;
 use crate::token::TokenKey;
-use crate::{sockets, streams};
+use crate::{port, sockets, streams};
 
 /// The size of the thread's request queue.
 const COMMANDS_MAX: usize = 4_096;
@@ -30,6 +33,10 @@ const CALLS_PER_ACCOUNT_MAX: usize = 4;
 
 /// The limit for all calls of a node, as a multiple of the limit for one call.
 const TOTAL_FACTOR: usize = 4;
+
+/// The limits for listeners of one call and of a node, as multiples of the limit for participants of one call.
+const LISTENERS_FACTOR: usize = 10;
+const LISTENERS_TOTAL_FACTOR: usize = 20;
 
 /// This server as a node of a cluster.
 pub struct ClusterNode {
@@ -78,6 +85,7 @@ pub struct Calls {
     contact: watch::Receiver<Option<NodeContact>>,
     pub(crate) tokens: TokenKey,
     pub(crate) turn_key: CredentialKey,
+    pub(crate) rules: RoomRules,
     node: u32,
     participants_max: usize,
     /// The URLs of the TURN servers of all nodes, including this one.
@@ -114,6 +122,10 @@ impl Calls {
             participants_max: settings.participants_max,
             participants_per_owner_max: CALLS_PER_ACCOUNT_MAX,
             participants_total_max: settings.participants_max.saturating_mul(TOTAL_FACTOR),
+            listeners_max: settings.participants_max.saturating_mul(LISTENERS_FACTOR),
+            listeners_total_max: settings.participants_max.saturating_mul(LISTENERS_TOTAL_FACTOR),
+            threads: std::thread::available_parallelism().map_or(1, usize::from),
+            send: Some(port::direct_sender(&socket).map_err(failed)?),
             clock: Arc::clone(&settings.clock),
             entropy: Arc::clone(&settings.entropy),
         };
@@ -137,7 +149,8 @@ impl Calls {
         }
         let tokens = TokenKey::new(&settings.secret);
         let participants_max = settings.participants_max;
-        Ok(Self { commands, statistics, contact, tokens, turn_key, node, participants_max, turn_urls })
+        let rules = RoomRules::default();
+        Ok(Self { commands, statistics, contact, tokens, turn_key, rules, node, participants_max, turn_urls })
     }
 
     /// Serves a TURN client whose connection arrived on another port, until it ends.
@@ -170,8 +183,8 @@ impl Calls {
     }
 
     /// Returns the TURN server for a participant. Clients that can use UDP reach the SFU without it.
-    pub(crate) fn ice_servers(&self, now_ms: u64, user: &str) -> Vec<IceServer> {
-        let credentials = self.turn_key.issue(now_ms, user);
+    pub(crate) fn ice_servers(&self, now_ms: u64, user: &str, session: u64) -> Vec<IceServer> {
+        let credentials = self.turn_key.issue_for_session(now_ms, user, session);
         let urls = self.turn_urls().into_iter().filter(|url| url.ends_with("=tcp")).collect();
         vec![IceServer { urls, username: credentials.username, credential: credentials.password }]
     }
@@ -208,10 +221,11 @@ impl Calls {
     pub(crate) async fn join(
         &self,
         join: Join,
+        session: u64,
         messages: mpsc::Sender<Vec<u8>>,
     ) -> Result<ParticipantId, JoinError> {
         let (answer, joined) = oneshot::channel();
-        let command = Command::Join { join: Box::new(join), messages, answer };
+        let command = Command::Join { join: Box::new(join), session, messages, answer };
         if self.commands.send(command).await.is_err() {
             return Err(JoinError::ServerFull);
         }
@@ -229,6 +243,26 @@ impl Calls {
     /// Removes a participant who is no longer allowed to take part, and notifies their client.
     pub(crate) async fn expel(&self, participant: ParticipantId) {
         let _ended = self.commands.send(Command::Expel { participant }).await;
+    }
+
+    /// Changes when a participant is heard.
+    pub(crate) async fn set_voice(&self, participant: ParticipantId, voice: Voice) {
+        let _ended = self.commands.send(Command::SetVoice { participant, voice }).await;
+    }
+
+    /// Removes a participant, and tells their client to join again.
+    pub(crate) async fn send_away(&self, participant: ParticipantId) {
+        let _ended = self.commands.send(Command::SendAway { participant }).await;
+    }
+
+    /// Ends the TURN credentials of an account.
+    pub(crate) fn revoke(&self, account: &str) {
+        if self.commands.try_send(Command::Revoke { account: account.to_owned() }).is_err() {
+            tracing::warn!(
+                account,
+                "calls are too busy to revoke TURN credentials, which end within an hour"
+            );
+        }
     }
 
     /// Removes a participant whose WebSocket is closed.

@@ -42,7 +42,8 @@ pub struct CallsConfig {
     /// Host name and port for TURN over TLS, for example `turn.example.org:443`. If a listener uses TLS, the default is
     /// taken from `public_base_url`, or in a cluster from `cluster.node_url`.
     pub(crate) tls_address: Option<String>,
-    /// Maximum number of participants in one call. All calls of this server together can have four times as many.
+    /// Maximum number of participants in one call. All calls of this server together can have four times as many. A town hall can have
+    /// ten times as many listeners in addition.
     pub(crate) max_participants: u32,
 }
 

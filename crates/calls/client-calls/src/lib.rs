@@ -1,7 +1,7 @@
 //! Layer 4: calls. Clients discover the call service through the homeserver, request a token for a call in one of their
 //! rooms, and join the call with it. Element Call, which Element Web and Element X contain, works this way.
 //!
-//! Media has its own thread and port, so that calls and messages do not delay each other.
+//! Media has its own threads and port, so that calls and messages do not delay each other.
 
 mod access;
 mod addresses;
@@ -10,6 +10,7 @@ pub mod config;
 mod media_thread;
 mod metrics;
 mod port;
+pub mod rules;
 mod signalling;
 mod sockets;
 pub mod start;

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use alphorn_engine::supervise;
-use alphorn_sfu::{Join, JoinError, NodeContact, Output, ParticipantId, Settings, Sfu, Statistics};
+use alphorn_sfu::{Join, JoinError, NodeContact, Output, ParticipantId, Settings, Sfu, Statistics, Voice};
 use alphorn_turn::Turn;
 use tokio::net::UdpSocket;
 use tokio::sync::{Mutex, mpsc, oneshot, watch};
@@ -42,6 +42,8 @@ pub(crate) type SharedStatistics = parking_lot::Mutex<CallStatistics>;
 pub(crate) enum Command {
     Join {
         join: Box<Join>,
+        /// The number in the participant's TURN credentials.
+        session: u64,
         messages: mpsc::Sender<Vec<u8>>,
         answer: oneshot::Sender<Result<ParticipantId, JoinError>>,
     },
@@ -56,6 +58,17 @@ pub(crate) enum Command {
     },
     Expel {
         participant: ParticipantId,
+    },
+    SendAway {
+        participant: ParticipantId,
+    },
+    SetVoice {
+        participant: ParticipantId,
+        voice: Voice,
+    },
+    /// Ends the TURN credentials of an account.
+    Revoke {
+        account: String,
     },
     /// Adds a TCP or TLS connection.
     OpenStream {
@@ -123,8 +136,8 @@ struct MediaThread<'a> {
     sfu: Sfu,
     socket: &'a UdpSocket,
     port: Port<'a>,
-    /// The channels for messages to participants.
-    clients: HashMap<ParticipantId, mpsc::Sender<Vec<u8>>>,
+    /// The channels for messages to participants, and their TURN sessions.
+    clients: HashMap<ParticipantId, (mpsc::Sender<Vec<u8>>, u64)>,
     statistics: &'a SharedStatistics,
 }
 
@@ -178,10 +191,11 @@ impl MediaThread<'_> {
     fn handle(&mut self, command: Command) {
         let now = Instant::now();
         match command {
-            Command::Join { join, messages, answer } => {
+            Command::Join { join, session, messages, answer } => {
                 let joined = self.sfu.join(now, *join);
                 if let Ok(id) = joined {
-                    self.clients.insert(id, messages);
+                    self.clients.insert(id, (messages, session));
+                    self.port.turn.begin_session(session);
                 }
                 // If the receiver is gone, its WebSocket closes, and the participant leaves.
                 let _gone = answer.send(joined);
@@ -192,6 +206,9 @@ impl MediaThread<'_> {
             }
             Command::Leave { participant } => self.sfu.leave(participant),
             Command::Expel { participant } => self.sfu.expel(participant),
+            Command::SendAway { participant } => self.sfu.send_away(participant),
+            Command::SetVoice { participant, voice } => self.sfu.set_voice(participant, voice),
+            Command::Revoke { account } => self.port.turn.revoke(&account),
             Command::OpenStream { peer, stream, answer } => {
                 let _gone = answer.send(self.port.open_stream(&mut self.sfu, peer, stream));
             }
@@ -208,16 +225,19 @@ impl MediaThread<'_> {
             match output {
                 Output::Datagram { destination, contents } => self.port.send_media(destination, contents),
                 Output::Signal { participant, message } => {
-                    let is_sent =
-                        self.clients.get(&participant).is_some_and(|client| client.try_send(message).is_ok());
+                    let is_sent = self
+                        .clients
+                        .get(&participant)
+                        .is_some_and(|(client, _)| client.try_send(message).is_ok());
                     if !is_sent {
                         // A client that does not read its messages is removed. It can join again.
-                        self.clients.remove(&participant);
                         self.sfu.leave(participant);
                     }
                 }
                 Output::Close { participant } => {
-                    self.clients.remove(&participant);
+                    if let Some((_, session)) = self.clients.remove(&participant) {
+                        self.port.turn.end_session(session);
+                    }
                 }
             }
         }

@@ -2,9 +2,10 @@
 
 use std::collections::HashMap;
 use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use alphorn_sfu::{Route, Sfu};
+use alphorn_sfu::{Route, SendDatagram, Sfu};
 use alphorn_turn::{Action, ClientAddress, Framing, Turn, is_for_turn, is_relayed};
 use tokio::net::UdpSocket;
 use tokio::sync::{mpsc, oneshot};
@@ -58,11 +59,29 @@ pub struct PortStatistics {
     pub packets_unsent: u64,
 }
 
+/// Sockets for both families need IPv4 addresses in their IPv6 form.
+fn in_family(mut address: SocketAddr, is_ipv6: bool) -> SocketAddr {
+    if let (IpAddr::V4(ip), true) = (address.ip(), is_ipv6) {
+        address.set_ip(ip.to_ipv6_mapped().into());
+    }
+    address
+}
+
+/// Returns the function with which all threads of the SFU send to clients that need neither TURN nor TCP.
+pub(crate) fn direct_sender(socket: &std::net::UdpSocket) -> std::io::Result<SendDatagram> {
+    let (socket, is_ipv6) = (socket.try_clone()?, socket.local_addr()?.is_ipv6());
+    Ok(Arc::new(move |route, contents| match route {
+        Route::Udp(address) if !is_relayed(address) => {
+            socket.send_to(contents, in_family(address, is_ipv6)).is_ok()
+        }
+        _ => false,
+    }))
+}
+
 pub(crate) struct Port<'a> {
     socket: &'a UdpSocket,
-    /// Sockets for both families need IPv4 addresses in their IPv6 form.
     is_ipv6: bool,
-    turn: Turn,
+    pub(crate) turn: Turn,
     streams: HashMap<SocketAddr, Stream>,
     statistics: PortStatistics,
 }
@@ -191,11 +210,8 @@ impl<'a> Port<'a> {
             ClientAddress::Stream(peer) => {
                 self.streams.get(&peer).is_some_and(|stream| stream.outgoing.try_send(packet).is_ok())
             }
-            ClientAddress::Udp(mut address) => {
-                if let (IpAddr::V4(ip), true) = (address.ip(), self.is_ipv6) {
-                    address.set_ip(ip.to_ipv6_mapped().into());
-                }
-                self.socket.try_send_to(&packet, address).is_ok()
+            ClientAddress::Udp(address) => {
+                self.socket.try_send_to(&packet, in_family(address, self.is_ipv6)).is_ok()
             }
         };
         self.statistics.packets_unsent += u64::from(!is_sent);

@@ -1,11 +1,13 @@
 //! The WebSocket through which clients negotiate their media. LiveKit's clients open `/rtc/v1` or `/rtc`; if that
 //! fails, they request the reason from `validate`.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use alphorn_engine::{Topic, budget::Subject};
 use alphorn_http::federation::Site;
 use alphorn_http::{App, Query};
+use alphorn_model::RoomId;
 use alphorn_sfu::{Join, JoinError, ParticipantId, parse_join_request};
 use axum::Extension;
 use axum::extract::State;
@@ -14,11 +16,12 @@ use axum::response::{IntoResponse as _, Response};
 use http::header::AUTHORIZATION;
 use http::{HeaderMap, StatusCode};
 use serde::Deserialize;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep_until, timeout};
 
 use crate::access::may_take_part;
 use crate::calls::Calls;
+use crate::rules::Rules;
 use crate::token::Claims;
 
 /// The maximum size of a client's message. Offers in large calls are the largest ones.
@@ -56,22 +59,36 @@ fn refuse(status: StatusCode, reason: &'static str) -> Response {
     (status, reason).into_response()
 }
 
+/// A client that may join.
+struct Admission {
+    claims: Claims,
+    rules: watch::Receiver<Arc<Rules>>,
+    /// The rules when it was admitted.
+    first_rules: Arc<Rules>,
+}
+
 /// Verifies a client's token. Browsers cannot send headers with a WebSocket, so they add the token to the URL.
 async fn check(
     app: &App,
     calls: &Calls,
     headers: &HeaderMap,
     parameters: &Parameters,
-) -> Result<Claims, Response> {
+) -> Result<Admission, Response> {
     let invalid = || refuse(StatusCode::UNAUTHORIZED, "invalid token");
     let header = headers.get(AUTHORIZATION).and_then(|header| header.to_str().ok()?.strip_prefix("Bearer "));
     let token = parameters.access_token.as_deref().or(header).ok_or_else(invalid)?;
     let claims = calls.tokens.verify(app.engine().now_ms(), token).ok_or_else(invalid)?;
-    match may_take_part(app, &claims.owner, &claims.room).await {
-        Ok(true) => Ok(claims),
-        Ok(false) => Err(invalid()),
-        Err(_) => Err(refuse(StatusCode::SERVICE_UNAVAILABLE, "the server is busy")),
+    let busy = |_| refuse(StatusCode::SERVICE_UNAVAILABLE, "the server is busy");
+    if !may_take_part(app, &claims.owner, &claims.room).await.map_err(busy)? {
+        return Err(invalid());
     }
+    let room = RoomId::parse(&claims.room).map_err(|_| invalid())?;
+    let mut rules = calls.rules.follow(app.engine(), room).await.map_err(busy)?;
+    let first_rules = Arc::clone(&rules.borrow_and_update());
+    if !first_rules.admits(&claims.owner.user, app.engine().now_ms()) {
+        return Err(refuse(StatusCode::UNAUTHORIZED, "a host has ended this call"));
+    }
+    Ok(Admission { claims, rules, first_rules })
 }
 
 /// `GET /rtc/validate` and `GET /rtc/v1/validate`.
@@ -95,13 +112,13 @@ pub(super) async fn open(
     Query(parameters): Query<Parameters>,
     upgrade: WebSocketUpgrade,
 ) -> Response {
-    let claims = match check(&app, &calls, &headers, &parameters).await {
-        Ok(claims) => claims,
+    let admission = match check(&app, &calls, &headers, &parameters).await {
+        Ok(admission) => admission,
         Err(refusal) => return refusal,
     };
     let auto_subscribe = !matches!(parameters.auto_subscribe.as_deref(), Some("0" | "false"));
-    let join = Join { auto_subscribe, ..prepare(&claims) };
-    accept(app, calls, claims, join, upgrade)
+    let join = Join { auto_subscribe, ..prepare(&admission) };
+    accept(app, calls, admission, join, upgrade)
 }
 
 /// `GET /rtc/v1`: the client makes all offers.
@@ -112,8 +129,8 @@ pub(super) async fn open_with_request(
     Query(parameters): Query<Parameters>,
     upgrade: WebSocketUpgrade,
 ) -> Response {
-    let claims = match check(&app, &calls, &headers, &parameters).await {
-        Ok(claims) => claims,
+    let admission = match check(&app, &calls, &headers, &parameters).await {
+        Ok(admission) => admission,
         Err(refusal) => return refusal,
     };
     let Ok(request) = parse_join_request(parameters.join_request.as_deref().unwrap_or_default()) else {
@@ -124,13 +141,17 @@ pub(super) async fn open_with_request(
         auto_subscribe: request.connection_settings.is_none_or(|settings| settings.auto_subscribe),
         tracks: request.add_track_requests,
         offer: request.publisher_offer,
-        ..prepare(&claims)
+        ..prepare(&admission)
     };
-    accept(app, calls, claims, join, upgrade)
+    accept(app, calls, admission, join, upgrade)
 }
 
-fn prepare(claims: &Claims) -> Join {
+fn prepare(Admission { claims, first_rules, .. }: &Admission) -> Join {
+    let role = first_rules.role(&claims.owner.user);
     Join {
+        is_listener: role.is_listener,
+        may_listen: first_rules.has_hosts(),
+        voice: role.voice,
         conference: claims.video.room.clone(),
         identity: claims.sub.clone(),
         owner: claims.owner.user.clone(),
@@ -139,8 +160,8 @@ fn prepare(claims: &Claims) -> Join {
     }
 }
 
-fn accept(app: App, calls: Calls, claims: Claims, join: Join, upgrade: WebSocketUpgrade) -> Response {
-    let server = alphorn_store::server_of(&claims.owner.user);
+fn accept(app: App, calls: Calls, admission: Admission, join: Join, upgrade: WebSocketUpgrade) -> Response {
+    let server = alphorn_store::server_of(&admission.claims.owner.user);
     let is_site = |site: &Site| site.server.as_str() == server;
     let is_external = server != app.engine().server_name().as_str()
         && app.federation().is_some_and(|federation| !federation.sites().iter().any(is_site));
@@ -149,11 +170,10 @@ fn accept(app: App, calls: Calls, claims: Claims, join: Join, upgrade: WebSocket
     if app.limits().check("call", Subject::User(join.owner.clone())).is_err() {
         return refuse(StatusCode::TOO_MANY_REQUESTS, "too many attempts to join calls");
     }
-    let join = Join { ice_servers: calls.ice_servers(app.engine().now_ms(), &join.owner), ..join };
     upgrade
         .max_message_size(MESSAGE_BYTES_MAX)
         .max_frame_size(MESSAGE_BYTES_MAX)
-        .on_upgrade(move |socket| Box::pin(Session { app, calls, claims, socket }.run(join)))
+        .on_upgrade(move |socket| Box::pin(Session { app, calls, socket }.run(admission, join)))
 }
 
 /// Receives the next message, but not before `at`.
@@ -175,26 +195,49 @@ async fn watch_permission(app: App, calls: Calls, claims: Claims, participant: P
     }
 }
 
+/// Applies changes of the room's rules to a participant. Never ends.
+async fn watch_rules(calls: Calls, admission: Admission, participant: ParticipantId) {
+    let Admission { claims, mut rules, first_rules } = admission;
+    while rules.changed().await.is_ok() {
+        let current = Arc::clone(&rules.borrow_and_update());
+        let role = current.role(&claims.owner.user);
+        if current.end().is_some() && current.end() != first_rules.end() {
+            calls.expel(participant).await;
+        } else if role.is_listener == first_rules.role(&claims.owner.user).is_listener {
+            calls.set_voice(participant, role.voice).await;
+        } else {
+            calls.send_away(participant).await;
+        }
+    }
+    std::future::pending::<()>().await;
+}
+
 /// Runs the WebSocket of a client.
 struct Session {
     app: App,
     calls: Calls,
-    claims: Claims,
     socket: WebSocket,
 }
 
 impl Session {
-    async fn run(mut self, join: Join) {
+    async fn run(mut self, admission: Admission, join: Join) {
+        let mut random = [0; 8];
+        self.app.engine().entropy().fill(&mut random);
+        let session = u64::from_be_bytes(random);
+        let ice_servers = self.calls.ice_servers(self.app.engine().now_ms(), &join.owner, session);
         let (sender, messages) = mpsc::channel(MESSAGES_MAX);
-        let participant = match self.calls.join(join, sender).await {
+        let participant = match self.calls.join(Join { ice_servers, ..join }, session, sender).await {
             Ok(participant) => participant,
             Err(error) => return self.refuse(error).await,
         };
         // A client that does not read its messages must not delay its removal.
-        let watch = watch_permission(self.app.clone(), self.calls.clone(), self.claims.clone(), participant);
+        let permission =
+            watch_permission(self.app.clone(), self.calls.clone(), admission.claims.clone(), participant);
+        let rules = watch_rules(self.calls.clone(), admission, participant);
         tokio::select! {
             () = self.pass_on(participant, messages) => {}
-            () = watch => {}
+            () = permission => {}
+            () = rules => {}
         }
         self.calls.leave(participant).await;
         // The client may already have disconnected.

@@ -9,7 +9,7 @@ use alphorn_config::Config;
 use alphorn_host::cluster;
 use alphorn_host::identity::SigningKey;
 use alphorn_host::node::Node;
-use alphorn_model::SystemEntropy;
+use alphorn_model::{Aggregate, Fact, SystemEntropy, fact::AccountFact};
 use alphorn_sfu::NodeContact;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -51,6 +51,7 @@ pub fn start(node: &Node, key: &SigningKey) -> Option<Calls> {
         Ok(calls) => {
             let counted = calls.clone();
             node.metrics.collect(move |registry| crate::metrics::register(registry, &counted.statistics()));
+            revoke_ended_accounts(node, calls.clone());
             if let Some(members) = node.members.clone() {
                 tokio::spawn(connect_nodes(calls.clone(), members));
             }
@@ -61,6 +62,22 @@ pub fn start(node: &Node, key: &SigningKey) -> Option<Calls> {
             None
         }
     }
+}
+
+fn revoke_ended_accounts(node: &Node, calls: Calls) {
+    node.engine.notifier().add_record_hook(move |record| {
+        let ends = |fact: &Fact| {
+            matches!(
+                fact,
+                Fact::Account(AccountFact::Deactivated { .. } | AccountFact::LockChanged { locked: true })
+            )
+        };
+        if let Aggregate::User(user) = &record.aggregate
+            && record.facts.iter().any(ends)
+        {
+            calls.revoke(user);
+        }
+    });
 }
 
 /// Returns the host name and port for TURN over TLS. They must lead to this very node, and not to a load balancer.

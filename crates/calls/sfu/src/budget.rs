@@ -54,6 +54,11 @@ impl Budget {
     }
 }
 
+/// Returns whether a datagram is RTCP (RFC 5761, section 4).
+pub(crate) fn is_feedback(datagram: &[u8]) -> bool {
+    matches!(datagram, [128..192, 192..224, ..])
+}
+
 /// Returns the SSRC if this is RTP, and neither another protocol (RFC 7983) nor RTCP (RFC 5761, section 4).
 pub(crate) fn stream_of(datagram: &[u8]) -> Option<u32> {
     let &[first, second, .., a, b, c, d] = datagram.first_chunk::<12>()?;

@@ -1,5 +1,7 @@
 //! A peer connection: its str0m instance, incoming streams, and media sections for outgoing tracks.
 
+mod forwarding;
+
 use std::collections::{HashMap, VecDeque};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -14,6 +16,7 @@ use str0m::net::{Protocol, Receive, TcpType};
 use str0m::rtp::Ssrc;
 use str0m::{Candidate, Event, IceCreds, Input, Output, Reason, Rtc, RtcConfig};
 
+use crate::bandwidth::{Bandwidth, FIRST_ESTIMATE};
 use crate::budget::{Budget, stream_of};
 use crate::codec::Forwarded;
 use crate::congestion::{Congestion, SAMPLE_INTERVAL, Sample};
@@ -25,17 +28,13 @@ use crate::route::Route;
 use crate::sdp;
 use crate::settings::Settings;
 
-/// Bits per second that a new connection is assumed to carry until that is measured.
-const FIRST_ESTIMATE: u64 = 1_500_000;
+pub(crate) use forwarding::{Feedback, Slot};
 
 /// The number of packets that one connection may send before it is the turn of others.
 const PACKETS_PER_TURN: usize = 64;
 
 /// The pause that str0m's pacer asks for after each packet. Timers cannot wait less than a millisecond.
 const PACER_PAUSE: Duration = Duration::from_micros(1);
-
-/// The number of packets of one track that may wait for a slow subscriber.
-const QUEUED_PACKETS_MAX: usize = 1_000;
 
 /// While a connection sends no pictures, its bandwidth estimate can wait this long for the next packet.
 const ESTIMATE_DELAY: Duration = Duration::from_millis(40);
@@ -95,47 +94,6 @@ pub(crate) struct Source {
     pub(crate) layer: usize,
 }
 
-/// A media section through which a client receives. When its track ends, a section is reused for another one.
-pub(crate) struct Slot {
-    pub(crate) mid: Mid,
-    pub(crate) is_video: bool,
-    /// The track that the section carries.
-    pub(crate) track: Option<TrackId>,
-    /// The client expects media here. It must learn that there is none before the section can carry another track,
-    /// since browsers report a track only if its section was inactive before.
-    pub(crate) is_announced: bool,
-    /// The same for the offer that the client has not answered yet.
-    pub(crate) is_offered: bool,
-    /// The client is ready to receive through this section.
-    pub(crate) is_open: bool,
-    /// The layer that the client receives.
-    pub(crate) current: Option<usize>,
-    /// The layer to which the client switches at the next key frame.
-    pub(crate) target: Option<usize>,
-    rewriter: Rewriter,
-    payload_type: Option<Pt>,
-}
-
-impl Slot {
-    /// Removes the track.
-    pub(crate) fn release(&mut self) {
-        self.track = None;
-        self.payload_type = None;
-        self.current = None;
-        self.target = None;
-    }
-
-    /// Returns the layer from which the client needs a key frame.
-    pub(crate) fn missing_layer(&self) -> Option<usize> {
-        self.target.filter(|_| self.target != self.current && self.is_video)
-    }
-
-    /// Returns whether the section can carry another track.
-    pub(crate) const fn is_free(&self) -> bool {
-        self.is_open && self.track.is_none() && !self.is_announced
-    }
-}
-
 /// The server's offer that the client has not answered yet.
 struct PendingOffer {
     id: u32,
@@ -155,8 +113,14 @@ pub(crate) struct Connection {
     pub(crate) deadline: Instant,
     pub(crate) sources: HashMap<Ssrc, Source>,
     pub(crate) slots: Vec<Slot>,
-    /// The estimated bandwidth, in bits per second.
-    pub(crate) estimate: u64,
+    pub(crate) bandwidth: Bandwidth,
+    /// Whether str0m paces the packets, and estimates the bandwidth with probes.
+    is_paced: bool,
+    /// The media packets and the client's feedback that wait for [`Self::run_queued`].
+    queued: Vec<(Mid, Arc<Forwarded>)>,
+    feedback: Vec<Feedback>,
+    /// The number of media packets that were sent and are not in the statistics yet.
+    pub(crate) packets_sent: u64,
     /// The line from the client, and to it.
     pub(crate) uplink: Congestion,
     pub(crate) downlink: Congestion,
@@ -183,6 +147,7 @@ impl Connection {
         participant: ParticipantId,
         credentials: IceCreds,
         first_sequence: u16,
+        is_paced: bool,
         now: Instant,
     ) -> Self {
         let fragment = credentials.ufrag.clone();
@@ -192,7 +157,7 @@ impl Connection {
             .set_local_ice_credentials(credentials)
             .set_ice_lite(true)
             .set_rtp_mode(true)
-            .enable_bwe(Some(Bitrate::bps(FIRST_ESTIMATE)))
+            .enable_bwe(is_paced.then_some(Bitrate::bps(FIRST_ESTIMATE)))
             .set_stats_interval(Some(SAMPLE_INTERVAL))
             .set_sctp_max_message_size(DATA_MESSAGE_BYTES_MAX)
             .set_sctp_max_buffered_amount(DATA_WAITING_BYTES_MAX)
@@ -211,7 +176,11 @@ impl Connection {
             deadline: now,
             sources: HashMap::new(),
             slots: Vec::new(),
-            estimate: FIRST_ESTIMATE,
+            bandwidth: Bandwidth::default(),
+            is_paced,
+            queued: Vec::new(),
+            feedback: Vec::new(),
+            packets_sent: 0,
             uplink: Congestion::default(),
             downlink: Congestion::default(),
             loudest: LoudestVoice::default(),
@@ -313,11 +282,17 @@ impl Connection {
             Event::RtpPacket(packet) => self.uplink.count(packet.header.ext_vals.audio_level.is_none()),
             Event::PeerStats(stats) => {
                 self.uplink.add_sample(Sample { loss: stats.ingress_loss_fraction, round_trip: None });
-                self.downlink.add_sample(Sample { loss: stats.egress_loss_fraction, round_trip: stats.rtt });
+                let sample = Sample { loss: stats.egress_loss_fraction, round_trip: stats.rtt };
+                self.downlink.add_sample(sample);
+                if !self.is_paced {
+                    self.bandwidth.add_sample(sample, stats.peer_bytes_tx, self.desired);
+                }
             }
             Event::Connected => self.is_established = true,
             Event::ChannelClose(id) => self.channels.retain(|_, open| open != id),
-            Event::EgressBitrateEstimate(BweKind::Twcc { estimate, .. }) => self.estimate = estimate.as_u64(),
+            Event::EgressBitrateEstimate(BweKind::Twcc { estimate, .. }) => {
+                self.bandwidth.estimate = estimate.as_u64();
+            }
             _ => {}
         }
     }
@@ -358,7 +333,7 @@ impl Connection {
             self.desired = bits;
             self.rtc.bwe().set_bitrate(Bitrate::bps(0), Bitrate::bps(bits));
         }
-        is_changed
+        is_changed && self.is_paced
     }
 
     /// Returns what str0m needs of a client's description, unless that would take too long.
@@ -470,50 +445,6 @@ impl Connection {
     pub(crate) fn slot(&mut self, mid: Mid) -> Option<&mut Slot> {
         self.slots.iter_mut().find(|slot| slot.mid == mid)
     }
-
-    /// Sends a packet through a section if it belongs to the layer that the client receives. Returns whether it was
-    /// sent.
-    pub(crate) fn forward(&mut self, mid: Mid, forwarded: &Forwarded, now: Instant) -> bool {
-        let Some(slot) = self.slots.iter_mut().find(|slot| slot.mid == mid) else { return false };
-        let numbers = forwarded.numbers;
-        let is_drowned_out = self.downlink.is_thin()
-            && !slot.is_video
-            && !self.loudest.admit(mid, forwarded.packet.audio_level, now);
-        if slot.target.is_none() || is_drowned_out || !self.is_established {
-            slot.current = None;
-            return false;
-        }
-        if slot.current != slot.target && slot.target == Some(forwarded.packet.layer) && forwarded.is_start {
-            slot.rewriter.switch(numbers, now);
-            slot.current = slot.target;
-        }
-        if slot.current != Some(forwarded.packet.layer) {
-            return false;
-        }
-        slot.payload_type = slot.payload_type.or_else(|| payload_type(&self.rtc, mid, forwarded.codec));
-        let Some(payload_type) = slot.payload_type else { return false };
-        let mut api = self.rtc.direct_api();
-        let Some(stream) = api.stream_tx_by_mid(mid, None) else { return false };
-        let is_full = stream.queue_info().is_some_and(|queue| queue.packet_count() > QUEUED_PACKETS_MAX);
-        if is_full || slot.rewriter.is_jump(numbers) {
-            // The subscriber continues at the next key frame.
-            slot.current = None;
-            return false;
-        }
-        let Some(sent) = slot.rewriter.rewrite(numbers) else { return false };
-        self.downlink.count(slot.is_video);
-        stream.write_rtp(forwarded.renumber(payload_type, sent, now));
-        true
-    }
-}
-
-/// Returns the payload type of a codec in this section.
-fn payload_type(rtc: &Rtc, mid: Mid, codec: Codec) -> Option<Pt> {
-    let accepted = rtc.media(mid)?.remote_pts();
-    let fits = |params: &&str0m::format::PayloadParams| {
-        params.spec().codec == codec && accepted.contains(&params.pt())
-    };
-    rtc.codec_config().params().iter().find(fits).map(str0m::format::PayloadParams::pt)
 }
 
 /// Enables one profile of each codec, so that a receiver who has the codec can decode every sender.

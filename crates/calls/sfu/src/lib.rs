@@ -4,6 +4,7 @@
 //! [`Sfu`] is a state machine. It has no sockets and no clock: the caller passes in datagrams, signalling messages and
 //! the time, and sends what [`Sfu::poll`] returns. Tests can therefore drop packets and simulate hours.
 
+mod bandwidth;
 mod budget;
 mod codec;
 mod congestion;
@@ -24,12 +25,13 @@ mod settings;
 mod sfu;
 mod stun;
 mod window;
+mod workers;
 
 pub use crypto::provider as crypto_provider;
 pub use ids::ParticipantId;
 pub use join_request::{BadJoinRequest, parse_join_request};
 pub use relay::{ClusterSettings, NodeContact};
 pub use route::Route;
-pub use settings::{Certificate, Settings};
-pub use sfu::{Join, JoinError, Output, Sfu, Statistics, refusal};
+pub use settings::{Certificate, SendDatagram, Settings};
+pub use sfu::{Join, JoinError, Output, Sfu, Statistics, Voice, refusal};
 pub use stun::local_fragment;

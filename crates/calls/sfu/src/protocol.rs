@@ -10,12 +10,12 @@ mod values;
 pub use data::{DataPacketAddressees, DataPacketSender};
 pub use info::{Codec, CodecInfo, ParticipantInfo, Permission, Room, TrackInfo, VideoLayer};
 pub use requests::{
-    AddTrack, ConnectionSettings, JoinRequest, MuteTrack, ParticipantTracks, Ping, Request, SignalRequest,
+    AddTrack, ConnectionSettings, JoinRequest, ParticipantTracks, Ping, Request, SignalRequest,
     SimulcastCodec, UpdateMetadata, UpdateSubscription, UpdateTrackSettings, WrappedJoinRequest,
 };
 pub use responses::{
     ClientConfiguration, ConnectionQualityInfo, ConnectionQualityUpdate, IceServer, JoinResponse, Leave,
-    MediaSectionsRequirement, ParticipantUpdate, Pong, RequestResponse, Response, ServerInfo,
+    MediaSectionsRequirement, MuteTrack, ParticipantUpdate, Pong, RequestResponse, Response, ServerInfo,
     SessionDescription, SignalResponse, SpeakerInfo, SpeakersChanged, StreamStateInfo, StreamStateUpdate,
     SubscribedCodec, SubscribedQuality, SubscribedQualityUpdate, TrackPublished, TrackUnpublished, Trickle,
 };

@@ -9,6 +9,7 @@ mod negotiation;
 mod nodes;
 mod signalling;
 mod track;
+mod voices;
 
 #[cfg(test)]
 mod tests;
@@ -18,22 +19,27 @@ use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
 use prost::Message as _;
+use str0m::Event;
 use str0m::net::Receive;
 
-use crate::connection::Connection;
+use crate::budget::is_feedback;
+use crate::connection::{Connection, ConnectionError, Feedback};
 use crate::ids::{ConnectionId, ParticipantId, TrackId};
 use crate::protocol::{Response, SignalResponse};
 use crate::relay::{self, Link, RUN_BYTES};
 use crate::route::Route;
 use crate::settings::Settings;
 use crate::stun::local_fragment;
+use crate::workers::{Job, Workers};
 use line_quality::LineQuality;
 use track::{Origin, Subscription, Track};
+use voices::Turn;
 
 pub use membership::{Join, JoinError, refusal};
+pub use voices::Voice;
 
-/// The time for which packets to a subscriber are collected, because each call of str0m is more expensive than a
-/// packet.
+/// The shortest time between two rounds of sending. Packets are collected meanwhile, because each call of str0m is more
+/// expensive than a packet.
 const FLUSH_INTERVAL: Duration = Duration::from_millis(2);
 
 /// The interval at which layers, key frames and negotiations are checked.
@@ -128,6 +134,7 @@ struct Participant {
     /// The remaining bytes of data messages that the participant may send until the next tick.
     data_budget: usize,
     line: LineQuality,
+    turn: Turn,
 }
 
 impl Participant {
@@ -154,13 +161,17 @@ pub struct Sfu {
     track_sids: HashMap<String, TrackId>,
     /// The tracks of other nodes.
     origins: HashMap<Origin, TrackId>,
-    connections: HashMap<ConnectionId, Connection>,
+    connections: HashMap<ConnectionId, Box<Connection>>,
+    workers: Workers,
     by_fragment: HashMap<String, ConnectionId>,
     by_address: HashMap<Route, ConnectionId>,
     deadlines: BTreeSet<(Instant, ConnectionId)>,
     /// Connections with packets to send at `flush_at`.
     waiting: Vec<ConnectionId>,
     flush_at: Option<Instant>,
+    /// The earliest time for the next round with media.
+    media_at: Instant,
+    has_media: bool,
     /// Participants whose media sections do not match their subscriptions yet.
     unsettled: HashSet<ParticipantId>,
     /// Participants who muted or unmuted a track recently, and whether others still have to learn of the latest change.
@@ -182,6 +193,7 @@ impl Sfu {
         // Requests with ids of an earlier start must not concern anybody.
         let [a, b, c, d, ..] = run;
         Self {
+            workers: Workers::new(&settings),
             settings,
             run,
             runs: HashSet::new(),
@@ -198,6 +210,8 @@ impl Sfu {
             deadlines: BTreeSet::new(),
             waiting: Vec::new(),
             flush_at: None,
+            media_at: now,
+            has_media: false,
             unsettled: HashSet::new(),
             muting: HashMap::new(),
             tick_at: now,
@@ -275,7 +289,18 @@ impl Sfu {
             self.connections.get_mut(id).is_some_and(|connection| connection.budget.charge(now, datagram))
         });
         match id.and_then(|id| Some((id, parse()?))) {
-            Some((id, packet)) => self.drive(id, now, Some(packet)),
+            Some((id, _)) if is_feedback(datagram) => {
+                if let Some(connection) = self.connections.get_mut(&id) {
+                    connection.queue_feedback(Feedback {
+                        received_at: now,
+                        route,
+                        local,
+                        contents: datagram.to_vec(),
+                    });
+                }
+                self.wake(id, now);
+            }
+            Some((id, packet)) => self.drive(id, now, packet),
             None => self.statistics.datagrams_dropped += 1,
         }
     }
@@ -321,12 +346,7 @@ impl Sfu {
 
     /// Runs all tasks that are due.
     pub fn handle_timeout(&mut self, now: Instant) {
-        while let Some((_, id)) = self.deadlines.first().copied().filter(|(deadline, _)| *deadline <= now) {
-            self.drive(id, now, None);
-        }
-        if self.flush_at.is_some_and(|flush_at| flush_at <= now) {
-            self.flush(now);
-        }
+        self.run_connections(now);
         if self.tick_at <= now {
             self.tick_at = now + TICK_INTERVAL;
             self.ticks += 1;
@@ -338,6 +358,7 @@ impl Sfu {
     fn tick(&mut self, now: Instant) {
         self.settle(now);
         self.drain_some(now);
+        self.check_turns();
         if self.ticks.is_multiple_of(2) {
             self.choose_all_layers(now);
         }
@@ -353,13 +374,38 @@ impl Sfu {
         }
     }
 
-    /// Sends the packets that were written to connections.
-    fn flush(&mut self, now: Instant) {
-        self.flush_at = None;
-        for id in std::mem::take(&mut self.waiting) {
-            if self.connections.get(&id).is_some_and(|connection| connection.is_waiting) {
-                self.drive(id, now, None);
+    /// Runs the connections whose time has come, and those with waiting packets if a round is due.
+    fn run_connections(&mut self, now: Instant) {
+        let mut ids = Vec::new();
+        if self.flush_at.take_if(|flush_at| *flush_at <= now).is_some() {
+            ids.append(&mut self.waiting);
+            if std::mem::take(&mut self.has_media) {
+                self.media_at = now + FLUSH_INTERVAL;
             }
+        }
+        ids.extend(self.deadlines.iter().take_while(|(deadline, _)| *deadline <= now).map(|(_, id)| *id));
+        let mut jobs = Vec::with_capacity(ids.len());
+        for id in ids {
+            if let Some(mut connection) = self.connections.remove(&id) {
+                self.deadlines.remove(&(connection.deadline, id));
+                connection.is_waiting = false;
+                jobs.push(Job { id, connection, now });
+            }
+        }
+        let results = self.workers.run(jobs);
+        self.datagrams.extend(results.datagrams);
+        // An event can concern any connection, so all of them are put back first.
+        let mut outcomes = Vec::new();
+        for (Job { id, mut connection, .. }, outcome) in results.jobs {
+            self.statistics.packets_sent += std::mem::take(&mut connection.packets_sent);
+            schedule(&mut self.deadlines, id, &mut connection, now);
+            if !outcome.as_ref().is_ok_and(Vec::is_empty) {
+                outcomes.push((id, connection.participant, outcome));
+            }
+            self.connections.insert(id, connection);
+        }
+        for (id, participant, outcome) in outcomes {
+            self.handle_outcome(id, participant, outcome, now);
         }
     }
 
@@ -372,23 +418,26 @@ impl Sfu {
         self.flush_at.get_or_insert(now + FLUSH_INTERVAL);
     }
 
-    /// Passes a packet or the time to a connection, and handles its events. If the connection fails, the participant
-    /// has to join again.
-    fn drive(&mut self, id: ConnectionId, now: Instant, packet: Option<Receive<'_>>) {
-        let Some(connection) = self.connections.get_mut(&id) else {
-            self.deadlines.retain(|(_, other)| *other != id);
-            return;
-        };
+    /// Passes a packet to a connection.
+    fn drive(&mut self, id: ConnectionId, now: Instant, packet: Receive<'_>) {
+        let Some(connection) = self.connections.get_mut(&id) else { return };
         self.deadlines.remove(&(connection.deadline, id));
-        connection.is_waiting = false;
-        let outcome = connection.drive(now, packet, &mut self.datagrams);
+        let outcome = connection.drive(now, Some(packet), &mut self.datagrams);
+        schedule(&mut self.deadlines, id, connection, now);
         let participant = connection.participant;
+        self.handle_outcome(id, participant, outcome, now);
+    }
+
+    /// Handles the events of a connection. If it has failed, the participant has to join again.
+    fn handle_outcome(
+        &mut self,
+        id: ConnectionId,
+        participant: ParticipantId,
+        outcome: Result<Vec<Event>, ConnectionError>,
+        now: Instant,
+    ) {
         match outcome {
             Ok(events) => {
-                // A deadline in the past would keep this thread busy. Connections that the client closed have no
-                // deadline.
-                connection.deadline = connection.deadline.max(now + Duration::from_micros(500));
-                self.deadlines.insert((connection.deadline, id));
                 for event in events {
                     self.handle_event(id, participant, event, now);
                 }
@@ -424,4 +473,15 @@ impl Sfu {
         self.settings.entropy.fill(&mut bytes);
         bytes.iter().map(|byte| char::from(LETTERS[usize::from(byte % 64)])).collect()
     }
+}
+
+/// Notes when a connection has to run again. A deadline in the past would keep the thread busy.
+fn schedule(
+    deadlines: &mut BTreeSet<(Instant, ConnectionId)>,
+    id: ConnectionId,
+    connection: &mut Connection,
+    now: Instant,
+) {
+    connection.deadline = connection.deadline.max(now + Duration::from_micros(500));
+    deadlines.insert((connection.deadline, id));
 }

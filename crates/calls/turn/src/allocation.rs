@@ -45,6 +45,8 @@ pub(crate) struct Allocation {
     pub(crate) relayed: SocketAddr,
     /// The pseudonym of the account.
     pub(crate) account: String,
+    /// The session in a call with which it ends.
+    pub(crate) session: Option<u64>,
     /// The request that created the allocation, which the client repeats if the response is lost.
     pub(crate) transaction: TransactionId,
     pub(crate) created_at: Instant,

@@ -37,10 +37,22 @@ impl Credentials {
     }
 }
 
-/// Returns the time of expiry in seconds, and the pseudonym.
-pub(crate) fn parse_username(username: &str) -> Option<(u64, &str)> {
-    let (expiry, pseudonym) = username.split_once(':')?;
-    Some((expiry.parse().ok()?, pseudonym))
+/// Whose credentials a request has.
+#[derive(Clone, Copy)]
+pub(crate) struct Holder<'a> {
+    pub(crate) expiry_s: u64,
+    /// The pseudonym of the account.
+    pub(crate) account: &'a str,
+    /// The session in a call with which the credentials end.
+    pub(crate) session: Option<u64>,
+}
+
+impl<'a> Holder<'a> {
+    pub(crate) fn parse(username: &'a str) -> Option<Self> {
+        let mut parts = username.splitn(3, ':');
+        let (expiry_s, account) = (parts.next()?.parse().ok()?, parts.next()?);
+        Some(Self { expiry_s, account, session: parts.next().map(str::parse).transpose().ok()? })
+    }
 }
 
 /// Issues and checks credentials.
@@ -59,7 +71,17 @@ impl CredentialKey {
     #[must_use]
     pub fn issue(&self, now_ms: u64, account: &str) -> Credentials {
         let expiry = now_ms / 1000 + CREDENTIALS_LIFETIME.as_secs();
-        self.credentials(&format!("{expiry}:{}", self.derive(&format!("account {account}"), 12)))
+        self.credentials(&format!("{expiry}:{}", self.pseudonym(account)))
+    }
+
+    /// Issues credentials that are valid between [`crate::Turn::begin_session`] and [`crate::Turn::end_session`].
+    #[must_use]
+    pub fn issue_for_session(&self, now_ms: u64, account: &str, session: u64) -> Credentials {
+        self.credentials(&format!("{}:{session}", self.issue(now_ms, account).username))
+    }
+
+    pub(crate) fn pseudonym(&self, account: &str) -> String {
+        self.derive(&format!("account {account}"), 12)
     }
 
     pub(crate) fn credentials(&self, username: &str) -> Credentials {

@@ -5,7 +5,7 @@ mod requests;
 #[cfg(test)]
 mod tests;
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -14,7 +14,7 @@ use alphorn_model::{Clock, Entropy};
 
 use crate::allocation::{Allocation, ClientAddress, is_relayed};
 use crate::budget::{Budget, ResponseBudget};
-use crate::credentials::CredentialKey;
+use crate::credentials::{CREDENTIALS_LIFETIME, CredentialKey};
 use crate::message::{Message, MessageBuilder, attribute, channel_data, kind, parse_channel_data};
 
 /// An account can send 20 Mbit/s, in at most 5,000 packets per second.
@@ -69,6 +69,9 @@ pub struct Turn {
     allocations: HashMap<ClientAddress, Allocation>,
     by_relayed: HashMap<SocketAddr, ClientAddress>,
     accounts: HashMap<String, Account>,
+    sessions: HashSet<u64>,
+    /// By the pseudonym of an account: credentials that expire until this second are invalid.
+    revoked: HashMap<String, u64>,
     responses: ResponseBudget,
 }
 
@@ -83,6 +86,8 @@ impl Turn {
             allocations: HashMap::new(),
             by_relayed: HashMap::new(),
             accounts: HashMap::new(),
+            sessions: HashSet::new(),
+            revoked: HashMap::new(),
             responses: ResponseBudget::new(seed),
         }
     }
@@ -139,12 +144,36 @@ impl Turn {
         }
     }
 
-    /// Removes what has expired. To be called about once per second.
-    pub fn expire(&mut self, now: Instant) {
-        let expired = self.allocations.iter().filter(|(_, allocation)| allocation.expires_at <= now);
-        for client in expired.map(|(client, _)| *client).collect::<Vec<_>>() {
+    /// Accepts the credentials of a session in a call.
+    pub fn begin_session(&mut self, session: u64) {
+        self.sessions.insert(session);
+    }
+
+    /// Ends the credentials of a session, and their allocations.
+    pub fn end_session(&mut self, session: u64) {
+        self.sessions.remove(&session);
+        self.release_all(|allocation| allocation.session == Some(session));
+    }
+
+    /// Ends the allocations of an account, and the credentials that it has got so far.
+    pub fn revoke(&mut self, account: &str) {
+        let account = self.settings.key.pseudonym(account);
+        self.release_all(|allocation| allocation.account == account);
+        self.revoked.insert(account, self.settings.clock.now_ms() / 1000 + CREDENTIALS_LIFETIME.as_secs());
+    }
+
+    fn release_all(&mut self, has_ended: impl Fn(&Allocation) -> bool) {
+        let ended = self.allocations.iter().filter(|(_, allocation)| has_ended(allocation));
+        for client in ended.map(|(client, _)| *client).collect::<Vec<_>>() {
             self.release(client);
         }
+    }
+
+    /// Removes what has expired. To be called about once per second.
+    pub fn expire(&mut self, now: Instant) {
+        self.release_all(|allocation| allocation.expires_at <= now);
+        let now_s = self.settings.clock.now_ms() / 1000;
+        self.revoked.retain(|_, until_s| *until_s >= now_s);
         // Not in `release`, where a client could renew its budget by allocating again.
         self.accounts.retain(|_, account| account.allocations > 0);
     }

@@ -37,7 +37,7 @@ pub(crate) async fn send(
     State(app): State<App>,
     client: Client,
     Path((kind, transaction)): Path<(String, String)>,
-    JsonBody(body): JsonBody<Body>,
+    JsonBody(mut body): JsonBody<Body>,
 ) -> Result {
     if kind.len() > ID_BYTES_MAX || transaction.len() > ID_BYTES_MAX {
         return Err(Refusal::invalid_param(format!(
@@ -45,6 +45,7 @@ pub(crate) async fn send(
         ))
         .into());
     }
+    client.remove_strangers(&app, &mut body.messages).await?;
     let (mut local, mut remote) = (Vec::new(), Vec::new());
     for (user, by_device) in body.messages {
         let parsed =

@@ -44,6 +44,8 @@ pub struct Requester {
     pub device: String,
     /// Whether the account is a guest's.
     pub guest: bool,
+    /// The only room in which the account can take part.
+    pub confined_to: Option<String>,
     /// Whether the user administers the server.
     pub admin: bool,
     /// Whether the account is suspended: it can read and leave rooms.
@@ -270,6 +272,7 @@ impl<'a> Sessions<'a> {
             user,
             device: owner.device,
             guest: account.guest,
+            confined_to: account.confined_to,
             admin: account.admin,
             suspended: account.suspended,
             token_hash: hash.clone(),
@@ -370,6 +373,7 @@ impl<'a> Sessions<'a> {
             user,
             device: device.unwrap_or_default(),
             guest: account.guest,
+            confined_to: account.confined_to,
             // A service can act as an administrator in rooms, but cannot administer the server.
             admin: false,
             suspended: account.suspended,

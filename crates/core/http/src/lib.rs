@@ -10,6 +10,7 @@ mod auth;
 mod body;
 mod client;
 mod config;
+mod confinement;
 mod failed_sign_ins;
 pub mod federation;
 pub mod filter;

@@ -312,6 +312,8 @@ pub enum Notice {
     Confirmation,
     /// The recipient's reply was no answer, and how to give one.
     Hint,
+    /// The link of the meeting about the alert.
+    Meeting,
 }
 
 /// The result of an attempt to send a message.

@@ -23,6 +23,7 @@ mod keys;
 mod log;
 mod mail;
 mod media;
+mod meeting;
 mod on_call;
 mod privacy;
 mod provisioning;
@@ -57,6 +58,7 @@ pub use keys::{KeysFact, ToDeviceMessage};
 pub use log::LogFact;
 pub use mail::MailFact;
 pub use media::MediaFact;
+pub use meeting::MeetingFact;
 pub use on_call::{RotaFact, SourceFact, WebhookFact};
 pub use privacy::PrivacyFact;
 pub use provisioning::ProvisioningFact;
@@ -156,4 +158,6 @@ pub enum Fact {
     Compliance(ComplianceFact),
     /// About notifications that wait for a push gateway (aggregate: the server).
     Push(PushFact),
+    /// About a meeting (aggregate: the meeting).
+    Meeting(MeetingFact),
 }

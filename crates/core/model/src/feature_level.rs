@@ -18,7 +18,7 @@ pub const FIRST: u32 = 1;
 /// The level of holes, early messages, new signing keys, the trimmed outgoing index, bindings and peeks.
 pub const SECOND: u32 = 2;
 
-/// The level of alerts across sites, the backlog of pushes, and further results of messages and requests.
+/// The level of alerts across sites, the backlog of pushes, meetings, and further results of messages and requests.
 pub const THIRD: u32 = 3;
 
 /// Lines with a level and the path of a part.

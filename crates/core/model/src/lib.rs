@@ -18,6 +18,7 @@ pub mod incident;
 pub mod integration;
 pub mod journal;
 pub mod json;
+pub mod meeting;
 pub mod phone;
 pub mod ports;
 pub mod position;

@@ -48,6 +48,8 @@ pub enum Aggregate {
     Rota(String),
     /// A source of alerts with its signals, by its id.
     Source(String),
+    /// A meeting, by its id.
+    Meeting(String),
 }
 
 impl Aggregate {
@@ -71,6 +73,7 @@ impl Aggregate {
             Self::CapSource(_) => "cap_source",
             Self::Rota(_) => "rota",
             Self::Source(_) => "source",
+            Self::Meeting(_) => "meeting",
         }
     }
 
@@ -94,6 +97,7 @@ impl Aggregate {
             Self::CapSource(id) => format!("c{id}"),
             Self::Rota(id) => format!("o{id}"),
             Self::Source(id) => format!("w{id}"),
+            Self::Meeting(id) => format!("g{id}"),
         }
     }
 }

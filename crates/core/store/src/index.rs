@@ -38,6 +38,7 @@ pub mod invitation_mails;
 pub mod invitations;
 pub mod keys;
 pub mod media;
+mod meetings;
 pub mod members;
 mod membership;
 pub mod migration;
@@ -144,6 +145,7 @@ fn subject_of(aggregate: &Aggregate) -> &str {
         | Aggregate::Incident(id)
         | Aggregate::CapSource(id)
         | Aggregate::Alert(id)
+        | Aggregate::Meeting(id)
         | Aggregate::Rota(id)
         | Aggregate::Source(id) => id.as_str(),
         Aggregate::Server
@@ -238,6 +240,7 @@ fn apply_other_fact(write: &Write<'_>, record: &Record, fact: &Fact) -> Result<(
         Fact::Identity(fact) => identities::apply(write, fact)?,
         Fact::Compliance(fact) => compliance::apply(write, fact)?,
         Fact::Archive(fact) => archive::apply(write, fact)?,
+        Fact::Meeting(fact) => meetings::apply(write, fact)?,
         Fact::Mail(fact) => invitation_mails::apply(write, fact)?,
         Fact::Administration(AdministrationFact::Acted(act)) => audit::append(write, act)?,
         Fact::Administration(AdministrationFact::SettingsChanged { changes }) => {

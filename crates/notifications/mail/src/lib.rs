@@ -15,7 +15,7 @@ use alphorn_engine::Engine;
 use alphorn_model::{Position, Refusal, TimestampMs};
 use alphorn_store::InvitationMail;
 
-pub use mailer::{Encryption, MailError, Mailer, SmtpServer};
+pub use mailer::{Encryption, EventMail, MailError, Mailer, SmtpServer, parse_address};
 pub use oauth::OAuthClient;
 use texts::InvitationText;
 

@@ -5,7 +5,10 @@ use std::{net::IpAddr, sync::Arc, time::Duration};
 use lettre::{
     AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor,
     address::Envelope,
-    message::{Mailbox, header::ContentType},
+    message::{
+        Mailbox, MultiPart, SinglePart,
+        header::{ContentTransferEncoding, ContentType},
+    },
     transport::smtp::{
         AsyncSmtpTransportBuilder,
         authentication::{Credentials, Mechanism},
@@ -75,6 +78,28 @@ pub enum MailError {
     /// The mail server refuses this e-mail.
     #[error("the mail server refused the e-mail: {0}")]
     Refused(String),
+}
+
+/// An e-mail about an event.
+pub struct EventMail {
+    /// The first part of its `Message-ID`.
+    pub id: String,
+    /// The subject.
+    pub subject: String,
+    /// The text.
+    pub text: String,
+    /// The address for replies.
+    pub reply_to: Option<String>,
+    /// The method and the iCalendar object.
+    pub calendar: Option<(&'static str, String)>,
+}
+
+/// Parses an e-mail address without a name.
+///
+/// # Errors
+/// [`MailError::Refused`].
+pub fn parse_address(address: &str) -> Result<lettre::Address, MailError> {
+    address.parse().map_err(|_| MailError::Refused("the address is not valid".to_owned()))
 }
 
 /// Sends e-mail through one mail server.
@@ -232,8 +257,7 @@ impl Mailer {
         body: String,
         id: Option<&str>,
     ) -> Result<(), MailError> {
-        let address =
-            address.parse().map_err(|_| MailError::Refused("the address is not valid".to_owned()))?;
+        let address = parse_address(address)?;
         let mut message = Message::builder();
         if let Some(id) = id {
             message = message.message_id(Some(format!("<{id}@{}>", self.sender.email.domain())));
@@ -245,6 +269,36 @@ impl Mailer {
             .header(ContentType::TEXT_PLAIN)
             .body(body)
             .map_err(|error| MailError::Refused(error.to_string()))?;
+        self.deliver(message).await
+    }
+
+    /// Sends a text with an event that mail programs offer to add to the calendar (RFC 6047).
+    ///
+    /// # Errors
+    /// Why the mail server has not accepted it.
+    pub async fn send_event(&self, address: &str, mail: EventMail) -> Result<(), MailError> {
+        let refused = |error: &dyn std::error::Error| MailError::Refused(error.to_string());
+        let mut message = Message::builder().from(self.sender.clone()).to(parse_address(address)?.into());
+        if let Some(organiser) = mail.reply_to.and_then(|address| parse_address(&address).ok()) {
+            message = message.reply_to(organiser.into());
+        }
+        let mut parts = MultiPart::alternative().singlepart(SinglePart::plain(mail.text));
+        if let Some((method, calendar)) = mail.calendar {
+            let content_type = ContentType::parse(&format!("text/calendar; charset=utf-8; method={method}"));
+            let part = SinglePart::builder().header(content_type.map_err(|error| refused(&error))?);
+            parts = parts.singlepart(part.header(ContentTransferEncoding::Base64).body(calendar));
+        }
+        let message = message.message_id(Some(format!("<{}@{}>", mail.id, self.sender.email.domain())));
+        self.deliver(message.subject(mail.subject).multipart(parts).map_err(|error| refused(&error))?).await
+    }
+
+    /// The address from which e-mail is sent.
+    #[must_use]
+    pub fn sender_address(&self) -> &str {
+        self.sender.email.as_ref()
+    }
+
+    async fn deliver(&self, message: Message) -> Result<(), MailError> {
         match self.transmit(message.envelope(), &message.formatted()).await {
             Ok(_) => *self.block.lock() = None,
             Err(MailError::Refused(reply)) if blocks_sender(&reply) => {

@@ -97,6 +97,8 @@ struct Settings {
     media_bytes_per_user_max: u64,
     /// Whether the server fetches previews of links for messages. It then learns which pages are sent.
     link_previews: bool,
+    /// Whether people without an account can join meetings by their links.
+    meeting_guests: bool,
     /// The lifetime of messages in rooms that do not set one, in milliseconds, or null if they do not expire.
     message_lifetime_default_ms: Option<u64>,
     /// The shortest lifetime of messages that a room can set, in milliseconds.
@@ -128,6 +130,7 @@ fn settings_of(app: &App) -> Settings {
         upload_bytes_max: app.upload_bytes_max(),
         media_bytes_per_user_max: app.media_bytes_per_user_max().unwrap_or(0),
         link_previews: app.link_previews(),
+        meeting_guests: app.settings().boolean("meeting_guests").unwrap_or(true),
         message_lifetime_default_ms: default,
         message_lifetime_min_ms: min,
         message_lifetime_max_ms: max,
@@ -182,6 +185,9 @@ struct SettingsChange {
     /// Whether the server fetches previews of links for messages. It then learns which pages are sent.
     #[serde(default, deserialize_with = "deserialize_nullable")]
     link_previews: Option<Option<bool>>,
+    /// Whether people without an account can join meetings by their links. Forbidding it removes the present guests.
+    #[serde(default, deserialize_with = "deserialize_nullable")]
+    meeting_guests: Option<Option<bool>>,
     /// The lifetime of messages in rooms that do not set one, in milliseconds. Older messages are deleted.
     #[serde(default, deserialize_with = "deserialize_nullable")]
     message_lifetime_default_ms: Option<Option<u64>>,
@@ -265,8 +271,9 @@ impl SettingsChange {
             }
             put("media_bytes_per_user_max", bytes.map_or(Value::Null, Value::from));
         }
-        if let Some(previews) = self.link_previews {
-            changes.insert("link_previews".to_owned(), previews.map_or(Value::Null, Value::from));
+        for (name, value) in [("link_previews", self.link_previews), ("meeting_guests", self.meeting_guests)]
+        {
+            changes.extend(value.map(|value| (name.to_owned(), value.into())));
         }
         changes.extend(self.lifetimes(app)?);
         changes.extend(self.recovery(app)?);

@@ -59,6 +59,8 @@ struct InboxEntry {
     deputy_of: Option<Person>,
     /// The number of steps so far. It increases with each reminder.
     round: usize,
+    /// The link of the meeting about it, if you have answered.
+    meeting_link: Option<String>,
 }
 
 /// Your alerts and roles.
@@ -76,10 +78,10 @@ struct Inbox {
 }
 
 async fn inbox(Request { session, .. }: Request) -> Result<Inbox> {
-    let settings = &session.alerts.settings;
+    let settings = Arc::clone(&session.alerts.settings);
     let channels =
         CHANNELS.into_iter().filter(|channel| !settings.route(*channel).providers.is_empty()).collect();
-    let read = session.read(|reader, access| {
+    let read = session.read(move |reader, access| {
         let mut closed = reader.recent_alerts_to(&access.user, RECENT_ALERTS_MAX)?;
         closed.retain(|alert| alert.closure.is_some());
         let mut entries = Vec::new();
@@ -87,6 +89,8 @@ async fn inbox(Request { session, .. }: Request) -> Result<Inbox> {
             let Some(recipient) = reader.recipient(&alert.id, &access.user)? else { continue };
             entries.push(InboxEntry {
                 alert: Summary::of(reader, &alert)?,
+                meeting_link: crate::message::meeting_link(reader, &settings, &alert)?
+                    .filter(|_| recipient.answer.is_some()),
                 stage: recipient.stage,
                 answer: recipient.answer,
                 deputy_of: Person::find_optional(reader, recipient.deputy_of.as_deref())?,

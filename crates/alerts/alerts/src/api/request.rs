@@ -17,7 +17,7 @@ pub(super) const BASE: &str = "/_alphorn/v1/alerts";
 /// Who makes a request.
 pub(super) struct Session {
     app: App,
-    client: Client,
+    pub(super) client: Client,
     pub(super) alerts: Alerts,
 }
 

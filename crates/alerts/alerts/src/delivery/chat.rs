@@ -67,7 +67,9 @@ fn content(job: &Job) -> Value {
         json!({ "id": alert.id, "notice": notice, "severity": alert.plan.severity, "drill": alert.drill });
     let mut content =
         json!({ "msgtype": "m.notice", "body": job.message.text, "m.mentions": {}, ALERT_FIELD: about });
-    if matches!(notice, Notice::Alert | Notice::Filled | Notice::Shortfall) || is_withdrawal(alert, notice) {
+    if matches!(notice, Notice::Alert | Notice::Filled | Notice::Shortfall | Notice::Meeting)
+        || is_withdrawal(alert, notice)
+    {
         content["msgtype"] = json!("m.text");
         content["m.mentions"] = json!({ "user_ids": [job.key.user] });
         if alert.plan.severity != Severity::Information && notice != Notice::Filled {

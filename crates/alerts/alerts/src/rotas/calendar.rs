@@ -1,6 +1,7 @@
 //! The calendar feed with a person's shifts, in the format iCalendar (RFC 5545).
 
 use alphorn_engine::ReadError;
+use alphorn_meetings::icalendar::{escape, fold};
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, fact::RotaFact, rota::Period};
 use alphorn_store::Reader;
 
@@ -17,7 +18,6 @@ use crate::{
 
 const PAST_MS: TimestampMs = 7 * DAY_MS;
 const FUTURE_MS: TimestampMs = 180 * DAY_MS;
-const LINE_BYTES_MAX: usize = 75;
 
 /// Replaces the token of a person's feed, or revokes the feed.
 pub(crate) async fn set_token(principal: &Principal, token: Option<&str>) -> Result<(), Refusal> {
@@ -47,7 +47,7 @@ pub(crate) fn feed(reader: &Reader<'_>, user: &str, now: TimestampMs) -> Result<
         }
         let language = stored.rota.language;
         let summary = Texts::of(language).labelled(OnCallTexts::of(language).on_call, &stored.rota.name);
-        let summary = summary.replace('\\', "\\\\").replace(';', "\\;").replace(',', "\\,");
+        let summary = escape(&summary);
         for period in
             periods_of(&shifts(reader, &stored, within)?, user).into_iter().filter(|own| own.end > since)
         {
@@ -61,18 +61,5 @@ pub(crate) fn feed(reader: &Reader<'_>, user: &str, now: TimestampMs) -> Result<
             );
         }
     }
-    Ok(text.lines().chain(["END:VCALENDAR"]).map(fold).collect())
-}
-
-fn fold(line: &str) -> String {
-    let (mut folded, mut length) = (String::new(), 0);
-    for letter in line.chars() {
-        if length + letter.len_utf8() > LINE_BYTES_MAX {
-            folded.push_str("\r\n ");
-            length = 1;
-        }
-        folded.push(letter);
-        length += letter.len_utf8();
-    }
-    folded + "\r\n"
+    Ok(fold(&(text + "END:VCALENDAR")))
 }

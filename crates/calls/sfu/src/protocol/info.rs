@@ -44,6 +44,9 @@ pub struct ParticipantInfo {
     /// The tracks.
     #[prost(message, repeated, tag = "4")]
     pub tracks: Vec<TrackInfo>,
+    /// Why the participant is not heard: `muted`, `waiting`, or empty.
+    #[prost(string, tag = "5")]
+    pub metadata: String,
     /// When the participant joined, in seconds since the Unix epoch.
     #[prost(int64, tag = "6")]
     pub joined_at: i64,

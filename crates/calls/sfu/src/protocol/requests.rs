@@ -2,7 +2,7 @@
 
 use prost::{Message, Oneof};
 
-use super::{Leave, SessionDescription, TrackSource, TrackType, VideoLayer, VideoQuality};
+use super::{Leave, MuteTrack, SessionDescription, TrackSource, TrackType, VideoLayer, VideoQuality};
 
 /// A message from a client.
 #[derive(Clone, PartialEq, Message)]
@@ -106,17 +106,6 @@ pub struct SimulcastCodec {
     /// The client's id of the track with this codec.
     #[prost(string, tag = "2")]
     pub cid: String,
-}
-
-/// Mutes or unmutes a track.
-#[derive(Clone, PartialEq, Eq, Message)]
-pub struct MuteTrack {
-    /// The track.
-    #[prost(string, tag = "1")]
-    pub sid: String,
-    /// Whether the track is muted.
-    #[prost(bool, tag = "2")]
-    pub muted: bool,
 }
 
 /// Subscribes to tracks, or unsubscribes.

@@ -13,7 +13,7 @@ use super::{
 #[derive(Clone, PartialEq, Message)]
 pub struct SignalResponse {
     /// The message, which is always present.
-    #[prost(oneof = "Response", tags = "1, 2, 3, 4, 5, 6, 8, 10, 12, 13, 14, 17, 18, 20, 22, 25")]
+    #[prost(oneof = "Response", tags = "1, 2, 3, 4, 5, 6, 8, 9, 10, 12, 13, 14, 17, 18, 20, 22, 25")]
     pub message: Option<Response>,
 }
 
@@ -41,6 +41,9 @@ pub enum Response {
     /// Ends the session.
     #[prost(message, tag = "8")]
     Leave(Leave),
+    /// Tells the client to mute one of its tracks.
+    #[prost(message, tag = "9")]
+    Mute(MuteTrack),
     /// Participants who started or stopped speaking.
     #[prost(message, tag = "10")]
     SpeakersChanged(SpeakersChanged),
@@ -343,4 +346,15 @@ pub struct Trickle {
     /// An `RTCIceCandidateInit`, as JSON.
     #[prost(string, tag = "1")]
     pub candidate_init: String,
+}
+
+/// Mutes or unmutes a track.
+#[derive(Clone, PartialEq, Eq, Message)]
+pub struct MuteTrack {
+    /// The track.
+    #[prost(string, tag = "1")]
+    pub sid: String,
+    /// Whether the track is muted.
+    #[prost(bool, tag = "2")]
+    pub muted: bool,
 }

@@ -53,6 +53,13 @@ pub(crate) struct RelayedParticipant {
     /// The participant can only receive a voice with a low bit rate.
     #[prost(bool, tag = "6")]
     pub(crate) is_line_thin: bool,
+    #[prost(bool, tag = "7")]
+    pub(crate) is_listener: bool,
+    /// With push-to-talk: since when the participant waits, or speaks.
+    #[prost(uint64, optional, tag = "8")]
+    pub(crate) waits_since_ms: Option<u64>,
+    #[prost(uint64, optional, tag = "9")]
+    pub(crate) speaks_since_ms: Option<u64>,
 }
 
 /// The layers of a track that a node needs.

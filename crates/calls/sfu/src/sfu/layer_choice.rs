@@ -47,7 +47,7 @@ impl Sfu {
                 slot.target = Some(0);
                 voices += 1;
             } else if subscription.is_hidden {
-                slot.target = None;
+                (slot.target, slot.current) = (None, None);
             } else {
                 let area = subscription
                     .size
@@ -62,7 +62,7 @@ impl Sfu {
         let voice = u64::try_from(voices.min(VOICES_MAX)).unwrap_or_default() * VOICE_BITRATE;
         let watched = videos.iter().map(|(_, _, watched)| *watched).collect::<Vec<_>>();
         let is_thin = connection.downlink.is_thin();
-        let budget = if is_thin { 0 } else { connection.estimate.saturating_sub(voice) };
+        let budget = if is_thin { 0 } else { connection.bandwidth.estimate.saturating_sub(voice) };
         let chosen = choose_layers(budget, &watched);
         let mut missing = Vec::new();
         let mut paused = Vec::new();
@@ -72,6 +72,7 @@ impl Sfu {
             let is_sent = watched.bitrates.iter().any(Option::is_some);
             // A camera that was off can start with any layer.
             slot.target = if is_sent { layer } else { slot.current.or(Some(0)) };
+            slot.current = slot.current.filter(|_| slot.target.is_some());
             let track = importance.2;
             missing.extend(slot.missing_layer().filter(|_| is_sent).map(|layer| (track, layer)));
             paused.push((track, is_sent && layer.is_none()));

@@ -28,9 +28,14 @@ impl Sfu {
 
     fn measure_lines(&mut self) {
         for id in self.own_participants() {
-            let Some(Participant { line, publisher, subscriber, .. }) = self.participants.get_mut(&id) else {
+            let Some(Participant { join, line, publisher, subscriber, .. }) = self.participants.get_mut(&id)
+            else {
                 continue;
             };
+            // The line of one listener is no reason to disturb a whole audience.
+            if join.is_listener {
+                continue;
+            }
             let uplink = self.connections.get(publisher).map(|it| it.uplink).unwrap_or_default();
             let downlink = self.connections.get(subscriber).map(|it| it.downlink).unwrap_or_default();
             let before = *line;

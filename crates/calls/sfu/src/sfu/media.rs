@@ -1,6 +1,7 @@
 //! Forwards media and data messages, and handles requests for key frames.
 
 use std::collections::HashSet;
+use std::sync::Arc;
 use std::time::Instant;
 
 use prost::Message as _;
@@ -9,7 +10,7 @@ use str0m::channel::ChannelData;
 use str0m::media::KeyframeRequest;
 use str0m::rtp::{RtpPacket, Ssrc};
 
-use super::{ConnectionId, FLUSH_INTERVAL, ParticipantId, Sfu, TrackId};
+use super::{ConnectionId, Participant, ParticipantId, Sfu, TrackId};
 use crate::codec::{self, Forwarded};
 use crate::connection::{Delivery, Source};
 use crate::media_packet::MediaPacket;
@@ -65,6 +66,9 @@ impl Sfu {
         if packet.layer > 0 && !track.is_video() {
             return;
         }
+        if !track.is_video() && self.participants.get(&track.publisher).is_none_or(Participant::is_silenced) {
+            return;
+        }
         if let Some(layer) = track.layers.get_mut(packet.layer) {
             layer.count(packet.payload.len(), now);
         }
@@ -82,15 +86,16 @@ impl Sfu {
             }
         }
         let Some((codec, _)) = codec::find(&track.info.mime_type) else { return };
-        let forwarded = Forwarded::new(packet, codec);
+        let forwarded = Arc::new(Forwarded::new(packet, codec));
+        let send_at = now.max(self.media_at);
         for (outlet, mid) in &track.outlets {
             let Some(connection) = self.connections.get_mut(outlet) else { continue };
-            if connection.forward(*mid, &forwarded, now) {
-                self.statistics.packets_sent += 1;
+            if connection.queue(*mid, &forwarded) {
                 if !std::mem::replace(&mut connection.is_waiting, true) {
                     self.waiting.push(*outlet);
                 }
-                self.flush_at.get_or_insert(now + FLUSH_INTERVAL);
+                self.flush_at = Some(self.flush_at.map_or(send_at, |at| at.min(send_at)));
+                self.has_media = true;
             }
         }
     }

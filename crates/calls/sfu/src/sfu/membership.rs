@@ -8,13 +8,14 @@ use str0m::IceCreds;
 
 use super::layer_choice::DATA_BUDGET;
 use super::line_quality::LineQuality;
-use super::{Conference, ConnectionId, Output, Participant, ParticipantId, Sfu};
+use super::voices::{Turn, Voice};
+use super::{Conference, ConnectionId, Output, Participant, ParticipantId, Sfu, Track};
 use crate::codec::CODECS;
 use crate::connection::Connection;
 use crate::protocol::{
     AddTrack, ClientConfigSetting, ClientConfiguration, Codec, DisconnectReason, IceServer, JoinResponse,
     Leave, LeaveAction, ParticipantInfo, ParticipantState, ParticipantUpdate, Permission, Response, Room,
-    ServerInfo, SessionDescription, SignalResponse,
+    ServerInfo, SessionDescription, SignalResponse, TrackInfo,
 };
 
 /// The version of LiveKit that is announced to clients. Some clients avoid features that older versions lack.
@@ -33,6 +34,9 @@ const CLUSTER_PING_TIMEOUT: i32 = 3;
 /// Another server has the places of this many accounts.
 const ACCOUNTS_PER_SERVER: usize = 4;
 
+/// Those who join a call of fewer people get str0m's pacer, whose cost grows with the square of the call.
+const PACED_PARTICIPANTS_MAX: usize = 8;
+
 /// A request to join a conference. The caller has checked the token.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Join {
@@ -46,6 +50,12 @@ pub struct Join {
     pub is_external: bool,
     /// Whether the participant may send tracks and data.
     pub can_publish: bool,
+    /// Whether the participant belongs to an audience: they send nothing, and others do not learn of them.
+    pub is_listener: bool,
+    /// Whether the participant becomes a listener if the call is full.
+    pub may_listen: bool,
+    /// When the participant is heard.
+    pub voice: Voice,
     /// Whether there is only one connection, for which the client makes all offers (`/rtc/v1`). Otherwise the server
     /// offers a second one, on which the client receives (`/rtc`).
     pub one_connection: bool,
@@ -99,24 +109,35 @@ impl Sfu {
         Ok(())
     }
 
+    /// Checks the limits of a call and of this server. Listeners have their own. `same` is going to be replaced.
+    fn check_places(&self, join: &Join, same: Option<ParticipantId>) -> Result<(), JoinError> {
+        let (call_max, total_max) = match join.is_listener {
+            true => (self.settings.listeners_max, self.settings.listeners_total_max),
+            false => (self.settings.participants_max, self.settings.participants_total_max),
+        };
+        let is_alike = |other: &Participant| other.join.is_listener == join.is_listener;
+        if same.is_some_and(|same| is_alike(&self.participants[&same])) {
+            return Ok(());
+        }
+        let others = self.participants.values().filter(|other| is_alike(other));
+        if others.clone().filter(|other| other.conference == join.conference).count() >= call_max {
+            return Err(JoinError::CallFull);
+        }
+        if others.filter(|other| other.home.is_none()).count() >= total_max {
+            return Err(JoinError::ServerFull);
+        }
+        if join.is_external { self.check_external_places(&join.conference) } else { Ok(()) }
+    }
+
     /// Adds a participant, and queues their first messages.
     ///
     /// # Errors
     /// If a limit is reached.
     pub fn join(&mut self, now: Instant, mut join: Join) -> Result<ParticipantId, JoinError> {
-        let conference = self.conferences.get(&join.conference);
         let same = self.find_identity(&join.conference, &join.identity);
-        if same.is_none() {
-            if conference.is_some_and(|call| call.participants.len() >= self.settings.participants_max) {
-                return Err(JoinError::CallFull);
-            }
-            if self.statistics().participants >= self.settings.participants_total_max {
-                return Err(JoinError::ServerFull);
-            }
-            if join.is_external {
-                self.check_external_places(&join.conference)?;
-            }
-        }
+        join.is_listener |= join.may_listen && self.check_places(&join, same).is_err();
+        join.can_publish &= !join.is_listener;
+        self.check_places(&join, same)?;
         let own = self
             .participants
             .iter()
@@ -132,8 +153,10 @@ impl Sfu {
             self.remove(former, DisconnectReason::DuplicateIdentity, LeaveAction::Disconnect);
         }
         let id = ParticipantId(self.new_id());
-        let publisher = self.connect(id, now);
-        let subscriber = if join.one_connection { publisher } else { self.connect(id, now) };
+        let size = self.conferences.get(&join.conference).map_or(0, |call| call.participants.len());
+        let is_paced = size < PACED_PARTICIPANTS_MAX && !join.is_listener;
+        let publisher = self.connect(id, is_paced, now);
+        let subscriber = if join.one_connection { publisher } else { self.connect(id, is_paced, now) };
         let (offer, tracks) = (join.offer.take(), std::mem::take(&mut join.tracks));
         let sid = format!("PA_{}", self.random_text(12));
         let participant = Participant {
@@ -151,6 +174,7 @@ impl Sfu {
             offer_requested: None,
             data_budget: DATA_BUDGET,
             line: LineQuality::default(),
+            turn: Turn::Idle,
         };
         self.add_participant(id, participant);
         self.subscribe_to_all(id);
@@ -183,16 +207,16 @@ impl Sfu {
         self.participants.insert(id, participant);
     }
 
-    fn connect(&mut self, participant: ParticipantId, now: Instant) -> ConnectionId {
+    fn connect(&mut self, participant: ParticipantId, is_paced: bool, now: Instant) -> ConnectionId {
         let id = ConnectionId(self.new_id());
         let credentials = IceCreds { ufrag: self.random_text(12), pass: self.random_text(24) };
         let mut sequence = [0; 2];
         self.settings.entropy.fill(&mut sequence);
         let sequence = u16::from_be_bytes(sequence);
-        let connection = Connection::new(&self.settings, participant, credentials, sequence, now);
+        let connection = Connection::new(&self.settings, participant, credentials, sequence, is_paced, now);
         self.by_fragment.insert(connection.fragment.clone(), id);
         self.deadlines.insert((connection.deadline, id));
-        self.connections.insert(id, connection);
+        self.connections.insert(id, Box::new(connection));
         id
     }
 
@@ -214,7 +238,8 @@ impl Sfu {
     fn welcome(&mut self, id: ParticipantId) {
         let Some(participant) = self.participants.get(&id) else { return };
         let conference = &self.conferences[&participant.conference];
-        let others = conference.participants.iter().filter(|other| **other != id);
+        let others = conference.participants.iter();
+        let others = others.filter(|other| **other != id && !self.participants[other].join.is_listener);
         let codecs = || CODECS.map(|(_, mime)| Codec { mime: mime.to_owned() }).to_vec();
         let response = JoinResponse {
             room: Some(Room {
@@ -248,8 +273,11 @@ impl Sfu {
         left: Option<DisconnectReason>,
     ) -> ParticipantInfo {
         let tracks = participant.tracks.iter().map(|track| &self.tracks[track]);
-        let tracks =
-            tracks.filter(|track| track.mid.is_some()).map(|track| track.info.clone()).collect::<Vec<_>>();
+        let describe = |track: &Track| TrackInfo {
+            muted: track.info.muted || (!track.is_video() && participant.is_silenced()),
+            ..track.info.clone()
+        };
+        let tracks = tracks.filter(|track| track.mid.is_some()).map(describe).collect::<Vec<_>>();
         let state = match (left, participant.is_active) {
             (Some(_), _) => ParticipantState::Disconnected,
             (None, true) => ParticipantState::Active,
@@ -263,6 +291,7 @@ impl Sfu {
             state: state.into(),
             is_publisher: !tracks.is_empty(),
             tracks: if left.is_some() { Vec::new() } else { tracks },
+            metadata: participant.silence().to_owned(),
             joined_at: joined_at_ms / 1000,
             joined_at_ms,
             version: participant.version,
@@ -271,14 +300,15 @@ impl Sfu {
         }
     }
 
-    /// Sends an update about a participant to the whole call.
+    /// Sends an update about a participant to the whole call, or only to themselves if they are a listener.
     pub(super) fn announce(&mut self, id: ParticipantId) {
         let Some(participant) = self.participants.get_mut(&id) else { return };
         // The participant's own node counts the versions.
         participant.version = participant.version.saturating_add(u32::from(participant.home.is_none()));
         let participant = &self.participants[&id];
         let update = ParticipantUpdate { participants: vec![self.describe(participant, None)] };
-        for other in self.conferences[&participant.conference].participants.clone() {
+        let everybody = &self.conferences[&participant.conference].participants;
+        for other in if participant.join.is_listener { vec![id] } else { everybody.clone() } {
             self.signal(other, Response::Update(update.clone()));
         }
         self.tell_nodes(id);
@@ -306,8 +336,8 @@ impl Sfu {
         self.remove(id, DisconnectReason::ServerShutdown, LeaveAction::Reconnect);
     }
 
-    /// Tells a participant whose connection failed to join again.
-    pub(super) fn send_away(&mut self, id: ParticipantId) {
+    /// Tells a participant to join again, because their connection has failed or their role has changed.
+    pub fn send_away(&mut self, id: ParticipantId) {
         self.remove(id, DisconnectReason::StateMismatch, LeaveAction::Reconnect);
     }
 
@@ -352,7 +382,7 @@ impl Sfu {
             self.conferences.remove(&participant.conference);
             return;
         }
-        for other in conference.participants.clone() {
+        for other in if participant.join.is_listener { Vec::new() } else { conference.participants.clone() } {
             self.signal(other, Response::Update(update.clone()));
         }
     }

@@ -126,6 +126,7 @@ impl Sfu {
             mid_to_track_id: track_ids(&contents),
         };
         self.signal(id, Response::Answer(answer));
+        self.insist_on_muting(id);
         self.wake(publisher, now);
         self.choose_layers(id, publisher, now);
     }
@@ -292,7 +293,7 @@ impl Sfu {
         let Some(subscriber) = self.participants.get(&id).map(|participant| participant.subscriber) else {
             return;
         };
-        if self.connections.get(&subscriber).is_none_or(crate::connection::Connection::awaits_answer) {
+        if self.connections.get(&subscriber).is_none_or(|connection| connection.awaits_answer()) {
             // The answer triggers this function again.
             return;
         }

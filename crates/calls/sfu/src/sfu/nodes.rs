@@ -11,6 +11,7 @@ use str0m::media::Mid;
 use super::layer_choice::DATA_BUDGET;
 use super::line_quality::LineQuality;
 use super::track::{Layer, Origin, Track};
+use super::voices::Turn;
 use super::{ConnectionId, Home, Join, Participant, ParticipantId, Sfu, TrackId};
 use crate::connection::Delivery;
 use crate::layers::LAYERS;
@@ -149,6 +150,9 @@ impl Sfu {
             owner: participant.join.owner.clone(),
             is_line_weak: participant.line.is_weak,
             is_line_thin: participant.line.is_thin,
+            is_listener: participant.join.is_listener,
+            waits_since_ms: if let Turn::Waiting(since) = participant.turn { Some(since) } else { None },
+            speaks_since_ms: if let Turn::Speaking(since) = participant.turn { Some(since) } else { None },
             info: Some(self.describe(participant, None)),
             tracks: participant.tracks.iter().filter(is_published).map(|track| track.0).collect(),
         })
@@ -238,6 +242,8 @@ impl Sfu {
         participant.version = info.version;
         participant.line.is_weak = relayed.is_line_weak;
         participant.line.is_thin = relayed.is_line_thin;
+        let waiting = relayed.waits_since_ms.map(Turn::Waiting);
+        participant.turn = relayed.speaks_since_ms.map(Turn::Speaking).or(waiting).unwrap_or_default();
         let sids = info.tracks.iter().map(|track| track.sid.as_str()).collect::<BTreeSet<_>>();
         for track in participant.tracks.clone() {
             if self.tracks.get(&track).is_some_and(|track| !sids.contains(track.info.sid.as_str())) {
@@ -276,6 +282,7 @@ impl Sfu {
             identity: info.identity.clone(),
             owner: relayed.owner.clone(),
             can_publish: info.permission.is_some_and(|permission| permission.can_publish),
+            is_listener: relayed.is_listener,
             ..Join::default()
         };
         let participant = Participant {
@@ -293,6 +300,7 @@ impl Sfu {
             offer_requested: None,
             data_budget: DATA_BUDGET,
             line: LineQuality::default(),
+            turn: Turn::Idle,
         };
         self.add_participant(id, participant);
         Some(id)

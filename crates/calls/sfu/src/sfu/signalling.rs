@@ -135,12 +135,17 @@ impl Sfu {
             && track.info.muted != mute.muted
         {
             track.info.muted = mute.muted;
-            match self.muting.get_mut(&id) {
-                Some(is_waiting) => *is_waiting = true,
-                None => {
-                    self.muting.insert(id, false);
-                    self.announce(id);
-                }
+            self.update_voice(id);
+        }
+    }
+
+    /// Sends an update about a participant now, or with [`Self::announce_muting`] if there was one a moment ago.
+    pub(super) fn announce_soon(&mut self, id: ParticipantId) {
+        match self.muting.get_mut(&id) {
+            Some(is_waiting) => *is_waiting = true,
+            None => {
+                self.muting.insert(id, false);
+                self.announce(id);
             }
         }
     }

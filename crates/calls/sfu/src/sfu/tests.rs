@@ -3,6 +3,7 @@
 mod client;
 mod limits;
 mod nodes;
+mod order;
 
 use std::time::Duration;
 

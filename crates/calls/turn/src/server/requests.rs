@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use super::Turn;
 use crate::allocation::{Allocation, ClientAddress, Peer, RELAY_V4, RELAY_V6, is_relayed};
-use crate::credentials::{REALM, parse_username};
+use crate::credentials::{Holder, REALM};
 use crate::message::{IntegrityKey, Message, MessageBuilder, attribute, is_channel, kind};
 
 const BAD_REQUEST: u16 = 400;
@@ -56,8 +56,8 @@ impl Turn {
             MessageBuilder::success(request).with_address(attribute::XOR_MAPPED_ADDRESS, client.socket())
         } else {
             match self.authenticate(client, request) {
-                Ok((account, key)) => {
-                    let outcome = self.execute(now, client, account, request);
+                Ok((holder, key)) => {
+                    let outcome = self.execute(now, client, holder, request);
                     return Some(
                         outcome.unwrap_or_else(|code| MessageBuilder::error(request, code)).sign(&key),
                     );
@@ -84,39 +84,42 @@ impl Turn {
             .with(attribute::NONCE, nonce.as_bytes())
     }
 
-    /// Returns the pseudonym of the account, and the key for the response.
+    /// Returns whose credentials a request has, and the key for the response.
     fn authenticate<'a>(
         &self,
         client: ClientAddress,
         request: &Message<'a>,
-    ) -> Result<(&'a str, IntegrityKey), u16> {
+    ) -> Result<(Holder<'a>, IntegrityKey), u16> {
         let username = request.get(attribute::USERNAME).and_then(|name| str::from_utf8(name).ok());
         let username = username.ok_or(UNAUTHENTICATED)?;
-        let (expiry_s, account) = parse_username(username).ok_or(UNAUTHENTICATED)?;
+        let holder = Holder::parse(username).ok_or(UNAUTHENTICATED)?;
         let key = self.settings.key.credentials(username).integrity_key();
         let now_ms = self.settings.clock.now_ms();
-        if !request.is_signed_with(&key) || (request.kind == kind::ALLOCATE && expiry_s <= now_ms / 1000) {
+        let has_ended = (request.kind == kind::ALLOCATE && holder.expiry_s <= now_ms / 1000)
+            || holder.session.is_some_and(|session| !self.sessions.contains(&session))
+            || self.revoked.get(holder.account).is_some_and(|until_s| holder.expiry_s <= *until_s);
+        if !request.is_signed_with(&key) || has_ended {
             return Err(UNAUTHENTICATED);
         }
         let nonce = request.get(attribute::NONCE).unwrap_or_default();
         if !self.settings.key.is_nonce(now_ms, client.socket(), nonce) {
             return Err(STALE_NONCE);
         }
-        Ok((account, key))
+        Ok((holder, key))
     }
 
     fn execute(
         &mut self,
         now: Instant,
         client: ClientAddress,
-        account: &str,
+        holder: Holder<'_>,
         request: &Message<'_>,
     ) -> Outcome {
-        if self.allocations.get(&client).is_some_and(|allocation| allocation.account != account) {
+        if self.allocations.get(&client).is_some_and(|allocation| allocation.account != holder.account) {
             return Err(WRONG_CREDENTIALS);
         }
         match request.kind {
-            kind::ALLOCATE => self.allocate(now, client, account, request),
+            kind::ALLOCATE => self.allocate(now, client, holder, request),
             kind::REFRESH => self.refresh(now, client, request),
             kind::CHANNEL_BIND => self.bind_channel(client, request),
             _ => self.create_permissions(client, request),
@@ -127,7 +130,7 @@ impl Turn {
         &mut self,
         now: Instant,
         client: ClientAddress,
-        account: &str,
+        holder: Holder<'_>,
         request: &Message<'_>,
     ) -> Outcome {
         let relayed = match self.allocations.get(&client) {
@@ -135,14 +138,15 @@ impl Turn {
             Some(_) => return Err(ALLOCATION_MISMATCH),
             None => {
                 let relayed = self.free_address(request)?;
-                let count = &mut self.accounts.entry(account.to_owned()).or_default().allocations;
+                let count = &mut self.accounts.entry(holder.account.to_owned()).or_default().allocations;
                 if *count >= ALLOCATIONS_PER_ACCOUNT_MAX {
                     return Err(QUOTA_REACHED);
                 }
                 *count += 1;
                 let allocation = Allocation {
                     relayed,
-                    account: account.to_owned(),
+                    account: holder.account.to_owned(),
+                    session: holder.session,
                     transaction: request.transaction,
                     created_at: now,
                     expires_at: now + Duration::from_secs(LIFETIME_S.into()),

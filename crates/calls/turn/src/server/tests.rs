@@ -146,3 +146,21 @@ fn attributes_after_the_signature_do_not_count() {
         .finish();
     assert_eq!(Message::parse(&message).unwrap().get(attribute::LIFETIME), None);
 }
+
+#[test]
+fn credentials_end_with_the_session_or_the_account() {
+    let mut world = World::new();
+    let of_call = world.turn.settings.key.issue_for_session(0, "anna", 7);
+    let of_account = world.credentials("anna");
+    world.turn.begin_session(7);
+    assert_eq!(world.request(1, kind::ALLOCATE, &of_call), None);
+    assert_eq!(world.request(2, kind::ALLOCATE, &of_account), None);
+    world.turn.end_session(7);
+    assert_eq!([1, 2].map(|port| world.turn.knows(client(port))), [false, true]);
+    assert_eq!(world.request(1, kind::ALLOCATE, &of_call), Some(401));
+    world.turn.revoke("anna");
+    assert_eq!(world.turn.allocation_count(), 0);
+    world.wait(1);
+    assert_eq!(world.request(2, kind::ALLOCATE, &of_account), Some(401));
+    assert_eq!(world.request(2, kind::ALLOCATE, &world.credentials("anna")), None);
+}

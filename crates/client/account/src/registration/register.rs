@@ -123,7 +123,7 @@ async fn upgrading_guest(app: &App, request: &RegistrationRequest) -> Result<Opt
     let Some(token) = &request.guest_access_token else { return Ok(None) };
     let requester = app.engine().sessions().authenticate(token).await?;
     let is_own_name = request.username.as_deref() == Some(requester.user.localpart());
-    if !requester.guest || !is_own_name {
+    if !requester.guest || requester.confined_to.is_some() || !is_own_name {
         let message = "`username` must be the name of the guest account";
         return Err(Refusal::forbidden(message).into());
     }

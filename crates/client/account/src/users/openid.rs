@@ -5,7 +5,7 @@
 //! valid only if the verifier names the same audience (`docs/decisions/0077`).
 
 use alphorn_engine::token_hash;
-use alphorn_http::{App, JsonResponse, NonGuestClient, OptionalJsonBody, Path, Query, Result};
+use alphorn_http::{App, Client, JsonResponse, OptionalJsonBody, Path, Query, Result};
 use alphorn_model::{Aggregate, ErrorCode, Fact, Refusal, fact::AccountFact, secret};
 use alphorn_store::Reader;
 use axum::extract::State;
@@ -32,10 +32,14 @@ fn bound_hash(token: &str, audience: &str) -> String {
 /// Issues a token with which the user can prove their identity to another service.
 pub(super) async fn request(
     State(app): State<App>,
-    NonGuestClient(client): NonGuestClient,
+    client: Client,
     Path(user): Path<String>,
     OptionalJsonBody(Body { audience }): OptionalJsonBody<Body>,
 ) -> Result {
+    // Guests of a meeting need it for the call.
+    if client.confined_to.is_none() {
+        client.require_not_guest()?;
+    }
     client.require_user(&user)?;
     let engine = app.engine();
     let token = format!("alo_{}", secret::alphanumeric(engine.entropy(), 40));

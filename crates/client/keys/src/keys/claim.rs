@@ -65,7 +65,12 @@ struct ClaimResponse {
     failures: BTreeMap<OwnedServerName, Value>,
 }
 
-pub(crate) async fn claim(State(app): State<App>, client: Client, JsonBody(body): JsonBody<Body>) -> Result {
+pub(crate) async fn claim(
+    State(app): State<App>,
+    client: Client,
+    JsonBody(mut body): JsonBody<Body>,
+) -> Result {
+    client.remove_strangers(&app, &mut body.one_time_keys).await?;
     let deadline = remote_query::deadline(body.timeout.as_u64());
     let mut by_server = body.by_server()?;
     let local = by_server.remove(app.engine().server_name()).unwrap_or_default();

@@ -50,7 +50,12 @@ struct QueryResponse {
     failures: BTreeMap<OwnedServerName, Value>,
 }
 
-pub(crate) async fn query(State(app): State<App>, client: Client, JsonBody(body): JsonBody<Body>) -> Result {
+pub(crate) async fn query(
+    State(app): State<App>,
+    client: Client,
+    JsonBody(mut body): JsonBody<Body>,
+) -> Result {
+    client.remove_strangers(&app, &mut body.device_keys).await?;
     let deadline = remote_query::deadline(body.timeout.as_u64());
     let mut by_server = body.by_server()?;
     let local = by_server.remove(app.engine().server_name()).unwrap_or_default();

@@ -69,7 +69,9 @@ async fn join(
         Ok((details, is_joined, reader.is_server_in_room(row.nid, &server)?))
     });
     let (details, was_joined, was_resident) = read.await?;
-    let details = MemberDetails { reason: body.reason, extra: body.extra, ..details };
+    // The name of a confined account says that it is a guest's.
+    let extra = if client.confined_to.is_some() { Map::new() } else { body.extra };
+    let details = MemberDetails { reason: body.reason, extra, ..details };
     let command = RoomCommand::Join { user: client.user.clone(), details };
     let pending = app.pending_joins().start(&client.user);
     app.engine().room(&room).execute_via(command, via).await?;

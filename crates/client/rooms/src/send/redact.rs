@@ -48,7 +48,10 @@ async fn redact_event(
     body: Body,
     transaction: Option<Transaction>,
 ) -> Result {
-    client.require_not_guest()?;
+    // Guests of a meeting lower their hands this way.
+    if client.confined_to.is_none() {
+        client.require_not_guest()?;
+    }
     if client.suspended {
         let (name, requested) = (client.user.to_string(), target.clone());
         let is_own = app

@@ -67,6 +67,7 @@ pub const DECLARATIONS: &[Declaration] = &[
     impersonal("room.directory_visibility"),
     // --- accounts
     own("account.registered", Account).shows("admin guest appservice").erases("password_hash"),
+    own("account.confined", Account).shows("room until"),
     own("account.guest_upgraded", Account).erases("password_hash"),
     own("account.password_changed", Account).erases("password_hash"),
     own("account.deactivated", Account).shows("erase"),
@@ -310,6 +311,10 @@ pub const DECLARATIONS: &[Declaration] = &[
     impersonal("webhook.attempted"),
     // --- integrations and the server
     about("hook/owner", "hook.saved", RoomSettings).shows("hook/room hook/settings/kind hook/settings/name"),
+    about("meeting/organiser", "meeting.saved", RoomSettings)
+        .shows("meeting/room meeting/title meeting/schedule"),
+    unfiled("meeting.mailed", RoomSettings),
+    impersonal("alert.meeting_opened"),
     impersonal("hook.deleted"),
     impersonal("hook.used"),
     impersonal("hook.advanced"),

@@ -38,6 +38,13 @@ pub enum AccountFact {
         /// Argon2id hash in PHC format.
         password_hash: String,
     },
+    /// The account can do nothing but take part in the call and chat of one room. It is in the record that registers it.
+    Confined {
+        /// The room.
+        room: OwnedRoomId,
+        /// When the account has to be deactivated at the latest.
+        until: TimestampMs,
+    },
     /// The password was changed or removed. This ends an open invitation.
     PasswordChanged {
         /// Argon2id hash in PHC format.

@@ -65,6 +65,11 @@ pub enum AlertFact {
         /// Whether enough people have accepted, at all sites together.
         filled: bool,
     },
+    /// A meeting about the alert was opened. Everybody who has answered, or answers later, gets its link.
+    MeetingOpened {
+        /// The id of the meeting.
+        meeting: String,
+    },
 }
 
 /// What happened to messages and recipients. These facts have no precondition, so that nodes never conflict.

@@ -14,7 +14,7 @@ use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 /// Selects accounts.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum AccountKind {
-    /// All accounts.
+    /// All accounts, except the short-lived ones that are confined to a room.
     Any,
     /// Administrators of the server.
     Administrator,
@@ -33,10 +33,10 @@ impl AccountKind {
     #[must_use]
     pub const fn matches(self, account: &Account) -> bool {
         match self {
-            Self::Any => true,
+            Self::Any => account.confined_to.is_none(),
             Self::Administrator => account.admin,
             Self::Restricted => account.locked || account.suspended,
-            Self::Deactivated => account.deactivated,
+            Self::Deactivated => account.deactivated && account.confined_to.is_none(),
             Self::Guest => account.guest,
             Self::WithoutPassword => {
                 account.password_hash.is_none()
@@ -51,10 +51,12 @@ impl AccountKind {
     /// The table with its index, and the condition.
     const fn source(self) -> &'static str {
         match self {
-            Self::Any => "accounts WHERE 1",
+            Self::Any => "accounts INDEXED BY accounts_unconfined WHERE confined_to IS NULL",
             Self::Administrator => "accounts INDEXED BY accounts_admin WHERE admin = 1",
             Self::Restricted => "accounts INDEXED BY accounts_kept_out WHERE (locked = 1 OR suspended = 1)",
-            Self::Deactivated => "accounts INDEXED BY accounts_deactivated WHERE deactivated = 1",
+            Self::Deactivated => {
+                "accounts INDEXED BY accounts_deactivated WHERE deactivated = 1 AND confined_to IS NULL"
+            }
             Self::Guest => "accounts INDEXED BY accounts_guests WHERE guest = 1",
             Self::WithoutPassword => {
                 "accounts INDEXED BY accounts_without_password WHERE password_hash IS NULL AND guest = 0 \
@@ -77,6 +79,8 @@ pub struct Account {
     pub admin: bool,
     /// Whether it is a guest account.
     pub guest: bool,
+    /// The only room in which the account can take part.
+    pub confined_to: Option<String>,
     /// Whether it is deactivated.
     pub deactivated: bool,
     /// Whether it is locked.
@@ -91,7 +95,7 @@ pub struct Account {
     pub created_at: u64,
 }
 
-const COLUMNS: &str = "user, password_hash, admin, guest, deactivated, locked, suspended, erased, appservice, created_at, directory_password";
+const COLUMNS: &str = "user, password_hash, admin, guest, deactivated, locked, suspended, erased, appservice, created_at, directory_password, confined_to";
 
 fn row(row: &rusqlite::Row<'_>) -> rusqlite::Result<Account> {
     Ok(Account {
@@ -99,6 +103,7 @@ fn row(row: &rusqlite::Row<'_>) -> rusqlite::Result<Account> {
         password_hash: row.get(1)?,
         admin: row.get(2)?,
         guest: row.get(3)?,
+        confined_to: row.get(11)?,
         deactivated: row.get(4)?,
         locked: row.get(5)?,
         suspended: row.get(6)?,
@@ -115,13 +120,9 @@ impl Reader<'_> {
         self.one(&format!("SELECT {COLUMNS} FROM accounts WHERE user = ?1"), [user], row)
     }
 
-    /// Returns at most `limit` accounts after `user`, in alphabetical order.
+    /// Returns at most `limit` accounts after `user`, in alphabetical order, without confined ones.
     pub fn accounts_after(&self, user: &str, limit: usize) -> Result<Vec<Account>> {
-        self.all(
-            &format!("SELECT {COLUMNS} FROM accounts WHERE user > ?1 ORDER BY user LIMIT ?2"),
-            (user, limit),
-            row,
-        )
+        self.accounts_of_kind(AccountKind::Any, user, limit)
     }
 
     /// Returns at most `limit` accounts of a kind after `user`, in alphabetical order.
@@ -294,6 +295,10 @@ pub(super) fn apply(write: &Write<'_>, fact: &AccountFact) -> Result<()> {
 /// Applies facts about devices, account data, pushers and other data of an account.
 fn apply_account_part(write: &Write<'_>, fact: &AccountFact) -> Result<()> {
     match fact {
+        AccountFact::Confined { room, until } => {
+            let sql = "UPDATE accounts SET confined_to = ?2, confined_until = ?3 WHERE user = ?1";
+            write.run(sql, (write.subject, room.as_str(), until)).map(drop)
+        }
         AccountFact::AccountDataSet { room, kind, content } => {
             account_data::set(write, room.as_deref().map(|room| room.as_str()), kind, content)
         }

@@ -135,7 +135,8 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
          deactivated INTEGER NOT NULL DEFAULT 0, locked INTEGER NOT NULL DEFAULT 0, \
          suspended INTEGER NOT NULL DEFAULT 0, erased INTEGER NOT NULL DEFAULT 0, appservice TEXT, \
          created_at INTEGER NOT NULL, \
-         directory_password INTEGER NOT NULL DEFAULT 0",
+         directory_password INTEGER NOT NULL DEFAULT 0, \
+         confined_to TEXT, confined_until INTEGER",
     ),
     // What identifies a person in imported lists. It remains after a deactivation without erasure.
     (
@@ -586,6 +587,15 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
         "invitation_mails",
         "user TEXT PRIMARY KEY, pos INTEGER NOT NULL, lifetime INTEGER NOT NULL, language TEXT NOT NULL, failure TEXT",
     ),
+    (
+        "meetings",
+        "id TEXT PRIMARY KEY, room TEXT NOT NULL, expires_at INTEGER NOT NULL, meeting TEXT NOT NULL",
+    ),
+    (
+        "meeting_mails",
+        "meeting TEXT NOT NULL, invitee TEXT NOT NULL, sequence INTEGER NOT NULL, failure TEXT, \
+         PRIMARY KEY (meeting, invitee)",
+    ),
     // The words of room names, for administrators.
     ("room_words", "word TEXT NOT NULL, room INTEGER NOT NULL, PRIMARY KEY (word, room)"),
     (
@@ -765,6 +775,7 @@ pub(super) const WITH_ROW_ID: &[&str] = &[
     "device_keys",
     "filters",
     "holds",
+    "meetings",
     "profiles",
     "reports",
     "review_excerpts",

@@ -158,6 +158,7 @@ fn describe(record: &LostRecord) -> Value {
         Aggregate::AlertProgress | Aggregate::Journal => ("alert_progress", ""),
         Aggregate::Incident(id) => ("incident", id.as_str()),
         Aggregate::CapSource(id) => ("CAP source", id.as_str()),
+        Aggregate::Meeting(id) => ("meeting", id.as_str()),
         Aggregate::Rota(id) => ("rota", id.as_str()),
         Aggregate::Source(id) => ("source", id.as_str()),
     };

@@ -77,6 +77,7 @@ impl Peer {
 /// What a client sends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Sends {
+    Listener,
     Nothing,
     Voice,
     Camera,
@@ -84,7 +85,7 @@ pub(super) enum Sends {
 
 pub(super) struct Client {
     /// The index of the node to which the client is connected.
-    node: usize,
+    pub(super) node: usize,
     pub(super) id: ParticipantId,
     number: u8,
     peers: Vec<Peer>,
@@ -153,6 +154,10 @@ impl World {
                 participants_max: if is_cluster { 10 } else { 4 },
                 participants_per_owner_max: 2,
                 participants_total_max: 5,
+                listeners_max: 100,
+                listeners_total_max: 100,
+                threads: 3,
+                send: None,
                 cluster: Some(cluster).filter(|_| is_cluster),
                 clock: Arc::new(clock.clone()),
                 entropy: Arc::new(SystemEntropy),
@@ -206,7 +211,7 @@ impl World {
         api.add_channel("_reliable".to_owned());
         let name = Some(format!("track{number}"));
         let mid = match sends {
-            Sends::Nothing => None,
+            Sends::Nothing | Sends::Listener => None,
             Sends::Voice => Some(api.add_media(MediaKind::Audio, Direction::SendOnly, None, name, None)),
             Sends::Camera => {
                 let mut layers = Simulcast::new();
@@ -230,13 +235,13 @@ impl World {
             conference: "call".into(),
             identity: identity.into(),
             owner: identity.into(),
-            is_external: false,
+            is_listener: sends == Sends::Listener,
             can_publish: true,
             one_connection,
             auto_subscribe: true,
             tracks: announce(number, sends).into_iter().collect(),
             offer: Some(offer),
-            ice_servers: Vec::new(),
+            ..Join::default()
         };
         let id = self.nodes[node].join(self.now, join).unwrap();
         let mut peers = vec![peer];
@@ -408,7 +413,7 @@ impl World {
 fn announce(number: u8, sends: Sends) -> Option<AddTrack> {
     let layer = |(quality, width)| VideoLayer { quality, width, height: width / 2, ..VideoLayer::default() };
     let (kind, layers) = match sends {
-        Sends::Nothing => return None,
+        Sends::Nothing | Sends::Listener => return None,
         Sends::Voice => (TrackType::Audio, Vec::new()),
         Sends::Camera => (TrackType::Video, [(0, 320), (1, 640), (2, 1280)].map(layer).to_vec()),
     };

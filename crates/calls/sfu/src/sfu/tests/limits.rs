@@ -30,7 +30,7 @@ fn waiting_packets_leave_together() {
     let mut world = call();
     inject(&mut world, 1..=30);
     let node = &mut world.nodes[0];
-    node.flush(world.now);
+    node.handle_timeout(world.now + SECOND / 200);
     let datagrams = std::iter::from_fn(|| node.poll()).filter(|it| matches!(it, Output::Datagram { .. }));
     assert!(datagrams.count() >= 30);
 }

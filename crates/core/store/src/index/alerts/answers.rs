@@ -9,7 +9,7 @@ use serde_json::json;
 
 use super::{
     check_ins,
-    deliveries::{self, ALL_CHANNELS, Selection, uses},
+    deliveries::{self, ALL_CHANNELS, MEETING_CHANNELS, Selection, uses},
     recipients::{self, Recipient},
     state::{self, Alert},
     webhooks::publish,
@@ -52,6 +52,11 @@ pub(super) fn count_answer(
             deliveries::cancel_one(write, id, notice, user)?;
         }
         deliveries::queue_one(write, &alert, Notice::Confirmation, Channel::Chat, user)?;
+        for channel in
+            MEETING_CHANNELS.into_iter().filter(|_| alert.meeting.is_some() && before.answer.is_none())
+        {
+            deliveries::queue_one(write, &alert, Notice::Meeting, channel, user)?;
+        }
     }
     follow_demand(write, &mut alert)?;
     state::save(write, &alert)

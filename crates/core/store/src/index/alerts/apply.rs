@@ -11,7 +11,7 @@ use serde_json::json;
 use super::{
     answers::{count_answer, follow_demand},
     check_ins,
-    deliveries::{self, ALL_CHANNELS, Selection, uses},
+    deliveries::{self, ALL_CHANNELS, MEETING_CHANNELS, Selection, uses},
     providers, recipients, replies, sites, sources,
     state::{self, Alert},
     webhooks::publish,
@@ -44,6 +44,13 @@ pub(in crate::index) fn apply_alert(write: &Write<'_>, fact: &AlertFact) -> Resu
             follow_demand(write, &mut alert)?;
             alert
         }
+        (AlertFact::MeetingOpened { meeting }, Some(mut alert)) if alert.meeting.is_none() => {
+            alert.meeting = Some((meeting.clone(), 0));
+            for channel in MEETING_CHANNELS {
+                deliveries::queue(write, &alert, Notice::Meeting, channel, Selection::Answered)?;
+            }
+            alert
+        }
         _ => return Ok(()),
     };
     state::save(write, &alert)
@@ -70,6 +77,7 @@ fn raise(write: &Write<'_>, sender: &str, plan: &Plan, drill: bool) -> Alert {
         awaited_sites: 0,
         sender_name: None,
         filled_at_origin: false,
+        meeting: None,
     }
 }
 
@@ -123,6 +131,9 @@ fn close(write: &Write<'_>, mut alert: Alert, closure: &Closure) -> Result<Alert
     if closure.ending != Ending::Expired {
         deliveries::cancel(write, &alert.id, Notice::Shortfall)?;
     }
+    if closure.ending == Ending::Withdrawn {
+        deliveries::cancel(write, &alert.id, Notice::Meeting)?;
+    }
     for &channel in if closure.ending == Ending::Withdrawn { ALL_CHANNELS } else { CHAT } {
         deliveries::queue(write, &alert, Notice::Closure, channel, Selection::Tried)?;
     }
@@ -166,6 +177,20 @@ fn end_attempt(write: &Write<'_>, key: &DeliveryKey, outcome: DeliveryOutcome) -
         providers::record_exemption(write, key.channel)?;
     } else if key.channel != Channel::Chat && outcome == DeliveryOutcome::Sent {
         providers::record_source_use(write, key.channel, &key.alert)?;
+    }
+    let is_given_up = matches!(
+        outcome,
+        DeliveryOutcome::Refused
+            | DeliveryOutcome::NoAddress
+            | DeliveryOutcome::OverBudget
+            | DeliveryOutcome::Expired
+    );
+    if key.notice == Notice::Meeting
+        && is_given_up
+        && let Some(mut alert) = write.reader().alert(&key.alert)?
+    {
+        alert.meeting.iter_mut().for_each(|(_, unsent)| *unsent += 1);
+        state::save(write, &alert)?;
     }
     if key.notice != Notice::Alert {
         return Ok(());

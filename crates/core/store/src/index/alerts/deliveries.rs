@@ -16,6 +16,8 @@ use crate::{
 
 pub(super) const ALL_CHANNELS: &[Channel] = &[Channel::Chat, Channel::Email, Channel::Sms, Channel::Voice];
 
+pub(super) const MEETING_CHANNELS: [Channel; 2] = [Channel::Chat, Channel::Sms];
+
 pub(super) const fn uses(step: &Step, channel: Channel) -> bool {
     match channel {
         Channel::Chat => true,
@@ -49,6 +51,8 @@ pub struct Delivery {
 /// Selects recipients of an alert.
 #[derive(Clone, Copy)]
 pub(super) enum Selection {
+    /// Those who have answered.
+    Answered,
     /// Those who have not answered.
     Unanswered,
     /// Those who have not answered and are not signed in anywhere.
@@ -124,6 +128,7 @@ pub(super) fn queue(
     to: Selection,
 ) -> Result<()> {
     let condition = match to {
+        Selection::Answered => "choice != 0",
         Selection::Unanswered => "choice = 0",
         Selection::UnansweredWithoutDevice => {
             "choice = 0 AND NOT EXISTS (SELECT 1 FROM devices WHERE user = r.user)"

@@ -57,6 +57,9 @@ pub struct Alert {
     /// For an alert from another site: whether enough people have accepted at all sites together.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub filled_at_origin: bool,
+    /// The id of the meeting about it, and the number of text messages with its link that could not be sent.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub meeting: Option<(String, u32)>,
 }
 
 impl Alert {

@@ -1,0 +1,92 @@
+//! Ends the accounts of guests. The call and the room do not wait for this: they follow the membership.
+
+use std::time::Duration;
+
+use alphorn_client_calls::rules::ended_at;
+use alphorn_engine::{Engine, ReadError};
+use alphorn_model::compliance::Invitees;
+use alphorn_model::fact::AccountFact;
+use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs};
+use alphorn_store::{Membership, Reader};
+use tokio::sync::watch;
+
+use crate::queries::{Guest, Queries as _};
+use crate::service::is_current;
+
+/// The most guests of all meetings at one time.
+pub(crate) const GUESTS_MAX: usize = 5_000;
+
+/// The longest times for which an account exists, waits for a host, and has not knocked yet.
+pub(crate) const LIFETIME_MS: TimestampMs = 12 * 3_600_000;
+const WAITING_MS_MAX: TimestampMs = 2 * 3_600_000;
+const KNOCKING_MS_MAX: TimestampMs = 60_000;
+
+const INTERVAL: Duration = Duration::from_secs(2);
+
+/// Returns whether administrators allow guests.
+pub(crate) fn are_allowed(reader: &Reader<'_>) -> Result<bool, ReadError> {
+    Ok(reader.settings()?.get("meeting_guests").is_none_or(|allowed| allowed != false))
+}
+
+/// Deactivates accounts until the future is dropped. `arrivals` changes with each new guest.
+pub(crate) async fn end_accounts(engine: Engine, mut arrivals: watch::Receiver<()>) {
+    loop {
+        arrivals.mark_unchanged();
+        match end_due_accounts(&engine).await {
+            Ok(0) => drop(arrivals.changed().await),
+            Ok(_) => {}
+            Err(error) => tracing::warn!(%error, "could not end the accounts of guests, retrying"),
+        }
+        tokio::time::sleep(INTERVAL).await;
+    }
+}
+
+/// Returns the number of guests before.
+async fn end_due_accounts(engine: &Engine) -> Result<usize, Refusal> {
+    let now = engine.now_ms();
+    let read = engine.read(move |reader| {
+        let (guests, mut due) = (reader.guests(2 * GUESTS_MAX)?, Vec::new());
+        for of_room in guests.chunk_by(|one, other| one.room == other.room) {
+            due.extend(due_guests(reader, of_room, now)?.into_iter().map(|guest| guest.user.clone()));
+        }
+        Ok((guests.len(), due))
+    });
+    let (count, due) = read.await?;
+    for user in due {
+        engine
+            .append_facts(
+                Aggregate::User(user),
+                vec![Fact::Account(AccountFact::Deactivated { erase: false })],
+            )
+            .await?;
+    }
+    Ok(count)
+}
+
+/// Returns those guests of one room whose accounts have to end.
+fn due_guests<'a>(
+    reader: &Reader<'_>,
+    guests: &'a [Guest],
+    now: TimestampMs,
+) -> Result<Vec<&'a Guest>, ReadError> {
+    let id = guests.first().map_or("", |guest| &guest.room);
+    let meeting = reader.meeting_of_room(id)?.filter(|meeting| is_current(meeting, now));
+    let Some((meeting, room)) = meeting.zip(reader.room(id)?) else { return Ok(guests.iter().collect()) };
+    let is_local =
+        reader.room_class(room.nid)?.is_some_and(|stored| stored.class.invitees == Invitees::Local);
+    let (are_welcome, ended_at) = (!is_local && are_allowed(reader)?, ended_at(reader, room.nid)?);
+    let mut due = Vec::new();
+    for guest in guests {
+        let age = now.saturating_sub(guest.created_at);
+        let is_over = match reader.member(room.nid, &guest.user)?.map(|member| member.membership) {
+            None => age > KNOCKING_MS_MAX,
+            Some(Membership::Leave | Membership::Ban) => true,
+            Some(Membership::Knock) if age > WAITING_MS_MAX || guest.created_at < meeting.link_since => true,
+            Some(_) => reader.devices(&guest.user)?.is_empty(),
+        };
+        if is_over || !are_welcome || now >= guest.until || ended_at.is_some_and(|at| at > guest.created_at) {
+            due.push(guest);
+        }
+    }
+    Ok(due)
+}

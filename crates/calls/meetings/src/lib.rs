@@ -1,0 +1,20 @@
+//! Layer 4: meetings. A meeting is an encrypted room with a link, and perhaps a time. Guests get an account that is confined
+//! to the room and ends with the meeting. `docs/meetings.md` describes what users see.
+
+mod api;
+mod calendar;
+mod changes;
+mod entry;
+mod guests;
+pub mod icalendar;
+mod mails;
+mod queries;
+mod room;
+mod schedule;
+mod service;
+pub mod start;
+mod texts;
+mod views;
+
+pub use api::routes;
+pub use service::Meetings;

@@ -1,0 +1,122 @@
+//! The room of a meeting.
+
+use alphorn_client_calls::rules::{RULES_EVENT, is_host};
+use alphorn_domain::{MemberDetails, MembershipChange, NewEvent, NewRoom, Preset};
+use alphorn_engine::{ReadError, RoomCommand, direct_room_class, member_details, view::EventHead};
+use alphorn_model::{OwnedRoomId, OwnedUserId, RawJson, Refusal, RoomId};
+use alphorn_store::{Membership, Reader};
+use serde_json::{Value, json};
+
+use crate::service::Meetings;
+
+/// The type of the state event from which clients learn that a meeting has changed.
+pub(crate) const MEETING_EVENT: &str = "io.alphorn.meeting";
+
+fn raw(content: &Value) -> Result<RawJson, Refusal> {
+    RawJson::of(content).map_err(|_| Refusal::internal())
+}
+
+pub(crate) fn membership(
+    reader: &Reader<'_>,
+    room: &RoomId,
+    user: &str,
+) -> Result<Option<Membership>, ReadError> {
+    let Some(room) = reader.room(room.as_str())? else { return Ok(None) };
+    Ok(reader.member(room.nid, user)?.map(|member| member.membership))
+}
+
+/// Returns whether hosts have changed the join rule, so that nobody else can ask to join.
+pub(crate) fn is_locked(reader: &Reader<'_>, room: i64) -> Result<bool, ReadError> {
+    let Some(event) = reader.state_event(room, "m.room.join_rules", "")? else { return Ok(true) };
+    let content: Value = serde_json::from_str(EventHead::parse(&event)?.content.get()).unwrap_or_default();
+    Ok(content["join_rule"] != "knock")
+}
+
+impl Meetings {
+    /// Creates the room. It gets the stricter one of the chosen class and that of the organiser's department.
+    pub(crate) async fn create_room(
+        &self,
+        organiser: &OwnedUserId,
+        title: &str,
+        is_town_hall: bool,
+        class: Option<String>,
+    ) -> Result<OwnedRoomId, Refusal> {
+        let mut room = NewRoom::new(organiser.clone(), self.settings.room_version.clone());
+        let user = organiser.to_string();
+        let read = self.engine.read(move |reader| {
+            Ok((member_details(reader, &user)?, direct_room_class(reader, class.as_deref(), &[user])?))
+        });
+        (room.creator_profile, room.class) = read.await?;
+        room.name = Some(title.to_owned());
+        room.preset = Some(Preset::PrivateChat);
+        for (event_type, content) in [
+            ("m.room.encryption", json!({ "algorithm": "m.megolm.v1.aes-sha2" })),
+            ("m.room.join_rules", json!({ "join_rule": "knock" })),
+            ("m.room.history_visibility", json!({ "history_visibility": "joined" })),
+            (RULES_EVENT, json!({ "mode": if is_town_hall { "presenters" } else { "open" } })),
+        ] {
+            room.initial_state.push((event_type.to_owned(), String::new(), raw(&content)?));
+        }
+        let events = json!({
+            "m.room.encryption": 100,
+            "m.room.history_visibility": 100,
+            "m.room.power_levels": 50,
+            "m.room.server_acl": 100,
+            "m.room.tombstone": 150,
+            "org.matrix.msc3401.call.member": 0,
+        });
+        room.power_level_content_override
+            .extend([("events".to_owned(), events), ("invite".to_owned(), 50.into())]);
+        self.engine.create_room(room).await
+    }
+
+    pub(crate) async fn is_host(&self, room: &OwnedRoomId, user: &OwnedUserId) -> Result<bool, Refusal> {
+        Ok(is_host(&self.engine.room(room).power_levels().await?, user))
+    }
+
+    pub(crate) async fn set_state(
+        &self,
+        room: &OwnedRoomId,
+        sender: &OwnedUserId,
+        event_type: &str,
+        content: &Value,
+    ) -> Result<(), Refusal> {
+        let event = NewEvent::new(sender.clone(), event_type, Some(String::new()), raw(content)?);
+        self.engine.room(room).execute(RoomCommand::Event(event)).await.map(drop)
+    }
+
+    /// Returns the membership and the profile of a user.
+    pub(crate) async fn member(
+        &self,
+        room: &OwnedRoomId,
+        user: &OwnedUserId,
+    ) -> Result<(Option<Membership>, MemberDetails), Refusal> {
+        let (room, user) = (room.clone(), user.to_string());
+        self.engine
+            .read(move |reader| Ok((membership(reader, &room, &user)?, member_details(reader, &user)?)))
+            .await
+    }
+
+    /// Invites a user in the name of a host, unless they are in the room or invited.
+    pub(crate) async fn invite(
+        &self,
+        room: &OwnedRoomId,
+        host: &OwnedUserId,
+        user: OwnedUserId,
+    ) -> Result<(), Refusal> {
+        let (membership, details) = self.member(room, &user).await?;
+        if matches!(membership, Some(Membership::Join | Membership::Invite)) {
+            return Ok(());
+        }
+        self.change_membership(room, MembershipChange::Invite { sender: host.clone(), target: user, details })
+            .await
+    }
+
+    pub(crate) async fn change_membership(
+        &self,
+        room: &OwnedRoomId,
+        change: MembershipChange,
+    ) -> Result<(), Refusal> {
+        self.engine.room(room).execute(RoomCommand::Membership(change)).await.map(drop)
+    }
+}
