@@ -16,6 +16,9 @@ const INSTEAD: Record<string, string> = {
     "webrtc/mediaHandler.js": "export class MediaHandler {}",
     "webrtc/stats/statsReport.js": "",
     "matrixrtc/MatrixRTCSessionManager.js": "export class MatrixRTCSessionManager { start() {} stop() {} }",
+    "matrixrtc/RTCEncryptionManager.js":
+        "export class RTCEncryptionManager { join() {} leave() {} onMembershipsUpdate() {} getEncryptionKeys() { return []; } }",
+    "matrixrtc/ToDeviceKeyTransport.js": "export class ToDeviceKeyTransport {}",
     "sliding-sync.js": "",
     "sliding-sync-sdk.js": "",
     "models/MSC3089TreeSpace.js": "",

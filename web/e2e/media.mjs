@@ -3,7 +3,10 @@
 export const COLOURS = { red: [220, 30, 30], green: [30, 200, 30], blue: [30, 30, 220], grey: [120, 120, 120] };
 
 /** For `Browser.visit`: the camera shows a colour and the microphone plays a tone. `checked`: no check before a call. */
-export function withMedia({ colour, hz, screen = "grey", frameMs = 66, noise = false }, { checked = false } = {}) {
+export function withMedia(
+    { colour, hz, screen = "grey", frameMs = 66, noise = false, realCamera = false },
+    { checked = false } = {},
+) {
     const prepare = async (context) => {
         await context.addInitScript(fakeMedia, {
             camera: COLOURS[colour],
@@ -11,6 +14,7 @@ export function withMedia({ colour, hz, screen = "grey", frameMs = 66, noise = f
             screen: COLOURS[screen],
             frameMs,
             noise,
+            realCamera,
         });
         if (checked) await context.addInitScript(() => (localStorage["alphorn.calls"] ??= '{"checked":true}'));
     };
@@ -18,7 +22,7 @@ export function withMedia({ colour, hz, screen = "grey", frameMs = 66, noise = f
 }
 
 /** Runs in the page. */
-function fakeMedia({ camera, hz, screen, frameMs, noise }) {
+function fakeMedia({ camera, hz, screen, frameMs, noise, realCamera }) {
     if (!navigator.mediaDevices) return;
     /** The left half has the colour, and the right half is white. */
     const picture = (colour) => {
@@ -55,8 +59,12 @@ function fakeMedia({ camera, hz, screen, frameMs, noise }) {
         void audio.resume();
         return target.stream.getAudioTracks()[0];
     };
+    // The browser's own test picture has the size that the client asks for, and costs as much as that of a camera.
+    const capture = navigator.mediaDevices.getUserMedia.bind(navigator.mediaDevices);
     navigator.mediaDevices.getUserMedia = async ({ audio, video }) =>
-        new MediaStream([...(audio ? [tone()] : []), ...(video ? [picture(camera)] : [])]);
+        video && realCamera
+            ? capture({ video })
+            : new MediaStream([...(audio ? [tone()] : []), ...(video ? [picture(camera)] : [])]);
     navigator.mediaDevices.getDisplayMedia = async () => new MediaStream([picture(screen)]);
     // Remembers the sound that arrives.
     globalThis.remoteSounds = new Set();

@@ -18,6 +18,7 @@ for (const api of [
     "federation",
     "integrations",
     "journal",
+    "meetings",
     "operation",
     "privacy",
 ]) {

@@ -4,7 +4,6 @@ import {
     CALL_DECLINE,
     CALL_MEMBER,
     CALL_NOTIFICATION,
-    formatDuration,
     isRinging,
     parseCallMember,
     parseInvitation,
@@ -13,6 +12,7 @@ import {
     type CallEvent,
     type CallMember,
 } from "../src/model/calls.ts";
+import { formatDuration } from "../src/model/files.ts";
 
 const ME = "@me:x";
 const NADIA = "@nadia:x";

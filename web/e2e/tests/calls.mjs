@@ -209,7 +209,6 @@ export const tests = {
         );
         await accessible(b, "a call rings");
         await b.click('.call-card button:has-text("Answer with video")');
-        await passCheck(b);
         await second.waitForSelector(".call-card", { state: "detached", timeout: endMs() + 2_000 });
         await sees(a, beat, "green white");
         await sees(b, anna, "red white");

@@ -23,6 +23,8 @@ const REPEATABLE_POSTS: readonly RegExp[] = [
     /\/org\.matrix\.(msc3575|simplified_msc3575)\/sync$/,
     /\/room_keys\/version$/,
     /\/_alphorn\/v1\/alerts(\/audiences\/preview|\/[^/]+\/(end|withdraw|escalate))?$/,
+    /\/_alphorn\/v1\/alerts(\/incidents)?\/[^/]+\/meeting$/,
+    /\/_alphorn\/v1\/meetings(\/links\/[^/]+|\/[^/]+\/admit)?$/,
     /\/_alphorn\/v1\/alerts\/rotas\/[^/]+\/(preview|swaps\/[^/]+\/accept)$/,
 ];
 

@@ -45,6 +45,7 @@ import type errors from "./errors.en.json";
 import type help from "./help.en.json";
 import type hooks from "./hooks.en.json";
 import type link from "./link.en.json";
+import type meetings from "./meetings.en.json";
 import type move from "./move.en.json";
 import type notifications from "./notifications.en.json";
 import type privacy from "./privacy.en.json";
@@ -110,6 +111,7 @@ export interface Catalogue {
     help: typeof help;
     hooks: typeof hooks;
     link: typeof link;
+    meetings: typeof meetings;
     move: typeof move;
     notifications: typeof notifications;
     privacy: typeof privacy;

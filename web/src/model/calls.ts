@@ -1,11 +1,10 @@
 /** Calls in rooms: who takes part, when they ring, and what became of them. Pure. */
+import { CALL_MEMBER, CALL_NOTIFICATION } from "./callDuration.ts";
 
-/** The state event of a participant. Specification: MSC4143, in the version that Element Call uses. */
-export const CALL_MEMBER = "org.matrix.msc3401.call.member";
+export { CALL_MEMBER, CALL_NOTIFICATION };
+
 /** The sticky event of a participant, which Element Call sends instead in its Matrix 2.0 mode. */
 export const STICKY_CALL_MEMBER = "org.matrix.msc4143.rtc.member";
-/** Invites people to a call. Specification: MSC4075. */
-export const CALL_NOTIFICATION = "org.matrix.msc4075.rtc.notification";
 /** Declines an invitation. Specification: MSC4310. */
 export const CALL_DECLINE = "org.matrix.msc4310.rtc.decline";
 
@@ -171,12 +170,4 @@ export function pastCalls(events: readonly CallEvent[], me: string): PastCall[] 
 export interface JoinOptions {
     microphone: boolean;
     camera: boolean;
-}
-
-/** The duration of a call, as `4:05` or `1:04:05`. */
-export function formatDuration(ms: number): string {
-    const seconds = Math.max(0, Math.floor(ms / 1000));
-    const [hours, minutes] = [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60];
-    const two = (value: number): string => String(value).padStart(2, "0");
-    return hours > 0 ? `${hours}:${two(minutes)}:${two(seconds % 60)}` : `${minutes}:${two(seconds % 60)}`;
 }

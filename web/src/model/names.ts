@@ -124,6 +124,13 @@ export function hue(id: string): number {
 /** The account that sends alerts. Its messages state their severity themselves, and it takes no calls. */
 export const isAlertService = (userId: string | null | undefined): boolean => !!userId?.startsWith("@_alerts:");
 
-/** Webhooks and slash commands write as members that have no account. Only the own server reserves the prefix. */
-export const isHook = (userId: string, ownUserId: string): boolean =>
-    userId.startsWith("@_hook_") && userId.slice(userId.indexOf(":")) === ownUserId.slice(ownUserId.indexOf(":"));
+/** Only the own server reserves a prefix. */
+const hasPrefix =
+    (prefix: string) =>
+    (userId: string, ownUserId: string): boolean =>
+        userId.startsWith(prefix) && userId.slice(userId.indexOf(":")) === ownUserId.slice(ownUserId.indexOf(":"));
+
+/** Webhooks and slash commands write as members that have no account. */
+export const isHook = hasPrefix("@_hook_");
+/** Guests of a meeting have one device, and the server marks their names. */
+export const isGuest = hasPrefix("@_guest_");

@@ -151,9 +151,10 @@ export type StateChange =
               | "pinned"
               | "powers"
               | "residency"
-              | "knocked"
-              | "called";
+              | "knocked";
       }
+    /** The duration is known once everybody has left. */
+    | { kind: "called"; durationMs?: number }
     | { kind: "invited" | "removed" | "banned" | "unbanned"; target: Person }
     | { kind: "renamed"; name: string }
     | { kind: "called-themselves"; before: string; after: string };

@@ -36,6 +36,8 @@ export class AlertsApi {
     raise = (alert: Schemas["NewAlert"]) => this.#call<"AlertId">("POST", "", alert);
     escalate = (id: string, taken: number) => this.#call("POST", apiPath`/${id}/escalate`, { steps_taken: taken });
     close = (id: string, how: "end" | "withdraw", note: string) => this.#call("POST", apiPath`/${id}/${how}`, { note });
+    openMeeting = (id: string) => this.#call<"MeetingLink">("POST", apiPath`/${id}/meeting`, {});
+    openIncidentMeeting = (id: string) => this.#call<"MeetingLink">("POST", apiPath`/incidents/${id}/meeting`, {});
     answerFor = (id: string, user: string, answer: Schemas["RelayedAnswer"]) =>
         this.#call("PUT", apiPath`/${id}/answers/${user}`, answer);
 

@@ -7,21 +7,27 @@ import {
     type Room as MatrixRoom,
 } from "matrix-js-sdk";
 import { MatrixRTCSession, MatrixRTCSessionEvent } from "matrix-js-sdk/lib/matrixrtc/MatrixRTCSession";
+import { Track, type Room as LiveKitRoom } from "livekit-client";
 import { CallFailover, type CallNodes } from "../../continuity/callFailover.ts";
 import { browserRuntime } from "../../continuity/runtime.ts";
 import { CALL_MEMBER, declinedInvitation, type JoinOptions } from "../../model/calls.ts";
 import { serverOf, type SiteList } from "../../model/sites.ts";
 import { Store, throttle, type Readable } from "../../model/store.ts";
 import { toFailure, type FailureKind } from "../failures.ts";
+import { sleep } from "../keyring/internals.ts";
 import { CallToken, callTransport, type CallTransport } from "./callAccess.ts";
-import { isCallEvent, toCallEvent } from "./callEvents.ts";
+import { callMembers, isCallEvent, toCallEvent } from "./callEvents.ts";
 import { CallKeys } from "./callKeys.ts";
+import { orderOf, type CallOrder } from "./callOrder.ts";
+import { watchCameraLoad } from "./cameraLoad.ts";
 import { deviceChoice } from "./deviceChoice.ts";
 import { Gestures } from "./gestures.ts";
+import { KeyExchange } from "./keyExchange.ts";
 import { LocalMedia } from "./localMedia.ts";
 import { MediaConnection, type CallResources } from "./mediaConnection.ts";
+import { MissingSound } from "./missingSound.ts";
 import { OtherSites } from "./otherSites.ts";
-import { ParticipantList, type CallParticipant } from "./participants.ts";
+import { ParticipantList, type CallParticipant, type Listener } from "./participants.ts";
 import { PUSH_TO_TALK, PushToTalk } from "./pushToTalk.ts";
 
 const SLOT = { application: "m.call", id: "ROOM" };
@@ -29,6 +35,11 @@ const SLOT = { application: "m.call", id: "ROOM" };
 const RING_MS = 45_000;
 /** After this time without a sign of life, the server removes the device from the call. */
 const LEAVE_DELAY_MS = 15_000;
+/** Hundreds of listeners send fewer signs of life. */
+const LISTENER_DELAYS = { delayedLeaveEventDelayMs: 90_000, delayedLeaveEventRestartMs: 30_000 };
+/** The longest time for which pictures wait for the keys. */
+const KEYS_FIRST_MS = 3_000;
+const SOUND_CHECK_INTERVAL_MS = 1_000;
 const LEAVE_TIMEOUT_MS = 3_000;
 const UPDATE_INTERVAL_MS = 60;
 /** Shorter interruptions are not mentioned. */
@@ -36,7 +47,7 @@ const INTERRUPTION_SHOWN_AFTER_MS = 1_000;
 /** How long the reason is shown before the call disappears. */
 const ENDED_SHOWN_MS = 4_000;
 
-export type EndReason = "declined" | "unanswered" | "over" | "removed" | "elsewhere" | "failed";
+export type EndReason = "declined" | "unanswered" | "over" | "ended" | "removed" | "elsewhere" | "failed";
 
 export interface ActiveCallState {
     status: "joining" | "joined" | "reconnecting" | "ended";
@@ -45,9 +56,20 @@ export interface ActiveCallState {
     /** This device's time when the call began. A direct call begins when it is answered. */
     since: number | null;
     participants: readonly CallParticipant[];
+    listeners: readonly Listener[];
+    /** The browser plays no sound until the user presses something. */
+    soundBlocked: boolean;
     microphone: boolean;
     camera: boolean;
     screen: boolean;
+}
+
+export interface CallPlace {
+    nodes: CallNodes;
+    sites: Readable<SiteList | null>;
+    roomId: string;
+    /** A call between two people, which ends when one of them leaves. */
+    direct: boolean;
 }
 
 const INITIAL: ActiveCallState = {
@@ -56,6 +78,8 @@ const INITIAL: ActiveCallState = {
     failure: null,
     since: null,
     participants: [],
+    listeners: [],
+    soundBlocked: false,
     microphone: false,
     camera: false,
     screen: false,
@@ -64,16 +88,21 @@ const INITIAL: ActiveCallState = {
 export class ActiveCall extends Store<ActiveCallState> {
     readonly gestures: Gestures;
     readonly talk: PushToTalk;
-    readonly media = new LocalMedia();
+    readonly order: CallOrder;
+    readonly roomId: string;
+    readonly direct: boolean;
+    /** Somebody was in the call already. */
+    readonly answers: boolean;
     readonly #room: MatrixRoom;
     readonly #session: MatrixRTCSession;
     readonly #token: CallToken;
     readonly #keys: CallKeys | null;
+    readonly #exchange: KeyExchange | null;
     readonly #failover: CallFailover;
     readonly #otherSites: OtherSites;
     readonly #participants: ParticipantList;
     readonly #update = throttle(() => this.#refresh(), UPDATE_INTERVAL_MS);
-    readonly #stopFollowingSpeaker = deviceChoice.subscribe(() => this.#useSpeaker());
+    readonly #stops: (() => void)[] = [];
     /** The event with which this device invited the others. */
     #invitationId: string | null = null;
     #unanswered: ReturnType<typeof setTimeout> | undefined;
@@ -84,32 +113,45 @@ export class ActiveCall extends Store<ActiveCallState> {
 
     constructor(
         private readonly sdk: MatrixClient,
-        nodes: CallNodes,
-        sites: Readable<SiteList | null>,
-        readonly roomId: string,
-        /** A call between two people, which ends when one of them leaves. */
-        readonly direct: boolean,
+        { nodes, sites, roomId, direct }: CallPlace,
         private readonly onClosed: () => void,
+        readonly media = new LocalMedia(),
     ) {
         super(INITIAL);
+        this.roomId = roomId;
+        this.direct = direct;
         this.#room = sdk.getRoom(roomId)!;
+        this.answers = callMembers(this.#room).some(({ userId }) => userId !== this.#room.myUserId);
+        this.order = orderOf(sdk, this.#room);
         this.#session = MatrixRTCSession.sessionForSlot(sdk, this.#room, SLOT);
         // Everybody in the room can read unencrypted messages, so the call is no secret either.
-        this.#keys = this.#room.hasEncryptionStateEvent() ? new CallKeys(this.#session) : null;
+        this.#keys = this.#room.hasEncryptionStateEvent() ? new CallKeys() : null;
+        const sends = (): boolean => this.order.getSnapshot().role !== "listener";
+        this.#exchange =
+            this.#keys &&
+            new KeyExchange(sdk, this.#room, this.#session, sends, (...key) => void this.#keys?.use(...key));
         this.#token = new CallToken(sdk, roomId);
         this.gestures = new Gestures(sdk, roomId, this.#session, this.#update);
         this.talk = new PushToTalk(sdk, this.#room, this.media, (message) => {
             if (this.#connected) this.#connection?.send(PUSH_TO_TALK, message);
         });
-        this.#participants = new ParticipantList(this.#session, this.#room, this.gestures);
+        const missingSound = new MissingSound((identity) => this.#exchange?.request(identity));
+        this.#participants = new ParticipantList(this.#session, this.#room, this.gestures, this.order, missingSound);
         const resources: CallResources = {
             token: this.#token,
             media: this.media,
             keys: this.#keys?.startWorker() ?? null,
+            keysSent: Promise.race([this.#exchange?.firstSent, sleep(KEYS_FIRST_MS)]),
             onChange: this.#update,
             onMessage: (topic, sender, message) => topic === PUSH_TO_TALK && this.talk.receive(sender, message),
         };
-        this.#otherSites = new OtherSites(this.#session, sites, { ...resources, sdk, roomId, keys: this.#keys });
+        this.#otherSites = new OtherSites(this.#session, sites, {
+            ...resources,
+            sdk,
+            roomId,
+            keys: this.#keys,
+            order: this.order,
+        });
         this.#failover = new CallFailover(browserRuntime(), nodes, {
             connect: (node) => {
                 this.#connection = new MediaConnection(node, resources);
@@ -127,19 +169,39 @@ export class ActiveCall extends Store<ActiveCallState> {
     /** Takes part in the call. Resolves when it has ended. */
     async join({ microphone, camera }: JoinOptions): Promise<void> {
         try {
-            const [transport] = await Promise.all([callTransport(this.sdk), this.#token.get()]);
+            await this.order.reopen();
+            const [transport] = await Promise.all([
+                callTransport(this.sdk),
+                this.#token.get(),
+                this.#room.loadMembersIfNeeded(),
+            ]);
             if (this.#isEnded()) return;
             this.#announce(transport, camera);
+            void this.#session.ensureRecalculateSessionMembers();
             this.#otherSites.update();
             if (this.talk.getSnapshot().enabled) void this.media.openMicrophone();
             else void this.setMicrophone(microphone);
             void this.setCamera(camera);
             const end = await this.#failover.run();
             if (end === "lost") this.#end("failed", "offline");
-            else this.#end(end === "replaced" ? "elsewhere" : "removed");
+            else this.#end(end === "replaced" ? "elsewhere" : await this.#awaitReason());
         } catch (error) {
-            this.#end("failed", toFailure(error).kind);
+            const { kind } = toFailure(error);
+            if (kind === "forbidden" && this.order.getSnapshot().rules.ended) this.#end("ended");
+            else this.#end("failed", kind);
         }
+    }
+
+    /** Returns why the server no longer lets this user take part. */
+    whyExpelled(): EndReason {
+        return this.order.getSnapshot().rules.ended ? "ended" : "removed";
+    }
+
+    /** The media connection can end before the room's event with the reason has arrived. */
+    async #awaitReason(): Promise<EndReason> {
+        const isKnown = (): boolean => this.whyExpelled() === "ended" || this.#room.getMyMembership() !== "join";
+        for (let tries = 0; tries < 20 && !isKnown() && !this.#isEnded(); tries++) await sleep(100);
+        return this.whyExpelled();
     }
 
     /** Hangs up. The call disappears at once. */
@@ -151,19 +213,20 @@ export class ActiveCall extends Store<ActiveCallState> {
 
     /** With push-to-talk, this asks for a turn or ends it. */
     async setMicrophone(on: boolean): Promise<void> {
+        if (on && this.order.getSnapshot().role !== "speaker") return;
         if (this.talk.getSnapshot().enabled) this.talk.setPressed(on);
         else await this.media.setMicrophone(on);
     }
 
     setCamera(on: boolean): Promise<void> {
-        return this.media.setCamera(on);
+        return this.media.setCamera(on && this.order.getSnapshot().role !== "listener");
     }
 
     setScreen(on: boolean): Promise<void> {
-        return this.media.setScreen(on);
+        return this.media.setScreen(on && this.order.getSnapshot().role !== "listener");
     }
 
-    /** Tells the room that this device takes part. The SDK also invites the others and exchanges the keys. */
+    /** Tells the room that this device takes part. The SDK also invites the others. */
     #announce(transport: CallTransport, video: boolean): void {
         const focus = { ...transport, livekit_alias: this.roomId };
         // Otherwise, other clients would expect this device at the server of the first participant.
@@ -177,7 +240,8 @@ export class ActiveCall extends Store<ActiveCallState> {
                 notificationType: this.direct ? "ring" : "notification",
                 notificationLifetimeMs: RING_MS,
                 delayedLeaveEventDelayMs: LEAVE_DELAY_MS,
-                manageMediaKeys: this.#keys !== null,
+                ...(this.order.getSnapshot().role === "listener" && LISTENER_DELAYS),
+                manageMediaKeys: false,
                 // The call continues while the server cannot write.
                 maximumNetworkErrorRetryCount: Number.POSITIVE_INFINITY,
             },
@@ -200,11 +264,38 @@ export class ActiveCall extends Store<ActiveCallState> {
         this.sdk.on(RoomStateEvent.Events, this.#onState);
         this.media.subscribe(() => this.#refresh());
         globalThis.addEventListener("pagehide", this.#onPageHidden);
+        globalThis.addEventListener("click", this.#startSound);
+        const timer = setInterval(this.#update, SOUND_CHECK_INTERVAL_MS);
+        const camera = () => this.#connection?.room.localParticipant.getTrackPublication(Track.Source.Camera);
+        this.#stops.push(
+            () => clearInterval(timer),
+            deviceChoice.subscribe(() => this.#useSpeaker()),
+            this.order.subscribe(() => this.#onOrder()),
+            watchCameraLoad(this.media, () => camera()?.track?.sender),
+        );
+    }
+
+    /** No change of the rules switches anybody's microphone or camera on. */
+    #onOrder(): void {
+        const { role } = this.order.getSnapshot();
+        if (role !== "speaker") void this.setMicrophone(false);
+        if (role === "listener") void Promise.all([this.setCamera(false), this.setScreen(false)]);
+        this.#exchange?.update();
+        this.#otherSites.update();
+    }
+
+    readonly #startSound = (): void => {
+        if (!this.getSnapshot().soundBlocked) return;
+        for (const room of this.#rooms()) room.startAudio().catch(() => undefined);
+    };
+
+    #rooms(): LiveKitRoom[] {
+        return [this.#connection?.room, ...this.#otherSites.rooms().values()].filter((room) => !!room);
     }
 
     /** The SDK's session manager does this, which is not part of the build. */
     readonly #onState = (event: MatrixEvent): void => {
-        if (event.getRoomId() === this.roomId && event.getType() === CALL_MEMBER)
+        if (event.getRoomId() === this.roomId && [CALL_MEMBER, "m.room.member"].includes(event.getType()))
             void this.#session.ensureRecalculateSessionMembers();
     };
 
@@ -227,8 +318,7 @@ export class ActiveCall extends Store<ActiveCallState> {
     #useSpeaker(): void {
         const speaker = deviceChoice.getSnapshot().speaker ?? "";
         // Browsers that cannot change the speaker list none.
-        for (const room of [this.#connection?.room, ...this.#otherSites.rooms().values()])
-            room?.switchActiveDevice("audiooutput", speaker).catch(() => undefined);
+        for (const room of this.#rooms()) room.switchActiveDevice("audiooutput", speaker).catch(() => undefined);
     }
 
     #onMembers(): void {
@@ -236,6 +326,7 @@ export class ActiveCall extends Store<ActiveCallState> {
         const before = this.#others;
         this.#others = this.#session.memberships.filter((member) => member.userId !== me).length;
         if (this.direct && before > 0 && this.#others === 0) this.#end("over");
+        this.#exchange?.update();
         this.gestures.loadHands();
         this.#otherSites.update();
         this.#update();
@@ -261,8 +352,11 @@ export class ActiveCall extends Store<ActiveCallState> {
         if (this.#isEnded()) return;
         const media = this.media.getSnapshot();
         const room = this.#connected ? (this.#connection?.room ?? null) : null;
+        this.talk.setHeldBack(room?.localParticipant.metadata === "waiting");
         this.set({
             ...this.getSnapshot(),
+            listeners: this.#participants.listeners(),
+            soundBlocked: this.#rooms().some((one) => !one.canPlaybackAudio),
             since:
                 this.getSnapshot().since ?? (this.#connected && (!this.direct || this.#others > 0) ? Date.now() : null),
             participants: this.#participants.update(room, this.#otherSites.rooms(), media),
@@ -290,7 +384,9 @@ export class ActiveCall extends Store<ActiveCallState> {
         this.#room.off(MatrixRoomEvent.Timeline, this.#onEvent);
         this.sdk.off(RoomStateEvent.Events, this.#onState);
         globalThis.removeEventListener("pagehide", this.#onPageHidden);
-        this.#stopFollowingSpeaker();
+        globalThis.removeEventListener("click", this.#startSound);
+        for (const stop of this.#stops.splice(0)) stop();
+        this.#exchange?.stop();
         this.#failover.stop();
         this.#otherSites.stop();
         this.talk.stop();

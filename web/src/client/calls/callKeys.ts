@@ -1,6 +1,6 @@
-/** Passes the keys of the participants from the SDK, which exchanges them between devices, to the media encryption. */
-import { MatrixRTCSessionEvent, type MatrixRTCSession } from "matrix-js-sdk/lib/matrixrtc/MatrixRTCSession";
+/** Passes the keys of the participants to the media encryption. */
 import { BaseKeyProvider, Room, type RoomOptions } from "livekit-client";
+import type { Key } from "./keyExchange.ts";
 
 /** The same values as in Element Call. */
 const OPTIONS = { ratchetWindowSize: 10, keyringSize: 256 };
@@ -51,12 +51,6 @@ export class CallKeys {
     readonly #workers = new Set<KeyWorker>();
     readonly #recent = new Map<string, MediaKey[]>();
 
-    constructor(session: MatrixRTCSession) {
-        session.on(MatrixRTCSessionEvent.EncryptionKeyChanged, (key, index, _member, identity) => {
-            void this.#use(key, index, identity);
-        });
-    }
-
     startWorker(): KeyWorker {
         const worker: KeyWorker = new KeyWorker([...this.#recent.values()].flat(), () => this.#workers.delete(worker));
         this.#workers.add(worker);
@@ -67,7 +61,7 @@ export class CallKeys {
         for (const worker of this.#workers) worker.stop();
     }
 
-    async #use(bytes: Uint8Array<ArrayBuffer>, index: number, identity: string): Promise<void> {
+    async use({ bytes, index }: Key, identity: string): Promise<void> {
         const material = await crypto.subtle.importKey("raw", bytes, "HKDF", false, ["deriveBits", "deriveKey"]);
         const key: MediaKey = [material, identity, index];
         this.#recent.set(identity, [...(this.#recent.get(identity) ?? []), key].slice(-RECENT_KEYS_MAX));

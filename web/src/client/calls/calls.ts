@@ -98,7 +98,8 @@ export class Calls {
         await this.active.getSnapshot()?.leave();
         await this.#allowCalls(roomId);
         const { ActiveCall } = await loadWithRetry(() => import("./activeCall.ts"));
-        const call = new ActiveCall(this.sdk, this.nodes, this.sites, roomId, this.isDirect(roomId), () => {
+        const place = { nodes: this.nodes, sites: this.sites, roomId, direct: this.isDirect(roomId) };
+        const call = new ActiveCall(this.sdk, place, () => {
             if (this.active.getSnapshot() === call) this.active.set(null);
         });
         this.active.set(call);

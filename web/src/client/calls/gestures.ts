@@ -1,5 +1,5 @@
 /** Raised hands and reactions. As in Element Call, they are room events that refer to the sender's call membership. */
-import { ClientPrefix, type IEvent, type MatrixClient, type MatrixEvent } from "matrix-js-sdk";
+import type { IEvent, MatrixClient, MatrixEvent } from "matrix-js-sdk";
 import { MatrixRTCSessionEvent, type MatrixRTCSession } from "matrix-js-sdk/lib/matrixrtc/MatrixRTCSession";
 import { CALL_REACTIONS } from "../../model/calls.ts";
 import { apiPath, request, withFailure } from "../request.ts";
@@ -7,6 +7,7 @@ import { apiPath, request, withFailure } from "../request.ts";
 const HAND = "🖐️";
 const REACTION = "io.element.call.reaction";
 const REACTION_SHOWN_MS = 4_000;
+const HANDS_MAX = 200;
 const EMOJI = /^\p{Extended_Pictographic}\uFE0F?/u;
 
 export interface Gesture {
@@ -18,7 +19,8 @@ export class Gestures {
     /** By the event id of each membership: the event that raised its hand, and its current reaction. */
     readonly #hands = new Map<string, string>();
     readonly #reactions = new Map<string, { emoji: string; timer: ReturnType<typeof setTimeout> }>();
-    readonly #loaded = new Set<string>();
+    #recentHands: Partial<IEvent>[] = [];
+    #isLoaded = false;
 
     constructor(
         private readonly sdk: MatrixClient,
@@ -29,7 +31,10 @@ export class Gestures {
 
     /** Returns what a participant shows. Null stands for this device. */
     of(identity: string | null): Gesture {
-        const membership = this.#membershipOf(identity) ?? "";
+        return this.ofMembership(this.#membershipOf(identity));
+    }
+
+    ofMembership(membership = ""): Gesture {
         return { hand: this.#hands.has(membership), reaction: this.#reactions.get(membership)?.emoji ?? null };
     }
 
@@ -49,33 +54,42 @@ export class Gestures {
 
     /** Handles a new event of the room, after its decryption. */
     receive(event: MatrixEvent): void {
-        for (const [membership, raised] of event.isRedaction() ? this.#hands : []) {
-            if (raised === (event.event.redacts ?? event.getContent().redacts)) this.#hands.delete(membership);
+        if (event.isRedaction()) {
+            const lowered = event.event.redacts ?? event.getContent().redacts;
+            this.#recentHands = this.#recentHands.filter(({ event_id }) => event_id !== lowered);
+            for (const [membership, raised] of this.#hands) if (raised === lowered) this.#hands.delete(membership);
         }
         const membership = this.#targetOf(event.event);
         if (membership && event.getType() === REACTION) this.#showReaction(membership, event.getContent().emoji);
-        this.#noteHand(event.event);
+        this.#addHand(event.event);
+        this.onChange();
     }
 
-    /** Loads the hands that were raised before this device knew their memberships. */
+    /** Loads the hands that were raised before this device joined, and notes those that came before their membership. */
     loadHands(): void {
-        for (const { eventId } of this.session.memberships) {
-            if (!eventId || this.#loaded.has(eventId)) continue;
-            this.#loaded.add(eventId);
-            const path = apiPath`/rooms/${this.roomId}/relations/${eventId}/m.annotation`;
-            request<{ chunk: IEvent[] }>(this.sdk, "GET", path, undefined, undefined, ClientPrefix.V1).then(
-                ({ chunk }) => {
-                    for (const event of chunk) this.#noteHand(event);
-                },
-                () => this.#loaded.delete(eventId),
-            );
-        }
+        for (const event of this.#recentHands) this.#noteHand(event);
+        if (this.#isLoaded) return;
+        this.#isLoaded = true;
+        const query = { dir: "b", limit: HANDS_MAX, filter: JSON.stringify({ types: ["m.reaction"] }) };
+        request<{ chunk: IEvent[] }>(this.sdk, "GET", apiPath`/rooms/${this.roomId}/messages`, undefined, query).then(
+            ({ chunk }) => {
+                for (const event of chunk.reverse()) this.#addHand(event);
+            },
+            () => {
+                this.#isLoaded = false;
+            },
+        );
+    }
+
+    #addHand(event: Partial<IEvent>): void {
+        const isHand = event.type === "m.reaction" && event.content?.["m.relates_to"]?.key === HAND;
+        if (isHand) this.#recentHands = [...this.#recentHands.slice(1 - HANDS_MAX), event];
+        if (isHand) this.#noteHand(event);
     }
 
     #noteHand(event: Partial<IEvent>): void {
         const membership = this.#targetOf(event);
-        const isHand = event.type === "m.reaction" && event.content?.["m.relates_to"]?.key === HAND;
-        if (membership && isHand && event.event_id) this.#hands.set(membership, event.event_id);
+        if (membership && event.event_id) this.#hands.set(membership, event.event_id);
         this.onChange();
     }
 

@@ -1,4 +1,5 @@
 /** The microphone or camera that the user has chosen, with its effect. It follows changes of the choice. */
+import { CAMERA_STEPS } from "../../model/cameraSteps.ts";
 import { Store } from "../../model/store.ts";
 import { deviceChoice } from "./deviceChoice.ts";
 import { BackgroundBlur } from "./effects/backgroundBlur.ts";
@@ -19,7 +20,6 @@ export interface InputState {
 
 const CLOSED: InputState = { track: null, preparing: false, problem: null };
 const VOICE = { autoGainControl: true, echoCancellation: true, noiseSuppression: true, voiceIsolation: true };
-const PICTURE = { width: 1280, height: 720, frameRate: 30 };
 
 export class InputDevice extends Store<InputState> {
     readonly #effect: Effect;
@@ -122,7 +122,7 @@ export class InputDevice extends Store<InputState> {
 async function capture(kind: InputKind, id: string | null, withEffect: boolean): Promise<MediaStreamTrack> {
     // Browsers may ignore an id that is only preferred.
     const device = id ? { deviceId: { exact: id } } : {};
-    const video = { ...PICTURE, ...device, ...(withEffect && { backgroundBlur: true }) };
+    const video = { ...CAMERA_STEPS[0], ...device, ...(withEffect && { backgroundBlur: true }) };
     try {
         const wanted = kind === "camera" ? { video } : { audio: { ...VOICE, ...device } };
         return (await navigator.mediaDevices.getUserMedia(wanted)).getTracks()[0]!;

@@ -12,6 +12,8 @@ export interface LocalMediaState extends Record<MediaSourceName, MediaStreamTrac
     muted: boolean;
     /** The camera is on, but has no track until its background can be blurred. */
     preparingBlur: boolean;
+    /** The index of the size in which the picture is sent. */
+    cameraStep: number;
     problems: readonly { device: InputKind; why: DeviceProblem }[];
 }
 
@@ -36,6 +38,7 @@ export class LocalMedia extends Store<LocalMediaState> {
             screenSound: null,
             muted: true,
             preparingBlur: false,
+            cameraStep: 0,
             problems: [],
         });
         for (const device of INPUTS) this.#inputs[device].subscribe(() => this.#onInput(device));
@@ -56,6 +59,10 @@ export class LocalMedia extends Store<LocalMediaState> {
         else this.#inputs.camera.close();
     }
 
+    setCameraStep(cameraStep: number): void {
+        if (cameraStep !== this.getSnapshot().cameraStep) this.#change({ cameraStep });
+    }
+
     /** Shares the screen of this device, with its sound if the browser allows it. */
     async setScreen(on: boolean): Promise<void> {
         const request = ++this.#screenRequest;
@@ -69,9 +76,13 @@ export class LocalMedia extends Store<LocalMediaState> {
         this.#replace("screenSound", stream?.getAudioTracks()[0] ?? null);
     }
 
-    /** Closes all devices. */
+    /** Closes all devices for good. */
     stop(): void {
         this.#stopped = true;
+        this.close();
+    }
+
+    close(): void {
         for (const device of INPUTS) this.#inputs[device].stop();
         this.#replace("screen", null);
         this.#replace("screenSound", null);

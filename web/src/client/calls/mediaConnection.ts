@@ -37,6 +37,8 @@ const CHANGES = [
     RoomEvent.TrackStreamStateChanged,
     RoomEvent.ActiveSpeakersChanged,
     RoomEvent.ConnectionQualityChanged,
+    RoomEvent.ParticipantMetadataChanged,
+    RoomEvent.AudioPlaybackStatusChanged,
 ] as const;
 
 /** What all connections of a call share. */
@@ -46,6 +48,8 @@ export interface CallResources {
     media: LocalMedia | null;
     /** Null in rooms without encryption. */
     keys: KeyWorker | null;
+    /** Pictures wait for this, because encoding them would delay the keys. */
+    keysSent?: Promise<unknown>;
     /** Whose voice and messages count. By default, everybody's. */
     accepts?(participant: Participant): boolean;
     onChange(): void;
@@ -104,7 +108,9 @@ export class MediaConnection implements CallConnection {
             if ((error as { status?: number }).status === 401) this.call.token.discard();
             throw error;
         }
-        for (const name of ["camera", "screen", "screenSound"] as const) this.#publish(name);
+        void Promise.resolve(this.call.keysSent).then(() => {
+            for (const name of ["camera", "screen", "screenSound"] as const) this.#publish(name);
+        });
     }
 
     /** Sends a message to all participants. It is lost if the connection fails. */
@@ -159,7 +165,7 @@ export class MediaConnection implements CallConnection {
     }
 
     #publish(name: MediaSourceName): void {
-        if (this.#closed || !this.call.media) return;
+        if (this.#closed || !this.call.media || this.room.localParticipant.permissions?.canPublish === false) return;
         const failed = (): void => this.#end("lost");
         this.#publishers.push(new TrackPublisher(this.room.localParticipant, this.call.media, name, failed));
     }

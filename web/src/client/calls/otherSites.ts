@@ -10,8 +10,9 @@ import { serverOf, type SiteList } from "../../model/sites.ts";
 import type { Readable } from "../../model/store.ts";
 import { CallToken } from "./callAccess.ts";
 import type { CallKeys } from "./callKeys.ts";
+import type { CallOrder } from "./callOrder.ts";
 import { MediaConnection, type CallResources } from "./mediaConnection.ts";
-import { publishesAt } from "./participants.ts";
+import { publishesAt, userIdOf } from "./participants.ts";
 
 const RETRY_PAUSE_MS = 250;
 const RETRY_PAUSE_MAX_MS = 5_000;
@@ -22,6 +23,7 @@ interface Call extends Pick<CallResources, "onChange" | "onMessage"> {
     sdk: MatrixClient;
     roomId: string;
     keys: CallKeys | null;
+    order: CallOrder;
 }
 
 /** Stays connected to one site, however long it is cut off. After a failure, it tries the site's next node. */
@@ -50,7 +52,10 @@ class SiteListener {
         const { signal } = this.#stop;
         const { sdk, roomId, onChange, onMessage } = this.call;
         const token = new CallToken(sdk, roomId, { server: this.server, node: this.#node });
-        const accepts = (one: Participant): boolean => publishesAt(this.server, one, this.session);
+        // Hosts need not trust another site to mute its people.
+        const accepts = (one: Participant): boolean =>
+            publishesAt(this.server, one, this.session) &&
+            this.call.order.roleOf(userIdOf(one, this.session)) === "speaker";
         const keys = this.call.keys?.startWorker() ?? null;
         for (let failures = 0; !signal.aborted; this.#attempts++) {
             const connectedMs = await this.#listen({ token, keys, media: null, accepts, onChange, onMessage });

@@ -5,8 +5,10 @@ import { ConnectionQuality, Track, type Participant, type Room } from "livekit-c
 import { serverOf } from "../../model/sites.ts";
 import type { Person } from "../../model/timeline.ts";
 import { personOf } from "../timeline/eventToItem.ts";
+import type { CallOrder } from "./callOrder.ts";
 import type { Gesture, Gestures } from "./gestures.ts";
 import type { LocalMediaState } from "./localMedia.ts";
+import type { MissingSound } from "./missingSound.ts";
 
 /** A picture that a view can show. */
 export interface Picture {
@@ -23,11 +25,16 @@ export interface CallParticipant extends Gesture {
     muted: boolean;
     camera: Picture | null;
     screen: Picture | null;
+    /** The microphone is on, but nothing of it is played. */
+    soundMissing: boolean;
     /** This device's line is too thin for the participant's pictures. */
     paused: boolean;
     /** The connection of this participant is bad, or broken. "unreachable": this client cannot connect to their server. */
     line: "good" | "weak" | "lost" | "unreachable";
 }
+
+/** Somebody who only listens, in a call in which presenters speak. */
+export type Listener = Pick<CallParticipant, "id" | "person" | "own" | "hand">;
 
 const pictures = new WeakMap<Track | MediaStreamTrack, Picture>();
 
@@ -49,7 +56,7 @@ function pictureOf(participant: Participant, source: Track.Source): Picture | nu
     return picture;
 }
 
-function userIdOf(participant: Participant, session: MatrixRTCSession): string {
+export function userIdOf(participant: Participant, session: MatrixRTCSession): string {
     const { identity } = participant;
     const member = session.memberships.find((one) => one.rtcBackendIdentity === identity);
     return member?.userId ?? identity.slice(0, identity.lastIndexOf(":"));
@@ -88,7 +95,21 @@ export class ParticipantList {
         private readonly session: MatrixRTCSession,
         private readonly room: MatrixRoom,
         private readonly gestures: Gestures,
+        private readonly order: CallOrder,
+        private readonly missingSound: MissingSound,
     ) {}
+
+    /** The media server does not tell who listens, so they are taken from the room. */
+    listeners(): Listener[] {
+        return this.session.memberships
+            .filter(({ userId }) => this.order.roleOf(userId) === "listener")
+            .map(({ rtcBackendIdentity: id, userId, eventId }) => ({
+                id,
+                person: personOf(this.room, userId),
+                own: userId === this.room.myUserId,
+                hand: this.gestures.ofMembership(eventId).hand,
+            }));
+    }
 
     /**
      * Returns all participants in the order of their arrival, and this user last. `call` is null between connections, as
@@ -104,8 +125,16 @@ export class ParticipantList {
             for (const [id, one] of room?.remoteParticipants ?? [])
                 if (publishesAt(server, one, this.session)) present.set(id, one);
         }
-        const members = new Map(this.session.memberships.map((member) => [member.rtcBackendIdentity, member.userId]));
-        const absent = { speaking: false, camera: null, screen: null, paused: false, reaction: null };
+        const seen = this.session.memberships.filter(({ userId }) => this.order.roleOf(userId) !== "listener");
+        const members = new Map(seen.map((member) => [member.rtcBackendIdentity, member.userId]));
+        const absent = {
+            speaking: false,
+            soundMissing: false,
+            camera: null,
+            screen: null,
+            paused: false,
+            reaction: null,
+        };
         for (const [id, one] of this.#others) {
             if (present.has(id)) continue;
             if (members.has(id)) this.#others.set(id, { ...one, ...absent, line: call ? "lost" : one.line });
@@ -117,7 +146,8 @@ export class ParticipantList {
             const person = personOf(this.room, userId);
             this.#others.set(id, { id, person, own: false, muted: false, ...this.gestures.of(id), ...absent, line });
         }
-        for (const [id, one] of present) this.#others.set(id, this.#describe(one));
+        const isLineThin = call?.localParticipant.connectionQuality === ConnectionQuality.Poor;
+        for (const [id, one] of present) this.#others.set(id, this.#describe(one, isLineThin));
         const own: CallParticipant = {
             id: "own",
             person: personOf(this.room, this.room.myUserId),
@@ -127,19 +157,23 @@ export class ParticipantList {
             camera: ownPicture(media.camera),
             screen: ownPicture(media.screen),
             paused: false,
+            soundMissing: false,
             line: "good",
             ...this.gestures.of(null),
         };
-        return [...this.#others.values(), own];
+        return this.order.getSnapshot().role === "listener"
+            ? [...this.#others.values()]
+            : [...this.#others.values(), own];
     }
 
-    #describe(one: Participant): CallParticipant {
+    #describe(one: Participant, isLineThin: boolean): CallParticipant {
         return {
             id: one.identity,
             person: personOf(this.room, userIdOf(one, this.session)),
             own: false,
             speaking: one.isSpeaking,
             muted: !one.isMicrophoneEnabled,
+            soundMissing: this.missingSound.check(one, isLineThin),
             camera: pictureOf(one, Track.Source.Camera),
             screen: pictureOf(one, Track.Source.ScreenShare),
             paused: [...one.videoTrackPublications.values()].some(

@@ -23,6 +23,7 @@ export class PushToTalk extends Store<PushToTalkState> {
     readonly #timer = setInterval(() => (this.#ticket === null ? this.#refresh() : this.#announce()), REPEAT_MS);
     readonly #identity: string;
     #ticket: number | null = null;
+    #isHeldBack = false;
 
     constructor(
         private readonly sdk: MatrixClient,
@@ -55,6 +56,13 @@ export class PushToTalk extends Store<PushToTalkState> {
         this.#refresh();
     }
 
+    /** The server passes on one voice at a time. If it holds back this one, the turn has not come yet. */
+    setHeldBack(isHeldBack: boolean): void {
+        if (isHeldBack === this.#isHeldBack) return;
+        this.#isHeldBack = isHeldBack;
+        this.#refresh();
+    }
+
     stop(): void {
         clearInterval(this.#timer);
         this.room.off(RoomStateEvent.Update, this.#readSetting);
@@ -82,8 +90,9 @@ export class PushToTalk extends Store<PushToTalkState> {
         const before = this.getSnapshot();
         const queue = this.#queue.advance(performance.now());
         const [speaker = null] = queue;
-        const turn = speaker === this.#identity ? "speaking" : queue.includes(this.#identity) ? "waiting" : "idle";
+        const isFirst = speaker === this.#identity;
+        const turn = isFirst && !this.#isHeldBack ? "speaking" : queue.includes(this.#identity) ? "waiting" : "idle";
         if (turn !== before.turn || speaker !== before.speaker) this.set({ ...before, turn, speaker });
-        if (turn !== before.turn) void this.media.setMicrophone(turn === "speaking");
+        if (isFirst !== (before.speaker === this.#identity)) void this.media.setMicrophone(isFirst);
     }
 }

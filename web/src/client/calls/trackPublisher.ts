@@ -1,5 +1,6 @@
 /** Sends one source of this device through one connection. It sends a copy, which ends with the connection. */
 import { AudioPresets, LocalAudioTrack, LocalVideoTrack, Track, type LocalParticipant } from "livekit-client";
+import { CAMERA_STEPS } from "../../model/cameraSteps.ts";
 import type { LocalMedia, MediaSourceName } from "./localMedia.ts";
 
 const SOURCES: Record<MediaSourceName, Track.Source> = {
@@ -15,6 +16,7 @@ export class TrackPublisher {
     #published: LocalAudioTrack | LocalVideoTrack | null = null;
     #queue = Promise.resolve();
     #stopped = false;
+    #cameraStep = 0;
     readonly #unsubscribe: () => void;
 
     constructor(
@@ -50,8 +52,20 @@ export class TrackPublisher {
         if (this.#stopped) return;
         const original = this.media.getSnapshot()[this.name];
         if (original !== this.#original) await this.#replace(original);
+        await this.#resize();
         await (this.#isMuted() ? this.#published?.mute() : this.#published?.unmute());
         if (this.#copy) this.#copy.enabled = !this.#isMuted();
+    }
+
+    async #resize(): Promise<void> {
+        const { cameraStep } = this.media.getSnapshot();
+        if (this.name !== "camera" || cameraStep === this.#cameraStep) return;
+        this.#cameraStep = cameraStep;
+        const { width, frameRate } = CAMERA_STEPS[cameraStep] ?? CAMERA_STEPS[0];
+        // The longer side is limited, because phones are held upright.
+        const limits = { width: { max: width }, height: { max: width }, frameRate: { max: frameRate } };
+        // A picture that the browser cannot scale is sent as it is.
+        await this.#copy?.applyConstraints(limits).catch(() => undefined);
     }
 
     async #replace(original: MediaStreamTrack | null): Promise<void> {
@@ -61,12 +75,14 @@ export class TrackPublisher {
         this.#published?.mediaStreamTrack.stop();
         this.#original = original;
         this.#copy = copy;
+        this.#cameraStep = 0;
         // Other clients show a tile as long as a screen is published. Devices stay published, and are muted.
         if (this.#published && (this.name === "screen" || this.name === "screenSound")) {
             await this.participant.unpublishTrack(this.#published);
             this.#published = null;
         }
         if (!copy) return;
+        await this.#resize();
         if (this.#published) return void (await this.#published.replaceTrack(copy));
         this.#published = copy.kind === "audio" ? new LocalAudioTrack(copy) : new LocalVideoTrack(copy);
         if (this.#isMuted()) await this.#published.mute();

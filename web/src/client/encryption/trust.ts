@@ -1,7 +1,7 @@
 /** How certain the identity of a user or of the sender of a message is. */
 import type { MatrixClient } from "matrix-js-sdk";
 import { CryptoEvent, EventShieldColour, EventShieldReason } from "matrix-js-sdk/lib/crypto-api/index.js";
-import { isHook } from "../../model/names.ts";
+import { isGuest, isHook } from "../../model/names.ts";
 import { WritableStore, Store, type Readable } from "../../model/store.ts";
 import { toFailure } from "../failures.ts";
 
@@ -119,7 +119,9 @@ export class Trust {
         if (!room || room.getInvitedAndJoinedMemberCount() > CHECKED_MEMBERS_MAX) return [];
         const members = (await room.getEncryptionTargetMembers()).map(({ userId }) => userId);
         const ownUserId = this.client.getSafeUserId();
-        const others = members.filter((userId) => userId !== ownUserId && !isHook(userId, ownUserId));
+        const others = members.filter(
+            (userId) => userId !== ownUserId && !isHook(userId, ownUserId) && !isGuest(userId, ownUserId),
+        );
         const devices = await this.client.getCrypto()?.getUserDeviceInfo(others, true);
         return devices ? others.filter((userId) => !devices.get(userId)?.size) : [];
     }
@@ -148,6 +150,9 @@ export class Trust {
             ?.getEncryptionInfoForEvent(event)
             .catch(() => null);
         const red = info?.shieldColour === EventShieldColour.RED && info.shieldReason !== null;
-        cell.set(red ? (SHIELDS[info.shieldReason!] ?? null) : null);
+        const shield = red ? (SHIELDS[info.shieldReason!] ?? null) : null;
+        const isExpected =
+            shield === "unconfirmed-device" && isGuest(event.getSender() ?? "", this.client.getSafeUserId());
+        cell.set(isExpected ? null : shield);
     }
 }

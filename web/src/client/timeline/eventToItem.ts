@@ -1,8 +1,8 @@
 /** Converts events of the SDK to timeline items. Every field is validated, because other users control it. */
 import { Direction, type MatrixClient, type MatrixEvent, type Room } from "matrix-js-sdk";
-import { CALL_NOTIFICATION } from "../../model/calls.ts";
+import { CALL_NOTIFICATION } from "../../model/callDuration.ts";
 import { parseLinkPreviews, type LinkPreview } from "../../model/linkPreview.ts";
-import { cleanName, localpart } from "../../model/names.ts";
+import { cleanName, isGuest, localpart } from "../../model/names.ts";
 import { RESIDENCY } from "../../model/sites.ts";
 import type {
     FileInfo,
@@ -29,7 +29,8 @@ const record = (value: unknown): Record<string, unknown> | null =>
 
 export function personOf(room: Room, userId: string): Person {
     const member = room.getMember(userId);
-    return { id: userId, name: cleanName(member?.name, localpart(userId)), avatar: member?.getMxcAvatarUrl() ?? null };
+    const name = isGuest(userId, room.myUserId) ? member?.rawDisplayName : member?.name;
+    return { id: userId, name: cleanName(name, localpart(userId)), avatar: member?.getMxcAvatarUrl() ?? null };
 }
 
 /** Returns null for events that have no line of their own. Unknown content becomes an item that says so. */

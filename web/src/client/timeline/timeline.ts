@@ -1,5 +1,6 @@
 /** The timeline of a room or thread: events of the server, followed by unsent ones. */
 import type { MatrixClient, MatrixEvent, Room } from "matrix-js-sdk";
+import { callDurations } from "../../model/callDuration.ts";
 import { urgencyOf } from "../../model/compose.ts";
 import { throttle, type Readable, Store } from "../../model/store.ts";
 import { reuseIfEqual, type MessageItem, type TimelineItem } from "../../model/timeline.ts";
@@ -316,6 +317,7 @@ export class Timeline extends Store<TimelineView> {
         const items: TimelineItem[] = [];
         const life = roomLifetime(room);
         const from = life === null ? -Infinity : serverNow() - life;
+        const durations = callDurations(events);
         let next = Infinity;
         for (const event of events) {
             if (event.getTs() < from && !event.isState()) continue;
@@ -323,8 +325,10 @@ export class Timeline extends Store<TimelineView> {
             if (event.status !== null || !this.#isInTimeline(event)) continue;
             // Otherwise the message would flicker as undecryptable. Own messages are still shown as pending.
             if (event.isBeingDecrypted() && !event.isDecryptionFailure()) continue;
-            const item = this.#item(room, event);
+            let item = this.#item(room, event);
             if (!item) continue;
+            const durationMs = durations.get(event.getId());
+            if (durationMs && item.kind === "state-event") item = { ...item, change: { kind: "called", durationMs } };
             const txnId = item.own ? event.getUnsigned()?.transaction_id : undefined;
             for (const one of item.own ? [...unsent.values()] : [])
                 if (one.txnId === txnId || one.eventId === item.eventId)

@@ -11,7 +11,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{move,pictures,recovery,security,settings,notifications}.de.json",
         "!../{alerts,approvals,audit,onCall}.de.json",
         "!../{setup,trust}.de.json",
-        "!../calls.de.json",
+        "!../{calls,meetings}.de.json",
         "!../{deadlines,evidence,incidents}.de.json",
     ],
     { eager: true, import: "default" },

@@ -11,7 +11,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{move,pictures,recovery,security,settings,notifications}.en.json",
         "!../{alerts,approvals,audit,onCall}.en.json",
         "!../{setup,trust}.en.json",
-        "!../calls.en.json",
+        "!../{calls,meetings}.en.json",
         "!../{deadlines,evidence,incidents}.en.json",
     ],
     { eager: true, import: "default" },

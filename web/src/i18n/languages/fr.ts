@@ -11,7 +11,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{move,pictures,recovery,security,settings,notifications}.fr.json",
         "!../{alerts,approvals,audit,onCall}.fr.json",
         "!../{setup,trust}.fr.json",
-        "!../calls.fr.json",
+        "!../{calls,meetings}.fr.json",
         "!../{deadlines,evidence,incidents}.fr.json",
     ],
     { eager: true, import: "default" },

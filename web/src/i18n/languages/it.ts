@@ -11,7 +11,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{move,pictures,recovery,security,settings,notifications}.it.json",
         "!../{alerts,approvals,audit,onCall}.it.json",
         "!../{setup,trust}.it.json",
-        "!../calls.it.json",
+        "!../{calls,meetings}.it.json",
         "!../{deadlines,evidence,incidents}.it.json",
     ],
     { eager: true, import: "default" },

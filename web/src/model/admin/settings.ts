@@ -16,6 +16,7 @@ export interface StoredSettings {
     message_lifetime_default_ms: number | null;
     /** Missing on nodes of an older version. */
     link_previews?: boolean;
+    meeting_guests?: boolean;
     /** Both are missing on nodes of an older version. */
     unlock_with_password?: boolean;
     shared_lock_minutes?: number;
@@ -34,6 +35,7 @@ export interface SettingsForm {
     /** Empty: messages are kept permanently. */
     lifetimeDays: string;
     previews: boolean;
+    guests: boolean;
     passwordUnlocks: boolean;
     lockMinutes: string;
 }
@@ -61,6 +63,7 @@ export function toSettingsForm(stored: StoredSettings): SettingsForm {
                 ? String(Math.max(1, Math.round(stored.message_lifetime_default_ms / DAY_MS)))
                 : "",
         previews: stored.link_previews === true,
+        guests: stored.meeting_guests !== false,
         passwordUnlocks: stored.unlock_with_password !== false,
         lockMinutes: String(stored.shared_lock_minutes ?? ""),
     };
@@ -106,6 +109,7 @@ export function settingsChange(stored: StoredSettings, form: SettingsForm): Sett
     const days = form.lifetimeDays.trim();
     if (days !== before.lifetimeDays) change.message_lifetime_default_ms = days === "" ? null : Number(days) * DAY_MS;
     if (form.previews !== before.previews) change.link_previews = form.previews;
+    if (form.guests !== before.guests) change.meeting_guests = form.guests;
     if (form.passwordUnlocks !== before.passwordUnlocks) change.unlock_with_password = form.passwordUnlocks;
     const minutes = form.lockMinutes.trim();
     if (minutes !== before.lockMinutes) change.shared_lock_minutes = minutes === "" ? null : Number(minutes);

@@ -4,6 +4,7 @@ import { Button } from "../../design/Button.tsx";
 import { EmptyState } from "../../design/Empty.tsx";
 import { ErrorText } from "../ErrorLine.tsx";
 import { useTranslation } from "../useTranslation.ts";
+import { enterMeeting } from "../meetings/meetingView.ts";
 import { AlertHead, SentBy, AlertState } from "./AlertCard.tsx";
 import { AlertPage } from "./AlertPage.tsx";
 import { SignalsButton } from "./integrations/SignalsButton.tsx";
@@ -30,7 +31,7 @@ function Entry({ entry }: { entry: InboxEntry }) {
     const t = useTranslation();
     const inbox = useInboxStore();
     const action = useAlertAction();
-    const { alert, answer } = entry;
+    const { alert, answer, meeting_link: link } = entry;
     useSeen(entry);
     return (
         <article className={alert.closure ? "card al-card al-narrow al-over" : "card al-card al-narrow"}>
@@ -39,6 +40,11 @@ function Entry({ entry }: { entry: InboxEntry }) {
             </AlertHead>
             <div className="al-answers">
                 <AlertState alert={alert} />
+                {link && (
+                    <Button variant="primary" size="big" onClick={() => enterMeeting(link)}>
+                        {t("alerts.joinMeeting")}
+                    </Button>
+                )}
                 {!alert.closure &&
                     alert.answers.map((text, index) => (
                         <Button

@@ -1,37 +1,49 @@
 /** The current call: the whole window, or a small one above the page. */
-import { useEffect, useRef, useState } from "react";
+import { X } from "lucide-react";
+import { useEffect, useRef, useState, type ReactNode } from "react";
 import { createPortal } from "react-dom";
 import type { ActiveCall, ActiveCallState, EndReason } from "../../client/calls/activeCall.ts";
 import type { CallParticipant } from "../../client/calls/participants.ts";
+import { IconButton } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { errorMessage } from "../errorMessage.ts";
-import { useRoom } from "../rooms/useRoom.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { CallControls } from "./CallControls.tsx";
-import { CallHeader } from "./CallHeader.tsx";
+import { CallHeader, type CallRoom } from "./CallHeader.tsx";
 import { CallStage, type Layout } from "./CallStage.tsx";
-import { minimised } from "./callView.ts";
+import { callPanel, minimised } from "./callView.ts";
 import { DeviceProblems } from "./DeviceSettings.tsx";
 import { floatingWindow } from "./floatingWindow.ts";
 import { MiniCall } from "./MiniCall.tsx";
+import { PeoplePanel } from "./PeoplePanel.tsx";
 import { useCallKeys } from "./useCallKeys.ts";
 
 const REASONS: Record<EndReason, TranslationKey> = {
     declined: "calls.declined",
     unanswered: "calls.unanswered",
     over: "calls.over",
+    ended: "calls.ended",
     removed: "calls.removed",
     elsewhere: "calls.elsewhere",
     failed: "calls.failed",
 };
 
-export function ActiveCallView({ call }: { call: ActiveCall }) {
+interface Props {
+    call: ActiveCall;
+    room: CallRoom | undefined;
+    /** For guests, who have no page behind the call. */
+    chat?: ReactNode;
+    hostActions?: ReactNode;
+}
+
+export function ActiveCallView({ call, room, chat, hostActions }: Props) {
     const t = useTranslation();
     const state = useStore(call);
     const { problems } = useStore(call.media);
     const small = useStore(minimised);
-    const room = useRoom(call.roomId);
+    const panel = useStore(callPanel);
+    useEffect(() => () => callPanel.set(null), []);
     const [layout, setLayout] = useState<Layout>("grid");
     const screen = useRef<HTMLElement>(null);
     const words = useStatusText(state, call, room?.name ?? "");
@@ -70,19 +82,49 @@ export function ActiveCallView({ call }: { call: ActiveCall }) {
                         layout={layout}
                         onLayout={setLayout}
                         onFullScreen={toggleFullScreen}
+                        hasPeople={!call.direct}
+                        canMinimise={!chat}
                     />
-                    <CallStage
-                        participants={state.participants.filter((one) => one.own || state.status !== "ended")}
-                        layout={layout}
-                    />
+                    <div className="call-middle">
+                        <CallStage
+                            participants={state.participants.filter((one) => one.own || state.status !== "ended")}
+                            layout={layout}
+                        />
+                        {panel && state.status !== "ended" && (
+                            <SidePanel title={t(panel === "chat" ? "calls.chat" : "meetings.people")}>
+                                {panel === "chat" ? (
+                                    chat
+                                ) : (
+                                    <PeoplePanel call={call} state={state}>
+                                        {hostActions}
+                                    </PeoplePanel>
+                                )}
+                            </SidePanel>
+                        )}
+                    </div>
                     <p className="call-status" role="status">
                         {words}
                     </p>
                     <DeviceProblems problems={problems} className="call-status problem" />
-                    <CallControls call={call} state={state} />
+                    <CallControls call={call} state={state} hasChatPanel={!!chat} />
                 </section>
             )}
         </>
+    );
+}
+
+function SidePanel({ title, children }: { title: string; children: ReactNode }) {
+    const t = useTranslation();
+    return (
+        <section className="call-panel" aria-label={title}>
+            <header className="row">
+                <h2 className="grow">{title}</h2>
+                <IconButton label={t("shell.close")} onClick={() => callPanel.set(null)}>
+                    <X className="i" aria-hidden="true" />
+                </IconButton>
+            </header>
+            {children}
+        </section>
     );
 }
 
@@ -111,18 +153,27 @@ function useStatusText(state: ActiveCallState, call: ActiveCall, name: string): 
     const { status, ended, failure, participants } = state;
     const talk = useStore(call.talk);
     const { preparingBlur } = useStore(call.media);
+    const { role } = useStore(call.order);
+    const wasSilenced = useRef(false);
+    if (role !== "speaker" || state.microphone) wasSilenced.current = role !== "speaker";
+    const isCalling = call.direct && !call.answers;
     if (status === "ended") {
         if (!ended) return "";
         return `${t(REASONS[ended], { name })}${failure ? ` ${t(errorMessage(failure))}` : ""}`;
     }
     if (status === "reconnecting") return t("calls.reconnecting");
-    if (status === "joining") return call.direct ? t("calls.calling", { name }) : t("calls.joining");
+    if (status === "joining") return isCalling ? t("calls.calling", { name }) : t("calls.joining");
+    if (state.soundBlocked) return t("calls.soundBlocked");
+    if (role !== "speaker") return t(role === "muted" ? "calls.mutedByHost" : "calls.listening");
+    if (wasSilenced.current) return t("calls.maySpeak");
     if (preparingBlur) return t("calls.blurPreparing");
     const speaker = talk.enabled && participants.find((one) => one.id === talk.speaker);
     if (speaker) return t("calls.talkOther", { name: speaker.person.name });
     if (participants.some((one) => one.paused)) return t("calls.thin");
-    if (participants.some((one) => !one.own)) return talk.enabled ? t("calls.talkHint") : "";
-    return call.direct ? t("calls.calling", { name }) : t("calls.alone");
+    if (participants.some((one) => !one.own) || state.listeners.length > 0)
+        return talk.enabled ? t("calls.talkHint") : "";
+    if (!call.direct) return t("calls.alone");
+    return isCalling ? t("calls.calling", { name }) : t("calls.joining");
 }
 
 /** Tells screen readers who has come and gone, raised a hand, or reacted. */

@@ -57,11 +57,9 @@ export default function CallButtons({ room }: { room: RoomSummary }) {
             <IconButton label={t("calls.call")} onClick={() => startCall(calls, room.id, false)}>
                 <Phone className="i" aria-hidden="true" />
             </IconButton>
-            {!phone && (
-                <IconButton label={t("calls.videoCall")} onClick={() => startCall(calls, room.id, true)}>
-                    <Video className="i" aria-hidden="true" />
-                </IconButton>
-            )}
+            <IconButton label={t("calls.videoCall")} onClick={() => startCall(calls, room.id, true)}>
+                <Video className="i" aria-hidden="true" />
+            </IconButton>
         </>
     );
 }

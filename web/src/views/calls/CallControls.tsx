@@ -18,7 +18,7 @@ import { router } from "../router.ts";
 import { showError } from "../showError.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { CallMenu } from "./CallMenu.tsx";
-import { minimised } from "./callView.ts";
+import { callPanel, minimised } from "./callView.ts";
 import { TalkButton } from "./TalkButton.tsx";
 
 interface ControlProps {
@@ -45,68 +45,78 @@ function Control({ icon: Icon, label, className = "", pressed, disabled, onClick
     );
 }
 
-export function CallControls({ call, state }: { call: ActiveCall; state: ActiveCallState }) {
-    const t = useTranslation();
-    const { microphone, camera, status } = state;
-    const idle = status === "joining" || status === "ended";
-    const phone = useMedia(PHONE);
-    const talk = useStore(call.talk);
-    const hand = state.participants.some((one) => one.own && one.hand);
-    const secondary = useSecondaryControls(call, state.screen, idle);
-    return (
-        <div className="call-controls" role="toolbar" aria-label={t("calls.controls")}>
-            {talk.enabled ? (
-                <TalkButton talk={call.talk} />
-            ) : (
-                <Control
-                    icon={microphone ? Mic : MicOff}
-                    label={t(microphone ? "calls.mute" : "calls.muted")}
-                    className={microphone ? "" : "off"}
-                    pressed={!microphone}
-                    disabled={idle}
-                    onClick={() => void call.setMicrophone(!microphone)}
-                />
-            )}
-            <Control
-                icon={camera ? Video : VideoOff}
-                label={t("calls.camera")}
-                className={camera ? "" : "off"}
-                pressed={camera}
-                disabled={idle}
-                onClick={() => void call.setCamera(!camera)}
-            />
-            <Control
-                icon={Hand}
-                label={t("calls.hand")}
-                className={hand ? "on" : ""}
-                pressed={hand}
-                disabled={idle}
-                onClick={() => void call.gestures.toggleHand().catch(showError)}
-            />
-            {!phone && secondary.map((control, index) => <Control key={index} {...control} />)}
-            <CallMenu call={call} overflow={phone ? secondary.map(toMenuItem) : []} />
-            <Control icon={PhoneOff} label={t("calls.leave")} className="leave" onClick={() => void call.leave()} />
-        </div>
-    );
+interface CallControlsProps {
+    call: ActiveCall;
+    state: ActiveCallState;
+    hasChatPanel: boolean;
 }
 
-/** The buttons that move into the menu on a phone. */
-function useSecondaryControls(call: ActiveCall, sharing: boolean, idle: boolean): ControlProps[] {
+export function CallControls({ call, state, hasChatPanel }: CallControlsProps) {
     const t = useTranslation();
-    const share = {
-        icon: sharing ? ScreenShareOff : ScreenShare,
-        label: t(sharing ? "calls.sharing" : "calls.share"),
-        className: sharing ? "on" : "",
-        pressed: sharing,
+    const { microphone, camera, screen, status } = state;
+    const idle = status === "joining" || status === "ended";
+    const talk = useStore(call.talk);
+    const { role } = useStore(call.order);
+    const sends = role !== "listener";
+    const canShare = sends && "getDisplayMedia" in (navigator.mediaDevices ?? {});
+    const isRaised = [...state.participants, ...state.listeners].some((one) => one.own && one.hand);
+    const hand = {
+        icon: Hand,
+        label: t("calls.hand"),
+        className: isRaised ? "on" : "",
+        pressed: isRaised,
         disabled: idle,
-        onClick: () => void call.setScreen(!sharing),
+        onClick: () => void call.gestures.toggleHand().catch(showError),
     };
+    // A narrow screen has room for six buttons.
+    const isHandInMenu = useMedia(PHONE) && canShare;
     const openChat = (): void => {
+        if (hasChatPanel) return callPanel.set(callPanel.getSnapshot() === "chat" ? null : "chat");
         minimised.set(true);
         router.go({ page: "chats", room: call.roomId });
     };
-    const chat = { icon: MessageSquare, label: t("calls.chat"), onClick: openChat };
-    return "getDisplayMedia" in (navigator.mediaDevices ?? {}) ? [share, chat] : [chat];
+    return (
+        <div className="call-controls" role="toolbar" aria-label={t("calls.controls")}>
+            {talk.enabled && role === "speaker" ? (
+                <TalkButton talk={call.talk} />
+            ) : (
+                sends && (
+                    <Control
+                        icon={microphone ? Mic : MicOff}
+                        label={t(microphone ? "calls.mute" : "calls.muted")}
+                        className={microphone ? "" : "off"}
+                        pressed={!microphone}
+                        disabled={idle || role === "muted"}
+                        onClick={() => void call.setMicrophone(!microphone)}
+                    />
+                )
+            )}
+            {sends && (
+                <Control
+                    icon={camera ? Video : VideoOff}
+                    label={t("calls.camera")}
+                    className={camera ? "" : "off"}
+                    pressed={camera}
+                    disabled={idle}
+                    onClick={() => void call.setCamera(!camera)}
+                />
+            )}
+            {!isHandInMenu && <Control {...hand} />}
+            {canShare && (
+                <Control
+                    icon={screen ? ScreenShareOff : ScreenShare}
+                    label={t(screen ? "calls.sharing" : "calls.share")}
+                    className={screen ? "on" : ""}
+                    pressed={screen}
+                    disabled={idle}
+                    onClick={() => void call.setScreen(!screen)}
+                />
+            )}
+            <Control icon={MessageSquare} label={t("calls.chat")} onClick={openChat} />
+            <CallMenu call={call} overflow={isHandInMenu ? [toMenuItem(hand)] : []} mayFloat={!hasChatPanel} />
+            <Control icon={PhoneOff} label={t("calls.leave")} className="leave" onClick={() => void call.leave()} />
+        </div>
+    );
 }
 
 function toMenuItem({ icon: Icon, label, pressed, disabled, onClick }: ControlProps) {

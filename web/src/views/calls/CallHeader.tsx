@@ -1,27 +1,35 @@
 /** The room of the call, who is there, how long it lasts, and the layout. */
-import { LayoutGrid, Lock, Maximize, Minimize2, UserRound } from "lucide-react";
+import { Hand, LayoutGrid, Lock, Maximize, Minimize2, UserRound, Users } from "lucide-react";
 import { useEffect, useState } from "react";
 import type { ActiveCallState } from "../../client/calls/activeCall.ts";
-import { formatDuration } from "../../model/calls.ts";
+import { formatDuration } from "../../model/files.ts";
 import type { RoomSummary } from "../../model/roomSummary.ts";
 import { IconButton } from "../../design/Button.tsx";
 import { Name } from "../../design/Name.tsx";
+import { useStore } from "../../design/useStore.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import type { Layout } from "./CallStage.tsx";
-import { minimised } from "./callView.ts";
+import { callPanel, minimised } from "./callView.ts";
+
+export type CallRoom = Pick<RoomSummary, "id" | "name" | "avatar" | "kind" | "encrypted"> & Partial<RoomSummary>;
 
 interface CallHeaderProps {
-    room: RoomSummary | undefined;
+    room: CallRoom | undefined;
+    hasPeople: boolean;
+    canMinimise: boolean;
     state: ActiveCallState;
     layout: Layout;
     onLayout: (layout: Layout) => void;
     onFullScreen: () => void;
 }
 
-export function CallHeader({ room, state, layout, onLayout, onFullScreen }: CallHeaderProps) {
+export function CallHeader({ room, state, layout, onLayout, onFullScreen, hasPeople, canMinimise }: CallHeaderProps) {
     const t = useTranslation();
-    const count = new Set(state.participants.map((one) => one.person.id)).size;
+    const everybody = [...state.participants, ...state.listeners];
+    const count = new Set(everybody.map((one) => one.person.id)).size;
+    const hands = everybody.filter((one) => one.hand).length;
+    const isOpen = useStore(callPanel) === "people";
     return (
         <header>
             {room && <MxcAvatar id={room.person ?? room.id} name={room.name} mxc={room.avatar} kind={room.kind} />}
@@ -35,6 +43,20 @@ export function CallHeader({ room, state, layout, onLayout, onFullScreen }: Call
                 </p>
             </div>
             {state.since && <Duration since={state.since} />}
+            {hasPeople && (
+                <IconButton
+                    label={t("meetings.people")}
+                    aria-pressed={isOpen}
+                    onClick={() => callPanel.set(isOpen ? null : "people")}
+                >
+                    <Users className="i" aria-hidden="true" />
+                    {hands > 0 && (
+                        <span className="call-hands" aria-hidden="true" data-count={hands}>
+                            <Hand className="i s" />
+                        </span>
+                    )}
+                </IconButton>
+            )}
             <IconButton
                 label={t(layout === "grid" ? "calls.speakerView" : "calls.grid")}
                 onClick={() => onLayout(layout === "grid" ? "speaker" : "grid")}
@@ -48,9 +70,11 @@ export function CallHeader({ room, state, layout, onLayout, onFullScreen }: Call
             <IconButton label={t("calls.fullScreen")} className="wide-only" onClick={onFullScreen}>
                 <Maximize className="i" aria-hidden="true" />
             </IconButton>
-            <IconButton label={t("calls.smaller")} onClick={() => minimised.set(true)}>
-                <Minimize2 className="i" aria-hidden="true" />
-            </IconButton>
+            {canMinimise && (
+                <IconButton label={t("calls.smaller")} onClick={() => minimised.set(true)}>
+                    <Minimize2 className="i" aria-hidden="true" />
+                </IconButton>
+            )}
         </header>
     );
 }

@@ -1,6 +1,8 @@
 /** Everything about calls that is above the pages: incoming calls, the device check, and the current call. */
 import { useEffect } from "react";
 import { useStore } from "../../design/useStore.ts";
+import { CopyLinkButton, MeetingCards, MeetingEntry } from "../meetings/MeetingLayer.tsx";
+import { useRoom } from "../rooms/useRoom.ts";
 import { inCall } from "../screenLock/screenLockStore.ts";
 import { ActiveCallView } from "./ActiveCallView.tsx";
 import { useCalls } from "./callsOf.ts";
@@ -14,13 +16,25 @@ export default function CallLayer() {
     const calls = useCalls();
     const active = useStore(calls.active);
     const waiting = useStore(lobby);
+    const room = useRoom(active?.roomId);
     useMissedCalls();
     useEffect(() => inCall.set(active !== null), [active]);
     return (
         <>
-            <IncomingCalls />
+            <div className="call-cards">
+                <IncomingCalls />
+                <MeetingCards />
+            </div>
+            <MeetingEntry />
             {waiting && <Lobby key={waiting.roomId} {...waiting} />}
-            {active && <ActiveCallView key={active.roomId} call={active} />}
+            {active && (
+                <ActiveCallView
+                    key={active.roomId}
+                    call={active}
+                    room={room}
+                    hostActions={<CopyLinkButton roomId={active.roomId} />}
+                />
+            )}
         </>
     );
 }

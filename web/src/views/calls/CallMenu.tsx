@@ -20,7 +20,7 @@ const REACTIONS = [
 ] as const;
 
 /** `overflow`: the buttons for which the screen is too narrow. */
-export function CallMenu({ call, overflow }: { call: ActiveCall; overflow: MenuItem[] }) {
+export function CallMenu({ call, overflow, mayFloat }: { call: ActiveCall; overflow: MenuItem[]; mayFloat: boolean }) {
     const t = useTranslation();
     const { enabled, configurable } = useStore(call.talk);
     const [settingsOpen, setSettingsOpen] = useState(false);
@@ -53,7 +53,15 @@ export function CallMenu({ call, overflow }: { call: ActiveCall; overflow: MenuI
             <Menu
                 theme="dark"
                 trigger={trigger}
-                items={[...reactions, "line", ...overflow, ...(canFloat ? [float] : []), talk, "line", ...devices]}
+                items={[
+                    ...reactions,
+                    "line",
+                    ...overflow,
+                    ...(canFloat && mayFloat ? [float] : []),
+                    talk,
+                    "line",
+                    ...devices,
+                ]}
             />
             {settingsOpen && (
                 <Dialog

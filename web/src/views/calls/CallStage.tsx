@@ -4,6 +4,7 @@ import { useEffect, useRef, useState, type CSSProperties } from "react";
 import type { CallParticipant, Picture } from "../../client/calls/participants.ts";
 import { IconButton } from "../../design/Button.tsx";
 import { Name } from "../../design/Name.tsx";
+import { bestColumns } from "../../model/tileLayout.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { Trans } from "../Trans.tsx";
 import { useTranslation } from "../useTranslation.ts";
@@ -69,9 +70,16 @@ interface PinProps {
 }
 
 function Tiles({ participants, ...pin }: { participants: readonly CallParticipant[] } & PinProps) {
-    const columns = Math.ceil(Math.sqrt(participants.length));
+    const list = useRef<HTMLUListElement>(null);
+    const [area, setArea] = useState({ width: innerWidth, height: innerHeight });
+    useEffect(() => {
+        const observer = new ResizeObserver(([entry]) => entry && setArea(entry.contentRect));
+        if (list.current) observer.observe(list.current);
+        return () => observer.disconnect();
+    }, []);
+    const columns = bestColumns(participants.length, area.width, area.height);
     return (
-        <ul className="call-tiles" style={{ "--columns": columns } as CSSProperties}>
+        <ul ref={list} className="call-tiles" style={{ "--columns": columns } as CSSProperties}>
             {participants.map((one) => (
                 <Tile key={one.id} participant={one} {...pin} />
             ))}
@@ -81,7 +89,7 @@ function Tiles({ participants, ...pin }: { participants: readonly CallParticipan
 
 function Tile({ participant, pinned, onPin }: { participant: CallParticipant } & PinProps) {
     const t = useTranslation();
-    const { id, person, own, speaking, muted, camera, paused, line, hand, reaction } = participant;
+    const { id, person, own, speaking, muted, camera, paused, soundMissing, line, hand, reaction } = participant;
     const PinIcon = pinned === id ? PinOff : Pin;
     const classes = [
         "call-tile",
@@ -94,6 +102,7 @@ function Tile({ participant, pinned, onPin }: { participant: CallParticipant } &
     const notes = [
         own ? t("calls.you") : "",
         line === "weak" && !own ? t("calls.weak") : "",
+        soundMissing ? t("calls.soundMissing") : "",
         line === "lost" ? t("calls.lost") : "",
         line === "unreachable" ? t("calls.unreachable") : "",
     ].filter(Boolean);

@@ -1,6 +1,6 @@
-/** The page "Calls": those that are running, and those of the last days. */
-import { Phone, Settings2 } from "lucide-react";
-import { useMemo } from "react";
+/** The page "Calls": meetings, calls that are running, and those of the last days. */
+import { Phone, Settings2, Video } from "lucide-react";
+import { useMemo, useState } from "react";
 import { callsAvailable } from "../../client/calls/availability.ts";
 import type { RoomCall } from "../../client/calls/calls.ts";
 import { serverNow } from "../../client/serverTime.ts";
@@ -14,6 +14,9 @@ import { useStore } from "../../design/useStore.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { useClient } from "../ClientContext.ts";
 import { Link } from "../Link.tsx";
+import { MeetingDialog } from "../meetings/MeetingDialog.tsx";
+import { MeetingList } from "../meetings/MeetingList.tsx";
+import { useMeetings } from "../meetings/useMeetings.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { router } from "../router.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
@@ -41,6 +44,8 @@ export default function CallsPage({ test }: { test?: boolean }) {
     // The list of rooms changes with every event.
     const past = useMemo(() => calls.history().slice(0, SHOWN_MAX), [calls, rooms, incoming]);
     const now = rooms.filter((room) => running.has(room.id));
+    const meetings = useStore(useMeetings().list)?.meetings.filter(({ cancelled }) => !cancelled) ?? [];
+    const [isCreating, setCreating] = useState(false);
     if (!useStore(callsAvailable))
         return <EmptyState title={t("shell.calls")}>{t("calls.lineUnavailable")}</EmptyState>;
     return (
@@ -55,8 +60,15 @@ export default function CallsPage({ test }: { test?: boolean }) {
                 </Button>
             </header>
             {test && <LineTest onClose={() => router.go({ page: "calls" })} />}
+            {isCreating && <MeetingDialog id={null} onClose={() => setCreating(false)} />}
             <div className="call-list">
-                {now.length + past.length === 0 && (
+                <p>
+                    <Button variant="primary" onClick={() => setCreating(true)}>
+                        <Video className="i" aria-hidden="true" />
+                        {t("meetings.new")}
+                    </Button>
+                </p>
+                {now.length + meetings.length + past.length === 0 && (
                     <EmptyState title={t("calls.none")}>{t("calls.noneWhy")}</EmptyState>
                 )}
                 {now.length > 0 && <h3>{t("calls.runningNow")}</h3>}
@@ -70,6 +82,7 @@ export default function CallsPage({ test }: { test?: boolean }) {
                         </li>
                     ))}
                 </ul>
+                <MeetingList meetings={meetings} />
                 {past.length > 0 && <h3>{t("calls.earlier")}</h3>}
                 <ul>
                     {past.map((call) => (

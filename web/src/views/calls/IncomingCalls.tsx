@@ -10,7 +10,6 @@ import { useStore } from "../../design/useStore.ts";
 import { t as translate } from "../../i18n/i18n.ts";
 import { useClient } from "../ClientContext.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
-import { permission } from "../notifications/permission.ts";
 import { notificationPreferences } from "../notifications/preferences.ts";
 import { router } from "../router.ts";
 import { showError } from "../showError.ts";
@@ -18,6 +17,7 @@ import { Trans } from "../Trans.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { joinAtOnce, startCall, useCalls } from "./callsOf.ts";
 import { lobby } from "./callView.ts";
+import { notifyInBackground } from "./notify.ts";
 import { ring } from "./ringtone.ts";
 
 export function IncomingCalls() {
@@ -27,14 +27,7 @@ export function IncomingCalls() {
     const incoming = useStore(calls.incoming).filter((call) => !answered.includes(call.roomId));
     // During a call, another one is only shown.
     useRingtone(incoming, active === null);
-    if (incoming.length === 0) return null;
-    return (
-        <div className="call-cards">
-            {incoming.map((call) => (
-                <IncomingCard key={call.invitationId} call={call} />
-            ))}
-        </div>
-    );
+    return incoming.map((call) => <IncomingCard key={call.invitationId} call={call} />);
 }
 
 function useRingtone(incoming: readonly IncomingCall[], free: boolean): void {
@@ -44,27 +37,15 @@ function useRingtone(incoming: readonly IncomingCall[], free: boolean): void {
         const quiet = isQuiet(client.notificationSettings.getSnapshot().quiet, new Date(serverNow()));
         if (!ringing || quiet) return;
         const stop = free && notificationPreferences.getSnapshot().sounds ? ring() : undefined;
-        const shown = notify(ringing);
+        const shown = notifyInBackground(
+            translate("calls.incoming", { name: ringing.caller.name }),
+            `call ${ringing.roomId}`,
+        );
         return () => {
             stop?.();
             shown?.close();
         };
     }, [client, ringing, free]);
-}
-
-/** Shows a notification of the system if the user does not look at the page. */
-function notify({ caller, roomId }: IncomingCall): Notification | null {
-    const { banners } = notificationPreferences.getSnapshot();
-    if (!banners || permission.getSnapshot() !== "granted" || document.hasFocus()) return null;
-    try {
-        const title = translate("calls.incoming", { name: caller.name });
-        const shown = new Notification(title, { tag: `call ${roomId}`, requireInteraction: true, icon: "/icon.svg" });
-        shown.onclick = () => window.focus();
-        return shown;
-    } catch {
-        // On phones, only the service worker may show notifications.
-        return null;
-    }
 }
 
 function IncomingCard({ call }: { call: IncomingCall }) {
@@ -97,7 +78,7 @@ function IncomingCard({ call }: { call: IncomingCall }) {
                     {t(call.rings ? "calls.answer" : "calls.join")}
                 </Button>
                 {call.video && (
-                    <Button size="big" onClick={() => startCall(calls, call.roomId, true)}>
+                    <Button size="big" onClick={() => (call.rings ? joinAtOnce : startCall)(calls, call.roomId, true)}>
                         <Video className="i" aria-hidden="true" />
                         {t("calls.answerVideo")}
                     </Button>

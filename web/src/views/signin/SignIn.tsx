@@ -8,6 +8,7 @@ import { Button } from "../../design/Button.tsx";
 import { Field } from "../../design/Field.tsx";
 import { Name } from "../../design/Name.tsx";
 import { useStore } from "../../design/useStore.ts";
+import { language } from "../../i18n/i18n.ts";
 import { parseInviteLink, type InviteLink } from "../../model/inviteLink.ts";
 import { phoneUrl, splitAtPhone } from "../../model/organisation.ts";
 import { app } from "../app.ts";
@@ -25,19 +26,28 @@ import { Register } from "./Register.tsx";
 import { ResetPassword } from "./ResetPassword.tsx";
 import { useSignInOptions } from "./useSignInOptions.ts";
 
-type Page = { kind: "sign-in" } | { kind: "ask-code" } | { kind: "phone"; shared: boolean } | InviteLink;
+type Page =
+    { kind: "sign-in" } | { kind: "ask-code" } | { kind: "meeting" } | { kind: "phone"; shared: boolean } | InviteLink;
 
 const PhoneSignIn = lazy(() => import("./PhoneSignIn.tsx"));
+const GuestPage = lazy(() => language.loadNamespace("calls").then(() => import("../meetings/GuestPage.tsx")));
 
 /** The server's sign-in page leads to `/#/phone`. */
 function firstPage(): Page {
     if (location.hash === "#/phone") return { kind: "phone", shared: isSharedComputer() };
+    if (location.hash.startsWith("#/meet/")) return { kind: "meeting" };
     return parseInviteLink(location.hash) ?? { kind: "sign-in" };
 }
 
 export default function SignIn({ ended, again }: { ended: boolean; again?: Session }) {
     const [page, setPage] = useState(firstPage);
     useEffect(() => app.preload(), []);
+    useEffect(() => {
+        // A link that is pasted into this tab does not load the page again.
+        const follow = (): void => setPage(firstPage());
+        addEventListener("hashchange", follow);
+        return () => removeEventListener("hashchange", follow);
+    }, []);
     // Otherwise the next person would start on that page after a sign-out.
     useEffect(() => {
         if (location.hash === "#/phone") history.replaceState(null, "", location.pathname);
@@ -47,6 +57,8 @@ export default function SignIn({ ended, again }: { ended: boolean; again?: Sessi
         if (location.hash) history.replaceState(null, "", location.pathname);
         setPage(to);
     };
+    // The link stays in the address bar, and is opened after the sign-in.
+    if (page.kind === "meeting") return <GuestPage key={location.hash} onSignIn={() => setPage({ kind: "sign-in" })} />;
     if (page.kind === "sign-in" || again) return <PasswordForm ended={ended} again={again} onPage={go} />;
     if (page.kind === "phone") return <PhoneSignIn shared={page.shared} onBack={() => go({ kind: "sign-in" })} />;
     return (

@@ -1,6 +1,7 @@
-/** State events. Several in a row are collapsed to one line, unless the last one is a call. */
+/** State events. Several in a row are collapsed to one line, except for calls. */
 import { Info, Lock, Phone, type LucideIcon } from "lucide-react";
 import { useState } from "react";
+import { formatDuration } from "../../model/files.ts";
 import type { StateEventItem } from "../../model/timeline.ts";
 import { Name } from "../../design/Name.tsx";
 import type { TranslationKey } from "../../i18n/i18n.ts";
@@ -49,10 +50,11 @@ function Line({ item }: { item: StateEventItem }) {
             <Icon className="i s" aria-hidden="true" />
             <span>
                 <Trans
-                    of={WORDS[change.kind]}
+                    of={change.kind === "called" && item.own ? "timeline.calledByYou" : WORDS[change.kind]}
                     name={<Name of={name} />}
                     other={other === null ? null : <Name of={other} />}
                 />
+                {change.kind === "called" && change.durationMs && ` · ${formatDuration(change.durationMs)}`}
             </span>
         </div>
     );
@@ -61,19 +63,20 @@ function Line({ item }: { item: StateEventItem }) {
 export function StateEvents({ items }: { items: readonly StateEventItem[] }) {
     const t = useTranslation();
     const [open, setOpen] = useState(false);
-    if (items.length > SHOWN_MAX && !open && items.at(-1)?.change.kind !== "called") {
-        return (
-            <div className="sys">
-                <Info className="i s" aria-hidden="true" />
-                <button type="button" className="unfold" onClick={() => setOpen(true)}>
-                    {t("timeline.happenings", { count: items.length })}
-                </button>
-            </div>
-        );
-    }
+    const calls = items.filter(({ change }) => change.kind === "called");
+    const count = items.length - calls.length;
+    const isFolded = count > SHOWN_MAX && !open;
     return (
         <div>
-            {items.map((item) => (
+            {isFolded && (
+                <div className="sys">
+                    <Info className="i s" aria-hidden="true" />
+                    <button type="button" className="unfold" onClick={() => setOpen(true)}>
+                        {t("timeline.happenings", { count })}
+                    </button>
+                </div>
+            )}
+            {(isFolded ? calls : items).map((item) => (
                 <Line key={item.key} item={item} />
             ))}
         </div>

@@ -1,5 +1,5 @@
-/** Texts of calls. */
-export const words = import.meta.glob<Record<string, unknown>>("../../calls.en.json", {
+/** Texts of calls and meetings. */
+export const words = import.meta.glob<Record<string, unknown>>("../../{calls,meetings}.en.json", {
     eager: true,
     import: "default",
 });

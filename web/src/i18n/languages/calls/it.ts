@@ -1,5 +1,5 @@
-/** Texts of calls. */
-export const words = import.meta.glob<Record<string, unknown>>("../../calls.it.json", {
+/** Texts of calls and meetings. */
+export const words = import.meta.glob<Record<string, unknown>>("../../{calls,meetings}.it.json", {
     eager: true,
     import: "default",
 });

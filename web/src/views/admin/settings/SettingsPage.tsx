@@ -169,6 +169,14 @@ function SettingsForm({ stored, onSaved }: { stored: Settings; onSaved: (setting
                     onChange={(previews) => put({ previews })}
                 />
             )}
+            {stored.meeting_guests !== undefined && (
+                <Switch
+                    label={t("adminSettings.guests")}
+                    hint={t("adminSettings.guestsHint")}
+                    checked={form.guests}
+                    onChange={(guests) => put({ guests })}
+                />
+            )}
             {stored.shared_lock_minutes !== undefined && (
                 <>
                     <h2>{t("adminSettings.encryption")}</h2>

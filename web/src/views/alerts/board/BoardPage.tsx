@@ -11,6 +11,7 @@ import { useTranslation } from "../../useTranslation.ts";
 import { SeverityIcon, AlertTitle, SentBy } from "../AlertCard.tsx";
 import { SignalsButton } from "../integrations/SignalsButton.tsx";
 import { AlertPage } from "../AlertPage.tsx";
+import { MeetingButton } from "../MeetingButton.tsx";
 import { TakenSteps } from "../StepList.tsx";
 import { FailingProviders } from "./FailingProviders.tsx";
 import { Freshness, Figures, Departments, Curve, Notices } from "./Figures.tsx";
@@ -96,6 +97,12 @@ function BoardActions({ board }: { board: Board }) {
     const { id, closure } = board.alert;
     return (
         <>
+            {closure?.ending !== "withdrawn" && (
+                <MeetingButton
+                    isOpen={typeof board.meeting_links_unsent === "number"}
+                    open={(api) => api.openMeeting(id)}
+                />
+            )}
             {board.next_step_at && (
                 <Button onClick={() => setEscalating(board.steps_at.length)}>{t("alerts.escalate")}</Button>
             )}

@@ -71,6 +71,11 @@ export function Notices({ board }: { board: Board }) {
         <>
             <AlertState alert={alert} />
             {isOutage && <p className="al-note offline">{t("alerts.outageBoard")}</p>}
+            {!!board.meeting_links_unsent && (
+                <p className="al-note urgent">
+                    {t("alerts.meetingLinksUnsent", { count: board.meeting_links_unsent })}
+                </p>
+            )}
             {board.reported_at && lacksAnswers && !alert.closure && (
                 <p className="al-note urgent">
                     <Trans of="alerts.shortfall" name={<Name of={board.duty_officer.name} />} />

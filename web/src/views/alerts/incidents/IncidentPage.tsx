@@ -10,6 +10,7 @@ import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { Link } from "../../Link.tsx";
 import { saveFile } from "../../admin/import/saveFile.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
+import { MeetingButton } from "../MeetingButton.tsx";
 import { AlertPage } from "../AlertPage.tsx";
 import { SecretField } from "../SecretField.tsx";
 import { PersonButton } from "../controls.tsx";
@@ -65,6 +66,7 @@ export function IncidentPage({ id }: { id: string }) {
                             {t("incidents.room")}
                         </Link>
                     )}
+                    {details.right !== "read" && <MeetingButton open={(api) => api.openIncidentMeeting(incident.id)} />}
                     {details.right === "lead" && <EntryButton incident={incident} kind="close" />}
                 </>
             }

@@ -1,0 +1,252 @@
+/**
+ * Exchanges the keys of a call between devices, in the format of Element Call. The SDK's exchange silently skips a device
+ * that it does not know yet, which then never hears this one. This one repeats until every device has the key.
+ */
+import { DeviceId, UserId } from "@matrix-org/matrix-sdk-crypto-wasm";
+import {
+    ClientEvent,
+    decodeBase64,
+    encodeBase64,
+    type MatrixClient,
+    type ReceivedToDeviceMessage,
+    type Room,
+} from "matrix-js-sdk";
+import type { MatrixRTCSession } from "matrix-js-sdk/lib/matrixrtc/MatrixRTCSession";
+import { rotationDueIn } from "../../model/keyRotation.ts";
+import { cryptoOf, sleep } from "../keyring/internals.ts";
+
+const KEYS = "io.element.call.encryption_keys";
+/** Asks a participant to send their key again. The key goes only to devices in the call, so this needs no encryption. */
+const KEY_REQUEST = "io.alphorn.call.key_request";
+const KEY_BYTES = 16;
+const INDEXES = 256;
+/** The time for a new key to arrive, before it is used. */
+const USE_DELAY_MS = 1_000;
+const RETRY_MS = 500;
+const RETRY_MAX_MS = 30_000;
+const REQUEST_INTERVAL_MS = 3_000;
+const DEVICES_PER_REQUEST = 50;
+/** Keys can arrive before the membership of their sender. */
+const EARLY_KEYS_MAX = 500;
+
+interface Device {
+    userId: string;
+    deviceId: string;
+}
+
+/** A device that joins again has another id, because it has forgotten the keys. */
+interface Member extends Device {
+    id: string;
+}
+
+export interface Key {
+    bytes: Uint8Array<ArrayBuffer>;
+    index: number;
+}
+
+interface OwnKey extends Key {
+    madeAt: number;
+    /** Those who may have it, and the ids of those to whom the server has accepted it. */
+    holders: Map<string, Member>;
+    delivered: Set<string>;
+}
+
+export class KeyExchange {
+    #own: OwnKey;
+    #early: (Key & Device)[] = [];
+    readonly #lastRequests = new Map<string, number>();
+    #timer: ReturnType<typeof setTimeout> | undefined;
+    #state: "idle" | "busy" | "outdated" | "stopped" = "idle";
+    #failures = 0;
+    #hasSent: () => void = () => undefined;
+    /** Resolves after the first attempt to send the key to those in the call. */
+    readonly firstSent = new Promise<void>((resolve) => {
+        this.#hasSent = resolve;
+    });
+
+    constructor(
+        private readonly sdk: MatrixClient,
+        private readonly room: Room,
+        private readonly session: MatrixRTCSession,
+        /** Listeners need no key of their own. */
+        private readonly sends: () => boolean,
+        private readonly onKey: (key: Key, identity: string) => void,
+    ) {
+        this.#own = newKey(0);
+        onKey(this.#own, this.#identity());
+        sdk.on(ClientEvent.ReceivedToDeviceMessage, this.#receive);
+    }
+
+    /** Call this when the members of the call, or the own role, have changed. */
+    update(): void {
+        this.#useEarlyKeys();
+        if (this.#state === "busy") this.#state = "outdated";
+        if (this.#state === "idle") void this.#run();
+    }
+
+    /** Asks a participant whose sound or picture cannot be decrypted. */
+    request(identity: string): void {
+        const member = this.session.memberships.find((one) => one.rtcBackendIdentity === identity);
+        if (!member || !this.#mayRequest(`to ${identity}`)) return;
+        const messages = new Map([[member.userId, new Map([[member.deviceId, { room_id: this.room.roomId }]])]]);
+        // It is repeated as long as the key is missing.
+        this.sdk.sendToDevice(KEY_REQUEST, messages).catch(() => undefined);
+    }
+
+    stop(): void {
+        this.#state = "stopped";
+        clearTimeout(this.#timer);
+        this.sdk.off(ClientEvent.ReceivedToDeviceMessage, this.#receive);
+    }
+
+    #identity(): string {
+        return `${this.sdk.getSafeUserId()}:${this.sdk.getDeviceId()}`;
+    }
+
+    #mayRequest(key: string): boolean {
+        const now = performance.now();
+        if (now - (this.#lastRequests.get(key) ?? -Infinity) < REQUEST_INTERVAL_MS) return false;
+        this.#lastRequests.set(key, now);
+        return true;
+    }
+
+    readonly #receive = ({ message: { type, sender, content }, encryptionInfo }: ReceivedToDeviceMessage): void => {
+        if (content.room_id !== this.room.roomId) return;
+        if (type === KEY_REQUEST) {
+            const theirs = this.#members().filter(({ userId }) => userId === sender);
+            if (theirs.length === 0 || !this.#mayRequest(`from ${sender}`)) return;
+            for (const { id } of theirs) this.#own.delivered.delete(id);
+        } else {
+            const key = type === KEYS && encryptionInfo?.sender === sender && parseKey(content);
+            if (!key || (encryptionInfo.senderDevice ?? key.deviceId) !== key.deviceId) return;
+            this.#early = [...this.#early.slice(1 - EARLY_KEYS_MAX), { ...key, userId: sender }];
+        }
+        this.update();
+    };
+
+    #useEarlyKeys(): void {
+        this.#early = this.#early.filter((key) => {
+            const member = this.session.memberships.find((one) => isSameDevice(one, key));
+            if (member && member.rtcBackendIdentity !== this.#identity()) this.onKey(key, member.rtcBackendIdentity);
+            return !member;
+        });
+    }
+
+    #members(): Member[] {
+        const me = { userId: this.sdk.getSafeUserId(), deviceId: this.sdk.getDeviceId()! };
+        return this.session.memberships
+            .filter((one) => !isSameDevice(one, me) && this.room.getMember(one.userId)?.membership === "join")
+            .map((one) => ({
+                userId: one.userId,
+                deviceId: one.deviceId,
+                id: `${one.rtcBackendIdentity} ${one.createdTs()}`,
+            }));
+    }
+
+    async #run(): Promise<void> {
+        clearTimeout(this.#timer);
+        this.#state = "busy";
+        const nextMs = await this.#distribute();
+        const state = this.#state as string;
+        if (state === "stopped") return;
+        this.#state = "idle";
+        if (state === "outdated") this.update();
+        else if (nextMs !== null) this.#timer = setTimeout(() => this.update(), nextMs);
+    }
+
+    /** Returns the time until there is more to do. */
+    async #distribute(): Promise<number | null> {
+        // The others only listen for keys once this device is a member.
+        const isMember = this.session.memberships.some((one) => one.rtcBackendIdentity === this.#identity());
+        if (!this.sends() || !isMember) return null;
+        const members = this.#members();
+        const dueMs = this.#rotationDueIn(members);
+        if (dueMs === 0) this.#own = newKey((this.#own.index + 1) % INDEXES);
+        const lacking = members.filter(({ id }) => !this.#own.delivered.has(id));
+        for (let at = 0; at < lacking.length; at += DEVICES_PER_REQUEST)
+            await this.#send(lacking.slice(at, at + DEVICES_PER_REQUEST)).catch(() => undefined);
+        this.#hasSent();
+        if (dueMs === 0) {
+            const key = this.#own;
+            void sleep(USE_DELAY_MS).then(() => this.onKey(key, this.#identity()));
+        }
+        const isComplete = members.every(({ id }) => this.#own.delivered.has(id));
+        this.#failures = isComplete ? 0 : this.#failures + 1;
+        if (isComplete) return dueMs || null;
+        return Math.min(RETRY_MS * 2 ** (this.#failures - 1), RETRY_MAX_MS, dueMs || Infinity);
+    }
+
+    #rotationDueIn(members: readonly Member[]): number | null {
+        const own = this.#own;
+        const ids = new Set(members.map(({ id }) => id));
+        const leavers = [...own.holders.values()].filter(({ id }) => !ids.has(id));
+        return rotationDueIn({
+            ageMs: performance.now() - own.madeAt,
+            devices: members.length + 1,
+            hasNewcomer: members.some(({ id }) => !own.holders.has(id)),
+            hasLeaver: leavers.length > 0,
+            hasExpelled: leavers.some(({ userId }) => {
+                const member = this.room.getMember(userId);
+                return member?.membership === "ban" || member?.isKicked() === true;
+            }),
+        });
+    }
+
+    async #send(members: Member[]): Promise<void> {
+        const own = this.#own;
+        const { olmMachine, outgoingRequestProcessor } = cryptoOf(this.sdk);
+        const unknown = new Set<string>();
+        for (const { userId, deviceId } of members)
+            if (!(await olmMachine.getDevice(new UserId(userId), new DeviceId(deviceId)))) unknown.add(userId);
+        if (unknown.size > 0) {
+            const query = olmMachine.queryKeysForUsers([...unknown].map((id) => new UserId(id)));
+            await outgoingRequestProcessor.makeOutgoingRequest(query).catch(() => undefined);
+        }
+        const content = {
+            keys: { index: own.index, key: encodeBase64(own.bytes) },
+            room_id: this.room.roomId,
+            member: { claimed_device_id: this.sdk.getDeviceId(), id: this.#identity() },
+            session: { call_id: "", application: "m.call", scope: "m.room" },
+            sent_ts: Date.now(),
+        };
+        for (const member of members) own.holders.set(member.id, member);
+        const encrypted = await this.#encrypt(members, content);
+        const messages = new Map<string, Map<string, Record<string, unknown>>>();
+        for (const { userId, deviceId, payload } of encrypted)
+            messages.set(userId, (messages.get(userId) ?? new Map()).set(deviceId, payload));
+        if (messages.size > 0) await this.sdk.sendToDevice("m.room.encrypted", messages);
+        for (const member of members)
+            if (encrypted.some((one) => isSameDevice(one, member))) own.delivered.add(member.id);
+    }
+
+    /** One device without a session fails the whole batch, so it is looked for by halving. */
+    async #encrypt(devices: Device[], content: object): Promise<(Device & { payload: object })[]> {
+        try {
+            return (await cryptoOf(this.sdk).encryptToDeviceMessages(KEYS, devices, { ...content })).batch;
+        } catch {
+            const half = Math.floor(devices.length / 2);
+            if (half === 0) return [];
+            const first = await this.#encrypt(devices.slice(0, half), content);
+            return [...first, ...(await this.#encrypt(devices.slice(half), content))];
+        }
+    }
+}
+
+const isSameDevice = (one: Device, other: Device): boolean =>
+    one.userId === other.userId && one.deviceId === other.deviceId;
+
+function newKey(index: number): OwnKey {
+    const bytes = crypto.getRandomValues(new Uint8Array(KEY_BYTES));
+    return { bytes, index, madeAt: performance.now(), holders: new Map(), delivered: new Set() };
+}
+
+function parseKey({ keys, member }: Record<string, unknown>): (Key & Pick<Device, "deviceId">) | null {
+    const { index, key } = (keys ?? {}) as Record<string, unknown>;
+    const deviceId = (member as Record<string, unknown> | null | undefined)?.claimed_device_id;
+    if (typeof index !== "number" || typeof key !== "string" || typeof deviceId !== "string") return null;
+    try {
+        return Number.isInteger(index) && index >= 0 ? { bytes: decodeBase64(key), index, deviceId } : null;
+    } catch {
+        return null;
+    }
+}

@@ -1,0 +1,202 @@
+/** Creates or changes a meeting. Every field is optional, so a link takes one more press. */
+import { useId, useState, type FormEvent } from "react";
+import { InvalidMeeting, type MeetingDetails, type Schemas } from "../../client/meetings/api.ts";
+import type { DirectoryUser } from "../../client/rooms/roomActions.ts";
+import { Dialog } from "../../design/Dialog.tsx";
+import { Field } from "../../design/Field.tsx";
+import { Switch } from "../../design/Switch.tsx";
+import { useStore } from "../../design/useStore.ts";
+import { parseAddresses } from "../../model/meetings.ts";
+import { localpart } from "../../model/names.ts";
+import { toLocalInput } from "../../model/time.ts";
+import { useClient } from "../ClientContext.ts";
+import { ErrorLine, ErrorText } from "../ErrorLine.tsx";
+import { FormButtons } from "../FormButtons.tsx";
+import { PeoplePicker } from "../people/PeoplePicker.tsx";
+import { useAsyncAction } from "../useAsyncAction.ts";
+import { useLanguage, useTranslation } from "../useTranslation.ts";
+import { useMeetings } from "./useMeetings.ts";
+
+type Schedule = Schemas["MeetingSchedule"];
+
+export const RECURRENCES = {
+    once: "meetings.once",
+    daily: "meetings.daily",
+    weekdays: "meetings.weekdays",
+    weekly: "meetings.weekly",
+} as const;
+
+const HALF_HOUR_MS = 1_800_000;
+
+const isUserId = (invitee: string): boolean => invitee.startsWith("@");
+
+function nextHalfHour(): Schedule {
+    const start = toLocalInput(Math.ceil(Date.now() / HALF_HOUR_MS) * HALF_HOUR_MS);
+    return {
+        start,
+        zone: Intl.DateTimeFormat().resolvedOptions().timeZone,
+        minutes: 30,
+        recurrence: "once",
+        until: null,
+    };
+}
+
+interface Props {
+    /** Null for a new meeting. */
+    before: MeetingDetails | null;
+    onSaved: (details: MeetingDetails) => void;
+    onClose: () => void;
+}
+
+export function MeetingForm({ before, onSaved, onClose }: Props) {
+    const t = useTranslation();
+    const language = useLanguage();
+    const { sdk } = useClient();
+    const { api, list } = useMeetings();
+    const sendsMail = useStore(list)?.sends_mail ?? false;
+    const form = useId();
+    const action = useAsyncAction();
+    const invited = before?.invitees ?? [];
+    const [transaction_id] = useState(() => crypto.randomUUID());
+    const [title, setTitle] = useState(before?.meeting.title ?? "");
+    const [schedule, setSchedule] = useState(before?.meeting.schedule ?? null);
+    const [isTownHall, setTownHall] = useState(false);
+    const [words, setWords] = useState("");
+    const [people, setPeople] = useState<readonly DirectoryUser[]>(() =>
+        invited
+            .filter(isUserId)
+            .map((id) => ({ id, name: sdk.getUser(id)?.displayName ?? localpart(id), avatar: null })),
+    );
+    const [addressText, setAddressText] = useState(invited.filter((one) => !isUserId(one)).join(", "));
+    const [problem, setProblem] = useState<string | null>(null);
+    const submit = (event: FormEvent): void => {
+        event.preventDefault();
+        const { addresses, invalid } = parseAddresses(addressText);
+        if (words.trim() !== "") return setProblem(t("meetings.choosePerson", { words }));
+        setProblem(invalid && t("meetings.badAddress", { address: invalid }));
+        if (invalid) return;
+        const input = {
+            title,
+            schedule,
+            language: before?.language ?? language,
+            invitees: [...people.map(({ id }) => id), ...addresses],
+        };
+        const saved = before
+            ? api.change(before.meeting.id, input)
+            : api.create({ ...input, transaction_id, town_hall: isTownHall });
+        void action.run(() =>
+            saved.then(onSaved, (error) => {
+                if (!(error instanceof InvalidMeeting)) throw error;
+                setProblem(t("meetings.rejected", { reason: error.reason }));
+            }),
+        );
+    };
+    const footer = (
+        <FormButtons
+            form={form}
+            label={t(before ? "meetings.save" : "meetings.create")}
+            busy={action.busy}
+            onCancel={onClose}
+        />
+    );
+    return (
+        <Dialog
+            title={t(before ? "meetings.edit" : "meetings.new")}
+            closeLabel={t("shell.close")}
+            onClose={onClose}
+            footer={footer}
+        >
+            <form id={form} className="stack meeting-form" onSubmit={submit}>
+                <Field
+                    label={t("meetings.title")}
+                    hint={t("meetings.titleHint")}
+                    maxLength={200}
+                    value={title}
+                    onChange={(event) => setTitle(event.target.value)}
+                />
+                <Switch
+                    label={t("meetings.withTime")}
+                    checked={schedule !== null}
+                    onChange={(on) => setSchedule(on ? nextHalfHour() : null)}
+                />
+                {schedule && (
+                    <TimeFields schedule={schedule} onChange={(change) => setSchedule({ ...schedule, ...change })} />
+                )}
+                <PeoplePicker
+                    label={t("meetings.colleagues")}
+                    chosen={people}
+                    onChange={setPeople}
+                    words={words}
+                    onWords={setWords}
+                />
+                {(sendsMail || addressText !== "") && (
+                    <Field
+                        label={t("meetings.addresses")}
+                        inputMode="email"
+                        value={addressText}
+                        onChange={(event) => setAddressText(event.target.value)}
+                    />
+                )}
+                {!before && (
+                    <Switch
+                        label={t("meetings.townHall")}
+                        hint={t("meetings.townHallHint")}
+                        checked={isTownHall}
+                        onChange={setTownHall}
+                    />
+                )}
+                {problem ? <ErrorText text={problem} /> : <ErrorLine error={action.error} />}
+            </form>
+        </Dialog>
+    );
+}
+
+function TimeFields({ schedule, onChange }: { schedule: Schedule; onChange: (change: Partial<Schedule>) => void }) {
+    const t = useTranslation();
+    const { start, zone, minutes, recurrence, until } = schedule;
+    return (
+        <div className="meeting-times">
+            <Field
+                label={t("meetings.start")}
+                hint={zone}
+                type="datetime-local"
+                required
+                value={start}
+                onChange={({ target }) => onChange({ start: target.value })}
+            />
+            <Field
+                label={t("meetings.minutes")}
+                type="number"
+                required
+                min={1}
+                max={1440}
+                value={minutes || ""}
+                onChange={({ target }) => onChange({ minutes: Number(target.value) })}
+            />
+            <label className="field">
+                <span className="lab">{t("meetings.repeats")}</span>
+                <select
+                    className="in"
+                    value={recurrence}
+                    onChange={({ target }) => onChange({ recurrence: target.value as Schedule["recurrence"] })}
+                >
+                    {Object.entries(RECURRENCES).map(([value, label]) => (
+                        <option key={value} value={value}>
+                            {t(label)}
+                        </option>
+                    ))}
+                </select>
+            </label>
+            {recurrence !== "once" && (
+                <Field
+                    label={t("meetings.until")}
+                    hint={t("meetings.untilHint")}
+                    type="date"
+                    min={start.slice(0, 10)}
+                    value={until ?? ""}
+                    onChange={({ target }) => onChange({ until: target.value || null })}
+                />
+            )}
+        </div>
+    );
+}
