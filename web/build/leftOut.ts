@@ -1,5 +1,5 @@
 /**
- * Excludes parts of the SDK that this client does not use: calls, sliding sync, and file trees. The SDK imports them in
+ * Excludes parts of the SDK that this client does not use: calls and their keys, discovery, sliding sync, and file trees. The SDK imports them in
  * any case.
  */
 import { readFileSync } from "node:fs";
@@ -19,6 +19,8 @@ const INSTEAD: Record<string, string> = {
     "matrixrtc/RTCEncryptionManager.js":
         "export class RTCEncryptionManager { join() {} leave() {} onMembershipsUpdate() {} getEncryptionKeys() { return []; } }",
     "matrixrtc/ToDeviceKeyTransport.js": "export class ToDeviceKeyTransport {}",
+    // The client only talks to the server that sent it.
+    "autodiscovery.js": "export class AutoDiscovery { static async getRawClientConfig() { return {}; } }",
     "sliding-sync.js": "",
     "sliding-sync-sdk.js": "",
     "models/MSC3089TreeSpace.js": "",

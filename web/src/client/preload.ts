@@ -5,5 +5,8 @@ import syncStoreWorker from "./sync/syncStore.worker.ts?worker&url";
 export async function preloadSdk(): Promise<void> {
     // The room list waits for the worker, so it comes before the much larger WebAssembly.
     await (await fetch(syncStoreWorker)).blob();
-    await Promise.all([initAsync(), import("matrix-js-sdk/lib/rust-crypto/index.js"), import("./keyring/keyring.ts")]);
+    await Promise.all([preloadCrypto(), import("./keyring/keyring.ts")]);
 }
+
+export const preloadCrypto = (): Promise<unknown> =>
+    Promise.all([initAsync(), import("matrix-js-sdk/lib/rust-crypto/index.js")]);

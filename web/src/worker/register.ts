@@ -26,6 +26,8 @@ export async function registerWorker(loaded: Promise<void>, onUpdate: () => void
         controlled = true;
     });
     if (!controlled) await Promise.race([loaded, new Promise((resolve) => setTimeout(resolve, INSTALL_AFTER_MS))]);
+    // Guests of a meeting need their line for the call.
+    if (location.hash.startsWith("#/meet/")) await loaded;
     try {
         const registered: unknown = await workers.register("/sw.js", { updateViaCache: "none" });
         // Browsers whose settings block service workers return nothing.

@@ -16,6 +16,18 @@ const SUITES: &[(&str, &str, &str)] = &[
     ("web-slowest", "npm --prefix web run --silent e2e -- --all", "chromium"),
     ("web-interop", "npm --prefix web run --silent e2e:interop", "chromium"),
     ("web-continuity", "npm --prefix web run --silent e2e:continuity", "chromium"),
+    ("element-call", "npm --prefix web run --silent e2e:calls -- element-call", "chromium"),
+    (
+        "call-clients",
+        "npm --prefix web run --silent e2e:call-clients",
+        "chromium firefox-esr pulseaudio venv",
+    ),
+    (
+        "meetings",
+        "ALPHORN_ELEMENT_CALL=$PWD/tests/clients/element-call/node_modules/@element-hq/element-call-embedded/dist \
+         npm --prefix web run --silent e2e:meetings",
+        "chromium firefox-esr pulseaudio venv khal",
+    ),
     ("sdks", "tests/clients/run", "venv"),
     ("oauth", "npm --prefix tests/clients/oauth ci && node tests/clients/oauth/scenario.mjs", "chromium"),
     ("oauth-cluster", "cargo test --workspace --locked --test=sign-in-cluster", ""),

@@ -148,7 +148,7 @@ const LAYERS: &[Layer] = &[
     },
     feature("alphorn-account-moves", &[CORE, &["alphorn-federation"]]),
     feature("alphorn-admin", &[CORE]),
-    feature("alphorn-alerts", &[CORE, &["alphorn-mail", "alphorn-payloads"]]),
+    feature("alphorn-alerts", &[CORE, &["alphorn-mail", "alphorn-meetings", "alphorn-payloads"]]),
     feature("alphorn-approvals", &[CORE]),
     feature("alphorn-appservices", &[CORE]),
     feature("alphorn-archive", &[CORE, &["alphorn-archive-keys", "alphorn-archiver", "alphorn-cases"]]),
@@ -185,6 +185,7 @@ const LAYERS: &[Layer] = &[
     ),
     feature("alphorn-mail", &[CORE]),
     feature("alphorn-maintenance", &[CORE]),
+    feature("alphorn-meetings", &[CORE, &["alphorn-client-calls", "alphorn-mail"]]),
     // It reads the databases of other homeservers.
     Layer {
         package: "alphorn-migration",

@@ -1,6 +1,7 @@
 /** Passes the keys of the participants to the media encryption. */
 import { BaseKeyProvider, Room, type RoomOptions } from "livekit-client";
 import type { Key } from "./keyExchange.ts";
+import workerUrl from "./mediaEncryption.worker.ts?worker&url";
 
 /** The same values as in Element Call. */
 const OPTIONS = { ratchetWindowSize: 10, keyringSize: 256 };
@@ -8,6 +9,14 @@ const OPTIONS = { ratchetWindowSize: 10, keyringSize: 256 };
 const RECENT_KEYS_MAX = 4;
 
 type MediaKey = [material: CryptoKey, identity: string, index: number];
+
+/** Puts the worker into the browser's cache. Without a service worker, it can only come from the node that sent the page. */
+export async function preloadKeyWorker(): Promise<void> {
+    await fetch(workerUrl).then(
+        (response) => response.blob(),
+        () => undefined,
+    );
+}
 
 class KeyProvider extends BaseKeyProvider {
     add(key: MediaKey): void {
@@ -17,7 +26,7 @@ class KeyProvider extends BaseKeyProvider {
 
 /** Encrypts and decrypts for one connection at a time. A change of node needs neither its script nor new keys. */
 export class KeyWorker {
-    readonly #worker = new Worker(new URL("./mediaEncryption.worker.ts", import.meta.url), { type: "module" });
+    readonly #worker = new Worker(workerUrl, { type: "module" });
     #provider: KeyProvider | null = null;
 
     constructor(

@@ -4,10 +4,12 @@ import type { CallNodes } from "../../continuity/callFailover.ts";
 import { Store, WritableStore } from "../../model/store.ts";
 import type { Person } from "../../model/timeline.ts";
 import { ActiveCall, type EndReason } from "../calls/activeCall.ts";
+import { preloadKeyWorker } from "../calls/callKeys.ts";
 import type { LocalMedia } from "../calls/localMedia.ts";
 import { uploadDeviceKeys } from "../encryption/deviceKeyUpload.ts";
 import { toFailure, type FailureKind } from "../failures.ts";
 import { baseUrl, networkFetch } from "../network.ts";
+import { preloadCrypto } from "../preload.ts";
 import { withFailure } from "../request.ts";
 import { personOf } from "../timeline/eventToItem.ts";
 import { registerGuest } from "./api.ts";
@@ -46,6 +48,8 @@ export class GuestVisit extends Store<VisitState> {
         const { signal } = this.#stop;
         try {
             const guest = { code, name, transaction_id: crypto.randomUUID() };
+            // The host sees the guest only once nothing else has to come from this node.
+            await Promise.all([preloadKeyWorker(), preloadCrypto()]);
             const session = await persistently(() => registerGuest(guest), signal);
             const sdk = await this.#startClient(session.user_id, session.device_id, session.access_token);
             if (signal.aborted) return this.#signOut();
