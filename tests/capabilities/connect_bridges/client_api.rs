@@ -44,6 +44,15 @@ async fn a_bridge_controls_its_namespaces_and_nothing_else() {
             .find(|event| event["content"]["body"] == "old" && event["sender"] == sender.user_id);
         assert_eq!(event.unwrap()["origin_server_ts"] == 1000, is_honoured);
     }
+    for time in [5_000, 3_000, 4_000] {
+        service.put(&room_path(&room, &format!("send/x/{time}?ts={time}")), json!({})).await.expect_ok();
+    }
+    for (query, expected) in
+        [("0&dir=f", 1_000), ("3001&dir=f", 4_000), ("3999&dir=b", 3_000), ("9000&dir=b", 5_000)]
+    {
+        let path = format!("/_matrix/client/v1/rooms/{}/timestamp_to_event?ts={query}", segment(&room));
+        assert_eq!(anna.get(&path).await.expect_ok()["origin_server_ts"], expected, "{query}");
+    }
 }
 
 #[tokio::test]

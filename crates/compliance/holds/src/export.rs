@@ -60,6 +60,9 @@ enum Line<'a> {
         room_id: &'a str,
         event_id: &'a str,
         sent_at_ms: TimestampMs,
+        /// When it was fetched, if only another server states `sent_at_ms`.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        fetched_at_ms: Option<TimestampMs>,
         expired: bool,
         event: &'a RawJson,
     },
@@ -130,11 +133,15 @@ impl PageWriter<'_> {
 
     fn event(&mut self, room_id: &str, position: Position) -> Result<(), ReadError> {
         let event = self.reader.original_event(position)?;
-        let Some(event) = event.filter(|event| self.hold.includes(event.sent_at)) else { return Ok(()) };
+        let Some(event) = event.filter(|event| self.hold.overlaps(event.possible_times)) else {
+            return Ok(());
+        };
+        let (earliest, latest) = event.possible_times;
         let line = Line::Event {
             room_id,
             event_id: &event.event_id,
             sent_at_ms: event.sent_at,
+            fetched_at_ms: (earliest < latest).then_some(latest),
             expired: event.is_expired,
             event: &event.pdu,
         };

@@ -45,7 +45,13 @@ impl Hold {
     /// Returns true if a time is in the period.
     #[must_use]
     pub fn includes(&self, time: TimestampMs) -> bool {
-        self.from_ms.is_none_or(|from| from <= time) && self.until_ms.is_none_or(|until| time <= until)
+        self.overlaps((time, time))
+    }
+
+    /// Returns true if any time between these two is in the period.
+    #[must_use]
+    pub fn overlaps(&self, (earliest, latest): (TimestampMs, TimestampMs)) -> bool {
+        self.from_ms.is_none_or(|from| from <= latest) && self.until_ms.is_none_or(|until| earliest <= until)
     }
 }
 

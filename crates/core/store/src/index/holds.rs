@@ -21,7 +21,7 @@ const EVENTS_PER_STEP_MAX: usize = 200;
 
 /// Selects the holds `h` that cover the room and time of a kept event `k`.
 const COVERING: &str = "SELECT 1 FROM held_rooms r JOIN holds h ON h.id = r.hold \
-                        WHERE r.room = k.room AND k.time BETWEEN h.from_ms AND h.until_ms";
+                        WHERE r.room = k.room AND k.latest >= h.from_ms AND k.earliest <= h.until_ms";
 
 /// A legal hold.
 #[derive(Debug, Clone)]
@@ -51,6 +51,8 @@ pub struct OriginalEvent {
     pub pdu: RawJson,
     /// When it was sent.
     pub sent_at: TimestampMs,
+    /// The earliest and the latest time at which it can have been sent.
+    pub possible_times: (TimestampMs, TimestampMs),
     /// Whether it has expired, and only a hold keeps it.
     pub is_expired: bool,
     /// The files to which it refers, as `server/id`.
@@ -95,12 +97,16 @@ impl Reader<'_> {
         Ok(self.one("SELECT 1 FROM held_rooms WHERE room = ?1 LIMIT 1", [nid], |_| Ok(()))?.is_some())
     }
 
-    /// Returns the ids of the holds that cover what was sent to a room at a time.
-    fn holds_of_room_at(&self, nid: i64, time: TimestampMs) -> Result<Vec<String>> {
+    /// Returns the ids of the holds that cover what was sent to a room between two times.
+    fn holds_of_room_at(
+        &self,
+        nid: i64,
+        (earliest, latest): (TimestampMs, TimestampMs),
+    ) -> Result<Vec<String>> {
         self.all(
             "SELECT h.id FROM held_rooms r JOIN holds h ON h.id = r.hold WHERE r.room = ?1 \
-             AND ?2 BETWEEN h.from_ms AND h.until_ms",
-            (nid, time),
+             AND ?3 >= h.from_ms AND ?2 <= h.until_ms",
+            (nid, earliest, latest),
             |row| row.get(0),
         )
     }
@@ -108,14 +114,14 @@ impl Reader<'_> {
     /// Returns the event at a position as it was sent. Only the export of a hold may pass it on.
     pub fn original_event(&self, position: Position) -> Result<Option<OriginalEvent>> {
         let Some((fact, time)) = self.event_fact(position)? else { return Ok(None) };
-        let sent_at = sent_at(&fact, time);
+        let (sent_at, possible_times) = (sent_at(&fact, time), possible_times(&fact, time));
         let is_expired = fact.kept_pdu.is_some() || fact.is_purged;
         let pdu = fact.kept_pdu.unwrap_or(fact.pdu);
         let head = serde_json::from_str::<Head<'_>>(pdu.get()).ok();
         let files =
             head.map(|head| file_references::files(&head.kind, head.raw_content())).unwrap_or_default();
         let (event_id, files) = (fact.event_id.to_string(), files.into_iter().collect());
-        Ok(Some(OriginalEvent { event_id, pdu, sent_at, is_expired, files }))
+        Ok(Some(OriginalEvent { event_id, pdu, sent_at, possible_times, is_expired, files }))
     }
 
     /// Returns the numbers of expired events that only this hold keeps, and of their rooms. At most `limit` kept events
@@ -138,9 +144,18 @@ impl Reader<'_> {
     }
 }
 
+const fn is_fetched_history(fact: &EventFact) -> bool {
+    matches!(fact.placement, Placement::Backfilled | Placement::Missed)
+}
+
+/// Another server can state any time for its history. It is only certain that the event existed when it arrived.
+const fn possible_times(fact: &EventFact, time: TimestampMs) -> (TimestampMs, TimestampMs) {
+    (if is_fetched_history(fact) { 0 } else { time }, time)
+}
+
 /// Returns when an event was sent, as the timeline has it. `time` is that of its fact.
 fn sent_at(fact: &EventFact, time: TimestampMs) -> TimestampMs {
-    if !matches!(fact.placement, Placement::Backfilled | Placement::Missed) {
+    if !is_fetched_history(fact) {
         return time;
     }
     Head::parse(fact).ok().and_then(|head| head.origin_server_ts).unwrap_or(0).min(time)
@@ -197,10 +212,14 @@ pub(super) fn release(write: &Write<'_>, id: &str) -> Result<()> {
 /// Lists an event whose content is being removed as kept, if a hold covers it. Returns true if one does.
 pub(super) fn keep(write: &Write<'_>, reader: &Reader<'_>, nid: i64, position: Position) -> Result<bool> {
     let Some(event) = reader.original_event(position)? else { return Ok(false) };
-    if reader.holds_of_room_at(nid, event.sent_at)?.is_empty() {
+    if reader.holds_of_room_at(nid, event.possible_times)?.is_empty() {
         return Ok(false);
     }
-    write.run("INSERT OR IGNORE INTO kept_events VALUES (?1, ?2, ?3)", (nid, position.0, event.sent_at))?;
+    let (earliest, latest) = event.possible_times;
+    write.run(
+        "INSERT OR IGNORE INTO kept_events VALUES (?1, ?2, ?3, ?4)",
+        (nid, position.0, earliest, latest),
+    )?;
     for file in event.files {
         write.run("INSERT OR IGNORE INTO former_media_uses VALUES (?1, ?2)", (position.0, file))?;
     }

@@ -285,6 +285,25 @@ impl Reader<'_> {
         Ok(TimelinePage { reader: self, rows: rows.into_iter() })
     }
 
+    /// Returns at most `limit` events of a room up to a position, in the order of their timestamps from `time` on.
+    pub fn timeline_from_time(
+        &self,
+        (room, up_to): (i64, Position),
+        time: TimestampMs,
+        is_forwards: bool,
+        limit: usize,
+    ) -> Result<TimelinePage<'_>> {
+        let (comparison, order) = if is_forwards { (">=", "ASC") } else { ("<=", "DESC") };
+        let sql = format!(
+            "SELECT event_id, room, pos, redacted FROM timeline INDEXED BY timeline_by_timestamp WHERE room = ?1 \
+             AND origin_server_ts {comparison} ?2 AND pos <= ?3 AND redacted < 2 AND (state = 1 OR time > ?5) \
+             ORDER BY origin_server_ts {order}, pos {order} LIMIT ?4"
+        );
+        let time = i64::try_from(time).unwrap_or(i64::MAX);
+        let rows = self.all(&sql, (room, time, up_to.0, limit, self.cutoff(room)?), map_row)?;
+        Ok(TimelinePage { reader: self, rows: rows.into_iter() })
+    }
+
     /// Returns at most `limit` events of a room in `(after, up_to]`, newest first.
     pub fn timeline_backwards(
         &self,
@@ -425,9 +444,10 @@ pub(super) fn map_row(row: &rusqlite::Row<'_>) -> rusqlite::Result<Row> {
 
 /// Appends an event to the timeline of its room.
 pub(super) fn append(write: &Write<'_>, nid: i64, fact: &EventFact, head: &Head<'_>) -> Result<()> {
+    let timestamp = i64::try_from(head.origin_server_ts.unwrap_or(0)).unwrap_or(i64::MAX);
     write.run(
-        "INSERT INTO timeline (room, pos, event_id, state, time) VALUES (?1, ?2, ?3, ?4, ?5)",
-        (nid, write.pos.0, fact.event_id.as_str(), head.state_key.is_some(), write.time),
+        "INSERT INTO timeline (room, pos, event_id, state, time, origin_server_ts) VALUES (?1, ?2, ?3, ?4, ?5, ?6)",
+        (nid, write.pos.0, fact.event_id.as_str(), head.state_key.is_some(), write.time, timestamp),
     )?;
     // It may have been redacted while it was an outlier.
     if fact.graph.is_some() && write.reader().redaction_of(fact.event_id.as_str())?.is_some() {

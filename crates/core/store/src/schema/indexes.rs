@@ -1,6 +1,7 @@
 //! The indexes of the derived tables.
 
 pub(super) const INDEXES: &str = "
+CREATE INDEX IF NOT EXISTS timeline_by_timestamp ON timeline (room, origin_server_ts, pos);
 CREATE INDEX IF NOT EXISTS state_by_pos ON state_history (room, pos);
 CREATE INDEX IF NOT EXISTS members_by_user ON members (user, membership, room, pos);
 CREATE INDEX IF NOT EXISTS members_by_kind ON members (room, membership, pos);

@@ -18,7 +18,8 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
     (
         "timeline",
         "room INTEGER NOT NULL, pos INTEGER NOT NULL, event_id TEXT NOT NULL, state INTEGER NOT NULL, \
-         time INTEGER NOT NULL, redacted INTEGER NOT NULL DEFAULT 0, PRIMARY KEY (room, pos)",
+         time INTEGER NOT NULL, redacted INTEGER NOT NULL DEFAULT 0, origin_server_ts INTEGER NOT NULL, \
+         PRIMARY KEY (room, pos)",
     ),
     // Events that are sticky. Expired ones are deleted when others are added.
     (
@@ -668,7 +669,8 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
     // Events that expired under a hold. Their records still contain the original.
     (
         "kept_events",
-        "room INTEGER NOT NULL, pos INTEGER NOT NULL, time INTEGER NOT NULL, PRIMARY KEY (room, pos)",
+        "room INTEGER NOT NULL, pos INTEGER NOT NULL, earliest INTEGER NOT NULL, latest INTEGER NOT NULL, \
+         PRIMARY KEY (room, pos)",
     ),
     // Rooms whose kept events after `pos` must be examined, because a hold was released.
     ("released_rooms", "room INTEGER PRIMARY KEY, pos INTEGER NOT NULL"),

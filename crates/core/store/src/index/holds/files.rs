@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use alphorn_model::{
-    Fact, Position, TimestampMs,
-    fact::{ComplianceFact, MediaFact},
+    Fact, Position,
+    fact::{ComplianceFact, EventFact, MediaFact},
 };
 
-use super::sent_at;
+use super::{possible_times, sent_at};
 use crate::{MediaRow, Reader, Result, server_of};
 
 /// Most events with a file that are examined. A file with more counts as protected by every hold and class.
@@ -88,21 +88,18 @@ impl Reader<'_> {
         }
         let mut events = Vec::new();
         for position in uses {
-            let Some((nid, time)) = self.room_and_time_at(position)? else { continue };
+            let Some((fact, arrived_at)) = self.event_fact(position)? else { continue };
+            let Some(nid) = self.room_of(&fact)? else { continue };
             events.push((nid, position));
-            protection.holds.extend(self.holds_of_room_at(nid, time)?);
+            protection.holds.extend(self.holds_of_room_at(nid, possible_times(&fact, arrived_at))?);
             let until = self.destroyable_until(nid, self.now.unwrap_or(0))?;
-            protection.has_class |= until.is_some_and(|until| time > until);
+            protection.has_class |= until.is_some_and(|until| sent_at(&fact, arrived_at) > until);
         }
         protection.has_class |= self.is_file_awaited(&file.id, &events)?;
         Ok(protection)
     }
 
-    /// Returns the room of the event at a position, and when it was sent.
-    fn room_and_time_at(&self, position: Position) -> Result<Option<(i64, TimestampMs)>> {
-        let Some((fact, time)) = self.event_fact(position)? else { return Ok(None) };
-        let sql = "SELECT room FROM events WHERE event_id = ?1";
-        let nid: Option<i64> = self.one(sql, [fact.event_id.as_str()], |row| row.get(0))?;
-        Ok(nid.map(|nid| (nid, sent_at(&fact, time))))
+    fn room_of(&self, fact: &EventFact) -> Result<Option<i64>> {
+        self.one("SELECT room FROM events WHERE event_id = ?1", [fact.event_id.as_str()], |row| row.get(0))
     }
 }

@@ -115,6 +115,26 @@ impl Site {
 }
 
 #[test]
+fn fetched_history_is_kept_whatever_time_it_states() {
+    for (period, expected) in [
+        (json!({ "from_ms": 3 * DAY }), 1),
+        (json!({ "until_ms": 1 }), 1),
+        (json!({ "from_ms": 5 * DAY }), 0),
+    ] {
+        let mut site = Site::new();
+        let mut hold = period.clone();
+        hold["rooms"] = json!([ROOM]);
+        site.hold("period", hold);
+        site.now = 4 * DAY;
+        let pdu = json!({ "type": "m.room.message", "sender": "@x:far.test", "content": {}, "origin_server_ts": 2 });
+        let fetched = EventFact::new(EventId::parse("$fetched").unwrap(), RawJson::of(&pdu).unwrap());
+        site.in_room(Fact::Room(RoomFact::Event(EventFact { placement: Placement::Missed, ..fetched })));
+        site.expire();
+        assert_eq!(site.read(|reader| reader.events_kept_only_by("period", 10)).0, expected, "{period}");
+    }
+}
+
+#[test]
 fn an_event_is_destroyed_when_the_last_hold_of_its_period_ends() {
     let mut site = Site::new();
     site.hold("early", json!({ "rooms": [ROOM], "until_ms": DAY }));
