@@ -44,11 +44,16 @@ pub(super) fn of_entry(
             if !reader.rooms_shared_with_server(user, server.as_str(), before, 1)?.is_empty() {
                 return Ok(Vec::new());
             }
-            let (devices, id) = (reader.all_device_keys(user)?, reader.device_stream_id(user)?);
+            // Those with keys come first, and include a dehydrated device.
+            let mut devices: Vec<_> =
+                reader.all_device_keys(user)?.into_iter().map(|(device, _)| device).take(EDUS_MAX).collect();
+            let signed_in = reader.devices(user)?.into_iter().map(|device| device.device);
+            devices.extend(signed_in.filter(|device| !devices.contains(device)).collect::<Vec<_>>());
+            let id = reader.device_stream_id(user)?;
             return device_updates(
                 reader,
                 user,
-                devices.iter().take(EDUS_MAX).map(|(device, _)| (device, id, None)),
+                devices.iter().take(EDUS_MAX).map(|device| (device, id, None)),
             );
         }
         OutgoingItem::SigningKeys(user) if access.follows_keys(user)? => {
