@@ -1,15 +1,24 @@
-//! Lists the files of `web/dist`, which the program embeds. If there are none, the program is built without the web
-//! client.
+//! Lists the files of `web/dist`, which the program embeds. If there are none, a release build and `cargo install` build
+//! the web client themselves, and other builds do without it.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use std::{env, fs, io};
 
 fn main() -> io::Result<()> {
     let manifest = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").unwrap_or_default());
-    let dist = manifest.join("../../../web/dist");
+    let (web, out) =
+        (manifest.join("../../../web"), PathBuf::from(env::var_os("OUT_DIR").unwrap_or_default()));
+    let mut dist = web.join("dist");
     println!("cargo::rerun-if-changed=build.rs");
     println!("cargo::rerun-if-changed={}", dist.display());
+    // Cargo marks its own checkouts of Git repositories with this file.
+    let is_for_users =
+        web.join("../.cargo-ok").exists() || env::var("PROFILE").is_ok_and(|name| name == "release");
+    if is_for_users && !dist.join("index.html").is_file() {
+        dist = build_client(&web, &out.join("web"))?;
+    }
     let mut files = Vec::new();
     if dist.join("index.html").is_file() {
         collect(&dist, &dist, &mut files)?;
@@ -29,8 +38,30 @@ fn main() -> io::Result<()> {
         .map_err(io::Error::other)?;
     }
     list.push_str("];\n");
-    let out = PathBuf::from(env::var_os("OUT_DIR").unwrap_or_default());
     fs::write(out.join("files.rs"), list)
+}
+
+/// Builds the web client in a copy of its sources, because a build script must not change them. Returns its `dist`.
+fn build_client(sources: &Path, copy: &Path) -> io::Result<PathBuf> {
+    copy_sources(sources, copy)?;
+    let status = Command::new("bash").arg(copy.join("build.sh")).stdout(io::stderr()).status()?;
+    if !status.success() {
+        return Err(io::Error::other("cannot build the web client, which needs Node.js 20 or later and npm"));
+    }
+    Ok(copy.join("dist"))
+}
+
+fn copy_sources(from: &Path, to: &Path) -> io::Result<()> {
+    fs::create_dir_all(to)?;
+    for entry in fs::read_dir(from)? {
+        let entry = entry?;
+        if entry.file_type()?.is_file() {
+            fs::copy(entry.path(), to.join(entry.file_name()))?;
+        } else if entry.file_name() != "node_modules" {
+            copy_sources(&entry.path(), &to.join(entry.file_name()))?;
+        }
+    }
+    Ok(())
 }
 
 fn collect(root: &Path, folder: &Path, files: &mut Vec<(String, PathBuf)>) -> io::Result<()> {

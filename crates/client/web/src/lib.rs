@@ -2,8 +2,8 @@
 //!
 //! The names of files below `/assets/` contain a hash of their content, so browsers cache them permanently. Other files
 //! have an `ETag` and are revalidated each time. The paths of the client's own pages return `index.html`. Other paths
-//! are not found, so that the client hides no endpoint of the API. If `web/dist` was missing when the program was
-//! built, the page explains how to build it.
+//! are not found, so that the client hides no endpoint of the API. If `web/dist` was missing in a debug
+//! build, the page explains how to build it.
 
 mod files;
 mod headers;
