@@ -1,5 +1,6 @@
 /** Notifies about new messages while the client is open: notification, sound, and badge. */
 import { useEffect } from "react";
+import { watchForRestores } from "../../client/messages/restoreCheck.ts";
 import { serverNow } from "../../client/serverTime.ts";
 import { isQuiet, decideNotification, type IncomingMessage } from "../../model/notifications.ts";
 import { unreadConversations } from "../../model/roomSummary.ts";
@@ -21,7 +22,20 @@ export default function NotificationLayer() {
     useBadge();
     useNotificationClicks();
     usePush();
+    useRestoreCheck();
     return null;
+}
+
+function useRestoreCheck(): void {
+    const { sdk } = useClient();
+    useEffect(
+        () =>
+            watchForRestores(sdk, (room) => {
+                const action = { label: t("notifications.showLost"), run: () => router.go({ page: "chats", room }) };
+                toasts.show({ title: t("notifications.messagesLost"), action });
+            }),
+        [sdk],
+    );
 }
 
 function useIncomingMessages(): void {

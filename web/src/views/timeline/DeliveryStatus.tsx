@@ -1,8 +1,10 @@
 /** The delivery status of the user's own messages. */
 import { Check, CheckCheck, CircleAlert, Clock, LoaderCircle, Lock } from "lucide-react";
 import { useEffect, useState } from "react";
+import { lostMessages } from "../../client/messages/lostMessages.ts";
 import type { MessageItem } from "../../model/timeline.ts";
 import { Button } from "../../design/Button.tsx";
+import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { errorMessage } from "../errorMessage.ts";
 import { useRoom } from "../rooms/useRoom.ts";
@@ -40,11 +42,14 @@ function ReadMark({ item }: { item: MessageItem }) {
     );
 }
 
+const useIsLost = (item: MessageItem): boolean => useStore(lostMessages).has(item.eventId ?? "");
+
 export function DeliveryMark({ item }: { item: MessageItem }) {
     const t = useTranslation();
     const slow = useSlow(item.state === "sending");
+    const isLost = useIsLost(item);
     if (!item.own) return null;
-    switch (item.state) {
+    switch (isLost ? "refused" : item.state) {
         case "sending":
             return slow ? (
                 <LoaderCircle className="i s turning" role="img" aria-label={t("timeline.sending")} />
@@ -67,7 +72,14 @@ export function DeliveryLine({ item, last, phone }: { item: MessageItem; last: b
     const t = useTranslation();
     const client = useClient();
     const roomId = useRoomId();
+    const isLost = useIsLost(item);
     if (!item.own || item.content.type === "deleted") return null;
+    if (isLost)
+        return (
+            <div className="st critical">
+                <CircleAlert className="i s" aria-hidden="true" /> {t("timeline.lost")}
+            </div>
+        );
     if (item.state === "waiting" && item.txnId) {
         const drop = (edit: boolean): void => {
             void client.outbox.discard(item.txnId!).then((dropped) => {
