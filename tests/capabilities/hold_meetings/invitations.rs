@@ -61,11 +61,14 @@ async fn invitees_get_every_change_although_the_mail_server_is_down_at_first() {
     assert_lines(&String::from_utf8_lossy(&file.bytes).replace("\r\n ", ""), &["METHOD:PUBLISH", uid, start]);
 
     calendar(&smtp, "bo@", 1).await;
-    host.put(&meeting.path, weekly("2098-03-17T10:00", json!(["ada@example.com"]))).await.expect_ok();
+    host.put(&meeting.path, weekly("2098-03-17T10:00", json!(["ada@example.com", ben.user_id])))
+        .await
+        .expect_ok();
     let moved = "DTSTART;TZID=Europe/Zurich:20980317T100000";
     assert_lines(&calendar(&smtp, "ada@", 2).await, &["METHOD:REQUEST", "SEQUENCE:1", uid, moved, &link]);
     assert_lines(&calendar(&smtp, "bo@", 2).await, &["METHOD:CANCEL", uid]);
     host.delete(&meeting.path).await.expect_ok();
+    assert_eq!(ben.get(API).await.expect_ok()["meetings"], json!([]));
     assert_lines(
         &calendar(&smtp, "ada@", 3).await,
         &["METHOD:CANCEL", "SEQUENCE:2", "STATUS:CANCELLED", uid],

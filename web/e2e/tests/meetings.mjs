@@ -83,6 +83,7 @@ async function chatWithGuest(host, guest) {
     await press(guest, "Chat");
     await guest.fill(".guest-chat input", "Can you <b>hear</b> me?");
     await guest.press(".guest-chat input", "Enter");
+    await host.waitForSelector('.call-control .call-count[data-count="1"]');
     await press(host, "Chat");
     await host.waitForSelector('.msg:has-text("Can you <b>hear</b> me?")');
     await say(host, "Loud and clear");
@@ -96,6 +97,7 @@ async function removeGuest({ a, anna, guest, other }) {
     const before = (await keysOf(a, anna)).at(-1);
     await a.click(`${rowOf("Gina")} button[aria-label^="More actions"]`);
     await a.click('.menu-item:has-text("Remove from the meeting")');
+    await button(a, "Remove", ".dlg footer");
     await says(guest, "A host has removed you");
     const key = await until("the host has a new key", async () => {
         const newest = (await keysOf(a, anna)).at(-1);
@@ -210,10 +212,11 @@ export const tests = {
         await sees(b, anna, "red white");
         await press(b, "Raise");
         await lookAtBothWidths(b, "meeting-listener");
-        await a.click('.call button[aria-label="People"]:has(.call-hands)');
+        await a.click('.call button[aria-label="People"]:has(.call-count)');
         assert.equal(await a.locator(".call-tile").count(), 1);
         await button(a, "Let speak", rowOf("Beat"));
         await says(b, "You can speak now");
+        await a.waitForSelector(".call header .call-count", { state: "detached" });
         await press(b, "Muted");
         await hearEachOther(a, b, "after his question");
     }),

@@ -280,13 +280,15 @@ impl Meetings {
         let meeting =
             self.save(id, move |before| change(before.cloned().ok_or_else(Refusal::internal)?)).await?;
         self.update_room(id, &meeting, host).await?;
-        let removed = before.invitees.iter().filter(|invitee| !meeting.invitees.contains(invitee));
-        for target in removed.filter_map(|invitee| UserId::parse(invitee).ok()) {
-            let is_in = matches!(
-                self.member(&meeting.room, &target).await?.0,
-                Some(Membership::Join | Membership::Invite)
-            );
-            if is_in && !self.is_host(&meeting.room, &target).await? {
+        let affected =
+            before.invitees.iter().filter(|invitee| meeting.cancelled || !meeting.invitees.contains(invitee));
+        for target in affected.filter_map(|invitee| UserId::parse(invitee).ok()) {
+            // After a cancellation, members keep the chat.
+            let has_to_go = match self.member(&meeting.room, &target).await?.0 {
+                Some(Membership::Join) => !meeting.cancelled,
+                other => other == Some(Membership::Invite),
+            };
+            if has_to_go && !self.is_host(&meeting.room, &target).await? {
                 let kick = MembershipChange::Kick {
                     sender: host.clone(),
                     target,

@@ -18,7 +18,7 @@ import { sleep } from "../keyring/internals.ts";
 import { CallToken, callTransport, type CallTransport } from "./callAccess.ts";
 import { callMembers, isCallEvent, toCallEvent } from "./callEvents.ts";
 import { CallKeys } from "./callKeys.ts";
-import { orderOf, type CallOrder } from "./callOrder.ts";
+import { orderOf, type CallOrder, type OrderState } from "./callOrder.ts";
 import { watchCameraLoad } from "./cameraLoad.ts";
 import { deviceChoice } from "./deviceChoice.ts";
 import { Gestures } from "./gestures.ts";
@@ -110,6 +110,7 @@ export class ActiveCall extends Store<ActiveCallState> {
     #connection: MediaConnection | null = null;
     #connected = false;
     #others = 0;
+    #order: OrderState;
 
     constructor(
         private readonly sdk: MatrixClient,
@@ -123,6 +124,7 @@ export class ActiveCall extends Store<ActiveCallState> {
         this.#room = sdk.getRoom(roomId)!;
         this.answers = callMembers(this.#room).some(({ userId }) => userId !== this.#room.myUserId);
         this.order = orderOf(sdk, this.#room);
+        this.#order = this.order.getSnapshot();
         this.#session = MatrixRTCSession.sessionForSlot(sdk, this.#room, SLOT);
         // Everybody in the room can read unencrypted messages, so the call is no secret either.
         this.#keys = this.#room.hasEncryptionStateEvent() ? new CallKeys() : null;
@@ -277,8 +279,13 @@ export class ActiveCall extends Store<ActiveCallState> {
 
     /** No change of the rules switches anybody's microphone or camera on. */
     #onOrder(): void {
-        const { role } = this.order.getSnapshot();
+        const [{ role, rules }, before] = [this.order.getSnapshot(), this.#order];
+        this.#order = this.order.getSnapshot();
+        // The server would let a host in again whose connection breaks just now.
+        if (rules.ended && !before.rules.ended) return this.#end("ended");
         if (role !== "speaker") void this.setMicrophone(false);
+        else if (before.role !== "speaker" && this.gestures.of(null).hand)
+            this.gestures.toggleHand().catch(() => undefined);
         if (role === "listener") void Promise.all([this.setCamera(false), this.setScreen(false)]);
         this.#exchange?.update();
         this.#otherSites.update();

@@ -44,7 +44,7 @@ export class Meetings {
             this.list.getSnapshot()?.meetings.some(({ next, room_id }) => {
                 const hasEnded = !!next && next.end > this.#loadedAt && next.end <= now;
                 const isInvited = this.sdk.getRoom(room_id)?.getMyMembership() === "invite";
-                return hasEnded || (isInvited && now - this.#loadedAt > 5 * CHECK_INTERVAL_MS);
+                return hasEnded || isInvited;
             }) ?? false
         );
     }

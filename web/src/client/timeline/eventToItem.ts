@@ -1,5 +1,5 @@
 /** Converts events of the SDK to timeline items. Every field is validated, because other users control it. */
-import { Direction, type MatrixClient, type MatrixEvent, type Room } from "matrix-js-sdk";
+import { Direction, type MatrixClient, type MatrixEvent, type Room, type RoomMember } from "matrix-js-sdk";
 import { CALL_NOTIFICATION } from "../../model/callDuration.ts";
 import { parseLinkPreviews, type LinkPreview } from "../../model/linkPreview.ts";
 import { cleanName, isGuest, localpart } from "../../model/names.ts";
@@ -29,8 +29,15 @@ const record = (value: unknown): Record<string, unknown> | null =>
 
 export function personOf(room: Room, userId: string): Person {
     const member = room.getMember(userId);
-    const name = isGuest(userId, room.myUserId) ? member?.rawDisplayName : member?.name;
+    const name = member && isGuest(userId, room.myUserId) ? guestName(room, member) : member?.name;
     return { id: userId, name: cleanName(name, localpart(userId)), avatar: member?.getMxcAvatarUrl() ?? null };
+}
+
+/** The id of a guest says nothing, so only its start tells two with the same name apart. */
+function guestName(room: Room, { userId, rawDisplayName: name }: RoomMember): string {
+    const isPresent = (id: string): boolean => !["leave", "ban"].includes(room.getMember(id)?.membership ?? "leave");
+    const hasNamesake = room.currentState.getUserIdsWithDisplayName(name).some((id) => id !== userId && isPresent(id));
+    return hasNamesake ? `${name} #${userId.slice("@_guest_".length).slice(0, 3)}` : name;
 }
 
 /** Returns null for events that have no line of their own. Unknown content becomes an item that says so. */

@@ -48,6 +48,7 @@ export function ActiveCallView({ call, room, chat, hostActions }: Props) {
     const screen = useRef<HTMLElement>(null);
     const words = useStatusText(state, call, room?.name ?? "");
     const news = useAnnouncements(state.participants);
+    const unread = room?.unread ?? 0;
     useCallKeys(call, !small);
     useEffect(() => {
         if (!small) screen.current?.focus();
@@ -60,6 +61,9 @@ export function ActiveCallView({ call, room, chat, hostActions }: Props) {
         <>
             <p className="sr" role="status">
                 {news}
+            </p>
+            <p className="sr" role="status">
+                {unread > 0 && !small && t("calls.chatUnread", { count: unread })}
             </p>
             {small ? (
                 floating ? (
@@ -106,7 +110,7 @@ export function ActiveCallView({ call, room, chat, hostActions }: Props) {
                         {words}
                     </p>
                     <DeviceProblems problems={problems} className="call-status problem" />
-                    <CallControls call={call} state={state} hasChatPanel={!!chat} />
+                    <CallControls call={call} state={state} hasChatPanel={!!chat} unread={unread} />
                 </section>
             )}
         </>

@@ -27,10 +27,12 @@ interface ControlProps {
     className?: string;
     pressed?: boolean;
     disabled?: boolean;
+    /** What is new behind the button. */
+    count?: number;
     onClick: () => void;
 }
 
-function Control({ icon: Icon, label, className = "", pressed, disabled, onClick }: ControlProps) {
+function Control({ icon: Icon, label, className = "", pressed, disabled, count, onClick }: ControlProps) {
     return (
         <button
             type="button"
@@ -41,6 +43,7 @@ function Control({ icon: Icon, label, className = "", pressed, disabled, onClick
         >
             <Icon className="i l" aria-hidden="true" />
             {label}
+            {!!count && <span className="call-count" aria-hidden="true" data-count={count} />}
         </button>
     );
 }
@@ -49,9 +52,10 @@ interface CallControlsProps {
     call: ActiveCall;
     state: ActiveCallState;
     hasChatPanel: boolean;
+    unread: number;
 }
 
-export function CallControls({ call, state, hasChatPanel }: CallControlsProps) {
+export function CallControls({ call, state, hasChatPanel, unread }: CallControlsProps) {
     const t = useTranslation();
     const { microphone, camera, screen, status } = state;
     const idle = status === "joining" || status === "ended";
@@ -68,8 +72,9 @@ export function CallControls({ call, state, hasChatPanel }: CallControlsProps) {
         disabled: idle,
         onClick: () => void call.gestures.toggleHand().catch(showError),
     };
-    // A narrow screen has room for six buttons.
-    const isHandInMenu = useMedia(PHONE) && canShare;
+    // A narrow screen has room for six buttons. Somebody who is muted needs the hand more than the microphone.
+    const isNarrow = useMedia(PHONE) && canShare;
+    const isHandInMenu = isNarrow && role !== "muted";
     const openChat = (): void => {
         if (hasChatPanel) return callPanel.set(callPanel.getSnapshot() === "chat" ? null : "chat");
         minimised.set(true);
@@ -80,7 +85,8 @@ export function CallControls({ call, state, hasChatPanel }: CallControlsProps) {
             {talk.enabled && role === "speaker" ? (
                 <TalkButton talk={call.talk} />
             ) : (
-                sends && (
+                sends &&
+                !(isNarrow && role === "muted") && (
                     <Control
                         icon={microphone ? Mic : MicOff}
                         label={t(microphone ? "calls.mute" : "calls.muted")}
@@ -112,7 +118,7 @@ export function CallControls({ call, state, hasChatPanel }: CallControlsProps) {
                     onClick={() => void call.setScreen(!screen)}
                 />
             )}
-            <Control icon={MessageSquare} label={t("calls.chat")} onClick={openChat} />
+            <Control icon={MessageSquare} label={t("calls.chat")} count={unread} onClick={openChat} />
             <CallMenu call={call} overflow={isHandInMenu ? [toMenuItem(hand)] : []} mayFloat={!hasChatPanel} />
             <Control icon={PhoneOff} label={t("calls.leave")} className="leave" onClick={() => void call.leave()} />
         </div>

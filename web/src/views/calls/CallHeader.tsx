@@ -51,7 +51,7 @@ export function CallHeader({ room, state, layout, onLayout, onFullScreen, hasPeo
                 >
                     <Users className="i" aria-hidden="true" />
                     {hands > 0 && (
-                        <span className="call-hands" aria-hidden="true" data-count={hands}>
+                        <span className="call-count" aria-hidden="true" data-count={hands}>
                             <Hand className="i s" />
                         </span>
                     )}

@@ -1,6 +1,6 @@
 /** The page "Calls": meetings, calls that are running, and those of the last days. */
 import { Phone, Settings2, Video } from "lucide-react";
-import { useMemo, useState } from "react";
+import { useEffect, useMemo, useState } from "react";
 import { callsAvailable } from "../../client/calls/availability.ts";
 import type { RoomCall } from "../../client/calls/calls.ts";
 import { serverNow } from "../../client/serverTime.ts";
@@ -44,7 +44,9 @@ export default function CallsPage({ test }: { test?: boolean }) {
     // The list of rooms changes with every event.
     const past = useMemo(() => calls.history().slice(0, SHOWN_MAX), [calls, rooms, incoming]);
     const now = rooms.filter((room) => running.has(room.id));
-    const meetings = useStore(useMeetings().list)?.meetings.filter(({ cancelled }) => !cancelled) ?? [];
+    const { list, reload } = useMeetings();
+    useEffect(reload, [reload]);
+    const meetings = useStore(list)?.meetings.filter(({ cancelled }) => !cancelled) ?? [];
     const [isCreating, setCreating] = useState(false);
     if (!useStore(callsAvailable))
         return <EmptyState title={t("shell.calls")}>{t("calls.lineUnavailable")}</EmptyState>;

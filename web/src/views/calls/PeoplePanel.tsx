@@ -87,11 +87,6 @@ function HostControls({ order, children }: { order: CallOrder; children: ReactNo
     const t = useTranslation();
     const { rules, locked, meetingId } = useStore(order);
     const [isEnding, setEnding] = useState(false);
-    const end = (
-        <Button variant="critical" onClick={() => run(order.end())}>
-            {t("meetings.end")}
-        </Button>
-    );
     return (
         <div className="stack">
             <Switch
@@ -114,16 +109,40 @@ function HostControls({ order, children }: { order: CallOrder; children: ReactNo
                 </Button>
             </div>
             {isEnding && (
-                <Dialog
+                <Question
                     title={t("meetings.endQuestion")}
-                    closeLabel={t("shell.close")}
+                    hint={t("meetings.endHint")}
+                    label={t("meetings.end")}
+                    action={() => order.end()}
                     onClose={() => setEnding(false)}
-                    footer={end}
-                >
-                    <p>{t("meetings.endHint")}</p>
-                </Dialog>
+                />
             )}
         </div>
+    );
+}
+
+interface QuestionProps {
+    title: string;
+    hint: string;
+    label: string;
+    action: () => Promise<unknown>;
+    onClose: () => void;
+}
+
+function Question({ title, hint, label, action, onClose }: QuestionProps) {
+    const t = useTranslation();
+    const footer = (
+        <>
+            <Button onClick={onClose}>{t("shell.cancel")}</Button>
+            <Button variant="critical" onClick={() => run(action().then(onClose))}>
+                {label}
+            </Button>
+        </>
+    );
+    return (
+        <Dialog title={title} closeLabel={t("shell.close")} onClose={onClose} footer={footer}>
+            <p>{hint}</p>
+        </Dialog>
     );
 }
 
@@ -143,6 +162,7 @@ function Row({ person, note, children }: { person: Person; note?: string; childr
 function PersonRow({ order, of }: { order: CallOrder; of: Listener & { muted?: boolean } }) {
     const t = useTranslation();
     const { isHost, meetingId } = useStore(order);
+    const [isRemoving, setRemoving] = useState(false);
     const { id, name } = of.person;
     const [isOtherHost, isHeard] = [order.isHost(id), order.roleOf(id) === "speaker"];
     const notes = [
@@ -150,20 +170,14 @@ function PersonRow({ order, of }: { order: CallOrder; of: Listener & { muted?: b
         isOtherHost && t("meetings.host"),
         order.roleOf(id) === "muted" && t("meetings.mutedByHost"),
     ];
-    const item = (label: string, action: () => Promise<unknown>, danger = false): MenuItem => ({
-        label,
-        danger,
-        onSelect: () => run(action()),
-    });
     const items: MenuItem[] = [];
     if (meetingId && order.outranks(id)) {
         if (!isGuest(id, order.ownUserId))
-            items.push(
-                item(t(isOtherHost ? "meetings.unmakeHost" : "meetings.makeHost"), () =>
-                    order.setHost(id, !isOtherHost),
-                ),
-            );
-        items.push(item(t("meetings.remove"), () => order.remove(id), true));
+            items.push({
+                label: t(isOtherHost ? "meetings.unmakeHost" : "meetings.makeHost"),
+                onSelect: () => run(order.setHost(id, !isOtherHost)),
+            });
+        items.push({ label: t("meetings.remove"), danger: true, onSelect: () => setRemoving(true) });
     }
     const more = (
         <IconButton label={t("meetings.moreFor", { name })}>
@@ -180,6 +194,15 @@ function PersonRow({ order, of }: { order: CallOrder; of: Listener & { muted?: b
                 </Button>
             )}
             {isHost && items.length > 0 && <Menu theme="dark" trigger={more} items={items} />}
+            {isRemoving && (
+                <Question
+                    title={t("meetings.removeQuestion", { name })}
+                    hint={t("meetings.removeHint")}
+                    label={t("meetings.remove")}
+                    action={() => order.remove(id)}
+                    onClose={() => setRemoving(false)}
+                />
+            )}
         </Row>
     );
 }

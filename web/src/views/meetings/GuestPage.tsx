@@ -1,6 +1,7 @@
 /** What somebody without an account sees of a meeting's link: the way in, the call, and its end. */
 import { Lock } from "lucide-react";
 import { useEffect, useRef, useState, type FormEvent, type ReactNode } from "react";
+import type { ActiveCall } from "../../client/calls/activeCall.ts";
 import { LocalMedia } from "../../client/calls/localMedia.ts";
 import { toFailure } from "../../client/failures.ts";
 import { describeLink, type Schemas } from "../../client/meetings/api.ts";
@@ -16,6 +17,7 @@ import type { TranslationKey } from "../../i18n/i18n.ts";
 import { meetingCode } from "../../model/meetings.ts";
 import { WritableStore } from "../../model/store.ts";
 import { ActiveCallView } from "../calls/ActiveCallView.tsx";
+import { callPanel } from "../calls/callView.ts";
 import { DeviceSettings } from "../calls/DeviceSettings.tsx";
 import { errorMessage } from "../errorMessage.ts";
 import { useContinuity } from "../shell/connection.ts";
@@ -45,23 +47,17 @@ const ENDS: Partial<Record<Over["why"], TranslationKey>> = {
 export default function GuestPage({ onSignIn }: { onSignIn: () => void }) {
     const [code] = useState(() => meetingCode(location.hash) ?? "");
     const t = useTranslation();
-    const [name, setName] = useState("");
+    // It outlasts a reload, and ends with the tab.
+    const [name, setName] = useState<string>(history.state?.guestName ?? "");
     const [visit, setVisit] = useState<GuestVisit | null>(null);
     const state = useStore(visit ?? NO_VISIT);
     const { info, problem } = useLink(code, state?.stage === "over");
-    if (info && visit && state?.stage === "call") {
-        const room = { id: state.call.roomId, name: info.title, avatar: null, kind: "room", encrypted: true } as const;
-        return (
-            <main>
-                <ActiveCallView call={state.call} room={room} chat={<GuestChat visit={visit} />} />
-                <Toasts />
-            </main>
-        );
-    }
+    if (info && visit && state?.stage === "call")
+        return <GuestCall visit={visit} call={state.call} title={info.title} />;
     const isOver = state?.stage === "over";
     return (
         <Frame info={info}>
-            {isOver && (
+            {isOver && !(problem && state.why === "denied") && (
                 <p className="notice" role="alert">
                     {t(ENDS[state.why] ?? "meetings.visitOver")} {state.failure && t(errorMessage(state.failure))}
                 </p>
@@ -79,6 +75,20 @@ export default function GuestPage({ onSignIn }: { onSignIn: () => void }) {
                 </Button>
             )}
         </Frame>
+    );
+}
+
+function GuestCall({ visit, call, title }: { visit: GuestVisit; call: ActiveCall; title: string }) {
+    const messages = useStore(visit.messages);
+    const [lastRead, setLastRead] = useState<string>();
+    if (useStore(callPanel) === "chat" && lastRead !== messages.at(-1)?.id) setLastRead(messages.at(-1)?.id);
+    const unread = messages.length - 1 - messages.findIndex(({ id }) => id === lastRead);
+    const room = { id: call.roomId, name: title, avatar: null, kind: "room", encrypted: true, unread } as const;
+    return (
+        <main>
+            <ActiveCallView call={call} room={room} chat={<GuestChat visit={visit} />} />
+            <Toasts />
+        </main>
     );
 }
 
@@ -163,6 +173,7 @@ function Entrance({ code, info, name, setName, visit, setVisit }: EntranceProps)
         setLacksName(!hasName);
         if (!hasName || !nodes || visit) return;
         const started = new GuestVisit(nodes, media);
+        history.replaceState({ ...history.state, guestName: name }, "");
         isHandedOver.current = true;
         setVisit(started);
         void started.start(code, name);
@@ -172,7 +183,7 @@ function Entrance({ code, info, name, setName, visit, setVisit }: EntranceProps)
             {visit ? (
                 <div className="notice guest-ask" role="status">
                     <b className="grow">{t("meetings.waiting")}</b>
-                    <Button onClick={visit.leave}>{t("calls.leave")}</Button>
+                    <Button onClick={visit.leave}>{t("shell.cancel")}</Button>
                 </div>
             ) : (
                 <form className="guest-ask" onSubmit={submit}>

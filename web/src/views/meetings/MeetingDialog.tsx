@@ -1,11 +1,12 @@
 /** A meeting with its link, and what hosts can change. Without an id, it begins with the form for a new one. */
 import { useEffect, useState } from "react";
 import type { MeetingDetails } from "../../client/meetings/api.ts";
+import { serverNow } from "../../client/serverTime.ts";
 import { Button } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
 import { Field } from "../../design/Field.tsx";
 import { useStore } from "../../design/useStore.ts";
-import { shortDate } from "../../model/time.ts";
+import { longDate } from "../../model/time.ts";
 import { saveFile } from "../admin/import/saveFile.ts";
 import { ErrorLine, ErrorText } from "../ErrorLine.tsx";
 import { showError } from "../showError.ts";
@@ -29,8 +30,8 @@ export function MeetingDialog({ id, onClose }: { id: string | null; onClose: () 
     const [details, setDetails] = useState<MeetingDetails | null>(null);
     const [step, setStep] = useState<"show" | "edit" | keyof typeof QUESTIONS>(id ? "show" : "edit");
     useEffect(() => {
-        if (id) api.get(id).then(setDetails, showError);
-    }, [api, id]);
+        if (id) api.get(id).then(setDetails, showError).then(reload);
+    }, [api, id, reload]);
     useEffect(() => {
         if (!details?.unsent.some(({ failure }) => !failure)) return;
         const refresh = (): Promise<void> => api.get(details.meeting.id).then(setDetails, () => undefined);
@@ -89,7 +90,7 @@ function Overview({ details: { meeting, is_host, door, unsent, invitees }, onSte
                     label={t("meetings.link")}
                     readOnly
                     value={link}
-                    hint={t("meetings.linkHint", { date: shortDate(meeting.expires_at, language) })}
+                    hint={t("meetings.linkHint", { date: longDate(meeting.expires_at, serverNow(), language) })}
                     onFocus={(event) => event.target.select()}
                 />
                 {door !== "open" && <p className="notice urgent">{t(CLOSED_DOORS[door])}</p>}
@@ -144,9 +145,17 @@ function Question({
     const action = useAsyncAction();
     const { title, hint } = QUESTIONS[of];
     const footer = (
-        <Button variant="critical" busy={action.busy} disabled={action.busy} onClick={() => void action.run(onConfirm)}>
-            {t(title)}
-        </Button>
+        <>
+            <Button onClick={onClose}>{t("meetings.keep")}</Button>
+            <Button
+                variant="critical"
+                busy={action.busy}
+                disabled={action.busy}
+                onClick={() => void action.run(onConfirm)}
+            >
+                {t(title)}
+            </Button>
+        </>
     );
     return (
         <Dialog title={t(title)} closeLabel={t("shell.close")} onClose={onClose} footer={footer}>

@@ -8,9 +8,9 @@ import { Switch } from "../../design/Switch.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { parseAddresses } from "../../model/meetings.ts";
 import { localpart } from "../../model/names.ts";
-import { toLocalInput } from "../../model/time.ts";
+import { fromLocalInput, toLocalInput } from "../../model/time.ts";
 import { useClient } from "../ClientContext.ts";
-import { ErrorLine, ErrorText } from "../ErrorLine.tsx";
+import { ErrorText } from "../ErrorLine.tsx";
 import { FormButtons } from "../FormButtons.tsx";
 import { PeoplePicker } from "../people/PeoplePicker.tsx";
 import { useAsyncAction } from "../useAsyncAction.ts";
@@ -28,7 +28,14 @@ export const RECURRENCES = {
 
 const HALF_HOUR_MS = 1_800_000;
 
+const scrollIntoView = (element: HTMLElement | null): void => element?.scrollIntoView({ block: "nearest" });
 const isUserId = (invitee: string): boolean => invitee.startsWith("@");
+
+/** In the time zone of this device. The server checks it in that of the meeting. */
+function isPast({ start, zone, minutes, recurrence, until }: Schedule): boolean {
+    const last = recurrence === "once" ? start : until && `${until}${start.slice(10)}`;
+    return !!last && zone === nextHalfHour().zone && fromLocalInput(last) + minutes * 60_000 <= Date.now();
+}
 
 function nextHalfHour(): Schedule {
     const start = toLocalInput(Math.ceil(Date.now() / HALF_HOUR_MS) * HALF_HOUR_MS);
@@ -72,6 +79,7 @@ export function MeetingForm({ before, onSaved, onClose }: Props) {
     const submit = (event: FormEvent): void => {
         event.preventDefault();
         const { addresses, invalid } = parseAddresses(addressText);
+        if (schedule && isPast(schedule)) return setProblem(t("meetings.past"));
         if (words.trim() !== "") return setProblem(t("meetings.choosePerson", { words }));
         setProblem(invalid && t("meetings.badAddress", { address: invalid }));
         if (invalid) return;
@@ -91,6 +99,7 @@ export function MeetingForm({ before, onSaved, onClose }: Props) {
             }),
         );
     };
+    const error = problem ?? (action.error && t(action.error));
     const footer = (
         <FormButtons
             form={form}
@@ -106,7 +115,7 @@ export function MeetingForm({ before, onSaved, onClose }: Props) {
             onClose={onClose}
             footer={footer}
         >
-            <form id={form} className="stack meeting-form" onSubmit={submit}>
+            <form id={form} className="stack meeting-form" onSubmit={submit} onInput={() => setProblem(null)}>
                 <Field
                     label={t("meetings.title")}
                     hint={t("meetings.titleHint")}
@@ -145,7 +154,11 @@ export function MeetingForm({ before, onSaved, onClose }: Props) {
                         onChange={setTownHall}
                     />
                 )}
-                {problem ? <ErrorText text={problem} /> : <ErrorLine error={action.error} />}
+                {error && (
+                    <div key={error} ref={scrollIntoView}>
+                        <ErrorText text={error} />
+                    </div>
+                )}
             </form>
         </Dialog>
     );

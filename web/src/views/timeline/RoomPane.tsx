@@ -185,7 +185,7 @@ function Head({ room, panel, details }: { room: RoomSummary } & OpenPanels) {
     return (
         <header>
             <Back />
-            <MxcAvatar id={room.person ?? room.id} name={room.name} mxc={room.avatar} kind={room.kind} />
+            {!phone && <MxcAvatar id={room.person ?? room.id} name={room.name} mxc={room.avatar} kind={room.kind} />}
             <div className="grow">
                 <h2 className="ell">
                     <Name of={room.name} />
