@@ -31,6 +31,7 @@ mod federation;
 mod find_rooms;
 mod find_users;
 mod follow_directories;
+mod follow_the_manual;
 mod give_evidence;
 mod handle_incidents;
 mod handle_personal_data;

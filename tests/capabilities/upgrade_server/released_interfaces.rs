@@ -39,7 +39,7 @@ fn printed(words: &str) -> String {
 }
 
 /// Returns a command's subcommands and flags, at any depth.
-fn commands_below(command: &str) -> Names {
+pub(crate) fn commands_below(command: &str) -> Names {
     let (mut names, mut section) = (Names::new(), "");
     for line in printed(&format!("{command} -h")).lines() {
         let flag = line.split_whitespace().take(2).find(|word| word.starts_with("--"));
@@ -64,7 +64,7 @@ fn commands_below(command: &str) -> Names {
 }
 
 /// Aliases count too, which the help does not show.
-fn has_command(words: &str) -> bool {
+pub(crate) fn has_command(words: &str) -> bool {
     let (parent, last) = words.rsplit_once(' ').unwrap_or(("", words));
     let help = printed(&format!("{words} --help"));
     if last.starts_with("--") {

@@ -35,21 +35,21 @@ pub(super) fn check(file: &Path, text: &str, files: &[PathBuf]) -> Vec<Finding> 
     findings
 }
 
-/// The index of all documents.
-pub(super) const INDEX: &str = "docs/index.md";
+/// The indexes of the documents in their folders.
+pub(super) const INDEXES: [&str; 2] = ["docs/index.md", "docs/decisions/index.md"];
 
-/// Checks that `index` links to all documents.
-pub(super) fn check_index(index: &str, files: &[PathBuf]) -> Vec<Finding> {
+/// Checks that an index links to all documents in its folder.
+pub(super) fn check_index(path: &Path, index: &str, files: &[PathBuf]) -> Vec<Finding> {
     let targets: Vec<PathBuf> =
-        index.lines().flat_map(link_targets).map(|target| resolve(Path::new(INDEX), target)).collect();
+        index.lines().flat_map(link_targets).map(|target| resolve(path, target)).collect();
     let pages = files.iter().filter(|file| {
-        file.starts_with("docs")
+        file.parent() == path.parent()
             && file.extension().is_some_and(|ending| ending == "md")
-            && *file != Path::new(INDEX)
+            && *file != path
     });
     pages
         .filter(|page| !targets.contains(page))
-        .map(|page| Finding::in_file(page, format!("{INDEX} does not link to this page")))
+        .map(|page| Finding::in_file(page, format!("{} does not link to this page", path.display())))
         .collect()
 }
 
@@ -136,8 +136,8 @@ mod tests {
     fn the_index_must_link_to_all_documents() {
         let files =
             ["docs/index.md", "docs/a.md", "docs/decisions/0001-b.md", "README.md"].map(PathBuf::from);
-        assert_eq!(check_index("[a](a.md), [b](decisions/0001-b.md)", &files), []);
-        assert_eq!(check_index("[a](a.md)", &files).len(), 1);
+        assert_eq!(check_index(Path::new(INDEXES[0]), "[a](a.md)", &files), []);
+        assert_eq!(check_index(Path::new(INDEXES[1]), "[a](../a.md)", &files).len(), 1);
     }
 
     #[test]
