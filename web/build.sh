@@ -24,7 +24,7 @@ if [ "${1:-}" = --packages ]; then
   exit
 fi
 
-sources=(index.html setup.html package.json package-lock.json vite.config.ts tsconfig.json src public scripts build)
+sources=(index.html setup.html manual.html ../docs/*.md package.json package-lock.json vite.config.ts tsconfig.json src public scripts build)
 key=$(find "${sources[@]}" -type f ! -name '*.gen.ts' -print0 | LC_ALL=C sort -z | xargs -0 sha256sum | hash_of)
 if [ -f dist/index.html ] && [ "$(cat dist/.key 2>/dev/null)" = "$key" ]; then
   exit 0

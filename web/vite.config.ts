@@ -4,6 +4,7 @@ import { defineConfig, mergeConfig, type UserConfig } from "vite";
 import { firstLoadChunks } from "./build/firstLoadChunks.ts";
 import { leftOut } from "./build/leftOut.ts";
 import { liteRtLoader } from "./build/liteRtLoader.ts";
+import { manual } from "./build/manual.ts";
 import { serviceWorker } from "./build/serviceWorker.ts";
 
 /** The server for `npm run dev` and `npm run preview`. */
@@ -35,7 +36,7 @@ const policy = [
 const treeshake = { moduleSideEffects: [{ test: /node_modules\/matrix-js-sdk\//, sideEffects: false }] };
 
 const common = (): UserConfig & { test: unknown } => ({
-    plugins: [leftOut(), liteRtLoader(), react()],
+    plugins: [leftOut(), liteRtLoader(), manual(), react()],
     server: { proxy },
     preview: { proxy, headers: { "Content-Security-Policy": policy, "X-Content-Type-Options": "nosniff" } },
     worker: { format: "es", plugins: () => [liteRtLoader()], rolldownOptions: { treeshake } },
@@ -50,10 +51,13 @@ const common = (): UserConfig & { test: unknown } => ({
         cssCodeSplit: true,
         chunkSizeWarningLimit: 2000,
         // The page has loaded almost everything that the checker imports, and the list would add to the first load.
-        modulePreload: { resolveDependencies: (file, imports) => (file.includes("/checker-") ? [] : imports) },
+        modulePreload: {
+            polyfill: false,
+            resolveDependencies: (file, imports) => (file.includes("/checker-") ? [] : imports),
+        },
         rolldownOptions: {
-            // The client, and the page of the first start.
-            input: ["index.html", "setup.html"],
+            // The client, the page of the first start, and the manual.
+            input: ["index.html", "setup.html", "manual.html"],
             treeshake,
         },
     },

@@ -64,6 +64,7 @@ const WITH_SERVICE_WORKER = [
     "files.mjs a file that is sent offline",
     "first-start.mjs",
     "large.mjs",
+    "manual.mjs",
     "move-in.mjs",
     "next-person.mjs",
     "notifications.mjs",

@@ -15,9 +15,9 @@ fn main() -> io::Result<()> {
     println!("cargo::rerun-if-changed={}", dist.display());
     // Cargo marks its own checkouts of Git repositories with this file.
     let is_for_users =
-        web.join("../.cargo-ok").exists() || env::var("PROFILE").is_ok_and(|name| name == "release");
+        web.join("../.cargo-ok").exists() || env::var_os("PROFILE").is_some_and(|name| name == "release");
     if is_for_users && !dist.join("index.html").is_file() {
-        dist = build_client(&web, &out.join("web"))?;
+        dist = build_client(&web, &out)?;
     }
     let mut files = Vec::new();
     if dist.join("index.html").is_file() {
@@ -41,9 +41,11 @@ fn main() -> io::Result<()> {
     fs::write(out.join("files.rs"), list)
 }
 
-/// Builds the web client in a copy of its sources, because a build script must not change them. Returns its `dist`.
-fn build_client(sources: &Path, copy: &Path) -> io::Result<PathBuf> {
-    copy_sources(sources, copy)?;
+/// Builds the web client and the manual in a copy of their sources, which a build script must not change. Returns `dist`.
+fn build_client(web: &Path, out: &Path) -> io::Result<PathBuf> {
+    let copy = out.join("web");
+    copy_sources(web, &copy)?;
+    copy_sources(&web.join("../docs"), &out.join("docs"))?;
     let status = Command::new("bash").arg(copy.join("build.sh")).stdout(io::stderr()).status()?;
     if !status.success() {
         return Err(io::Error::other("cannot build the web client, which needs Node.js 20 or later and npm"));

@@ -26,6 +26,7 @@ export function planFor(request: { method: string; mode: string; url: string }, 
     const url = new URL(request.url);
     if (request.method === "POST" && url.origin === origin && url.pathname === SHARE_PATH) return "share";
     if (request.method !== "GET" || url.origin !== origin || SERVER.test(url.pathname)) return "network";
+    if (url.pathname === "/manual.html") return "file";
     if (request.mode === "navigate") return OTHER_PAGES.includes(url.pathname) ? "network" : "page";
     if (url.pathname.startsWith("/assets/") || shell.files.includes(url.pathname)) return "file";
     return "network";

@@ -76,7 +76,9 @@ export default function Admin({ section, item }: { section?: string; item?: stri
     const panel = item !== undefined && PANELS.includes(shown);
     return (
         <div className={panel ? "adm with-panel" : "adm"}>
-            {(!phone || !section) && <AdminNav entries={entries} current={phone ? undefined : entry} />}
+            {(!phone || !section) && (
+                <AdminNav entries={entries} current={phone ? undefined : entry} section={section} />
+            )}
             {(!phone || (section && !panel)) && entry && entry.tabs.length > 1 && (
                 <AdminTabs key={entry.label} entry={entry} section={shown} />
             )}

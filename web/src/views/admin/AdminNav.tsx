@@ -1,8 +1,16 @@
+import { BookOpen } from "lucide-react";
 import { Link } from "../Link.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { routeOf, type Entry } from "./entries.ts";
+import { MANUAL_PAGES } from "./manualPages.ts";
 
-export function AdminNav({ entries, current }: { entries: readonly Entry[]; current?: Entry }) {
+interface Props {
+    entries: readonly Entry[];
+    current?: Entry;
+    section?: string;
+}
+
+export function AdminNav({ entries, current, section }: Props) {
     const t = useTranslation();
     return (
         <nav className="side adm-nav" aria-label={t("admin.title")} tabIndex={-1} data-region="list">
@@ -20,6 +28,14 @@ export function AdminNav({ entries, current }: { entries: readonly Entry[]; curr
                         {t(entry.label)}
                     </Link>
                 ))}
+                <a
+                    href={`/manual.html#${section ? (MANUAL_PAGES[section] ?? "administration") : "index"}`}
+                    target="_blank"
+                    rel="noopener"
+                >
+                    <BookOpen className="i" aria-hidden="true" />
+                    {t("admin.manual")}
+                </a>
             </div>
         </nav>
     );

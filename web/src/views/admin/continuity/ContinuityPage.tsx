@@ -137,7 +137,6 @@ function Instructions() {
                     </li>
                 ))}
             </ol>
-            <p className="sm muted">{t("adminContinuity.manual")}</p>
         </section>
     );
 }

@@ -83,7 +83,6 @@ function Instructions({ isEnabled }: { isEnabled: boolean }) {
                         </li>
                     ))}
                 </ol>
-                <p className="sm muted">{t("adminSites.manual")}</p>
             </section>
         </>
     );
