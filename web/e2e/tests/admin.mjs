@@ -67,6 +67,7 @@ export const tests = {
             "System",
             "Compliance",
             "Settings",
+            "Manual",
         ]);
         assert.deepEqual(await tabsOf(a), ["People", "Invitations", "Groups", "Unreachable people"]);
         await a.waitForSelector('.tbl tr:has-text("Anna Meier") .tag:has-text("Administrator")');

@@ -25,7 +25,7 @@ async function scene(world) {
     await signIn(o, otto);
     await o.click('.rail a:has-text("Admin")');
     await o.waitForSelector(".op-figure:nth-child(12)");
-    assert.deepEqual(await o.locator(".adm-nav a").allTextContents(), ["Backups", "System"]);
+    assert.deepEqual(await o.locator(".adm-nav a").allTextContents(), ["Backups", "System", "Manual"]);
     assert.deepEqual(await tabsOf(o), ["Operation", "Storage"]);
     await lookAtBothWidths(o, "operator");
     await section(o, "Nodes");

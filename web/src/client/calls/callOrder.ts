@@ -22,6 +22,7 @@ const HOST_LEVEL = 50;
 export interface OrderState {
     rules: CallRules;
     role: CallRole;
+    /** Only meetings have hosts. In other rooms, a mute would outlast the call, and nobody might be there to end it. */
     isHost: boolean;
     /** Null in other rooms than those of meetings. */
     meetingId: string | null;
@@ -139,7 +140,7 @@ export class CallOrder extends Store<OrderState> {
         this.set({
             rules,
             role: roleOf(rules, room.myUserId, isHost),
-            isHost,
+            isHost: isHost && meetingId !== null,
             meetingId,
             locked: meetingId !== null && content("m.room.join_rules").join_rule !== "knock",
             waiting: knocks.map(({ userId }) => personOf(room, userId)),

@@ -49,6 +49,7 @@ interface OwnKey extends Key {
     /** Those who may have it, and the ids of those to whom the server has accepted it. */
     holders: Map<string, Member>;
     delivered: Set<string>;
+    isUsed: boolean;
 }
 
 export class KeyExchange {
@@ -72,7 +73,7 @@ export class KeyExchange {
         private readonly sends: () => boolean,
         private readonly onKey: (key: Key, identity: string) => void,
     ) {
-        this.#own = newKey(0);
+        this.#own = { ...newKey(0), isUsed: true };
         onKey(this.#own, this.#identity());
         sdk.on(ClientEvent.ReceivedToDeviceMessage, this.#receive);
     }
@@ -163,11 +164,15 @@ export class KeyExchange {
         const dueMs = this.#rotationDueIn(members);
         if (dueMs === 0) this.#own = newKey((this.#own.index + 1) % INDEXES);
         const lacking = members.filter(({ id }) => !this.#own.delivered.has(id));
+        let isAccepted = true;
         for (let at = 0; at < lacking.length; at += DEVICES_PER_REQUEST)
-            await this.#send(lacking.slice(at, at + DEVICES_PER_REQUEST)).catch(() => undefined);
+            await this.#send(lacking.slice(at, at + DEVICES_PER_REQUEST)).catch(() => {
+                isAccepted = false;
+            });
         this.#hasSent();
-        if (dueMs === 0) {
-            const key = this.#own;
+        // While the server takes no messages, the call goes on with the old key.
+        if (isAccepted && !this.#own.isUsed) {
+            const key = Object.assign(this.#own, { isUsed: true });
             void sleep(USE_DELAY_MS).then(() => this.onKey(key, this.#identity()));
         }
         const isComplete = members.every(({ id }) => this.#own.delivered.has(id));
@@ -237,7 +242,7 @@ const isSameDevice = (one: Device, other: Device): boolean =>
 
 function newKey(index: number): OwnKey {
     const bytes = crypto.getRandomValues(new Uint8Array(KEY_BYTES));
-    return { bytes, index, madeAt: performance.now(), holders: new Map(), delivered: new Set() };
+    return { bytes, index, madeAt: performance.now(), holders: new Map(), delivered: new Set(), isUsed: false };
 }
 
 function parseKey({ keys, member }: Record<string, unknown>): (Key & Pick<Device, "deviceId">) | null {

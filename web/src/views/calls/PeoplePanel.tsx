@@ -167,7 +167,7 @@ function PersonRow({ order, of }: { order: CallOrder; of: Listener & { muted?: b
     const [isOtherHost, isHeard] = [order.isHost(id), order.roleOf(id) === "speaker"];
     const notes = [
         of.own && t("calls.you"),
-        isOtherHost && t("meetings.host"),
+        meetingId && isOtherHost && t("meetings.host"),
         order.roleOf(id) === "muted" && t("meetings.mutedByHost"),
     ];
     const items: MenuItem[] = [];
