@@ -27,15 +27,20 @@ export function program() {
     return found;
 }
 
+/** The system assigns none of these ports by itself, so none is taken between the check and its use. */
+const PORTS = { first: 12_000, count: 6_000 };
+let portsTried = Math.floor(Math.random() * PORTS.count);
+
 async function freePort() {
-    return new Promise((resolve, reject) => {
-        const server = createServer();
-        server.on("error", reject);
-        server.listen(0, "127.0.0.1", () => {
-            const { port } = server.address();
-            server.close(() => resolve(port));
+    for (let attempt = 0; attempt < PORTS.count; attempt++) {
+        const port = PORTS.first + (portsTried++ % PORTS.count);
+        const isFree = await new Promise((resolve) => {
+            const server = createServer().on("error", () => resolve(false));
+            server.listen(port, "127.0.0.1", () => server.close(() => resolve(true)));
         });
-    });
+        if (isFree) return port;
+    }
+    throw new Error("no port is free");
 }
 
 function run(command, args, input) {
@@ -111,7 +116,7 @@ export class Server {
         server.printed = "";
         const listeners = ["--listen", `https://0.0.0.0:${await freePort()}`, "--listen", server.api];
         server.child = spawn(program(), ["--data-dir", join(server.folder, "data"), "serve", ...listeners], {
-            stdio: ["ignore", "pipe", "ignore"],
+            stdio: ["ignore", "pipe", "pipe"],
             // Tests never contact Let's Encrypt.
             env: {
                 ALPHORN_TLS__ACME__DIRECTORY_URL: "https://127.0.0.1:1",
@@ -120,7 +125,11 @@ export class Server {
             },
         });
         server.child.stdout.on("data", (data) => (server.printed += data));
-        await until("the page of the first start", () => server.printed.includes("press Ctrl-C"));
+        let log = "";
+        server.child.stderr.on("data", (data) => (log += data));
+        await until("the page of the first start", () => server.printed.includes("press Ctrl-C")).catch((error) => {
+            throw new Error(`${error.message}\n${log}`);
+        });
         // The address for other machines.
         server.url = /https:\/\/\S+/.exec(server.printed)?.[0];
         return server;
