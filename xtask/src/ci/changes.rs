@@ -9,8 +9,11 @@ use crate::checkout::Checkout;
 
 /// The capabilities that use the packages of a folder. A change anywhere else in `crates` can affect all of them.
 const CAPABILITIES: &[(&str, &str)] = &[
-    ("crates/alerts/", "alert_people be_on_call handle_incidents federation::alerts ring_phones"),
-    ("crates/calls/", "take_part_in_calls call_through_firewalls"),
+    (
+        "crates/alerts/",
+        "alert_people be_on_call handle_incidents federation::alerts ring_phones hold_meetings",
+    ),
+    ("crates/calls/", "take_part_in_calls call_through_firewalls hold_meetings"),
     (
         "crates/compliance/",
         "approve_requests archive_rooms give_evidence handle_personal_data keep_records open_cases",
