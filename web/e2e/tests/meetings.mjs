@@ -125,6 +125,15 @@ export const tests = {
         await guest.waitForSelector(".guest .lobby");
         await accessible(guest, "the page of a link");
         await lookAtBothWidths(guest, "meeting-guest-entrance");
+        await guest.route(
+            "**/links/guests",
+            (route) => route.fulfill({ status: 400, json: { errcode: "M_INVALID_PARAM", error: "no" } }),
+            { times: 1 },
+        );
+        await guest.fill('.guest input[autocomplete="name"]', "Gina");
+        await button(guest, "Ask to join");
+        await says(guest, "couldn’t be connected");
+        await button(guest, "Join again");
         await askToJoin(guest, `${link}.`, "Gina");
         await lookAtBothWidths(a, "meeting-knock");
         const gina = await admit(a, "Gina");

@@ -3,6 +3,7 @@ import { ClientEvent, type MatrixClient, type Room } from "matrix-js-sdk";
 import { Failure, isRefusal } from "../failures.ts";
 import { sleep } from "../keyring/internals.ts";
 import { apiPath, request } from "../request.ts";
+import { InvalidMeeting } from "./api.ts";
 
 const RETRY_MS = 1_000;
 
@@ -12,7 +13,7 @@ export async function persistently<T>(send: () => Promise<T>, signal: AbortSigna
         try {
             return await send();
         } catch (error) {
-            if (isRefusal(error) || signal.aborted) throw error;
+            if (error instanceof InvalidMeeting || isRefusal(error) || signal.aborted) throw error;
             await sleep(RETRY_MS);
         }
     }

@@ -161,6 +161,7 @@ function Entrance({ code, info, name, setName, visit, setVisit }: EntranceProps)
     const nodes = useContinuity()?.nodeSelector;
     const [media] = useState(() => new LocalMedia());
     const [camera, setCamera] = useState(!info.town_hall);
+    const isAnnounced = useStore(visit ?? NO_VISIT)?.stage === "waiting";
     const [lacksName, setLacksName] = useState(false);
     useEffect(() => void (info.town_hall || media.openMicrophone()), [media, info.town_hall]);
     useEffect(() => void media.setCamera(camera), [media, camera]);
@@ -182,7 +183,7 @@ function Entrance({ code, info, name, setName, visit, setVisit }: EntranceProps)
         <>
             {visit ? (
                 <div className="notice guest-ask" role="status">
-                    <b className="grow">{t("meetings.waiting")}</b>
+                    <b className="grow">{t(isAnnounced ? "meetings.waiting" : "meetings.asking")}</b>
                     <Button onClick={visit.leave}>{t("shell.cancel")}</Button>
                 </div>
             ) : (
