@@ -3,8 +3,8 @@
 use alphorn_model::Entropy;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use chacha20poly1305::XChaCha20Poly1305;
 use chacha20poly1305::aead::{Aead as _, KeyInit as _, Payload};
-use chacha20poly1305::{XChaCha20Poly1305, XNonce};
 use hkdf::Hkdf;
 use sha2::Sha256;
 use zeroize::Zeroizing;
@@ -31,7 +31,7 @@ fn cipher(secret: &str, purpose: &str) -> Result<XChaCha20Poly1305, SealError> {
     let mut key = Zeroizing::new([0_u8; 32]);
     let derived = Hkdf::<Sha256>::new(None, secret.as_bytes()).expand(purpose.as_bytes(), key.as_mut());
     derived.map_err(|_| SealError::Cipher)?;
-    Ok(XChaCha20Poly1305::new(key.as_ref().into()))
+    Ok(XChaCha20Poly1305::new((&*key).into()))
 }
 
 /// Seals a text with a secret. It can only be unsealed for the same purpose and subject.
@@ -45,7 +45,7 @@ pub fn seal(
     let mut nonce = [0; NONCE_BYTES];
     entropy.fill(&mut nonce);
     let payload = Payload { msg: text.as_bytes(), aad: about.as_bytes() };
-    let sealed = cipher(secret, purpose)?.encrypt(XNonce::from_slice(&nonce), payload);
+    let sealed = cipher(secret, purpose)?.encrypt(&nonce.into(), payload);
     let sealed = sealed.map_err(|_| SealError::Cipher)?;
     Ok(format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode([nonce.as_slice(), &sealed].concat())))
 }
@@ -59,9 +59,9 @@ pub fn unseal(
 ) -> Result<Zeroizing<String>, SealError> {
     let bytes = sealed.strip_prefix(PREFIX).and_then(|text| URL_SAFE_NO_PAD.decode(text).ok());
     let bytes = bytes.filter(|bytes| bytes.len() > NONCE_BYTES).ok_or(SealError::Damaged)?;
-    let (nonce, sealed) = bytes.split_at(NONCE_BYTES);
+    let (nonce, sealed) = bytes.split_first_chunk::<NONCE_BYTES>().ok_or(SealError::Damaged)?;
     let payload = Payload { msg: sealed, aad: about.as_bytes() };
-    let text = cipher(secret, purpose)?.decrypt(XNonce::from_slice(nonce), payload);
+    let text = cipher(secret, purpose)?.decrypt(nonce.into(), payload);
     let text = text.map_err(|_| SealError::OtherSecret)?;
     String::from_utf8(text).map(Zeroizing::new).map_err(|_| SealError::Damaged)
 }

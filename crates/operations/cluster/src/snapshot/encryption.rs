@@ -1,8 +1,8 @@
 //! Encryption of messages about snapshots, with a key that only nodes with the cluster's secret can derive.
 
 use alphorn_model::{Entropy as _, SystemEntropy};
+use chacha20poly1305::XChaCha20Poly1305;
 use chacha20poly1305::aead::{Aead as _, KeyInit as _, Payload};
-use chacha20poly1305::{XChaCha20Poly1305, XNonce};
 use hkdf::Hkdf;
 use sha2::Sha256;
 use zeroize::Zeroizing;
@@ -43,22 +43,23 @@ impl MessageCipher {
         let mut key = Zeroizing::new([0_u8; 32]);
         let derived = Hkdf::<Sha256>::new(None, secret.as_bytes()).expand(PURPOSE, key.as_mut());
         derived.map_err(|_| SnapshotError::Key)?;
-        Ok(Self(XChaCha20Poly1305::new(key.as_ref().into())))
+        Ok(Self(XChaCha20Poly1305::new((&*key).into())))
     }
 
     pub(super) fn encrypt(&self, context: &Context, message: &[u8]) -> Result<Vec<u8>, SnapshotError> {
         let mut nonce = [0; NONCE_BYTES];
         SystemEntropy.fill(&mut nonce);
         let payload = Payload { msg: message, aad: context.0.as_bytes() };
-        let encrypted = self.0.encrypt(XNonce::from_slice(&nonce), payload);
+        let encrypted = self.0.encrypt(&nonce.into(), payload);
         let encrypted = encrypted.map_err(|_| SnapshotError::Encryption)?;
         Ok([nonce.as_slice(), &encrypted].concat())
     }
 
     pub(super) fn decrypt(&self, context: &Context, message: &[u8]) -> Result<Vec<u8>, SnapshotError> {
-        let (nonce, encrypted) = message.split_at_checked(NONCE_BYTES).ok_or(SnapshotError::Decryption)?;
+        let (nonce, encrypted) =
+            message.split_first_chunk::<NONCE_BYTES>().ok_or(SnapshotError::Decryption)?;
         let payload = Payload { msg: encrypted, aad: context.0.as_bytes() };
-        self.0.decrypt(XNonce::from_slice(nonce), payload).map_err(|_| SnapshotError::Decryption)
+        self.0.decrypt(nonce.into(), payload).map_err(|_| SnapshotError::Decryption)
     }
 }
 
