@@ -124,6 +124,8 @@ pub(crate) struct Connection {
     /// The line from the client, and to it.
     pub(crate) uplink: Congestion,
     pub(crate) downlink: Congestion,
+    /// The last receiver report. Without a pacer, it is all that a client says about the voices that it receives.
+    last_report: Sample,
     loudest: LoudestVoice,
     /// The client has sent an offer.
     pub(crate) is_negotiated: bool,
@@ -183,6 +185,7 @@ impl Connection {
             packets_sent: 0,
             uplink: Congestion::default(),
             downlink: Congestion::default(),
+            last_report: Sample::default(),
             loudest: LoudestVoice::default(),
             is_negotiated: false,
             is_waiting: false,
@@ -283,10 +286,16 @@ impl Connection {
             Event::PeerStats(stats) => {
                 self.uplink.add_sample(Sample { loss: stats.ingress_loss_fraction, round_trip: None });
                 let sample = Sample { loss: stats.egress_loss_fraction, round_trip: stats.rtt };
-                self.downlink.add_sample(sample);
-                if !self.is_paced {
-                    self.bandwidth.add_sample(sample, stats.peer_bytes_tx, self.desired);
+                if self.is_paced {
+                    return self.downlink.add_sample(sample);
                 }
+                // Only pictures are confirmed one by one. Without them, str0m repeats an old round trip.
+                let recent = sample.loss.is_some().then_some(sample);
+                self.downlink.add_sample(recent.unwrap_or(self.last_report));
+                self.bandwidth.add_sample(recent.unwrap_or_default(), stats.peer_bytes_tx, self.desired);
+            }
+            Event::MediaEgressStats(stats) if stats.loss.is_some() => {
+                self.last_report = Sample { loss: stats.loss, round_trip: stats.rtt };
             }
             Event::Connected => self.is_established = true,
             Event::ChannelClose(id) => self.channels.retain(|_, open| open != id),
@@ -343,7 +352,7 @@ impl Connection {
         if !sdp::is_short(&sdp) || self.budget.has_too_many_streams() {
             return Err(ConnectionError::Limit);
         }
-        Ok(sdp)
+        Ok(if self.is_paced { sdp } else { sdp::remove_voice_feedback(&sdp) })
     }
 
     /// Answers the client's offer.

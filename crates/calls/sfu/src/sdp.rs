@@ -51,6 +51,19 @@ pub(crate) fn remove_candidates(sdp: &str) -> String {
         .collect()
 }
 
+/// Removes transport-wide feedback from the sections through which a client only receives a voice. The client would report
+/// on every few packets, and reading a report costs more than sending a packet.
+pub(crate) fn remove_voice_feedback(sdp: &str) -> String {
+    let without_feedback = |mut lines: Vec<_>| {
+        let is_voice = lines.first().is_some_and(|line: &&str| line.starts_with("m=audio"));
+        if is_voice && direction(&lines) == Direction::ReceiveOnly {
+            lines.retain(|line| !(line.starts_with("a=extmap:") && line.contains("transport-wide-cc")));
+        }
+        lines
+    };
+    split(sdp).flat_map(without_feedback).flat_map(|line| [line, "\r\n"]).collect()
+}
+
 /// Returns the ids of the streams that a description names (RFC 5576).
 pub(crate) fn streams(sdp: &str) -> impl Iterator<Item = u32> {
     sdp.lines().filter_map(|line| line.strip_prefix("a=ssrc:")?.split(' ').next()?.parse().ok())
@@ -246,6 +259,17 @@ mod tests {
             a=ssrc-group:FID 2 3\r\nm=video 9 X 96\r\na=mid:2\r\na=recvonly\r\n";
         assert_eq!(describe(answer, &contents), expected);
         assert_eq!(describe(OFFER, &HashMap::new()), OFFER);
+    }
+
+    #[test]
+    fn only_received_voices_lose_their_feedback() {
+        let extension =
+            "a=extmap:3 http://www.ietf.org/id/draft-holmer-rmcat-transport-wide-cc-extensions-01\r\n";
+        let others = format!(
+            "v=0\r\nm=audio 9 X 111\r\na=sendonly\r\n{extension}m=video 9 X 96\r\na=recvonly\r\n{extension}"
+        );
+        let voice = "m=audio 9 X 111\r\na=recvonly\r\na=extmap:4 urn:ietf:params:rtp-hdrext:sdes:mid\r\n";
+        assert_eq!(remove_voice_feedback(&format!("{others}{voice}{extension}")), others + voice);
     }
 
     #[test]

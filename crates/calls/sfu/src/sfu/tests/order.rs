@@ -85,3 +85,21 @@ fn an_audience_hears_everything_and_costs_others_no_messages() {
     assert_eq!(world.nodes[0].join(world.now, join("late", true)), Err(JoinError::CallFull));
     assert!(world.nodes[0].join(world.now, join("presenter", false)).is_ok());
 }
+
+#[test]
+fn a_listener_on_a_bad_line_gets_one_voice_and_no_picture_until_it_recovers() {
+    let mut world = World::new(1, 0);
+    for (name, sends) in [("anna", Sends::Voice), ("ben", Sends::Voice), ("carla", Sends::Camera)] {
+        world.join(name, true, sends);
+    }
+    let listener = world.join("dario", true, Sends::Listener);
+    world.run(SECOND * 3);
+    assert_eq!(heard(&mut world, listener, ["anna", "ben", "carla"]), [true; 3]);
+    world.clients[listener].downlink_loss = 400;
+    world.run(SECOND * 15);
+    let [anna, ben, carla] = heard(&mut world, listener, ["anna", "ben", "carla"]);
+    assert!(anna != ben && !carla, "{anna} {ben} {carla}");
+    world.clients[listener].downlink_loss = 0;
+    world.run(SECOND * 60);
+    assert_eq!(heard(&mut world, listener, ["anna", "ben", "carla"]), [true; 3]);
+}
