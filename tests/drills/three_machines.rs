@@ -1,5 +1,6 @@
 //! The three commands of docs/cluster.md, on three machines that only share a network. The machine that leads the log
-//! loses power while people write, and a machine with an empty disk takes its place.
+//! loses power while people write, and a machine with an empty disk takes its place. A standby site joins with a token,
+//! and takes over.
 
 use std::process::Output;
 use std::time::{Duration, Instant};
@@ -182,4 +183,86 @@ async fn three_commands_make_a_cluster_that_survives_the_loss_of_a_machine() {
     copied(&copy, &folder);
     let refused = refusal(&machines.run(helper, &["cluster", "log-server"]));
     assert!(refused.contains("older than it was") && refused.contains("cluster replace"), "{refused}");
+}
+
+/// Waits until the node of a machine serves reads.
+async fn wait_readable(machines: &Machines, machine: usize) {
+    let end = Instant::now() + COPY_TIMEOUT;
+    while !machines.client(machine).get(None, "/readable").await.is_ok_and(|response| response.status == 200)
+    {
+        assert!(Instant::now() < end, "machine {machine} serves no reads");
+        tokio::time::sleep(Duration::from_millis(200)).await;
+    }
+}
+
+async fn start_standby(machines: &mut Machines, machine: usize) {
+    machines.start(machine, &["cluster", "log-server"]);
+    machines.start(machine, &["serve"]);
+    wait_readable(machines, machine).await;
+}
+
+#[tokio::test]
+async fn a_standby_site_joins_with_a_token_and_takes_over() {
+    let Some(mut machines) = Machines::create(4) else {
+        println!("skipped: network namespaces need root and the program ip");
+        return;
+    };
+    let addresses: Vec<_> = (0..4).map(|machine| machines.address(machine).ip().to_string()).collect();
+    machines.run_json(0, &["setup", "--server-name", "ward.example"]);
+    machines.run_json(0, &["cluster", "create"]);
+    start(&mut machines, 0).await;
+    let anna = server::register(&machines.client(0), "anna").await.unwrap();
+    let room = anna.create_room(json!({})).await;
+    anna.send_text(&room, "one site").await;
+    let mut said = vec!["one site".to_owned()];
+
+    // One command on each side makes the site, and it grows like any other.
+    let token = machines.run_json(0, &["cluster", "token", "--standby", "Seeburg"]);
+    let joined = machines.run_json(1, &["cluster", "join", &addresses[0], "--token", text(&token["token"])]);
+    assert_eq!((&joined["site"], &joined["node"]), (&json!("seeburg"), &json!(101)));
+    start_standby(&mut machines, 1).await;
+    expect_messages(&anna.with_client(machines.client(1)), &room, &said).await;
+    let refused = refusal(&machines.run(0, &["cluster", "token", "--standby", "seeburg"]));
+    assert!(refused.contains("there is a site seeburg already"), "{refused}");
+    let refused = refusal(&machines.run(1, &["cluster", "token", "--standby", "third"]));
+    assert!(refused.contains("not the active one"), "{refused}");
+    for machine in [2, 3] {
+        let token = machines.run_json(1, &["cluster", "token"]);
+        machines.run_json(machine, &["cluster", "join", &addresses[1], "--token", text(&token["token"])]);
+        start_standby(&mut machines, machine).await;
+    }
+    wait_until_complete(&machines, 3).await;
+    anna.send_text(&room, "two sites").await;
+    said.push("two sites".to_owned());
+    expect_messages(&anna.with_client(machines.client(3)), &room, &said).await;
+
+    // The first site accepts a message while it is cut off, and then loses power.
+    (1..4).for_each(|machine| machines.network().block(0, machine));
+    anna.send_text(&room, "not replicated").await;
+    machines.kill(0);
+    machines.run_json(2, &["cluster", "promote", "--other-site-is-gone"]);
+    send(&anna, &machines, &[1, 2, 3], &room, "promoted").await;
+    said.push("promoted".to_owned());
+    machines.network().unblock();
+
+    // It returns as the standby site, without the message that only it had.
+    machines.start(0, &["cluster", "log-server"]);
+    let end = Instant::now() + COPY_TIMEOUT;
+    while !machines.run(1, &["cluster", "lost"]).status.success() {
+        assert!(Instant::now() < end, "the sites did not connect again");
+    }
+    assert!(machines.run_json(1, &["cluster", "lost"])["described"].to_string().contains("m.room.message"));
+    machines.run_json(0, &["cluster", "standby", "--of", "seeburg", "--discard-ended-log"]);
+    machines.start(0, &["serve"]);
+    wait_readable(&machines, 0).await;
+    expect_messages(&anna, &room, &said).await;
+
+    // A planned switch back loses nothing, and the second site follows again.
+    assert_eq!(machines.run_json(0, &["cluster", "promote"])["planned"], true);
+    send(&anna, &machines, &[0], &room, "back").await;
+    said.push("back".to_owned());
+    machines.run_json(2, &["cluster", "standby", "--of", "first", "--discard-ended-log"]);
+    machines.kill(3);
+    start_standby(&mut machines, 3).await;
+    expect_messages(&anna.with_client(machines.client(3)), &room, &said).await;
 }

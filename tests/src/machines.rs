@@ -64,6 +64,12 @@ impl Machines {
         self.network.address(machine, PORT)
     }
 
+    /// The network between the machines.
+    #[must_use]
+    pub const fn network(&self) -> &Network {
+        &self.network
+    }
+
     /// A client of a machine's node.
     #[must_use]
     pub fn client(&self, machine: usize) -> Client {

@@ -116,7 +116,7 @@ impl StoreBootstrap<'_> {
     /// If the node cannot start without an administrator.
     pub async fn run(self) -> Result<(), BootstrapError> {
         // If the store cannot be read, opening it reports why.
-        let Some(applied) = self.check()? else { return Ok(()) };
+        let Some(mut applied) = self.check()? else { return Ok(()) };
         let described = tokio::time::timeout(LOG_STATE_TIMEOUT, async {
             let cluster = Cluster::connect(self.settings.clone()).await?;
             let log = cluster.describe().await?;
@@ -124,10 +124,21 @@ impl StoreBootstrap<'_> {
         });
         // Opening the log reports what is wrong with it.
         let Ok(Ok((cluster, Some(log)))) = described.await else { return Ok(()) };
+        if applied > 0 && log.standby.is_some() && self.has_diverged(&log, applied) {
+            self.quarantine("it has records that were not replicated before another site was promoted")?;
+            applied = 0;
+        }
         match SnapshotNeed::of(&log, applied, self.snapshot_from_records) {
             SnapshotNeed::None => Ok(()),
             need => self.replace(&cluster, &log, applied, need).await,
         }
+    }
+
+    /// Whether a later epoch of the log has used the numbers of the store's last records again.
+    fn has_diverged(&self, log: &Description, applied: Seq) -> bool {
+        let Ok(epochs) = maintenance::epochs_at(self.database) else { return false };
+        let own = epochs.iter().map(|epoch| epoch.number).max().unwrap_or(1);
+        log.epochs.iter().any(|(epoch, first)| *epoch > own && *first <= applied)
     }
 
     /// The last record in the store, after a store that must not be used was quarantined; `None` if it is unreadable.

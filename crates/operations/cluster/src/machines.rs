@@ -90,8 +90,14 @@ impl Machines {
     /// The first machine of a new cluster.
     #[must_use]
     pub fn first(address: IpAddr, log_server: String) -> Self {
-        let first = Machine { node: 1, address, log_server, stage: Stage::Member, replaces: None };
-        Self { list: vec![first], last_node: 1 }
+        Self::starting_at(1, address, log_server)
+    }
+
+    /// The first machine of a site whose nodes are numbered from `node` on.
+    #[must_use]
+    pub fn starting_at(node: u32, address: IpAddr, log_server: String) -> Self {
+        let first = Machine { node, address, log_server, stage: Stage::Member, replaces: None };
+        Self { list: vec![first], last_node: node }
     }
 
     /// The highest number that a machine ever had.

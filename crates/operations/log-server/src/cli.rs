@@ -1,6 +1,8 @@
 //! `alphorn cluster`: creates, joins and manages a cluster.
 
 pub mod arguments;
+mod founding;
+mod join;
 mod machines;
 mod sites;
 mod status;
@@ -58,10 +60,10 @@ pub fn cluster(
                 machines::create(config, environment, output, *address).await
             }
             ClusterCommand::Join { machine: Some(machine), token: Some(token), address } => {
-                machines::join(config, environment, output, (*machine, token), *address).await
+                Box::pin(join::join(config, environment, output, (*machine, token), *address)).await
             }
             ClusterCommand::Join { .. } => join(config, output).await,
-            ClusterCommand::Token => machines::token(config, output),
+            ClusterCommand::Token { standby } => machines::token(config, output, standby.as_deref()).await,
             ClusterCommand::Replace { machine } => machines::replace(config, output, *machine).await,
             ClusterCommand::LogServer => machines::run_log_server(config, environment).await,
             ClusterCommand::Init { replicas } => init(config, output, usize::from(*replicas)).await,
@@ -69,8 +71,8 @@ pub fn cluster(
             ClusterCommand::Standby { of, domain, replicas, discard_ended_log } => {
                 let options = sites::StandbyOptions {
                     of,
-                    domain,
-                    replicas: usize::from(*replicas),
+                    domain: domain.as_deref(),
+                    replicas: replicas.map(usize::from),
                     discard_ended: *discard_ended_log,
                 };
                 sites::standby(config, output, &options).await

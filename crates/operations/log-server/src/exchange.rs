@@ -5,6 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use alphorn_cluster::Machines;
 use alphorn_config::{Config, SETUP_FILE};
 use alphorn_host::data_dir::{ACME_FILE, read_text};
 use alphorn_host::metrics::Metrics;
@@ -27,6 +28,7 @@ use tokio_rustls::TlsAcceptor;
 use crate::MACHINE_PORT;
 use crate::client::ErrorBody;
 use crate::files::LocalCluster;
+use crate::site::{self, Site};
 use crate::state::{State, bearer};
 use crate::token::{Permission, permission, redeem};
 
@@ -87,6 +89,11 @@ pub(crate) struct HelloResponse {
     pub(crate) is_removed: bool,
     pub(crate) version: String,
     pub(crate) now_ms: TimestampMs,
+    /// The site of this machine, and the addresses of its machines. Standby sites ask for them.
+    #[serde(default)]
+    pub(crate) site: String,
+    #[serde(default)]
+    pub(crate) addresses: Vec<IpAddr>,
 }
 
 /// Accepts requests of other machines until the service stops.
@@ -140,8 +147,9 @@ async fn hello(
     match highest {
         Ok(highest_mark) => {
             let version = alphorn_model::release::version().to_owned();
-            Json(HelloResponse { highest_mark, is_removed, version, now_ms: SystemClock.now_ms() })
-                .into_response()
+            let (site, addresses) = (cluster.site_name().to_owned(), cluster.machine_addresses());
+            let now_ms = SystemClock.now_ms();
+            Json(HelloResponse { highest_mark, is_removed, version, now_ms, site, addresses }).into_response()
         }
         Err(error) => refuse(StatusCode::INTERNAL_SERVER_ERROR, format!("{error:#}")),
     }
@@ -174,29 +182,58 @@ async fn admit(state: &State, permission: &Permission, request: JoinRequest) -> 
     let server_name = read_text(&data_dir.join("server_name"))?.context("this server has no name")?;
     let server_name = server_name.trim().to_owned();
     check(&request, &server_name)?;
+    let mut files = BTreeMap::new();
+    for name in SHARED_FILES {
+        files.extend(read_text(&data_dir.join(name))?.map(|content| (name.to_owned(), content)));
+    }
+    let cluster = match &permission.standby {
+        Some(name) => admit_site(state, name, request).await?,
+        None => admit_machine(state, permission.replaces, request).await?,
+    };
+    Ok(Welcome { server_name, cluster, files })
+}
+
+/// Adds a machine to this site, and returns the cluster as that machine sees it.
+async fn admit_machine(
+    state: &State,
+    replaces: Option<u32>,
+    request: JoinRequest,
+) -> anyhow::Result<LocalCluster> {
     let manager = state.manager().await?;
-    manager.wait_for_replicas(permission.replaces).await;
+    manager.wait_for_replicas(replaces).await;
     let (mut machines, revision) = manager.machines().await?.context("the cluster has no log yet")?;
-    let behind = manager.servers_behind(&machines, permission.replaces).await?;
+    let behind = manager.servers_behind(&machines, replaces).await?;
     anyhow::ensure!(
         behind.is_empty(),
         "no machine can join while the log is incomplete on {}: wait until `alphorn cluster status` shows that all are up \
          to date",
         behind.join(", ")
     );
-    let node = machines.add(request.address, request.log_server, permission.replaces)?;
+    let node = machines.add(request.address, request.log_server, replaces)?;
     // From here on, the token is used, even if the response is lost.
-    anyhow::ensure!(redeem(data_dir, &request.secret), "the token was used in the meantime");
+    anyhow::ensure!(redeem(&state.config.data_dir, &request.secret), "the token was used in the meantime");
     let stored = manager.replace(&machines, revision).await?;
     anyhow::ensure!(stored, "another machine joined at the same time: try again with a new token");
     tracing::info!(node, address = %request.address, "a machine joined the cluster");
-    let mut files = BTreeMap::new();
-    for name in SHARED_FILES {
-        files.extend(read_text(&data_dir.join(name))?.map(|content| (name.to_owned(), content)));
-    }
     state.update(machines.clone())?;
-    let credentials = state.cluster().credentials;
-    Ok(Welcome { server_name, cluster: LocalCluster { node, credentials, machines }, files })
+    Ok(LocalCluster { node, machines, ..state.cluster() })
+}
+
+/// Lets a machine start a standby site, and returns the cluster as that machine sees it.
+async fn admit_site(state: &State, name: &str, request: JoinRequest) -> anyhow::Result<LocalCluster> {
+    let (manager, own) = (state.manager().await?, state.cluster());
+    site::check_new(&manager, own.site.as_ref(), name).await?;
+    let site = Site {
+        name: name.to_owned(),
+        number: site::assign_number(&manager, own.site.as_ref(), name).await?,
+        parent: own.site_name().to_owned(),
+        parent_addresses: own.machine_addresses(),
+    };
+    let node = site.first_node()?;
+    anyhow::ensure!(redeem(&state.config.data_dir, &request.secret), "the token was used in the meantime");
+    tracing::info!(site = name, address = %request.address, "a standby site joined");
+    let machines = Machines::starting_at(node, request.address, request.log_server);
+    Ok(LocalCluster { node, credentials: own.credentials, machines, site: Some(site) })
 }
 
 fn check(request: &JoinRequest, server_name: &str) -> anyhow::Result<()> {

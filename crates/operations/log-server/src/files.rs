@@ -13,6 +13,7 @@ use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
 use toml::{Table, Value};
 
+use crate::site::Site;
 use crate::{CLIENT_PORT, certificate};
 
 /// The folder in the data directory.
@@ -63,6 +64,9 @@ pub struct LocalCluster {
     pub(crate) credentials: Credentials,
     /// The machines of the cluster.
     pub machines: Machines,
+    /// `None` at the first site.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) site: Option<Site>,
 }
 
 /// The path of a file in the folder.
@@ -126,6 +130,16 @@ impl LocalCluster {
         self.machines.get(self.node)
     }
 
+    /// The value of `cluster.site`.
+    pub(crate) fn site_name(&self) -> &str {
+        self.site.as_ref().map_or("", |site| &site.name)
+    }
+
+    /// The addresses of this site's machines.
+    pub(crate) fn machine_addresses(&self) -> Vec<IpAddr> {
+        self.machines.list.iter().map(|machine| machine.address).collect()
+    }
+
     /// All other machines.
     pub(crate) fn others(&self) -> impl Iterator<Item = &Machine> {
         self.machines.list.iter().filter(|machine| machine.node != self.node)
@@ -165,6 +179,9 @@ impl LocalCluster {
         ]
         .into_iter()
         .collect();
+        if let Some(site) = &self.site {
+            settings.insert("site".to_owned(), site.name.clone().into());
+        }
         if let Some(url) = node_url(config, own.address) {
             settings.insert("node_url".to_owned(), url.into());
         }
@@ -206,7 +223,8 @@ mod tests {
         machines.add([10, 0, 0, 2].into(), "b".to_owned(), None).unwrap();
         machines.add([10, 0, 0, 3].into(), "c".to_owned(), None).unwrap();
         machines.set_stage(3, Stage::Member);
-        let cluster = LocalCluster { node: 3, credentials: Credentials::new().unwrap(), machines };
+        let cluster =
+            LocalCluster { node: 3, credentials: Credentials::new().unwrap(), machines, site: None };
         cluster.write(&config).unwrap();
         let read = LocalCluster::read(folder.path()).unwrap().unwrap();
         let node = read.configure(&config).unwrap().cluster;

@@ -2,7 +2,7 @@
 //! cluster log-server` runs it, as a service of its own: the log continues while the node restarts.
 //!
 //! The machines of a cluster reach each other at three ports. The third one serves machines that join, and lets log
-//! servers find out whether their disk is older than it should be.
+//! servers find out whether their disk is older than it should be. Standby sites connect at a fourth one.
 
 mod attempts;
 mod certificate;
@@ -16,6 +16,7 @@ mod marks;
 mod nats_config;
 pub mod node_connection;
 mod process;
+mod site;
 mod state;
 mod supervisor;
 mod tls_files;
@@ -27,6 +28,12 @@ pub(crate) const CLIENT_PORT: u16 = 4222;
 pub(crate) const ROUTE_PORT: u16 = 6222;
 /// Machines join and compare their state at this port.
 pub(crate) const MACHINE_PORT: u16 = 8449;
+/// The log servers of standby sites connect at this port.
+pub(crate) const SITE_PORT: u16 = 7422;
 /// All of them, with their purpose.
-pub(crate) const PORTS: [(u16, &str); 3] =
-    [(CLIENT_PORT, "log"), (ROUTE_PORT, "log servers"), (MACHINE_PORT, "machines of the cluster")];
+pub(crate) const PORTS: [(u16, &str); 4] = [
+    (CLIENT_PORT, "log"),
+    (ROUTE_PORT, "log servers"),
+    (SITE_PORT, "standby sites"),
+    (MACHINE_PORT, "machines of the cluster"),
+];

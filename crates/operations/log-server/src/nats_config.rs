@@ -1,7 +1,7 @@
 //! The configuration of this machine's log server. NATS accepts JSON, which needs no special quoting.
 
 use std::collections::BTreeSet;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
@@ -12,7 +12,8 @@ use anyhow::Context as _;
 use serde_json::{Value, json};
 
 use crate::files::{Credentials, LocalCluster, NODE_USER, OPERATOR_USER, path};
-use crate::{CLIENT_PORT, ROUTE_PORT, marks, tls_files};
+use crate::site::{Site, domain};
+use crate::{CLIENT_PORT, ROUTE_PORT, SITE_PORT, marks, tls_files};
 
 const ROUTE_USER: &str = "routes";
 /// Without authentication, so only for this machine.
@@ -44,6 +45,7 @@ pub(super) fn write_companion(data_dir: &Path, cluster: &LocalCluster) -> anyhow
     if let Some(settings) = config.as_object_mut() {
         settings.remove("jetstream");
         settings.remove("http");
+        settings.remove("leafnodes");
         settings.insert("server_name".to_owned(), format!("companion-{}", cluster.node).into());
         settings.insert("listen".to_owned(), ANY_PORT.into());
     }
@@ -64,12 +66,19 @@ fn configuration(data_dir: &Path, cluster: &LocalCluster) -> anyhow::Result<Valu
         "key_file": tls_files::key(data_dir),
         "ca_file": path(data_dir, "authority.pem"),
     });
+    let site = cluster.site_name();
+    // Both ends of a leaf connection need different names.
+    let name = if site.is_empty() { "alphorn".to_owned() } else { format!("alphorn-{site}") };
+    let parent = cluster.site.as_ref().and_then(|site| remote(site, route_password, &tls));
+    let mut mutual_tls = tls.clone();
+    mutual_tls["verify"] = true.into();
     Ok(json!({
         "server_name": own.log_server,
         "listen": SocketAddr::new(own.address, CLIENT_PORT).to_string(),
         "http": MONITORING,
         "max_payload": RECORD_BYTES_MAX,
         "jetstream": {
+            "domain": domain(site),
             "store_dir": store,
             // A write is acknowledged after it was flushed.
             "sync_interval": "always",
@@ -83,13 +92,33 @@ fn configuration(data_dir: &Path, cluster: &LocalCluster) -> anyhow::Result<Valu
         "system_account": "SYS",
         "tls": tls,
         "cluster": {
-            "name": "alphorn",
+            "name": name,
             "listen": SocketAddr::new(own.address, ROUTE_PORT).to_string(),
             "authorization": { "user": ROUTE_USER, "password": route_password },
             "routes": routes(cluster, route_password),
             "tls": tls,
         },
+        "leafnodes": {
+            "listen": SocketAddr::new(own.address, SITE_PORT).to_string(),
+            "authorization": { "user": site_user(site), "password": route_password, "account": "ALPHORN" },
+            "tls": mutual_tls,
+            "remotes": Vec::from_iter(parent),
+        },
     }))
+}
+
+/// The user as which standby sites connect to a site. It differs for each site, because the addresses of a lost site can
+/// be given to a new one. Connecting to that would close a loop.
+fn site_user(site: &str) -> String {
+    format!("to-{}", domain(site))
+}
+
+/// The connection to the site that admitted this one; `None` if its addresses belong to other sites now.
+fn remote(site: &Site, password: &str, tls: &Value) -> Option<Value> {
+    let user = site_user(&site.parent);
+    let url = |address: &IpAddr| format!("tls://{user}:{password}@{}", SocketAddr::new(*address, SITE_PORT));
+    let urls: Vec<_> = site.parent_addresses.iter().map(url).collect();
+    (!urls.is_empty()).then(|| json!({ "urls": urls, "account": "ALPHORN", "tls": tls }))
 }
 
 /// The log servers that have joined, and this one. A new server derives from their number how many it needs for a
@@ -122,7 +151,8 @@ mod tests {
         machines.add([10, 0, 0, 2].into(), "b".to_owned(), None).unwrap();
         machines.add([10, 0, 0, 3].into(), "c".to_owned(), None).unwrap();
         machines.set_stage(2, Stage::Joining);
-        let cluster = LocalCluster { node: 2, credentials: Credentials::new().unwrap(), machines };
+        let cluster =
+            LocalCluster { node: 2, credentials: Credentials::new().unwrap(), machines, site: None };
         let config = configuration(folder.path(), &cluster).unwrap();
         let routes = config["cluster"]["routes"].as_array().unwrap();
         assert_eq!(routes.len(), 2, "{routes:?}");

@@ -13,8 +13,8 @@ use tokio::process::Child;
 use crate::files::path;
 use crate::nats_config;
 
-/// Where Alphorn's packages put the NATS server.
-const PACKAGED: &str = "/usr/lib/alphorn/nats-server";
+/// Where Alphorn's packages put the NATS server, seen from the folder above that of the program.
+const PACKAGED: &str = "lib/alphorn/nats-server";
 const PID_FILE: &str = "nats.pid";
 const STOP_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -22,18 +22,24 @@ const STOP_TIMEOUT: Duration = Duration::from_secs(30);
 pub(crate) fn program(environment: &Environment) -> anyhow::Result<PathBuf> {
     let program = match environment.get(NATS_SERVER) {
         Some(named) => named.into(),
-        None if Path::new(PACKAGED).exists() => PACKAGED.into(),
-        None => PathBuf::from("nats-server"),
+        None => packaged().unwrap_or_else(|| PathBuf::from("nats-server")),
     };
     let output = Command::new(&program).arg("--version").stderr(Stdio::null()).output();
     let works = output.is_ok_and(|output| output.status.success());
     anyhow::ensure!(
         works,
-        "there is no NATS server at {}: Alphorn's Debian package contains one; otherwise, install nats-server 2.14.4 or later, \
+        "there is no NATS server at {}: Alphorn's packages contain one; otherwise, install nats-server 2.14.4 or later, \
          and set {NATS_SERVER} to its path",
         program.display()
     );
     Ok(program)
+}
+
+fn packaged() -> Option<PathBuf> {
+    let own = std::env::current_exe().ok();
+    let prefixes =
+        own.as_deref().and_then(|own| own.parent()?.parent()).into_iter().chain([Path::new("/usr")]);
+    prefixes.map(|prefix| prefix.join(PACKAGED)).find(|program| program.exists())
 }
 
 /// Starts the NATS server. Its log goes to standard error, or nowhere.

@@ -65,16 +65,27 @@ impl State {
 
     /// Stores and announces a new list of machines. Returns false if it is the present one.
     pub(super) fn update(&self, machines: Machines) -> anyhow::Result<bool> {
-        let mut cluster = self.cluster();
-        if cluster.machines == machines {
-            return Ok(false);
-        }
-        cluster.machines = machines;
-        if cluster.own().is_some() {
-            cluster.write(&self.config)?;
-        }
-        self.cluster.send_replace(cluster);
-        Ok(true)
+        self.change(|cluster| cluster.machines = machines)
+    }
+
+    /// Stores and announces a change of the cluster. Returns false if it changes nothing.
+    pub(super) fn change(&self, change: impl FnOnce(&mut LocalCluster)) -> anyhow::Result<bool> {
+        let mut stored = Ok(());
+        let is_changed = self.cluster.send_if_modified(|current| {
+            let mut next = current.clone();
+            change(&mut next);
+            if (&next.machines, &next.site) == (&current.machines, &current.site) {
+                return false;
+            }
+            if next.own().is_some() {
+                stored = next.write(&self.config);
+            }
+            if stored.is_ok() {
+                *current = next;
+            }
+            stored.is_ok()
+        });
+        stored.map(|()| is_changed)
     }
 }
 

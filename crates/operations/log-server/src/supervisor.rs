@@ -1,5 +1,6 @@
 //! Runs this machine's log server, and keeps it in step with the other machines.
 
+use std::net::IpAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,6 +24,7 @@ const FOLLOW_INTERVAL: Duration = Duration::from_secs(2);
 const STABLE_CHECKS: u32 = 15;
 const MARK_INTERVAL: Duration = Duration::from_secs(10);
 const CERTIFICATE_INTERVAL: Duration = Duration::from_secs(60);
+const PARENT_INTERVAL: Duration = Duration::from_secs(60);
 const RESTART_DELAY: Duration = Duration::from_secs(1);
 /// A log server that is alone cannot do anything before it reaches another one.
 const CONFIRM_INTERVAL: Duration = Duration::from_secs(2);
@@ -48,6 +50,7 @@ pub(crate) async fn run(
     tokio::select! {
         outcome = keep_running(&state, program, quiet, stopping) => outcome,
         () = follow(&state) => Ok(()),
+        () = follow_parent(&state) => Ok(()),
         () = renew_certificates(&state, &certificates) => Ok(()),
     }
 }
@@ -181,17 +184,56 @@ pub(crate) async fn say_hello(
     cluster: &LocalCluster,
     mark: u64,
 ) -> Vec<(u32, Result<HelloResponse, RequestError>)> {
+    let (nodes, addresses): (Vec<_>, Vec<_>) =
+        cluster.others().map(|other| (other.node, other.address)).unzip();
+    nodes.into_iter().zip(say_hello_to(cluster, &addresses, mark).await).collect()
+}
+
+/// Sends the count of this log server to these addresses, and returns the responses in their order.
+async fn say_hello_to(
+    cluster: &LocalCluster,
+    addresses: &[IpAddr],
+    mark: u64,
+) -> Vec<Result<HelloResponse, RequestError>> {
     let Some(own) = cluster.own() else { return Vec::new() };
     let credentials = &cluster.credentials;
     let (Ok(bearer), Ok(authority)) = (bearer(credentials), fingerprint(&credentials.authority_pem)) else {
         return Vec::new();
     };
     let hello = Hello { node: own.node, log_server: own.log_server.clone(), mark };
-    let requests = cluster.others().map(|other| {
-        let (bearer, hello) = (&bearer, &hello);
-        async move { (other.node, post(other.address, authority, Some(bearer), HELLO, hello).await) }
-    });
+    let requests = addresses.iter().map(|address| post(*address, authority, Some(&bearer), HELLO, &hello));
     futures_util::future::join_all(requests).await
+}
+
+/// Follows the machines of the site that admitted this one, so that the link survives their replacement. Never ends.
+async fn follow_parent(state: &State) {
+    loop {
+        tokio::time::sleep(PARENT_INTERVAL).await;
+        if let Err(error) = follow_parent_once(state).await {
+            tracing::error!(error = format!("{error:#}"), "cannot store the machines of the other site");
+        }
+    }
+}
+
+async fn follow_parent_once(state: &State) -> anyhow::Result<()> {
+    let cluster = state.cluster();
+    let Some(mut site) = cluster.site.clone() else { return Ok(()) };
+    let responses = say_hello_to(&cluster, &site.parent_addresses, 0).await;
+    let of_parent =
+        |response: &&HelloResponse| response.site == site.parent && !response.addresses.is_empty();
+    site.parent_addresses = match responses.iter().flatten().find(of_parent) {
+        Some(response) => response.addresses.clone(),
+        None => {
+            let asked = site.parent_addresses.iter().zip(&responses);
+            let is_foreign = |response: &HelloResponse| response.site != site.parent;
+            asked
+                .filter(|(_, response)| !response.as_ref().is_ok_and(is_foreign))
+                .map(|(at, _)| *at)
+                .collect()
+        }
+    };
+    // A running NATS server learns of new machines from the others, so only its next start needs the list.
+    state.change(|cluster| cluster.site = Some(site)).map(drop)
 }
 
 /// Counts in the data folder while the log server runs, and lets the other machines remember it.

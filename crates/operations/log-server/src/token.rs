@@ -70,6 +70,9 @@ pub(super) struct Permission {
     expires_at_ms: TimestampMs,
     /// The machine that the joining one replaces.
     pub(super) replaces: Option<u32>,
+    /// The name of the standby site whose first machine the joining one becomes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) standby: Option<String>,
 }
 
 fn file(data_dir: &Path, secret: &str) -> PathBuf {
@@ -80,13 +83,31 @@ fn file(data_dir: &Path, secret: &str) -> PathBuf {
 impl Token {
     /// Creates a token that permits one machine to join, optionally in place of another one.
     pub fn create(data_dir: &Path, authority: Fingerprint, replaces: Option<u32>) -> anyhow::Result<Self> {
+        Self::store(data_dir, authority, replaces, None)
+    }
+
+    /// Creates a token that permits one machine to start a standby site.
+    pub(crate) fn create_for_standby(
+        data_dir: &Path,
+        authority: Fingerprint,
+        site: &str,
+    ) -> anyhow::Result<Self> {
+        Self::store(data_dir, authority, None, Some(site.to_owned()))
+    }
+
+    fn store(
+        data_dir: &Path,
+        authority: Fingerprint,
+        replaces: Option<u32>,
+        standby: Option<String>,
+    ) -> anyhow::Result<Self> {
         let mut secret = [0; SECRET_BYTES];
         SystemEntropy.fill(&mut secret);
         let token = Self { authority, secret };
         let folder = path(data_dir, FOLDER);
         make_private_folder(&folder)?;
         delete_expired(&folder)?;
-        let permission = Permission { expires_at_ms: SystemClock.now_ms() + VALIDITY_MS, replaces };
+        let permission = Permission { expires_at_ms: SystemClock.now_ms() + VALIDITY_MS, replaces, standby };
         write_file(&file(data_dir, &token.secret()), &serde_json::to_vec(&permission)?, 0o600)?;
         Ok(token)
     }
@@ -146,7 +167,7 @@ mod tests {
     fn expired_tokens_are_deleted() {
         let data = tempfile::tempdir().unwrap();
         let old = Token::create(data.path(), [7; 32], None).unwrap();
-        let expired = Permission { expires_at_ms: 1, replaces: None };
+        let expired = Permission { expires_at_ms: 1, replaces: None, standby: None };
         std::fs::write(file(data.path(), &old.secret()), serde_json::to_vec(&expired).unwrap()).unwrap();
         assert_eq!(permission(data.path(), &old.secret()), None);
         Token::create(data.path(), [7; 32], None).unwrap();

@@ -70,6 +70,8 @@ pub struct Description {
     pub source: Option<String>,
     /// Whether it was sealed because another site was promoted.
     pub is_sealed: bool,
+    /// The epochs that promotions have started, each with its first record.
+    pub epochs: Vec<(u32, Seq)>,
 }
 
 impl Cluster {
@@ -269,5 +271,6 @@ pub(super) fn describe(info: &Info) -> Description {
         standby: stream::standby(info),
         source: info.config.mirror.as_ref().map(|mirror| mirror.name.clone()),
         is_sealed: info.config.sealed,
+        epochs: stream::epochs(metadata),
     }
 }

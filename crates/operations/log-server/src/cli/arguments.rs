@@ -36,7 +36,11 @@ pub enum ClusterCommand {
     /// Show cluster status.
     Status,
     /// Create a token with which another machine can join.
-    Token,
+    Token {
+        /// Let it become the first machine of a standby site with this name, instead of a machine of this site.
+        #[arg(long, value_name = "NAME", value_parser = crate::site::parse_name)]
+        standby: Option<String>,
+    },
     /// Replace a machine that has failed permanently.
     ///
     /// Prints a token for the new machine, which can be the same one with an empty disk. The old one is removed when
@@ -54,16 +58,18 @@ pub enum ClusterCommand {
         replicas: u8,
     },
     /// Make this site a standby of another site.
+    ///
+    /// A new standby site needs this only with NATS servers of your own: see `alphorn cluster token --standby`.
     Standby {
-        /// Name of the other site; the first site has none.
+        /// Name of the other site; by default, the first site.
         #[arg(long, default_value = "")]
         of: String,
-        /// JetStream domain of the other site's NATS servers.
+        /// JetStream domain of the other site's NATS servers, if they are your own.
         #[arg(long)]
-        domain: String,
-        /// Number of this site's NATS servers that store the log.
-        #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u8).range(1..=5))]
-        replicas: u8,
+        domain: Option<String>,
+        /// Number of this site's NATS servers that store the log; by default, as many as it has, or 3 of your own.
+        #[arg(long, value_parser = clap::value_parser!(u8).range(1..=5))]
+        replicas: Option<u8>,
         /// Delete this site's own log and files, which ended when the other site was promoted.
         ///
         /// Records that were not replicated are then lost. To save them, first run `alphorn cluster lost --to FILE` at

@@ -5,6 +5,7 @@ use std::fs::File;
 use std::io::{BufWriter, Write as _};
 use std::path::Path;
 
+use alphorn_cluster::MACHINES;
 use alphorn_config::Config;
 use alphorn_host::backend::DATABASE;
 use alphorn_host::cluster::settings;
@@ -15,6 +16,9 @@ use alphorn_model::{Aggregate, Clock as _, Fact, SystemClock};
 use alphorn_store::maintenance;
 use anyhow::Context as _;
 use serde_json::{Value, json};
+
+use crate::files::LocalCluster;
+use crate::site;
 
 /// Most lost records that are printed. A file contains all of them.
 const DESCRIBED_MAX: usize = 1_000;
@@ -27,8 +31,8 @@ async fn connect(config: &Config) -> anyhow::Result<Cluster> {
 /// The options of `alphorn cluster standby`.
 pub(super) struct StandbyOptions<'a> {
     pub(super) of: &'a str,
-    pub(super) domain: &'a str,
-    pub(super) replicas: usize,
+    pub(super) domain: Option<&'a str>,
+    pub(super) replicas: Option<usize>,
     pub(super) discard_ended: bool,
 }
 
@@ -38,6 +42,19 @@ pub(super) async fn standby(
     options: &StandbyOptions<'_>,
 ) -> anyhow::Result<()> {
     let StandbyOptions { of, domain, replicas, discard_ended } = *options;
+    let (of, domain, replicas) = match LocalCluster::read(&config.data_dir)? {
+        Some(local) => {
+            let members = local.machines.log_servers_except(None).len();
+            let name = of.trim().to_lowercase();
+            let of = site::setting(&name).to_owned();
+            (of.clone(), domain.unwrap_or(site::domain(&of)).to_owned(), replicas.unwrap_or(members))
+        }
+        None => {
+            let domain =
+                domain.context("expected --domain, the JetStream domain of the other site's NATS servers")?;
+            (of.to_owned(), domain.to_owned(), replicas.unwrap_or(MACHINES))
+        }
+    };
     anyhow::ensure!(
         of != config.cluster.site,
         "`cluster.site` is {of:?}, too: a standby site needs another name than the site that it mirrors"
@@ -47,13 +64,13 @@ pub(super) async fn standby(
     if !discard_ended && let Some(log) = cluster.describe().await?.filter(|log| log.standby.is_none()) {
         anyhow::bail!("this site already has a log of {}: see `alphorn cluster status`", log.server_name);
     }
-    let log = cluster.create_standby(of, domain, replicas, discard_ended).await?;
+    let log = cluster.create_standby(&of, &domain, replicas, discard_ended).await?;
     let result = json!({ "server_name": log.server_name, "site": config.cluster.site, "copies": of, "domain": domain });
     output.print(&result, |_| {
         format!(
-            "The site {:?} now mirrors the log of {}. Start its nodes with `alphorn serve`; they are read-only. `alphorn \
-             cluster status` shows how far the site is behind.\n",
-            config.cluster.site, log.server_name
+            "The site {:?} now mirrors the log of {}. Start or restart the server on each of its machines; they are \
+             read-only. `alphorn cluster status` shows how far the site is behind.\n",
+            site::domain(&config.cluster.site), log.server_name
         )
     })
 }

@@ -31,7 +31,9 @@ pub(super) async fn status(config: &Config, output: Output) -> anyhow::Result<()
     }
     output.print(&result, |_| {
         let machines = machines.map_or_else(String::new, |machines| machines_text(&machines, &log));
-        status_text(&log) + &machines
+        let site = &config.cluster.site;
+        let site = if site.is_empty() { String::new() } else { format!("Site {site}\n") };
+        site + &status_text(&log) + &machines
     })
 }
 
