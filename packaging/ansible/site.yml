@@ -1,4 +1,4 @@
-# Installs, configures and upgrades Alphorn, on one machine after the other. See docs/automation.md.
+# Installs, configures and upgrades Alphorn, on one machine after the other. See docs/installation.md.
 - name: Alphorn
   hosts: alphorn
   become: true

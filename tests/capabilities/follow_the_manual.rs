@@ -1,7 +1,12 @@
-//! The commands that the manual names exist.
+//! The commands that the manual names exist, and those in blocks that are marked `sh` work.
 
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::process::{Command, Stdio};
+use std::time::{Duration, Instant};
+
+use alphorn_tests::Server;
+use alphorn_tests::process::Process;
 
 use crate::upgrade_server::released_interfaces::{commands_below, has_command};
 
@@ -62,4 +67,56 @@ fn the_manual_names_only_commands_and_flags_that_exist() {
         .flat_map(|invocation| unlisted(invocation, &listed))
         .collect();
     assert_eq!(Vec::from_iter(unknown.iter().filter(|words| !has_command(words))), [""; 0]);
+}
+
+/// Runs the blocks of a page in their order, on a new server with four people. Returns their number.
+async fn follow(page: &Path) -> usize {
+    let text = std::fs::read_to_string(page).unwrap();
+    let blocks: Vec<_> = text.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next()).collect();
+    if blocks.is_empty() {
+        return 0;
+    }
+    let (home, unused) = (tempfile::tempdir().unwrap(), Server::builder().standalone().prepare().unwrap());
+    let settings = format!(
+        "listeners = [{{ address = '{}', tls = false }}]\ncalls.listen = '127.0.0.1:0'\npasswords = {{ memory_kib = 64, iterations = 1 }}",
+        unused.address()
+    );
+    std::fs::write(home.path().join("test.toml"), settings).unwrap();
+    let shell = |script: &str| {
+        let mut command = Command::new("sh");
+        command.args(["-ec", script]).current_dir(home.path()).stdin(Stdio::null()).env_clear();
+        command.env("PATH", format!("{}:/usr/bin:/bin", unused.binary().parent().unwrap().display()));
+        command.env("HOME", home.path()).env("ALPHORN_CONFIG", home.path().join("test.toml"));
+        command.env("ALPHORN_DATA_DIR", home.path().join("data"));
+        command
+    };
+    let run = |script: &str| {
+        let output = shell(script).output().unwrap();
+        let errors = String::from_utf8_lossy(&output.stderr);
+        assert!(output.status.success(), "{}:\n{script}\n{errors}", page.display());
+    };
+    run("alphorn setup --server-name example.org --admin anna --generate");
+    let _server =
+        Process::spawn(shell("exec alphorn serve").stdout(Stdio::null()).stderr(Stdio::null())).unwrap();
+    let end = Instant::now() + Duration::from_secs(60);
+    while !unused.client().get(None, "/ready").await.is_ok_and(|response| response.status == 200) {
+        assert!(Instant::now() < end, "the server does not start");
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+    run("for name in ben carla dario; do alphorn user add $name --generate; done");
+    blocks.iter().for_each(|block| run(block));
+    blocks.len()
+}
+
+/// Other tests run the blocks of backups.md, which stop and restore the server.
+#[tokio::test]
+async fn the_commands_of_the_manual_work_in_their_order() {
+    let pages = std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../docs")).unwrap();
+    let mut blocks = 0;
+    for page in pages.map(|entry| entry.unwrap().path()) {
+        if page.extension().is_some_and(|ending| ending == "md") && !page.ends_with("backups.md") {
+            blocks += follow(&page).await;
+        }
+    }
+    assert!(blocks > 20, "{blocks}");
 }

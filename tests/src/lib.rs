@@ -41,7 +41,7 @@ pub mod network;
 pub mod nodes;
 pub mod phone;
 mod ports;
-mod process;
+pub mod process;
 pub mod server;
 pub mod sites;
 pub mod small_disk;

@@ -11,7 +11,7 @@ const WATCHDOG: &str = r#"trap "" INT TERM HUP; read -r word || kill -KILL "$1""
 
 /// A running server. Dropping the value kills it with SIGKILL.
 #[derive(Debug)]
-pub(crate) struct Process {
+pub struct Process {
     child: Child,
     /// Notified when the server has exited.
     watchdog: Option<(Child, ChildStdin)>,
@@ -21,7 +21,7 @@ pub(crate) struct Process {
 
 impl Process {
     /// Starts a process without standard input.
-    pub(crate) fn spawn(command: &mut Command) -> Result<Self> {
+    pub fn spawn(command: &mut Command) -> Result<Self> {
         let child = command.stdin(Stdio::null()).spawn()?;
         let mut process = Self { child, watchdog: None, paused: false };
         let mut watchdog = Command::new("sh")

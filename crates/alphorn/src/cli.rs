@@ -120,7 +120,7 @@ pub(crate) enum Command {
     Approvals(ApprovalsCommand),
     /// Print the signed evidence of a quarter for auditors, as HTML or with --json as JSON.
     Evidence(EvidenceOptions),
-    /// Appoint records managers, privacy officers, auditors and reviewers.
+    /// Appoint records managers, privacy officers, auditors, reviewers and operators.
     #[command(subcommand)]
     Role(RoleRequest),
     /// Place, list and export legal holds.

@@ -57,6 +57,7 @@ export async function twoPeopleTalk({ server, browser }) {
     await say(a, "The coffee is still warm.");
     assert.match((await request).url(), /m\.room\.encrypted/);
     await b.waitForSelector('.msg:has-text("The coffee is still warm.")');
+    return [a, b];
 }
 
 async function wrongCode({ server, browser }) {

@@ -23,7 +23,7 @@ export const tests = {
         await lookAtBothWidths(manual, "manual");
         await manual.fill("input", "town hall listeners");
         await lookAtBothWidths(manual, "manual-search");
-        await manual.click('main a:has-text("Meetings: Town halls")');
-        await manual.waitForSelector('h3:focus:has-text("Town halls")');
+        await manual.click('main a:has-text("Calls and meetings: Hosting a meeting")');
+        await manual.waitForSelector('h3:focus:has-text("Hosting a meeting")');
     },
 };

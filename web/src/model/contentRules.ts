@@ -1,4 +1,4 @@
-/** Decides which of the organisation's rules a message meets (docs/content-checks.md). Pure. */
+/** Decides which of the organisation's rules a message meets (docs/retention.md). Pure. */
 import {
     type Detector,
     findAhvNumber,

@@ -84,7 +84,7 @@ mod tests {
 
     #[test]
     fn a_change_selects_the_steps_that_it_can_affect() {
-        assert_eq!(names(&["README.md", "docs/sms.md"]), ALWAYS);
+        assert_eq!(names(&["README.md", "docs/channels.md"]), ALWAYS);
         assert_eq!(names(&["web/src/main.tsx"]), [ALWAYS, FOR_WEB].concat());
         let capabilities =
             selected(&["crates/federation/rooms/src/lib.rs", "docs/federation.md"]).pop().unwrap();

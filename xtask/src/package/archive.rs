@@ -1,5 +1,5 @@
-//! The archive for every Linux distribution: the standalone program with unit, manual and completions, laid out to be
-//! unpacked into `/usr/local`.
+//! The archive for every Linux distribution: the standalone program with NATS server, units, manual and completions,
+//! laid out to be unpacked into `/usr/local`.
 
 use anyhow::Result;
 
@@ -8,15 +8,17 @@ use super::release::Release;
 use super::tree::{Tree, gzip};
 use super::{Architecture, File};
 
+const PREFIX: &str = "/usr/local";
+
 /// Creates the archive.
 pub(super) fn archive(contents: &Contents<'_>, release: &Release) -> Result<File> {
     let folder = format!("alphorn-{}", release.semantic_version());
     let mut tree = Tree::default();
     tree.add_program("bin/alphorn", contents.programs.standalone.as_slice());
-    let unit = contents.source("alphorn.service")?.replace("/usr/bin/alphorn", "/usr/local/bin/alphorn");
-    tree.add("lib/systemd/system/alphorn.service", unit);
+    tree.add_program("lib/alphorn/nats-server", contents.nats_server.program.as_slice());
+    contents.add_units(&mut tree, PREFIX)?;
     contents.add_completions(&mut tree, "share");
-    contents.add_monitoring(&mut tree, "share")?;
+    contents.add_monitoring(&mut tree, "share", PREFIX)?;
     for (page, content) in &contents.manual {
         tree.add(&format!("share/man/man1/{page}"), content.as_slice());
     }

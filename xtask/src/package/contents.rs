@@ -22,8 +22,18 @@ const COMPLETIONS: [(&str, &str); 3] = [
 ];
 
 /// Documents that the alert rules link to, directly or through the runbooks.
-const DOCUMENTS: [&str; 6] =
-    ["runbooks.md", "monitoring.md", "operation.md", "cluster.md", "backups.md", "certificates.md"];
+const DOCUMENTS: [&str; 7] =
+    ["runbooks.md", "monitoring.md", "installation.md", "cluster.md", "nats.md", "backups.md", "upgrades.md"];
+
+/// The units of systemd.
+const UNITS: [&str; 6] = [
+    "alphorn.service",
+    "alphorn-log.service",
+    "alphorn-upgrade.service",
+    "alphorn-archiver.service",
+    "alphorn-rehearsal.service",
+    "alphorn-rehearsal.timer",
+];
 
 /// The parts of all packages.
 pub(super) struct Contents<'a> {
@@ -70,10 +80,25 @@ impl<'a> Contents<'a> {
         self.checkout.text(Path::new("LICENSE"))?.context("LICENSE is not text")
     }
 
+    /// Adds the units of systemd, for a program that is installed below `prefix`.
+    pub(super) fn add_units(&self, tree: &mut Tree, prefix: &str) -> Result<()> {
+        for unit in UNITS {
+            tree.add(&format!("lib/systemd/system/{unit}"), self.source_for(unit, prefix)?);
+        }
+        Ok(())
+    }
+
+    /// A file of the folder `packaging`, with the paths of an installation below `prefix`.
+    fn source_for(&self, name: &str, prefix: &str) -> Result<String> {
+        let moved =
+            |text: String, path: &str| text.replace(&format!("/usr/{path}"), &format!("{prefix}/{path}"));
+        Ok(["bin/alphorn", "share/doc/alphorn"].into_iter().fold(self.source(name)?, moved))
+    }
+
     /// Adds the alert rules, the dashboard and the runbooks below a folder such as `usr/share`.
-    pub(super) fn add_monitoring(&self, tree: &mut Tree, folder: &str) -> Result<()> {
+    pub(super) fn add_monitoring(&self, tree: &mut Tree, folder: &str, prefix: &str) -> Result<()> {
         for name in ["monitoring/alerts.yml", "monitoring/dashboard.json"] {
-            tree.add(&format!("{folder}/alphorn/{name}"), self.source(name)?);
+            tree.add(&format!("{folder}/alphorn/{name}"), self.source_for(name, prefix)?);
         }
         for name in DOCUMENTS {
             let text = self.checkout.text(&Path::new("docs").join(name))?;

@@ -54,14 +54,9 @@ fn installed_files(contents: &Contents<'_>, release: &Release) -> Result<Tree> {
     tree.add_program("usr/bin/alphorn", contents.programs.dynamic.as_slice());
     tree.add(CONFIGURATION, contents.source("alphorn.toml")?);
     tree.add_program("usr/lib/alphorn/nats-server", contents.nats_server.program.as_slice());
-    for unit in ["alphorn.service", "alphorn-log.service", "alphorn-upgrade.service"] {
-        tree.add(&format!("lib/systemd/system/{unit}"), contents.source(unit)?);
-    }
-    for unit in ["alphorn-archiver.service", "alphorn-rehearsal.service", "alphorn-rehearsal.timer"] {
-        tree.add(&format!("lib/systemd/system/{unit}"), contents.source(unit)?);
-    }
+    contents.add_units(&mut tree, "/usr")?;
     contents.add_completions(&mut tree, "usr/share");
-    contents.add_monitoring(&mut tree, "usr/share")?;
+    contents.add_monitoring(&mut tree, "usr/share", "/usr")?;
     for (name, page) in &contents.manual {
         tree.add(&format!("usr/share/man/man1/{name}.gz"), gzip(page)?);
     }

@@ -1,5 +1,5 @@
-//! The container image: one layer with the standalone program, in an archive that follows the OCI image layout and
-//! that `docker load` and `podman load` read.
+//! The container image: one layer with the standalone program and the NATS server, in an archive that follows the OCI
+//! image layout and that `docker load` and `podman load` read.
 
 use std::fmt::Write as _;
 
@@ -66,6 +66,10 @@ pub(super) fn image(contents: &Contents<'_>, release: &Release) -> Result<File> 
 fn layer(contents: &Contents<'_>) -> Result<Tree> {
     let mut tree = Tree::default();
     tree.add_program("usr/bin/alphorn", contents.programs.standalone.as_slice());
+    tree.add_program("usr/lib/alphorn/nats-server", contents.nats_server.program.as_slice());
+    for (path, library) in contents.nats_server.libraries()? {
+        tree.add_program(path.trim_start_matches('/'), library);
+    }
     tree.add("etc/passwd", format!("alphorn:x:{USER}:{USER}:Alphorn:/{DATA}:/sbin/nologin\n"));
     tree.add("etc/group", format!("alphorn:x:{USER}:\n"));
     tree.add("etc/nsswitch.conf", "hosts: files dns\n");
@@ -87,7 +91,7 @@ fn configuration(release: &Release, architecture: &str, layer: &str) -> Value {
             "Env": [format!("ALPHORN_DATA_DIR=/{DATA}")],
             "Entrypoint": ["/usr/bin/alphorn"],
             "Cmd": ["serve"],
-            "ExposedPorts": { "8448/tcp": {} },
+            "ExposedPorts": { "8448/tcp": {}, "3478/udp": {}, "3478/tcp": {} },
             "Volumes": { format!("/{DATA}"): {} },
             "WorkingDir": "/",
             "StopSignal": "SIGTERM",

@@ -2,9 +2,10 @@
 
 mod client;
 mod cluster;
-mod first_conversation;
+mod first_day;
 mod machine;
 mod network;
+mod package;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -14,6 +15,7 @@ use anyhow::{Context as _, Result, ensure};
 
 use self::client::Client;
 use self::machine::Machine;
+use self::package::{Package, run_container};
 use crate::checkout::Checkout;
 
 /// Address of the server on its own machine.
@@ -37,19 +39,24 @@ pub(super) fn test(checkout: &Checkout, folder: &Path, older: Option<&Path>) -> 
         ("Debian package", "", &|machine| debian_package(machine, &find(folder, ".deb")?, older)),
         ("reverse proxy", ",nginx-light", &|machine| reverse_proxy(machine, &find(folder, ".deb")?)),
         ("archive", "", &|machine| archive(machine, &find(folder, ".tar.gz")?)),
-        ("container image", ",crun,podman", &|machine| container(machine, &find(folder, ".tar")?)),
+        ("container image", Package::Image.further(), &|machine| container(machine, &find(folder, ".tar")?)),
     ];
     for (name, further, test) in tests {
         let system = machine::debian(&cache, further)?;
         println!("{name}:");
         test(&Machine::boot(&system)?).with_context(|| format!("the {name} failed the test"))?;
     }
-    println!("cluster:");
-    cluster::test(&machine::debian(&cache, "")?, &find(folder, ".deb")?)
-        .context("the cluster failed the test")?;
-    println!("first conversation:");
-    first_conversation::test(checkout, &machine::debian(&cache, "")?, &find(folder, ".deb")?)?;
-    println!("package test: {} passed, 0 failed, {:.0} s", tests.len() + 2, started.elapsed().as_secs_f64());
+    for package in Package::ALL {
+        let (system, file) = (machine::debian(&cache, package.further())?, find(folder, package.ending())?);
+        println!("first day with the {package}:");
+        first_day::test(checkout, &system, package, &file)
+            .with_context(|| format!("the first day with the {package} failed"))?;
+        println!("cluster with the {package}:");
+        cluster::test(&system, package, &file)
+            .with_context(|| format!("the cluster with the {package} failed"))?;
+    }
+    let passed = tests.len() + 2 * Package::ALL.len();
+    println!("package test: {passed} passed, 0 failed, {:.0} s", started.elapsed().as_secs_f64());
     Ok(())
 }
 
@@ -148,7 +155,7 @@ fn first_start(machine: &Machine) -> Result<()> {
     Ok(())
 }
 
-/// Lets `alphorn doctor` examine nginx with its defaults, and with the settings of docs/operation.md.
+/// Lets `alphorn doctor` examine nginx with its defaults, and with the settings of docs/installation.md.
 fn reverse_proxy(machine: &Machine, package: &Path) -> Result<()> {
     machine.copy(package, "alphorn.deb")?;
     machine.run("apt-get install --yes ./alphorn.deb && alphorn setup --server-name example.org --url http://127.0.0.1")?;
@@ -166,8 +173,9 @@ fn reverse_proxy(machine: &Machine, package: &Path) -> Result<()> {
         ensure!(findings.contains(fault), "`{fault}` is missing in:\n{findings}");
     }
     step("the documented settings are good");
-    let documented =
-        include_str!("../../../docs/operation.md").split("```").find_map(|block| block.strip_prefix("nginx"));
+    let documented = include_str!("../../../docs/installation.md")
+        .split("```")
+        .find_map(|block| block.strip_prefix("nginx"));
     let findings = examine(documented.context("the documentation has no example")?)?;
     ensure!(findings.starts_with("good"), "the doctor says:\n{findings}");
     Ok(())
@@ -176,15 +184,7 @@ fn reverse_proxy(machine: &Machine, package: &Path) -> Result<()> {
 /// Follows docs/installation.md.
 fn archive(machine: &Machine, archive: &Path) -> Result<()> {
     step("it is installed with the commands of the documentation");
-    machine.copy(archive, "alphorn.tar.gz")?;
-    machine.run(
-        "tar -xzf alphorn.tar.gz -C /usr/local --strip-components=1 --no-same-owner
-         useradd --system --user-group --home-dir /var/lib/alphorn --shell /usr/sbin/nologin alphorn
-         install -D -m 640 -g alphorn /usr/local/share/doc/alphorn/alphorn.toml /etc/alphorn/alphorn.toml
-         sed -i 's/^#server_name = .*/server_name = \"example.org\"/' /etc/alphorn/alphorn.toml
-         systemctl daemon-reload
-         systemctl enable --now alphorn",
-    )?;
+    Package::Archive.install(machine, archive, Some("example.org"))?;
     Conversation::begin(machine)?.check()?;
 
     step("its program needs no library");
@@ -192,27 +192,17 @@ fn archive(machine: &Machine, archive: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Follows docs/installation.md. The container uses the machine's network, because the client uses the unencrypted port.
+/// Follows docs/installation.md.
 fn container(machine: &Machine, image: &Path) -> Result<()> {
-    const RUN: &str = "podman run --detach --name alphorn --network host --cgroups disabled \
-        --env ALPHORN_SERVER_NAME=example.org --volume alphorn:/var/lib/alphorn \
-        $(podman images --noheading --format '{{.Repository}}:{{.Tag}}')";
-
     step("it is loaded and runs without root");
-    machine.copy(image, "image.tar")?;
-    machine.run("podman load --input image.tar")?;
-    machine.run(RUN)?;
-    machine.run(
-        "printf '#!/bin/sh\nexec podman exec --interactive alphorn alphorn \"$@\"\n' >/usr/local/bin/alphorn
-         chmod +x /usr/local/bin/alphorn",
-    )?;
+    Package::Image.install(machine, image, Some("example.org"))?;
     let people = Conversation::begin(machine)?;
     let user = machine.run("stat --format %u /proc/$(podman inspect --format '{{.State.Pid}}' alphorn)")?;
     ensure!(user.trim() == "65532", "it runs as user {user}");
 
     step("another container continues with its data");
     machine.run("podman rm --force alphorn")?;
-    machine.run(RUN)?;
+    machine.run(&run_container("--detach --name alphorn", "serve"))?;
     people.check()
 }
 

@@ -44,7 +44,7 @@ pub struct AlertsConfig {
     pub(crate) sms_gateways: Vec<SmsGateway>,
     /// A second mail server, which sends alerts if that of `[email]` fails.
     pub(crate) fallback_email: Email,
-    /// Phone calls: see docs/voice.md.
+    /// Phone calls: see docs/channels.md.
     pub(crate) voice: Voice,
 }
 
@@ -94,7 +94,7 @@ impl Default for AlertsConfig {
 pub(crate) struct SmsGateway {
     /// The name that officers see.
     pub(crate) name: String,
-    /// The kind of gateway. It replaces `format`, `body` and the fields of reports: see docs/sms.md.
+    /// The kind of gateway. It replaces `format`, `body` and the fields of reports: see docs/channels.md.
     #[serde(default)]
     pub(crate) preset: Option<SmsPreset>,
     /// With a preset: the user name, Twilio's account SID, or Vonage's API key.

@@ -1,5 +1,5 @@
 //! Sources: systems that raise alerts. A request only stores signals, and a follower turns them into alerts. So a flood
-//! is bounded in one place, whichever nodes it arrives at. `docs/integrations.md` describes what users see.
+//! is bounded in one place, whichever nodes it arrives at. `docs/alerts.md` describes what users see.
 
 mod formats;
 pub(crate) mod intake;

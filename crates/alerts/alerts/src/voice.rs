@@ -1,5 +1,5 @@
 //! Phone calls through Asterisk. A local program turns the text into speech, Asterisk fetches that from this node, and
-//! reports the keys that are pressed. `docs/voice.md` describes the setup.
+//! reports the keys that are pressed. `docs/channels.md` describes the setup.
 
 mod asterisk;
 mod call;

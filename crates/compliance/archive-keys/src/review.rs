@@ -1,4 +1,4 @@
-//! What the archiver and the server exchange about supervised rooms (`docs/supervision.md`). Positions are those of the
+//! What the archiver and the server exchange about supervised rooms (`docs/archive.md`). Positions are those of the
 //! server's log.
 
 use std::collections::BTreeMap;

@@ -1,4 +1,4 @@
-//! The server's part of the review queue (`docs/supervision.md`). It gives the archiver the events of supervised rooms, stores
+//! The server's part of the review queue (`docs/archive.md`). It gives the archiver the events of supervised rooms, stores
 //! what that selects, and records the decisions of reviewers. It can read neither keys, nor reasons, nor notes.
 
 mod api;

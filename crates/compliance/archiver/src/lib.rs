@@ -8,7 +8,7 @@
 //! 3. The archiver saves its Olm state, which can no longer decrypt these messages.
 //! 4. The next request lets the server delete them.
 //!
-//! With [`Rules`], it also reads supervised rooms, as a device of another account (`docs/supervision.md`).
+//! With [`Rules`], it also reads supervised rooms, as a device of another account (`docs/archive.md`).
 
 mod bundles;
 mod device;

@@ -45,7 +45,7 @@ pub fn hold(config: &Config, output: Output, request: &HoldRequest) -> anyhow::R
             table(["ID", "NAME", "ROOMS", "PLACED", "RELEASED"], items(result, "holds").map(row).collect())
         }
         HoldRequest::Place { .. } => format!(
-            "The hold {} is in force in {} since {}.\n",
+            "The hold {} is in force in {} since {}. Releasing it takes two records managers: see `alphorn role list`.\n",
             text(result, "hold_id"),
             count(&result["rooms"], "room"),
             timestamp(result, "placed_at_ms")

@@ -1,6 +1,6 @@
-//! Layer 4: legal holds (`docs/holds.md`), classes of rooms (`docs/classes.md`), and the roles that manage them. This
+//! Layer 4: legal holds, classes of rooms (`docs/retention.md`), and the roles that manage them. This
 //! package decides who may change them. The store and the engine enforce them. It also has the rules that the
-//! web client checks before it sends (`docs/content-checks.md`).
+//! web client checks before it sends.
 
 mod api;
 pub mod arguments;

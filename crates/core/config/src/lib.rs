@@ -94,7 +94,7 @@ pub struct Config {
     pub passwords: Passwords,
     /// Clusters of several nodes: see docs/cluster.md.
     pub cluster: Cluster,
-    /// Behaviour for older clients, and proposals that are not in the specification: see docs/compatibility.md.
+    /// Behaviour for older clients, and proposals that are not in the specification: see docs/integrations.md.
     pub compatibility: Compatibility,
     /// Connections from this server to others.
     pub egress: Egress,

@@ -21,6 +21,7 @@ struct Key {
     path: Vec<String>,
     kind: String,
     default: Option<String>,
+    is_required: bool,
     text: String,
 }
 
@@ -172,7 +173,11 @@ fn collect(sections: &mut Vec<Heading>, defaults: &Value, path: Vec<String>, sch
                 _ if entries.is_some() => {
                     inner.push(([path, vec![ANY_NAME.to_owned()]].concat(), property, false));
                 }
-                _ => section.keys.push(key_of(defaults, path, property)),
+                _ => {
+                    let required = schema.get("required").and_then(Json::as_array);
+                    let is_required = required.is_some_and(|all| all.iter().any(|one| one == name.as_str()));
+                    section.keys.push(key_of(defaults, path, property, is_required));
+                }
             }
         }
     }
@@ -191,10 +196,11 @@ fn collect(sections: &mut Vec<Heading>, defaults: &Value, path: Vec<String>, sch
     }
 }
 
-fn key_of(defaults: &Value, path: Vec<String>, property: &Json) -> Key {
+fn key_of(defaults: &Value, path: Vec<String>, property: &Json, is_required: bool) -> Key {
     Key {
         kind: kind_of(property),
         default: default_of(defaults, &path, property),
+        is_required,
         text: text_of(property),
         path,
     }
@@ -264,11 +270,8 @@ fn reference_page(schema: &Schema) -> String {
         let name_varies = section.path.iter().any(|name| name == ANY_NAME);
         for key in &section.keys {
             let name = key.path.last().map_or("", String::as_str);
-            let default = key.default.as_deref().unwrap_or(if section.repeated {
-                "none (required)"
-            } else {
-                "not set"
-            });
+            let default =
+                key.default.as_deref().unwrap_or(if key.is_required { "none (required)" } else { "not set" });
             let variable = if section.repeated || name_varies {
                 String::new()
             } else {

@@ -297,6 +297,9 @@ pub fn export(config: &Config, output: Output, options: &ExportOptions) -> anyho
     })
 }
 
+/// The report of an export counts at most this many holds.
+const HOLDS_MAX: usize = 10_000;
+
 fn run_export(config: &Config, options: &ExportOptions) -> anyhow::Result<Report> {
     let database = store::database(&config.data_dir)?;
     let scratch = Scratch::create(&config.data_dir)?;
@@ -327,12 +330,19 @@ fn run_export(config: &Config, options: &ExportOptions) -> anyhow::Result<Report
         }
         let source =
             Source { store: &store, signer: &signer, storages: &storages, now: SystemClock.now_ms() };
-        anyhow::Ok(match options.format {
+        let mut report = match options.format {
             ExportFormat::Alphorn => {
                 archive::create_or_check_empty(&options.path)?;
                 native::export(&source, &key_text, &options.path).await?
             }
             ExportFormat::Slack => slack::export(&source, &options.path, &scratch.0.path(STAGING)).await?,
-        })
+        };
+        for hold in store.read(|reader| reader.holds(false, HOLDS_MAX))? {
+            report.note(
+                "Not exported: legal holds, which you must place again before anything expires",
+                hold.hold.name,
+            );
+        }
+        anyhow::Ok(report)
     }))
 }

@@ -1,5 +1,5 @@
 //! Layer 4: imports from Synapse, Slack, Mattermost and other Alphorn servers, and exports. Imports write to the log
-//! through a [`Target`], and can be repeated. Exports read a [`Source`]. See docs/migration.md.
+//! through a [`Target`], and can be repeated. Exports read a [`Source`]. See docs/integrations.md.
 
 mod account;
 mod archive;

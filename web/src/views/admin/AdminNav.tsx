@@ -29,7 +29,7 @@ export function AdminNav({ entries, current, section }: Props) {
                     </Link>
                 ))}
                 <a
-                    href={`/manual.html#${section ? (MANUAL_PAGES[section] ?? "administration") : "index"}`}
+                    href={`/manual.html#${section ? (MANUAL_PAGES[section] ?? "people") : "index"}`}
                     target="_blank"
                     rel="noopener"
                 >

@@ -1,14 +1,14 @@
 /** The part of the manual that explains each section of the administration. */
 export const MANUAL_PAGES: Readonly<Record<string, string>> = {
-    overview: "readiness",
-    unreachable: "phones",
-    directory: "directory",
-    "move-in": "migration",
+    overview: "installation/are-we-ready",
+    unreachable: "channels/push-notifications",
+    directory: "people/connecting-a-directory",
+    "move-in": "integrations/importing",
     continuity: "backups",
     operation: "monitoring",
     calls: "calls",
     nodes: "cluster",
     sites: "federation",
-    hooks: "webhooks",
-    bridges: "bridges",
+    hooks: "integrations",
+    bridges: "integrations/bridges",
 };

@@ -1,4 +1,4 @@
-/** Checks a message against the organisation's rules, and asks the user if one applies (docs/content-checks.md). */
+/** Checks a message against the organisation's rules, and asks the user if one applies (docs/retention.md). */
 import { useEffect } from "react";
 import type { AlphornClient } from "../../client/client.ts";
 import { contentChecksOf } from "../../client/compliance/contentChecks.ts";

@@ -1,5 +1,5 @@
-//! The three commands of docs/cluster.md on three systems with their own addresses, the loss of a machine, and its
-//! replacement.
+//! The three commands of docs/cluster.md on three systems with their own addresses, the loss of a machine, its
+//! replacement, and a standby site.
 
 use std::path::Path;
 use std::thread;
@@ -10,20 +10,10 @@ use serde_json::Value;
 
 use super::machine::{Machine, wait_for};
 use super::network::{Bridge, address};
-use super::{Conversation, step};
+use super::package::Package;
+use super::{Conversation, SERVER, step};
 
 const COPY_MAX: Duration = Duration::from_secs(120);
-
-/// Starts a system with the installed package.
-fn install(system: &Path, package: &Path, bridge: &Bridge, number: u8, name: &str) -> Result<Machine> {
-    let machine = Machine::boot(system)?;
-    bridge.connect(&machine, number)?;
-    machine.copy(package, "alphorn.deb")?;
-    machine.run(&format!(
-        "echo 'alphorn alphorn/server-name string {name}' | debconf-set-selections && apt-get install --yes ./alphorn.deb"
-    ))?;
-    Ok(machine)
-}
 
 fn json(machine: &Machine, command: &str) -> Result<Value> {
     let printed = machine.run(&format!("alphorn --json {command}"))?;
@@ -90,19 +80,42 @@ fn renew_certificates(machines: &[&Machine]) -> Result<()> {
     machines.iter().try_for_each(|machine| wait_for("a new certificate", || machine.run(&check)).map(drop))
 }
 
+fn upgrade(machine: &Machine) -> Result<()> {
+    step("an upgrade restarts a node and its log server in their turn");
+    let before = machine.run("systemctl show --property MainPID alphorn-log")?;
+    machine.run("apt-get install --yes --reinstall ./package.deb")?;
+    wait_for("the end of the turn", || machine.run("! systemctl --quiet is-active alphorn-upgrade"))?;
+    machine.run("! systemctl --quiet is-failed alphorn-upgrade")?;
+    ensure!(
+        machine.run("systemctl show --property MainPID alphorn-log")? != before,
+        "the log server was not restarted"
+    );
+    Ok(())
+}
+
 /// Runs the test with the package on copies of `system`.
-pub(super) fn test(system: &Path, package: &Path) -> Result<()> {
+pub(super) fn test(system: &Path, package: Package, file: &Path) -> Result<()> {
     let bridge = Bridge::create()?;
+    let install = |number: u8, name: Option<&str>| -> Result<Machine> {
+        let machine = Machine::boot(system)?;
+        bridge.connect(&machine, number)?;
+        package.install(&machine, file, name)?;
+        Ok(machine)
+    };
     step("a server with people becomes the first machine of a cluster");
-    let first = install(system, package, &bridge, 1, "example.org")?;
+    let first = install(1, Some("example.org"))?;
     let people = Conversation::begin(&first)?;
-    let created = json(&first, &format!("cluster create --address {}", address(1)))?;
+    let created: Value = serde_json::from_str(&package.change_cluster(&first, "create")?)?;
     people.check()?;
 
     step("two new machines join, and then any one can fail");
+    let enter = |number: u8, token: &str| -> Result<Machine> {
+        let machine = install(number, None)?;
+        package.change_cluster(&machine, &format!("join {} --token {token}", address(1)))?;
+        Ok(machine)
+    };
     let join = |number: u8, token: &str| -> Result<Machine> {
-        let machine = install(system, package, &bridge, number, "")?;
-        machine.run(&format!("alphorn cluster join {} --token {token}", address(1)))?;
+        let machine = enter(number, token)?;
         people.check_on(&machine)?;
         Ok(machine)
     };
@@ -111,19 +124,12 @@ pub(super) fn test(system: &Path, package: &Path) -> Result<()> {
     wait_until_complete(&third)?;
     second.run("alphorn doctor >findings || true; grep --quiet 'good *cluster' findings")?;
 
-    step("an upgrade restarts a node and its log server in their turn");
-    let before = second.run("systemctl show --property MainPID alphorn-log")?;
-    second.run("apt-get install --yes --reinstall ./alphorn.deb")?;
-    wait_for("the end of the turn", || second.run("! systemctl --quiet is-active alphorn-upgrade"))?;
-    second.run("! systemctl --quiet is-failed alphorn-upgrade")?;
-    ensure!(
-        second.run("systemctl show --property MainPID alphorn-log")? != before,
-        "the log server was not restarted"
-    );
-    people.check_on(&second)?;
-
-    step("old certificates of the log servers are renewed while people talk");
-    talk_during(&people, &second, || renew_certificates(&[&first, &second, &third]))?;
+    if package == Package::Debian {
+        upgrade(&second)?;
+        people.check_on(&second)?;
+        step("old certificates of the log servers are renewed while people talk");
+        talk_during(&people, &second, || renew_certificates(&[&first, &second, &third]))?;
+    }
 
     step("a machine loses power while people talk");
     talk_during(&people, &second, || {
@@ -135,5 +141,11 @@ pub(super) fn test(system: &Path, package: &Path) -> Result<()> {
     let replaced = json(&first, "cluster replace 3")?;
     let fourth = join(4, text(&replaced, "/token")?)?;
     wait_until_complete(&fourth)?;
-    people.check_on(&fourth)
+    people.check_on(&fourth)?;
+
+    step("a standby site joins with a token, and takes over");
+    let standby = enter(5, text(&json(&first, "cluster token --standby seeburg")?, "/token")?)?;
+    wait_for("the standby site", || standby.run(&format!("curl --silent --fail {SERVER}/readable")))?;
+    standby.run("alphorn cluster promote")?;
+    people.check_on(&standby)
 }

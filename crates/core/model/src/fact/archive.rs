@@ -24,7 +24,7 @@ pub struct KeyGap {
 }
 
 /// A fact about the sealed archive. The aggregate is the archive's account, or the supervisor's for facts about
-/// supervision (`docs/supervision.md`).
+/// supervision (`docs/archive.md`).
 #[derive(Debug, Clone, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ArchiveFact {

@@ -1,4 +1,4 @@
-//! The review queue of supervised rooms (`docs/supervision.md`).
+//! The review queue of supervised rooms (`docs/archive.md`).
 
 use alphorn_model::{
     Position, TimestampMs,

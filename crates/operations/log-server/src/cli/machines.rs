@@ -109,7 +109,7 @@ async fn create_cluster(
 
 /// Reads the cluster of this machine.
 fn local(data_dir: &Path) -> anyhow::Result<LocalCluster> {
-    LocalCluster::read(data_dir)?.context("this cluster uses NATS servers of your own: see docs/cluster.md")
+    LocalCluster::read(data_dir)?.context("this cluster uses NATS servers of your own: see docs/nats.md")
 }
 
 /// `alphorn cluster token`
