@@ -57,6 +57,7 @@ async function drill(world) {
     const isSeen = async () =>
         !(await isPaused()) && (await seenColours(b.locator(".call-tile video"))) === "red white";
     await observe(b, "good line: picture", isSeen);
+    assert.equal(await wayOf(b), "ice-udp", "the following steps disturb only UDP");
     setRule(`${FAMILY} daddr ${PROXY} meta l4proto udp numgen random mod 20 0 drop`);
     proxy.delayMs = 100;
     await observe(b, "5% loss on each leg, 200 ms: picture", isSeen);
@@ -83,8 +84,10 @@ const listen = process.env.IPV6 ? `[${SERVER}]` : SERVER;
 const settings = [`calls.listen=${listen}:3478`, `calls.addresses=["${PROXY}"]`];
 const server = await Server.start({ tls: true, settings });
 const browser = await Browser.start({ shell: true, flags: ["--ignore-certificate-errors"] });
+// Like a real caller. Without the permission, Chromium hides its addresses, and sometimes connects without trying UDP.
+const visit = (to, options) => browser.visit(to, { ...options, permissions: ["microphone"] });
 try {
-    await drill({ server, browser });
+    await drill({ server, browser: { visit } });
     assert.deepEqual(browser.faults, []);
 } finally {
     await browser.stop();

@@ -1,11 +1,11 @@
 // `npm run e2e [-- WORDS]`: runs the tests whose name contains one of the words, or all but the slowest.
-// `npm run e2e -- --all` includes the slowest.
+// `npm run e2e -- --all` includes the slowest, and `--slowest` runs only them.
 import { mkdirSync, readdirSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { Browser, Server } from "./harness.mjs";
 
 const folder = fileURLToPath(new URL("./tests/", import.meta.url));
-const words = process.argv.slice(2).filter((word) => word !== "--all");
+const words = process.argv.slice(2).filter((word) => !word.startsWith("--"));
 // Only `./test --all` runs these. Together they take too long for CI on two cores.
 const SLOWEST = [
     "a device whose clock is an hour fast",
@@ -85,7 +85,8 @@ for (const file of files) {
     const { tests, needsFullBrowser } = await import(`./tests/${file}`);
     for (const [name, test] of Object.entries(tests)) {
         if (words.length > 0 && !words.some((word) => `${file} ${name}`.includes(word))) continue;
-        if (skipsSlowest && SLOWEST.some((start) => name.startsWith(start))) continue;
+        const isSlow = SLOWEST.some((start) => name.startsWith(start));
+        if (isSlow ? skipsSlowest : process.argv.includes("--slowest")) continue;
         const title = `web::${file.replace(".mjs", "")}::${name.replace(/\W+/g, "_")}`;
         const started = Date.now();
         const serviceWorker = WITH_SERVICE_WORKER.some((start) => `${file} ${name}`.startsWith(start));

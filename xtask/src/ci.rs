@@ -181,6 +181,7 @@ fn run_step(
             command
                 .args(["-c", line])
                 .env("ALPHORN_BIN", target.join("debug/alphorn"))
+                .env("ALPHORN_CLUSTER", target.join("debug/cluster"))
                 .env("CARGO_TARGET_DIR", target);
             command
         }
