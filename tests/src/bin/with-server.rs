@@ -40,16 +40,20 @@ async fn main() -> ExitCode {
 }
 
 async fn run(arguments: Arguments) -> Result<ExitStatus, String> {
-    let mut builder = Server::builder();
+    let mut builder = Server::builder().config("calls.listen = '127.0.0.1:0'");
     if let Some(home) = &arguments.home {
         builder = builder.home(home);
     }
     let mut server = builder.try_start().await.map_err(|error| error.to_string())?;
+    // Calls need the public address, which is known only now.
+    let url = format!("http://{}", server.address());
+    server.configure(toml::Table::from_iter([("public_base_url".to_owned(), url.as_str().into())]));
+    server.launch().await.map_err(|error| error.to_string())?;
     let control = tempfile::tempdir().map_err(|error| format!("cannot create a folder: {error}"))?;
     let (program, rest) = arguments.command.split_first().ok_or("no command")?;
     let mut child = Command::new(program)
         .args(rest)
-        .env("ALPHORN_URL", format!("http://{}", server.address()))
+        .env("ALPHORN_URL", url)
         .env("ALPHORN_SHARED_SECRET", SHARED_SECRET)
         .env("ALPHORN_CONTROL", control.path())
         .spawn()

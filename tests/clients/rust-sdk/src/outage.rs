@@ -44,7 +44,6 @@ pub async fn outage(control: &Control, alice: &Device, bob: &Device, room_id: &R
     control.request("start").await?;
     for device in [alice, bob] {
         wait_for_state(device, "running", |state| matches!(state, State::Running)).await?;
-        device.clear_interruptions()?;
         // Apps do this when the network returns, because a failed request disables the send queue.
         device.client.send_queue().set_enabled(true).await;
     }
@@ -55,7 +54,8 @@ pub async fn outage(control: &Control, alice: &Device, bob: &Device, room_id: &R
         let seen = bodies.iter().filter(|body| *body == "during the outage").count();
         ensure!(seen == 1, "{} has the message {seen} times: {bodies:?}", view.name);
     }
-    Ok(())
+    // The SDK has two sync loops, and can report the failure of the second one after it has resumed.
+    [alice, bob].into_iter().try_for_each(Device::clear_interruptions)
 }
 
 async fn wait_for_state(device: &Device, name: &str, matches: impl Fn(&State) -> bool) -> Result<()> {
