@@ -51,11 +51,12 @@ export class Invites {
         const entries: Record<string, boolean> = {};
         for (const userId of userIds) {
             const hasIdentity = (await this.identities.find(userId)) !== null;
-            if (!hasIdentity) this.#waiting.add(userId);
             // A new room has no history yet.
             if (!hasIdentity || !isNewRoom) entries[entryOf(roomId, userId)] = hasIdentity;
         }
         if (Object.keys(entries).length > 0) await this.consents.put("invites", entries);
+        // The job may have read the invites just before, and the person may have signed in since.
+        if (Object.values(entries).includes(false)) this.deliver.schedule();
     }
 
     #sharesHistory(roomId: string): boolean {
