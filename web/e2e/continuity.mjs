@@ -386,6 +386,8 @@ const tests = {
         const { anna, room, page, other } = await openRoom(cluster, browser);
         const wanted = Array.from({ length: 30 }, (_, at) => `kill-${at}`);
         for (const text of wanted) await write(page, text);
+        // A message is safe once the page shows it.
+        await page.waitForSelector(`.msg:has-text("${wanted.at(-1)}")`);
         // Kills the process of the page, so that pending responses are lost.
         const session = await page.context().newCDPSession(page);
         void session.send("Page.crash").catch(() => undefined);

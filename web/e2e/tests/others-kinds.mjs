@@ -247,7 +247,7 @@ export const tests = withCompanion({
                 hasSmall: true,
                 thumbnail_mime: "image/png",
                 words: "The *garden*",
-                html: "The <em>garden</em>",
+                html: "The <strong>garden</strong>",
             },
         );
         assert.ok(
