@@ -106,6 +106,8 @@ def start_synapse(processes, port, database):
         # Push gateways are never contacted.
         "start_pushers": False,
         "rc_message": unlimited,
+        "rc_joins": {"local": unlimited},
+        "rc_joins_per_room": unlimited,
         "rc_registration": unlimited,
         "rc_room_creation": unlimited,
         "rc_login": {"address": unlimited, "account": unlimited},
