@@ -88,7 +88,8 @@ pub(super) async fn promote(config: &Config, output: Output, other_is_gone: bool
 
 fn promotion_text(promotion: &Promotion) -> String {
     let mut text = format!(
-        "This site was promoted. Epoch {} starts after record {}.\n",
+        "This site was promoted. Epoch {} starts after record {}.\nLet the server's public address lead to this site now, in DNS \
+         or at the load balancer.\n",
         promotion.epoch, promotion.last
     );
     if promotion.planned {
@@ -149,7 +150,7 @@ pub(super) async fn lost(config: &Config, output: Output, to: Option<&Path>) -> 
     output.print(&result, |_| {
         let mut text = format!(
             "The previous log ends with record {}, and was replicated up to record {}. {count} records with content were not \
-             replicated:\n",
+             replicated.\n",
             lost.last, lost.replicated
         );
         for one in &described {

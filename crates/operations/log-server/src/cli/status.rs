@@ -126,6 +126,9 @@ pub(super) fn machines_text(machines: &Machines, log: &Description) -> String {
 fn summary(machines: &Machines, log: &Description, failed: Option<u32>) -> String {
     let token = "run `alphorn cluster token` for a token with which another machine can join";
     match (machines.list.len(), failed) {
+        (1, _) if log.standby.is_some() => {
+            format!("This standby site has one machine. To add another, {token}.\n")
+        }
         (1, _) => {
             format!("The cluster has one machine. If it fails, the server stops. To add another, {token}.\n")
         }
