@@ -21,7 +21,7 @@ export const tests = {
         await manual.waitForSelector('h1:has-text("Backups")');
         await accessible(manual, "the manual");
         await lookAtBothWidths(manual, "manual");
-        await manual.fill("input", "town hall listeners");
+        await manual.fill("input", "town hall presenters");
         await lookAtBothWidths(manual, "manual-search");
         await manual.click('main a:has-text("Calls and meetings: Hosting a meeting")');
         await manual.waitForSelector('h3:focus:has-text("Hosting a meeting")');
