@@ -174,8 +174,9 @@ async fn a_push_is_repeated_after_any_error_and_holds_back_no_other() {
 #[tokio::test]
 async fn an_outage_with_a_restart_and_without_memory_costs_no_push() {
     let config = "egress.allow_private_addresses = true\nlimits.max_waiting_push_bytes = 4096";
+    // Only a single server has its cursor in a file.
     let (mut server, gateway) =
-        (Server::builder().config(config).start().await, Mock::start().await.unwrap());
+        (Server::builder().standalone().config(config).start().await, Mock::start().await.unwrap());
     let (alice, _bob, room) = users_at(&server, &gateway).await;
     gateway.respond(503, "");
     let mut events = Vec::new();

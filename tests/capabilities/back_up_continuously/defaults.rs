@@ -18,7 +18,8 @@ fn hold_names(list: &Value) -> Vec<&str> {
 
 #[tokio::test]
 async fn an_administrator_starts_backups_that_are_rehearsed_and_restored_with_the_sheet() {
-    let server = Server::start().await;
+    // A cluster needs a shared folder for this.
+    let server = Server::builder().standalone().start().await;
     let (root, anna) = (administrator(&server).await, server.register("anna").await);
     let room = anna.create_room(json!({})).await;
     anna.send_text(&room, "kept").await;
