@@ -158,7 +158,7 @@ impl NodeAnnouncement {
 }
 
 /// The status of a node, as this node knows it.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct NodeStatus {
     /// The number of the node.
     pub node: u32,
@@ -183,7 +183,7 @@ pub struct NodeStatus {
 }
 
 /// The status of a standby site.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct StandbyStatus {
     /// The number of records that the site lacks.
     pub lag: u64,
@@ -317,7 +317,7 @@ impl Members {
             tokio::select! {
                 _ = tick.tick() => {}
                 // The other nodes direct clients according to this node's status, so they learn of a change immediately.
-                Ok(()) = state.changed() => {}
+                Ok(()) = state.changed() => self.check_promotions(),
                 Ok(()) = leaving.changed() => {}
                 Ok(()) = own_calls.changed() => {}
                 message = messages.next() => {
@@ -386,10 +386,7 @@ impl Members {
             }
             return false;
         }
-        let is_active_site = announcement.site != self.cluster.site() && announcement.lag.is_none();
-        if is_active_site && announcement.epoch > self.engine.epochs().current() {
-            self.handle_promotion(&announcement);
-        }
+        self.check_promotion(&announcement);
         let mut peers = self.peers.lock();
         let known = peers.get(&announcement.node).map(|peer| &peer.announcement);
         if known.is_none() && peers.len() >= NODES_MAX {
@@ -421,8 +418,23 @@ impl Members {
         }
     }
 
-    /// Another site was promoted and continues the log, so this site must not write any more.
-    fn handle_promotion(&self, announcement: &NodeAnnouncement) {
+    /// Checks the announcements that arrived while this node was starting.
+    fn check_promotions(&self) {
+        let peers = self.peers.lock();
+        peers
+            .values()
+            .filter(|peer| peer.is_awake())
+            .for_each(|peer| self.check_promotion(&peer.announcement));
+    }
+
+    /// If another site was promoted and continues the log, this site must not write any more.
+    fn check_promotion(&self, announcement: &NodeAnnouncement) {
+        // Before a node has reached the log, it writes nothing, and does not know whether its site is a standby.
+        let is_undecided = matches!(*self.cluster.state().borrow(), State::Starting | State::Fenced(_));
+        let is_active_site = announcement.site != self.cluster.site() && announcement.lag.is_none();
+        if is_undecided || !is_active_site || announcement.epoch <= self.engine.epochs().current() {
+            return;
+        }
         let site = if announcement.site.is_empty() { "the first site" } else { announcement.site.as_str() };
         if self.cluster.standby().is_some() {
             tracing::warn!(site, "another site was promoted: this site may be mirroring a sealed log");
