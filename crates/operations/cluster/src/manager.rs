@@ -156,6 +156,14 @@ impl Manager {
                 for stream in &streams {
                     tracing::info!(stream, "the stream is being copied to all machines");
                 }
+                if streams.is_empty() {
+                    for stream in self.cluster.restart_stalled_mirrors().await? {
+                        tracing::warn!(
+                            stream,
+                            "restarted a mirror that received nothing from the active site"
+                        );
+                    }
+                }
                 return Ok(!streams.is_empty());
             }
         }

@@ -21,7 +21,7 @@ use crate::{exchange, fault, marks, nats_config, process, tls_files};
 
 /// How often the list of machines is read, and how often a stable cluster is checked.
 const FOLLOW_INTERVAL: Duration = Duration::from_secs(2);
-const STABLE_CHECKS: u32 = 15;
+const STABLE_CHECKS: u32 = 5;
 const MARK_INTERVAL: Duration = Duration::from_secs(10);
 const CERTIFICATE_INTERVAL: Duration = Duration::from_secs(60);
 const PARENT_INTERVAL: Duration = Duration::from_secs(60);

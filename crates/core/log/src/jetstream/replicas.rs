@@ -5,11 +5,15 @@ use std::time::Duration;
 use async_nats::Client;
 use async_nats::jetstream::{self, stream::Config, stream::Info};
 use futures_util::TryStreamExt as _;
+use serde_json::{Value, json};
 
-use super::{Cluster, ClusterError, ClusterHandle};
+use super::{Cluster, ClusterError, ClusterHandle, sites::RemoteStream};
 
 /// The leader hears from a running replica every second, but reports a silent one as current for much longer.
 const SILENT_AFTER: Duration = Duration::from_secs(3);
+
+/// The source of a mirror sends a heartbeat every second. NATS itself takes this silence for a stall.
+const STALLED_AFTER: Duration = Duration::from_secs(10);
 
 async fn streams(client: &Client) -> Result<Vec<Info>, ClusterError> {
     let context = jetstream::new(client.clone());
@@ -82,6 +86,28 @@ impl Cluster {
             }
         }
         refused.map_or(Ok(changed), Err)
+    }
+
+    /// Restarts the replicated mirrors that receive nothing although their source responds, and returns their names. NATS
+    /// 2.15 stops a mirror for good if a message arrives while it gets more replicas. Only a new leader starts it again.
+    ///
+    /// # Errors
+    /// When the broker does not respond.
+    pub async fn restart_stalled_mirrors(&self) -> Result<Vec<String>, ClusterError> {
+        let context = jetstream::new(self.client().clone());
+        let mut restarted = Vec::new();
+        for Info { config, mirror, .. } in streams(self.client()).await? {
+            let Some(source) = config.mirror.as_ref().and_then(RemoteStream::from_mirror) else { continue };
+            let is_silent = mirror.and_then(|mirror| mirror.active).is_none_or(|since| since > STALLED_AFTER);
+            if is_silent && config.num_replicas > 1 && source.info(self.client()).await.is_ok() {
+                let request =
+                    context.request(format!("STREAM.LEADER.STEPDOWN.{}", config.name), &json!({})).await;
+                let response: Value = request.map_err(|error| ClusterError::Refused(error.to_string()))?;
+                restarted
+                    .extend((response.get("success") == Some(&Value::Bool(true))).then_some(config.name));
+            }
+        }
+        Ok(restarted)
     }
 }
 
