@@ -19,6 +19,7 @@ use std::process::ExitCode;
 use alphorn_config::{Environment, SIMULATE_NEXT_RELEASE};
 
 fn main() -> ExitCode {
+    alphorn_host::os::restore_name();
     if Environment::of_process().get(SIMULATE_NEXT_RELEASE).is_some() {
         alphorn_model::release::simulate_next();
     }

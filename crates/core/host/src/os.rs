@@ -43,6 +43,12 @@ pub fn configure_allocator() {
     let _why = again.exec();
 }
 
+/// Restores the name that `ps` and `top` show. A process that has replaced itself by `/proc/self/exe` is called `exe`.
+pub fn restore_name() {
+    // The program works with either name.
+    let _why = std::fs::write("/proc/self/comm", "alphorn");
+}
+
 /// Returns the available space and the size of the disk with a directory, in bytes.
 pub fn disk_space(folder: &Path) -> Option<(u64, u64)> {
     let found = rustix::fs::statvfs(folder).ok()?;
