@@ -188,9 +188,14 @@ async fn three_commands_make_a_cluster_that_survives_the_loss_of_a_machine() {
 /// Waits until the node of a machine serves reads.
 async fn wait_readable(machines: &Machines, machine: usize) {
     let end = Instant::now() + COPY_TIMEOUT;
-    while !machines.client(machine).get(None, "/readable").await.is_ok_and(|response| response.status == 200)
-    {
-        assert!(Instant::now() < end, "machine {machine} serves no reads");
+    loop {
+        let response = machines.client(machine).get(None, "/readable").await;
+        if response.as_ref().is_ok_and(|response| response.status == 200) {
+            return;
+        }
+        let log = machines.log(machine);
+        let errors: Vec<_> = log.lines().filter(|line| line.contains("ERR")).collect();
+        assert!(Instant::now() < end, "machine {machine} serves no reads: {response:?}\n{errors:#?}");
         tokio::time::sleep(Duration::from_millis(200)).await;
     }
 }
@@ -201,7 +206,7 @@ async fn start_standby(machines: &mut Machines, machine: usize) {
     wait_readable(machines, machine).await;
 }
 
-#[tokio::test]
+#[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn a_standby_site_joins_with_a_token_and_takes_over() {
     let Some(mut machines) = Machines::create(4) else {
         println!("skipped: network namespaces need root and the program ip");
@@ -231,10 +236,27 @@ async fn a_standby_site_joins_with_a_token_and_takes_over() {
         machines.run_json(machine, &["cluster", "join", &addresses[1], "--token", text(&token["token"])]);
         start_standby(&mut machines, machine).await;
     }
+    // People write while the mirror gets its replicas.
+    let (busy, writer) = (anna.create_room(json!({})).await, anna.with_client(machines.client(0)));
+    let (stop, stopped) = tokio::sync::watch::channel(false);
+    let writing = tokio::spawn(async move {
+        while !*stopped.borrow() {
+            writer.send_text(&busy, "meanwhile").await;
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    });
     wait_until_complete(&machines, 3).await;
+    stop.send_replace(true);
+    writing.await.unwrap();
     anna.send_text(&room, "two sites").await;
     said.push("two sites".to_owned());
     expect_messages(&anna.with_client(machines.client(3)), &room, &said).await;
+
+    assert_eq!(machines.run_json(0, &["cluster", "status"])["standby_sites"][0]["site"], "seeburg");
+    let public = format!("--set=public_base_url=http://{}", machines.address(1));
+    let findings = String::from_utf8(machines.run(1, &["doctor", &public]).stdout).unwrap();
+    assert!(findings.contains("this is the standby site seeburg"), "{findings}");
+    assert!(findings.contains("leads to a standby site"), "{findings}");
 
     // The first site accepts a message while it is cut off, and then loses power.
     (1..4).for_each(|machine| machines.network().block(0, machine));

@@ -9,6 +9,7 @@ use alphorn_host::doctor::machine::egress_proxy;
 use alphorn_host::doctor::{Finding, machine, report};
 use alphorn_host::output::Output;
 use alphorn_listener::doctor::{certificate, ports};
+use alphorn_log_server::standby_sites::{self, StandbySite};
 use alphorn_upgrade::doctor::{ignored_settings, leftovers};
 
 pub(crate) fn examine(config: &Config) -> anyhow::Result<Vec<Finding>> {
@@ -31,13 +32,18 @@ pub(crate) fn examine(config: &Config) -> anyhow::Result<Vec<Finding>> {
     findings.extend(certificate::acme_failure(config));
     findings.extend(runtime.block_on(ports(config, running)));
     findings.extend(runtime.block_on(alphorn_log_server::doctor::check(config)));
+    let standby_sites = runtime.block_on(standby_sites::list(config));
+    findings.extend(standby_sites.iter().map(StandbySite::finding));
     findings.extend(runtime.block_on(leftovers(config)));
     findings.extend(
         [certificate::missing_secret(config), Some(machine::clock()), machine::disk(config)]
             .into_iter()
             .flatten(),
     );
-    findings.extend(alphorn_backup::doctor::check(config));
+    // The active site makes the backups, and only it knows how they are.
+    if !standby_sites.iter().any(|site| site.here) {
+        findings.extend(alphorn_backup::doctor::check(config));
+    }
     if !alphorn_host::cluster::is_node(config) {
         findings
             .push(Finding::good("machines", "one: if it fails, Alphorn stops until the backup is restored"));

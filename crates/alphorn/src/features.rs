@@ -146,6 +146,7 @@ impl Features {
             .routes()
             .merge(alphorn_alerts::start::control_routes(self.alerts.clone()))
             .merge(alphorn_backup::start::control_routes(self.backups.clone()))
+            .merge(alphorn_log_server::standby_sites::control_routes(node.members.clone()))
             .merge(alphorn_room_journal::start::control_routes(self.room_journal.clone()))
             .merge(alphorn_self_drill::start::control_routes(self.drills.clone()))
             .merge(self.evidence.control_routes())

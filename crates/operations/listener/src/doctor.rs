@@ -9,6 +9,7 @@ use alphorn_config::{Config, Listener, Loaded, Source};
 use alphorn_host::control::client;
 use alphorn_host::doctor::Finding;
 use axum::{Json, Router, routing::post};
+use serde_json::Value;
 
 use crate::reach::Reach;
 use crate::{http_server, reach};
@@ -18,6 +19,7 @@ const NAME: &str = "name";
 const ADDRESS: &str = "address";
 /// A request that every running server answers with its name.
 const IDENTITY: &str = "/_alphorn/v1/organisation";
+const NODES: &str = "/_alphorn/v1/nodes";
 
 /// Checks whether other servers could find one with this name.
 pub fn name(name: Option<&str>, has_sites: bool) -> Finding {
@@ -46,7 +48,16 @@ pub async fn check(config: &Config, name: &str, has_calls: bool) -> Vec<Finding>
     };
     match reach::get(url, IDENTITY).await {
         Ok(answer) if answer.json_text("server_name").as_deref() == Some(name) => {
-            let mut findings = vec![Finding::good(ADDRESS, format!("{url} leads to this server"))];
+            let mut findings = vec![if leads_to_standby(url).await {
+                let found = format!("{url} leads to a standby site, where nobody can write");
+                Finding::problem(
+                    ADDRESS,
+                    found,
+                    "let it lead to the active site, in DNS or at the load balancer",
+                )
+            } else {
+                Finding::good(ADDRESS, format!("{url} leads to this server"))
+            }];
             if url.starts_with("https") {
                 findings.push(certificate::judge(config, url, &answer.certificates));
             } else {
@@ -69,6 +80,14 @@ pub async fn check(config: &Config, name: &str, has_calls: bool) -> Vec<Finding>
             vec![Finding::problem(ADDRESS, format!("nobody answers at {url}"), remedy)]
         }
     }
+}
+
+async fn leads_to_standby(url: &str) -> bool {
+    let Ok(answer) = reach::get(url, NODES).await else { return false };
+    let body: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
+    let mut nodes = body.get("nodes").and_then(Value::as_array).into_iter().flatten();
+    let own = nodes.find(|node| node.get("here") == Some(&Value::Bool(true)));
+    own.and_then(|node| node.get("standby")).is_some_and(Value::is_object)
 }
 
 /// The request with which `alphorn doctor` learns listeners that are in no file, such as those of `serve --listen`.

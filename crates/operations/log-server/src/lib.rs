@@ -17,6 +17,7 @@ mod nats_config;
 pub mod node_connection;
 mod process;
 mod site;
+pub mod standby_sites;
 mod state;
 mod supervisor;
 mod tls_files;

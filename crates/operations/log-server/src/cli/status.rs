@@ -9,7 +9,7 @@ use anyhow::Context as _;
 use serde_json::{Value, json};
 
 use crate::files::LocalCluster;
-use crate::state;
+use crate::{standby_sites, state};
 
 pub(super) async fn status(config: &Config, output: Output) -> anyhow::Result<()> {
     let (log, machines) = match LocalCluster::read(&config.data_dir)? {
@@ -29,11 +29,18 @@ pub(super) async fn status(config: &Config, output: Output) -> anyhow::Result<()
         result.insert("machines".to_owned(), serde_json::to_value(&machines.list)?);
         result.insert("any_machine_can_fail".to_owned(), can_lose_one(machines, &log).into());
     }
+    let mut others = standby_sites::list(config).await;
+    others.retain(|site| !site.here);
+    if let Value::Object(result) = &mut result {
+        result.insert("standby_sites".to_owned(), serde_json::to_value(&others)?);
+    }
     output.print(&result, |_| {
+        let others: String =
+            others.iter().map(|site| format!("Standby site: {}\n", site.describe())).collect();
         let machines = machines.map_or_else(String::new, |machines| machines_text(&machines, &log));
         let site = &config.cluster.site;
         let site = if site.is_empty() { String::new() } else { format!("Site {site}\n") };
-        site + &status_text(&log) + &machines
+        site + &status_text(&log) + &machines + &others
     })
 }
 
