@@ -1,7 +1,7 @@
 //! Stores the answers of the first start in the data directory. Everything is checked before anything is written, and the
 //! server's name, which ends the setup, is written before the first account.
 
-use std::net::{SocketAddr, TcpListener};
+use std::net::{IpAddr, SocketAddr, TcpListener};
 use std::sync::Arc;
 
 use alphorn_admin::control::ControlRequest;
@@ -196,10 +196,14 @@ fn url(config: &Config) -> String {
         return url.clone();
     }
     let listener = config.listeners.iter().max_by_key(|listener| listener.tls);
+    let address = listener.and_then(|listener| listener.address.parse::<SocketAddr>().ok());
     let port = listener.and_then(|listener| listener.address.rsplit_once(':')?.1.parse().ok());
-    let host = local_addresses().first().map_or_else(os::host_name, |address| match address {
-        std::net::IpAddr::V4(ip) => ip.to_string(),
-        std::net::IpAddr::V6(ip) => format!("[{ip}]"),
-    });
+    let only = address.map(|address| address.ip()).filter(|ip| !ip.is_unspecified());
+    let host = match only.or_else(|| local_addresses().first().copied()) {
+        Some(ip) if ip.is_loopback() => "localhost".to_owned(),
+        Some(IpAddr::V4(ip)) => ip.to_string(),
+        Some(IpAddr::V6(ip)) => format!("[{ip}]"),
+        None => os::host_name(),
+    };
     url_of(listener.is_none_or(|listener| listener.tls), &host, port.unwrap_or(443))
 }
