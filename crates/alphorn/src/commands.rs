@@ -20,7 +20,7 @@ use alphorn_maintenance::log::LogCommand;
 use alphorn_maintenance::store::{self, StoreCommand};
 use alphorn_monitoring::cli::support::{Program, SupportCommand};
 use alphorn_privacy::cli::PersonCommand;
-use alphorn_push_server::config::PushConfig;
+use alphorn_push::server::config::PushConfig;
 use alphorn_room_journal::cli::{JournalCommand, journal};
 use alphorn_upgrade::cli::UpgradeCommand;
 use anyhow::Context as _;

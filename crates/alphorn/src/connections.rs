@@ -9,7 +9,7 @@ use alphorn_evidence::IncidentAccess;
 use alphorn_model::alert::{Channel, Language};
 use alphorn_model::reach::Obstacle;
 use alphorn_model::{OwnedRoomId, Refusal, TimestampMs};
-use alphorn_push_server::AlertService;
+use alphorn_push::server::AlertService;
 use alphorn_store::{Incident, Reader};
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;

@@ -19,7 +19,7 @@ use alphorn_host::node::{Node, after_unmute};
 use alphorn_log_server::node_connection::follow_log_servers;
 use alphorn_media::{BlobKey, MediaRepository};
 use alphorn_meetings::Meetings;
-use alphorn_push_server::config::PushConfig;
+use alphorn_push::server::config::PushConfig;
 use alphorn_room_journal::Journal;
 use alphorn_self_drill::Drills;
 use axum::Router;
@@ -57,7 +57,7 @@ pub(crate) const RATES: &[&[(&str, Rate)]] = &[
     &alphorn_hooks::start::RATES,
     &alphorn_meetings::start::RATES,
     &alphorn_privacy::RATES,
-    &alphorn_push_server::start::RATES,
+    &alphorn_push::server::start::RATES,
     &alphorn_signin::start::RATES,
     &alphorn_threepids::RATES,
     &crate::remote_data::RATES,

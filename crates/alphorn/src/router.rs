@@ -18,7 +18,7 @@ use alphorn_listener::proxy_probe;
 use alphorn_mail::config::Email;
 use alphorn_model::Clock;
 use alphorn_monitoring::HistorySource;
-use alphorn_push_server::config::PushConfig;
+use alphorn_push::server::config::PushConfig;
 use anyhow::Context as _;
 use axum::Router;
 use tokio::sync::watch;
@@ -46,7 +46,7 @@ pub(crate) fn router(
     // Other features ask whether the server federates.
     let federation =
         features.federation.start(node, &app)?.merge(alphorn_alerts::site_routes(alerts.clone()));
-    let push_server = alphorn_push_server::start::start(node, &app, Box::new(AlertAdapter(alerts.clone())));
+    let push_server = alphorn_push::server::start::start(node, &app, Box::new(AlertAdapter(alerts.clone())));
     let sign_in = alphorn_signin::start::start(node, &app, Arc::new(alerts.clone()))?;
     let host = HostStats::new(node, features.calls.clone(), Arc::clone(&features.upgrade));
     let approvals = alphorn_approvals::Settings {
@@ -72,7 +72,7 @@ pub(crate) fn router(
         alphorn_meetings::routes(features.meetings.clone()),
         alphorn_monitoring::routes(histories),
         alphorn_privacy::routes(),
-        alphorn_push_server::routes(push_server),
+        alphorn_push::server::routes(push_server),
         alphorn_room_journal::routes(features.room_journal.clone()),
         alphorn_self_drill::routes(features.drills.clone()),
         alphorn_signin::routes(Arc::clone(&sign_in)),

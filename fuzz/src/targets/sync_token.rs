@@ -2,7 +2,7 @@
 
 use alphorn_engine::push::{is_listed_service, topic_of_url};
 use alphorn_model::{Position, SyncToken};
-use alphorn_push_server::{BrowserCommand, MessageId, parse_topics};
+use alphorn_push::server::{BrowserCommand, MessageId, parse_topics};
 
 use super::Target;
 

@@ -87,7 +87,7 @@ mod tests {
         assert_eq!(names(&["README.md", "docs/channels.md"]), ALWAYS);
         assert_eq!(names(&["web/src/main.tsx"]), [ALWAYS, FOR_WEB].concat());
         let capabilities =
-            selected(&["crates/federation/rooms/src/lib.rs", "docs/federation.md"]).pop().unwrap();
+            selected(&["crates/federation/federation/src/rooms.rs", "docs/federation.md"]).pop().unwrap();
         assert_eq!(capabilities.filters, ["federation::", GUARD]);
     }
 

@@ -170,12 +170,7 @@ const LAYERS: &[Layer] = &[
     feature("alphorn-client-sync", &[CORE]),
     feature("alphorn-directory", &[CORE]),
     feature("alphorn-evidence", &[CORE]),
-    feature(
-        "alphorn-federation",
-        &[CORE, &["alphorn-client-keys", "alphorn-federation-rooms", "alphorn-federation-sender"]],
-    ),
-    feature("alphorn-federation-rooms", &[CORE]),
-    feature("alphorn-federation-sender", &[CORE]),
+    feature("alphorn-federation", &[CORE, &["alphorn-client-keys"]]),
     feature("alphorn-holds", &[CORE]),
     feature("alphorn-hooks", &[CORE, &["alphorn-payloads"]]),
     feature("alphorn-listener", &[CORE, &["alphorn-client-calls", "alphorn-federation"]]),
@@ -198,7 +193,6 @@ const LAYERS: &[Layer] = &[
     ),
     feature("alphorn-privacy", &[CORE, &["alphorn-maintenance"]]),
     feature("alphorn-push", &[CORE, &["alphorn-log"]]),
-    feature("alphorn-push-server", &[CORE, &["alphorn-log"]]),
     feature("alphorn-room-journal", &[CORE, &["alphorn-object-storage", "alphorn-room-journal-format"]]),
     feature("alphorn-self-drill", &[CORE, &["alphorn-cluster", "alphorn-log", "alphorn-log-server"]]),
     feature(

@@ -1,6 +1,6 @@
-//! Layer 4: finds and authenticates other servers, and sends requests to them. [`Transport`] implements the interface
-//! that all endpoints use. `docs/federation.md` describes what administrators see. Specification: Server-Server API,
-//! "Server discovery" and "Authentication".
+//! Layer 4: other servers and sites. [`Transport`] finds and authenticates them, and implements the interface that all
+//! endpoints use. `rooms` receives their events, and `sender` sends those of this server. `docs/federation.md` describes what
+//! administrators see. Specification: Server-Server API.
 
 mod api;
 pub mod authorization;
@@ -19,6 +19,8 @@ mod keys;
 mod labels;
 mod metrics;
 mod probe;
+mod rooms;
+mod sender;
 mod settings;
 mod signatures;
 pub mod start;

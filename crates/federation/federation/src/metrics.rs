@@ -36,7 +36,7 @@ pub(super) fn register(registry: &mut Registry, statistics: &Statistics) {
 }
 
 /// Registers the current values of the sender.
-pub(super) fn register_sender(registry: &mut Registry, statistics: &alphorn_federation_sender::Statistics) {
+pub(super) fn register_sender(registry: &mut Registry, statistics: &crate::sender::Statistics) {
     for (name, help, count) in [
         ("transactions_sent", "Transactions that other servers accepted", &statistics.transactions),
         ("transactions_failed", "Transactions that failed", &statistics.failures),

@@ -3,13 +3,13 @@
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use crate::rooms::{Options, SharedRooms};
+use crate::sender::{Sender, send_transactions};
 use alphorn_client_keys::RemoteDeviceLists;
 use alphorn_config::Config;
 use alphorn_egress::Egress;
 use alphorn_engine::budget::Rate;
 use alphorn_engine::{Engine, supervise};
-use alphorn_federation_rooms::{Options, SharedRooms};
-use alphorn_federation_sender::{Sender, send_transactions};
 use alphorn_host::control::Operation as _;
 use alphorn_host::node;
 use alphorn_host::node::Node;
@@ -179,7 +179,7 @@ impl Operations for Subsystems {
     }
 
     fn differences(&self, site: &ServerName) -> Vec<Difference> {
-        let convert = |found: alphorn_federation_rooms::Difference| Difference {
+        let convert = |found: crate::rooms::Difference| Difference {
             room_id: found.room_id,
             found_at: found.found_at,
             missing_events: found.missing_events,
@@ -249,5 +249,5 @@ pub(crate) fn start_sender(
     let lists = RemoteDeviceLists::new(app.clone(), Arc::clone(&federation));
     node.start_on_one_node(DEVICE_LISTS, move |_| Arc::clone(&lists).run());
     let keys = alphorn_client_keys::edu_receiver(app.clone());
-    (sender, alphorn_federation_sender::edu_receiver(app.clone(), federation, keys))
+    (sender, crate::sender::edu_receiver(app.clone(), federation, keys))
 }

@@ -1,6 +1,6 @@
 //! Layer 4: push notifications. This follower reads new events from its saved cursor, applies the push rules of the
 //! room's members, and notifies their push gateways and Web Push services. After a restart, unconfirmed notifications
-//! are sent again. Devices that connect to this server are left to `alphorn-push-server`.
+//! are sent again. Devices that connect to this server are left to [`server`].
 //! Specification: Client-Server API, "Push Notifications"; Push Gateway API.
 
 mod backlog;
@@ -10,6 +10,7 @@ mod notification;
 mod queries;
 mod queues;
 mod request;
+pub mod server;
 pub mod start;
 mod statistics;
 mod unconfirmed;

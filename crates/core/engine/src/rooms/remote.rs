@@ -30,7 +30,7 @@ pub struct RemoteMembership {
     pub via: Vec<OwnedServerName>,
 }
 
-/// What rooms need from other servers. The package `alphorn-federation-rooms` implements it.
+/// What rooms need from other servers. The package `alphorn-federation` implements it.
 pub trait RemoteRooms: Send + Sync {
     /// Checks that the configuration allows a server.
     ///
