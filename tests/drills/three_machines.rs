@@ -5,6 +5,7 @@
 use std::process::Output;
 use std::time::{Duration, Instant};
 
+use alphorn_tests::alerts::until;
 use alphorn_tests::machines::Machines;
 use alphorn_tests::user::{new_transaction_id, room_path};
 use alphorn_tests::{User, server};
@@ -220,6 +221,13 @@ async fn a_standby_site_joins_with_a_token_and_takes_over() {
     let room = anna.create_room(json!({})).await;
     anna.send_text(&room, "one site").await;
     let mut said = vec!["one site".to_owned()];
+
+    // A machine that loses power while it joins can start again.
+    let token = machines.run_json(0, &["cluster", "token", "--standby", "Seeburg"]);
+    machines.start(1, &["cluster", "join", &addresses[0], "--token", text(&token["token"])]);
+    until("the sites connect", async || machines.log(0).contains("Leafnode connection created")).await;
+    machines.kill(1);
+    until("the link is gone", async || machines.log(0).contains("Leafnode connection closed")).await;
 
     // One command on each side makes the site, and it grows like any other.
     let token = machines.run_json(0, &["cluster", "token", "--standby", "Seeburg"]);

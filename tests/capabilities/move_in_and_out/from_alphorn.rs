@@ -63,6 +63,15 @@ async fn the_export_of_an_imported_export_is_equal() {
     check_refused(&new_server(), &["import", "alphorn", &two], "not a complete export");
 }
 
+#[tokio::test]
+async fn an_export_names_the_holds_that_it_leaves_behind() {
+    let (server, folder) = (Server::start().await, tempfile::tempdir().unwrap());
+    server.register("anna").await;
+    report(&server, &["hold", "place", "Case 17", "--person", "anna"]);
+    let exported = report(&server, &["export", &path(folder.path(), "export")]).to_string();
+    assert!(exported.contains("Not exported: legal holds") && exported.contains("Case 17"), "{exported}");
+}
+
 /// Sends a request of a directory with a new token.
 async fn scim(root: &User, method: http::Method, path: &str, body: Value) -> Value {
     let created = root
