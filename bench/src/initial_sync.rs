@@ -68,14 +68,14 @@ pub(crate) async fn run(arguments: &TargetArgs, settings: &InitialSyncArgs) -> R
     Ok(report)
 }
 
-enum SyncRequest {
+pub(crate) enum SyncRequest {
     Get(String),
     Post(&'static str, Value),
 }
 
 impl SyncRequest {
     /// The first request of a client that uses sliding sync, such as Element X (MSC4186).
-    fn sliding(rooms: usize) -> Self {
+    pub(crate) fn sliding(rooms: usize) -> Self {
         let list = json!({
             "ranges": [[0, rooms.saturating_sub(1)]],
             "timeline_limit": 1,
@@ -93,7 +93,7 @@ impl SyncRequest {
         Self::Post("/_matrix/client/unstable/org.matrix.simplified_msc3575/sync?timeout=0", body)
     }
 
-    async fn send(&self, user: &User) -> Result<(Duration, usize, usize)> {
+    pub(crate) async fn send(&self, user: &User) -> Result<(Duration, usize, usize)> {
         let started = Instant::now();
         let response = match self {
             Self::Get(path) => population::get(user, path).await?,

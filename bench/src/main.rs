@@ -16,6 +16,7 @@ mod process;
 mod report;
 mod rest;
 mod send;
+mod size;
 mod stages;
 mod start;
 mod streams;
@@ -68,6 +69,8 @@ enum Measure {
     InitialSync(initial_sync::InitialSyncArgs),
     /// Start-up time with a large store.
     Start(start::StartArgs),
+    /// Everyday requests on a server with many people and messages.
+    Size(size::SizeArgs),
     /// Simulate a log that is split into several streams (measures no server).
     Streams(streams::StreamsArgs),
 }
@@ -83,6 +86,7 @@ async fn main() -> Result<()> {
         Measure::Call(arguments) => Box::pin(calls::run(&cli.target, &arguments)).await?,
         Measure::Rest(arguments) => Box::pin(rest::run(&cli.target, &arguments)).await?,
         Measure::InitialSync(arguments) => Box::pin(initial_sync::run(&cli.target, &arguments)).await?,
+        Measure::Size(arguments) => Box::pin(size::run(&cli.target, &arguments)).await?,
         Measure::Streams(arguments) => streams::run(&arguments),
         Measure::Start(arguments) => Box::pin(start::run(&cli.target, &arguments)).await?,
     };

@@ -41,7 +41,7 @@ pub(crate) struct StartArgs {
 pub(crate) async fn run(arguments: &TargetArgs, settings: &StartArgs) -> Result<Report> {
     ensure!(arguments.attach.is_none(), "this measurement starts and stops the server: it cannot attach");
     let mut target = Target::open(arguments).await?;
-    let filled = fill(&target, arguments, settings).await?;
+    let filled = fill(&target, arguments, settings.events, settings.fill_seconds).await?;
     let mut report = Report::new("start: with a large store");
     report.add_setting("events", filled);
     target.describe_disk(&mut report)?;
@@ -79,15 +79,20 @@ pub(crate) async fn run(arguments: &TargetArgs, settings: &StartArgs) -> Result<
 }
 
 /// Sends messages until the store has enough events. Returns the number of events sent in all runs.
-async fn fill(target: &Target, arguments: &TargetArgs, settings: &StartArgs) -> Result<usize> {
+pub(crate) async fn fill(
+    target: &Target,
+    arguments: &TargetArgs,
+    events: usize,
+    seconds: u64,
+) -> Result<usize> {
     let progress_file = arguments.store.as_ref().map(|store| store.join(FILLED_FILE));
     let progress = progress_file.as_ref().and_then(|file| std::fs::read_to_string(file).ok());
     let before: usize = progress.and_then(|text| text.trim().parse().ok()).unwrap_or(0);
-    let missing = settings.events.saturating_sub(before);
+    let missing = events.saturating_sub(before);
     if missing == 0 {
         return Ok(before);
     }
-    let until = Instant::now() + Duration::from_secs(settings.fill_seconds);
+    let until = Instant::now() + Duration::from_secs(seconds);
     let users = population::users(target.client(), &population::fresh_prefix("f"), FILLERS).await?;
     let rooms = population::public_rooms(&users, ROOMS).await?;
     let memberships = || users.iter().zip(rooms.iter().cycle());
@@ -110,13 +115,9 @@ async fn fill(target: &Target, arguments: &TargetArgs, settings: &StartArgs) -> 
         anyhow::Ok(())
     });
     futures_util::future::try_join_all(senders).await?;
-    let filled = settings.events - left.get();
+    let filled = events - left.get();
     write_progress(progress_file.as_deref(), filled)?;
-    ensure!(
-        left.get() == 0,
-        "only {filled} events within {} s: run again with --store",
-        settings.fill_seconds
-    );
+    ensure!(left.get() == 0, "only {filled} events within {seconds} s: run again with --store");
     eprintln!("filled at {:.0} messages per second", as_float(missing) / started.elapsed().as_secs_f64());
     Ok(filled)
 }
