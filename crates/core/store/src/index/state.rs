@@ -89,13 +89,17 @@ impl Reader<'_> {
         at: Position,
         members: bool,
     ) -> Result<Vec<(String, String, Position)>> {
-        let mut entries = self.all(
-            "SELECT kind, state_key, event, max(pos) FROM state_history WHERE room = ?1 AND pos <= ?2 \
-             AND +pos > 0 \
-             AND (?3 OR kind <> 'm.room.member') GROUP BY kind, state_key",
-            (room, at.0, members),
-            map_entry,
-        )?;
+        // With two ranges of the key, the members are not even read.
+        let ranges: &[&str] =
+            if members { &["TRUE"] } else { &["kind < 'm.room.member'", "kind > 'm.room.member'"] };
+        let mut entries = Vec::new();
+        for range in ranges {
+            let sql = format!(
+                "SELECT kind, state_key, event, max(pos) FROM state_history WHERE room = ?1 AND {range} \
+                 AND +pos BETWEEN 1 AND ?2 GROUP BY kind, state_key"
+            );
+            entries.extend(self.all(&sql, (room, at.0), map_entry)?);
+        }
         entries.retain(|(_, _, event)| event.0 != 0);
         Ok(entries)
     }
