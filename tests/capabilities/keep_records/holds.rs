@@ -193,7 +193,15 @@ async fn a_hold_covers_its_period_and_the_unknown_files_of_encrypted_rooms() {
         })
         .await;
     assert!(!office.log().contains("before the period"));
-    assert_eq!(office.export("a").await.iter().filter(|line| line["expired"] == true).count(), 205);
+    office.hold("b", json!({ "rooms": [room] })).await;
+    office.release("b").await;
+    office
+        .wait_for("the release is done", |office| {
+            office.query("SELECT 'room' FROM released_rooms").is_empty()
+        })
+        .await;
+    let kept = office.export("a").await.iter().filter(|line| line["expired"] == true).count();
+    assert_eq!(kept, 205, "the other hold keeps them");
     office.release("a").await;
     office
         .wait_for("they are destroyed", |office| {

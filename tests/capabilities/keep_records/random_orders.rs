@@ -200,9 +200,6 @@ async fn run_on_one_server(count: usize, random: &mut StdRng) {
     for number in 0..count {
         orders.push(Order::new(&office, &owner, format!("person{number}"), random).await);
     }
-    // Few random orders release one of two holds that keep the same message.
-    orders[0].steps =
-        vec![Step::Send, Step::Join, Step::HoldRoom, Step::HoldPerson, Step::Purge, Step::Release];
     let turns = orders.iter().enumerate().flat_map(|(number, order)| vec![Some(number); order.steps.len()]);
     let mut turns: Vec<_> = turns.chain([None; CRASHES_PER_SERVER]).collect();
     turns.shuffle(random);
