@@ -195,7 +195,7 @@ async fn time<T>(report: &mut Report, name: &str, mut action: impl AsyncFnMut() 
         action().await?;
         match repeat {
             0 => {
-                report.add_measurement(format!("{name}, first"), started.elapsed().as_secs_f64() * 1e3, "ms")
+                report.add_measurement(format!("{name}, first"), started.elapsed().as_secs_f64() * 1e3, "ms");
             }
             _ => later.add(started.elapsed()),
         }
