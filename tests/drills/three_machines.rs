@@ -207,6 +207,22 @@ async fn start_standby(machines: &mut Machines, machine: usize) {
     wait_readable(machines, machine).await;
 }
 
+/// Sends messages to a new room until `work` ends. NATS stops a mirror if one arrives while it gets more replicas.
+#[expect(clippy::unwrap_used, reason = "helper of a test")]
+async fn write_while(writer: User, work: impl Future) {
+    let room = writer.create_room(json!({})).await;
+    let (stop, stopped) = tokio::sync::watch::channel(false);
+    let writing = tokio::spawn(async move {
+        while !*stopped.borrow() {
+            writer.send_text(&room, "meanwhile").await;
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+    });
+    work.await;
+    stop.send_replace(true);
+    writing.await.unwrap();
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn a_standby_site_joins_with_a_token_and_takes_over() {
     let Some(mut machines) = Machines::create(4) else {
@@ -244,18 +260,7 @@ async fn a_standby_site_joins_with_a_token_and_takes_over() {
         machines.run_json(machine, &["cluster", "join", &addresses[1], "--token", text(&token["token"])]);
         start_standby(&mut machines, machine).await;
     }
-    // People write while the mirror gets its replicas.
-    let (busy, writer) = (anna.create_room(json!({})).await, anna.with_client(machines.client(0)));
-    let (stop, stopped) = tokio::sync::watch::channel(false);
-    let writing = tokio::spawn(async move {
-        while !*stopped.borrow() {
-            writer.send_text(&busy, "meanwhile").await;
-            tokio::time::sleep(Duration::from_millis(10)).await;
-        }
-    });
-    wait_until_complete(&machines, 3).await;
-    stop.send_replace(true);
-    writing.await.unwrap();
+    write_while(anna.with_client(machines.client(0)), wait_until_complete(&machines, 3)).await;
     anna.send_text(&room, "two sites").await;
     said.push("two sites".to_owned());
     expect_messages(&anna.with_client(machines.client(3)), &room, &said).await;
