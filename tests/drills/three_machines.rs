@@ -71,11 +71,15 @@ async fn send(user: &User, machines: &Machines, nodes: &[usize], room: &str, bod
     }
 }
 
-/// The texts in a room, oldest first.
+/// The texts in a room, oldest first; none while the node is catching up.
 async fn messages(user: &User, room: &str) -> Vec<String> {
-    let mut events = user.messages(room).await;
-    events.reverse();
-    events.iter().filter_map(|event| event["content"]["body"].as_str()).map(str::to_owned).collect()
+    let response = user.get(&room_path(room, "messages?dir=b&limit=100")).await;
+    if response.status == 503 {
+        return Vec::new();
+    }
+    let body = response.expect_ok();
+    let events = body["chunk"].as_array().into_iter().flatten().rev();
+    events.filter_map(|event| event["content"]["body"].as_str()).map(str::to_owned).collect()
 }
 
 /// Waits until a node has all messages of a room. It can be behind the node that acknowledged them.
