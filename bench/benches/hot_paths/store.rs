@@ -20,6 +20,7 @@ struct StoredRoom {
 impl StoredRoom {
     fn new(members: usize, durable: bool) -> Self {
         let folder = tempfile::tempdir().expect("a folder");
+        alphorn_store::register_table_sets(&[]);
         let (store, writer) =
             Store::open(&folder.path().join("bench.db"), durable, Arc::new(())).expect("a store");
         let mut stored =

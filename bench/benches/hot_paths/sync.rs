@@ -88,6 +88,7 @@ impl Account {
 fn engine(folder: &std::path::Path) -> Engine {
     let notifier = Arc::new(Notifier::default());
     let observer: Arc<Notifier> = Arc::clone(&notifier);
+    alphorn_store::register_table_sets(&[]);
     let (store, writer) = Store::open(&folder.join("bench.db"), false, observer).expect("a store");
     let (log, _thread) = EmbeddedLog::start(writer).expect("a log");
     let name = "bench.localhost".try_into().expect("a server name");

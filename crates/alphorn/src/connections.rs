@@ -1,5 +1,6 @@
 //! Connects features, which know each other only by traits.
 
+use alphorn_alert_tables::Incident;
 use alphorn_alerts::incidents::ReportKey;
 use alphorn_alerts::{Alerts, incidents};
 use alphorn_client_sync::Connections;
@@ -10,7 +11,7 @@ use alphorn_model::alert::{Channel, Language};
 use alphorn_model::reach::Obstacle;
 use alphorn_model::{OwnedRoomId, Refusal, TimestampMs};
 use alphorn_push::server::AlertService;
-use alphorn_store::{Incident, Reader};
+use alphorn_store::Reader;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 

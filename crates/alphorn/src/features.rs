@@ -1,4 +1,4 @@
-//! The list of features: their settings, rate limits, background tasks and requests of the command line. `router.rs` lists
+//! The list of features: their settings, tables, rate limits, background tasks and requests of the command line. `router.rs` lists
 //! their routes, and `cli.rs` their commands.
 
 use std::sync::Arc;
@@ -22,13 +22,13 @@ use alphorn_meetings::Meetings;
 use alphorn_push::server::config::PushConfig;
 use alphorn_room_journal::Journal;
 use alphorn_self_drill::Drills;
+use alphorn_store::TableSet;
 use axum::Router;
 use futures_util::FutureExt as _;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use crate::connections::{DrillHost, EvidenceHost};
-use crate::emergency_journal;
 
 const SECTIONS: &[SectionType] = &[
     SectionType::of::<alphorn_signin::config::SignInConfig>(),
@@ -45,6 +45,15 @@ const SECTIONS: &[SectionType] = &[
     SectionType::of::<alphorn_appservices::config::AppservicesConfig>(),
     SectionType::of::<alphorn_hooks::config::HooksConfig>(),
     SectionType::of::<alphorn_upgrade::config::UpgradeConfig>(),
+];
+
+pub(crate) const TABLES: &[&dyn TableSet] = &[
+    &alphorn_alert_tables::AlertTables,
+    &alphorn_approvals::ApprovalTables,
+    &alphorn_archive_tables::ArchiveTables,
+    &alphorn_cases::CaseTables,
+    &alphorn_evidence::EvidenceTables,
+    &alphorn_holds::HoldTables,
 ];
 
 pub(crate) const RATES: &[&[(&str, Rate)]] = &[
@@ -97,7 +106,8 @@ impl Features {
         alphorn_archive::start::start(node)?;
         alphorn_push::start::start(node, &node.config.section::<PushConfig>().services)?;
         let meetings = alphorn_meetings::start::start(node, key)?;
-        let sender = emergency_journal::start(node, key).await?;
+        let follow = |link| drop(tokio::spawn(follow_log_servers(node.config.data_dir.clone(), link)));
+        let sender = alphorn_emergency_journal::start(node, key, follow).await?;
         let alerts = alphorn_alerts::start::start(node, key, sender, meetings.clone())?;
         start_trimming(node, &alerts);
         let backups = alphorn_backup::start::start(node, Arc::new(alerts.clone()));

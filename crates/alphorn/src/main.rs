@@ -4,7 +4,6 @@ mod cli;
 mod commands;
 mod connections;
 mod doctor;
-mod emergency_journal;
 mod features;
 mod host_stats;
 mod optional_resources;
@@ -23,6 +22,7 @@ fn main() -> ExitCode {
     if Environment::of_process().get(SIMULATE_NEXT_RELEASE).is_some() {
         alphorn_model::release::simulate_next();
     }
+    alphorn_store::register_table_sets(features::TABLES);
     let cli = cli::parse();
     let json = cli.common.json;
     match commands::run(&cli) {

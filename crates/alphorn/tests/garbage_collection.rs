@@ -25,6 +25,7 @@ impl Clock for ClockAhead {
 
 fn open(folder: &std::path::Path, clock: Arc<dyn Clock>) -> Engine {
     let notifier = Arc::new(Notifier::default());
+    alphorn_store::register_table_sets(&[]);
     let (store, writer) = Store::open(&folder.join("db"), false, Arc::<Notifier>::clone(&notifier)).unwrap();
     let (log, _writer) = EmbeddedLog::start(writer).unwrap();
     let name = alphorn_model::ServerName::parse("here.test").unwrap();

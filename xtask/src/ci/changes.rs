@@ -11,7 +11,7 @@ use crate::checkout::Checkout;
 const CAPABILITIES: &[(&str, &str)] = &[
     (
         "crates/alerts/",
-        "alert_people be_on_call handle_incidents federation::alerts ring_phones hold_meetings",
+        "alert_people be_on_call handle_incidents federation::alerts ring_phones hold_meetings give_evidence",
     ),
     ("crates/calls/", "take_part_in_calls call_through_firewalls hold_meetings"),
     (

@@ -106,7 +106,7 @@ const LAYERS: &[Layer] = &[
         may_use: &[&[MODEL, "alphorn-domain", "alphorn-store", "alphorn-engine"]],
         never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
     },
-    // Besides the log, this is the only package that uses NATS.
+    // It uses NATS for what nodes exchange without the log.
     Layer {
         package: "alphorn-cluster",
         may_use: &[&[
@@ -146,12 +146,35 @@ const LAYERS: &[Layer] = &[
         may_use: &[&["alphorn-config"]],
         never: &[DATABASE, BROKER, RANDOMNESS, CLOCK, CLIENT_API_TYPES, ANY_ERROR],
     },
+    feature("alphorn-alert-tables", &[&[MODEL, "alphorn-store"]]),
+    feature("alphorn-archive-tables", &[&[MODEL, "alphorn-store"]]),
+    // Its nodes talk to each other through NATS, without the log.
+    Layer {
+        package: "alphorn-emergency-journal",
+        may_use: &[CORE, &["alphorn-alert-tables", "alphorn-log"]],
+        never: &[DATABASE, CLIENT_API_TYPES],
+    },
     feature("alphorn-account-moves", &[CORE, &["alphorn-federation"]]),
     feature("alphorn-admin", &[CORE]),
-    feature("alphorn-alerts", &[CORE, &["alphorn-mail", "alphorn-meetings", "alphorn-payloads"]]),
+    feature(
+        "alphorn-alerts",
+        &[
+            CORE,
+            &[
+                "alphorn-alert-tables",
+                "alphorn-emergency-journal",
+                "alphorn-mail",
+                "alphorn-meetings",
+                "alphorn-payloads",
+            ],
+        ],
+    ),
     feature("alphorn-approvals", &[CORE]),
     feature("alphorn-appservices", &[CORE]),
-    feature("alphorn-archive", &[CORE, &["alphorn-archive-keys", "alphorn-archiver", "alphorn-cases"]]),
+    feature(
+        "alphorn-archive",
+        &[CORE, &["alphorn-archive-keys", "alphorn-archive-tables", "alphorn-archiver", "alphorn-cases"]],
+    ),
     feature(
         "alphorn-backup",
         &[CORE, &["alphorn-log", "alphorn-maintenance", "alphorn-object-storage", "alphorn-privacy"]],
@@ -159,7 +182,15 @@ const LAYERS: &[Layer] = &[
     // A case file is a database of its own.
     Layer {
         package: "alphorn-cases",
-        may_use: &[CORE, &["alphorn-archive-keys", "alphorn-mail", "alphorn-room-journal-format"]],
+        may_use: &[
+            CORE,
+            &[
+                "alphorn-archive-keys",
+                "alphorn-archive-tables",
+                "alphorn-mail",
+                "alphorn-room-journal-format",
+            ],
+        ],
         never: &[BROKER, CLIENT_API_TYPES],
     },
     feature("alphorn-client-account", &[CORE]),
@@ -169,9 +200,9 @@ const LAYERS: &[Layer] = &[
     feature("alphorn-client-rooms", &[CORE]),
     feature("alphorn-client-sync", &[CORE]),
     feature("alphorn-directory", &[CORE]),
-    feature("alphorn-evidence", &[CORE]),
+    feature("alphorn-evidence", &[CORE, &["alphorn-alert-tables", "alphorn-archive-tables"]]),
     feature("alphorn-federation", &[CORE, &["alphorn-client-keys"]]),
-    feature("alphorn-holds", &[CORE]),
+    feature("alphorn-holds", &[CORE, &["alphorn-archive-tables"]]),
     feature("alphorn-hooks", &[CORE, &["alphorn-payloads"]]),
     feature("alphorn-listener", &[CORE, &["alphorn-client-calls", "alphorn-federation"]]),
     feature(
@@ -191,15 +222,21 @@ const LAYERS: &[Layer] = &[
         "alphorn-monitoring",
         &[CORE, &["alphorn-cluster", "alphorn-listener", "alphorn-log", "alphorn-log-server"]],
     ),
-    feature("alphorn-privacy", &[CORE, &["alphorn-maintenance"]]),
-    feature("alphorn-push", &[CORE, &["alphorn-log"]]),
-    feature("alphorn-room-journal", &[CORE, &["alphorn-object-storage", "alphorn-room-journal-format"]]),
-    feature("alphorn-self-drill", &[CORE, &["alphorn-cluster", "alphorn-log", "alphorn-log-server"]]),
+    feature("alphorn-privacy", &[CORE, &["alphorn-archive-tables", "alphorn-maintenance"]]),
+    feature("alphorn-push", &[CORE, &["alphorn-alert-tables", "alphorn-log"]]),
+    feature(
+        "alphorn-room-journal",
+        &[CORE, &["alphorn-archive-tables", "alphorn-object-storage", "alphorn-room-journal-format"]],
+    ),
+    feature(
+        "alphorn-self-drill",
+        &[CORE, &["alphorn-alert-tables", "alphorn-cluster", "alphorn-log", "alphorn-log-server"]],
+    ),
     feature(
         "alphorn-setup",
         &[CORE, &["alphorn-admin", "alphorn-alerts", "alphorn-listener", "alphorn-web"]],
     ),
-    feature("alphorn-signin", &[CORE, &["alphorn-cluster", "alphorn-log"]]),
+    feature("alphorn-signin", &[CORE, &["alphorn-alert-tables", "alphorn-cluster", "alphorn-log"]]),
     feature("alphorn-threepids", &[CORE, &["alphorn-mail"]]),
     feature(
         "alphorn-upgrade",

@@ -1,5 +1,6 @@
 //! Who can do what with alerts. All endpoints and commands ask here.
 
+use alphorn_alert_tables::{Alert, Incident, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Refusal,
@@ -7,7 +8,7 @@ use alphorn_model::{
     incident::IncidentChange,
     integration::{Source, SourceFormat},
 };
-use alphorn_store::{Alert, Incident, Reader};
+use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::Serialize;
 

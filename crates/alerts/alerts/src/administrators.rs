@@ -1,5 +1,6 @@
 //! Alerts that tell the administrators of a problem of the server itself.
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_engine::AdministratorAlerts;
 use alphorn_model::{
     Aggregate, Refusal,
@@ -24,7 +25,7 @@ impl Alerts {
         let (id, sender) = (short_hash(&format!("server {key}"), ID_CHARS), self.user.to_string());
         let (language, now) = (self.settings.language, self.engine.now_ms());
         let (title, text) = (title.to_owned(), text.to_owned());
-        let engine = self.engine.without_journal();
+        let engine = self.engine.without_fallback();
         let decision = engine.decide(Aggregate::Alert(id.clone()), move |reader| {
             let administrators = reader.administrators(TARGETS_MAX)?;
             if administrators.is_empty() || reader.alert(&id)?.is_some() {

@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_engine::Engine;
 use alphorn_model::{
     Aggregate, Fact, Position, Refusal,

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     ErrorCode, Refusal, TimestampMs,
@@ -9,7 +10,7 @@ use alphorn_model::{
     fact::NewRecipient,
     work_profile::{DEPARTMENT, ROLE, SITE},
 };
-use alphorn_store::{Alert, Membership, Reader};
+use alphorn_store::{Membership, Reader};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

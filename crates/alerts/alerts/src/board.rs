@@ -1,11 +1,12 @@
 //! The board of an alert. It is read from totals, so its cost does not depend on the number of recipients.
 
+use alphorn_alert_tables::Alert;
 use alphorn_engine::ReadError;
 use alphorn_model::{
     TimestampMs,
     alert::{Closure, Severity, Stage, Step},
 };
-use alphorn_store::{Alert, Reader};
+use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::Serialize;
 

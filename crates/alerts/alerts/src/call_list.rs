@@ -2,13 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use alphorn_alert_tables::{StoredSource, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Refusal, TimestampMs,
     alert::{Channel, Target},
     rota::Period,
 };
-use alphorn_store::{Reader, StoredSource};
+use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

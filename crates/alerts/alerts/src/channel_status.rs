@@ -1,5 +1,6 @@
 //! The state of all channels, for their page, the metrics and `alphorn doctor`.
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
 use alphorn_model::{Refusal, TimestampMs, alert::Channel};
 use alphorn_store::Reader;

@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
+use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Aggregate, Fact, Refusal, TimestampMs,
     alert::{Closure, Ending},
     fact::AlertFact,
 };
-use alphorn_store::{Alert, Reader};
+use alphorn_store::Reader;
 use futures_util::future::join_all;
 
 use crate::{audience::further_recipients, follower::NextRound, service::Alerts};

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Aggregate, Fact, Position, Refusal, TimestampMs,

@@ -3,6 +3,7 @@
 
 use std::collections::BTreeMap;
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, Position, Refusal, TimestampMs,

@@ -12,13 +12,14 @@ use std::{
     time::Duration,
 };
 
+use alphorn_alert_tables::{Alert, Delivery, prelude::*, recipient_handle};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Refusal, TimestampMs,
     alert::{Channel, DeliveryOutcome, Ending, Notice},
     fact::{AlertProgressFact, DeliveryKey},
 };
-use alphorn_store::{Alert, Delivery, Reader, recipient_handle};
+use alphorn_store::Reader;
 use serde_json::json;
 
 use crate::queries::Queries as _;

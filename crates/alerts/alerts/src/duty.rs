@@ -2,12 +2,13 @@
 
 use std::collections::HashMap;
 
+use alphorn_alert_tables::{StoredRota, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     TimestampMs,
     rota::{Override, Period, Rota},
 };
-use alphorn_store::{Reader, StoredRota};
+use alphorn_store::Reader;
 
 use crate::queries::rotas::RotaQueries as _;
 use crate::{

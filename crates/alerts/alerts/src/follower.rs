@@ -56,7 +56,7 @@ where
         Trigger::AlertFacts | Trigger::AnyRecord => alerts.alert_facts.clone(),
     };
     // Followers that use the emergency journal run on every node, and work while it is chosen.
-    let mut journal = alerts.engine.journal().map(|journal| journal.changes());
+    let mut journal = alerts.engine.fallback().map(|journal| journal.changes());
     loop {
         let turn = if journal.is_some() { Some(alerts.sender.begin_round().await) } else { None };
         changes.mark_unchanged();

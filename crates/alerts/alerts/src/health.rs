@@ -2,6 +2,7 @@
 
 use std::{collections::HashSet, sync::Arc, time::Duration};
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{
     Aggregate, Entropy, Fact, Refusal, TimestampMs,

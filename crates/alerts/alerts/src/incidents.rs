@@ -8,9 +8,10 @@ mod signature;
 mod templates;
 mod views;
 
+use alphorn_alert_tables::Incident;
 use alphorn_engine::ReadError;
 use alphorn_model::{Refusal, incident::Opening};
-use alphorn_store::{Incident, Reader};
+use alphorn_store::Reader;
 
 pub use changes::{NewIncident, change, open};
 pub use report::{ReportFormat, report};

@@ -117,7 +117,7 @@ pub async fn run_sender(alerts: Alerts) {
 
 /// Runs the followers that need the log, until the future is dropped. Only the node with the lease runs this.
 pub async fn run(mut alerts: Alerts) {
-    alerts.engine = alerts.engine.without_journal();
+    alerts.engine = alerts.engine.without_fallback();
     let alerts = &alerts;
     follower::catch_up(alerts).await;
     let _lease = alerts.sender.hold_lease();

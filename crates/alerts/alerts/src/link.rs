@@ -1,6 +1,6 @@
 //! Answer links. A link names an alert and a recipient, and is authenticated with a key that is not on the log.
 
-use alphorn_store::recipient_handle;
+use alphorn_alert_tables::recipient_handle;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use hmac::{Hmac, Mac as _};
 use sha2::{Digest as _, Sha256};

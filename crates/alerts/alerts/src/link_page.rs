@@ -3,6 +3,7 @@
 //! Scanners of mail systems open links and even submit forms. So opening the page proves nothing, and an answer needs two
 //! digits that a person types.
 
+use alphorn_alert_tables::{Alert, Recipient, prelude::*};
 use alphorn_engine::budget::{Caller, Subject};
 use alphorn_http::{App, Path, RawBody};
 use alphorn_model::{
@@ -10,7 +11,6 @@ use alphorn_model::{
     alert::{Answer, AnswerWay, Severity},
     text::escape_markup,
 };
-use alphorn_store::{Alert, Recipient};
 use axum::{
     Extension,
     extract::State,

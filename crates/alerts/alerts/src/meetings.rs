@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_model::fact::{Actor, AlertFact, AuditAction};
 use alphorn_model::{Aggregate, Fact, OwnedUserId, Refusal, alert::Ending};
 

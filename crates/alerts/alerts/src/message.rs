@@ -1,8 +1,9 @@
 //! The wording of messages. Every message says everything in plain text, and that of a drill starts with this word.
 
+use alphorn_alert_tables::{Alert, Delivery, Recipient, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::alert::{Channel, DeliveryOutcome, Ending, Notice, Severity};
-use alphorn_store::{Alert, Delivery, Reader, Recipient};
+use alphorn_store::Reader;
 
 use crate::{
     link,

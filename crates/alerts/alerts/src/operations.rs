@@ -1,5 +1,6 @@
 //! What the server's own operations, such as self-drills, need from alerts: who is on duty, messages, and incidents.
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_domain::{MemberDetails, NewRoom};
 use alphorn_engine::{ReadError, RoomCommand, member_details};
 use alphorn_model::{

@@ -1,5 +1,6 @@
 //! What alerts need to know about people: whether they can be alerted, their names and their addresses.
 
+use alphorn_alert_tables::{Alert, Recipient, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     alert::{Channel, is_service},
@@ -9,7 +10,7 @@ use alphorn_model::{
     reach::Cause,
     work_profile::{EMAIL, PHONE},
 };
-use alphorn_store::{Account, Alert, Membership, Reader, Recipient};
+use alphorn_store::{Account, Membership, Reader};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

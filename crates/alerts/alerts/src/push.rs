@@ -1,5 +1,6 @@
 //! What the push server asks of the alert service: test messages, and receipts and answers from notifications.
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_model::{
     Refusal,
     alert::{Answer, AnswerWay, Language, Stage},

@@ -7,11 +7,12 @@ pub(crate) mod sites;
 pub(crate) mod sources;
 pub(crate) mod webhooks;
 
+use alphorn_alert_tables::{Alert, Recipient, day_before};
 use alphorn_model::alert::{Channel, Contact, NEED_HELP, Plan, Stage};
 use alphorn_model::fact::GatewayFailure;
 use alphorn_model::{Position, TimestampMs};
 use alphorn_store::sql::from_json;
-use alphorn_store::{Alert, Reader, Recipient, Result, day_before};
+use alphorn_store::{Reader, Result};
 
 /// A push gateway for which notifications wait.
 #[derive(Debug, Clone)]

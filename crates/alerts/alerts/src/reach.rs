@@ -3,6 +3,7 @@
 
 use std::{collections::HashSet, sync::Arc};
 
+use alphorn_alert_tables::{Alert, Recipient, prelude::*};
 use alphorn_engine::{ReadError, push::Pusher};
 use alphorn_http::SignInRules;
 use alphorn_model::{
@@ -10,7 +11,7 @@ use alphorn_model::{
     alert::{Channel, Stage},
     reach::{Cause, Obstacle},
 };
-use alphorn_store::{Alert, Reader, Recipient};
+use alphorn_store::Reader;
 
 use crate::queries::Queries as _;
 use crate::{

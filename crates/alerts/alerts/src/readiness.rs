@@ -1,12 +1,13 @@
 //! Whether an alert would reach the people now. The first page of the administration and `alphorn doctor` show this.
 
+use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     TimestampMs,
     alert::{Channel, Target},
     reach::Cause,
 };
-use alphorn_store::{Alert, Reader};
+use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -3,13 +3,14 @@
 
 use std::collections::BTreeSet;
 
+use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_engine::{ReadError, view::EventHead};
 use alphorn_model::{
     OwnedRoomId, Position, Refusal,
     alert::{Answer, AnswerWay, Severity, Stage},
     fact::AlertProgressFact,
 };
-use alphorn_store::{Alert, Reader, StoredEvent};
+use alphorn_store::{Reader, StoredEvent};
 use futures_util::future::join_all;
 use serde_json::{Value, json};
 

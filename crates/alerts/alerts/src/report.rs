@@ -1,8 +1,9 @@
 //! The report of an alert as CSV (RFC 4180), with one line for each recipient.
 
+use alphorn_alert_tables::Alert;
 use alphorn_engine::ReadError;
 use alphorn_model::{TimestampMs, alert::Channel};
-use alphorn_store::{Alert, Reader};
+use alphorn_store::Reader;
 use serde::Serialize;
 use serde_json::json;
 use time::OffsetDateTime;

@@ -1,6 +1,7 @@
 //! Assigning roles. Administrators do that, but as soon as a second person could confirm it, no administrator alone can
 //! permit critical alerts or extend their own roles.
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{
     Aggregate, Fact, Refusal,

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_domain::{MemberDetails, NewEvent, NewRoom};
 use alphorn_engine::{ReadError, RoomCommand, member_details};
 use alphorn_model::{

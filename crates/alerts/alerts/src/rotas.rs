@@ -9,13 +9,14 @@ mod views;
 
 use std::collections::BTreeSet;
 
+use alphorn_alert_tables::{StoredRota, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Fact, Refusal, TimestampMs,
     fact::RotaFact,
     rota::{HISTORY_MS, Override, Period, Rota, Swap},
 };
-use alphorn_store::{Reader, StoredRota};
+use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -6,7 +6,8 @@ use std::{
 };
 
 use alphorn_egress::Egress;
-use alphorn_engine::{AlertSender, Engine, ReadError, budget::Caller};
+use alphorn_emergency_journal::AlertSender;
+use alphorn_engine::{Engine, ReadError, budget::Caller};
 use alphorn_http::{App, SignInRules, federation::Federation};
 use alphorn_meetings::Meetings;
 use alphorn_model::{

@@ -6,6 +6,7 @@ mod sender;
 
 use std::time::Duration;
 
+use alphorn_alert_tables::{Alert, SiteLink};
 use alphorn_http::federation::{FederationError, FederationRequest};
 use alphorn_model::{
     Refusal, ServerName, TimestampMs,
@@ -13,7 +14,6 @@ use alphorn_model::{
     site_alert::{Progress, RemoteRecipient, SiteProblem},
     text::shorten,
 };
-use alphorn_store::{Alert, SiteLink};
 use futures_util::future::join_all;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};

@@ -2,6 +2,7 @@
 
 use std::sync::atomic::Ordering;
 
+use alphorn_alert_tables::{Alert, Recipient, prelude::*};
 use alphorn_engine::budget::{Caller, Subject};
 use alphorn_http::{App, RawBody, Result, bearer_token};
 use alphorn_model::{
@@ -10,7 +11,6 @@ use alphorn_model::{
     fact::{AlertProgressFact, DeliveryKey},
     feature_level, phone,
 };
-use alphorn_store::{Alert, Recipient};
 use axum::{
     Extension,
     extract::{FromRequest as _, Request, State},

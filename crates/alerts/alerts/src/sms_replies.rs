@@ -1,6 +1,7 @@
 //! What follows from a reply to a text message: an answer, a remark on the board, or both. Its sender can be forged, so only a
 //! reply with the recipient's code is an answer.
 
+use alphorn_alert_tables::{Alert, Recipient, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     ErrorCode, Fact, Refusal, TimestampMs,
@@ -9,7 +10,7 @@ use alphorn_model::{
     feature_level, phone,
     text::{fold, shorten},
 };
-use alphorn_store::{Alert, Reader, Recipient};
+use alphorn_store::Reader;
 
 use crate::queries::Queries as _;
 use crate::{

@@ -1,13 +1,12 @@
 //! The alert service and its providers, as configured.
 
-use alphorn_engine::budget::Rate;
-use alphorn_meetings::Meetings;
 use std::sync::Arc;
 use std::time::Duration;
 
 use alphorn_config::Config;
 use alphorn_egress::{Destinations, Egress};
-use alphorn_engine::AlertSender;
+use alphorn_emergency_journal::AlertSender;
+use alphorn_engine::budget::Rate;
 use alphorn_host::control::response;
 use alphorn_host::identity::SigningKey;
 use alphorn_host::node;
@@ -15,6 +14,7 @@ use alphorn_host::node::Node;
 use alphorn_mail::config::Email;
 use alphorn_mail::start::mailer_of;
 use alphorn_mail::{MailError, Mailer};
+use alphorn_meetings::Meetings;
 use alphorn_model::SystemEntropy;
 use anyhow::Context as _;
 use axum::http::StatusCode;
@@ -88,7 +88,7 @@ pub fn start(
         country_code: config.section::<AlertsConfig>().country_code(),
         webhook_egress: webhook_egress(config)?,
     };
-    let alerts = Alerts::new(engine.with_journal(), settings, sender)?;
+    let alerts = Alerts::new(engine.with_fallback(), settings, sender)?;
     observe(node, alerts.clone());
     tokio::spawn(node::after_unmute(crate::run_sender(alerts.clone())));
     let running = alerts.clone();

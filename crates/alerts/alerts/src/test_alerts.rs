@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
+use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Aggregate, Fact, Position, Refusal, TimestampMs,
     alert::Target,
     fact::{Actor, AdministrationFact, AuditAction},
 };
-use alphorn_store::{Alert, AuditFilter, Reader};
+use alphorn_store::{AuditFilter, Reader};
 use serde_json::{Map, json};
 
 use crate::{
@@ -85,7 +86,7 @@ impl Alerts {
     async fn raise_test(&self, actor: Actor, at: TimestampMs) -> Result<String, Refusal> {
         let (id, sender) = (short_hash(&format!("test {}", at / 1_000), ID_CHARS), self.user.to_string());
         let (language, now, engine) =
-            (self.settings.language, self.engine.now_ms(), self.engine.without_journal());
+            (self.settings.language, self.engine.now_ms(), self.engine.without_fallback());
         let decision = engine.decide(Aggregate::Alert(id.clone()), move |reader| {
             if reader.alert(&id)?.is_some() {
                 return Ok((Vec::new(), id.clone()));
@@ -114,7 +115,7 @@ impl Alerts {
         let action = AuditAction::new(actor, "alerts.schedule_tests").with("first_at", first_at);
         let facts =
             vec![Fact::Administration(AdministrationFact::SettingsChanged { changes }), audit(action)];
-        self.engine.without_journal().decide(Aggregate::Server, move |_| Ok((facts.clone(), ()))).await
+        self.engine.without_fallback().decide(Aggregate::Server, move |_| Ok((facts.clone(), ()))).await
     }
 }
 

@@ -2,6 +2,7 @@
 
 pub(crate) mod sending;
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_egress::origin;
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, fact::WebhookFact, integration::Webhook, secret};
 use schemars::JsonSchema;

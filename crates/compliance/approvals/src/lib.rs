@@ -16,6 +16,7 @@ mod policy;
 mod proof;
 mod queries;
 mod requests;
+mod tables;
 mod tally;
 
 use alphorn_domain::jws;
@@ -23,3 +24,4 @@ pub use api::routes;
 pub use documents::reset_officers;
 pub use notices::Settings;
 pub use proof::{Approval, PROOF_BYTES_MAX, Trust, verify, verify_everyday};
+pub use tables::ApprovalTables;

@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use alphorn_archive_keys::{MEGOLM, message_index};
+use alphorn_archive_tables::prelude::*;
 use alphorn_engine::{ReadError, archive_accounts, archived_class};
 use alphorn_model::{
     Aggregate, Fact, Position, Record, Seq, TimestampMs,

@@ -5,9 +5,10 @@ mod bundles;
 
 use std::{collections::HashMap, time::Duration};
 
+use alphorn_archive_tables::{EarlierCount, prelude::*};
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{Aggregate, Fact, Position, Refusal, TimestampMs, fact::ArchiveFact};
-use alphorn_store::{EarlierCount, Member, Membership, Reader, StoredEvent};
+use alphorn_store::{Member, Membership, Reader, StoredEvent};
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::Value;

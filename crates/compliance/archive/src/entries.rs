@@ -2,6 +2,7 @@
 //! message only with the key that its own sender sent. So the keys of different senders never replace each other.
 
 use alphorn_archive_keys::{Receipt, SealedKey};
+use alphorn_archive_tables::prelude::*;
 use alphorn_engine::{
     ReadError,
     sealed_entries::{further_sender_id, replaced_ids},

@@ -9,6 +9,7 @@ use alphorn_archive_keys::{
     },
     review::ReviewRequest,
 };
+use alphorn_archive_tables::{ARCHIVE_BACKUP_VERSION, prelude::*};
 use alphorn_engine::{ReadError, Topic};
 use alphorn_http::{App, Json, RawBody, Result};
 use alphorn_media::MediaRepository;
@@ -16,7 +17,7 @@ use alphorn_model::{
     Aggregate, ErrorCode, Fact, RawJson, Refusal, TimestampMs,
     fact::{AccountFact, Actor, AdministrationFact, ArchiveFact, AuditAction, KeysFact},
 };
-use alphorn_store::{ARCHIVE_BACKUP_VERSION, Member, Membership, Reader, server_of};
+use alphorn_store::{Member, Membership, Reader, server_of};
 use axum::{Extension, extract::State};
 use http::{HeaderMap, header};
 use serde_json::Value;

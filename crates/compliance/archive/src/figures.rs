@@ -1,5 +1,6 @@
 //! The figures of the archive for monitoring. They name no class, room or person, and cost little to read.
 
+use alphorn_archive_tables::prelude::*;
 use alphorn_engine::Engine;
 use alphorn_model::{Position, Refusal, TimestampMs};
 

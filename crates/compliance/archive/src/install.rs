@@ -1,13 +1,13 @@
 //! Gives the server the public result of a key ceremony, and creates the archive's account.
 
 use alphorn_archive_keys::{BACKUP_ALGORITHM, Manifest};
+use alphorn_archive_tables::ARCHIVE_BACKUP_VERSION;
 use alphorn_engine::Engine;
 use alphorn_model::{
     Aggregate, Fact, OwnedUserId, Refusal, TimestampMs,
     alert::{Language, is_service},
     fact::{AccountFact, Actor, ArchiveFact, KeysFact},
 };
-use alphorn_store::ARCHIVE_BACKUP_VERSION;
 use serde_json::json;
 
 use crate::{conflict, find_archive, raw_json, require_archive, texts::Texts};

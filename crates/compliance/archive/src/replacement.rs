@@ -2,12 +2,13 @@
 //! it. So neither an administrator nor somebody with stolen shares can change the key of the server alone.
 
 use alphorn_archive_keys::{Manifest, ShareEntry};
+use alphorn_archive_tables::ARCHIVE_BACKUP_VERSION;
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{
     Aggregate, Fact, Refusal,
     fact::{Actor, AdministrationFact, ArchiveFact, AuditAction, KeysFact},
 };
-use alphorn_store::{ARCHIVE_BACKUP_VERSION, Reader};
+use alphorn_store::Reader;
 use serde_json::json;
 
 use crate::{conflict, raw_json, require_archive, texts::Texts};

@@ -7,13 +7,14 @@ mod queue;
 mod status;
 
 use alphorn_archive_keys::review::{ReviewRequest, Selection};
+use alphorn_archive_tables::{Supervision, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Fact, Position, Refusal,
     fact::{Actor, AdministrationFact, ArchiveFact, AuditAction},
     review::{ReviewExcerpt, ReviewItem, ReviewRules},
 };
-use alphorn_store::{Reader, Supervision};
+use alphorn_store::Reader;
 use serde_json::{Value, json};
 
 pub(crate) use api::add_routes;

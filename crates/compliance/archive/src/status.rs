@@ -2,9 +2,10 @@
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
+use alphorn_archive_tables::{ARCHIVE_BACKUP_VERSION, prelude::*};
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{Fact, Position, Refusal, TimestampMs, fact::RoomFact};
-use alphorn_store::{ARCHIVE_BACKUP_VERSION, Reader};
+use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::Serialize;
 

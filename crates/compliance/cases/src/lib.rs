@@ -16,6 +16,7 @@ mod open;
 mod seal;
 mod server;
 mod statements;
+mod tables;
 mod text;
 mod verify;
 
@@ -26,5 +27,6 @@ pub use export::Views;
 pub use open::{Inspection, inspect, open};
 pub use server::routes;
 pub use statements::{Approval, Request, Room, Trust};
+pub use tables::CaseTables;
 pub use text::{one_line, utc_time};
 pub use verify::verify;

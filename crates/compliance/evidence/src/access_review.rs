@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Aggregate, Fact, OwnedUserId, Refusal, TimestampMs,

@@ -8,6 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::queries::Queries as _;
+use crate::tables::EvidenceQueries as _;
 use crate::{
     quarter::{DAY_MS, HOUR_MS, MINUTE_MS},
     service::Evidence,

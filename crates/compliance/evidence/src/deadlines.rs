@@ -5,17 +5,19 @@ mod reminders;
 mod rules;
 mod texts;
 
+use alphorn_alert_tables::{Incident, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Aggregate, Fact, Refusal, TimestampMs,
     evidence::{IncidentAssessment, SentReport},
     fact::EvidenceFact,
 };
-use alphorn_store::{Incident, Reader};
+use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::json;
 
+use crate::tables::EvidenceQueries as _;
 use crate::{
     quarter::{DAY_MS, MINUTE_MS},
     service::{IncidentAccess, Principal, audit, check_text, conflict},

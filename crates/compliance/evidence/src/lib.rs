@@ -16,6 +16,7 @@ mod report;
 mod security_log;
 mod service;
 pub mod start;
+mod tables;
 
 pub use api::routes;
 pub use probes::{Probe, ProbeResult, Recorder, RecorderSettings};
@@ -23,3 +24,4 @@ pub use quarter::Quarter;
 pub use report::{Format, Framework};
 pub use security_log::{Collector, Forwarder, record_failures, run_failures};
 pub use service::{Evidence, Host, IncidentAccess, Principal};
+pub use tables::EvidenceTables;

@@ -2,9 +2,10 @@
 
 use alphorn_model::TimestampMs;
 use alphorn_model::evidence::ReviewedRole;
-use alphorn_store::IncidentReporting;
 use alphorn_store::sql::from_json;
 use alphorn_store::{Reader, Result};
+
+use crate::tables::IncidentReporting;
 
 /// What a person has declared for a quarter.
 #[derive(Debug, Clone)]

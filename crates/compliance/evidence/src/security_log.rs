@@ -9,12 +9,12 @@ use alphorn_http::{App, FailureSums};
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, Refusal, TimestampMs, evidence::AccountFailures, fact::EvidenceFact,
 };
-use alphorn_store::{SECURITY_LOG_LIFETIME_MS, SecurityEntry};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use crate::service::{Principal, Role};
+use crate::tables::security_log::{SECURITY_LOG_LIFETIME_MS, SecurityEntry, SecurityLogQueries as _};
 
 pub use collector::Collector;
 pub use forwarder::Forwarder;

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
+use alphorn_alert_tables::Incident;
 use alphorn_engine::{Cursors, Engine, ReadError};
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, Refusal,
     fact::{Actor, AdministrationFact, AuditAction},
 };
-use alphorn_store::{Incident, Reader};
+use alphorn_store::Reader;
 use tokio::sync::Notify;
 
 /// What a person can do in an incident.

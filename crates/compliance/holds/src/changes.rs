@@ -9,12 +9,13 @@ use alphorn_model::{
     fact::{AuditAction, ComplianceFact},
     secret,
 };
-use alphorn_store::{ChangeProposal, Membership, Purge, Reader};
+use alphorn_store::{Membership, Purge, Reader};
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::queries::Queries as _;
+use crate::tables::{ChangeProposal, TableQueries as _};
 use crate::{
     classes::{check_class, residency_content},
     content_rules::{check_rule, escapes_rule},

@@ -1,5 +1,6 @@
 //! Listing and checking classes, and the state of the disposal.
 
+use alphorn_archive_tables::prelude::*;
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{
     Aggregate, Fact, RawJson, Refusal, TimestampMs,
@@ -13,6 +14,7 @@ use serde_json::json;
 
 use crate::principal::{Principal, audit, check_count, check_id, check_name, conflict};
 use crate::queries::Queries as _;
+use crate::tables::TableQueries as _;
 
 const LIFETIME_MS_MIN: TimestampMs = 1_000;
 const LIFETIME_MS_MAX: TimestampMs = 1 << 53;

@@ -15,6 +15,7 @@ use serde::Serialize;
 use crate::principal::{Principal, check_count, check_name, check_text, conflict};
 use crate::queries::CONTENT_RULES_MAX;
 use crate::queries::Queries as _;
+use crate::tables::TableQueries as _;
 
 const WORDS_MAX: usize = 200;
 const FORMATS_MAX: usize = 10;

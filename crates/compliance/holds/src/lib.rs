@@ -16,6 +16,7 @@ mod preview;
 mod principal;
 mod queries;
 mod roles;
+mod tables;
 
 pub use api::routes;
 pub use changes::{ChangeResult, ProposalList};
@@ -27,3 +28,4 @@ pub use holds::{HoldList, HoldStatus};
 pub use preview::Preview;
 pub use principal::Principal;
 pub use roles::RoleList;
+pub use tables::HoldTables;

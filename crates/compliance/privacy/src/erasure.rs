@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use alphorn_archive_tables::prelude::*;
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{
     Aggregate, Fact, Position, Refusal, TimestampMs,

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use alphorn_archive_tables::prelude::*;
 use alphorn_engine::Engine;
 use alphorn_model::{TimestampMs, fact::JOURNAL_SETTING};
 use alphorn_object_storage::{S3Access, Target};

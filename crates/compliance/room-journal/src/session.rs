@@ -11,12 +11,12 @@ mod timestamps;
 
 use std::time::Duration;
 
+use alphorn_archive_tables::{StoredSegment, prelude::*};
 use alphorn_egress::{Destinations, Egress};
 use alphorn_engine::Engine;
 use alphorn_media::storage::Storage;
 use alphorn_model::{Aggregate, Fact, TimestampMs, fact::ComplianceFact};
 use alphorn_room_journal_format::SigningKey;
-use alphorn_store::StoredSegment;
 
 use crate::{
     CLOCK_ERROR_MS, DAY_MS,

@@ -1,5 +1,6 @@
 //! Reads entries with their proofs for exports. The store's index names the segments, so no other segment is read.
 
+use alphorn_archive_tables::prelude::*;
 use alphorn_model::Position;
 use alphorn_room_journal_format::{
     ChainState, Hash, Kind, Page, PageQuery, PublicKey, Segment, Signed, Source, SourceFuture,

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use alphorn_archive_tables::prelude::*;
 use alphorn_engine::Cursors;
 use alphorn_model::TimestampMs;
 use alphorn_room_journal_format::PublicKey;

@@ -78,8 +78,8 @@ fn missing_members(reader: &Reader<'_>, nid: i64) -> Result<Option<RawJson>, Rea
 
 /// Returns the text with which an account announces that it has joined, and the value of [`ARCHIVE_FIELD`].
 fn notice_of(reader: &Reader<'_>, user: &str) -> Result<Option<(String, &'static str)>, ReadError> {
-    Ok(match reader.supervision()?.filter(|supervision| supervision.user_id == user) {
-        Some(supervision) => Some((supervision.notice, "supervised")),
+    Ok(match reader.supervisor_notice(user)? {
+        Some(notice) => Some((notice, "supervised")),
         None => reader.archive()?.map(|setup| (setup.notice, "joined")),
     })
 }

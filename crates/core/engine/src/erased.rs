@@ -6,7 +6,7 @@ use std::any::Any;
 use alphorn_model::Refusal;
 
 /// A value whose type only the caller knows.
-pub(crate) struct Erased(Box<dyn Any + Send>);
+pub struct Erased(Box<dyn Any + Send>);
 
 impl Erased {
     pub(crate) fn new<T: Send + 'static>(value: T) -> Self {

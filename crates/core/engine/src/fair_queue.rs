@@ -37,7 +37,7 @@ const RETRY_AFTER_MS: u64 = 2_000;
 
 /// The queue.
 #[derive(Clone, Default)]
-pub(crate) struct FairQueue(Arc<Mutex<State>>);
+pub struct FairQueue(Arc<Mutex<State>>);
 
 #[derive(Default)]
 struct State {
@@ -90,7 +90,7 @@ impl FairQueue {
     ///
     /// # Errors
     /// `M_LIMIT_EXCEEDED` if too many requests of the same subject are waiting, or an internal error after a panic.
-    pub(crate) async fn run_blocking<T: Send + 'static>(
+    pub async fn run_blocking<T: Send + 'static>(
         &self,
         subject: Subject,
         work: impl FnOnce() -> T + Send + 'static,

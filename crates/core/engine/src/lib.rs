@@ -6,7 +6,6 @@ mod account_follow_ups;
 mod accounts;
 mod admin;
 mod administrator_alerts;
-mod alert_sender;
 mod archive;
 mod archive_account;
 mod audit;
@@ -18,11 +17,11 @@ mod closed_rooms;
 mod cursors;
 mod delayed_events;
 mod device_list_updates;
-mod emergency_journal;
 mod ephemeral;
 mod epochs;
 mod erased;
 mod fair_queue;
+mod fallback;
 mod faults;
 mod feature_level;
 mod grants;
@@ -72,14 +71,14 @@ pub use admin::{
     ShutdownOptions,
 };
 pub use administrator_alerts::AdministratorAlerts;
-pub use alert_sender::{AlertSender, SenderGuard};
 pub use archive::{ARCHIVE_FIELD, is_room_creator};
 pub use cursors::{CursorError, Cursors, FileCursors};
 pub use delayed_events::{DELAY_MS_MAX, DELAYED_EVENTS_MAX, DelayedEventAction};
-pub use emergency_journal::{Journal, Seal};
 pub use ephemeral::{EphemeralState, EphemeralUpdate, Presence, PresenceState};
 pub use epochs::Epochs;
-pub use fair_queue::Turn;
+pub use erased::Erased;
+pub use fair_queue::{FairQueue, Turn};
+pub use fallback::Fallback;
 pub use faults::{Faults, report_panics, skip_record, supervise};
 pub use grants::{Grant, credentials_stamp, grant_of_device};
 pub use history_backup::{DeviceSignOut, HistoryBackup, history_backup};
@@ -92,7 +91,7 @@ pub use member_details::member_details;
 pub use notifier::{NotificationCount, Notifier, Subscription, Topic};
 pub use passwords::{PasswordCost, Passwords};
 pub use public_keys::{FALLBACK_KEYS, PublicKeys};
-pub use reads::ReadError;
+pub use reads::{Query, ReadError};
 pub use recovery::{
     OFFICERS_MAX, RECOVERY_OFFICERS, RECOVERY_REQUIRED, RecoveryHandle, RecoveryPolicy, recovery_policy,
 };
@@ -107,7 +106,6 @@ pub use sign_out::{session_end_facts, sign_out_facts};
 pub use signing_keys::SigningKeys;
 
 use budget::{TokenBuckets, WriteBudget};
-use fair_queue::FairQueue;
 
 /// What an [`Engine`] depends on.
 pub struct Dependencies {
@@ -152,7 +150,7 @@ struct Inner {
     rooms: rooms::RoomTasks,
     remote_rooms: OnceLock<Weak<dyn RemoteRooms>>,
     locks: KeyedLocks,
-    journal: OnceLock<Arc<Journal>>,
+    fallback: OnceLock<Arc<dyn Fallback>>,
     sessions: sessions::SessionCache,
     ephemeral: EphemeralState,
     presence_queue: presence_queue::PresenceQueue,
@@ -172,7 +170,7 @@ struct Inner {
 /// Commands are grouped by what they change: see [`Engine::room`], [`Engine::account`], [`Engine::sessions`],
 /// [`Engine::recovery`] and [`Engine::admin`].
 #[derive(Clone)]
-pub struct Engine(Arc<Inner>, Option<Arc<Journal>>);
+pub struct Engine(Arc<Inner>, Option<Arc<dyn Fallback>>);
 
 impl Engine {
     /// Creates an engine.
@@ -192,7 +190,7 @@ impl Engine {
             rooms: rooms::RoomTasks::default(),
             remote_rooms: OnceLock::new(),
             locks: KeyedLocks::default(),
-            journal: OnceLock::new(),
+            fallback: OnceLock::new(),
             sessions: sessions::SessionCache::new(&notifier),
             ephemeral: EphemeralState::new(node_run(&record_prefix), Arc::clone(&notifier)),
             presence_queue: presence_queue::PresenceQueue::new(),

@@ -34,7 +34,7 @@ pub(crate) const INLINE_TIME_US: Rate = Rate { per_second: 100_000.0, burst: 10_
 const INLINE_DEPOSIT_US: f64 = 1e6;
 
 /// A query on a snapshot.
-type Query = dyn FnOnce(&Reader<'_>) -> Result<Erased, ReadError> + Send;
+pub type Query = dyn FnOnce(&Reader<'_>) -> Result<Erased, ReadError> + Send;
 
 impl Engine {
     /// Reads from one consistent snapshot, on a thread that may block. Reads of different callers ([`Caller::reader`])
@@ -52,8 +52,8 @@ impl Engine {
 
     fn read_erased(&self, read: Box<Query>) -> BoxFuture<'_, Result<Erased, Refusal>> {
         let subject = Caller::reader();
-        if let Some(journal) = self.journal().filter(|journal| !journal.is_empty()) {
-            return Box::pin(self.read_overlay(journal, subject, read));
+        if let Some(fallback) = self.fallback().filter(|fallback| !fallback.is_empty()) {
+            return Box::pin(self.read_fallback(fallback, subject, read));
         }
         let timeout = if subject == Subject::Server { BACKGROUND_READ_TIMEOUT } else { READ_TIMEOUT };
         self.read_in_turn(&self.0.read_queue, subject, timeout, read)
@@ -79,7 +79,7 @@ impl Engine {
         &self,
         read: &dyn Fn(&Reader<'_>) -> Result<T, ReadError>,
     ) -> Option<Result<T, Refusal>> {
-        if self.journal().is_some() {
+        if self.fallback().is_some() {
             return None;
         }
         let (subject, now) = (Caller::reader(), self.now_ms());
@@ -162,7 +162,7 @@ impl Engine {
     }
 }
 
-fn erase<T: Send + 'static>(
+pub(crate) fn erase<T: Send + 'static>(
     read: impl FnOnce(&Reader<'_>) -> Result<T, ReadError> + Send + 'static,
 ) -> Box<Query> {
     Box::new(move |reader| read(reader).map(Erased::new))

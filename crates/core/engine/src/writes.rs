@@ -50,8 +50,9 @@ impl Engine {
     }
 
     async fn decide_erased(&self, aggregate: Aggregate, decide: Arc<Decision>) -> Result<Erased, Refusal> {
-        if let (Some(journal), Aggregate::Alert(id)) = (self.journal(), &aggregate)
-            && let Some(value) = Box::pin(self.decide_alert(journal, id, Arc::clone(&decide))).await?
+        if let Some(fallback) = self.fallback().filter(|fallback| fallback.covers_decisions(&aggregate))
+            && let Some(value) =
+                Box::pin(self.decide_with_fallback(fallback, &aggregate, Arc::clone(&decide))).await?
         {
             return Ok(value);
         }
@@ -116,7 +117,7 @@ impl Engine {
     }
 
     /// Appends facts that need no precondition. Returns the sequence number of the record, or 0 if it is in the
-    /// emergency journal.
+    /// fallback.
     ///
     /// # Errors
     /// `IO.ALPHORN.WRITES_UNAVAILABLE`.
@@ -125,10 +126,10 @@ impl Engine {
     }
 
     fn append_boxed(&self, aggregate: Aggregate, facts: Vec<Fact>) -> BoxFuture<'_, Result<Seq, Refusal>> {
-        if let (Some(journal), Aggregate::AlertProgress) = (self.journal(), &aggregate)
+        if let Some(fallback) = self.fallback().filter(|fallback| fallback.covers_appends(&aggregate))
             && facts.iter().all(JournalEntry::can_contain)
         {
-            return Box::pin(self.append_progress(journal, facts));
+            return Box::pin(self.append_with_fallback(fallback, aggregate, facts));
         }
         Box::pin(async move {
             match self.append_charged(aggregate, None, facts).await? {

@@ -35,6 +35,7 @@ struct Node {
 
 fn open(path: &Path, seed: u64, faults: Faults, log: Option<SimulatedLog>) -> Node {
     let notifier = Arc::new(Notifier::default());
+    alphorn_store::register_table_sets(&[]);
     let (store, writer) = Store::open(path, false, Arc::<Notifier>::clone(&notifier)).unwrap();
     let log = match log {
         Some(log) => {

@@ -12,6 +12,7 @@ use crate::{
         PRIMARY, WriteMode, create_derived, fingerprint, fix_query_plans, layout::format_version,
         set_write_mode,
     },
+    table_set,
 };
 
 /// What survives a power failure.
@@ -27,6 +28,9 @@ pub(crate) enum Durability {
 
 /// Opens the writing connection, and creates the database if it does not exist.
 pub(crate) fn open_writer(path: &Path, durability: Durability) -> Result<Connection> {
+    if !table_set::are_registered() {
+        return Err(StoreError::TablesUnregistered);
+    }
     let connection = Connection::open(path)?;
     connection.execute_batch(
         "PRAGMA page_size = 4096; PRAGMA temp_store = MEMORY; \

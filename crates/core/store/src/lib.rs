@@ -1,6 +1,6 @@
 //! Layer 1: the tables that every node derives from the log, in one SQLite database. Each subject has a file in
-//! `index/`. Queries that only one feature needs are in that feature ([`sql`]). The database also has a table with the records of the
-//! log: on a single server this table is the log, and in a cluster it is the node's copy.
+//! `index/`. Features add tables ([`TableSet`]) and queries ([`sql`]) of their own. The database also has a table with the
+//! records of the log: on a single server this table is the log, and in a cluster it is the node's copy.
 //!
 //! Only the [`Writer`] writes, record by record in the order of the log. All other tables can be rebuilt from the `log`
 //! table.
@@ -22,33 +22,26 @@ mod reader;
 mod rebuild;
 mod schema;
 pub mod sql;
+mod table_set;
 mod transaction_filter;
+mod write;
 mod writer;
 
 pub use index::{
     account_data::AccountDataRow,
     accounts::{Account, AccountKind},
-    alerts::{
-        Alert, Delivery, Incident, IncidentRole, IncidentTask, Recipient, RemoteDetails, RoleHolder,
-        SiteLink, StoredCapSource, StoredRota, StoredSignal, StoredSource, StoredWebhook, day_before,
-        recipient_handle,
-    },
     appservices::instance_id,
-    archive::{ARCHIVE_BACKUP_VERSION, ArchiveCount, ArchiveSetup, StoredArchiver},
+    archive::ArchiveSetup,
     audit::{AuditCheck, AuditEntry, AuditFilter},
     backups::{Backup, BackupSession},
-    cases::StoredCase,
     classes::{CLASSES_MAX, Disposal, StoredClass},
-    compliance::ChangeProposal,
-    content_checks::RoomAudience,
     delayed_events::{DelayedEventStatus, ScheduledEvent},
     device_lists::DeviceLists,
     devices::{Device, OpenIdToken, TokenOwner},
     directory::{RegistrationToken, ReportRow},
-    earlier_messages::EarlierCount,
     entered_rooms::{EnteredRoom, StagedChange},
     epochs::Epoch,
-    evidence::{IncidentReporting, RecordedReport},
+    file_references::files_of,
     graph::GraphEvent,
     groups::{Group, GroupRoomChange},
     history_purges::{HistoryPurge, HistoryRow, PurgeStatus, PurgedPage},
@@ -70,12 +63,9 @@ pub use index::{
     remote_devices::RemoteDeviceList,
     remote_people::{RemoteName, SitePerson},
     retention::{Lifetimes, RoomLifetime},
-    review::{ReviewDecision, ReviewTotals, StoredReviewItem, Supervision},
-    room_journal::{JournalChain, JournalItem, JournalTotals, StoredSegment},
     room_servers::server_of,
     rooms::{Purge, RoomMark, RoomRow},
     search::{SearchKey, SearchTerm},
-    security_log::{SECURITY_LOG_LIFETIME_MS, SecurityEntry},
     shutdowns::Shutdown,
     sign_in::StoredGrant,
     state_lines::StateRef,
@@ -88,6 +78,8 @@ pub use overlay::Overlay;
 pub use pool::Store;
 pub use reader::{FollowerBatch, Reader};
 pub use schema::layout::format_version;
+pub use table_set::{Schema, TableSet, register_table_sets};
+pub use write::{Origin, Write};
 pub use writer::{Observer, Writer};
 
 /// An error of the store.
@@ -116,6 +108,9 @@ pub enum StoreError {
         /// The level of the log.
         level: u32,
     },
+    /// The program has not called [`register_table_sets`].
+    #[error("the program has not registered the tables of its features")]
+    TablesUnregistered,
     /// A file could not be read or written.
     #[error("file: {0}")]
     Io(#[from] std::io::Error),

@@ -223,7 +223,7 @@ fn compare(stored: &Connection, fresh: &Connection, report: &mut CheckReport) ->
         ("rooms", "nid INTEGER PRIMARY KEY"),
         ("(SELECT id, sz FROM search_docsize)", "id INTEGER PRIMARY KEY"),
     ];
-    for (table, columns) in schema::DERIVED.iter().copied().chain(further) {
+    for (table, columns) in schema::all().flat_map(|schema| schema.tables).copied().chain(further) {
         let order = columns.rfind("PRIMARY KEY (").map_or_else(
             || columns.split_whitespace().next().unwrap_or("1").to_owned(),
             |at| columns.get(at + 13..).unwrap_or("").trim_end_matches(')').to_owned(),

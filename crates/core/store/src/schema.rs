@@ -6,10 +6,18 @@ mod tables;
 
 use rusqlite::{Connection, config::DbConfig};
 
-use crate::Result;
-use indexes::INDEXES;
-pub(crate) use tables::DERIVED;
-use tables::WITH_ROW_ID;
+use crate::{Result, Schema, TableSet, table_set};
+
+/// Returns the definitions of the store's own tables, and then those of the features.
+pub(crate) fn all() -> impl Iterator<Item = Schema> {
+    let own = Schema {
+        tables: tables::DERIVED,
+        with_row_id: tables::WITH_ROW_ID,
+        personal: tables::PERSONAL,
+        indexes: indexes::INDEXES,
+    };
+    std::iter::once(own).chain(table_set::all().map(TableSet::schema))
+}
 
 /// Tables that are not derived: the log itself, the original hashes of records whose contents expired, and data about
 /// this database.
@@ -40,12 +48,14 @@ CREATE VIRTUAL TABLE IF NOT EXISTS search USING fts5(
 /// Creates missing derived tables.
 pub(crate) fn create_derived(connection: &Connection) -> Result<()> {
     connection.execute_batch(ROOMS)?;
-    for (name, columns) in DERIVED {
-        let rowid = if WITH_ROW_ID.contains(name) { "" } else { "WITHOUT ROWID" };
-        connection.execute_batch(&format!("CREATE TABLE IF NOT EXISTS {name} ({columns}) {rowid};"))?;
+    for schema in all() {
+        for (name, columns) in schema.tables {
+            let rowid = if schema.with_row_id.contains(name) { "" } else { "WITHOUT ROWID" };
+            connection.execute_batch(&format!("CREATE TABLE IF NOT EXISTS {name} ({columns}) {rowid};"))?;
+        }
+        connection.execute_batch(schema.indexes)?;
     }
     connection.execute_batch(SEARCH)?;
-    connection.execute_batch(INDEXES)?;
     layout::create_simulated(connection)
 }
 
@@ -88,11 +98,13 @@ pub(crate) fn set_write_mode(connection: &Connection, mode: WriteMode) -> Result
 pub(crate) fn fingerprint() -> String {
     use sha2::{Digest as _, Sha256};
     let mut hash = Sha256::new_with_prefix(ROOMS);
-    for (name, columns) in DERIVED {
-        hash.update(name);
-        hash.update(columns);
+    for schema in all() {
+        for (name, columns) in schema.tables {
+            hash.update(name);
+            hash.update(columns);
+        }
+        schema.with_row_id.iter().for_each(|name| hash.update(name));
     }
-    WITH_ROW_ID.iter().for_each(|name| hash.update(name));
     hash.update(SEARCH);
     // The data map decides the rows of `person_facts`.
     for one in alphorn_model::data_map::DECLARATIONS.iter().filter(|one| !one.people.is_empty()) {

@@ -1,4 +1,4 @@
-//! What features need for queries of their own, with [`Reader::one`](crate::Reader::one) and
+//! What features need for tables and queries of their own, with [`Reader::one`](crate::Reader::one) and
 //! [`Reader::all`](crate::Reader::all).
 
 use rusqlite::types::Type;
@@ -14,6 +14,6 @@ pub fn from_json<T: DeserializeOwned>(row: &Row<'_>, column: usize) -> Result<T>
 }
 
 /// Returns the text for a column with JSON.
-pub(crate) fn to_json(value: &impl Serialize) -> crate::Result<String> {
+pub fn to_json(value: &impl Serialize) -> crate::Result<String> {
     serde_json::to_string(value).map_err(|error| StoreError::Inconsistent(error.to_string()))
 }

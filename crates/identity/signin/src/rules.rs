@@ -2,6 +2,7 @@
 
 use std::{net::IpAddr, sync::Arc};
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_engine::{ReadError, Requester, credentials_stamp};
 use alphorn_http::{Confirmation, SignInRules};
 use alphorn_model::{OwnedUserId, Refusal, TimestampMs, alert::Roles, fact::Factor};

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_engine::{
     Engine, ReadError,
     push::{self, Pusher, PusherKind, WebPushKeys, unread_notifications},
@@ -99,10 +100,12 @@ pub(crate) async fn read_again(
         let Some(pusher) = Pusher::of_user(reader, &key.user)?.into_iter().find(is_wanted) else {
             return Ok(Vec::new());
         };
+        let alert_room = reader.alert_room(&pusher.user)?;
         let found = unread_notifications(
             &inner,
             reader,
             &Arc::new(pusher),
+            alert_room,
             range,
             (usize::MAX, QUEUE_LENGTH_MAX / 2),
         )?;

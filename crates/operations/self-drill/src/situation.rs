@@ -1,8 +1,9 @@
 //! Checks the preconditions of a drill against the store and the cluster.
 
+use alphorn_alert_tables::{StoredSource, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{Position, TimestampMs, integration::SourceFormat};
-use alphorn_store::{Reader, StoredSource};
+use alphorn_store::Reader;
 
 use crate::{
     conditions::{ClusterView, Condition, Unmet},

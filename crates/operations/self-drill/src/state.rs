@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
 use alphorn_model::{Fact, OwnedRoomId, Refusal, TimestampMs, alert::Roles, fact::AdministrationFact};
 use alphorn_store::Reader;

@@ -188,6 +188,12 @@ fn router(folder: &TempDir, stopping: watch::Receiver<bool>) -> Result<Router> {
     let signer = alphorn_domain::Signer::from_seed(name, "1", &[7; 32]).context("no signer")?;
     let notifier = Arc::new(Notifier::default());
     let observer: Arc<Notifier> = Arc::clone(&notifier);
+    alphorn_store::register_table_sets(&[
+        &alphorn_alert_tables::AlertTables,
+        &alphorn_approvals::ApprovalTables,
+        &alphorn_archive_tables::ArchiveTables,
+        &alphorn_cases::CaseTables,
+    ]);
     let (store, writer) = alphorn_store::Store::open(&folder.path().join("alphorn.db"), false, observer)?;
     let (log, _writer) = EmbeddedLog::start(writer)?;
     let engine = Engine::new(Dependencies {

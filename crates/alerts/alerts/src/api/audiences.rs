@@ -1,5 +1,6 @@
 //! What senders can choose as an audience, and whom it would reach.
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
 use alphorn_http::{ApiBuilder, Result, openapi::Empty};
 use alphorn_store::Reader;

@@ -1,5 +1,6 @@
 //! Following alerts: lists, boards, recipients, reports, and answers for others.
 
+use alphorn_alert_tables::{Alert, Recipient, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_http::{ApiBuilder, Path, Result, openapi::Empty};
 use alphorn_model::{
@@ -8,7 +9,7 @@ use alphorn_model::{
     reach::{Cause, Obstacle},
     work_profile::PHONE,
 };
-use alphorn_store::{Alert, Reader, Recipient};
+use alphorn_store::Reader;
 use axum::response::{IntoResponse as _, Response};
 use http::Method;
 use http::header;

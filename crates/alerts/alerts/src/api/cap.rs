@@ -1,5 +1,6 @@
 //! CAP sources, their warnings, and alerts as CAP.
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_engine::budget::{Caller, Subject};
 use alphorn_http::{
     ApiBuilder, ApiError, App, Json, Path, Query, RawBody, Result, bearer_token,

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_http::{ApiBuilder, Result, openapi::Empty};
 use alphorn_model::{
     Aggregate, Fact, Refusal,

@@ -1,5 +1,6 @@
 //! Raising, escalating, ending and withdrawing alerts.
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_http::{ApiBuilder, Result, openapi::Empty};
 use alphorn_model::alert::Ending;
 use http::Method;

@@ -1,5 +1,6 @@
 //! Listing, assigning and confirming roles.
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_http::{ApiBuilder, Result, openapi::Empty};
 use alphorn_model::alert::{Proposal, Roles};
 use http::Method;

@@ -1,5 +1,6 @@
 //! The endpoints that sources call with their own tokens.
 
+use alphorn_alert_tables::{StoredSource, prelude::*};
 use alphorn_engine::budget::{Caller, Subject};
 use alphorn_http::{
     ApiBuilder, ApiError, App, Json, Path, RawBody, Result, bearer_token,
@@ -10,7 +11,6 @@ use alphorn_model::{
     integration::{SOURCE_PREFIX, SourceFormat},
 };
 use alphorn_payloads::{Body, is_compressed};
-use alphorn_store::StoredSource;
 use axum::{
     Extension,
     extract::{FromRequest as _, FromRequestParts, Request, State},

@@ -1,5 +1,6 @@
 //! Templates: prepared alerts, with blanks that the sender fills in.
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_http::{ApiBuilder, Result, openapi::Empty};
 use alphorn_model::{
     Aggregate, Fact,

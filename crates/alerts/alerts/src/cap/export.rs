@@ -1,12 +1,12 @@
 //! Alerts as CAP messages, and the Atom feed (RFC 4287) that contains them. Neither lists recipients or answers.
 
+use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_model::{
     Position, Refusal, TimestampMs,
     alert::{Closure, Ending, SERVICE_LOCALPART, Severity},
     cap::CAP_PREFIX,
     text::escape_markup,
 };
-use alphorn_store::Alert;
 
 use crate::{
     access::require,

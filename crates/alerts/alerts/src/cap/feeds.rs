@@ -2,9 +2,9 @@
 
 use std::{collections::HashMap, time::Duration};
 
+use alphorn_alert_tables::{StoredCapSource, prelude::*};
 use alphorn_egress::{Download, EgressError, resolve_reference};
 use alphorn_model::{Aggregate, Fact, Refusal, fact::CapFact};
-use alphorn_store::StoredCapSource;
 use futures_util::{StreamExt as _, future::join_all, stream};
 use tokio::task::spawn_blocking;
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use alphorn_alert_tables::{StoredCapSource, prelude::*};
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, Position, Refusal, TimestampMs,
@@ -9,7 +10,7 @@ use alphorn_model::{
     fact::CapFact,
     text::{fold, is_in_word},
 };
-use alphorn_store::{Reader, StoredCapSource};
+use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use alphorn_alert_tables::{StoredCapSource, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Aggregate, Fact, Position, Refusal, TimestampMs,
@@ -9,7 +10,7 @@ use alphorn_model::{
     cap::{CAP_PREFIX, CapSeverity, Warning, WarningState},
     fact::CapFact,
 };
-use alphorn_store::{Reader, StoredCapSource};
+use alphorn_store::Reader;
 
 use crate::queries::Queries as _;
 use crate::queries::cap::CapQueries as _;

@@ -1,5 +1,6 @@
 //! Listing, creating, changing and deleting CAP sources.
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Aggregate, Fact, Refusal, alert::Severity, cap::CapSource, fact::CapFact, integration::SourceGrant,

@@ -1,11 +1,12 @@
 //! Executes the requests of `alphorn alert`.
 
+use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_engine::{Engine, ReadError};
 use alphorn_host::control::users::user_id;
 use alphorn_model::alert::{Ending, Roles};
 use alphorn_model::fact::Actor;
 use alphorn_model::{Position, Refusal, secret};
-use alphorn_store::{Alert, Reader};
+use alphorn_store::Reader;
 use serde_json::{Value, json};
 
 use crate::arguments::alert::{AlertRequest, Closing};
@@ -16,7 +17,7 @@ const OPEN_ALERTS_MAX: usize = 1_000;
 const CLOSED_ALERTS_MAX: usize = 20;
 
 pub(super) async fn handle(engine: &Engine, request: AlertRequest) -> Result<Value, Refusal> {
-    let engine = &engine.with_journal();
+    let engine = &engine.with_fallback();
     let (actor, now) = (Actor::command_line(), engine.now_ms());
     match request {
         AlertRequest::Send { template, from, fill, drill, transaction_id } => {

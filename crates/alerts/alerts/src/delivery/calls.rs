@@ -6,6 +6,7 @@ use std::{
     time::Duration,
 };
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_model::{
     Refusal,
     alert::{Answer, AnswerWay, Channel, DeliveryOutcome, Notice, Stage},

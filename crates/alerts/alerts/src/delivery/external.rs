@@ -2,6 +2,7 @@
 
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
+use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Refusal, TimestampMs,
@@ -9,7 +10,7 @@ use alphorn_model::{
     fact::AlertProgressFact,
     feature_level,
 };
-use alphorn_store::{Alert, Reader};
+use alphorn_store::Reader;
 use futures_util::future::join_all;
 use parking_lot::Mutex;
 use tokio::time::Instant;

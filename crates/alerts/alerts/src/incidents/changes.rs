@@ -1,12 +1,13 @@
 //! Opening an incident, and everything that people add to its timeline.
 
+use alphorn_alert_tables::{Incident, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Aggregate, Fact, Position, Refusal, TimestampMs,
     fact::IncidentFact,
     incident::{Entry, IncidentChange, Opening},
 };
-use alphorn_store::{Incident, Reader};
+use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

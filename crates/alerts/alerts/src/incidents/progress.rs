@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use alphorn_alert_tables::{Incident, IncidentRole, prelude::*};
 use alphorn_domain::{MemberDetails, NewRoom};
 use alphorn_engine::{ReadError, RoomCommand, member_details};
 use alphorn_model::{
@@ -11,7 +12,7 @@ use alphorn_model::{
     fact::{Actor, AuditAction, IncidentFact},
     incident::{Entry, IncidentChange},
 };
-use alphorn_store::{Incident, IncidentRole, Reader};
+use alphorn_store::Reader;
 use serde_json::json;
 
 use super::{AUTHOR_ENTRIES_MAX, OPEN_MAX, call_id, heading};

@@ -1,7 +1,7 @@
 //! The closing report of an incident.
 
+use alphorn_alert_tables::Incident;
 use alphorn_model::{Refusal, TimestampMs, text::escape_markup};
-use alphorn_store::Incident;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;

@@ -1,11 +1,12 @@
 //! What people see of incidents.
 
+use alphorn_alert_tables::{Incident, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Position, Refusal, TimestampMs,
     incident::{Entry, IncidentChange},
 };
-use alphorn_store::{Incident, Reader};
+use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -1,7 +1,8 @@
 //! Queries about sites.
 
+use alphorn_alert_tables::SiteLink;
 use alphorn_store::sql::from_json;
-use alphorn_store::{Reader, Result, SiteLink};
+use alphorn_store::{Reader, Result};
 
 #[easy_ext::ext(SiteQueries)]
 pub(crate) impl Reader<'_> {

@@ -1,9 +1,10 @@
 //! Queries about webhooks.
 
+use alphorn_alert_tables::{StoredWebhook, prelude::*};
 use alphorn_model::integration::WebhookEvent;
 use alphorn_model::{Position, TimestampMs};
 use alphorn_store::sql::from_json;
-use alphorn_store::{Reader, Result, StoredWebhook};
+use alphorn_store::{Reader, Result};
 use serde_json::Value;
 
 /// An event that has to be sent to a webhook.

@@ -1,5 +1,6 @@
 //! The calendar feed with a person's shifts, in the format iCalendar (RFC 5545).
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
 use alphorn_meetings::icalendar::{escape, fold};
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, fact::RotaFact, rota::Period};

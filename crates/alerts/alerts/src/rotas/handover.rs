@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use alphorn_alert_tables::{StoredRota, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, fact::RotaFact, rota::HandoverNote};
-use alphorn_store::{Reader, StoredRota};
+use alphorn_store::Reader;
 use futures_util::future::join_all;
 use serde_json::json;
 

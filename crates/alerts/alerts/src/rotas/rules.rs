@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, alert::Target, fact::RotaFact, rota::Rota};
 use alphorn_store::Reader;

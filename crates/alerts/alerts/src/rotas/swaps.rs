@@ -1,12 +1,13 @@
 //! Swaps: one member of a rota asks, another one accepts, and overrides result.
 
+use alphorn_alert_tables::StoredRota;
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Aggregate, Fact, Refusal, TimestampMs,
     fact::RotaFact,
     rota::{Override, Rota, Swap},
 };
-use alphorn_store::{Reader, StoredRota};
+use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use alphorn_alert_tables::{StoredRota, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Refusal, TimestampMs,
     rota::{HandoverNote, Override, Period, Rota, Swap},
 };
-use alphorn_store::{Reader, StoredRota};
+use alphorn_store::Reader;
 use jiff::civil::Time;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use alphorn_alert_tables::{Alert, Recipient, prelude::*, recipient_handle};
 use alphorn_engine::ReadError;
 use alphorn_http::{
     App, Json, Path, Result,
@@ -15,7 +16,7 @@ use alphorn_model::{
     text::shorten,
     work_profile::PHONE,
 };
-use alphorn_store::{Alert, Reader, Recipient, recipient_handle};
+use alphorn_store::Reader;
 use axum::{
     Extension, Router,
     extract::State,
@@ -44,7 +45,7 @@ const NAME_CHARS_MAX: usize = 100;
 
 /// Returns the routes for other sites. Their reports rest on positions, which the emergency journal does not have.
 pub fn routes(mut alerts: Alerts) -> Router<App> {
-    alerts.engine = alerts.engine.without_journal();
+    alerts.engine = alerts.engine.without_fallback();
     Router::new()
         .route(&format!("{BASE}/audiences"), get(audiences))
         .route(&format!("{BASE}/preview"), post(preview))

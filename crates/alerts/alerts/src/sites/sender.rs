@@ -3,6 +3,7 @@
 
 use std::{collections::HashSet, time::Duration};
 
+use alphorn_alert_tables::{Alert, SiteLink, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_http::federation::FederationRequest;
 use alphorn_model::{
@@ -12,7 +13,7 @@ use alphorn_model::{
     site_alert::{RemoteRecipient, SiteProblem, SiteReport},
     text::shorten,
 };
-use alphorn_store::{Alert, Reader, SiteLink};
+use alphorn_store::Reader;
 use tokio::task::JoinSet;
 
 use super::{AlertState, BASE, Changes, Failure, PAGE_MAX, ask, name_of, progress, targets_at};

@@ -2,9 +2,10 @@
 
 use std::collections::HashSet;
 
+use alphorn_alert_tables::{StoredSource, prelude::*};
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{Aggregate, ErrorCode, Fact, Refusal, TimestampMs, fact::SourceFact};
-use alphorn_store::{Reader, StoredSource};
+use alphorn_store::Reader;
 
 use super::{SIGNALS_MAX, SILENCE, WINDOW_MS, call_precision_ms, formats::Update};
 use crate::schedule::DAY_MS;

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use alphorn_alert_tables::{StoredSignal, StoredSource, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Aggregate, Fact, Position, Refusal, TimestampMs,
@@ -9,7 +10,7 @@ use alphorn_model::{
     fact::{Actor, AlertFact, AuditAction, SourceFact},
     integration::{SOURCE_PREFIX, Signal},
 };
-use alphorn_store::{Reader, StoredSignal, StoredSource};
+use alphorn_store::Reader;
 
 use super::{SIGNALS_MAX, SILENCE, WINDOW_MS, call_precision_ms, shorten};
 use crate::queries::Queries as _;

@@ -1,5 +1,6 @@
 //! The requests of a source that were refused. Its sender may never read the response, so its page shows them.
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Aggregate, Fact, Refusal, fact::SourceFact, feature_level, integration::REFUSED_REQUESTS_MAX,

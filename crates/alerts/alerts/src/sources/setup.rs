@@ -1,5 +1,6 @@
 //! Listing, creating, changing and deleting sources.
 
+use alphorn_alert_tables::{StoredSignal, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Aggregate, Fact, Refusal, TimestampMs,
@@ -8,7 +9,7 @@ use alphorn_model::{
     integration::{RefusedRequest, Signal, Source, SourceFormat, SourceGrant},
     secret,
 };
-use alphorn_store::{Reader, StoredSignal};
+use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::Serialize;
 

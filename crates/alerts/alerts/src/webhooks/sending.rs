@@ -3,10 +3,11 @@
 
 use std::time::Duration;
 
+use alphorn_alert_tables::{StoredWebhook, prelude::*};
 use alphorn_egress::{EgressError, SignedWebhook};
 use alphorn_engine::ReadError;
 use alphorn_model::{Aggregate, Fact, Refusal, fact::WebhookFact};
-use alphorn_store::{Reader, StoredWebhook};
+use alphorn_store::Reader;
 use futures_util::future::join_all;
 use serde_json::json;
 

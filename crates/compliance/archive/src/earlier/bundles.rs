@@ -5,6 +5,7 @@ use alphorn_archive_keys::{
     protocol::{BUNDLE_BYTES_MAX, EarlierRequest, Response, SAMPLES_MAX, Sample},
     vodozemac::base64_encode,
 };
+use alphorn_archive_tables::prelude::*;
 use alphorn_engine::{Engine, ReadError};
 use alphorn_media::{BlobKey, MediaRepository, StorageError};
 use alphorn_model::Refusal;

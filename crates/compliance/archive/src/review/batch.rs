@@ -1,6 +1,7 @@
 //! Finds the next events that the archiver has to read: those that were sent while the supervisor was a member.
 
 use alphorn_archive_keys::review::{Batch, CONTEXT_BEFORE, NewMessage, RoomEvent};
+use alphorn_archive_tables::prelude::*;
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Aggregate, Fact, Position, Record, Seq, TimestampMs,

@@ -4,6 +4,7 @@ use alphorn_archive_keys::{
     Excerpt, encrypted_part,
     review::{CONTEXT_AFTER, CONTEXT_BEFORE},
 };
+use alphorn_archive_tables::{StoredReviewItem, prelude::*};
 use alphorn_domain::jws::sha256;
 use alphorn_engine::ReadError;
 use alphorn_model::{
@@ -12,7 +13,7 @@ use alphorn_model::{
     review::ReviewOutcome,
     text::shorten,
 };
-use alphorn_store::{Reader, StoredEvent, StoredReviewItem};
+use alphorn_store::{Reader, StoredEvent};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -1,5 +1,6 @@
 //! What reviewers, records managers and auditors see of the supervision as a whole.
 
+use alphorn_archive_tables::prelude::*;
 use alphorn_engine::ReadError;
 use alphorn_model::TimestampMs;
 use alphorn_store::Reader;

@@ -7,6 +7,7 @@ use std::{
 };
 
 use alphorn_archive_keys::{Manifest, Receipt, SealedKey};
+use alphorn_archive_tables::prelude::*;
 use alphorn_domain::jws::decode;
 use alphorn_engine::ReadError;
 use alphorn_engine::sealed_entries::{REPLACEMENTS_MAX, further_sender_id, replaced_ids};
@@ -14,11 +15,12 @@ use alphorn_model::{ErrorCode, Refusal, TimestampMs, approval::State};
 use alphorn_room_journal_format::{
     ChainState, Entry, FileContent, Kind, Page, PageQuery, ProvenEntry, Signed,
 };
-use alphorn_store::{Reader, StoredCase};
+use alphorn_store::Reader;
 use tokio::{sync::mpsc, time};
 use zeroize::Zeroizing;
 
 use super::principal::{Principal, conflict, find_case, journal_failed};
+use crate::tables::StoredCase;
 use crate::{
     case_file::PART_BYTES,
     checker::ENTRIES_MAX,

@@ -1,5 +1,6 @@
 //! Requesting, approving, rejecting and closing a case. A repeated command has no facts.
 
+use alphorn_archive_tables::prelude::*;
 use alphorn_domain::jws::{ensure, only_signature, signer};
 use alphorn_engine::{ReadError, key_chain, master_key};
 use alphorn_model::{
@@ -8,13 +9,14 @@ use alphorn_model::{
     fact::ComplianceFact,
 };
 use alphorn_room_journal_format::ChainState;
-use alphorn_store::{Reader, StoredCase};
+use alphorn_store::Reader;
 
 use super::{
     principal::{Principal, can_approve, conflict, find_case, journal_failed, require_journal},
     queries::room_name,
 };
 use crate::statements::{APPROVALS_NEEDED, Decision, Identity, Request};
+use crate::tables::{CaseQueries as _, StoredCase};
 
 /// The largest difference between the time in a signature and that of the server.
 const CLOCK_TOLERANCE_MS: TimestampMs = 5 * 60_000;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use alphorn_archive_tables::prelude::*;
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, Refusal,
@@ -9,8 +10,10 @@ use alphorn_model::{
     fact::{Actor, AdministrationFact, AuditAction},
 };
 use alphorn_room_journal_format::{Source, SourceError};
-use alphorn_store::{Reader, StoredCase};
+use alphorn_store::Reader;
 use tokio::sync::Semaphore;
+
+use crate::tables::{CaseQueries as _, StoredCase};
 
 /// What the endpoints of a node share.
 #[derive(Clone)]

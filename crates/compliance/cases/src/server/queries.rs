@@ -3,11 +3,12 @@
 use alphorn_domain::jws::{decode, is_visible, only_signature, signer};
 use alphorn_engine::{ReadError, master_key};
 use alphorn_model::{Refusal, TimestampMs, approval::State};
-use alphorn_store::{Membership, Reader, StoredCase};
+use alphorn_store::{Membership, Reader};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::principal::{Principal, can_approve, journal_failed, require_journal};
+use crate::tables::{CaseQueries as _, StoredCase};
 use crate::{
     message::parse_leniently,
     statements::{Decision, Identity, ROOM_NAME_CHARS_MAX, Room, Trust},

@@ -1,12 +1,13 @@
 //! Drafts of reports. They contain what the server knows, and mark what a person has to add.
 
+use alphorn_alert_tables::{Incident, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Refusal, TimestampMs,
     evidence::{Regime, ReportStage},
     incident::IncidentChange,
 };
-use alphorn_store::{Incident, Reader};
+use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -14,6 +15,7 @@ use super::{
     deadlines,
     texts::{Texts, regime_name},
 };
+use crate::tables::EvidenceQueries as _;
 use crate::{
     availability::measure,
     quarter::{DAY_MS, HOUR_MS, format_duration, format_time},

@@ -2,19 +2,21 @@
 
 use std::{collections::BTreeSet, time::Duration};
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Aggregate, Fact, Refusal, TimestampMs,
     evidence::DeadlineReminder,
     fact::{EvidenceFact, RotaFact},
 };
-use alphorn_store::{IncidentReporting, Reader};
+use alphorn_store::Reader;
 
 use super::{
     deadlines,
     texts::{Texts, regime_name},
 };
 use crate::queries::Queries as _;
+use crate::tables::{EvidenceQueries as _, IncidentReporting};
 use crate::{
     quarter::{HOUR_MS, format_time},
     service::Evidence,

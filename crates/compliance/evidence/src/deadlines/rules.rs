@@ -4,12 +4,12 @@ use alphorn_model::{
     TimestampMs,
     evidence::{Regime, ReportStage},
 };
-use alphorn_store::{IncidentReporting, RecordedReport};
 use jiff::ToSpan as _;
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::quarter::{HOUR_MS, milliseconds, utc};
+use crate::tables::{IncidentReporting, RecordedReport};
 
 /// A report that has to be sent. Times are in milliseconds since the Unix epoch.
 #[derive(Debug, Clone, Serialize, JsonSchema)]

@@ -1,7 +1,7 @@
 //! The texts of reminders and drafts, in the language of the incident.
 
+use alphorn_alert_tables::Incident;
 use alphorn_model::evidence::{Regime, ReportStage};
-use alphorn_store::Incident;
 
 alphorn_texts::fields!(Texts);
 

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 
 use alphorn_engine::ReadError;
 use alphorn_model::{TimestampMs, evidence::ReviewedRole};
-use alphorn_store::{AuditEntry, AuditFilter, Reader, SECURITY_LOG_LIFETIME_MS};
+use alphorn_store::{AuditEntry, AuditFilter, Reader};
 
 use super::line::{Line, Period, count};
 use crate::queries::Queries as _;
+use crate::tables::security_log::{SECURITY_LOG_LIFETIME_MS, SecurityLogQueries as _};
 use crate::{
     access_review::{COMPLETE, DECISIONS_MAX, holders},
     quarter::format_time,

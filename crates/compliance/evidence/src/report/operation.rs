@@ -1,10 +1,12 @@
 //! The lines about operation: availability, restores, drills, upgrades and incidents.
 
+use alphorn_alert_tables::{Incident, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::Position;
-use alphorn_store::{AuditEntry, AuditFilter, Incident, Reader};
+use alphorn_store::{AuditEntry, AuditFilter, Reader};
 
 use super::line::{COUNTED_MAX, Line, Period, count, detail};
+use crate::tables::EvidenceQueries as _;
 use crate::{
     availability::{Measurement, measure},
     deadlines::deadlines,

@@ -1,7 +1,8 @@
 //! The lines about what is kept and what is erased.
 
+use alphorn_archive_tables::{ReviewTotals, prelude::*};
 use alphorn_engine::ReadError;
-use alphorn_store::{AuditEntry, Reader, ReviewTotals};
+use alphorn_store::{AuditEntry, Reader};
 
 use super::line::{COUNTED_MAX, Line, Period, count};
 use crate::quarter::format_duration;

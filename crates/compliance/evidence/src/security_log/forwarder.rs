@@ -15,6 +15,7 @@ use super::{
     SecurityLogEntry,
     collector::{Collector, Message},
 };
+use crate::tables::security_log::SecurityLogQueries as _;
 use crate::{quarter::MINUTE_MS, service::Evidence};
 
 /// The key of the cursor.

@@ -1,12 +1,13 @@
 //! Records in the log what the target has. The same step follows a write, a crash, a change of the lease and a restore.
 
+use alphorn_archive_tables::{StoredSegment, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     Position,
     fact::{ComplianceFact, JournalPart, JournalSegment},
 };
 use alphorn_room_journal_format::{Entry, HeadFile, Kind};
-use alphorn_store::{Reader, StoredSegment};
+use alphorn_store::Reader;
 
 use super::Session;
 use crate::{

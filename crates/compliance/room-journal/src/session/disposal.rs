@@ -3,10 +3,11 @@
 
 use std::collections::HashSet;
 
+use alphorn_archive_tables::{StoredSegment, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{Aggregate, Fact, TimestampMs, fact::ComplianceFact};
 use alphorn_room_journal_format::Disposal;
-use alphorn_store::{Reader, StoredClass, StoredSegment};
+use alphorn_store::{Reader, StoredClass};
 
 use super::{Session, YEAR_MS};
 use crate::queries::Queries as _;

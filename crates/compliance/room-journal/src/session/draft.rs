@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, HashSet};
 
+use alphorn_archive_tables::{JournalItem, StoredSegment, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::TimestampMs;
 use alphorn_room_journal_format::{ChainEnd, FileContent, Head, Kind, SegmentBuilder};
-use alphorn_store::{JournalItem, MediaRow, Reader, StoredClass, StoredSegment};
+use alphorn_store::{MediaRow, Reader, StoredClass};
 
 use super::{Session, YEAR_MS};
 use crate::{

@@ -1,5 +1,6 @@
 //! Copies the files of a segment, before the segment itself.
 
+use alphorn_archive_tables::prelude::*;
 use alphorn_media::{BlobKey, StorageError};
 use alphorn_model::TimestampMs;
 use alphorn_room_journal_format::{FILE_PART_BYTES, FileContent, Hash, Hasher};

@@ -1,8 +1,9 @@
 //! A round copies what is pending, class by class, because the entries of a segment are disposed of together.
 
+use alphorn_archive_tables::{JournalItem, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::Position;
-use alphorn_store::{JournalItem, MediaRow, Reader};
+use alphorn_store::{MediaRow, Reader};
 
 use super::{Session, draft::Draft};
 use crate::error::{JournalError, Result};

@@ -1,5 +1,6 @@
 //! Fetches a timestamp for each head. Segments never wait for the authority.
 
+use alphorn_archive_tables::prelude::*;
 use alphorn_egress::Egress;
 use alphorn_model::fact::ComplianceFact;
 use alphorn_room_journal_format::{Hash, timestamp};

@@ -43,7 +43,7 @@ fn check_room(reader: &Reader<'_>, room: &str, purge: bool) -> Result<RoomRow, R
     if row.purge != Purge::None || reader.shutdown(row.nid)?.is_some_and(|shutdown| shutdown.is_active) {
         return Err(Refusal::invalid_param("this room was purged, or is already being shut down").into());
     }
-    if purge && (reader.class_lifetime(&row)?.is_some() || reader.is_room_journalled(&row)?) {
+    if purge && (reader.class_lifetime(&row)?.is_some() || reader.is_room_awaited(&row)?) {
         let why = "a class or the journal keeps the messages of this room: shut it down without a purge";
         return Err(Refusal::forbidden(why).into());
     }

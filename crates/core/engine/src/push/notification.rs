@@ -271,6 +271,7 @@ fn event_notification(
 
 /// Returns what a pusher has missed after a position, in the order of the log: the newest unread event of each room
 /// that notifies, or all messages for an alert topic. Priority messages are the last to be left out for `limit`.
+/// `service_room` is the room in which the alert service writes to the user. It is examined first.
 ///
 /// # Errors
 /// If the store fails.
@@ -278,10 +279,11 @@ pub fn missed_notifications(
     engine: &Engine,
     reader: &Reader<'_>,
     pusher: &Arc<Pusher>,
+    service_room: Option<i64>,
     after: Position,
     limit: usize,
 ) -> Result<Vec<Notification>, ReadError> {
-    unread_notifications(engine, reader, pusher, (after, Position::END), (1, limit))
+    unread_notifications(engine, reader, pusher, service_room, (after, Position::END), (1, limit))
 }
 
 /// Like [`missed_notifications`], for the positions in `(after, up_to]`, and with several events of each room.
@@ -292,6 +294,7 @@ pub fn unread_notifications(
     engine: &Engine,
     reader: &Reader<'_>,
     pusher: &Arc<Pusher>,
+    service_room: Option<i64>,
     (after, up_to): (Position, Position),
     (per_room_max, limit): (usize, usize),
 ) -> Result<Vec<Notification>, ReadError> {
@@ -301,13 +304,12 @@ pub fn unread_notifications(
     }
     let Ok(user) = UserId::parse(&pusher.user) else { return Ok(Vec::new()) };
     let (after, end) = (after.max(pusher.position), up_to.min(Position::end_of(reader.applied()?)));
-    let (alert_room, is_alert_topic) =
-        (reader.alert_room(&pusher.user)?, pusher.kind == PusherKind::AlertTopic);
+    let is_alert_topic = pusher.kind == PusherKind::AlertTopic;
     let mut rooms = reader.room_list(&pusher.user)?;
     rooms
         .retain(|room| room.head > after && matches!(room.membership, Membership::Join | Membership::Invite));
-    rooms.retain(|room| !is_alert_topic || Some(room.nid) == alert_room);
-    rooms.sort_by_key(|room| Reverse((Some(room.nid) == alert_room, room.head)));
+    rooms.retain(|room| !is_alert_topic || Some(room.nid) == service_room);
+    rooms.sort_by_key(|room| Reverse((Some(room.nid) == service_room, room.head)));
     let (oldest, mut missed) = (engine.now_ms().saturating_sub(MISSED_AGE_MS_MAX), Vec::new());
     for listed in rooms.iter().take(MISSED_ROOMS_MAX) {
         let Some(room) = reader.room_by_nid(listed.nid)? else { continue };

@@ -44,7 +44,7 @@ pub(super) fn check(
     }
     if matches!(command, RoomCommand::Purge { .. })
         && let Some(room) = reader.room_by_nid(nid)?
-        && reader.is_room_journalled(&room)?
+        && reader.is_room_awaited(&room)?
     {
         let why = "this room is archived, or the journal still lacks some of its messages";
         return Err(Refusal::forbidden(why).into());

@@ -79,6 +79,7 @@ pub(crate) struct Server {
 impl Server {
     fn open(folder: &Path, number: usize, seed: u64) -> Self {
         let (path, notifier) = (folder.join(format!("{number}.db")), Arc::new(Notifier::default()));
+        alphorn_store::register_table_sets(&[]);
         let (store, writer) = Store::open(&path, false, Arc::<Notifier>::clone(&notifier)).unwrap();
         let mut random = StdRng::seed_from_u64(seed ^ number as u64);
         let faults = Faults { conflict: 0.1, gap: 0.2, ..Faults::default() };

@@ -383,24 +383,7 @@ pub(super) fn delete_data(write: &Write<'_>, erase: bool) -> Result<()> {
         devices::apply(write, &AccountFact::DeviceDeleted { device: device.device })?;
     }
     delayed_events::remove_contents(write, None)?;
-    for table in [
-        "profiles",
-        "pushers",
-        "threepids",
-        "cross_signing",
-        "delayed_events",
-        "factors",
-        "filters",
-        "openid_tokens",
-        "account_data",
-        "account_data_totals",
-        "alert_contacts",
-        "alert_roles",
-        "compliance_roles",
-        "rota_feeds",
-        "invitation_mails",
-        "queued_invites",
-    ] {
+    for table in crate::schema::all().flat_map(|schema| schema.personal) {
         write.run(&format!("DELETE FROM {table} WHERE user = ?1"), [write.subject])?;
     }
     invitations::end(write)?;

@@ -252,7 +252,7 @@ fn chain(
 }
 
 /// Appends an entry.
-pub(super) fn append(write: &Write<'_>, action: &AuditAction) -> Result<()> {
+pub fn append(write: &Write<'_>, action: &AuditAction) -> Result<()> {
     let (last, before) = write.reader().audit_head()?;
     let hash = chain(&before, last + 1, write.pos, write.time, write.node, action)?;
     let actor = action.actor.user.as_ref().map_or(action.actor.via.as_str(), |user| user.as_str());

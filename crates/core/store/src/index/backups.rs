@@ -135,7 +135,6 @@ pub(super) fn apply(write: &Write<'_>, fact: &KeysFact) -> Result<()> {
                 added += put(write, *version, (room, session), data)?;
             }
             update_totals(write, *version, added)?;
-            super::archive::close_gaps(write, sessions)?;
         }
         KeysFact::BackupKeysDeleted { version, room, session } => {
             let removed = match (room, session) {

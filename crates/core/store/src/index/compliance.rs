@@ -1,27 +1,13 @@
-//! Applies the facts about holds and classes, and stores their roles and proposals.
+//! Applies the facts about holds and classes, and stores the roles that the API checks.
 
 use alphorn_model::{
-    Aggregate, Fact, Record, Seq, TimestampMs,
-    compliance::{ComplianceChange, ComplianceRoles},
+    Aggregate, Fact, Record, Seq,
+    compliance::ComplianceRoles,
     fact::{ComplianceFact, MediaFact, RoomFact},
 };
 
-use super::{Write, cases, classes, content_checks, holds, retention, room_journal};
-use crate::sql::{from_json, to_json};
+use super::{Write, classes, holds, retention};
 use crate::{Reader, Result};
-
-/// A change that waits for a second person.
-#[derive(Debug, Clone)]
-pub struct ChangeProposal {
-    /// The id.
-    pub id: String,
-    /// The change.
-    pub change: ComplianceChange,
-    /// The user who proposed it.
-    pub by: String,
-    /// When it was proposed.
-    pub proposed_at: TimestampMs,
-}
 
 fn roles(row: &rusqlite::Row<'_>) -> rusqlite::Result<ComplianceRoles> {
     Ok(ComplianceRoles {
@@ -31,11 +17,6 @@ fn roles(row: &rusqlite::Row<'_>) -> rusqlite::Result<ComplianceRoles> {
         reviewer: row.get(3)?,
         operator: row.get(4)?,
     })
-}
-
-fn proposal(row: &rusqlite::Row<'_>) -> rusqlite::Result<ChangeProposal> {
-    let change = from_json(row, 1)?;
-    Ok(ChangeProposal { id: row.get(0)?, change, by: row.get(2)?, proposed_at: row.get(3)? })
 }
 
 impl Reader<'_> {
@@ -60,26 +41,6 @@ impl Reader<'_> {
         )
     }
 
-    /// Returns a proposal by its id.
-    pub fn change_proposal(&self, id: &str) -> Result<Option<ChangeProposal>> {
-        self.one("SELECT id, change, user, time FROM change_proposals WHERE id = ?1", [id], proposal)
-    }
-
-    /// Returns the proposal that has the same subject as a change.
-    pub fn change_proposal_like(&self, change: &ComplianceChange) -> Result<Option<ChangeProposal>> {
-        let sql = "SELECT id, change, user, time FROM change_proposals WHERE subject = ?1";
-        self.one(sql, [change.subject()], proposal)
-    }
-
-    /// Returns at most `limit` proposals. Those about rooms come last.
-    pub fn change_proposals(&self, limit: usize) -> Result<Vec<ChangeProposal>> {
-        self.all(
-            "SELECT id, change, user, time FROM change_proposals ORDER BY subject LIMIT ?1",
-            [limit],
-            proposal,
-        )
-    }
-
     /// Returns the last record that extended what holds and classes protect, or 0.
     pub(super) fn protection_seq(&self) -> Result<Seq> {
         Ok(self.one("SELECT seq FROM protection", [], |row| row.get(0))?.unwrap_or(0))
@@ -99,7 +60,7 @@ impl Reader<'_> {
             }
             Aggregate::Room(id) if has(|fact| matches!(fact, Fact::Room(RoomFact::PurgeBegan {}))) => {
                 let Some(room) = self.room(id)? else { return Ok(true) };
-                Ok(self.class_lifetime(&room)?.is_none() && !self.is_room_journalled(&room)?)
+                Ok(self.class_lifetime(&room)?.is_none() && !self.is_room_awaited(&room)?)
             }
             _ => Ok(true),
         }
@@ -123,38 +84,14 @@ pub(super) fn apply(write: &Write<'_>, fact: &ComplianceFact) -> Result<()> {
         ComplianceFact::KeptEventsDestroyed { room } => {
             retention::remove_originals(write, &holds::take_released_events(write, room)?)
         }
-        ComplianceFact::ProtectionChecked { .. } => Ok(()),
-        ComplianceFact::SegmentWritten { segment } => room_journal::confirm(write, segment),
-        ComplianceFact::SegmentStamped { number } => room_journal::stamp(write, *number),
-        ComplianceFact::SegmentDisposed { number, is_deleted } => {
-            room_journal::dispose(write, *number, *is_deleted)
-        }
         ComplianceFact::ClassSaved { id, class, destroy_from } => {
-            room_journal::end_class(write, id, !class.archive.is_none())?;
             classes::save(write, id, class, *destroy_from)
         }
         ComplianceFact::RoomClassified { room, class, destroy_from } => {
-            room_journal::end_room(write, room, class.as_deref())?;
             classes::classify(write, room, class.as_deref(), *destroy_from)
-        }
-        ComplianceFact::ContentRuleSaved { id, rule } => content_checks::save_rule(write, id, rule.as_ref()),
-        ComplianceFact::ContentCheckRecorded { id, rule_name, check } => {
-            content_checks::record(write, id, rule_name.as_deref(), check)
-        }
-        ComplianceFact::ChangeProposed { id, change, by } => {
-            let row = (change.subject(), id, to_json(change)?, by, write.time);
-            write.run("INSERT OR REPLACE INTO change_proposals VALUES (?1, ?2, ?3, ?4, ?5)", row).map(drop)
-        }
-        ComplianceFact::ProposalEnded { id } => {
-            write.run("DELETE FROM change_proposals WHERE id = ?1", [id]).map(drop)
-        }
-        ComplianceFact::CaseRequested { id, by, expires_at, request } => {
-            cases::request(write, id, by, *expires_at, request)
-        }
-        ComplianceFact::CaseAdvanced { id, decision, state } => {
-            cases::advance(write, id, decision.as_ref(), *state)
         }
         ComplianceFact::DisposalStopped { messages } => classes::stop_disposal(write, *messages),
         ComplianceFact::DisposalResumed {} => classes::resume_disposal(write),
+        _ => Ok(()),
     }
 }

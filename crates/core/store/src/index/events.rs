@@ -6,7 +6,7 @@ use alphorn_model::{
 };
 
 use super::{
-    EventSequence, Write, alerts, graph, media, members, redactions, relations, retention, search, state,
+    EventSequence, Write, graph, media, members, redactions, relations, retention, search, state,
     state_lines, sticky_events,
     timeline::{self, Head},
     transactions,
@@ -99,7 +99,7 @@ fn append(
     } else {
         sequence.add_message(write, nid)?;
         super::self_destructs::apply(write, fact)?;
-        alerts::note_reply(write, nid, &head.sender, None)?;
+        crate::table_set::each(|set| set.note_activity(write, nid, &head.sender, None))?;
     }
     state::resolve(write, nid, &fact.resolved)?;
     Ok(index_content(write, nid, fact, head)? && BUMP_EVENT_TYPES.contains(&&*head.kind))

@@ -2,7 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use alphorn_model::fact::EventFact;
 use serde_json::Value;
+
+use super::timeline::Head;
 
 /// Most files of one event. An event of 65,536 bytes cannot contain more URIs, so none is missed: its file could
 /// otherwise be deleted too early.
@@ -63,4 +66,10 @@ fn collect_files(value: &Value, found: &mut BTreeSet<String>) {
         Value::Object(fields) => fields.values().for_each(|field| collect_files(field, found)),
         _ => {}
     }
+}
+
+/// Returns the files to which an event refers, as `server/id`.
+#[must_use]
+pub fn files_of(event: &EventFact) -> Vec<String> {
+    Head::parse(event).map(|head| files(&head.kind, head.raw_content())).into_iter().flatten().collect()
 }

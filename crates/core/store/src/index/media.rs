@@ -272,7 +272,6 @@ pub(super) fn apply(write: &Write<'_>, fact: &MediaFact) -> Result<()> {
         }
         MediaFact::Uploaded { user, content_type, file_name, size_bytes, sha256, object } => {
             uncount(write)?;
-            super::room_journal::add_upload(write, user.as_str())?;
             count(write, user.as_str(), 1, i64::try_from(*size_bytes).unwrap_or(i64::MAX))?;
             write.run(
             "INSERT INTO media VALUES (?1, ?2, ?3, NULL, ?4, ?5, ?6, ?7, ?8, 0, 0, 0) ON CONFLICT (id) DO UPDATE SET \

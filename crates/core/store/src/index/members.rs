@@ -5,7 +5,7 @@ use std::{borrow::Borrow, sync::Arc};
 use alphorn_model::{Position, Seq};
 
 pub use super::membership::Membership;
-use super::{Write, content_checks, outgoing, room_servers, timeline::Head};
+use super::{Write, outgoing, room_guests, room_servers, timeline::Head};
 use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// A user's membership in a room.
@@ -340,7 +340,7 @@ fn change(
         )?;
         room_servers::count(write, nid, user, Membership::Join, joined)?;
         room_servers::count(write, nid, user, Membership::Invite, invited)?;
-        content_checks::track_guest(write, nid, user, joined + invited)?;
+        room_guests::track(write, nid, user, joined + invited)?;
     }
     if joined > 0 {
         outgoing::add_join(write, nid, user)?;

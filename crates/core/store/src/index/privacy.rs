@@ -75,7 +75,7 @@ impl KeepRules {
             None if reader.is_room_held(room)? => (0, Position::END),
             None => (
                 reader.destroyable_until(room, now)?.unwrap_or(TimestampMs::MAX),
-                reader.journal_pending(room, Position::START, 1)?.pop().unwrap_or(Position::END),
+                reader.first_awaited(room, Position::START)?.unwrap_or(Position::END),
             ),
         };
         self.kept_from.insert(room, (kept_from, pending_from));

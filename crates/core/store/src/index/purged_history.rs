@@ -11,7 +11,7 @@ use crate::{Reader, Result, RoomRow};
 impl Reader<'_> {
     /// Returns true if a class or the journal decides at `now` when the messages of a room are destroyed.
     pub fn is_history_protected(&self, room: &RoomRow, now: TimestampMs) -> Result<bool> {
-        Ok(self.destroyable_until(room.nid, now)?.is_some() || self.is_room_journalled(room)?)
+        Ok(self.destroyable_until(room.nid, now)?.is_some() || self.is_room_awaited(room)?)
     }
 
     /// Returns the time up to which permanent purges have deleted the messages that are missing at a place of a timeline.

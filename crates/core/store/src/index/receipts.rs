@@ -2,7 +2,7 @@
 
 use alphorn_model::{EventId, Position, RoomId, Seq};
 
-use super::{Write, alerts, outgoing};
+use super::{Write, outgoing};
 use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// A read receipt.
@@ -102,5 +102,5 @@ pub(super) fn set(
     if moved > 0 && kind == "m.read" {
         outgoing::add_receipt(write, nid, thread.unwrap_or(""))?;
     }
-    alerts::note_reply(write, nid, write.subject, Some(pos))
+    crate::table_set::each(|set| set.note_activity(write, nid, write.subject, Some(pos)))
 }

@@ -150,7 +150,7 @@ impl Reader<'_> {
         let rows = self.all(
             "SELECT pos, time FROM timeline WHERE room = ?1 AND pos > (SELECT expired FROM rooms WHERE nid = ?1) \
              AND pos <= ?3 ORDER BY pos LIMIT ?2",
-            (room, limit, self.journal_expiry_limit(room)?.0),
+            (room, limit, self.expiry_limit(room)?.0),
             |row| Ok((row.get::<_, i64>(0)?, row.get::<_, TimestampMs>(1)?)),
         )?;
         Ok(rows.into_iter().take_while(|(_, at)| *at <= time).last().map(|(pos, _)| Position(pos)))
@@ -232,7 +232,7 @@ pub(super) fn message_added(write: &Write<'_>, nid: i64) -> Result<()> {
 
 /// Removes the contents of expired messages, and with `state` those of state events.
 pub(super) fn expire(write: &Write<'_>, nid: i64, up_to: Position, state: bool) -> Result<()> {
-    let up_to = classes::limit_expiry(write, nid, up_to.min(write.reader().journal_expiry_limit(nid)?))?;
+    let up_to = classes::limit_expiry(write, nid, up_to.min(write.reader().expiry_limit(nid)?))?;
     let rows = write.reader().all(
         "SELECT pos, event_id, state, redacted > 0 FROM timeline WHERE room = ?1 AND pos > (SELECT expired FROM rooms WHERE nid = ?1) \
          AND pos <= ?2 AND (state = 0 OR ?3) ORDER BY pos",

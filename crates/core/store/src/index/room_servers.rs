@@ -6,7 +6,7 @@ use super::{Write, membership::Membership};
 use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// The value of `until` for a period that has not ended.
-pub(super) const OPEN: i64 = i64::MAX;
+pub const OPEN: i64 = i64::MAX;
 
 /// Returns the server name of a user id.
 #[must_use]

@@ -1,7 +1,7 @@
 //! The definitions of the derived tables.
 
-/// All derived tables with their definitions, in the order of creation.
-pub(crate) const DERIVED: &[(&str, &str)] = &[
+/// The derived tables of the store itself with their definitions, in the order of creation.
+pub(super) const DERIVED: &[(&str, &str)] = &[
     ("aggregates", "key TEXT PRIMARY KEY, seq INTEGER NOT NULL"),
     // Records of a cluster's log that conflicted with others and have no effect.
     ("voids", "seq INTEGER PRIMARY KEY"),
@@ -382,142 +382,7 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
          deferred INTEGER NOT NULL, completed_at INTEGER",
     ),
     // --- approvals
-    (
-        "approval_documents",
-        "id TEXT PRIMARY KEY, version INTEGER NOT NULL, suspended INTEGER NOT NULL, proposal TEXT NOT NULL",
-    ),
-    (
-        "approval_versions",
-        "id TEXT NOT NULL, version INTEGER NOT NULL, document TEXT NOT NULL, PRIMARY KEY (id, version)",
-    ),
-    ("approval_keys", "user TEXT PRIMARY KEY, confirmation TEXT NOT NULL"),
-    // `open_until` is 0 after a request was decided, withdrawn or cancelled.
-    (
-        "approvals",
-        "id TEXT PRIMARY KEY, pos INTEGER NOT NULL, policy TEXT NOT NULL, owner TEXT NOT NULL, \
-         open_until INTEGER NOT NULL, state TEXT NOT NULL, submission TEXT NOT NULL",
-    ),
-    (
-        "approval_decisions",
-        "id TEXT NOT NULL, pos INTEGER NOT NULL, decision TEXT NOT NULL, PRIMARY KEY (id, pos)",
-    ),
-    (
-        "approval_people",
-        "user TEXT NOT NULL, pos INTEGER NOT NULL, id TEXT NOT NULL, PRIMARY KEY (user, pos)",
-    ),
-    (
-        "approval_turns",
-        "id TEXT NOT NULL, user TEXT NOT NULL, expires_at INTEGER NOT NULL, PRIMARY KEY (id, user)",
-    ),
-    // --- alerts
-    (
-        "alerts",
-        "id TEXT PRIMARY KEY, pos INTEGER NOT NULL, sender TEXT NOT NULL, severity INTEGER NOT NULL, \
-         open INTEGER NOT NULL, due INTEGER NOT NULL, alert TEXT NOT NULL",
-    ),
-    // `tried` has a bit for each channel on which the person may have received the alert. That of chat is always set.
-    // `remote` marks people of other sites. `changed` is the position of the last change, in alerts from other sites.
-    (
-        "alert_recipients",
-        "alert TEXT NOT NULL, user TEXT NOT NULL, pos INTEGER NOT NULL, handle TEXT NOT NULL, \
-         stage INTEGER NOT NULL DEFAULT 0, choice INTEGER NOT NULL DEFAULT 0, tried INTEGER NOT NULL DEFAULT 1, \
-         remote INTEGER NOT NULL, changed INTEGER, recipient TEXT NOT NULL, PRIMARY KEY (alert, user)",
-    ),
-    (
-        "alert_sites",
-        "alert TEXT NOT NULL, site TEXT NOT NULL, active INTEGER NOT NULL, link TEXT NOT NULL, PRIMARY KEY (alert, site)",
-    ),
-    (
-        "alert_counts",
-        "alert TEXT NOT NULL, department TEXT NOT NULL, stage TEXT NOT NULL, choice INTEGER NOT NULL, \
-         count INTEGER NOT NULL, PRIMARY KEY (alert, department, stage, choice)",
-    ),
-    (
-        "alert_curve",
-        "alert TEXT NOT NULL, seconds INTEGER NOT NULL, reached INTEGER NOT NULL, answered INTEGER NOT NULL, \
-         PRIMARY KEY (alert, seconds)",
-    ),
-    (
-        "alert_deliveries",
-        "alert TEXT NOT NULL, user TEXT NOT NULL, channel INTEGER NOT NULL, notice TEXT NOT NULL, \
-         cause INTEGER NOT NULL, priority INTEGER NOT NULL, queued_at INTEGER NOT NULL, \
-         due INTEGER NOT NULL DEFAULT 0, failures INTEGER NOT NULL DEFAULT 0, in_doubt INTEGER NOT NULL DEFAULT 0, \
-         PRIMARY KEY (alert, user, channel, notice)",
-    ),
-    (
-        "alert_replies",
-        "pos INTEGER PRIMARY KEY, user TEXT NOT NULL, room INTEGER NOT NULL, time INTEGER NOT NULL, read_up_to INTEGER",
-    ),
-    (
-        "alert_providers",
-        "channel INTEGER NOT NULL, provider TEXT NOT NULL, checked_at INTEGER, failing_since INTEGER, \
-         error TEXT, refusals INTEGER NOT NULL, PRIMARY KEY (channel, provider)",
-    ),
-    (
-        "alert_usage",
-        "channel INTEGER NOT NULL, provider TEXT NOT NULL, hour INTEGER NOT NULL, sent INTEGER NOT NULL, \
-         failed INTEGER NOT NULL, PRIMARY KEY (channel, provider, hour)",
-    ),
-    // The ids of records about alerts, so that those of the emergency journal are applied once.
-    ("alert_records", "id TEXT PRIMARY KEY"),
-    ("alert_templates", "id TEXT PRIMARY KEY, content TEXT NOT NULL"),
-    ("alert_roles", "user TEXT PRIMARY KEY, roles TEXT NOT NULL, proposal TEXT NOT NULL"),
-    ("alert_contacts", "user TEXT PRIMARY KEY, contact TEXT NOT NULL"),
-    ("alert_rooms", "user TEXT PRIMARY KEY, room INTEGER NOT NULL"),
-    // --- rotas, sources of alerts and webhooks
-    ("rotas", "id TEXT PRIMARY KEY, rota TEXT NOT NULL, announced TEXT NOT NULL, note TEXT NOT NULL"),
-    (
-        "rota_overrides",
-        "rota TEXT NOT NULL, ends INTEGER NOT NULL, pos INTEGER NOT NULL, starts INTEGER NOT NULL, \
-         id TEXT NOT NULL, person TEXT NOT NULL, content TEXT NOT NULL, PRIMARY KEY (rota, ends, pos)",
-    ),
-    (
-        "rota_swaps",
-        "rota TEXT NOT NULL, id TEXT NOT NULL, ends INTEGER NOT NULL, content TEXT NOT NULL, PRIMARY KEY (rota, id)",
-    ),
-    (
-        "rota_messages",
-        "pos INTEGER PRIMARY KEY, time INTEGER NOT NULL, user TEXT NOT NULL, text TEXT NOT NULL",
-    ),
-    ("rota_feeds", "user TEXT PRIMARY KEY, token_hash TEXT NOT NULL"),
-    (
-        "help_requests",
-        "alert TEXT NOT NULL, user TEXT NOT NULL, waiting INTEGER NOT NULL, times INTEGER NOT NULL, \
-         PRIMARY KEY (alert, user)",
-    ),
-    ("incident_templates", "id TEXT PRIMARY KEY, content TEXT NOT NULL"),
-    (
-        "incidents",
-        "id TEXT PRIMARY KEY, pos INTEGER NOT NULL, finished INTEGER NOT NULL, content TEXT NOT NULL",
-    ),
-    (
-        "incident_entries",
-        "incident TEXT NOT NULL, number INTEGER NOT NULL, author TEXT NOT NULL, txn TEXT NOT NULL, \
-         content TEXT NOT NULL, PRIMARY KEY (incident, number)",
-    ),
-    ("cap_sources", "id TEXT PRIMARY KEY, source TEXT NOT NULL, permission TEXT NOT NULL, error TEXT"),
-    (
-        "cap_warnings",
-        "id TEXT PRIMARY KEY, source TEXT NOT NULL, pos INTEGER NOT NULL, time INTEGER NOT NULL, \
-         expires INTEGER NOT NULL, severity INTEGER NOT NULL, state INTEGER NOT NULL, automatic INTEGER NOT NULL, \
-         processed INTEGER NOT NULL, content TEXT NOT NULL",
-    ),
-    ("cap_references", "id TEXT PRIMARY KEY, time INTEGER NOT NULL"),
-    (
-        "alert_sources",
-        "id TEXT PRIMARY KEY, source TEXT NOT NULL, permission TEXT NOT NULL, expected_since INTEGER NOT NULL, \
-         called_at INTEGER, refused TEXT NOT NULL",
-    ),
-    (
-        "alert_signals",
-        "pos INTEGER PRIMARY KEY, source TEXT NOT NULL, key TEXT NOT NULL, time INTEGER NOT NULL, alert TEXT, \
-         active INTEGER NOT NULL, signal TEXT NOT NULL",
-    ),
-    (
-        "alert_source_usage",
-        "channel INTEGER NOT NULL, hour INTEGER NOT NULL, sender TEXT NOT NULL, sent INTEGER NOT NULL, \
-         PRIMARY KEY (channel, hour, sender)",
-    ),
+    // --- hooks
     (
         "hooks",
         "id TEXT PRIMARY KEY, room TEXT NOT NULL, kind TEXT NOT NULL, name TEXT NOT NULL, owner TEXT NOT NULL, \
@@ -528,17 +393,6 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
         "hook_groups",
         "hook TEXT NOT NULL, key TEXT NOT NULL, pos INTEGER NOT NULL, event TEXT, digest TEXT NOT NULL, \
          PRIMARY KEY (hook, key)",
-    ),
-    (
-        "webhooks",
-        "id TEXT PRIMARY KEY, webhook TEXT NOT NULL, salt TEXT NOT NULL, attempted_at INTEGER, error TEXT, \
-         expired INTEGER NOT NULL",
-    ),
-    (
-        "webhook_deliveries",
-        "webhook TEXT NOT NULL, pos INTEGER NOT NULL, time INTEGER NOT NULL, due INTEGER NOT NULL, \
-         pause INTEGER NOT NULL, event TEXT NOT NULL, alert TEXT NOT NULL, details TEXT NOT NULL, \
-         PRIMARY KEY (webhook, pos)",
     ),
     // --- groups of people
     // Entries of LDAP or SCIM. Names are in lower case. `password` is a sealed hash.
@@ -606,62 +460,19 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
          quarantined INTEGER NOT NULL DEFAULT 0, let_go INTEGER NOT NULL DEFAULT 0, \
          deleted INTEGER NOT NULL DEFAULT 0",
     ),
-    // --- evidence
-    (
-        "security_log",
-        "entry INTEGER PRIMARY KEY, time INTEGER NOT NULL, node INTEGER NOT NULL, kind TEXT NOT NULL, user TEXT, \
-         details TEXT NOT NULL",
-    ),
-    // When a person last acted in each area of the audit log.
-    (
-        "audit_areas",
-        "user TEXT NOT NULL, area TEXT NOT NULL, time INTEGER NOT NULL, PRIMARY KEY (user, area)",
-    ),
-    (
-        "probe_sums",
-        "watcher TEXT NOT NULL, hour INTEGER NOT NULL, until INTEGER NOT NULL, probes INTEGER NOT NULL, \
-         available INTEGER NOT NULL, unavailable INTEGER NOT NULL, outages INTEGER NOT NULL, PRIMARY KEY (watcher, hour)",
-    ),
-    (
-        "declarations",
-        "quarter TEXT NOT NULL, statement TEXT NOT NULL, text TEXT NOT NULL, user TEXT NOT NULL, \
-         time INTEGER NOT NULL, PRIMARY KEY (quarter, statement)",
-    ),
-    (
-        "access_decisions",
-        "quarter TEXT NOT NULL, user TEXT NOT NULL, role TEXT NOT NULL, kept INTEGER NOT NULL, \
-         decided_by TEXT NOT NULL, time INTEGER NOT NULL, PRIMARY KEY (quarter, user, role)",
-    ),
-    ("access_reviews", "quarter TEXT PRIMARY KEY, user TEXT NOT NULL, time INTEGER NOT NULL"),
-    ("incident_reporting", "incident TEXT PRIMARY KEY, open INTEGER NOT NULL, content TEXT NOT NULL"),
     // --- legal holds and classes
     (
         "compliance_roles",
         "user TEXT PRIMARY KEY, records_manager INTEGER NOT NULL, privacy_officer INTEGER NOT NULL, \
          auditor INTEGER NOT NULL, reviewer INTEGER NOT NULL, operator INTEGER NOT NULL",
     ),
-    (
-        "change_proposals",
-        "subject TEXT PRIMARY KEY, id TEXT NOT NULL, change TEXT NOT NULL, user TEXT NOT NULL, time INTEGER NOT NULL",
-    ),
     // Those who were guests when they were invited or joined.
     ("room_guests", "room INTEGER NOT NULL, user TEXT NOT NULL, PRIMARY KEY (room, user)"),
-    ("content_rules", "id TEXT PRIMARY KEY, rule TEXT NOT NULL"),
-    (
-        "content_checks",
-        "pos INTEGER PRIMARY KEY, user TEXT NOT NULL, id TEXT NOT NULL, time INTEGER NOT NULL, rule_name TEXT, \
-         report TEXT NOT NULL, reason TEXT NOT NULL",
-    ),
     (
         "holds",
         "id TEXT PRIMARY KEY, pos INTEGER NOT NULL, hold TEXT NOT NULL, from_ms INTEGER NOT NULL, \
          until_ms INTEGER NOT NULL, placed_by TEXT, placed_at INTEGER NOT NULL, released INTEGER NOT NULL, \
          released_at INTEGER, rooms INTEGER NOT NULL",
-    ),
-    (
-        "cases",
-        "id TEXT PRIMARY KEY, pos INTEGER NOT NULL, requester TEXT NOT NULL, expires_at INTEGER NOT NULL, \
-         state TEXT NOT NULL, request TEXT NOT NULL, decisions TEXT NOT NULL",
     ),
     // What the holds in force cover.
     ("held_people", "user TEXT NOT NULL, hold TEXT NOT NULL, PRIMARY KEY (user, hold)"),
@@ -676,37 +487,6 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
     ("released_rooms", "room INTEGER PRIMARY KEY, pos INTEGER NOT NULL"),
     // The files of redacted and kept events, as `server/id`.
     ("former_media_uses", "pos INTEGER NOT NULL, media TEXT NOT NULL, PRIMARY KEY (pos, media)"),
-    // The journal of archived rooms. `state` is 1 once the disposal of a segment was decided, and 2 after its deletion.
-    (
-        "journal_segments",
-        "number INTEGER PRIMARY KEY, head TEXT NOT NULL, class TEXT NOT NULL, written_at INTEGER NOT NULL, \
-         until INTEGER NOT NULL, keep_until INTEGER NOT NULL, entries_total INTEGER NOT NULL, \
-         stamped INTEGER NOT NULL, state INTEGER NOT NULL",
-    ),
-    // Chains are named by text, because a restore can lose a room that the journal has.
-    (
-        "journal_chains",
-        "chain TEXT PRIMARY KEY, entries INTEGER NOT NULL, last_hash TEXT NOT NULL, time INTEGER NOT NULL, \
-         confirmed INTEGER NOT NULL",
-    ),
-    (
-        "journal_parts",
-        "chain TEXT NOT NULL, first INTEGER NOT NULL, last INTEGER NOT NULL, segment INTEGER NOT NULL, \
-         time INTEGER NOT NULL, PRIMARY KEY (chain, first)",
-    ),
-    // The entries of segments that were disposed of.
-    (
-        "journal_gaps",
-        "chain TEXT NOT NULL, first INTEGER NOT NULL, last INTEGER NOT NULL, PRIMARY KEY (chain, first)",
-    ),
-    ("journal_files", "id TEXT PRIMARY KEY, segment INTEGER NOT NULL"),
-    // What the journal must still copy: uploads, receipts, and rooms up to the end of their archiving.
-    (
-        "journal_uploads",
-        "id TEXT PRIMARY KEY, class TEXT NOT NULL, pos INTEGER NOT NULL, user TEXT NOT NULL, time INTEGER NOT NULL",
-    ),
-    ("journal_receipts", "room INTEGER NOT NULL, pos INTEGER NOT NULL, PRIMARY KEY (room, pos)"),
-    ("journal_ends", "room INTEGER PRIMARY KEY, class TEXT NOT NULL, pos INTEGER NOT NULL"),
     // One row: the last record that extended what holds and classes protect.
     ("protection", "id INTEGER PRIMARY KEY, seq INTEGER NOT NULL"),
     // One row: the sealed archive.
@@ -715,41 +495,8 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
         "id INTEGER PRIMARY KEY, user TEXT NOT NULL, manifest TEXT NOT NULL, grace_ms INTEGER NOT NULL, \
          language TEXT NOT NULL, notice TEXT NOT NULL",
     ),
-    ("archivers", "device TEXT PRIMARY KEY, seen_at INTEGER NOT NULL, upload INTEGER NOT NULL"),
-    ("archive_shares", "number INTEGER PRIMARY KEY, proved_at INTEGER NOT NULL"),
-    // One row: the last record whose messages were compared with the keys in the archive.
-    ("archive_checks", "id INTEGER PRIMARY KEY, seq INTEGER NOT NULL"),
-    ("archive_counts", "class TEXT PRIMARY KEY, messages INTEGER NOT NULL, missing INTEGER NOT NULL"),
-    (
-        "archive_gaps",
-        "pos INTEGER PRIMARY KEY, room TEXT NOT NULL, session TEXT NOT NULL, message_index INTEGER NOT NULL, \
-         class TEXT NOT NULL",
-    ),
-    // The messages from before the archive joined a room: how far they are counted, and those that lack a key.
-    (
-        "archive_earlier_rooms",
-        "room TEXT PRIMARY KEY, up_to INTEGER NOT NULL, messages INTEGER NOT NULL, missing INTEGER NOT NULL",
-    ),
-    (
-        "archive_earlier_gaps",
-        "pos INTEGER PRIMARY KEY, room TEXT NOT NULL, session TEXT NOT NULL, message_index INTEGER NOT NULL",
-    ),
-    // One row each: the account that reads in supervised rooms, and how far it has read.
+    // One row: the account that reads in supervised rooms.
     ("supervisor", "id INTEGER PRIMARY KEY, user TEXT NOT NULL, notice TEXT NOT NULL"),
-    ("review_progress", "id INTEGER PRIMARY KEY, pos INTEGER NOT NULL, rules TEXT NOT NULL"),
-    ("review_excerpts", "pos INTEGER PRIMARY KEY, room INTEGER NOT NULL, sealed TEXT NOT NULL"),
-    // `state` is 0 while an item is open, 1 if it was cleared, and 2 if it was escalated.
-    (
-        "review_items",
-        "pos INTEGER PRIMARY KEY, room INTEGER NOT NULL, sender TEXT NOT NULL, source TEXT NOT NULL, \
-         readable INTEGER NOT NULL, queued_at INTEGER NOT NULL, left_out INTEGER NOT NULL, state INTEGER NOT NULL, \
-         reviewer TEXT NOT NULL, decided_at INTEGER NOT NULL, note TEXT NOT NULL",
-    ),
-    (
-        "review_days",
-        "day INTEGER PRIMARY KEY, messages INTEGER NOT NULL, unreadable INTEGER NOT NULL, items INTEGER NOT NULL, \
-         left_out INTEGER NOT NULL, cleared INTEGER NOT NULL, escalated INTEGER NOT NULL",
-    ),
     ("classes", "id TEXT PRIMARY KEY, class TEXT NOT NULL, destroy_from INTEGER NOT NULL"),
     // One row: what the lifetimes of classes have destroyed recently.
     (
@@ -759,19 +506,12 @@ pub(crate) const DERIVED: &[(&str, &str)] = &[
     ),
 ];
 
-/// Tables with a row id, in which the primary key is a separate index. In other tables, SQLite reads the complete rows that
-/// it compares while it searches for a key. Large contents of one user would therefore delay others.
+/// See [`Schema::with_row_id`](crate::Schema::with_row_id).
 pub(super) const WITH_ROW_ID: &[&str] = &[
     "account_data",
-    "alerts",
-    "approval_decisions",
-    "approval_documents",
-    "approval_versions",
-    "approvals",
     "audit",
     "backup_sessions",
     "backups",
-    "cases",
     "dehydrated_devices",
     "delayed_events",
     "device_keys",
@@ -780,9 +520,24 @@ pub(super) const WITH_ROW_ID: &[&str] = &[
     "meetings",
     "profiles",
     "reports",
-    "review_excerpts",
-    "review_items",
     "search_pending",
     "server_keys",
     "to_device",
+];
+
+/// See [`Schema::personal`](crate::Schema::personal).
+pub(super) const PERSONAL: &[&str] = &[
+    "profiles",
+    "pushers",
+    "threepids",
+    "cross_signing",
+    "delayed_events",
+    "factors",
+    "filters",
+    "openid_tokens",
+    "account_data",
+    "account_data_totals",
+    "compliance_roles",
+    "invitation_mails",
+    "queued_invites",
 ];

@@ -1,5 +1,6 @@
 //! The messages of alert topics, with their buttons.
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_engine::{
     Engine, ReadError,
     push::{Notification, is_quiet},

@@ -9,6 +9,7 @@ use std::{
     time::Duration,
 };
 
+use alphorn_alert_tables::prelude::*;
 use alphorn_engine::{
     Engine, ReadError,
     budget::{Caller, PoolShare, Subject, network},
@@ -276,7 +277,14 @@ fn missed_messages(
     pushers.sort_by_key(|pusher| Reverse((pusher.kind == PusherKind::AlertTopic, pusher.position)));
     let mut messages = Vec::new();
     for pusher in pushers.into_iter().take(MISSED_PUSHERS_MAX) {
-        let mut missed = missed_notifications(engine, reader, &Arc::new(pusher), after, usize::MAX)?;
+        let mut missed = missed_notifications(
+            engine,
+            reader,
+            &Arc::new(pusher),
+            alert_room.as_ref().map(|room| room.nid),
+            after,
+            usize::MAX,
+        )?;
         missed.sort_by_key(|found| {
             let is_alert =
                 alert_room.as_ref().is_some_and(|room| found.fields["room_id"] == room.room_id.as_str());

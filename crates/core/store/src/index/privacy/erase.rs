@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use alphorn_model::{
     Aggregate, Fact, Position, Seq,
     data_map::{Category, Declaration},
-    fact::{ComplianceFact, DirectoryFact, KeysFact, RoomFact},
+    fact::{DirectoryFact, KeysFact, RoomFact},
 };
 use serde_json::Value;
 
@@ -16,10 +16,11 @@ use super::{ENTRIES, KeepRules, PersonEntry, entry};
 use crate::{
     Result,
     index::{
-        Write, accounts, media, relations, retention, search, security_log, self_destructs, sticky_events,
+        Write, accounts, media, relations, retention, search, self_destructs, sticky_events,
         timeline::{REDACTED, WITHHELD},
         to_device,
     },
+    table_set,
 };
 
 /// Erases those of the facts that are in the file of the subject, and need not be kept.
@@ -89,10 +90,8 @@ fn remove_derived(write: &Write<'_>, entry: &PersonEntry) -> Result<bool> {
                 [entry.position.0],
             )?;
         }
-        (Some(Fact::Compliance(ComplianceFact::ContentCheckRecorded { .. })), _) => {
-            write.run("UPDATE content_checks SET reason = '' WHERE pos = ?1", [entry.position.0])?;
-        }
-        _ => {}
+        (Some(fact), _) => table_set::each(|set| set.erase_fact(write, entry.position, fact))?,
+        (None, _) => {}
     }
     Ok(true)
 }
@@ -129,7 +128,7 @@ fn remove_event(write: &Write<'_>, event_id: &str) -> Result<bool> {
 /// Deletes what a deactivation leaves in the tables, and what was written since.
 fn clear_account(write: &Write<'_>) -> Result<()> {
     accounts::delete_data(write, true)?;
-    security_log::erase(write)?;
+    table_set::each(|set| set.erase_person(write))?;
     write.run("DELETE FROM bindings WHERE user = ?1", [write.subject])?;
     write.run("UPDATE backups SET auth_data = '{}', etag = 0, count = 0 WHERE user = ?1", [write.subject])?;
     let aggregate = Aggregate::User(write.subject.to_owned()).key();

@@ -1,0 +1,83 @@
+//! Layer 4: the tables of alerts, rotas, sources and incidents. Timers and the messages that still have to be sent are derived
+//! from the log, too, so that a crash loses neither.
+
+mod answers;
+mod apply;
+mod cap;
+mod check_ins;
+mod deliveries;
+mod incidents;
+mod merge;
+mod overlay;
+mod providers;
+mod recipients;
+mod replies;
+mod rotas;
+mod schema;
+mod setup;
+mod sites;
+mod sources;
+mod state;
+mod webhooks;
+
+use alphorn_model::{Aggregate, Fact, Position, Record};
+use alphorn_store::{Result, Schema, TableSet, Write};
+
+pub use cap::StoredCapSource;
+pub use deliveries::Delivery;
+pub use incidents::{Incident, IncidentRole, IncidentTask};
+pub use overlay::AlertOverlay;
+pub use providers::day_before;
+pub use recipients::{Recipient, RemoteDetails, recipient_handle};
+pub use rotas::StoredRota;
+pub use setup::RoleHolder;
+pub use sites::SiteLink;
+pub use sources::{StoredSignal, StoredSource};
+pub use state::Alert;
+pub use webhooks::StoredWebhook;
+
+/// The queries, as methods of [`alphorn_store::Reader`].
+pub mod prelude {
+    pub use crate::{
+        cap::CapQueries as _, deliveries::DeliveryQueries as _, incidents::IncidentQueries as _,
+        merge::RecordQueries as _, providers::BudgetQueries as _, recipients::RecipientQueries as _,
+        rotas::RotaQueries as _, setup::SetupQueries as _, sources::SourceQueries as _,
+        state::AlertQueries as _, webhooks::WebhookQueries as _,
+    };
+}
+
+/// The tables, for the store.
+pub struct AlertTables;
+
+impl TableSet for AlertTables {
+    fn schema(&self) -> Schema {
+        schema::SCHEMA
+    }
+
+    fn take_record(&self, write: &Write<'_>, record: &Record) -> Result<bool> {
+        match record.aggregate {
+            Aggregate::Journal => merge::apply_journal(*write, record).map(|()| true),
+            // A record can arrive twice: itself, and as an entry of an emergency journal.
+            Aggregate::Alert(_) | Aggregate::AlertProgress => Ok(!merge::note_record(write, &record.id.0)?),
+            _ => Ok(false),
+        }
+    }
+
+    fn apply(&self, write: &Write<'_>, _: &Record, fact: &Fact) -> Result<()> {
+        match fact {
+            Fact::Alert(fact) => apply::apply_alert(write, fact),
+            Fact::AlertProgress(fact) => apply::apply_progress(write, fact),
+            Fact::AlertSetup(fact) => setup::apply_setup(write, fact),
+            Fact::Cap(fact) => cap::apply_cap(write, fact),
+            Fact::Incident(fact) => incidents::apply_incident(write, fact),
+            Fact::Rota(fact) => rotas::apply_rota(write, fact),
+            Fact::Source(fact) => sources::apply_source(write, fact),
+            Fact::Webhook(fact) => webhooks::apply_webhook(write, fact),
+            _ => Ok(()),
+        }
+    }
+
+    fn note_activity(&self, write: &Write<'_>, room: i64, user: &str, read: Option<Position>) -> Result<()> {
+        replies::note_reply(write, room, user, read)
+    }
+}

@@ -1,0 +1,95 @@
+//! The tables of approvals: policies, key officers, confirmed keys, and requests with their decisions.
+
+mod schema;
+
+use alphorn_model::{
+    Fact, Record,
+    approval::{State, Submission},
+    fact::ApprovalFact,
+};
+use alphorn_store::{Result, Schema, TableSet, Write, sql::to_json};
+
+fn apply(write: &Write<'_>, fact: &ApprovalFact) -> Result<()> {
+    let (subject, pos) = (write.subject, write.pos.0);
+    match fact {
+        ApprovalFact::ProposalChanged(proposal) => {
+            let sql = "INSERT INTO approval_documents VALUES (?1, 0, 0, ?2) ON CONFLICT (id) DO UPDATE SET proposal = ?2";
+            write.run(sql, (subject, to_json(proposal)?))?;
+            write.run(
+                "DELETE FROM approval_documents WHERE id = ?1 AND version = 0 AND proposal = 'null'",
+                [subject],
+            )?;
+        }
+        ApprovalFact::Enacted { version, document } => {
+            write.run(
+                "INSERT OR REPLACE INTO approval_documents VALUES (?1, ?2, 0, 'null')",
+                (subject, version),
+            )?;
+            let sql = "INSERT OR REPLACE INTO approval_versions VALUES (?1, ?2, ?3)";
+            write.run(sql, (subject, version, to_json(document)?))?;
+            cancel_open(write)?;
+        }
+        ApprovalFact::Suspended {} => {
+            write.run(
+                "UPDATE approval_documents SET suspended = 1, proposal = 'null' WHERE id = ?1",
+                [subject],
+            )?;
+            cancel_open(write)?;
+        }
+        ApprovalFact::KeyConfirmed { user, confirmation } => {
+            write.run(
+                "INSERT OR REPLACE INTO approval_keys VALUES (?1, ?2)",
+                (user, to_json(confirmation)?),
+            )?;
+        }
+        ApprovalFact::Requested { submission, people } => {
+            let Submission { id, owner, expires_at, .. } = &**submission;
+            write.run(
+                "INSERT OR REPLACE INTO approvals VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)",
+                (id, pos, subject, owner, expires_at, to_json(&State::Open)?, to_json(submission)?),
+            )?;
+            for user in people {
+                write.run("INSERT OR REPLACE INTO approval_people VALUES (?1, ?2, ?3)", (user, pos, id))?;
+            }
+        }
+        ApprovalFact::Decided { id, decision } => {
+            write.run(
+                "INSERT OR REPLACE INTO approval_decisions VALUES (?1, ?2, ?3)",
+                (id, pos, to_json(decision)?),
+            )?;
+        }
+        ApprovalFact::Advanced { id, state, turn } => advance(write, id, *state, turn)?,
+    }
+    Ok(())
+}
+
+fn advance(write: &Write<'_>, id: &str, state: State, turn: &[String]) -> Result<()> {
+    if state != State::Open {
+        write.run("UPDATE approvals SET state = ?2, open_until = 0 WHERE id = ?1", (id, to_json(&state)?))?;
+    }
+    write.run("DELETE FROM approval_turns WHERE id = ?1", [id])?;
+    let sql = "INSERT OR REPLACE INTO approval_turns SELECT id, ?2, open_until FROM approvals WHERE id = ?1";
+    turn.iter().try_for_each(|user| write.run(sql, (id, user)).map(drop))
+}
+
+fn cancel_open(write: &Write<'_>) -> Result<()> {
+    let sql = "SELECT id FROM approvals WHERE policy = ?1 AND open_until > ?2";
+    let open: Vec<String> = write.reader().all(sql, (write.subject, write.time), |row| row.get(0))?;
+    open.iter().try_for_each(|id| advance(write, id, State::Cancelled, &[]))
+}
+
+/// The tables, for the store.
+pub struct ApprovalTables;
+
+impl TableSet for ApprovalTables {
+    fn schema(&self) -> Schema {
+        schema::SCHEMA
+    }
+
+    fn apply(&self, write: &Write<'_>, _: &Record, fact: &Fact) -> Result<()> {
+        match fact {
+            Fact::Approval(fact) => apply(write, fact),
+            _ => Ok(()),
+        }
+    }
+}
