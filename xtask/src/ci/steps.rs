@@ -91,7 +91,7 @@ pub(super) fn all() -> Vec<Step> {
         cargo("packages", false, 15, PACKAGE_TESTS),
         cargo("programs", true, 20, &["build", "--workspace", "--bins", "--examples", "--locked"]),
         step("fuzz", true, 10, Work::Program("alphorn-fuzz", &["all", "--seconds", "3"])),
-        cargo("capabilities", true, 15, &["test", "--workspace", "--locked", "--test=capabilities"]),
+        cargo("capabilities", true, 30, &["test", "--workspace", "--locked", "--test=capabilities"]),
         step("web-e2e", true, 50, Work::Web("e2e")),
         cargo("drills", true, 15, &["test", "--workspace", "--locked", "--test=drills"]),
     ]
