@@ -1,4 +1,4 @@
-//! The queries that only this package needs. The store defines the tables, and derives them from the log.
+//! The queries that only this package needs.
 
 use alphorn_model::fact::KeyGap;
 use alphorn_model::{Position, Seq, TimestampMs};

@@ -41,6 +41,7 @@ impl Overlay {
     }
 
     /// Changes temporary tables, on one snapshot of the store. `change` sets position, time and subject for each fact.
+    /// Statements that write to other tables have no effect.
     ///
     /// # Errors
     /// If the database fails. Nothing is changed then.

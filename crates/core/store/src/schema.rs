@@ -103,7 +103,7 @@ pub(crate) fn fingerprint() -> String {
             hash.update(name);
             hash.update(columns);
         }
-        schema.with_row_id.iter().for_each(|name| hash.update(name));
+        schema.with_row_id.iter().chain(schema.personal).for_each(|name| hash.update(name));
     }
     hash.update(SEARCH);
     // The data map decides the rows of `person_facts`.

@@ -51,7 +51,8 @@ pub trait TableSet: Sync {
         Ok(())
     }
 
-    /// Removes the personal content that was derived from the fact at a position.
+    /// Removes the personal content that was derived from the fact at a position. It is not called for events, files,
+    /// to-device messages and reports.
     fn erase_fact(&self, _write: &Write<'_>, _position: Position, _fact: &Fact) -> Result<()> {
         Ok(())
     }

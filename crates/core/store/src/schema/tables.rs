@@ -381,7 +381,6 @@ pub(super) const DERIVED: &[(&str, &str)] = &[
         "user TEXT PRIMARY KEY, pos INTEGER NOT NULL, requested_at INTEGER NOT NULL, due INTEGER, \
          deferred INTEGER NOT NULL, completed_at INTEGER",
     ),
-    // --- approvals
     // --- hooks
     (
         "hooks",
