@@ -173,8 +173,11 @@ async fn incomplete_request_bodies_use_limited_memory() {
     );
     // The bodies of one network are limited in total: new ones replace the oldest.
     let part = [&head[..], &b" ".repeat(60_000)].concat();
-    let mut open = Vec::new();
-    for _ in 0..25 {
+    // The first one is the oldest only if the server has begun to read it.
+    let first = String::from_utf8_lossy(&part).replace("host:", "expect: 100-continue\r\nhost:");
+    let mut open = vec![connect_from("127.0.1.1", &server, first.as_bytes()).await];
+    assert!(read_response(&mut open[0]).await.contains("100 Continue"));
+    for _ in 0..24 {
         open.push(connect_from("127.0.1.1", &server, &part).await);
     }
     assert!(read_response(&mut open[0]).await.contains("M_LIMIT_EXCEEDED"));

@@ -26,7 +26,8 @@ async fn everybody_who_answers_gets_the_link_once() {
     late.put(&format!("{alert}/answer"), json!({ "choice": 2 })).await.expect_ok();
     wait_for_chat(&late, link).await;
     until("text messages", async || providers.sms.messages(link).len() >= 2).await;
-    let numbers: Vec<_> = providers.sms.messages(link).into_iter().map(|sms| sms.to).collect();
+    let mut numbers: Vec<_> = providers.sms.messages(link).into_iter().map(|sms| sms.to).collect();
+    numbers.sort();
     assert_eq!(numbers, [number(0), number(1)]);
     let inbox = format!("{ALERTS}/inbox");
     assert_eq!(late.get(&inbox).await.expect_ok()["entries"][0]["meeting_link"], link);
