@@ -38,6 +38,10 @@ const PEER_EXPIRY: Duration = Duration::from_secs(600);
 /// After this time without a confirmation, a batch is sent again.
 const RESEND_INTERVAL: Duration = Duration::from_secs(2);
 
+/// For this long after a node is heard again, its batches are ignored. A line that was blocked first delivers old ones, which have
+/// alerts without the results of their messages, so that this node would send those again. The next batch is up to date.
+const BACKLOG_TIME: Duration = Duration::from_secs(1);
+
 /// Most batches that wait to be stored. Further ones are dropped, and sent again.
 const WAITING_BATCHES_MAX: usize = 16;
 
@@ -71,6 +75,8 @@ struct Message {
 struct Peer {
     status: Status,
     heard_at: Instant,
+    /// When it was heard again after it had been unreachable.
+    returned_at: Option<Instant>,
     received: u64,
 }
 
@@ -110,8 +116,12 @@ impl Exchange {
             let mut peers = self.peers.lock();
             peers.retain(|_, peer| peer.heard_at.elapsed() < PEER_EXPIRY);
             let received = peers.get(&run).map_or(0, |peer| peer.received);
-            peers.insert(run.clone(), Peer { status, heard_at: Instant::now(), received });
-            if let Some(batch) = batch {
+            let heard_at = Instant::now();
+            let returned_at = peers
+                .get(&run)
+                .and_then(|peer| if peer.is_reachable() { peer.returned_at } else { Some(heard_at) });
+            peers.insert(run.clone(), Peer { status, heard_at, returned_at, received });
+            if let Some(batch) = batch.filter(|_| returned_at.is_none_or(|at| at.elapsed() >= BACKLOG_TIME)) {
                 drop(arrived.try_send((run, batch)));
             }
         }
