@@ -1,4 +1,4 @@
-//! Layer 4: alerts. Requests append facts; the store derives timers and an outbox from them; the followers of [`run`]
+//! Layer 4: alerts. Requests append facts; `alert-tables` derives timers and an outbox; the followers of [`run`]
 //! take the steps, send the messages and read the replies. `docs/alerts.md` describes what users see.
 
 mod access;

@@ -42,6 +42,9 @@ const RESEND_INTERVAL: Duration = Duration::from_secs(2);
 /// alerts without the results of their messages, so that this node would send those again. The next batch is up to date.
 const BACKLOG_TIME: Duration = Duration::from_secs(1);
 
+/// Batches of a node are ignored at most this often. On a slow line, each large one arrives after a silence.
+const BACKLOG_INTERVAL: Duration = Duration::from_secs(30);
+
 /// Most batches that wait to be stored. Further ones are dropped, and sent again.
 const WAITING_BATCHES_MAX: usize = 16;
 
@@ -86,6 +89,12 @@ impl Peer {
     }
 }
 
+/// Returns when a node last came back, if it is heard `now` and was last heard at `heard_at`.
+fn last_return(previous: Option<Instant>, heard_at: Instant, now: Instant) -> Option<Instant> {
+    let is_back = now - heard_at >= PEER_TIMEOUT && previous.is_none_or(|at| now - at >= BACKLOG_INTERVAL);
+    if is_back { Some(now) } else { previous }
+}
+
 struct Exchange {
     cluster: ClusterHandle,
     channel: Channel,
@@ -117,9 +126,8 @@ impl Exchange {
             peers.retain(|_, peer| peer.heard_at.elapsed() < PEER_EXPIRY);
             let received = peers.get(&run).map_or(0, |peer| peer.received);
             let heard_at = Instant::now();
-            let returned_at = peers
-                .get(&run)
-                .and_then(|peer| if peer.is_reachable() { peer.returned_at } else { Some(heard_at) });
+            let returned_at =
+                peers.get(&run).and_then(|peer| last_return(peer.returned_at, peer.heard_at, heard_at));
             peers.insert(run.clone(), Peer { status, heard_at, returned_at, received });
             if let Some(batch) = batch.filter(|_| returned_at.is_none_or(|at| at.elapsed() >= BACKLOG_TIME)) {
                 drop(arrived.try_send((run, batch)));
@@ -213,5 +221,20 @@ impl Exchange {
             rival: reachable().map(|peer| (peer.status.rank, peer.status.node)).min(),
             awaits_others: reachable().any(|peer| peer.status.is_sending || peer.received < peer.status.last),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_slow_line_does_not_count_as_cut_after_each_batch() {
+        let start = Instant::now();
+        let at = |seconds| start + Duration::from_secs(seconds);
+        assert_eq!(last_return(None, at(0), at(1)), None);
+        assert_eq!(last_return(None, at(1), at(5)), Some(at(5)));
+        assert_eq!(last_return(Some(at(5)), at(5), at(9)), Some(at(5)));
+        assert_eq!(last_return(Some(at(5)), at(9), at(60)), Some(at(60)));
     }
 }
