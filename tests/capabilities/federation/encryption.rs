@@ -93,6 +93,22 @@ async fn device_lists_and_fallback_keys_are_available_during_a_cut() {
 }
 
 #[tokio::test]
+async fn a_join_announces_devices_without_keys() {
+    let sites = Sites::builder(2).config("metrics.enabled = true").start().await;
+    let (anna, ben) = (sites[0].register("anna").await, sites[1].register("ben").await);
+    for _ in 0..4 {
+        sites[1].login("ben").await;
+    }
+    shared_room(&anna, &ben, json!([])).await;
+    until("an update of each of the five devices has arrived", async || {
+        let metrics = String::from_utf8(sites[1].get("/metrics").await.bytes.to_vec()).unwrap();
+        let sent = metrics.lines().find_map(|line| line.strip_prefix("alphorn_federation_edus_sent_total "));
+        sent.unwrap().parse::<u64>().unwrap() >= 5
+    })
+    .await;
+}
+
+#[tokio::test]
 async fn a_forged_or_missed_update_does_not_stay_in_a_device_list() {
     let sites = Sites::builder(2).with_peer().start().await;
     let (anna, ben) = (sites[0].register("anna").await, sites[1].register("ben").await);
