@@ -46,6 +46,7 @@ pub use channel::{Channel, Incoming};
 pub use cluster::{Cluster, Description, Replica};
 pub use health::{Standby, State};
 pub use keys::Keys;
+pub use replicas::silence;
 pub use servers::{MetaGroup, MetaPeer, Servers, peer_id};
 pub use sites::{LostRecord, LostRecords, Promotion, media_config};
 pub use subjects::Names;

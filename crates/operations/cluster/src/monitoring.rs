@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use alphorn_log::jetstream::{ClusterHandle, Incoming};
+use alphorn_log::jetstream::{ClusterHandle, Incoming, silence};
 use async_nats::jetstream::{self, stream::PeerInfo};
 use futures_util::StreamExt as _;
 use serde::Serialize;
@@ -37,7 +37,7 @@ pub async fn count_replicas(cluster: &ClusterHandle) -> Option<ReplicaCount> {
 /// Under load, the slower of two healthy followers is always a few records behind.
 fn follows(peer: &PeerInfo) -> bool {
     let is_near =
-        peer.lag.is_some_and(|lag| (1..1_000).contains(&lag)) && peer.active < Duration::from_secs(5);
+        peer.lag.is_some_and(|lag| (1..1_000).contains(&lag)) && silence(peer) < Duration::from_secs(5);
     !peer.offline && (peer.current || is_near)
 }
 
@@ -70,5 +70,17 @@ pub async fn exchange_measurements<T: Serialize + DeserializeOwned>(
         {
             tracing::debug!(%error, "could not send the measurements to other nodes");
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_failed_leader_is_no_follower_of_its_successor() {
+        let peer = |active| PeerInfo { lag: Some(12), active, ..PeerInfo::default() };
+        assert!(follows(&peer(Duration::from_millis(600))));
+        assert!(!follows(&peer(Duration::ZERO)));
     }
 }

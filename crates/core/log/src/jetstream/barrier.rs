@@ -9,7 +9,7 @@ use tokio::{
     time::{Instant, sleep},
 };
 
-use super::{SharedState, health::State};
+use super::{SharedState, health::State, silence};
 use crate::LogError;
 
 /// Maximum duration of a barrier.
@@ -63,7 +63,7 @@ async fn wait_until_caught_up(shared: &SharedState) -> Result<(), LogError> {
 /// records that it does not know.
 fn has_majority(cluster: &ClusterInfo) -> bool {
     let others = cluster.replicas.len();
-    let heard = cluster.replicas.iter().filter(|replica| replica.active < LEASE).count();
+    let heard = cluster.replicas.iter().filter(|replica| silence(replica) < LEASE).count();
     // The leader itself is not among the replicas.
     2 * (heard + 1) > others + 1
 }
@@ -92,6 +92,13 @@ mod tests {
             traffic_account: None,
             replicas,
         }
+    }
+
+    #[test]
+    fn a_replica_that_was_never_heard_does_not_count() {
+        let mut cluster = leader(&[0, 9_000]);
+        cluster.replicas[0].current = false;
+        assert!(!has_majority(&cluster));
     }
 
     #[test]

@@ -16,9 +16,11 @@ use super::{
     connect,
     health::Health,
     retry::retry,
-    stream,
+    silence, stream,
 };
 
+/// NATS needs minutes to notice a machine without power, although the leader hears from a running replica every second.
+const OFFLINE_AFTER: Duration = Duration::from_secs(5);
 /// How long to wait for a response of the broker.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a request is repeated while the broker elects a leader.
@@ -43,7 +45,7 @@ pub struct Replica {
     pub is_leader: bool,
     /// Whether it has all records.
     pub is_current: bool,
-    /// Whether it is known to be offline.
+    /// Whether it has stopped, or does not respond to the leader.
     pub is_offline: bool,
     /// The number of missing records.
     pub lag: u64,
@@ -257,7 +259,7 @@ pub(super) fn describe(info: &Info) -> Description {
             name: peer.name.clone(),
             is_leader: false,
             is_current: peer.current,
-            is_offline: peer.offline,
+            is_offline: peer.offline || silence(peer) > OFFLINE_AFTER,
             lag: peer.lag.unwrap_or(0),
         }));
     }
