@@ -155,6 +155,9 @@ async fn an_absent_target_is_caught_up_with_and_damage_raises_an_alarm() {
         status().await["errors"].to_string().contains("is its disk mounted")
     })
     .await;
+    let refusal = server.run_async(&["backup", "list", "--key", &format!("{path}/recovery.key")]).await;
+    let refusal = String::from_utf8_lossy(&refusal.stderr);
+    assert!(refusal.contains("/target lacks alphorn-backups.txt: is its disk mounted?"), "{refusal}");
     std::fs::rename(&away, &target).unwrap();
     result_of(&server, "backup status --wait").await;
     root.send_text(&room, "afterwards").await;

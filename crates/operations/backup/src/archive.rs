@@ -134,6 +134,9 @@ impl Archive {
     /// Returns the snapshots for this key, oldest first. There is at least one.
     pub(crate) async fn snapshots(&self) -> Result<Vec<SnapshotName>> {
         let names = self.target.list(SNAPSHOTS).await?;
+        if names.is_empty() {
+            self.target.check_presence().await?;
+        }
         let mut snapshots: Vec<_> = names.iter().filter_map(|name| SnapshotName::parse(name)).collect();
         let mut what = if snapshots.is_empty() { "a snapshot" } else { "a snapshot for this key" };
         snapshots.retain(|snapshot| snapshot.chain.starts_with(&self.key.signer.short()));

@@ -1,5 +1,7 @@
 //! Continuous backups, and whether the server is still mute after a restore.
 
+use std::{path::Path, sync::mpsc, thread, time::Duration};
+
 use alphorn_config::Config;
 use alphorn_config::time::format_time;
 use alphorn_host::doctor::{Finding, machine};
@@ -8,8 +10,11 @@ use alphorn_model::alert::Language;
 use crate::Alarm;
 use crate::cli::continuous::request;
 use crate::start::BackupRequest;
+use crate::target::{MARKER, Target};
 
 const CHECK: &str = "backup";
+/// A network share whose server is down can block for ever.
+const SHARE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Returns the findings of `alphorn doctor`.
 pub fn check(config: &Config) -> Vec<Finding> {
@@ -43,6 +48,14 @@ pub fn check(config: &Config) -> Vec<Finding> {
             "the server retries by itself once the cause is removed",
         ));
     }
+    // Another node may be writing the backups, and this one must be able to take over.
+    if status.errors.is_empty() && !Target::is_bucket(&plan.target) && !is_mounted(&plan.target) {
+        findings.push(Finding::problem(
+            CHECK,
+            format!("this machine cannot reach the backups in {}", plan.target),
+            "mount the same share there on every machine, and restart the server",
+        ));
+    }
     if findings.is_empty() {
         findings.push(match status.last_success_at_ms {
             Some(at) => Finding::good(
@@ -70,4 +83,11 @@ pub fn check(config: &Config) -> Vec<Finding> {
         ));
     }
     findings
+}
+
+/// A folder that only the server's user may read counts as mounted.
+fn is_mounted(folder: &str) -> bool {
+    let (marker, (sender, receiver)) = (Path::new(folder).join(MARKER), mpsc::channel());
+    thread::spawn(move || sender.send(marker.try_exists().unwrap_or(true)));
+    receiver.recv_timeout(SHARE_TIMEOUT).unwrap_or(false)
 }

@@ -18,13 +18,16 @@ const LAYOUT: Layout =
     Layout { marker: MARKER, file_mode: 0o644, folder_mode: 0o755, open_folder: Some(RESULTS) };
 
 /// A folder or a bucket with backups.
-pub struct Target(alphorn_object_storage::Target);
+pub struct Target {
+    objects: alphorn_object_storage::Target,
+    location: String,
+}
 
 impl Deref for Target {
     type Target = alphorn_object_storage::Target;
 
     fn deref(&self) -> &alphorn_object_storage::Target {
-        &self.0
+        &self.objects
     }
 }
 
@@ -40,7 +43,8 @@ impl Target {
     /// # Errors
     /// If the location is invalid, or a bucket lacks its access key.
     pub fn new(location: &str, access: Option<&S3Access>) -> Result<Self> {
-        Ok(Self(alphorn_object_storage::Target::new(location, access, LAYOUT)?))
+        let objects = alphorn_object_storage::Target::new(location, access, LAYOUT)?;
+        Ok(Self { objects, location: location.to_owned() })
     }
 
     /// Reserves the target for a server. Two servers would delete each other's backups.
@@ -56,8 +60,17 @@ impl Target {
         match self.get(MARKER).await? {
             Some(found) if found == marker(server).as_bytes() => Ok(()),
             Some(_) => Err(BackupError::Target("it contains the backups of another server".to_owned())),
-            None => Err(BackupError::Target(format!("it lacks {MARKER}: is its disk mounted?"))),
+            None => Err(self.absent()),
         }
+    }
+
+    /// Checks that the target is there.
+    pub(crate) async fn check_presence(&self) -> Result<()> {
+        self.get(MARKER).await?.map(drop).ok_or_else(|| self.absent())
+    }
+
+    fn absent(&self) -> BackupError {
+        BackupError::Target(format!("{} lacks {MARKER}: is its disk mounted?", self.location))
     }
 }
 

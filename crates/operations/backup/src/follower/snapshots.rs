@@ -13,7 +13,7 @@ use super::{Follower, Next};
 use crate::{
     error::{BackupError, Result, blocking},
     hash::Hex,
-    names::SnapshotName,
+    names::{SNAPSHOTS, SnapshotName},
     snapshot::{Manifest, PART_BYTES, parts_of},
     state::Checkpoint,
     time::{CLOCK_ERROR_MS, DAY_MS},
@@ -91,10 +91,15 @@ impl Follower {
         let object = self.seal(&name.manifest(), serde_json::to_vec(&manifest)?, Compression::fast()).await?;
         self.put_patiently(&name.manifest(), object, lock).await?;
         tracing::info!(records = end.seq, parts, "snapshot backed up");
+        // Earlier chains with the same key can still be restored.
+        let others = self.target.list(SNAPSHOTS).await.unwrap_or_default();
+        let others = others.iter().filter_map(|other| SnapshotName::parse(other));
+        let earliest =
+            others.filter(|other| other.chain.starts_with(&self.key_id)).map(|other| other.at_ms).min();
         let mut state = self.state.lock();
         state.snapshots.insert(0, end);
         state.snapshots.truncate(CHECKPOINTS_MAX);
-        state.earliest_at_ms.get_or_insert(name.at_ms);
+        state.earliest_at_ms.get_or_insert(earliest.unwrap_or(name.at_ms));
         (state.snapshot_at_ms, state.sweep) = (Some(name.at_ms), Some(String::new()));
         self.backups.hurry();
         Ok(Next::Later)
