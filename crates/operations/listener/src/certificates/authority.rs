@@ -64,10 +64,9 @@ impl Authority {
     ) -> Result<Self, CertificateError> {
         let folder = data.path("tls");
         make_private_folder(&folder)?;
-        let fixed_names = fixed_names(config, name, host_name);
         let key = KeyFile::new(config, data, folder.join("ca.key"));
         let (kept, key_pem) = (read_text(&folder.join("ca.pem"))?, key.read()?);
-        let (certificate_pem, key_pem, constraints) = match kept {
+        let (certificate_pem, key_pem, constraints): (_, _, Option<Constraints>) = match kept {
             Some(certificate) if key_pem.is_some() || has_time(&folder, clock.now_ms())? => {
                 let bounds = read_text(&folder.join(CONSTRAINTS_FILE))?;
                 let bounds = bounds.and_then(|text| serde_json::from_str(&text).ok());
@@ -81,10 +80,14 @@ impl Authority {
                          ends: another authority is made, and devices have to trust that one"
                     );
                 }
-                let (certificate, pem, bounds) = make(&folder, &key, name, &fixed_names, clock.now_ms())?;
+                let names = fixed_names(config, name, host_name);
+                let (certificate, pem, bounds) = make(&folder, &key, name, &names, clock.now_ms())?;
                 (certificate, Some(pem), Some(bounds))
             }
         };
+        // Nobody has asked for the machine's own name, and the authority may come from another machine.
+        let is_permitted = constraints.as_ref().is_none_or(|constraints| constraints.permit(host_name));
+        let fixed_names = fixed_names(config, name, if is_permitted { host_name } else { "" });
         let authority =
             Self { folder, name: name.to_owned(), fixed_names, certificate_pem, key_pem, constraints, clock };
         authority.warn_about_weaknesses(key.secret_file());
