@@ -178,7 +178,7 @@ impl Upgrades {
             return None;
         }
         let is_overdue = self.replaced_at.lock().get_or_insert_with(Instant::now).elapsed() > OVERDUE_AFTER;
-        let reason = "the program was replaced, but nothing restarted the node".to_owned();
+        let reason = "the node has not restarted since its program was replaced".to_owned();
         Some(PendingRestart { version: String::new(), reason, is_overdue })
     }
 
