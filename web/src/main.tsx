@@ -7,8 +7,8 @@ import { followKeyboard } from "./design/keyboardInset.ts";
 import { connect } from "./connect.ts";
 import { language, preferredLanguage } from "./i18n/i18n.ts";
 import { app } from "./views/app.ts";
-import { updateAvailable } from "./views/shell/updateStore.ts";
-import { registerWorker } from "./worker/register.ts";
+import { reloadReason } from "./views/shell/updateStore.ts";
+import { refreshStoredPage, registerWorker } from "./worker/register.ts";
 import { Root, Shell } from "./views/Root.tsx";
 
 const place = document.getElementById("root");
@@ -17,6 +17,13 @@ if (!place) throw new Error("the page has no root");
 language.subscribe(() => (document.documentElement.lang = language.getSnapshot()));
 followKeyboard();
 const continuity = connect();
+const isStoredPage = Boolean(navigator.serviceWorker?.controller);
+continuity.addresses.onNewNode = (isFirstList) => {
+    // A page that has just come from a node can reach all others.
+    if (isFirstList && !isStoredPage) return;
+    refreshStoredPage();
+    reloadReason.set("newNode");
+};
 // If the texts cannot be loaded, `boot.js` shows a message in all languages.
 const worded = await language.use(preferredLanguage()).then(
     () => true,
@@ -32,4 +39,4 @@ if (worded) {
 }
 // Only reads stored addresses: the first page does not wait for a node.
 void continuity.start().then(() => app.start(continuity, Shell.preload));
-if (import.meta.env.PROD) void registerWorker(app.firstSync(), () => updateAvailable.set(true));
+if (import.meta.env.PROD) void registerWorker(app.firstSync(), () => reloadReason.set("update"));

@@ -71,6 +71,12 @@ function standbyOf(value: unknown): ListedNode["standby"] {
 export class NodeAddresses extends Store<readonly KnownNode[]> {
     /** The address of the page is always included. */
     readonly home: string;
+    /**
+     * Called when a cluster lists an unknown address. A page can reach only the nodes that were known when a server
+     * delivered it. `isFirstList`: no node has answered this page before.
+     */
+    onNewNode: (isFirstList: boolean) => void = () => {};
+    #hasList = false;
     readonly #runtime: Runtime;
     readonly #factory: IDBFactory | null;
     #database: Promise<IDBPDatabase<NodesSchema> | null> | null = null;
@@ -116,7 +122,10 @@ export class NodeAddresses extends Store<readonly KnownNode[]> {
             // The address of the page is another address of the node that answers there.
             if (one.here && one.url !== from && from === this.home) news.push({ url: from, number: one.node, namedAt });
         }
+        const known = this.urls;
         this.#addNodes(news);
+        if (listed.length > 1 && this.urls.some((url) => !known.includes(url))) this.onNewNode(!this.#hasList);
+        this.#hasList = true;
     }
 
     /** Adds addresses from `io.alphorn.nodes` in `/.well-known/matrix/client`. */

@@ -38,3 +38,8 @@ export async function registerWorker(loaded: Promise<void>, onUpdate: () => void
         // Not supported for this address, or temporarily unavailable.
     }
 }
+
+/** Makes the service worker fetch the page again, because its headers name the nodes that it may reach. */
+export function refreshStoredPage(): void {
+    navigator.serviceWorker?.controller?.postMessage({ kind: "refresh" });
+}

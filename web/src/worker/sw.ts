@@ -37,14 +37,16 @@ self.addEventListener("activate", (event) => {
 });
 
 self.addEventListener("message", (event) => {
-    if ((event.data as { kind?: unknown } | null)?.kind === "tidy") event.waitUntil(tidy());
+    const kind = (event.data as { kind?: unknown } | null)?.kind;
+    if (kind === "tidy") event.waitUntil(tidy());
+    if (kind === "refresh") event.waitUntil(compare());
 });
 
 self.addEventListener("fetch", (event) => {
     const plan = planFor(event.request, self.location.origin, shell);
     if (plan === "page") {
         event.respondWith(page(event.request));
-        event.waitUntil(compare());
+        if (Date.now() - comparedAt >= COMPARE_MS) event.waitUntil(compare());
     } else if (plan === "file") {
         event.respondWith(file(event.request));
     } else if (plan === "share") {
@@ -118,7 +120,6 @@ async function file(request: Request): Promise<Response> {
 
 /** Updates the headers of the page, which contain the addresses of all nodes, even if its content is the same. */
 async function compare(): Promise<void> {
-    if (Date.now() - comparedAt < COMPARE_MS) return;
     comparedAt = Date.now();
     try {
         const response = await fetch("/", { cache: "no-cache" });

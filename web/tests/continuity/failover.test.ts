@@ -1,6 +1,6 @@
 import "fake-indexeddb/auto";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
-import { NodeAddresses } from "../../src/continuity/nodeAddresses.ts";
+import { NodeAddresses, parseNodes } from "../../src/continuity/nodeAddresses.ts";
 import { ServerClock } from "../../src/continuity/serverClock.ts";
 import { failoverFetch, type Fetch } from "../../src/continuity/failover.ts";
 import { NodeSelector } from "../../src/continuity/nodeSelector.ts";
@@ -309,6 +309,21 @@ describe("addresses", () => {
         const secure = new NodeAddresses(new SimCluster().runtime(), "https://a.example", null);
         secure.learnUrls(["http://b.example", "https://c.example/", "javascript:alert(1)", 7, "https://u:p@d.example"]);
         expect(secure.urls).toEqual(["https://a.example", "https://c.example"]);
+    });
+
+    it("are reported once if they are new", () => {
+        const addresses = new NodeAddresses(new SimCluster().runtime(), "https://a.example", null);
+        const reports: boolean[] = [];
+        addresses.onNewNode = (isFirstList) => reports.push(isFirstList);
+        const learn = (...names: string[]): void => {
+            const nodes = names.map((name, node) => ({ node, url: `https://${name}.example`, here: node === 0 }));
+            addresses.learn(parseNodes({ nodes }), addresses.home);
+        };
+        learn("a", "b");
+        learn("a", "b");
+        learn("a", "b", "c");
+        learn("a", "c");
+        expect(reports).toEqual([true, false]);
     });
 
     it("are stored", async () => {

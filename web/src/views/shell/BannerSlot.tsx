@@ -16,7 +16,7 @@ import { banner, type Banner } from "./bannerStore.ts";
 import { CriticalMessages } from "./CriticalMessages.tsx";
 import { useConnectionStatus, useContinuity, useNotice, useOutbox } from "./connection.ts";
 import { organisation } from "./organisationStore.ts";
-import { updateAvailable } from "./updateStore.ts";
+import { reloadReason } from "./updateStore.ts";
 
 const NewSignIns = lazy(() => language.loadNamespace("keys").then(() => import("../security/NewSignIns.tsx")));
 
@@ -141,17 +141,21 @@ function siteText(
     return site ? t("link.siteNamed", { site, time: when }) : t("link.site", { time: when });
 }
 
-/** A new version of the client is available after a reload. */
+/** A new version of the client, or a new node, is available after a reload. */
 function useUpdateBanner(): Banner | null {
     const t = useTranslation();
-    if (!useStore(updateAvailable)) return null;
+    const reason = useStore(reloadReason);
+    if (!reason) return null;
     return {
         variant: "calm",
         icon: <RefreshCw className="i" aria-hidden="true" />,
-        text: bannerText(t("link.update"), t("link.updateText")),
+        text:
+            reason === "update"
+                ? bannerText(t("link.update"), t("link.updateText"))
+                : bannerText(t("link.newNode"), t("link.newNodeText")),
         action: (
             <span className="row">
-                <Button onClick={() => updateAvailable.set(false)}>{t("link.later")}</Button>
+                <Button onClick={() => reloadReason.set(null)}>{t("link.later")}</Button>
                 <Button onClick={() => location.reload()}>{t("shell.reload")}</Button>
             </span>
         ),

@@ -1,4 +1,4 @@
-/** True if a new version of the client is available after a reload. Set by `main.tsx`. */
+/** Why the page should be reloaded: for a new version of the client, or to reach a new node. Set by `main.tsx`. */
 import { WritableStore } from "../../model/store.ts";
 
-export const updateAvailable = new WritableStore(false);
+export const reloadReason = new WritableStore<"update" | "newNode" | null>(null);
