@@ -24,7 +24,8 @@ pub(super) fn archive(contents: &Contents<'_>, release: &Release) -> Result<File
     }
     let documents = "share/doc/alphorn";
     tree.add(&format!("{documents}/alphorn.toml"), contents.source("alphorn.toml")?);
-    tree.add(&format!("{documents}/LICENSE"), contents.licence()?);
+    tree.add(&format!("{documents}/LICENSE"), contents.document("LICENSE")?);
+    tree.add(&format!("{documents}/CHANGELOG.md"), contents.document("CHANGELOG.md")?);
     tree.add(&format!("{documents}/notices"), contents.notices.as_str());
     let content = gzip(&tree.tar(&format!("{folder}/"), release.time)?)?;
     Ok(File { name: format!("{folder}-linux-{}.tar.gz", Architecture::current()?.linux), content })

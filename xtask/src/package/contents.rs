@@ -75,9 +75,9 @@ impl<'a> Contents<'a> {
         self.checkout.text(&path)?.with_context(|| format!("{} is not text", path.display()))
     }
 
-    /// The text of Alphorn's own licence.
-    pub(super) fn licence(&self) -> Result<String> {
-        self.checkout.text(Path::new("LICENSE"))?.context("LICENSE is not text")
+    /// A file at the root of the repository.
+    pub(super) fn document(&self, name: &str) -> Result<String> {
+        self.checkout.text(Path::new(name))?.with_context(|| format!("{name} is not text"))
     }
 
     /// Adds the units of systemd, for a program that is installed below `prefix`.

@@ -64,13 +64,14 @@ fn installed_files(contents: &Contents<'_>, release: &Release) -> Result<Tree> {
     tree.add(&format!("{documents}/copyright"), contents.source("debian/copyright")?);
     tree.add(&format!("{documents}/notices.gz"), gzip(contents.notices.as_bytes())?);
     tree.add(&format!("{documents}/changelog.gz"), gzip(changes(release).as_bytes())?);
+    tree.add(&format!("{documents}/CHANGELOG.md"), contents.document("CHANGELOG.md")?);
     Ok(tree)
 }
 
 /// The entry for this version, in the format that Debian's tools read.
 fn changes(release: &Release) -> String {
     format!(
-        "alphorn ({}) stable; urgency=medium\n\n  * CHANGELOG.md in the source lists all changes.\n\n -- {MAINTAINER}  {}\n",
+        "alphorn ({}) stable; urgency=medium\n\n  * CHANGELOG.md in this folder lists all changes.\n\n -- {MAINTAINER}  {}\n",
         release.debian_version(),
         release.mail_date
     )

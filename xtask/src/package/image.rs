@@ -76,7 +76,8 @@ fn layer(contents: &Contents<'_>) -> Result<Tree> {
     tree.add("etc/ssl/certs/ca-certificates.crt", authorities()?);
     tree.add_folder("tmp", 0o1777, 0);
     tree.add_folder(DATA, 0o700, USER);
-    tree.add("usr/share/doc/alphorn/LICENSE", contents.licence()?);
+    tree.add("usr/share/doc/alphorn/LICENSE", contents.document("LICENSE")?);
+    tree.add("usr/share/doc/alphorn/CHANGELOG.md", contents.document("CHANGELOG.md")?);
     tree.add("usr/share/doc/alphorn/notices", contents.notices.as_str());
     Ok(tree)
 }
