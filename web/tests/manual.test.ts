@@ -21,4 +21,5 @@ test("a search needs all words, and prefers headings", () => {
     ];
     const ids = (query: string): string[] => search(sections, query).map(({ id }) => id);
     expect(["restore", "RESTORE email", "backup (stop", " "].map(ids)).toEqual([["b", "a"], ["a"], ["b"], []]);
+    expect(["restoring", "send alert", "stops"].map(ids)).toEqual([["b", "a"], ["a"], ["b"]]);
 });

@@ -20,9 +20,12 @@ const EXCERPT_LENGTH = 220;
 /** "email" finds "e-mail". */
 const fold = (text: string): string => text.toLowerCase().replaceAll("-", "");
 
+/** "invite" finds "inviting". */
+const stem = (word: string): string => word.replace(/(?<=.{4})(ing|ed|es|e|s)$/, "");
+
 /** Headings count most. The text of a result is the part around its first match. */
 export function search(sections: readonly Section[], query: string): Section[] {
-    const words = fold(query).match(/[\p{L}\p{N}_]+/gu) ?? [];
+    const words = (fold(query).match(/[\p{L}\p{N}_]+/gu) ?? []).map(stem);
     const found = sections.flatMap((section) => {
         const [page, heading, text] = [fold(section.page), fold(section.heading), fold(section.text)];
         const scores = words.map(
