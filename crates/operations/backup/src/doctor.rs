@@ -13,7 +13,7 @@ use crate::start::BackupRequest;
 use crate::target::{MARKER, Target};
 
 const CHECK: &str = "backup";
-/// A network share whose server is down can block for ever.
+/// A network share whose server is down can block indefinitely.
 const SHARE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Returns the findings of `alphorn doctor`.

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use async_nats::Client;
-use async_nats::jetstream::{self, stream::Config, stream::Info, stream::PeerInfo};
+use async_nats::jetstream::{self, stream::Config, stream::Info};
 use futures_util::TryStreamExt as _;
 use serde_json::{Value, json};
 
@@ -11,13 +11,6 @@ use super::{Cluster, ClusterError, ClusterHandle, sites::RemoteStream};
 
 /// The leader hears from a running replica every second, but reports a silent one as current for much longer.
 const SILENT_AFTER: Duration = Duration::from_secs(3);
-
-/// Returns for how long the leader has not heard from a replica. NATS reports zero for one that this leader has never heard
-/// from, such as its failed predecessor.
-#[must_use]
-pub const fn silence(peer: &PeerInfo) -> Duration {
-    if peer.active.is_zero() && !peer.current { Duration::MAX } else { peer.active }
-}
 
 /// The source of a mirror sends a heartbeat every second. NATS itself takes this silence for a stall.
 const STALLED_AFTER: Duration = Duration::from_secs(10);
