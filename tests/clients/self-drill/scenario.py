@@ -250,7 +250,8 @@ def faults(site):
         assert ending in log and ("a drill has killed the NATS server" in log) == (kind == "kill_leader"), log
         # Only an election takes seconds.
         assert kind != "kill_leader" or result["pause_ms"] > 2000, result
-        assert "will be" in site.messages("mirjam")[1]
+        # The public address can lead to a node that has not applied the result yet.
+        wait_for("the result after its announcement", lambda: "will be" in site.messages("mirjam")[1])
         compare(site, result, capture)
 
 
