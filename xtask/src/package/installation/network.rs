@@ -1,6 +1,7 @@
 //! A private network that connects the test systems.
 
 use std::process::Command;
+use std::sync::atomic::{AtomicU8, Ordering};
 
 use anyhow::{Context as _, Result, ensure};
 
@@ -11,8 +12,11 @@ pub(super) struct Bridge(String);
 
 impl Bridge {
     pub(super) fn create() -> Result<Self> {
+        // The kernel deletes the links of ended systems only after a while, so their names cannot be used again.
+        static COUNT: AtomicU8 = AtomicU8::new(0);
+        let count = COUNT.fetch_add(1, Ordering::Relaxed);
         // Names of interfaces are short.
-        let bridge = Self(format!("alp{}", std::process::id() % 1_000_000));
+        let bridge = Self(format!("alp{}-{count}", std::process::id() % 100_000));
         host(&["ip", "link", "add", &bridge.0, "type", "bridge"])?;
         host(&["ip", "link", "set", &bridge.0, "up"])?;
         Ok(bridge)
