@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
 use super::{CLUSTER, Nodes, NodesError};
 use crate::nats::{self, ClusterBuilder};
@@ -13,6 +14,8 @@ use crate::tcp_proxy::TcpProxy;
 const SECRET: &str = "the secret of a cluster for tests only";
 /// Default number of nodes, one for each NATS server.
 const NODES: usize = 3;
+/// A NATS server can be healthy before the leader knows that it can take replicas.
+const PLACEMENT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Builder for a cluster.
 #[derive(Clone, Debug)]
@@ -126,16 +129,11 @@ impl NodesBuilder {
         }
         let mut nodes = Nodes { nats, servers, proxies };
         let replicas = nodes.nats.size().to_string();
-        let output = match &self.site {
-            None => nodes.node(0).run(&["cluster", "init", "--replicas", &replicas]),
-            Some(site) => {
-                nodes.node(0).run(&["cluster", "standby", "--domain", &site.domain, "--replicas", &replicas])
-            }
+        let command = match &self.site {
+            None => vec!["cluster", "init", "--replicas", &replicas],
+            Some(site) => vec!["cluster", "standby", "--domain", &site.domain, "--replicas", &replicas],
         };
-        if !output.status.success() {
-            let text = [output.stdout, output.stderr].concat();
-            return Err(NodesError::Init(String::from_utf8_lossy(&text).into_owned()));
-        }
+        create_log(nodes.node(0), &command).await?;
         for index in 0..nodes.size() {
             let spawned = nodes.node_mut(index).spawn();
             spawned.map_err(|error| NodesError::Node { node: index, error })?;
@@ -185,5 +183,21 @@ impl NodesBuilder {
             }
         }
         builder.prepare().map_err(|error| NodesError::Node { node: index, error })
+    }
+}
+
+/// Runs the command that creates the log, as soon as all NATS servers can take a replica.
+async fn create_log(node: &Server, command: &[&str]) -> Result<(), NodesError> {
+    let started = Instant::now();
+    loop {
+        let output = node.run(command);
+        if output.status.success() {
+            return Ok(());
+        }
+        let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
+        if !text.contains("no suitable peers") || started.elapsed() > PLACEMENT_TIMEOUT {
+            return Err(NodesError::Init(text));
+        }
+        tokio::time::sleep(Duration::from_millis(500)).await;
     }
 }
