@@ -10,7 +10,7 @@ use crate::protocol::{
     SubscribedQualityUpdate, TrackInfo, VideoQuality,
 };
 
-/// The bit rate that is reserved for each voice, and the maximum number of such voices.
+/// The bit rate that is reserved for each open microphone, and the maximum number of those. There is always room for one.
 const VOICE_BITRATE: u64 = 40_000;
 const VOICES_MAX: usize = 5;
 
@@ -45,7 +45,7 @@ impl Sfu {
             };
             if !track.is_video() {
                 slot.target = Some(0);
-                voices += 1;
+                voices += usize::from(!track.info.muted);
             } else if subscription.is_hidden {
                 (slot.target, slot.current) = (None, None);
             } else {
@@ -59,7 +59,7 @@ impl Sfu {
             }
         }
         videos.sort_by_key(|(importance, _, _)| *importance);
-        let voice = u64::try_from(voices.min(VOICES_MAX)).unwrap_or_default() * VOICE_BITRATE;
+        let voice = u64::try_from(voices.clamp(1, VOICES_MAX)).unwrap_or_default() * VOICE_BITRATE;
         let watched = videos.iter().map(|(_, _, watched)| *watched).collect::<Vec<_>>();
         let is_thin = connection.downlink.is_thin();
         let budget = if is_thin { 0 } else { connection.bandwidth.estimate.saturating_sub(voice) };

@@ -103,3 +103,29 @@ fn a_listener_on_a_bad_line_gets_one_voice_and_no_picture_until_it_recovers() {
     world.run(SECOND * 60);
     assert_eq!(heard(&mut world, listener, ["anna", "ben", "carla"]), [true; 3]);
 }
+
+#[test]
+fn muted_microphones_leave_a_narrow_line_to_the_picture() {
+    let mut world = World::new(1, 0);
+    let speakers = ["anna", "ben"].map(|name| (name, world.join(name, true, Sends::Voice)));
+    world.join("carla", true, Sends::Camera);
+    let dario = world.join("dario", true, Sends::Nothing);
+    world.run(SECOND * 3);
+    // The line has room for the smallest picture and one voice, but not for two.
+    let gets_picture = |world: &mut World| {
+        let (sfu, id) = (&mut world.nodes[0], world.clients[dario].id);
+        let camera = sfu.tracks.values().find(|track| track.is_video()).unwrap();
+        let estimate = camera.bitrates(world.now)[0].unwrap() * 115 / 100 + 41_000;
+        let subscriber = sfu.participants[&id].subscriber;
+        sfu.connections.get_mut(&subscriber).unwrap().bandwidth.estimate = estimate;
+        sfu.choose_layers(id, subscriber, world.now);
+        sfu.participants[&id].subscriptions.values().all(|subscription| !subscription.is_paused)
+    };
+    assert!(!gets_picture(&mut world));
+    for (name, speaker) in speakers {
+        let sid = world.clients[dario].others[name].tracks[0].sid.clone();
+        world.send(speaker, Request::Mute(MuteTrack { sid, muted: true }));
+        world.run(SECOND / 10);
+        assert!(gets_picture(&mut world), "{name} is muted");
+    }
+}
