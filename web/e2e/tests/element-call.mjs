@@ -93,7 +93,21 @@ async function adaptToSharedMachine(page) {
             "iframe { opacity: 0 } *, ::before { animation: none !important; transition: none !important }",
         );
         document.adoptedStyleSheets.push(style);
+        globalThis.audioContexts = [];
+        globalThis.AudioContext = class extends AudioContext {
+            constructor(...given) {
+                super(...given);
+                globalThis.audioContexts.push(this);
+            }
+        };
     });
+}
+
+/** Generating, sending and measuring silence takes most of the processor time, so only the speaker's sound runs. */
+function switchSound(frame, action) {
+    return frame.evaluate((method) => {
+        for (const audio of globalThis.audioContexts) if (audio.state !== "closed") void audio[method]();
+    }, action);
 }
 
 /** Shows whether sound is missing because packets do not arrive, are not decrypted, or are not played. */
@@ -110,6 +124,7 @@ async function waitForSpeaker(frame, hz, colour) {
     await until(`${hz} Hz arrive`, isHeard, 60_000).catch(async (error) => {
         throw new Error(`${error.message}: ${await describeSound(frame)}`);
     });
+    await switchSound(frame, "suspend");
     await until(`${colour} arrives`, async () => (await pictures(frame)).includes(`${colour} white`), 90_000);
 }
 
@@ -128,6 +143,7 @@ async function joinMuted(server, browsers) {
         await toggleDevices(frame);
         const isConnected = () => globalThis.peerConnections.at(-1)?.connectionState === "connected";
         await until(`user ${frames.length} is connected`, () => frame.evaluate(isConnected), 90_000);
+        await switchSound(frame, "suspend");
         frames.push(frame);
     }
     return frames;
@@ -138,9 +154,11 @@ async function takeTurns(frames) {
     for (const [index, speaker] of frames.entries()) {
         const { hz, colour } = MEDIA[index];
         await toggleDevices(speaker);
+        await switchSound(speaker, "resume");
         const listeners = frames.filter((frame) => frame !== speaker);
         await Promise.all(listeners.map((frame) => waitForSpeaker(frame, hz, colour)));
         await toggleDevices(speaker);
+        await switchSound(speaker, "suspend");
     }
 }
 
