@@ -93,6 +93,21 @@ export const tests = {
         }
     },
 
+    "security: replacing an unfinished key backup does not delete an older one": async ({ server, browser }) => {
+        const anna = await server.person("anna");
+        const ask = await server.as(anna);
+        const auth_data = { public_key: "hSDwCYkwp1R0i33ctD73Wg2/Og0mOBr066SpjqqbTmo" };
+        const backup = { algorithm: "m.megolm_backup.v1.curve25519-aes-sha2", auth_data };
+        const older = await ask("POST", "/room_keys/version", backup);
+        const key = { first_message_index: 0, forwarded_count: 0, is_verified: false, session_data: {} };
+        await ask("PUT", `/room_keys/keys/!ward:localhost/session?version=${older.version}`, key);
+        const unfinished = await ask("POST", "/room_keys/version", backup);
+        await signIn(await browser.visit(server), anna);
+        const isReplaced = async () => (await ask("GET", "/room_keys/version")).version > unfinished.version;
+        await until("the page has its own backup", isReplaced);
+        assert.equal((await ask("GET", `/room_keys/version/${older.version}`)).count, 1);
+    },
+
     "security: a restored server receives the message keys that it has lost": async (world) => {
         const { a, anna } = await annaWithKey(world);
         const ask = await world.server.as(anna);
@@ -409,6 +424,8 @@ export const tests = {
         await second.click('.dlg footer button:has-text("Confirm")');
         await second.waitForSelector('.toast:has-text("Device verified")');
 
+        const ask = await server.as(anna);
+        const { version } = await ask("GET", "/room_keys/version");
         const third = await browser.visit(server, { guide: true });
         await signIn(third, anna);
         await third.click('button:has-text("I have none of these")');
@@ -419,6 +436,7 @@ export const tests = {
         await third.click('.dlg footer button:has-text("Use a recovery key instead")');
         await keepKey(third);
         await third.waitForSelector('.toast:has-text("Recovery key saved")');
+        await assert.rejects(ask("GET", `/room_keys/version/${version}`), /404/);
         await third.goto(`${server.url}/settings/security`);
         await third.waitForSelector('.settings:has-text("your recovery key restores your messages")');
         // The other devices show that they are no longer verified.

@@ -13,6 +13,7 @@ import { debounceOnce, Store } from "../../model/store.ts";
 import { restoreDeviceKeys, type DeviceKeys } from "./deviceKeys.ts";
 import { Failure, toFailure } from "../failures.ts";
 import { uploadPendingIdentity } from "./pendingIdentityUpload.ts";
+import { protectKeyBackups } from "./keyBackupProtection.ts";
 import { reuploadLostKeys, type BackupVersion } from "./keyBackupRepair.ts";
 import type { Reauthentication } from "../session/reauthentication.ts";
 import type { SecretStorageKeys } from "./secretStorageKeys.ts";
@@ -86,6 +87,7 @@ export class Security extends Store<SecurityView> {
     #signatureLost = false;
     #restoring: Promise<KeyRestoreResult> | null = null;
     #keyring!: KeyringHooks;
+    #deleteKeyBackups!: () => Promise<void>;
     /** The keyring has unlocked this device, and has no key for the current backup if this device has none. */
     #unlockedBySignIn = false;
 
@@ -100,6 +102,7 @@ export class Security extends Store<SecurityView> {
     /** Call this when the crypto store is open. A shared computer fetches only the keys that it needs. */
     start(keyring: KeyringHooks, { shared, fresh }: { shared: boolean; fresh?: boolean }): void {
         this.#keyring = keyring;
+        this.#deleteKeyBackups = protectKeyBackups(this.#crypto());
         const soon = (): void => this.#scheduleUpdate();
         this.client.on(CryptoEvent.KeysChanged, soon);
         this.client.on(CryptoEvent.UserTrustStatusChanged, (userId) => userId === this.client.getUserId() && soon());
@@ -185,11 +188,12 @@ export class Security extends Store<SecurityView> {
         // Asked in advance: the user can still cancel without losing anything.
         const password = await this.reauthentication.askInAdvance(true);
         // No updates run in the meantime: a response with the old keys would undo the new ones on this device.
-        const reset = this.#updates.then(() =>
-            this.#crypto().resetEncryption((make) =>
+        const reset = this.#updates.then(async () => {
+            await this.#deleteKeyBackups();
+            await this.#crypto().resetEncryption((make) =>
                 this.reauthentication.run((auth) => make(auth as never), password),
-            ),
-        );
+            );
+        });
         this.#updates = reset.catch(() => undefined);
         try {
             await reset;

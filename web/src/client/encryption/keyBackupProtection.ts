@@ -1,0 +1,17 @@
+/**
+ * The SDK deletes all key backups before it creates one. The client creates one by itself if it knows none, but another
+ * device or a move between sites may just have added one, whose keys would be lost.
+ */
+import type { CryptoApi } from "matrix-js-sdk/lib/crypto-api/index.js";
+
+interface CryptoInternals {
+    backupManager: { deleteAllKeyBackupVersions(): Promise<void> };
+}
+
+/** Stops the SDK from deleting all key backups. Returns a function that deletes them on purpose. */
+export function protectKeyBackups(crypto: CryptoApi): () => Promise<void> {
+    const { backupManager } = crypto as unknown as CryptoInternals;
+    const deleteAll = backupManager.deleteAllKeyBackupVersions.bind(backupManager);
+    backupManager.deleteAllKeyBackupVersions = () => Promise.resolve();
+    return deleteAll;
+}
