@@ -7,7 +7,7 @@ use alphorn_config::{Config, Loaded};
 use alphorn_host::backend::DATABASE;
 use alphorn_host::doctor::{Finding, Grade, machine};
 use alphorn_host::{cluster, os};
-use alphorn_log::jetstream::Cluster;
+use alphorn_log::jetstream::{Cluster, Replica};
 use alphorn_model::{feature_level, release};
 use alphorn_store::maintenance;
 
@@ -16,6 +16,8 @@ use crate::status::LACKS_REHEARSAL;
 
 /// A rebuild needs this much space in addition to the size of the database, which its write-ahead log can reach.
 const REBUILD_RESERVE_BYTES: u64 = 256 << 20;
+/// While people write, a healthy replica is often a few records behind.
+const REPLICA_LAG_MAX: u64 = 1_000;
 const REHEARSAL_REMEDY: &str = "run `alphorn backup rehearse` on the rehearsal machine: see docs/backups.md";
 
 /// The findings of `alphorn upgrade check`.
@@ -154,6 +156,10 @@ fn check_digests(status: &UpgradeStatus) -> Finding {
     }
 }
 
+fn keeps_up(replica: &Replica) -> bool {
+    !replica.is_offline && (replica.is_current || (1..REPLICA_LAG_MAX).contains(&replica.lag))
+}
+
 async fn check_replicas(config: &Config) -> Finding {
     let described = async {
         let cluster = Cluster::connect(cluster::settings(&config.cluster, "")?).await?;
@@ -164,7 +170,7 @@ async fn check_replicas(config: &Config) -> Finding {
         Ok(log) => log.replicas,
         Err(error) => return Finding::problem("replicas", format!("{error:#}"), remedy),
     };
-    if let Some(replica) = replicas.iter().find(|replica| !replica.is_current || replica.is_offline) {
+    if let Some(replica) = replicas.iter().find(|replica| !keeps_up(replica)) {
         return Finding::problem(
             "replicas",
             format!("the log server {} is not up to date", replica.name),
@@ -186,4 +192,18 @@ fn check_backup(config: &Config, status: &UpgradeStatus) -> Option<Finding> {
         return Some(Finding::good("backup", "one was rehearsed successfully within 48 hours"));
     }
     machine::last_copy(config)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_replica_may_be_a_few_records_behind() {
+        let check = |is_offline, lag| {
+            keeps_up(&Replica { name: "b".to_owned(), is_leader: false, is_current: false, is_offline, lag })
+        };
+        assert_eq!([3, 5_000, 0].map(|lag| check(false, lag)), [true, false, false]);
+        assert!(!check(true, 3));
+    }
 }
