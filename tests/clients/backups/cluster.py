@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import time
 
 from harness import Server, Writer, free_port, passed, restore_random_times, spawn, until
@@ -19,12 +20,17 @@ def start(nodes):
         node.start()
 
 
-def cluster(folder):
-    port, target = free_port(), folder / "target"
+def start_nats(folder):
+    port = free_port()
     jetstream = {"store_dir": str(folder), "sync_interval": "always", "max_file_store": 1 << 40}
     config = {"listen": f"127.0.0.1:{port}", "max_payload": 8 << 20, "jetstream": jetstream}
     (folder / "nats.conf").write_text(json.dumps(config, indent=1))
     spawn([os.environ["ALPHORN_NATS_SERVER"], "-c", folder / "nats.conf"], folder / "nats.log")
+    return port
+
+
+def cluster(folder):
+    port, target = start_nats(folder), folder / "target"
     target.mkdir()
     old, new = nodes_of(folder, "old", port), nodes_of(folder, "new", port)
     start(old)
@@ -64,3 +70,22 @@ def cluster(folder):
     new[1].wait()
     assert "problem" not in (report := new[0].rehearse(rehearsal_key)), report
     passed("the restored cluster has everything on all nodes, is mute, and continues the backups")
+
+
+def missing_share(folder):
+    nodes, target = nodes_of(folder, "node", start_nats(folder)), folder / "target"
+    target.mkdir()
+    without, with_share = nodes[:2]
+    hide = f'mount -t tmpfs empty {target} && exec "$@"'
+    without.prefix = ["unshare", "--map-root-user", "--mount", "sh", "-c", hide, "-"]
+    start([without])
+    without.sign_in()
+    until("the lease", lambda: re.search(r"acquired lease.*backup", without.log.read_text()))
+    with_share.start().use(without).plan(target, "--interval-seconds", "1")
+    is_written = lambda status: status["complete"] and not status["errors"]
+    until("a backup", lambda: is_written(with_share.status()), seconds=300)
+    assert "leaving backups to another node" in without.log.read_text()
+    passed("a node without the share leaves the backups to one that has it")
+    with_share.kill()
+    until("the alarm", lambda: without.is_alerted("The backup has stalled"), seconds=180)
+    passed("if no node has the share, administrators are alerted")

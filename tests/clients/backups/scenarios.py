@@ -8,13 +8,14 @@ import traceback
 from pathlib import Path
 
 from buckets import locked, unlocked
-from cluster import cluster
+from cluster import cluster, missing_share
 from debian import debian
 from folder import any_second, changes, damage, kills, other_programs, weeks, wrong_clocks
 from harness import kill, processes
 from network import mute
 
-ALL = [other_programs, any_second, kills, damage, weeks, wrong_clocks, changes, mute, locked, unlocked, cluster, debian]
+ALL = [other_programs, any_second, kills, damage, weeks, wrong_clocks, changes, mute, locked, unlocked]
+ALL += [cluster, missing_share, debian]
 SCENARIOS = {one.__name__: one for one in ALL}
 
 

@@ -1,6 +1,6 @@
 //! The tasks of the node with the lease: it follows the current plan, and raises alarms.
 
-use std::{collections::HashSet, time::Duration};
+use std::{collections::HashSet, path::Path, sync::atomic::Ordering, time::Duration};
 
 use alphorn_model::alert::Language;
 use tokio::time::Instant;
@@ -13,8 +13,11 @@ use crate::{
     plan::Plan,
     service::{Backups, RETRY_INTERVAL, wait},
     status::stall_ms,
+    target::{MARKER, Target},
     time::DAY_MS,
 };
+
+const FOLDER_CHECK_INTERVAL: Duration = Duration::from_secs(5);
 
 impl Backups {
     /// Makes backups and raises alarms until the future is dropped. Only one node of a cluster runs this.
@@ -24,6 +27,23 @@ impl Backups {
             tokio::time::sleep(RETRY_INTERVAL).await;
         }
         tokio::join!(Box::pin(self.follow_plans()), Box::pin(self.raise_alarms()));
+    }
+
+    /// Resolves when this machine does not have the folder of the plan. Another node may have mounted it.
+    pub(crate) async fn until_folder_is_missing(&self) {
+        loop {
+            tokio::time::sleep(FOLDER_CHECK_INTERVAL).await;
+            let Ok(Some(Plan { target, .. })) = self.plan_unless_paused().await else { continue };
+            let is_missing = !Target::is_bucket(&target)
+                && matches!(tokio::fs::try_exists(Path::new(&target).join(MARKER)).await, Ok(false));
+            self.lacks_folder.store(is_missing, Ordering::Relaxed);
+            if is_missing {
+                return tracing::warn!(
+                    target,
+                    "backup folder is not mounted, leaving backups to another node"
+                );
+            }
+        }
     }
 
     async fn follow_plans(&self) {
@@ -66,9 +86,9 @@ impl Backups {
             // A server that was stopped first gets time to catch up.
             let grace =
                 Duration::from_millis(status.plan.as_ref().map_or(0, |plan| stall_ms(plan.interval_seconds)));
-            for alarm in
-                status.alarms.iter().filter(|alarm| **alarm != Alarm::Stalled || start.elapsed() > grace)
-            {
+            // If no node has the folder, none keeps the lease for that long.
+            let is_due = start.elapsed() > grace || self.lacks_folder.load(Ordering::Relaxed);
+            for alarm in status.alarms.iter().filter(|alarm| **alarm != Alarm::Stalled || is_due) {
                 let last = status.rehearsals.first().filter(|_| *alarm == Alarm::RehearsalFailed);
                 // Each failed rehearsal is one alert. Other problems are repeated every day.
                 let key = format!(

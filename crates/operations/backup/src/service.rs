@@ -1,6 +1,7 @@
 //! The backup service: what every node does.
 
-use std::{io, os::unix::fs::MetadataExt as _, path::Path, sync::Arc, time::Duration};
+use std::sync::{Arc, atomic::AtomicBool};
+use std::{io, os::unix::fs::MetadataExt as _, path::Path, time::Duration};
 
 use alphorn_engine::{AdministratorAlerts, Cursors, Engine};
 use alphorn_media::storage::Storage;
@@ -53,6 +54,8 @@ pub struct Backups {
     pub(crate) alerts: Arc<dyn AdministratorAlerts>,
     pub(crate) hurry: Arc<Notify>,
     pub(crate) starting: Arc<tokio::sync::Mutex<()>>,
+    /// Whether this node has left the backups to another one, because it lacks their folder.
+    pub(crate) lacks_folder: Arc<AtomicBool>,
     /// Changes with the plan, the epoch, rehearsals and restores.
     pub(crate) changes: watch::Receiver<()>,
 }
@@ -127,6 +130,7 @@ impl Backups {
             alerts,
             hurry: Arc::default(),
             starting: Arc::default(),
+            lacks_folder: Arc::default(),
         }
     }
 

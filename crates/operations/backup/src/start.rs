@@ -100,13 +100,19 @@ pub fn start(node: &Node, alerts: Arc<dyn alphorn_engine::AdministratorAlerts>) 
     backups
 }
 
+/// Returning gives up the lease.
 async fn run(backups: Backups, leases: Option<Leases>) {
-    tokio::join!(Box::pin(backups.run()), Box::pin(allow_trimming(&backups, leases.as_ref())));
+    let Some(leases) = leases else { return Box::pin(backups.run()).await };
+    tokio::select! {
+        () = Box::pin(backups.run()) => {}
+        () = Box::pin(allow_trimming(&backups, &leases)) => {}
+        () = backups.until_folder_is_missing() => {}
+    }
 }
 
 /// Reports to the cluster up to which record the backup is complete.
-async fn allow_trimming(backups: &Backups, leases: Option<&Leases>) {
-    let (Some(leases), reported) = (leases, &AtomicU64::new(0)) else { return };
+async fn allow_trimming(backups: &Backups, leases: &Leases) {
+    let reported = &AtomicU64::new(0);
     let report = |status: crate::Status| async move {
         if status.records > reported.load(Ordering::Relaxed)
             && leases.save_cursor(NAME, status.records).await.is_ok()
