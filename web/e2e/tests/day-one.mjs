@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { createServer } from "node:http";
 import { join } from "node:path";
-import { program, run, signIn, until } from "../harness.mjs";
+import { program, run, until } from "../harness.mjs";
 import { look } from "../look.mjs";
 import { accessible } from "./accessibility.mjs";
 
@@ -51,8 +51,7 @@ async function setUp(page) {
     await look(page, "day-one-account");
     await press(page, "Start the server");
     await open(page, "Open Alphorn");
-    await page.waitForSelector('h1:has-text("Spital Hochmatt")');
-    await signIn(page, ANNA);
+    await page.waitForSelector(".side, .tabs");
 }
 
 /** Returns the links on the invitation cards. */
@@ -188,6 +187,9 @@ async function dayOne(world) {
         { width: 1366, height: 900, prepare },
     );
     await setUp(page);
+    const signedOut = await browser.visit({ url: server.api });
+    await signedOut.waitForSelector('h1:has-text("Spital Hochmatt")');
+    await signedOut.close();
     await firstPage(page);
     for (const id of ["people", "ringing", "test", "backup"]) await line(page, id, "gap");
     for (const id of ["senders", "templates"]) await line(page, id, "ready");

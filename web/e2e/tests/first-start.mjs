@@ -1,6 +1,6 @@
 // From an empty data directory to two people who talk, with only what the screen shows.
 import assert from "node:assert/strict";
-import { say, signIn } from "../harness.mjs";
+import { say } from "../harness.mjs";
 import { look } from "../look.mjs";
 
 /** The certificate of a new server is not installed on this machine. */
@@ -36,8 +36,7 @@ export async function twoPeopleTalk({ server, browser }) {
     const link = await a.locator("output").innerText();
     assert.ok(link.startsWith(new URL(server.url).origin), `${link} works on other machines`);
     await a.click('a:has-text("Open Alphorn")');
-    await a.waitForSelector('h1:has-text("Spital Hochmatt")');
-    await signIn(a, anna);
+    await a.waitForSelector(".side, .tabs");
 
     const b = await browser.visit({ url: link }, DEVICE);
     await b.fill('input[name="user"]', "beat");

@@ -1,10 +1,13 @@
 /** The end of the setup: the invitation for everybody, and how devices trust the server. */
 import { Copy } from "lucide-react";
-import { useEffect, useState } from "react";
-import { serverStarted, type Finished } from "../../client/setup.ts";
+import { useEffect, useState, type MouseEvent } from "react";
+import { toFailure } from "../../client/failures.ts";
+import { signIn } from "../../client/session/session.ts";
+import { serverStarted, type Answers, type Finished } from "../../client/setup.ts";
 import { Button } from "../../design/Button.tsx";
 import { Name } from "../../design/Name.tsx";
 import { QrCode } from "../security/QrCode.tsx";
+import { deviceName } from "../signin/deviceName.ts";
 import { Trans } from "../Trans.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import "../security/security.css";
@@ -14,7 +17,18 @@ import { TrustGuide } from "./TrustGuide.tsx";
 /** After this time, the browser probably does not trust the new certificate. The link opens the server in any case. */
 const START_MS = 15_000;
 
-export function Invite({ finished, organisation }: { finished: Finished; organisation: string }) {
+/** Opens the client as the new administrator. If that fails, the client asks for the password. */
+async function enter({ name, password }: Answers["administrator"]): Promise<void> {
+    try {
+        await signIn({ user: name, password, shared: false, deviceName: deviceName() });
+    } catch (error) {
+        // The server's page for the second factor is already opening.
+        if (toFailure(error).kind === "given-up") return;
+    }
+    location.replace("/");
+}
+
+export function Invite({ finished, answers }: { finished: Finished; answers: Answers }) {
     const t = useTranslation();
     const [starting, setStarting] = useState(true);
     const [copied, setCopied] = useState(false);
@@ -32,12 +46,19 @@ export function Invite({ finished, organisation }: { finished: Finished; organis
             () => undefined,
         );
     };
+    const open = (event: MouseEvent): void => {
+        // A session belongs to the address at which it was made.
+        if (starting || new URL(home, location.href).origin !== location.origin) return;
+        event.preventDefault();
+        setStarting(true);
+        void enter(answers.administrator);
+    };
     return (
         <SetupFrame>
             <div>
                 <h1>{t("setup.doneTitle")}</h1>
                 <p className="muted lead">
-                    <Trans of="setup.doneText" name={<Name of={organisation || finished.serverName} />} />
+                    <Trans of="setup.doneText" name={<Name of={answers.organisation || finished.serverName} />} />
                 </p>
             </div>
             <div className="invitation">
@@ -65,6 +86,7 @@ export function Invite({ finished, organisation }: { finished: Finished; organis
             <a
                 className="btn pri big wide"
                 href={starting ? undefined : home}
+                onClick={open}
                 aria-disabled={starting || undefined}
                 aria-busy={starting || undefined}
             >

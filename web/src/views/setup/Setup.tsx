@@ -120,7 +120,7 @@ function Questions({ code, suggestions }: { code: string; suggestions: Suggestio
     const [errorDetail, setErrorDetail] = useState("");
     const [busy, setBusy] = useState(false);
     const [finished, setFinished] = useState<Finished | null>(null);
-    if (finished) return <Invite finished={finished} organisation={answers.organisation} />;
+    if (finished) return <Invite finished={finished} answers={answers} />;
 
     const steps = stepsFor(answers, suggestions);
     const at = steps.indexOf(step);
