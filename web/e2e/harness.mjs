@@ -325,13 +325,19 @@ export class Server {
 
 /** A browser. `visit` opens the client in a separate profile. */
 export class Browser {
-    /** `shell` selects Chromium without its own user interface, which needs much less CPU time but has no notifications. */
-    static async start({ shell = false, serviceWorker = true, flags = [] } = {}) {
+    /**
+     * `shell` selects Chromium without its own user interface, which needs much less CPU time but has no notifications.
+     * `overloads`: the test keeps all cores busy on purpose.
+     */
+    static async start({ shell = false, serviceWorker = true, flags = [], overloads = false } = {}) {
         const browser = new Browser();
         browser.serviceWorkers = serviceWorker ? "allow" : "block";
         browser.faults = [];
+        const path = process.env.CHROMIUM ?? (shell ? "/usr/bin/chromium-headless-shell" : "/usr/bin/chromium");
+        const wrapper = fileURLToPath(new URL("./ordinary-priority", import.meta.url));
         browser.chromium = await chromium.launch({
-            executablePath: process.env.CHROMIUM ?? (shell ? "/usr/bin/chromium-headless-shell" : "/usr/bin/chromium"),
+            executablePath: overloads && process.getuid?.() === 0 ? wrapper : path,
+            env: { ...process.env, BROWSER_PROGRAM: path },
             args: [
                 "--no-sandbox",
                 "--disable-gpu",

@@ -105,7 +105,7 @@ process.exit(result === "ok" ? 0 : 1);
 
 /** Runs a test with its own server and browser. Returns the error, or null. */
 async function once(test, name, options) {
-    const browser = await Browser.start({ ...options, flags: test.browserFlags });
+    const browser = await Browser.start({ ...options, flags: test.browserFlags, overloads: test.overloads });
     let server;
     try {
         server = await (test.start?.() ?? (test.unnamed ? Server.unnamed(test.settings) : Server.start(test.server)));

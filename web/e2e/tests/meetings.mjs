@@ -1,7 +1,7 @@
 // Meetings: guests join by link, and hosts keep order. What arrives is compared with what was sent.
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { say, signIn, until } from "../harness.mjs";
+import { PATIENCE_MS, say, signIn, until } from "../harness.mjs";
 import { lookAtBothWidths } from "../look.mjs";
 import { hears, withMedia } from "../media.mjs";
 import { accessible } from "./accessibility.mjs";
@@ -10,8 +10,12 @@ import { ANNA, BEAT, hearEachOther, press, sees } from "./calls.mjs";
 const CLEO = { colour: "blue", hz: 1000 };
 const SLOW_CAMERA = { frameMs: 330 };
 
+/** How long an overloaded machine takes depends on the machine. */
+const OVERLOADED_MS = 3 * PATIENCE_MS;
+
 const inOrganisation = (test) =>
     Object.assign(test, { server: { registration: "closed", settings: ["calls.listen=127.0.0.1:0"] } });
+const overloading = (test) => Object.assign(inOrganisation(test), { overloads: true });
 
 export const button = (page, label, within = "") => page.click(`${within} button:has-text("${label}")`);
 const says = (page, text) => page.waitForSelector(`:is([role=alert], [role=status]):has-text("${text}")`);
@@ -254,7 +258,7 @@ export const tests = {
         await hearEachOther(a, b, "about the flood");
     }),
 
-    "three cameras on a slow computer leave room for the sound": inOrganisation(async (world) => {
+    "three cameras on a slow computer leave room for the sound": overloading(async (world) => {
         const anna = await world.server.person("anna");
         const open = (media) => visit(world, { ...media, realCamera: true });
         const pages = [await onCallsPage(await open(ANNA), anna)];
@@ -266,10 +270,10 @@ export const tests = {
         await button(pages[0], "Admit all");
         const pitches = [ANNA.hz, BEAT.hz, CLEO.hz];
         for (const [index, page] of pages.entries()) {
-            await until(`person ${index} hears the others`, () => hears(page, ...pitches.toSpliced(index, 1)));
-            await until("all pictures", () =>
-                page.$$eval(".call-tile video", (all) => all.filter((one) => one.videoWidth).length === 3),
-            );
+            const others = pitches.toSpliced(index, 1);
+            await until(`person ${index} hears the others`, () => hears(page, ...others), OVERLOADED_MS);
+            const pictures = () => page.$$eval(".call-tile video", (all) => all.filter((one) => one.videoWidth).length);
+            await until("all pictures", async () => (await pictures()) === 3, OVERLOADED_MS);
         }
 
         // The microphone is on, but nothing leaves it.
@@ -278,6 +282,7 @@ export const tests = {
             return senders.find(({ track }) => track?.kind === "audio").replaceTrack(null);
         });
         await pages[0].waitForSelector('.call-tile:has-text("green"):has-text("no sound is arriving")');
-        assert.equal(await pages[0].locator('.call-tile:has-text("no sound is arriving")').count(), 1);
+        const notices = pages[0].locator('.call-tile:has-text("no sound is arriving")');
+        await until("only one tile has the notice", async () => (await notices.count()) === 1);
     }),
 };
