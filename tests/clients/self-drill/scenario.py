@@ -137,8 +137,12 @@ class Site:
         events.sort(key=lambda event: -event["origin_server_ts"])
         return [event["content"]["body"] for event in events if "body" in event["content"]]
 
+    def drill_messages(self, name):
+        """Announcements and results. Officers get other messages too, for example if a failing node refuses the watcher."""
+        return [text for text in self.messages(name) if re.match(r"\w+day \d\d:\d\d: ", text)]
+
     def published(self, name="anna"):
-        return next(text for text in self.messages(name) if re.match(r"\w+day \d\d:\d\d: ", text) and "will be" not in text)
+        return next(text for text in self.drill_messages(name) if "will be" not in text)
 
     def end_alerts(self):
         for alert in self.call("mirjam", "GET", "/_alphorn/v1/alerts")["alerts"]:
@@ -251,7 +255,7 @@ def faults(site):
         # Only an election takes seconds.
         assert kind != "kill_leader" or result["pause_ms"] > 2000, result
         # The public address can lead to a node that has not applied the result yet.
-        wait_for("the result after its announcement", lambda: "will be" in site.messages("mirjam")[1])
+        wait_for("the result after its announcement", lambda: "will be" in site.drill_messages("mirjam")[1])
         compare(site, result, capture)
 
 
