@@ -87,7 +87,10 @@ async function certificateFails({ server, browser }) {
     await page.click('.choice:has-text("Create one for this server")');
     await next(page);
     await page.click('button:has-text("Start the server")');
-    await page.waitForSelector('h1:has-text("Invite your team")');
+    const opening = page.context().waitForEvent("page");
+    await page.click('a:has-text("Open Alphorn")', { modifiers: ["ControlOrMeta"] });
+    await opening;
+    assert.ok(await page.locator('h1:has-text("Invite your team")').isVisible(), "the invitation stays open");
 }
 
 export const tests = {

@@ -47,6 +47,8 @@ export function Invite({ finished, answers }: { finished: Finished; answers: Ans
         );
     };
     const open = (event: MouseEvent): void => {
+        // A new tab leaves the invitation on this page.
+        if (event.ctrlKey || event.metaKey || event.shiftKey) return;
         // A session belongs to the address at which it was made.
         if (starting || new URL(home, location.href).origin !== location.origin) return;
         event.preventDefault();
