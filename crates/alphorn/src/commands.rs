@@ -70,13 +70,15 @@ fn set_up_and_serve(cli: &Cli) -> anyhow::Result<()> {
     installed::become_owner(&loaded.config.data_dir)?;
     logging::start(&loaded.config.log)?;
     let environment = Environment::of_process();
+    let mut signals = None;
     if alphorn_setup::is_needed(&loaded.config)? {
-        if alphorn_setup::run(&loaded.config, &environment)? == alphorn_setup::Ending::Stopped {
-            return Ok(());
+        match alphorn_setup::run(&loaded.config, &environment)? {
+            alphorn_setup::Ending::Finished(handled) => signals = Some(handled),
+            alphorn_setup::Ending::Stopped => return Ok(()),
         }
         loaded = load(cli)?;
     }
-    serve::run(&loaded, &environment)
+    serve::run(&loaded, &environment, signals)
 }
 
 /// Runs the commands that use the data of a server.

@@ -33,6 +33,7 @@ use alphorn_monitoring::health;
 use alphorn_monitoring::health::HealthState;
 use alphorn_monitoring::health::self_check::{Condition, SelfCheck};
 use alphorn_monitoring::monitor::Monitor;
+use alphorn_setup::StopSignals;
 use anyhow::Context as _;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::watch;
@@ -58,8 +59,12 @@ struct ServerIdentity {
     federation: Arc<Federation>,
 }
 
-/// Runs the server until a signal stops it.
-pub(crate) fn run(loaded: &Loaded, environment: &Environment) -> anyhow::Result<()> {
+/// Runs the server until a signal stops it. `handled` are the signals of the setup, if it ran in this process.
+pub(crate) fn run(
+    loaded: &Loaded,
+    environment: &Environment,
+    handled: Option<StopSignals>,
+) -> anyhow::Result<()> {
     report_panics();
     for warning in &loaded.warnings {
         tracing::warn!("{warning}");
@@ -70,7 +75,7 @@ pub(crate) fn run(loaded: &Loaded, environment: &Environment) -> anyhow::Result<
         .thread_name("alphorn")
         .max_blocking_threads(BLOCKING_THREADS)
         .build()?;
-    let outcome = runtime.block_on(serve(loaded, environment));
+    let outcome = runtime.block_on(serve(loaded, environment, handled));
     // All requests have ended, so unfinished blocking work is no longer needed.
     runtime.shutdown_timeout(Duration::from_secs(1));
     let (writer, exit) = outcome?;
@@ -104,7 +109,11 @@ fn reexec(environment: &Environment) -> anyhow::Result<()> {
     Err(std::process::Command::new(program).args(arguments).exec()).context(WHY)
 }
 
-async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(WriterHandle, Exit)> {
+async fn serve(
+    loaded: &Loaded,
+    environment: &Environment,
+    handled: Option<StopSignals>,
+) -> anyhow::Result<(WriterHandle, Exit)> {
     let config = &loaded.config;
     let clock: Arc<dyn Clock> = Arc::new(SystemClock);
     let metrics = Arc::new(Metrics::new());
@@ -131,6 +140,8 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
     let check = Arc::clone(&health.check);
     let challenges = start_acme(config, &prepared, &metrics, stopping.clone())?;
     let router = api.merge(with_metrics(challenges.merge(health::routes(health)), Arc::clone(&metrics)));
+    // From here on, an unhandled signal would count as a crash, or end a server that already responds.
+    let mut signals = Signals::listen(handled)?;
     let upgrades = alphorn_upgrade::start(&node, loaded, Arc::clone(&features.upgrade)).await?;
     let commands = features.control_routes(&node).merge(monitor.control_routes()).merge(upgrades);
     let commands = commands.merge(alphorn_listener::doctor::control_routes(loaded));
@@ -140,8 +151,6 @@ async fn serve(loaded: &Loaded, environment: &Environment) -> anyhow::Result<(Wr
     let listener = socket::bind(folder).context("cannot open the control socket")?;
     tokio::spawn(socket::serve(listener, commands, stopping));
     let addresses = open_listeners(config, &prepared, &server).await?;
-    // Signals are handled before the server reports that it is ready, because it may be stopped immediately.
-    let mut signals = Signals::listen()?;
     announce(config, &prepared, &addresses, &backend.engine).await?;
     let systemd = Systemd::connect(environment);
     systemd.notify("READY=1");
@@ -362,16 +371,14 @@ fn display_address(address: SocketAddr) -> String {
 
 /// The signals that the server handles.
 struct Signals {
-    interrupt: Signal,
-    terminate: Signal,
+    stop: StopSignals,
     hang_up: Signal,
 }
 
 impl Signals {
-    fn listen() -> std::io::Result<Self> {
+    fn listen(handled: Option<StopSignals>) -> std::io::Result<Self> {
         Ok(Self {
-            interrupt: signal(SignalKind::interrupt())?,
-            terminate: signal(SignalKind::terminate())?,
+            stop: handled.map_or_else(StopSignals::listen, Ok)?,
             hang_up: signal(SignalKind::hangup())?,
         })
     }
@@ -392,8 +399,7 @@ async fn wait_for_stop(signals: &mut Signals, prepared: &ServerIdentity) {
     let mut check = tokio::time::interval(CERTIFICATE_CHECK_INTERVAL);
     loop {
         tokio::select! {
-            _ = signals.interrupt.recv() => return,
-            _ = signals.terminate.recv() => return,
+            () = signals.stop.received() => return,
             _ = signals.hang_up.recv() => refresh(&prepared.certificates),
             _ = check.tick() => refresh(&prepared.certificates),
         }

@@ -10,8 +10,10 @@ use std::io::{BufRead as _, BufReader, Lines};
 use std::net::SocketAddr;
 use std::path::Path;
 use std::process::{Child, ChildStdout, Output, Stdio};
+use std::time::{Duration, Instant};
 
 use running::alphorn;
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 
 /// Argon2id at its cheapest.
@@ -111,6 +113,21 @@ fn page_asks_for_the_code_and_begins_with_the_answers() {
         (&users["users"][0]["user_id"], &users["users"][0]["admin"]),
         (&json!("@anna:spital.example"), &json!(true))
     );
+}
+
+#[test]
+fn a_signal_between_the_setup_and_the_start_stops_the_server() {
+    let home = tempfile::tempdir().unwrap();
+    let mut server = Unnamed::start(&home.path().join("data"));
+    let request = json!({ "code": server.code, "answers": answers() });
+    assert_eq!(post(server.address, "/_alphorn/v1/setup/finish", &request).0, 200);
+    kill_process(Pid::from_child(&server.child), Signal::TERM).unwrap();
+    let end = Instant::now() + Duration::from_secs(60);
+    while server.child.try_wait().unwrap().is_none() {
+        assert!(Instant::now() < end, "the signal was ignored");
+        std::thread::sleep(Duration::from_millis(20));
+    }
+    assert!(server.child.wait().unwrap().success());
 }
 
 #[test]

@@ -7,6 +7,7 @@ pub mod cli;
 mod code;
 pub mod control;
 mod page;
+mod signals;
 
 use std::io::Write as _;
 use std::net::{IpAddr, SocketAddr};
@@ -28,18 +29,19 @@ use rcgen::{CertificateParams, KeyPair};
 use rustls::crypto::ring;
 use rustls_pki_types::PrivateKeyDer;
 use tokio::net::TcpListener;
-use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
+
+pub use crate::signals::StopSignals;
 
 /// How long the last responses can take.
 const DRAIN_TIME: Duration = Duration::from_secs(5);
 
 /// How the setup ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Debug)]
 pub enum Ending {
     /// The server has a name and can start.
-    Finished,
+    Finished(StopSignals),
     /// A signal stopped the program.
     Stopped,
 }
@@ -62,6 +64,7 @@ pub fn run(config: &Config, environment: &Environment) -> anyhow::Result<Ending>
 }
 
 async fn serve(config: &Config, environment: &Environment, folder: &Arc<DataDir>) -> anyhow::Result<Ending> {
+    let mut signals = StopSignals::listen()?;
     let (stop, stopping) = watch::channel(false);
     let mut sockets = Vec::new();
     for listener in &config.listeners {
@@ -82,17 +85,15 @@ async fn serve(config: &Config, environment: &Environment, folder: &Arc<DataDir>
     for (socket, encrypted) in sockets {
         tokio::spawn(Arc::clone(&edge).accept(socket, encrypted.then(|| tls.clone())));
     }
-    let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
     announce(&page.instructions())?;
     let systemd = Systemd::connect(environment);
     systemd.notify("READY=1");
     let ending = tokio::select! {
-        _ = interrupt.recv() => Ending::Stopped,
-        _ = terminate.recv() => Ending::Stopped,
+        () = signals.received() => Ending::Stopped,
         () = report_alive(&systemd) => Ending::Stopped,
         outcome = finished.wait_for(|finished| *finished) => {
             outcome.context("the setup page ended early")?;
-            Ending::Finished
+            Ending::Finished(signals)
         }
     };
     stop.send_replace(true);
