@@ -2,8 +2,10 @@
 
 use alphorn_tests::Server;
 use alphorn_tests::alerts::watcher::{OPERATOR, configure, start};
-use alphorn_tests::alerts::{Providers, number, until, wait_for_chat};
+use alphorn_tests::alerts::{ALERTS, Providers, number, officer, plan, until, wait_for_chat};
+use alphorn_tests::nodes::Nodes;
 use alphorn_tests::sms::Behaviour;
+use serde_json::json;
 
 use super::{add_source, hospital, recipients};
 
@@ -51,4 +53,20 @@ async fn a_watcher_that_is_cut_off_says_so_and_the_server_misses_it() {
     recipients(&own, "The watcher may itself be cut off", 3).await;
     wait_for_chat(&anna, "No heartbeat: watcher").await;
     assert_eq!(own.sms.messages("DOWN").len(), 0);
+}
+
+#[tokio::test]
+async fn a_heartbeat_that_a_node_cannot_store_warns_nobody_of_a_missing_alert() {
+    let mut nodes = Nodes::builder().proxies().try_start().await.unwrap();
+    let officer = officer(nodes.node(0)).await;
+    officer.put(&format!("{ALERTS}/templates/it"), plan("IT")).await.expect_ok();
+    let source = json!({ "name": "Watcher", "template": "it", "format": "watcher", "heartbeat_seconds": 600, "repeat_seconds": 3_600 });
+    let saved = officer.put(&format!("{ALERTS}/sources/watcher"), source).await.expect_ok();
+    nodes.block(0);
+    let path = format!("{ALERTS}/sources/watcher/signals?access_token={}", saved["token"].as_str().unwrap());
+    assert_eq!(nodes.node(0).get(&path).await.status, 503);
+    nodes.unblock(0);
+    nodes.wait_ready(0).await;
+    let log = nodes.node(0).log_text();
+    assert!(!log.contains("refused a request of a source"), "{log}");
 }

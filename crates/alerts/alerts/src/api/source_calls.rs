@@ -100,6 +100,11 @@ async fn receive(
 ) -> Result<&'static str> {
     let (engine, id, format) = (&alerts.engine, stored.id.clone(), stored.source.format);
     if let Err(refusal) = Box::pin(store_signals(&app, &alerts, stored, request)).await {
+        // The watcher asks all nodes, and reports it itself if none works.
+        let is_failover = matches!(refusal.code, ErrorCode::WritesUnavailable | ErrorCode::NodeBehind);
+        if format == SourceFormat::Watcher && is_failover {
+            return Err(refusal.into());
+        }
         return Err(refusals::note(&alerts, id, refusal).await.into());
     }
     if format == SourceFormat::Watcher {
