@@ -95,17 +95,6 @@ async fn expect_messages(user: &User, room: &str, expected: &[String]) {
     }
 }
 
-/// The machine whose log server leads, by its address in the status.
-#[expect(clippy::unwrap_used, reason = "helper of a test")]
-fn leader(machines: &Machines, status: &Value) -> usize {
-    let replicas = status["replicas"].as_array().unwrap();
-    let name =
-        replicas.iter().find(|replica| replica["leads"] == true).map(|replica| &replica["name"]).unwrap();
-    let all = status["machines"].as_array().unwrap();
-    let address = text(&all.iter().find(|machine| machine["log_server"] == *name).unwrap()["address"]);
-    (0..3).find(|machine| machines.address(*machine).ip().to_string() == address).unwrap()
-}
-
 #[tokio::test]
 async fn three_commands_make_a_cluster_that_survives_the_loss_of_a_machine() {
     let Some(mut machines) = Machines::create(3) else {
@@ -128,6 +117,8 @@ async fn three_commands_make_a_cluster_that_survives_the_loss_of_a_machine() {
     let created = machines.run_json(0, &["cluster", "create"]);
     start(&mut machines, 0).await;
     anna.send_text(&room, "one machine").await;
+    let log_server = std::fs::read_to_string(machines.data_dir(0).join("cluster/nats.json")).unwrap();
+    assert!(log_server.contains(r#""sync_interval": "always""#), "only the copy may do without flushes");
 
     // The second one. Strangers cannot join, and a token works once.
     let (second, third) = (text(&created["tokens"][0]), text(&created["tokens"][1]));
@@ -149,7 +140,7 @@ async fn three_commands_make_a_cluster_that_survives_the_loss_of_a_machine() {
     let mut said = vec!["alone".to_owned(), "one machine".to_owned(), "two machines".to_owned()];
 
     // The machine that leads the log loses power while people write.
-    let lost = leader(&machines, &status);
+    let lost = machines.leader(&status).unwrap();
     let others: Vec<usize> = (0..3).filter(|machine| *machine != lost).collect();
     for number in 0..20 {
         if number == 5 {

@@ -45,6 +45,21 @@ impl Machines {
         Some(Self { network, binary, nats_server, disks, processes })
     }
 
+    /// Uses another program for later commands.
+    pub fn set_binary(&mut self, path: &Path) {
+        path.clone_into(&mut self.binary);
+    }
+
+    /// The machine whose log server leads, according to `alphorn cluster status --json`.
+    #[must_use]
+    pub fn leader(&self, status: &Value) -> Option<usize> {
+        let replica = status["replicas"].as_array()?.iter().find(|replica| replica["leads"] == true)?;
+        let all = status["machines"].as_array()?;
+        let address =
+            all.iter().find(|machine| machine["log_server"] == replica["name"])?["address"].as_str()?;
+        (0..self.disks.len()).find(|machine| self.address(*machine).ip().to_string() == address)
+    }
+
     fn disk(&self, machine: usize) -> &Path {
         match self.disks.get(machine) {
             Some(disk) => disk.path(),

@@ -266,6 +266,7 @@ fn health_state(
 async fn prepare(config: &Config, clock: Arc<dyn Clock>) -> anyhow::Result<ServerIdentity> {
     let folder = DataDir::open_or_create(&config.data_dir)?;
     if cluster::is_node(config) {
+        alphorn_log_server::loading::ensure_finished(&config.data_dir)?;
         cluster::join(&folder, config).await?;
     }
     let host_name = os::host_name();

@@ -74,7 +74,7 @@ pub(super) fn path(data_dir: &Path, name: &str) -> PathBuf {
     data_dir.join(FOLDER).join(name)
 }
 
-fn delete(file: &Path) -> anyhow::Result<()> {
+pub(super) fn delete(file: &Path) -> anyhow::Result<()> {
     match std::fs::remove_file(file) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
             Err(error).with_context(|| format!("cannot delete {}", file.display()))

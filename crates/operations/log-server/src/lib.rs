@@ -12,6 +12,7 @@ pub mod doctor;
 mod exchange;
 pub mod fault;
 pub mod files;
+pub mod loading;
 mod marks;
 mod nats_config;
 pub mod node_connection;

@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 
 use crate::files::{Credentials, LocalCluster, NODE_USER, OPERATOR_USER, path};
 use crate::site::{Site, domain};
-use crate::{CLIENT_PORT, ROUTE_PORT, SITE_PORT, marks, tls_files};
+use crate::{CLIENT_PORT, ROUTE_PORT, SITE_PORT, loading, marks, tls_files};
 
 const ROUTE_USER: &str = "routes";
 /// Without authentication, so only for this machine.
@@ -81,7 +81,7 @@ fn configuration(data_dir: &Path, cluster: &LocalCluster) -> anyhow::Result<Valu
             "domain": domain(site),
             "store_dir": store,
             // A write is acknowledged after it was flushed.
-            "sync_interval": "always",
+            "sync_interval": if loading::is_active(data_dir) { "2m" } else { "always" },
             "max_file_store": file_store_bytes_max(data_dir, &store),
             "max_memory_store": MEMORY_BYTES_MAX,
         },
@@ -158,5 +158,19 @@ mod tests {
         assert_eq!(routes.len(), 2, "{routes:?}");
         assert!(routes[0].as_str().unwrap().ends_with("@10.0.0.1:6222"));
         assert!(config["http"].as_str().unwrap().starts_with("127.0.0.1:"));
+    }
+
+    #[test]
+    fn no_node_starts_while_the_log_server_does_not_flush() {
+        let folder = tempfile::tempdir().unwrap();
+        let (data_dir, name) = (folder.path(), marks::create(folder.path()).unwrap());
+        let machines = Machines::first([10, 0, 0, 1].into(), name.clone());
+        let cluster =
+            LocalCluster { node: 1, credentials: Credentials::new().unwrap(), machines, site: None };
+        let flushes = || configuration(data_dir, &cluster).unwrap()["jetstream"]["sync_interval"] == "always";
+        loading::begin(data_dir).unwrap();
+        assert!(!flushes() && loading::ensure_finished(data_dir).is_err());
+        loading::finish(data_dir, &name).unwrap();
+        assert!(flushes() && loading::ensure_finished(data_dir).is_ok());
     }
 }

@@ -221,8 +221,8 @@ impl Cluster {
         for (seq, record, body) in records {
             let mut headers = HeaderMap::new();
             headers.insert(header::NATS_EXPECTED_STREAM, self.names.stream());
+            // This also refuses a repetition. Message ids would do so too, but millions of them fill the broker's memory.
             headers.insert(header::NATS_EXPECTED_LAST_SEQUENCE, (seq - 1).to_string());
-            headers.insert(header::NATS_MESSAGE_ID, record.id.0.as_str());
             let subject = self.names.aggregate_subject(&record.aggregate);
             let ack = context.publish_with_headers(subject, headers, body.clone()).await;
             sent.push((*seq, ack.map_err(|error| ClusterError::Refused(error.to_string()))?));

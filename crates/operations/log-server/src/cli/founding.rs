@@ -17,7 +17,7 @@ use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
 use crate::files::LocalCluster;
-use crate::{PORTS, marks, state, supervisor};
+use crate::{PORTS, loading, marks, state, supervisor};
 
 const START_TIMEOUT: Duration = Duration::from_secs(60);
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -94,32 +94,32 @@ pub(super) async fn found<T>(
     let log_server = &cluster.own().context("this machine does not belong to the cluster")?.log_server;
     marks::found_group(data_dir, log_server)?;
     LocalCluster::begin(data_dir)?;
+    loading::begin(data_dir)?;
     cluster.write(config)?;
     installed::give_to_owner(data_dir)?;
-    let server = match LogServer::start(services, config, program) {
-        Ok(server) => server,
-        Err(error) => {
-            let stopped = services.disable(services::LOG_SERVER);
-            remove_log(data_dir, log_server)?;
-            return stopped.and(Err(error));
+    let founded = async {
+        let server = LogServer::start(services, config, program.clone())?;
+        let filled = async {
+            let manager = wait_for_log(config, cluster, &server).await?;
+            let log = fill(&cluster.configure(config)?).await?;
+            anyhow::ensure!(
+                manager.replace(&cluster.machines, 0).await?,
+                "another command creates the cluster"
+            );
+            anyhow::Ok(log)
+        };
+        let filled = Box::pin(filled).await;
+        let log = server.stop().await.and(filled)?;
+        loading::finish(data_dir, log_server)?;
+        if services == Services::Systemd {
+            wait_for_log(config, cluster, &LogServer::start(services, config, program)?).await?;
         }
-    };
-    let filled = async {
-        let manager = wait_for_log(config, cluster, &server).await?;
-        let log = fill(&cluster.configure(config)?).await?;
-        anyhow::ensure!(manager.replace(&cluster.machines, 0).await?, "another command creates the cluster");
         anyhow::Ok(log)
     };
-    match Box::pin(filled).await {
-        Ok(log) => {
-            if services == Services::Manual {
-                server.stop().await?;
-            }
-            LocalCluster::finish(data_dir)?;
-            Ok(log)
-        }
+    match Box::pin(founded).await {
+        Ok(log) => LocalCluster::finish(data_dir).map(|()| log),
         Err(error) => {
-            let stopped = server.stop().await;
+            let stopped = services.disable(services::LOG_SERVER);
             remove_log(data_dir, log_server)?;
             stopped.and(Err(error))
         }
@@ -139,6 +139,7 @@ pub(super) fn undo(data_dir: &Path) -> anyhow::Result<()> {
         maintenance::set_cluster_at(&database, None)?;
     }
     LocalCluster::forget(data_dir)?;
+    loading::abandon(data_dir)?;
     LocalCluster::finish(data_dir)
 }
 
