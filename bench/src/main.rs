@@ -13,6 +13,7 @@ mod initial_sync;
 mod latency;
 mod population;
 mod process;
+mod recovery;
 mod report;
 mod rest;
 mod send;
@@ -71,6 +72,8 @@ enum Measure {
     Start(start::StartArgs),
     /// Everyday requests on a server with many people and messages.
     Size(size::SizeArgs),
+    /// A backup of a `--store`, its restore, a new cluster and a failover (needs root).
+    Recovery(recovery::RecoveryArgs),
     /// Simulate a log that is split into several streams (measures no server).
     Streams(streams::StreamsArgs),
 }
@@ -87,6 +90,7 @@ async fn main() -> Result<()> {
         Measure::Rest(arguments) => Box::pin(rest::run(&cli.target, &arguments)).await?,
         Measure::InitialSync(arguments) => Box::pin(initial_sync::run(&cli.target, &arguments)).await?,
         Measure::Size(arguments) => Box::pin(size::run(&cli.target, &arguments)).await?,
+        Measure::Recovery(arguments) => Box::pin(recovery::run(&cli.target, &arguments)).await?,
         Measure::Streams(arguments) => streams::run(&arguments),
         Measure::Start(arguments) => Box::pin(start::run(&cli.target, &arguments)).await?,
     };
