@@ -80,7 +80,7 @@ fn configuration(data_dir: &Path, cluster: &LocalCluster) -> anyhow::Result<Valu
         "jetstream": {
             "domain": domain(site),
             "store_dir": store,
-            // A write is acknowledged after it was flushed.
+            // A write of a node is acknowledged after it was flushed. No node runs during loading.
             "sync_interval": if loading::is_active(data_dir) { "2m" } else { "always" },
             "max_file_store": file_store_bytes_max(data_dir, &store),
             "max_memory_store": MEMORY_BYTES_MAX,
