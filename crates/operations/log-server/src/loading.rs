@@ -9,7 +9,7 @@ use std::path::Path;
 use alphorn_host::data_dir::write_file;
 use anyhow::Context as _;
 
-use crate::files::{delete, path};
+use crate::files::{LocalCluster, delete, path};
 use crate::marks;
 
 const MARKER: &str = "loading";
@@ -35,10 +35,11 @@ pub(crate) fn abandon(data_dir: &Path) -> anyhow::Result<()> {
     delete(&path(data_dir, MARKER))
 }
 
-/// Fails if the log server of this machine could lose what it acknowledges.
+/// Fails if the log of this machine could lose what it acknowledges: it is not flushed yet, or the next run of the
+/// command would replace it.
 pub fn ensure_finished(data_dir: &Path) -> anyhow::Result<()> {
     anyhow::ensure!(
-        !is_active(data_dir),
+        !LocalCluster::is_unfinished(data_dir),
         "`alphorn cluster create` or `alphorn cluster join` has not finished: wait for it, or run it again if it was \
          interrupted"
     );

@@ -161,16 +161,19 @@ mod tests {
     }
 
     #[test]
-    fn no_node_starts_while_the_log_server_does_not_flush() {
+    fn no_node_starts_before_the_log_is_flushed_and_the_cluster_exists() {
         let folder = tempfile::tempdir().unwrap();
         let (data_dir, name) = (folder.path(), marks::create(folder.path()).unwrap());
         let machines = Machines::first([10, 0, 0, 1].into(), name.clone());
         let cluster =
             LocalCluster { node: 1, credentials: Credentials::new().unwrap(), machines, site: None };
         let flushes = || configuration(data_dir, &cluster).unwrap()["jetstream"]["sync_interval"] == "always";
+        LocalCluster::begin(data_dir).unwrap();
         loading::begin(data_dir).unwrap();
         assert!(!flushes() && loading::ensure_finished(data_dir).is_err());
         loading::finish(data_dir, &name).unwrap();
+        assert!(flushes() && loading::ensure_finished(data_dir).is_err());
+        LocalCluster::finish(data_dir).unwrap();
         assert!(flushes() && loading::ensure_finished(data_dir).is_ok());
     }
 }
