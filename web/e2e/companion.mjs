@@ -15,11 +15,16 @@ export class Companion {
     #asked = new Map();
     #next = 1;
 
-    /** `strict`: exchange keys only with verified devices. `classic`: do not use sliding sync. */
-    static async start(server, { name, password }, { strict = false, classic = false } = {}) {
+    /**
+     * `strict`: exchange keys only with verified devices. `classic`: do not use sliding sync. `pauseToJoin`: do not sync
+     * while joining.
+     */
+    static async start(server, { name, password }, { strict = false, classic = false, pauseToJoin = false } = {}) {
         const one = new Companion();
         one.told = [];
-        const options = [...(strict ? ["--strict"] : []), ...(classic ? ["--classic"] : [])];
+        const options = [strict && "--strict", classic && "--classic", pauseToJoin && "--pause-to-join"].filter(
+            Boolean,
+        );
         one.child = spawn(program, ["--url", server.api, "--user", name, "--password", password, ...options], {
             stdio: ["pipe", "pipe", "inherit"],
         });
@@ -97,7 +102,10 @@ export async function together({ server, browser }, how = {}) {
     const rosa = await server.person("rosa", { shown: "Rosa Rust" });
     const companion = await Companion.start(server, rosa, how);
     const page = await browser.visit(server);
+    // The client shows the chats before it has created its identity.
+    const identity = page.waitForResponse((response) => response.url().endsWith("/signatures/upload") && response.ok());
     await signIn(page, anna);
+    await identity;
     await page.click('button[aria-label="New chat"]');
     await page.fill('input[name="person"]', "rosa");
     await page.click('.dlg footer button:has-text("Start")');

@@ -51,7 +51,7 @@ export const tests = withCompanion({
             await page.click('.dlg footer button:has-text("Invite")');
             await page.waitForSelector(".dlg", { state: "detached" });
             await write(page, "Welcome to the ward");
-            const newcomer = await Companion.start(world.server, rosa);
+            const newcomer = await Companion.start(world.server, rosa, { pauseToJoin: true });
             await newcomer.sees("the message", (item) => item.text === "Welcome to the ward", { room });
         },
 });

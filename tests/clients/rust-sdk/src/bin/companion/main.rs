@@ -45,6 +45,10 @@ struct Options {
     /// next sync for encryption, half a minute later.
     #[arg(long)]
     classic: bool,
+    /// Stop sliding sync while joining. If a sync reports the join before its own response does, the SDK
+    /// refuses the room's history when the inviter shares it afterwards.
+    #[arg(long)]
+    pause_to_join: bool,
 }
 
 /// Prints a message on standard output.
@@ -78,22 +82,28 @@ async fn client(options: &Options, store: &std::path::Path) -> Result<Client> {
 }
 
 async fn sliding(client: &Client) -> Result<Arc<SyncService>> {
-    let sync = Arc::new(SyncService::builder(client.clone()).with_offline_mode().build().await?);
-    sync.start().await;
-    Ok(sync)
+    Ok(Arc::new(SyncService::builder(client.clone()).with_offline_mode().build().await?))
 }
 
-/// Accepts all invites.
-fn join_all(client: &Client) {
+/// Accepts all invites. `paused` is stopped meanwhile.
+fn join_all(client: &Client, paused: Option<Arc<SyncService>>) {
     client.add_event_handler(|event: StrippedRoomMemberEvent, room: Room, client: Client| async move {
         if client.user_id().is_some_and(|me| event.state_key == me) {
-            tokio::spawn(async move {
-                if let Err(error) = room.join().await {
-                    print_message(&json!({ "tell": "not joined", "why": error.to_string() }));
-                }
-            });
+            tokio::spawn(join(room, paused));
         }
     });
+}
+
+async fn join(room: Room, paused: Option<Arc<SyncService>>) {
+    if let Some(sync) = &paused {
+        sync.stop().await;
+    }
+    if let Err(error) = room.join().await {
+        print_message(&json!({ "tell": "not joined", "why": error.to_string() }));
+    }
+    if let Some(sync) = &paused {
+        sync.start().await;
+    }
 }
 
 #[tokio::main]
@@ -108,9 +118,12 @@ async fn main() -> Result<()> {
     let options = Options::parse();
     let store = tempfile::tempdir()?;
     let client = client(&options, store.path()).await?;
-    join_all(&client);
     let verification = ActiveVerification::accept_all(&client);
     let sync = if options.classic { None } else { Some(sliding(&client).await?) };
+    join_all(&client, sync.clone().filter(|_| options.pause_to_join));
+    if let Some(sync) = &sync {
+        sync.start().await;
+    }
     let user = TestUser { timelines: Timelines::new(client.clone(), sync), client, verification };
     user.timelines.wait_until_synced().await?;
     print_message(
