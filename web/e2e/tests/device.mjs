@@ -26,21 +26,6 @@ const fill = (page) =>
         for (const bytes of [65_536, 16_384, 1_024, 128]) while (await fits(bytes));
     });
 
-/** The client deletes what it does not need, so the device is filled again and again. Returns a function that ends it. */
-function keepFull(page) {
-    let full = true;
-    const filling = (async () => {
-        while (full) {
-            await fill(page);
-            await page.waitForTimeout(200);
-        }
-    })();
-    return () => {
-        full = false;
-        return filling;
-    };
-}
-
 export const tests = {
     "a device whose clock is an hour fast": async (world) => {
         const { a, b } = await conversation(world, { b: { skewMs: HOUR_MS } });
@@ -84,17 +69,18 @@ export const tests = {
     "a full device loses neither message keys nor unsent messages": async (world) => {
         const { a, b } = await conversation(world, { b: { quotaBytes: 24 * 1024 * 1024 } });
         await a.waitForSelector('.main[data-members="2"]');
+        const { origin } = new URL(world.server.url);
+        // Far below what is stored, so that the client gains nothing by deleting. The browser still grants its last allowance.
+        await quota(b, origin, 1);
         await fill(b);
-        const free = keepFull(b);
         // The device cannot store the key of this message, so it must not confirm it to the server.
         await say(a, "the first message, with its key");
         await b.waitForSelector('.bar:has-text("This device is out of storage.")');
         await say(b, "written on a full device");
         await b.waitForSelector('.bar:has-text("Keep this window open")');
-        await free();
         await look(b, "full-device");
         assert.equal(await b.locator(".locked").count(), 0, "nothing is shown that could not be opened");
-        await quota(b, new URL(world.server.url).origin, null);
+        await quota(b, origin, null);
         await read(b, "the first message, with its key");
         await read(a, "written on a full device");
         await until("nothing waits", async () => (await b.locator(".msg.wait").count()) === 0);
