@@ -50,9 +50,14 @@ pub async fn outage(control: &Control, alice: &Device, bob: &Device, room_id: &R
     bob_view.message("during the outage").await?;
     exchange_text(&bob_view, &alice_view, "after the outage").await?;
     for view in [&alice_view, &bob_view] {
-        let bodies = view.bodies().await;
-        let seen = bodies.iter().filter(|body| *body == "during the outage").count();
-        ensure!(seen == 1, "{} has the message {seen} times: {bodies:?}", view.name);
+        let items = view.timeline.items().await;
+        let copies: Vec<_> = items
+            .iter()
+            .filter_map(|item| item.as_event())
+            .filter(|item| item.content().as_message().is_some_and(|one| one.body() == "during the outage"))
+            .map(|item| (item.event_id(), item.send_state(), item.transaction_id(), item.origin()))
+            .collect();
+        ensure!(copies.len() == 1, "{} does not have the message once: {copies:?}", view.name);
     }
     // The SDK has two sync loops, and can report the failure of the second one after it has resumed.
     [alice, bob].into_iter().try_for_each(Device::clear_interruptions)
