@@ -110,6 +110,13 @@ fn debian_package(machine: &Machine, package: &Path, older: Option<&Path>) -> Re
     machine.run("grep --quiet '# changed' /etc/alphorn/alphorn.toml")?;
     people.check()?;
 
+    step("backups to a directory that systemd protects are refused with the reason");
+    for directory in ["/mnt/nas/new", "/mnt/nas"] {
+        let said =
+            machine.run(&format!("mkdir -p -m 777 /mnt/nas; ! alphorn backup start {directory} 2>&1"))?;
+        ensure!(said.contains("ReadWritePaths="), "it says:\n{said}");
+    }
+
     step("a backup can be restored");
     machine.run(
         "alphorn backup /srv/backup && systemctl stop alphorn && mv /var/lib/alphorn /srv/replaced \

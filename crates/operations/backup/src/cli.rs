@@ -45,6 +45,7 @@ pub enum BackupCommand {
     /// Writes the recovery sheet alphorn-recovery.txt to the current directory. The server must be running.
     Start {
         /// An empty directory, best on another machine. Default: /mnt/alphorn-backup, or else next to the data directory.
+        /// Under systemd, other directories must be added to the service's `ReadWritePaths=`.
         dir: Option<PathBuf>,
     },
     /// Change the plan, or start backups that the server cannot open; without options, show the plan.

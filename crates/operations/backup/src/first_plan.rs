@@ -17,7 +17,7 @@ use crate::{
 };
 
 /// The folder that the packages let the server write to.
-const MOUNT_POINT: &str = "/mnt/alphorn-backup";
+pub(crate) const MOUNT_POINT: &str = "/mnt/alphorn-backup";
 const PURPOSE: &str = "first backup plan";
 
 /// The recovery key of backups that have not started yet.
@@ -105,6 +105,7 @@ impl Backups {
         let title = format!(
             "Recovery sheet for the backups of the Alphorn server {}\n\
              # Whoever has this sheet and the backups can read everything that is not end-to-end encrypted.\n\
+             # On a new machine, first install Alphorn, skip its setup page, and mount the disk with the backups.\n\
              # To restore: stop the server, move its data directory away, and run `alphorn restore THIS_FILE`.\n\
              # From paper, type the next three lines into a file, including the signs #.",
             self.engine.server_name()

@@ -21,7 +21,7 @@ use restore::{list, rehearse};
 use serde::{Serialize, de::DeserializeOwned};
 
 use crate::cli::{BackupCommand, PlanOptions, copy};
-use crate::first_plan::RecoverySheet;
+use crate::first_plan::{MOUNT_POINT, RecoverySheet};
 use crate::start::{BackupRequest, CONTROL_PATH, SHEET_PATH};
 use crate::{Alarm, KeyFile, NewKeys, PlanRequest, Status};
 
@@ -44,8 +44,20 @@ fn post<T: DeserializeOwned>(config: &Config, path: &str, request: &impl Seriali
                 config.data_dir.display()
             )
         })?;
-        Ok(serde_json::from_value(client::post(stream, path, serde_json::to_vec(request)?).await?)?)
+        let response = client::post(stream, path, serde_json::to_vec(request)?).await;
+        Ok(serde_json::from_value(response.map_err(explain_read_only)?)?)
     })
+}
+
+/// To the service, a directory is read-only even if its disk is not.
+fn explain_read_only(error: anyhow::Error) -> anyhow::Error {
+    if !error.to_string().contains("Read-only file system") {
+        return error;
+    }
+    error.context(format!(
+        "systemd lets the server write backups only to {MOUNT_POINT}, unless you add another directory to \
+         `ReadWritePaths=` (`systemctl edit alphorn`) and restart the server"
+    ))
 }
 
 /// `alphorn backup COMMAND`
@@ -187,15 +199,8 @@ fn plan(config: &Config, output: Output, options: &PlanOptions) -> anyhow::Resul
         interval_seconds,
         new_chain,
     };
-    let status = request(config, &BackupRequest::Plan(Box::new(new))).map_err(|error| {
-        discard_if_refused(&error, &files);
-        match error.to_string().contains("Read-only file system") {
-            true => {
-                error.context("systemd lets the server write only to the directories in `ReadWritePaths`")
-            }
-            false => error,
-        }
-    })?;
+    let status = request(config, &BackupRequest::Plan(Box::new(new)));
+    let status = status.inspect_err(|error| discard_if_refused(error, &files))?;
     let mut result = serde_json::to_value(&status)?;
     result["key_files"] = serde_json::to_value(&files)?;
     let previous = current.filter(|current| *current != target);
