@@ -3,10 +3,11 @@
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-use alphorn_cluster::{MACHINES, Machine, Stage};
+use alphorn_cluster::{MACHINES, Machine, Machines, Stage};
 use alphorn_config::Config;
 use alphorn_host::doctor::Finding;
 use alphorn_model::{Clock as _, SystemClock};
+use hyper::Uri;
 use tokio::net::TcpStream;
 
 use crate::exchange::{CLOCK_SKEW_MS_MAX, HelloResponse};
@@ -53,7 +54,18 @@ pub async fn check(config: &Config) -> Vec<Finding> {
             "run `alphorn cluster token`, and let another one join",
         ));
     }
+    findings.extend(check_public_address(config.public_base_url.as_deref(), &cluster.machines));
     findings
+}
+
+/// Warns if the public address is that of a single machine.
+fn check_public_address(url: Option<&str>, machines: &Machines) -> Option<Finding> {
+    let url = url?;
+    let address: IpAddr = url.parse::<Uri>().ok()?.host()?.trim_matches(['[', ']']).parse().ok()?;
+    let node = machines.list.iter().find(|machine| machine.address == address)?.node;
+    let found = format!("{url} leads only to machine {node}, so links and new devices fail while it is down");
+    let remedy = "use an address that leads to all machines: see \"The public address\" in docs/cluster.md";
+    Some(Finding::warning(CHECK, found, remedy))
 }
 
 async fn connects(address: IpAddr, port: u16) -> bool {
@@ -83,4 +95,21 @@ async fn judge(machine: &Machine, response: &HelloResponse) -> Finding {
         }
     }
     Finding::good(CHECK, format!("machine {node} ({}) responds", machine.address))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_public_address_of_one_machine_is_reported() {
+        let mut machines = Machines::first([10, 0, 0, 1].into(), "a".to_owned());
+        machines.add("fd00::2".parse().unwrap(), "b".to_owned(), None).unwrap();
+        let found = |url| check_public_address(url, &machines).map(|finding| finding.found);
+        assert!(found(Some("https://10.0.0.1:8448")).unwrap().contains("only to machine 1"));
+        assert!(found(Some("https://[fd00::2]/")).unwrap().contains("only to machine 2"));
+        for url in [None, Some("https://10.0.0.10:8448"), Some("https://chat.example.org")] {
+            assert_eq!(found(url), None);
+        }
+    }
 }

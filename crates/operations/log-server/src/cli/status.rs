@@ -125,7 +125,10 @@ pub(super) fn machines_text(machines: &Machines, log: &Description) -> String {
             }
             (Stage::Member, None) => "receives the log".to_owned(),
         };
-        text.push_str(&format!("  {}  {}: {state}\n", machine.node, machine.address));
+        text.push_str(&format!(
+            "  {}  {} ({}): {state}\n",
+            machine.node, machine.address, machine.log_server
+        ));
     }
     text + &summary(machines, log, failed)
 }
@@ -184,5 +187,6 @@ mod tests {
         assert!(text.contains("Any one of the three machines can fail"), "{text}");
         let text = machines_text(&machines, &log(&[("a", true), ("b", false), ("c", true)]));
         assert!(text.contains("alphorn cluster replace 2"), "{text}");
+        assert!(text.contains("2  10.0.0.2 (b): offline"), "{text}");
     }
 }
