@@ -49,7 +49,8 @@ export async function twoPeopleTalk({ server, browser }) {
     await a.fill('input[name="person"]', "beat");
     await a.click('.dlg footer button:has-text("Start")');
     await a.waitForSelector(".cmp textarea");
-    await b.click(".rrow");
+    // Until the server has joined him, the row is an invitation, which is no link.
+    await b.click("a.rrow");
     await b.waitForSelector(".cmp textarea");
     await a.waitForSelector('.main[data-members="2"]');
     const request = a.waitForRequest(/\/send\//);
