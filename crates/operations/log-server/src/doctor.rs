@@ -58,10 +58,15 @@ pub async fn check(config: &Config) -> Vec<Finding> {
     findings
 }
 
+/// Returns the IP address that a URL has in place of a name.
+pub(crate) fn address_of(url: &str) -> Option<IpAddr> {
+    url.parse::<Uri>().ok()?.host()?.trim_matches(['[', ']']).parse().ok()
+}
+
 /// Warns if the public address is that of a single machine.
 fn check_public_address(url: Option<&str>, machines: &Machines) -> Option<Finding> {
     let url = url?;
-    let address: IpAddr = url.parse::<Uri>().ok()?.host()?.trim_matches(['[', ']']).parse().ok()?;
+    let address = address_of(url)?;
     let node = machines.list.iter().find(|machine| machine.address == address)?.node;
     let found = format!("{url} leads only to machine {node}, so links and new devices fail while it is down");
     let remedy = "use an address that leads to all machines: see \"The public address\" in docs/cluster.md";

@@ -18,6 +18,7 @@ use tokio::sync::watch;
 
 use crate::cli::founding::{check_address, found, start_instructions, undo, wait_for_node};
 use crate::cli::{NewLog, create_log};
+use crate::doctor::address_of;
 use crate::files::{Credentials, LocalCluster};
 use crate::token::{Token, fingerprint};
 use crate::{MACHINE_PORT, SITE_PORT, marks, process, site, state, supervisor};
@@ -83,11 +84,21 @@ pub(super) async fn create(
             "{} is now a cluster of one machine, with all its data ({} records, {} files).\n{}\n\
              Install Alphorn on two other machines. On the second one, run:\n  alphorn cluster join {address} --token {second}\n\
              On the third one, run:\n  alphorn cluster join {address} --token {third}\n\
-             Each token works once, within an hour. `alphorn cluster token` creates another one.\n",
+             Each token works once, within an hour. `alphorn cluster token` creates another one.\n{}",
             log.server_name,
             log.records,
             log.files,
             start_instructions(services),
+            public_address_warning(config.public_base_url.as_deref(), address),
+        )
+    })
+}
+
+fn public_address_warning(url: Option<&str>, machine: IpAddr) -> String {
+    url.filter(|url| address_of(url) == Some(machine)).map_or_else(String::new, |url| {
+        format!(
+            "\nWarning: {url} leads only to this machine, so links and new devices will fail while it is down. Use an \
+             address that leads to all machines: see \"The public address\" in docs/cluster.md.\n"
         )
     })
 }
@@ -179,4 +190,21 @@ pub(super) async fn replace(config: &Config, output: Output, node: u32) -> anyho
          disk.\n"
     );
     print_token(&current, output, &token, &before)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn create_warns_of_a_public_address_of_this_machine() {
+        let warning = |url| public_address_warning(url, [10, 0, 0, 1].into());
+        assert!(
+            warning(Some("https://10.0.0.1:8448"))
+                .contains("https://10.0.0.1:8448 leads only to this machine")
+        );
+        for url in [None, Some("https://10.0.0.10:8448"), Some("https://chat.example.org")] {
+            assert_eq!(warning(url), "");
+        }
+    }
 }
