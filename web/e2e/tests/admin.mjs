@@ -202,7 +202,7 @@ export const tests = {
         assert.equal(told.emergency_phone, "4400");
         assert.equal(told.name, "Hospital of Hochmatt");
         await section(a, "Nodes");
-        await a.waitForSelector('.tbl tr:has-text("Node") .tag:has-text("Online")');
+        await a.waitForSelector('.tbl tr:has-text("Machine") .tag:has-text("Online")');
         await look(a, "nodes");
         await section(a, "Storage");
         await a.waitForSelector(".figures dd");

@@ -105,7 +105,13 @@ function NodeName({ node }: { node: ServerNode }) {
             <span className="grow">
                 <b>{t("adminNodes.name", { name: nodeNameOf(node) })}</b>
                 <bdi className="dim sub">
-                    {[node.site, node.url?.replace(/^https?:\/\//, "")].filter(Boolean).join(" · ")}
+                    {[
+                        t("adminNodes.machine", { number: String(node.node) }),
+                        node.site,
+                        node.url?.replace(/^https?:\/\//, ""),
+                    ]
+                        .filter(Boolean)
+                        .join(" · ")}
                 </bdi>
             </span>
         </span>
