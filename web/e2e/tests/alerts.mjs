@@ -109,6 +109,11 @@ async function checkReports(desk) {
     await desk.emulateMedia({ media: "screen" });
 }
 
+async function unreadCount(api) {
+    const { rooms } = await api("GET", "/sync");
+    return Object.values(rooms.join).reduce((sum, room) => sum + room.unread_notifications.notification_count, 0);
+}
+
 async function answerUrgent(api, phone) {
     const steps = [{ audience: [{ kind: "site", id: "Seeburg" }], wait_seconds: 600 }];
     const words = {
@@ -188,7 +193,10 @@ async function scene({ server, browser }) {
     assert.ok((await topOf(".al-recipients")) < (await topOf(".al-figures")));
     await lookAtBothWidths(desk, "alerts-board");
     await phone.waitForTimeout(1_000);
+    const asAnna = await server.as(anna);
+    assert.equal(await unreadCount(asAnna), 1);
     await phone.keyboard.type("1\n");
+    await until("the answered alert to be read", async () => (await unreadCount(asAnna)) === 0);
     await until("silence", () => phone.evaluate(() => !globalThis.sounding()));
     await button(phone.getByRole("dialog"), "Schliessen").click();
     await button(desk.locator('tr:has-text("Cleo Dubuis")'), "Enter answer").click();

@@ -2,8 +2,9 @@
  * The alerts to this user. A message of the alert service only causes a request: what is shown comes from the API, so
  * that no message of another user can imitate an alert.
  */
-import { RoomEvent, type MatrixClient, type MatrixEvent } from "matrix-js-sdk";
+import { RoomEvent, type MatrixClient, type MatrixEvent, type Room } from "matrix-js-sdk";
 import { Store, throttle } from "../../model/store.ts";
+import { markAnsweredRead, subjectOf } from "./answeredMessages.ts";
 import { AlertsApi, type InboxEntry, type Schemas } from "./api.ts";
 
 const REFRESH_PAUSE_MS = 300;
@@ -18,6 +19,8 @@ export class Inbox extends Store<Schemas["Inbox"] | null> {
     readonly api: AlertsApi;
     /** Receipts that were sent, or are being sent. */
     readonly #receipts = new Set<string>();
+    /** Alerts that were answered on this device, and whose confirmation has not arrived. */
+    readonly #answered = new Set<string | undefined>();
     #timer: ReturnType<typeof setTimeout> | undefined;
     #active = false;
     #polling = false;
@@ -43,8 +46,12 @@ export class Inbox extends Store<Schemas["Inbox"] | null> {
 
     readonly #refreshSoon = throttle(() => void this.refresh(), REFRESH_PAUSE_MS);
 
-    readonly #onEvent = (event: MatrixEvent): void => {
-        if (event.getSender() === `@_alerts:${this.sdk.getDomain()}`) this.#refreshSoon();
+    readonly #onEvent = (event: MatrixEvent, room?: Room): void => {
+        if (event.getSender() !== `@_alerts:${this.sdk.getDomain()}`) return;
+        this.#refreshSoon();
+        const { id, notice } = subjectOf(event);
+        if (room && notice === "confirmation" && this.#answered.delete(id))
+            markAnsweredRead(room).catch(() => undefined);
     };
 
     /** For times in which the alert service cannot send messages. */
@@ -76,6 +83,7 @@ export class Inbox extends Store<Schemas["Inbox"] | null> {
     }
 
     async answer(id: string, choice: number): Promise<void> {
+        this.#answered.add(id);
         await this.api.answer(id, choice).finally(() => this.refresh());
     }
 }
