@@ -56,6 +56,8 @@ struct Inner {
     unreachable_since: Option<Instant>,
     /// The number of missing records; `None` if the log was not reached yet.
     lag: Option<u64>,
+    /// Whether the store has applied the records that were written while this node was stopped.
+    has_reached_end: bool,
     /// Since when the broker reports fewer records than the store has applied.
     log_behind_since: Option<Instant>,
     disk_full: bool,
@@ -195,6 +197,11 @@ impl Health {
         self.update(|inner| inner.lag = Some(records));
     }
 
+    /// Notes that the store has applied the log up to its end. Until then, even a few missing records can be old.
+    pub(super) fn mark_end_reached(&self) {
+        self.update(|inner| inner.has_reached_end = true);
+    }
+
     /// Sets the state of a standby site; `None` if this site is active.
     pub(super) fn set_standby(&self, standby: Option<Standby>) {
         self.update(|inner| inner.standby = standby);
@@ -290,7 +297,7 @@ impl Inner {
         if !self.is_connected || is_unresponsive {
             return Err(LogError::NoQuorum);
         }
-        if self.lag.is_none_or(|records| records > CAUGHT_UP_LAG_MAX) {
+        if !self.has_reached_end || self.lag.is_none_or(|records| records > CAUGHT_UP_LAG_MAX) {
             return Err(LogError::Behind);
         }
         if self.standby.is_some() {
@@ -307,5 +314,22 @@ impl Inner {
             (Err(_), None) => State::Starting,
             (Err(reason), _) => State::ReadOnly(reason),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_that_starts_is_live_only_after_it_has_applied_what_it_missed() {
+        let health = Health::new();
+        health.set_connected(true);
+        health.set_lag(3);
+        assert_eq!(*health.state().borrow(), State::CatchingUp(3));
+        health.mark_end_reached();
+        assert_eq!(*health.state().borrow(), State::Live);
+        health.set_lag(CAUGHT_UP_LAG_MAX + 1);
+        assert_eq!(health.check_writable(), Err(LogError::Behind));
     }
 }

@@ -272,6 +272,7 @@ impl Tail<'_> {
         flushed.await.map_err(|_| StopReason::Stopped)?;
         if is_log_end {
             self.check_trust()?;
+            self.shared.health.mark_end_reached();
         }
         self.is_up_to_date |= is_log_end;
         Ok(())
