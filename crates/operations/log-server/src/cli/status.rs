@@ -144,8 +144,8 @@ fn summary(machines: &Machines, log: &Description, failed: Option<u32>) -> Strin
         }
         (2, _) => String::from(
             "The cluster has two machines. The second one has a copy of all messages, but it does not take over by itself: only \
-             three machines survive the loss of one. Let the third join with the other token from `alphorn cluster create`. If \
-             that has expired, run `alphorn cluster token`.\n",
+             three machines survive the loss of one. Let the third join with a token for this site that you have not used \
+             yet, or run `alphorn cluster token` for a new one.\n",
         ),
         (_, Some(node)) => format!(
             "Machine {node} does not respond. The server continues, but does not survive the loss of another machine. If \
