@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# The steps of `cargo xtask ci` for the web client: `check` (types, layers, words, tests, budget) and `e2e` (tests with
-# Chromium and the compiled server).
+# The steps of `cargo xtask ci` for the web client: `check` (types, layers, words, tests, budget) with its part `unit`,
+# and `e2e` (tests with Chromium and the compiled server) with its part `journeys`.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")"
 
@@ -12,7 +12,11 @@ check)
   ./build.sh
   npm run --silent budget
   ;;
-e2e)
+unit)
+  ./build.sh --packages
+  npm test --silent
+  ;;
+e2e | journeys)
   ./build.sh --packages
   ./build.sh
   if [ -z "${CHROMIUM:-}" ] && ! type chromium chromium-headless-shell >/dev/null 2>&1; then
@@ -23,11 +27,12 @@ e2e)
     "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
       -o Dpkg::Use-Pty=0 chromium chromium-headless-shell >/dev/null
   fi
+  [ "$1" = e2e ] || exec npm run --silent e2e -- --journeys
   npm run --silent e2e
   npm run --silent simulation -- --people 6 --days 2
   ;;
 *)
-  echo "usage: web/ci.sh check|e2e" >&2
+  echo "usage: web/ci.sh check|unit|e2e|journeys" >&2
   exit 1
   ;;
 esac

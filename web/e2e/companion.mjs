@@ -3,13 +3,13 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
-import { signIn, until } from "./harness.mjs";
+import { needing, signIn, until } from "./harness.mjs";
 
 const PATIENCE_MS = 60_000;
 const program = process.env.ALPHORN_COMPANION;
 
 /** Returns the scenes if the program is available. */
-export const withCompanion = (scenes) => (program ? scenes : {});
+export const withCompanion = (scenes) => needing("matrix-rust-sdk (npm run e2e:interop)", program, scenes);
 
 export class Companion {
     #asked = new Map();

@@ -4,12 +4,12 @@ import { createServer } from "node:http";
 import { tmpdir } from "node:os";
 import { extname, join, normalize } from "node:path";
 import { fileURLToPath } from "node:url";
-import { until } from "./harness.mjs";
+import { needing, until } from "./harness.mjs";
 
 const files = process.env.ALPHORN_ELEMENT_CALL;
 
 /** Returns the tests if Element Call is available. */
-export const withElementCall = (tests) => (files ? tests : {});
+export const withElementCall = (tests) => needing("Element Call (npm run e2e:calls)", files, tests);
 
 const TYPES = { ".html": "text/html", ".js": "text/javascript", ".css": "text/css", ".wasm": "application/wasm" };
 

@@ -17,6 +17,19 @@ const loggedErrors = new WeakMap();
 /** The errors in the console of a page. */
 export const consoleErrors = (page) => loggedErrors.get(page);
 
+/** The end of each server's log, by its port. */
+export const serverLogs = new Map();
+
+function keepLog({ child, port }) {
+    child.stderr.on("data", (data) => serverLogs.set(port, `${serverLogs.get(port) ?? ""}${data}`.slice(-200_000)));
+}
+
+/** Marks tests that cannot run unless `found` is set. `what` names it for the report. */
+export function needing(what, found, tests) {
+    if (!found) for (const test of Object.values(tests)) test.missing = what;
+    return tests;
+}
+
 /** The server: ALPHORN_BIN, otherwise the most recent build. */
 export function program() {
     const target = process.env.CARGO_TARGET_DIR ?? join(root, "../target");
@@ -27,8 +40,11 @@ export function program() {
     return found;
 }
 
-/** The system assigns none of these ports by itself, so none is taken between the check and its use. */
-const PORTS = { first: 12_000, count: 6_000 };
+/**
+ * The system assigns none of these ports by itself, and each worker has its own, so none is taken between the check and
+ * its use.
+ */
+const PORTS = { first: 12_000 + 2_000 * (Number(process.env.TEST_PARALLEL_INDEX ?? 0) % 10), count: 2_000 };
 let portsTried = Math.floor(Math.random() * PORTS.count);
 
 async function freePort() {
@@ -125,10 +141,9 @@ export class Server {
             },
         });
         server.child.stdout.on("data", (data) => (server.printed += data));
-        let log = "";
-        server.child.stderr.on("data", (data) => (log += data));
+        keepLog(server);
         await until("the page of the first start", () => server.printed.includes("press Ctrl-C")).catch((error) => {
-            throw new Error(`${error.message}\n${log}`);
+            throw new Error(`${error.message}\n${serverLogs.get(server.port)}`);
         });
         // The address for other machines.
         server.url = /https:\/\/\S+/.exec(server.printed)?.[0];
@@ -149,14 +164,15 @@ export class Server {
         this.child = spawn(
             program(),
             [...args, "serve", "--server-name", this.name, "--listen", this.api, ...this.extra],
-            { stdio: "ignore" },
+            { stdio: ["ignore", "ignore", "pipe"] },
         );
+        keepLog(this);
         await until("the server is ready", async () => (await fetch(`${this.api}/_matrix/client/versions`)).ok);
     }
 
     /** Kills the server, like a power failure. */
     async kill() {
-        const gone = new Promise((resolve) => this.child.once("close", resolve));
+        const gone = new Promise((resolve) => this.child.once("exit", resolve));
         this.child.kill("SIGKILL");
         await gone;
     }

@@ -1,6 +1,6 @@
-// The accounts and browser storage of an earlier version. ALPHORN_PREVIOUS names its program, with the client in it.
+// The accounts and browser storage of released versions. tests/clients/web-upgrade/run builds their programs.
 import assert from "node:assert/strict";
-import { Server, signIn, until } from "../harness.mjs";
+import { needing, Server, signIn, until } from "../harness.mjs";
 import { look } from "../look.mjs";
 import { accountData, arrive, computer, once, openWard, reads, ward, write } from "../shifts.mjs";
 import { createKey } from "./security.mjs";
@@ -68,16 +68,42 @@ async function keysOfBeforeTheKeyring(world) {
     await passwordIsEnough(desk, anna);
 }
 
-function start() {
-    process.env.ALPHORN_BIN = process.env.ALPHORN_PREVIOUS;
-    return Server.start();
+async function sessionsOfTheLastRelease(world) {
+    const { anna, beat } = await ward(world.server);
+    const [a, b] = [await arrive(world, anna), await arrive(world, beat)];
+    await write(a, "Before the upgrade");
+    await reads(b, "Before the upgrade");
+    await b.fill(".cmp textarea", "A draft");
+    await b.waitForTimeout(1_000);
+    await b.goto("about:blank");
+    await upgrade(world.server);
+
+    // Anna's page still runs the earlier client.
+    await write(a, "After the upgrade");
+    await b.goto(world.server.url);
+    await openWard(b);
+    await until("the draft is there", async () => (await b.inputValue(".cmp textarea")) === "A draft");
+    for (const page of [b, await arrive(world, beat)])
+        for (const text of ["Before the upgrade", "After the upgrade"]) await reads(page, text);
 }
 
-export const tests = process.env.ALPHORN_PREVIOUS
-    ? {
-          "upgrade: sessions and recovery keys keep working, and the password unlocks from then on": Object.assign(
-              keysOfBeforeTheKeyring,
-              { start },
-          ),
-      }
-    : {};
+function from(program, name, scene) {
+    const start = () => {
+        process.env.ALPHORN_BIN = program;
+        return Server.start();
+    };
+    return needing("a release (tests/clients/web-upgrade/run)", program, { [name]: Object.assign(scene, { start }) });
+}
+
+export const tests = {
+    ...from(
+        process.env.E2E_WITHOUT_KEYRING ?? process.env.ALPHORN_PREVIOUS,
+        "upgrade: sessions and recovery keys keep working, and the password unlocks from then on",
+        keysOfBeforeTheKeyring,
+    ),
+    ...from(
+        process.env.E2E_LAST_RELEASE,
+        "upgrade: sessions, drafts and the keyring of the last release open",
+        sessionsOfTheLastRelease,
+    ),
+};
