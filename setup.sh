@@ -24,6 +24,8 @@ if [ "${for_tests:-}" = true ]; then
   # Independent verifiers check signatures and timestamps of the journal.
   need openssl || packages+=(openssl)
   [ -e /usr/share/zoneinfo/Europe/Zurich ] || packages+=(tzdata)
+  # Drills connect simulated machines.
+  need ip || packages+=(iproute2)
   # Drills change the clock of a node.
   compgen -G '/usr/lib/*/faketime/libfaketime.so.1' >/dev/null || [ -e /usr/lib/faketime/libfaketime.so.1 ] ||
     [ -e "${ALPHORN_FAKETIME:-}" ] || packages+=(libfaketime)
@@ -53,11 +55,23 @@ if ! need cargo; then
   echo "error: cargo is not in PATH: install Rust from https://rustup.rs" >&2
   exit 1
 fi
-if ! need node || ! need npm; then
-  echo "error: the web client needs Node 20 or newer and npm: https://nodejs.org" >&2
+if ! need node || ! need npm || ! printf '%s\n' v20.19 "$(node --version)" | sort --check=quiet --version-sort; then
+  echo "error: the web client needs Node 20.19 or newer and npm: https://nodejs.org" >&2
   exit 1
 fi
 if need rustup; then
   cargo fmt --version >/dev/null 2>&1 || rustup --quiet component add rustfmt
   cargo clippy --version >/dev/null 2>&1 || rustup --quiet component add clippy
 fi
+
+target_folder() {
+  cargo metadata --no-deps --format-version 1 | node -p 'JSON.parse(fs.readFileSync(0)).target_directory'
+}
+
+# The server embeds the web client. Cargo downloads its packages meanwhile, and the build reports if that has failed.
+build_web_client() {
+  cargo fetch --quiet --locked --target host-tuple 2>/dev/null &
+  local download=$!
+  ./web/build.sh
+  wait "$download" || true
+}

@@ -134,7 +134,7 @@ fn rewrite_log(server: &Server, changes: &[(&str, String)]) -> rusqlite::Result<
 async fn invalid_json_in_an_old_log_is_repaired() {
     let mut server = Server::start().await;
     if std::fs::read_to_string(server.config_file()).unwrap().contains("[cluster]") {
-        return;
+        return alphorn_tests::skip::only_for_single_servers();
     }
     let (alice, bob) = (server.register("alice").await, server.register("bob").await);
     let room = alice.create_room(json!({"preset": "public_chat"})).await;

@@ -16,8 +16,7 @@ const EXPIRY_INTERVAL: Duration = Duration::from_secs(8);
 #[tokio::test]
 async fn a_clock_far_ahead_deletes_no_messages() {
     let Some(clock) = FakeClock::find() else {
-        println!("skipped: requires libfaketime (`apt install libfaketime`)");
-        return;
+        return alphorn_tests::skip::needs("libfaketime");
     };
     let mut builder = Server::builder();
     for (name, value) in &clock.environment() {

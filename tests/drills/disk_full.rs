@@ -10,8 +10,7 @@ use serde_json::json;
 #[tokio::test]
 async fn a_full_disk_refuses_writes_until_space_is_available() {
     let Some(disk) = SmallDisk::mount(24) else {
-        println!("skipped: requires the right to mount a file system (root)");
-        return;
+        return alphorn_tests::skip::needs("the right to mount a file system (root)");
     };
     // The log of a cluster would be on another disk.
     let mut server = Server::builder().standalone().home(&disk.path().join("home")).start().await;

@@ -98,8 +98,7 @@ async fn expect_messages(user: &User, room: &str, expected: &[String]) {
 #[tokio::test]
 async fn three_commands_make_a_cluster_that_survives_the_loss_of_a_machine() {
     let Some(mut machines) = Machines::create(3) else {
-        println!("skipped: network namespaces need root and the program ip");
-        return;
+        return alphorn_tests::skip::needs("network namespaces (root and the program ip)");
     };
     // A single server with people who talk.
     machines.run_json(0, &["setup", "--server-name", "ward.example"]);
@@ -221,8 +220,7 @@ async fn write_while(writer: User, work: impl Future) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
 async fn a_standby_site_joins_with_a_token_and_takes_over() {
     let Some(mut machines) = Machines::create(4) else {
-        println!("skipped: network namespaces need root and the program ip");
-        return;
+        return alphorn_tests::skip::needs("network namespaces (root and the program ip)");
     };
     let addresses: Vec<_> = (0..4).map(|machine| machines.address(machine).ip().to_string()).collect();
     machines.run_json(0, &["setup", "--server-name", "ward.example"]);

@@ -83,7 +83,7 @@ async fn log_info(site: &Nodes) -> Value {
 fn fake_clock() -> Option<FakeClock> {
     let clock = FakeClock::find();
     if clock.is_none() {
-        println!("skipped: requires libfaketime (`apt install libfaketime`)");
+        alphorn_tests::skip::needs("libfaketime");
     }
     clock
 }

@@ -14,7 +14,18 @@ use std::sync::OnceLock;
 /// If there is no such executable and it cannot be built.
 pub fn alphorn() -> Result<PathBuf, String> {
     static BINARY: OnceLock<Result<PathBuf, String>> = OnceLock::new();
-    BINARY.get_or_init(locate).clone()
+    BINARY.get_or_init(|| locate("alphorn", environment("ALPHORN_BIN").map(PathBuf::from))).clone()
+}
+
+/// Returns the program that acts as the next release. If `ALPHORN_BIN` is set and has one next to it, it is that one.
+///
+/// # Errors
+/// If it cannot be built.
+pub fn next_release() -> Result<PathBuf, String> {
+    const NAME: &str = "alphorn-next-release";
+    static BINARY: OnceLock<Result<PathBuf, String>> = OnceLock::new();
+    let neighbour = environment("ALPHORN_BIN").map(|path| Path::new(&path).with_file_name(NAME));
+    BINARY.get_or_init(|| locate(NAME, neighbour.filter(|path| path.is_file()))).clone()
 }
 
 /// Returns an environment variable that configures a test program.
@@ -24,16 +35,15 @@ pub fn environment(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.is_empty())
 }
 
-fn locate() -> Result<PathBuf, String> {
-    if let Some(path) = environment("ALPHORN_BIN") {
-        let path = PathBuf::from(path);
+fn locate(name: &str, chosen: Option<PathBuf>) -> Result<PathBuf, String> {
+    if let Some(path) = chosen {
         return if path.is_file() { Ok(path) } else { Err(format!("ALPHORN_BIN is not a file: {path:?}")) };
     }
     let own =
         std::env::current_exe().map_err(|error| format!("the path of this program is unknown: {error}"))?;
     let profile_dir = profile_dir(&own).ok_or_else(|| format!("no target directory above {own:?}"))?;
-    let binary = profile_dir.join(format!("alphorn{}", std::env::consts::EXE_SUFFIX));
-    build(profile_dir)?;
+    let binary = profile_dir.join(format!("{name}{}", std::env::consts::EXE_SUFFIX));
+    build(name, profile_dir)?;
     if binary.is_file() { Ok(binary) } else { Err(format!("cargo build did not create {binary:?}")) }
 }
 
@@ -43,7 +53,7 @@ fn profile_dir(executable: &Path) -> Option<&Path> {
     if dir.ends_with("deps") || dir.ends_with("examples") { dir.parent() } else { Some(dir) }
 }
 
-fn build(profile_dir: &Path) -> Result<(), String> {
+fn build(name: &str, profile_dir: &Path) -> Result<(), String> {
     let profile = match profile_dir.file_name().and_then(|name| name.to_str()) {
         Some("debug") | None => "dev",
         Some(other) => other,
@@ -60,7 +70,7 @@ fn build(profile_dir: &Path) -> Result<(), String> {
     }
     let output = command
         // This selection has the same features as `cargo test --workspace`, so nothing is compiled twice.
-        .args(["build", "--quiet", "--workspace", "--examples", "--bin", "alphorn", "--profile", profile])
+        .args(["build", "--quiet", "--workspace", "--examples", "--bin", name, "--profile", profile])
         .arg("--target-dir")
         .arg(target_dir)
         .current_dir(env!("CARGO_MANIFEST_DIR"))
@@ -71,5 +81,5 @@ fn build(profile_dir: &Path) -> Result<(), String> {
     if output.status.success() {
         return Ok(());
     }
-    Err(format!("cargo build of alphorn failed:\n{}", String::from_utf8_lossy(&output.stderr)))
+    Err(format!("cargo build of {name} failed:\n{}", String::from_utf8_lossy(&output.stderr)))
 }

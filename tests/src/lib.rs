@@ -44,6 +44,7 @@ mod ports;
 pub mod process;
 pub mod server;
 pub mod sites;
+pub mod skip;
 pub mod small_disk;
 pub mod sms;
 pub mod smtp;

@@ -31,7 +31,13 @@ impl Network {
         let number = NEXT.fetch_add(1, Ordering::Relaxed) % 100;
         let prefix = [10, 100 + number, u8::try_from(id % 250).unwrap_or_default()];
         let network = Self { prefix, name: format!("ad{id}x{number}"), machines };
-        network.build().then_some(network)
+        // Only this step tells about the rights. A later failure is an error.
+        let probe = format!("{}p", network.name);
+        if !(ip(&["netns", "add", &probe]) && ip(&["netns", "delete", &probe])) {
+            return None;
+        }
+        assert!(network.build(), "cannot create the network {}", network.name);
+        Some(network)
     }
 
     fn build(&self) -> bool {

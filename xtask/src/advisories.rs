@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::{Result, bail};
 
 use crate::checkout::Checkout;
-use crate::processes::{Exit, run_with_timeout};
+use crate::processes::{Exit, run_watched};
 
 const USAGE: &str = "\
 usage: cargo xtask advisories [--db FOLDER]
@@ -55,7 +55,7 @@ pub(crate) fn run(checkout: &Checkout, args: &[String]) -> Result<bool> {
 /// Runs a program, and prints the result.
 fn check(what: &str, command: &mut Command, hint: &str) -> bool {
     println!("== {what}");
-    match run_with_timeout(command, CHECK_TIMEOUT) {
+    match run_watched(command, CHECK_TIMEOUT, || false) {
         Ok(Exit::Success) => {
             println!("== {what}: no known vulnerabilities\n");
             return true;

@@ -1,7 +1,7 @@
-//! `cargo xtask ci`: runs all checks that a change must pass, and prints their results and durations.
+//! `cargo xtask ci`: runs a tier of tests and checks, and prints their results and durations.
 
 mod changes;
-mod failures;
+mod output;
 mod steps;
 mod suites;
 
@@ -11,25 +11,29 @@ use std::time::{Duration, Instant};
 use anyhow::{Result, bail};
 
 use crate::checkout::Checkout;
+use crate::ci::output::Findings;
 use crate::ci::steps::{Step, Work};
 use crate::ci::suites::Progress;
 use crate::nats;
-use crate::processes::{Exit, run_with_timeout};
+use crate::processes::{Exit, run_watched};
 use crate::tidy;
 
 const USAGE: &str = "\
-usage: cargo xtask ci [--changed | --all] [--quick] [--only STEP] [--list]
+usage: ./test [--full | --changed | --all] [--quick] [--only STEP] [--list]
 
-  --changed     run only what the changes since the upstream branch can affect
+Runs the unit tests, the capabilities and ten browser journeys.
+
+  --full        also run the linters, fuzzing, the drills and the other browser tests, as CI does
+  --changed     run those steps of --full that the changes since the upstream branch can affect
   --all         also run the suites with other programs, for several hours. Steps that have passed with the
                 same files are not repeated, and suites whose programs are missing are skipped
   --quick       skip the steps that build and run a whole server
-  --only STEP   run only this step; can be repeated
+  --only STEP   run only this step, of any tier; can be repeated
   --list        print the steps and what they run
 ";
 
-/// The time limit of the whole run. Steps that exceed it are killed, so that the summary is always printed.
-const RUN_TIMEOUT: Duration = Duration::from_secs(80 * 60);
+/// Most tests wait for a server most of the time.
+const TESTS_PER_CORE: usize = 2;
 
 /// How long to wait for the rest of the output of a step that has ended.
 const OUTPUT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -39,6 +43,7 @@ enum Scope {
     Changed,
     #[default]
     Usual,
+    Full,
     All,
 }
 
@@ -58,10 +63,12 @@ impl Options {
         while let Some(arg) = args.next() {
             match arg.as_str() {
                 "--changed" => options.scope = Scope::Changed,
+                "--full" => options.scope = Scope::Full,
                 "--all" => options.scope = Scope::All,
                 "--quick" => options.quick = true,
                 "--list" => options.list = true,
                 "--only" => match args.next() {
+                    Some(step) if step == "web-slowest" => options.only.push("web-e2e".to_owned()),
                     Some(step) => options.only.push(step.clone()),
                     None => bail!("--only needs the name of a step"),
                 },
@@ -74,7 +81,7 @@ impl Options {
 
     fn select(&self, steps: Vec<Step>) -> Result<Vec<Step>> {
         if let Some(unknown) = self.only.iter().find(|name| steps.iter().all(|step| step.name != **name)) {
-            bail!("unknown step `{unknown}`: `cargo xtask ci --list` shows the steps");
+            bail!("unknown step `{unknown}`: `./test --all --list` shows the steps");
         }
         let wanted = |step: &Step| {
             if self.only.is_empty() {
@@ -91,6 +98,7 @@ struct Outcome {
     step: &'static str,
     duration: Duration,
     verdict: Verdict,
+    findings: Findings,
 }
 
 enum Verdict {
@@ -117,9 +125,11 @@ pub(crate) fn run(checkout: &Checkout, args: &[String]) -> Result<bool> {
         return Ok(true);
     };
     let steps = options.select(match options.scope {
-        Scope::Changed => changes::select(steps::all(), &changes::changed_files(checkout)?),
-        Scope::Usual => steps::all(),
-        Scope::All => steps::all().into_iter().chain(suites::all()).collect(),
+        Scope::Changed => changes::select(steps::full(), &changes::changed_files(checkout)?),
+        _ if !options.only.is_empty() => steps::every().into_iter().chain(suites::all()).collect(),
+        Scope::Usual => steps::usual(),
+        Scope::Full => steps::full(),
+        Scope::All => steps::full().into_iter().chain(suites::all()).collect(),
     })?;
     if options.list {
         for step in &steps {
@@ -128,52 +138,50 @@ pub(crate) fn run(checkout: &Checkout, args: &[String]) -> Result<bool> {
         return Ok(true);
     }
     let progress = (options.scope == Scope::All).then(|| Progress::open(checkout)).transpose()?;
-    let deadline = progress.is_none().then(|| Instant::now() + RUN_TIMEOUT);
-    let (mut outcomes, mut panics) = (Vec::new(), Vec::new());
+    let is_ci = std::env::var_os("CI").is_some_and(|value| value == "true");
+    let mut outcomes = Vec::new();
     for step in &steps {
         println!("\n=== {}: {}", step.name, step.describe());
         let started = Instant::now();
-        let timeout =
-            deadline.map_or(step.timeout, |end| step.timeout.min(end.saturating_duration_since(started)));
+        let mut findings = Findings::default();
         let missing = suites::missing(checkout, step);
         let verdict = if progress.as_ref().is_some_and(|progress| progress.has_passed(step)) {
             Verdict::PassedEarlier
         } else if missing.is_empty() {
-            let failure = run_step(checkout, step, timeout, &mut panics);
+            let failure = run_step(checkout, step, &mut findings);
             failure
                 .unwrap_or_else(|error| Some(format!("{error:#}")))
                 .map_or(Verdict::Passed, Verdict::Failed)
+        } else if is_ci {
+            Verdict::Failed(format!("needs {}, and CI skips nothing", missing.join(", ")))
         } else {
             Verdict::Skipped(missing.join(", "))
         };
-        if let (Some(progress), Verdict::Passed) = (&progress, &verdict) {
+        if let (Some(progress), Verdict::Passed) = (&progress, &verdict)
+            && findings.skipped.is_empty()
+        {
             progress.record(step)?;
         }
         let duration = started.elapsed();
         println!("=== {}: {verdict} after {:.1} s", step.name, duration.as_secs_f64());
-        outcomes.push(Outcome { step: step.name, duration, verdict });
-    }
-    if !panics.is_empty() {
-        println!("\n=== messages of failed tests\n{}", panics.join("\n"));
+        outcomes.push(Outcome { step: step.name, duration, verdict, findings });
     }
     print_summary(&outcomes);
     Ok(!outcomes.iter().any(|outcome| matches!(outcome.verdict, Verdict::Failed(_))))
 }
 
-/// Runs a step, and returns why it failed. Later steps run even if it fails. The messages of its failed tests are
-/// added to `panics`.
-fn run_step(
-    checkout: &Checkout,
-    step: &Step,
-    timeout: Duration,
-    panics: &mut Vec<String>,
-) -> Result<Option<String>> {
+/// Runs a step, and returns why it failed. Later steps run even if it fails.
+fn run_step(checkout: &Checkout, step: &Step, findings: &mut Findings) -> Result<Option<String>> {
     let mut command = match &step.work {
         Work::Tidy => return Ok((!tidy::run(checkout)?).then(|| "there are findings".to_owned())),
         Work::Nats => return Ok((!nats::run(&[])?).then(|| "there is no NATS server".to_owned())),
         Work::Cargo(args) => {
             let mut command = checkout.cargo();
             command.args(*args).args(step.filters.first().map(|_| "--")).args(&step.filters);
+            if std::env::var_os("RUST_TEST_THREADS").is_none() {
+                let cores = std::thread::available_parallelism().map_or(1, usize::from);
+                command.env("RUST_TEST_THREADS", (cores * TESTS_PER_CORE).min(16).to_string());
+            }
             command
         }
         Work::Shell(line) => {
@@ -192,31 +200,36 @@ fn run_step(
             command
         }
         Work::Web(part) => {
-            let mut command = checkout.command("web/ci.sh");
-            command.arg(part).env("CARGO_TARGET_DIR", checkout.target_folder()?);
+            let (mut command, target) = (checkout.command("web/ci.sh"), checkout.target_folder()?);
+            command.arg(part).env("CARGO_TARGET_DIR", target);
             command
         }
     };
     let (reader, writer) = std::io::pipe()?;
-    let lines = failures::watch(reader, std::io::stdout());
-    let exit = run_with_timeout(command.stdout(writer), timeout)?;
+    let lines = output::watch(reader, std::io::stdout());
+    let has_printed = || lines.try_iter().inspect(|line| findings.read(line)).count() > 0;
+    let exit = run_watched(command.stdout(writer), step.silence_max, has_printed)?;
     drop(command);
     // A process that a test has left behind may keep the pipe open.
-    let lines: Vec<_> = std::iter::from_fn(|| lines.recv_timeout(OUTPUT_TIMEOUT).ok()).collect();
-    if exit != Exit::Success {
-        panics.extend(lines);
-    }
+    std::iter::from_fn(|| lines.recv_timeout(OUTPUT_TIMEOUT).ok()).for_each(|line| findings.read(&line));
     Ok(match exit {
         Exit::Success => None,
         Exit::Failure(status) => Some(format!("failed ({status})")),
-        Exit::TimedOut => Some(format!("timed out after {} s", timeout.as_secs())),
+        Exit::TimedOut => Some(format!("hung for {} s", step.silence_max.as_secs())),
     })
 }
 
 fn print_summary(outcomes: &[Outcome]) {
+    for Outcome { step, verdict, findings, .. } in outcomes {
+        if matches!(verdict, Verdict::Failed(_)) && !findings.messages.is_empty() {
+            println!("\n=== messages of failed tests in {step}\n{}", findings.messages.join("\n"));
+        }
+    }
     println!("\n=== summary");
-    for Outcome { step, duration, verdict } in outcomes {
+    for Outcome { step, duration, verdict, findings } in outcomes {
         println!("{step:14} {:7.1} s  {verdict}", duration.as_secs_f64());
+        findings.skipped.iter().for_each(|test| println!("  skipped {test}"));
+        findings.unfinished.iter().for_each(|test| println!("  never ended: {test}"));
     }
     let total: Duration = outcomes.iter().map(|outcome| outcome.duration).sum();
     let failed = outcomes.iter().filter(|outcome| matches!(outcome.verdict, Verdict::Failed(_))).count();
@@ -240,22 +253,23 @@ mod tests {
     fn unknown_options_and_steps_are_refused() {
         assert!(options(&["--fast"]).is_err());
         assert!(options(&["--only"]).is_err());
-        assert!(options(&["--only", "nonsense"]).unwrap().unwrap().select(steps::all()).is_err());
+        assert!(options(&["--only", "nonsense"]).unwrap().unwrap().select(steps::full()).is_err());
         assert_eq!(options(&["--help"]).unwrap(), None);
     }
 
     #[test]
     fn quick_skips_slow_steps_and_only_selects_steps() {
-        let quick = options(&["--quick"]).unwrap().unwrap().select(steps::all()).unwrap();
+        let quick = options(&["--quick"]).unwrap().unwrap().select(steps::full()).unwrap();
         assert!(quick.iter().all(|step| !step.slow));
         assert!(quick.iter().any(|step| step.name == "unit"));
-        let only = options(&["--only", "tidy"]).unwrap().unwrap().select(steps::all()).unwrap();
+        let only = options(&["--only", "tidy"]).unwrap().unwrap().select(steps::full()).unwrap();
         assert_eq!(only.iter().map(|step| step.name).collect::<Vec<_>>(), ["tidy"]);
     }
 
     #[test]
     fn step_names_are_unique() {
-        let mut names: Vec<_> = steps::all().into_iter().chain(suites::all()).map(|step| step.name).collect();
+        let mut names: Vec<_> =
+            steps::every().into_iter().chain(suites::all()).map(|step| step.name).collect();
         names.sort_unstable();
         let count = names.len();
         names.dedup();

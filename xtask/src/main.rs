@@ -29,7 +29,7 @@ usage: cargo xtask TASK
   profile           show where the processor time of a message goes (see `cargo xtask profile --help`)
   nats              find or download the NATS server for tests, and print its path
   package           create and test a Debian package, a container image and an archive (see `cargo xtask package --help`)
-  ci [OPTIONS]      run all checks that a change must pass (see `cargo xtask ci --help`)
+  ci [OPTIONS]      run the tests, like ./test (see `cargo xtask ci --help`)
   tidy              check what the compiler cannot: layers, import circles, licences, names, wording, documentation
   advisories        look for known vulnerabilities in dependencies (needs internet access)
 ";

@@ -1,4 +1,4 @@
-//! Runs child processes with a timeout.
+//! Runs child processes and ends those that hang.
 
 use std::fs;
 use std::process::{Child, Command, ExitStatus};
@@ -15,21 +15,37 @@ pub(crate) enum Exit {
     TimedOut,
 }
 
-/// Runs `command`. After `timeout`, kills it with all its descendants.
-pub(crate) fn run_with_timeout(command: &mut Command, timeout: Duration) -> Result<Exit> {
-    let deadline = Instant::now() + timeout;
+/// While one of these runs, a command is not hanging, however slow the machine is.
+const COMPILERS: [&str; 4] = ["rustc", "clippy-driver", "rustdoc", "cc1"];
+
+/// Runs `command`. Kills it with all its descendants if it has neither compiled nor made progress for `limit`.
+pub(crate) fn run_watched(
+    command: &mut Command,
+    limit: Duration,
+    mut has_progressed: impl FnMut() -> bool,
+) -> Result<Exit> {
     let mut child =
         command.spawn().with_context(|| format!("cannot start {}", command.get_program().display()))?;
+    let (mut active, mut inspected) = (Instant::now(), Instant::now());
     loop {
         if let Some(status) = child.try_wait()? {
             return Ok(exit(status));
         }
-        if Instant::now() >= deadline {
-            kill_tree(&mut child)?;
-            return Ok(Exit::TimedOut);
+        if inspected.elapsed() >= limit / 100 {
+            inspected = Instant::now();
+            if has_progressed() || tree_of(child.id())?.into_iter().any(is_compiler) {
+                active = inspected;
+            } else if active.elapsed() >= limit {
+                kill_tree(&mut child)?;
+                return Ok(Exit::TimedOut);
+            }
         }
         thread::sleep(Duration::from_millis(100));
     }
+}
+
+fn is_compiler(process: u32) -> bool {
+    fs::read_to_string(format!("/proc/{process}/comm")).is_ok_and(|name| COMPILERS.contains(&name.trim()))
 }
 
 fn exit(status: ExitStatus) -> Exit {
@@ -39,18 +55,21 @@ fn exit(status: ExitStatus) -> Exit {
 /// Kills a process with its descendants, which are found by their parent ids. They have no process group of their own,
 /// so that Ctrl-C reaches them.
 fn kill_tree(child: &mut Child) -> Result<()> {
-    let mut doomed = vec![child.id()];
-    let parents = parents_by_process()?;
-    let mut next = 0;
-    while let Some(&parent) = doomed.get(next) {
-        doomed.extend(
+    Command::new("kill").arg("-KILL").args(tree_of(child.id())?.iter().map(u32::to_string)).status()?;
+    child.wait()?;
+    Ok(())
+}
+
+/// Returns a process and its descendants.
+fn tree_of(root: u32) -> Result<Vec<u32>> {
+    let (mut tree, parents, mut next) = (vec![root], parents_by_process()?, 0);
+    while let Some(&parent) = tree.get(next) {
+        tree.extend(
             parents.iter().filter(|(_, its_parent)| *its_parent == parent).map(|(process, _)| process),
         );
         next += 1;
     }
-    Command::new("kill").arg("-KILL").args(doomed.iter().map(u32::to_string)).status()?;
-    child.wait()?;
-    Ok(())
+    Ok(tree)
 }
 
 /// Returns the children of a process.
@@ -94,8 +113,22 @@ mod tests {
     #[test]
     fn failures_and_timeouts_are_distinguished() {
         let timeout = Duration::from_secs(20);
-        assert_eq!(run_with_timeout(&mut Command::new("true"), timeout).unwrap(), Exit::Success);
-        assert!(matches!(run_with_timeout(&mut Command::new("false"), timeout).unwrap(), Exit::Failure(_)));
+        assert_eq!(run_watched(&mut Command::new("true"), timeout, || false).unwrap(), Exit::Success);
+        assert!(matches!(
+            run_watched(&mut Command::new("false"), timeout, || false).unwrap(),
+            Exit::Failure(_)
+        ));
+    }
+
+    #[test]
+    fn a_command_that_makes_progress_or_compiles_has_no_limit() {
+        let limit = Duration::from_millis(300);
+        assert_eq!(run_watched(Command::new("sleep").arg("1"), limit, || true).unwrap(), Exit::Success);
+        let scratch = tempfile::tempdir().unwrap();
+        let compiler = scratch.path().join("rustc");
+        std::os::unix::fs::symlink("/bin/sh", &compiler).unwrap();
+        let ended = run_watched(Command::new(compiler).args(["-c", "sleep 1; true"]), limit, || false);
+        assert_eq!(ended.unwrap(), Exit::Success);
     }
 
     #[test]
@@ -103,11 +136,10 @@ mod tests {
         let scratch = tempfile::tempdir().unwrap();
         let marker = scratch.path().join("marker");
         let script = format!("(sleep 1; touch {}) & wait", marker.display());
-        let started = Instant::now();
         let ended =
-            run_with_timeout(Command::new("sh").args(["-c", &script]), Duration::from_millis(200)).unwrap();
+            run_watched(Command::new("sh").args(["-c", &script]), Duration::from_millis(200), || false)
+                .unwrap();
         assert_eq!(ended, Exit::TimedOut);
-        assert!(started.elapsed() < Duration::from_secs(1));
         thread::sleep(Duration::from_millis(1300));
         assert!(!marker.exists(), "the grandchild was not killed");
     }

@@ -15,13 +15,10 @@ mod watch;
 use std::io::Write as _;
 use std::process::ExitCode;
 
-use alphorn_config::{Environment, SIMULATE_NEXT_RELEASE};
-
-fn main() -> ExitCode {
+/// Runs the command that the arguments of the process name.
+#[must_use]
+pub fn run() -> ExitCode {
     alphorn_host::os::restore_name();
-    if Environment::of_process().get(SIMULATE_NEXT_RELEASE).is_some() {
-        alphorn_model::release::simulate_next();
-    }
     alphorn_store::register_table_sets(features::TABLES);
     let cli = cli::parse();
     let json = cli.common.json;

@@ -48,7 +48,9 @@ fn build_client(web: &Path, out: &Path) -> io::Result<PathBuf> {
     copy_sources(&web.join("../docs"), &out.join("docs"))?;
     let status = Command::new("bash").arg(copy.join("build.sh")).stdout(io::stderr()).status()?;
     if !status.success() {
-        return Err(io::Error::other("cannot build the web client, which needs Node.js 20 or later and npm"));
+        return Err(io::Error::other(
+            "cannot build the web client, which needs Node.js 20.19 or later and npm",
+        ));
     }
     Ok(copy.join("dist"))
 }

@@ -21,6 +21,7 @@ pub(super) struct Backup(tempfile::TempDir);
 impl Backup {
     pub(super) async fn of(server: &Server) -> Option<Self> {
         if std::fs::read_to_string(server.config_file()).unwrap().contains("[cluster]") {
+            alphorn_tests::skip::only_for_single_servers();
             return None;
         }
         let folder = tempfile::tempdir().unwrap();

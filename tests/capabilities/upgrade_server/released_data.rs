@@ -166,7 +166,7 @@ async fn the_data_folders_of_two_sites_open_and_the_sites_keep_talking() {
     for release in Release::all() {
         let mut sites = Sites::start(2).await;
         if sites[0].cluster_name().is_some() {
-            return println!("skipped: the saved folders are those of single servers");
+            return alphorn_tests::skip::only_for_single_servers();
         }
         for site in 0..2 {
             sites[site].stop().await;

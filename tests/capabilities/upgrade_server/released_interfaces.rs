@@ -179,12 +179,11 @@ async fn the_list_only_grows() {
     }
     let list = std::fs::read_to_string(LIST).unwrap();
     let lines: BTreeSet<_> = list.lines().collect();
-    // Without a repository, there is no history.
-    let Ok(log) = Command::new("git")
+    let log = Command::new("git")
         .args(["-C", ROOT, "log", "--follow", "--patch", "--format=", "--", LIST])
-        .output()
-    else {
-        return;
+        .output();
+    let Some(log) = log.ok().filter(|log| log.status.success()) else {
+        return alphorn_tests::skip::needs("the history of the repository");
     };
     for added in String::from_utf8_lossy(&log.stdout).lines().filter_map(|line| line.strip_prefix('+')) {
         assert!(added.starts_with("++ ") || lines.contains(added), "{added} was removed");

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use alphorn_model::release::FEATURE_LEVEL;
 use alphorn_tests::user::room_path;
-use alphorn_tests::{Server, User};
+use alphorn_tests::{Server, User, binary};
 use http::Method;
 use serde_json::{Value, json};
 use tokio::sync::watch;
@@ -18,14 +18,15 @@ const UPGRADE: &str = "/_alphorn/admin/v1/upgrade";
 const TOKENS: &str = "/_alphorn/admin/v1/registration_tokens";
 const DAY_MS: u64 = 24 * 3600 * 1000;
 
-/// Creates a program that acts as the next release. A file that this process writes could still be open when it is run.
-fn next_release(server: &Server) -> PathBuf {
-    let program = server.config_file().with_file_name("next-release");
-    let script = format!("#!/bin/sh\nALPHORN_SIMULATE_NEXT_RELEASE=1 exec {:?} \"$@\"\n", server.binary());
-    let mut write = Command::new("sh");
-    write.args(["-c", "printf %s \"$0\" >\"$1\" && chmod +x \"$1\"", &script]).arg(&program);
-    assert!(write.status().is_ok_and(|status| status.success()));
-    program
+#[test]
+fn no_variable_turns_the_real_program_into_the_next_release() {
+    let version = |program: PathBuf| {
+        let output =
+            Command::new(program).arg("--version").env("ALPHORN_SIMULATE_NEXT_RELEASE", "1").output();
+        String::from_utf8(output.unwrap().stdout).unwrap()
+    };
+    assert!(version(binary::next_release().unwrap()).contains("999.0.0"));
+    assert!(version(binary::alphorn().unwrap()).contains(env!("CARGO_PKG_VERSION")));
 }
 
 async fn install(server: &mut Server, program: &Path) {
@@ -93,7 +94,7 @@ async fn wait_for_more(acknowledged: &mut watch::Receiver<usize>) -> usize {
 #[tokio::test]
 async fn nothing_is_lost_on_the_way_up_and_back_until_the_upgrade_is_finalised() {
     let mut server = Server::start().await;
-    let (this, next) = (server.binary().to_owned(), next_release(&server));
+    let (this, next) = (server.binary().to_owned(), binary::next_release().unwrap());
     assert_eq!(status(&server).await["stage"], "settled", "a new server has all features");
     let root = administrator(&server).await;
     let room = root.create_room(json!({})).await;
@@ -106,13 +107,13 @@ async fn nothing_is_lost_on_the_way_up_and_back_until_the_upgrade_is_finalised()
     assert!(!valid && printed.contains("unknown key"), "no release has used it yet: {printed}");
     install(&mut server, &next).await;
     assert_eq!(status(&server).await["stage"], "reversible", "this needs a debug build");
-    assert!(has_tables_of_next_release(&server));
+    assert!(has_tables_of_binary::next_release().unwrap());
     // The next release has a new kind of fact, which this one could not read.
     root.post(TOKENS, json!({})).await.expect_error(409, "IO.ALPHORN.UPGRADE_NOT_FINALISED");
     wait_for_more(&mut acknowledged).await;
 
     install(&mut server, &this).await;
-    assert!(!has_tables_of_next_release(&server));
+    assert!(!has_tables_of_binary::next_release().unwrap());
     let (_, printed) = run(&server, &["upgrade", "check"]).await;
     assert!(printed.contains("`upgrade.next_setting` has no effect: version 999.0.0 used it"), "{printed}");
     wait_for_more(&mut acknowledged).await;
@@ -138,13 +139,13 @@ async fn nothing_is_lost_on_the_way_up_and_back_until_the_upgrade_is_finalised()
     assert!(server.launch().await.is_err());
     let reason = format!("an upgrade to feature level {} was finalised", FEATURE_LEVEL + 1);
     assert!(server.log_tail().contains(&reason), "{}", server.log_tail());
-    assert!(has_tables_of_next_release(&server), "a refusal changes nothing");
+    assert!(has_tables_of_binary::next_release().unwrap(), "a refusal changes nothing");
 }
 
 #[tokio::test]
 async fn an_upgrade_is_finalised_after_seven_days_without_a_crash() {
     let mut server = Server::start().await;
-    let next = next_release(&server);
+    let next = binary::next_release().unwrap();
     let set_quiet_time = |server: &Server, ms: u64| {
         let count = json!({ "version": "999.0.0", "quiet_ms": ms });
         std::fs::write(server.data_dir().join("quiet-time.json"), count.to_string()).unwrap();
@@ -176,7 +177,7 @@ async fn an_upgrade_is_not_finalised_while_another_program_is_installed() {
     let (this, link) = (server.binary().to_owned(), folder.path().join("alphorn"));
     std::fs::hard_link(&this, &link).unwrap();
     server.set_binary(&link);
-    let next = next_release(&server);
+    let next = binary::next_release().unwrap();
     install(&mut server, &next).await;
     std::fs::remove_file(&link).unwrap();
     std::os::unix::fs::symlink(&this, &link).unwrap();
@@ -188,7 +189,7 @@ async fn an_upgrade_is_not_finalised_while_another_program_is_installed() {
 async fn a_version_that_was_not_replaced_runs_on_and_says_so() {
     let mut server = Server::builder().config("[metrics]\nenabled = true").start().await;
     let root = administrator(&server).await;
-    server.set_binary(&next_release(&server));
+    server.set_binary(&binary::next_release().unwrap());
     let (done, printed) = run(&server, &["upgrade", "restart", "--with", "false"]).await;
     assert!(!done && printed.contains("continues with the version that it runs"), "{printed}");
 

@@ -148,7 +148,7 @@ def full():
 def crowded():
     """Most connections are in use, and the restart after an upgrade has failed."""
     server, connections = start("crowded", "limits.max_connections = 40\nlimits.max_connections_per_address = 40\n"), []
-    server.prefix = ["env", "ALPHORN_SIMULATE_NEXT_RELEASE=1"]
+    server.prefix = ["sh", "-c", 'exec "$NEXT_RELEASE" "$@"']
     server.refusal("upgrade", "restart", "--with", "false")
 
     def connect():

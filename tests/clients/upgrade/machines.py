@@ -22,8 +22,8 @@ cluster = { leave_seconds = 2, copy_from_records = 10 }
 RELEASES = {
     "older": ("0.9", "exec /usr/lib/programs/older"),
     "this": ("1.0", "exec /usr/lib/programs/alphorn"),
-    "broken": ("1.5", 'test "$1" != serve && ALPHORN_SIMULATE_NEXT_RELEASE=1 exec /usr/lib/programs/alphorn'),
-    "next": ("2.0", "ALPHORN_SIMULATE_NEXT_RELEASE=1 exec /usr/lib/programs/alphorn"),
+    "broken": ("1.5", 'test "$1" != serve && exec /usr/lib/programs/next'),
+    "next": ("2.0", "exec /usr/lib/programs/next"),
 }
 
 
@@ -77,6 +77,8 @@ class Machine:
         host("tar", "--extract", "--numeric-owner", "--file", os.environ["DEBIAN_SYSTEM"], "--directory", root)
         if not is_bare:
             link(os.environ["ALPHORN_BIN"], root / "usr/lib/programs/alphorn")
+            if "NEXT_RELEASE" in os.environ:
+                link(os.environ["NEXT_RELEASE"], root / "usr/lib/programs/next")
             link(os.environ["ALPHORN_NATS_SERVER"], root / "usr/lib/alphorn/nats-server")
         if older:
             link(older, root / "usr/lib/programs/older")

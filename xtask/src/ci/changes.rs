@@ -27,8 +27,11 @@ const CAPABILITIES: &[(&str, &str)] = &[
 /// The guard of released interfaces and data, which runs after every change of a feature.
 const GUARD: &str = "upgrade_server::released_";
 
+const MANUAL: &str = "follow_the_manual::";
+
 const ALWAYS: [&str; 3] = ["format", "tidy", "scripts"];
 const FOR_RUST: [&str; 5] = ["nats", "clippy", "unit", "programs", "capabilities"];
+const FOR_MANUAL: [&str; 2] = ["nats", "capabilities"];
 const FOR_WEB: [&str; 3] = ["web", "programs", "web-e2e"];
 
 /// Returns the files that differ from the branch's upstream, or from the last commit if it has none.
@@ -49,6 +52,8 @@ fn effects(file: &str) -> Option<(&'static [&'static str], Vec<String>)> {
     match file.split('/').next()? {
         // Tests compare some pages with the program.
         "docs" if ["configuration", "register", "runbooks"].iter().any(|page| file.contains(page)) => None,
+        // A test runs the commands of the manual.
+        "docs" if is_text && file.matches('/').count() == 1 => Some((&FOR_MANUAL, vec![MANUAL.to_owned()])),
         _ if is_text => Some((&[], Vec::new())),
         "web" => Some((&FOR_WEB, Vec::new())),
         _ => None,
@@ -72,10 +77,10 @@ pub(super) fn select(mut steps: Vec<Step>, files: &[String]) -> Vec<Step> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ci::steps::all;
+    use crate::ci::steps::full;
 
     fn selected(files: &[&str]) -> Vec<Step> {
-        select(all(), &files.iter().map(|file| (*file).to_owned()).collect::<Vec<_>>())
+        select(full(), &files.iter().map(|file| (*file).to_owned()).collect::<Vec<_>>())
     }
 
     fn names(files: &[&str]) -> Vec<&'static str> {
@@ -84,18 +89,21 @@ mod tests {
 
     #[test]
     fn a_change_selects_the_steps_that_it_can_affect() {
-        assert_eq!(names(&["README.md", "docs/channels.md"]), ALWAYS);
+        assert_eq!(names(&["README.md", "docs/decisions/index.md"]), ALWAYS);
         assert_eq!(names(&["web/src/main.tsx"]), [ALWAYS, FOR_WEB].concat());
         let capabilities =
             selected(&["crates/federation/federation/src/rooms.rs", "docs/federation.md"]).pop().unwrap();
-        assert_eq!(capabilities.filters, ["federation::", GUARD]);
+        assert_eq!(capabilities.filters, ["federation::", MANUAL, GUARD]);
     }
 
     #[test]
     fn the_core_and_unknown_files_affect_everything() {
         for file in ["crates/core/model/src/lib.rs", "Cargo.lock", "docs/configuration.md", "new/file"] {
             let steps = selected(&["crates/alerts/alerts/src/lib.rs", file]);
-            assert!(steps.len() == all().len() && steps.iter().all(|step| step.filters.is_empty()), "{file}");
+            assert!(
+                steps.len() == full().len() && steps.iter().all(|step| step.filters.is_empty()),
+                "{file}"
+            );
         }
     }
 

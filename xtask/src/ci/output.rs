@@ -1,15 +1,18 @@
-//! Collects the messages of failed tests. They are printed again at the end, which is all that some CI systems show.
+//! Reads the output of tests. Failed, hanging and skipped ones are printed again at the end, which is all that some CI
+//! systems show.
 
 use std::io::{BufRead as _, BufReader, Read, Write};
 use std::sync::mpsc::{self, Receiver};
 use std::thread;
 
+/// Starts the line with which a test says that it cannot run (`tests/src/skip.rs`).
+const SKIPPED: &str = "SKIPPED ";
 const FAILURES_MAX: usize = 5;
 const LINES_MAX: usize = 20;
 const LINE_CHARS_MAX: usize = 500;
 
 /// Finds the messages of panics in the output of Rust's test harness, without their backtraces.
-#[derive(Default)]
+#[derive(Debug, Default)]
 struct Failures {
     count: usize,
     /// How many more lines of the current message are wanted.
@@ -32,20 +35,51 @@ impl Failures {
     }
 }
 
-/// Copies `output` to `copy`, and returns the lines about failures as they appear.
+/// What the output of a step says.
+#[derive(Debug, Default)]
+pub(super) struct Findings {
+    failures: Failures,
+    /// The messages of failed tests.
+    pub(super) messages: Vec<String>,
+    /// Each skipped test, with its reason.
+    pub(super) skipped: Vec<String>,
+    /// The tests that have run for a long time, and have not ended.
+    pub(super) unfinished: Vec<String>,
+}
+
+impl Findings {
+    pub(super) fn read(&mut self, line: &str) {
+        if self.failures.is_wanted(line) {
+            self.messages.push(line.chars().take(LINE_CHARS_MAX).collect());
+        }
+        self.skipped.extend(line.strip_prefix(SKIPPED).map(str::to_owned));
+        match line.strip_prefix("test ").and_then(|rest| rest.split_once(' ')) {
+            Some((test, rest)) if rest.starts_with("has been running") => {
+                self.unfinished.push(test.to_owned())
+            }
+            Some((test, _)) => self.unfinished.retain(|other| other != test),
+            None => {}
+        }
+    }
+}
+
+/// Copies `output` to `copy`, and returns its lines as they appear. Corrects the "ok" of tests that were skipped.
 pub(super) fn watch(
     output: impl Read + Send + 'static,
     mut copy: impl Write + Send + 'static,
 ) -> Receiver<String> {
     let (sender, receiver) = mpsc::channel();
     thread::spawn(move || {
-        let mut failures = Failures::default();
+        let mut false_lines = Vec::new();
         for bytes in BufReader::new(output).split(b'\n').map_while(Result::ok) {
-            let line = String::from_utf8_lossy(&bytes);
-            let _closed = writeln!(copy, "{line}");
-            if failures.is_wanted(&line) {
-                let _ended = sender.send(line.chars().take(LINE_CHARS_MAX).collect());
+            let mut line = String::from_utf8_lossy(&bytes).into_owned();
+            if let Some((test, _)) = line.strip_prefix(SKIPPED).and_then(|rest| rest.split_once(": ")) {
+                false_lines.push(format!("test {test} ... ok"));
+            } else if false_lines.contains(&line) {
+                line = line.replace("... ok", "... skipped");
             }
+            let _closed = writeln!(copy, "{line}");
+            let _ended = sender.send(line);
         }
     });
     receiver
@@ -55,11 +89,31 @@ pub(super) fn watch(
 mod tests {
     use super::*;
 
+    fn read(output: &'static str) -> (Vec<String>, Findings) {
+        let lines: Vec<_> = watch(output.as_bytes(), std::io::sink()).iter().collect();
+        let mut findings = Findings::default();
+        lines.iter().for_each(|line| findings.read(line));
+        (lines, findings)
+    }
+
     #[test]
     fn messages_are_found_without_their_backtraces() {
         let output = "test a ... FAILED\n---- a stdout ----\n\nthread 'a' (7) panicked at a.rs:1:1:\nfirst\n\nsecond\n\
                       stack backtrace:\n  0: a\n\nfailures:\n    a\n";
-        let lines: Vec<_> = watch(output.as_bytes(), std::io::sink()).iter().collect();
-        assert_eq!(lines, ["thread 'a' (7) panicked at a.rs:1:1:", "first", "second"]);
+        assert_eq!(read(output).1.messages, ["thread 'a' (7) panicked at a.rs:1:1:", "first", "second"]);
+    }
+
+    #[test]
+    fn a_skipped_test_is_not_called_ok() {
+        let (lines, findings) = read("SKIPPED m::a: needs root\ntest m::b ... ok\ntest m::a ... ok\n");
+        assert_eq!(lines[1..], ["test m::b ... ok", "test m::a ... skipped"]);
+        assert_eq!(findings.skipped, ["m::a: needs root"]);
+    }
+
+    #[test]
+    fn a_hanging_test_is_named_and_a_slow_one_is_not() {
+        let output = "test a has been running for over 60 seconds\ntest b has been running for over 60 seconds\n\
+                      test a ... ok\n";
+        assert_eq!(read(output).1.unfinished, ["b"]);
     }
 }

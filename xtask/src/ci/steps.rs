@@ -8,8 +8,8 @@ pub(super) struct Step {
     /// Whether `--quick` skips it.
     pub(super) slow: bool,
     pub(super) work: Work,
-    /// The time after which it is killed.
-    pub(super) timeout: Duration,
+    /// It hangs if it prints nothing for this time, and no compiler runs.
+    pub(super) silence_max: Duration,
     /// The programs without which it is skipped.
     pub(super) needs: &'static str,
     /// If there are any, only the tests whose names contain one of them are run.
@@ -33,8 +33,8 @@ pub(super) enum Work {
 }
 
 impl Step {
-    pub(super) const fn new(name: &'static str, slow: bool, timeout: Duration, work: Work) -> Self {
-        Self { name, slow, work, timeout, needs: "", filters: Vec::new() }
+    pub(super) const fn new(name: &'static str, slow: bool, silence_max: Duration, work: Work) -> Self {
+        Self { name, slow, work, silence_max, needs: "", filters: Vec::new() }
     }
 
     pub(super) fn describe(&self) -> String {
@@ -67,33 +67,50 @@ const PACKAGE_TESTS: &[&str] = &[
     "--test=simulated",
 ];
 
+/// The steps of `./test` without options.
+const USUAL: [&str; 7] = ["nats", "web-unit", "programs", "unit", "packages", "capabilities", "journeys"];
+
+/// Steps that are parts of `web` and `web-e2e`.
+const PARTS: [&str; 2] = ["web-unit", "journeys"];
+
+/// Many times as long as any single test takes.
+const SILENCE_MAX: Duration = Duration::from_secs(15 * 60);
+
+pub(super) fn usual() -> Vec<Step> {
+    every().into_iter().filter(|step| USUAL.contains(&step.name)).collect()
+}
+
+pub(super) fn full() -> Vec<Step> {
+    every().into_iter().filter(|step| !PARTS.contains(&step.name)).collect()
+}
+
 /// All steps select the whole workspace with its dev-dependencies (`--examples` does that for builds). Any other
 /// selection enables other features of dependencies, and cargo would compile most packages again.
-pub(super) fn all() -> Vec<Step> {
-    let step =
-        |name, slow, minutes: u64, work| Step::new(name, slow, Duration::from_secs(minutes * 60), work);
-    let cargo = |name, slow, minutes, args| step(name, slow, minutes, Work::Cargo(args));
+pub(super) fn every() -> Vec<Step> {
+    let step = |name, slow, work| Step::new(name, slow, SILENCE_MAX, work);
+    let cargo = |name, slow, args| step(name, slow, Work::Cargo(args));
     vec![
-        cargo("format", false, 2, &["fmt", "--all", "--check"]),
-        step("tidy", false, 2, Work::Tidy),
-        step("scripts", false, 5, Work::Shell("xtask/check-scripts")),
-        step("nats", false, 10, Work::Nats),
+        cargo("format", false, &["fmt", "--all", "--check"]),
+        step("tidy", false, Work::Tidy),
+        step("scripts", false, Work::Shell("xtask/check-scripts")),
+        step("nats", false, Work::Nats),
+        step("web-unit", false, Work::Web("unit")),
         // This step must run before the program is built, because the program contains the web client.
-        step("web", false, 10, Work::Web("check")),
+        step("web", false, Work::Web("check")),
         cargo(
             "clippy",
             false,
-            20,
             &["clippy", "--workspace", "--all-targets", "--locked", "--quiet", "--", "-D", "warnings"],
         ),
-        cargo("unit", false, 25, &["test", "--workspace", "--locked", "--lib", "--bins", "--no-fail-fast"]),
-        cargo("examples", false, 10, &["test", "--workspace", "--locked", "--doc"]),
-        cargo("packages", false, 15, PACKAGE_TESTS),
-        cargo("programs", true, 20, &["build", "--workspace", "--bins", "--examples", "--locked"]),
-        step("fuzz", true, 10, Work::Program("alphorn-fuzz", &["all", "--seconds", "3"])),
-        cargo("capabilities", true, 30, &["test", "--workspace", "--locked", "--test=capabilities"]),
-        step("web-e2e", true, 50, Work::Web("e2e")),
-        cargo("drills", true, 15, &["test", "--workspace", "--locked", "--test=drills"]),
+        cargo("unit", false, &["test", "--workspace", "--locked", "--lib", "--bins", "--no-fail-fast"]),
+        cargo("examples", false, &["test", "--workspace", "--locked", "--doc"]),
+        cargo("packages", false, PACKAGE_TESTS),
+        cargo("programs", true, &["build", "--workspace", "--bins", "--examples", "--locked"]),
+        step("fuzz", true, Work::Program("alphorn-fuzz", &["all", "--seconds", "3"])),
+        cargo("capabilities", true, &["test", "--workspace", "--locked", "--test=capabilities"]),
+        step("journeys", true, Work::Web("journeys")),
+        step("web-e2e", true, Work::Web("e2e")),
+        cargo("drills", true, &["test", "--workspace", "--locked", "--test=drills"]),
     ]
 }
 
@@ -115,7 +132,7 @@ mod tests {
             let option = format!("--test={}", program["name"].as_str().unwrap());
             let runs =
                 |step: &Step| matches!(step.work, Work::Cargo(args) if args.contains(&option.as_str()));
-            assert!(all().iter().any(runs), "no step has `{option}`");
+            assert!(full().iter().any(runs), "no step has `{option}`");
         }
     }
 }

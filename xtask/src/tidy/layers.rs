@@ -243,6 +243,7 @@ const LAYERS: &[Layer] = &[
         &[CORE, &["alphorn-admin", "alphorn-backup", "alphorn-cluster", "alphorn-log", "alphorn-log-server"]],
     ),
     Layer { package: "alphorn", may_use: &[ALL], never: &[] },
+    Layer { package: "alphorn-next-release", may_use: &[&[MODEL, "alphorn"]], never: &[] },
     Layer { package: "alphorn-nats-server", may_use: &[], never: &[RUNTIME, HTTP, ANY_ERROR] },
     Layer { package: "alphorn-tests", may_use: &[ALL, &["alphorn-nats-server"]], never: &[] },
     Layer { package: "alphorn-bench", may_use: &[ALL, &["alphorn-tests"]], never: &[] },

@@ -55,7 +55,6 @@ pub use sources::Loaded;
 pub use sources::NATS_SERVER;
 pub use sources::NODE_FILE;
 pub use sources::SETUP_FILE;
-pub use sources::SIMULATE_NEXT_RELEASE;
 pub use sources::load;
 pub use urls::is_base_url;
 

@@ -8,10 +8,9 @@ use toml::{Table, Value};
 use crate::used_settings::{UsedSettings, ignored_setting, is_simulated, read_used_settings};
 use crate::{Config, Problem, Problems, Schema, Source, check, reference};
 
-/// Environment variables of Alphorn that are not configuration keys.
-const OTHER_VARIABLES: [&str; 4] = ["ALPHORN_CONFIG", "ALPHORN_BIN", NATS_SERVER, SIMULATE_NEXT_RELEASE];
-/// The environment variable that lets a debug build act as the next release.
-pub const SIMULATE_NEXT_RELEASE: &str = "ALPHORN_SIMULATE_NEXT_RELEASE";
+/// Environment variables of Alphorn that are not configuration keys. The last has no effect, but releases accept it.
+const OTHER_VARIABLES: [&str; 4] =
+    ["ALPHORN_CONFIG", "ALPHORN_BIN", NATS_SERVER, "ALPHORN_SIMULATE_NEXT_RELEASE"];
 /// The environment variable with the path of the NATS server that Alphorn runs.
 pub const NATS_SERVER: &str = "ALPHORN_NATS_SERVER";
 const PREFIX: &str = "ALPHORN_";

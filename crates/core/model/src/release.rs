@@ -7,12 +7,12 @@ use std::sync::atomic::{AtomicBool, Ordering};
 pub const FEATURE_LEVEL: u32 = 3;
 
 /// The highest feature level whose kinds of facts never change again: that of the latest release.
-pub const PUBLISHED_LEVEL: u32 = 2;
+pub const PUBLISHED_LEVEL: u32 = 3;
 
 static SIMULATES_NEXT: AtomicBool = AtomicBool::new(false);
 
-/// Lets a debug build act as the next release, for tests of upgrades: it has a higher version and feature level, other
-/// tables and another setting, and registration tokens count as a new kind of fact. Other builds ignore this.
+/// Lets this process act as the next release, for tests of upgrades: it has a higher version and feature level, other
+/// tables and another setting, and registration tokens count as a new kind of fact. Only `tests/next-release` calls this.
 pub fn simulate_next() {
     SIMULATES_NEXT.store(true, Ordering::Relaxed);
 }
@@ -20,7 +20,7 @@ pub fn simulate_next() {
 /// Returns true if this program acts as the next release.
 #[must_use]
 pub fn simulates_next() -> bool {
-    cfg!(debug_assertions) && SIMULATES_NEXT.load(Ordering::Relaxed)
+    SIMULATES_NEXT.load(Ordering::Relaxed)
 }
 
 /// The version of this program.

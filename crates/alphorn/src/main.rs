@@ -1,0 +1,5 @@
+//! The entry point of `alphorn`.
+
+fn main() -> std::process::ExitCode {
+    alphorn::run()
+}
