@@ -22,7 +22,7 @@ const KNOWN: [(&str, usize); 9] = [
     ("crates/core/store/src/index/entered_rooms.rs", 16),
     ("crates/identity/directory/src/assignments.rs", 5),
     ("crates/identity/signin/src/policy.rs", 3),
-    ("crates/operations/cluster/src/bootstrap.rs", 2),
+    ("crates/core/cluster/src/bootstrap.rs", 2),
 ];
 
 /// A module, by its path below the crate root.

@@ -1,4 +1,4 @@
-//! Layer 4: several nodes that act as one server. The nodes share the log; this package is for everything else that they
+//! Layer 3: several nodes that act as one server. The nodes share the log; this package is for everything else that they
 //! exchange over NATS: their status, snapshots of their stores, uploaded files, typing, presence and the state of sliding
 //! sync connections.
 
