@@ -123,7 +123,7 @@ impl Batch {
             let key = delivery.key.clone();
             let alert = match alerts.get(&key.alert) {
                 Some(alert) => Arc::clone(alert),
-                None => Arc::new(reader.alert(&key.alert)?.ok_or_else(Refusal::internal)?),
+                None => Arc::new(reader.alert(&key.alert)?.ok_or_else(|| Refusal::internal())?),
             };
             alerts.insert(key.alert.clone(), Arc::clone(&alert));
             let is_configured = channel == Channel::Chat || !settings.route(channel).providers.is_empty();

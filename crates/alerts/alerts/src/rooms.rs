@@ -65,7 +65,7 @@ pub(crate) async fn open(
     };
     let name = user.to_owned();
     let details = alerts.read(move |reader| member_details(reader, &name)).await?;
-    let user = OwnedUserId::try_from(user).map_err(|_| Refusal::internal())?;
+    let user = OwnedUserId::try_from(user).map_err(|error| Refusal::caused_by(&error))?;
     let handle = alerts.engine.room(&room);
     handle.execute(RoomCommand::Admit { user: user.clone(), details: details.clone() }).await?;
     handle.execute(RoomCommand::Join { user: user.clone(), details }).await?;
@@ -103,7 +103,7 @@ async fn mark_direct(alerts: &Alerts, user: String, room: OwnedRoomId) -> Result
         let mut chats: Map<String, Value> =
             stored.and_then(|stored| serde_json::from_str(stored.get()).ok()).unwrap_or_default();
         chats.insert(service.clone(), json!([room]));
-        let content = RawJson::of(&chats).map_err(|_| Refusal::internal())?;
+        let content = RawJson::of(&chats).map_err(|error| Refusal::caused_by(&error))?;
         let fact = AccountFact::AccountDataSet { room: None, kind: DIRECT_CHATS.to_owned(), content };
         Ok((vec![Fact::Account(fact)], ()))
     });
@@ -118,7 +118,7 @@ pub(crate) async fn send(
     id: String,
     content: &Value,
 ) -> Result<OwnedEventId, Refusal> {
-    let content = RawJson::of(content).map_err(|_| Refusal::internal())?;
+    let content = RawJson::of(content).map_err(|error| Refusal::caused_by(&error))?;
     let mut event = NewEvent::new(alerts.user.clone(), event_type, None, content);
     event.transaction = Some(Transaction { user: alerts.user.clone(), device: String::new(), id });
     Ok(alerts.engine.room(room).execute(RoomCommand::Event(event)).await?.event_id)

@@ -233,7 +233,7 @@ impl Addressee {
 pub(crate) async fn receive(alerts: &Alerts, from: String, mut reply: SmsReply) -> Result<(), Refusal> {
     let index = from.bytes().fold(0_usize, |hash, byte| hash.wrapping_mul(31).wrapping_add(byte.into()))
         % alerts.reply_locks.len();
-    let _turn = alerts.reply_locks.get(index).ok_or_else(Refusal::internal)?.lock().await;
+    let _turn = alerts.reply_locks.get(index).ok_or_else(|| Refusal::internal())?.lock().await;
     // Some keyboards have digits of their own.
     reply.text = shorten(&reply.text, 2_000)
         .chars()

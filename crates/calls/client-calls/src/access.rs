@@ -145,7 +145,7 @@ pub(crate) async fn may_take_part(
         if member.is_none_or(|member| member.membership != Membership::Join) {
             return Ok(false);
         }
-        let user_id = UserId::parse(&user).map_err(|_| Refusal::internal())?;
+        let user_id = UserId::parse(&user).map_err(|error| Refusal::caused_by(&error))?;
         if user_id.server_name() != &**reading_app.engine().server_name() {
             return shares_room(reader, &reading_app, room.nid, user_id.server_name());
         }

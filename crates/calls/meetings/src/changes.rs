@@ -184,7 +184,10 @@ impl Meetings {
             // The link also works for those who cannot be invited to the room.
             self.invite_colleagues(&created, organiser).await;
         }
-        let reopen = move |before: Option<&Meeting>| match before.cloned().ok_or_else(Refusal::internal)? {
+        let reopen = move |before: Option<&Meeting>| match before
+            .cloned()
+            .ok_or_else(|| Refusal::internal())?
+        {
             meeting if is_current(&meeting, now) => Ok(meeting),
             meeting => {
                 Ok(Meeting { link_since: now, expires_at: now + UNSCHEDULED_MS, cancelled: false, ..meeting })
@@ -278,7 +281,7 @@ impl Meetings {
     ) -> Result<Meeting, Refusal> {
         let before = self.find_hosted(id, host).await?;
         let meeting =
-            self.save(id, move |before| change(before.cloned().ok_or_else(Refusal::internal)?)).await?;
+            self.save(id, move |before| change(before.cloned().ok_or_else(|| Refusal::internal())?)).await?;
         self.update_room(id, &meeting, host).await?;
         let affected =
             before.invitees.iter().filter(|invitee| meeting.cancelled || !meeting.invitees.contains(invitee));

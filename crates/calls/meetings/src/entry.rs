@@ -173,7 +173,7 @@ pub(crate) async fn register_guest(
     app.limits().check("meeting guest", Subject::User(id.clone()))?;
     let localpart = meetings.derive(&format!("guest {id} {}", new.transaction_id), 20);
     let user = UserId::parse(format!("@_guest_{localpart}:{}", app.engine().server_name()));
-    let user = user.map_err(|_| Refusal::internal())?;
+    let user = user.map_err(|error| Refusal::caused_by(&error))?;
     meetings
         .create_guest(&user, &meeting.room, &Texts::of(meeting.language).guest.replace("{name}", &name))
         .await?;
@@ -198,7 +198,7 @@ pub(crate) struct Entry {
 
 impl Meetings {
     async fn create_guest(&self, user: &OwnedUserId, room: &OwnedRoomId, name: &str) -> Result<(), Refusal> {
-        let value = Some(RawJson::of(&name).map_err(|_| Refusal::internal())?);
+        let value = Some(RawJson::of(&name).map_err(|error| Refusal::caused_by(&error))?);
         let facts = [
             AccountFact::Registered { password_hash: None, admin: false, guest: true, appservice: None },
             AccountFact::Confined { room: room.clone(), until: self.engine.now_ms() + LIFETIME_MS },

@@ -66,7 +66,7 @@ impl Meetings {
         let (service, key) = (self.clone(), (id.to_owned(), invitee.to_owned()));
         let read = self.engine.read(move |reader| {
             let (id, invitee) = key;
-            let meeting = reader.meeting(&id)?.ok_or_else(Refusal::internal)?;
+            let meeting = reader.meeting(&id)?.ok_or_else(|| Refusal::internal())?;
             let is_cancelled = meeting.cancelled || !meeting.invitees.contains(&invitee);
             let Some(address) = address_of(reader, &invitee)? else { return Ok((meeting, None)) };
             let mail = service.compose(reader, &id, &meeting, Some(&address), is_cancelled)?;

@@ -13,7 +13,7 @@ use crate::service::Meetings;
 pub(crate) const MEETING_EVENT: &str = "io.alphorn.meeting";
 
 fn raw(content: &Value) -> Result<RawJson, Refusal> {
-    RawJson::of(content).map_err(|_| Refusal::internal())
+    RawJson::of(content).map_err(|error| Refusal::caused_by(&error))
 }
 
 pub(crate) fn membership(

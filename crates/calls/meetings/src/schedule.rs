@@ -69,7 +69,9 @@ impl Times {
         let (first, last) =
             days().next().zip(days().last()).ok_or_else(|| expected("a last day after the start"))?;
         let at = |day: Date| {
-            day.to_datetime(start.time()).to_zoned_datetime(zone.clone()).map_err(|_| Refusal::internal())
+            day.to_datetime(start.time())
+                .to_zoned_datetime(zone.clone())
+                .map_err(|error| Refusal::caused_by(&error))
         };
         Ok(Self {
             first: at(first)?,

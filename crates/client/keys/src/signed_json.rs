@@ -18,7 +18,7 @@ pub(crate) fn parse(raw: &RawValue, what: &str) -> Result<CanonicalJsonObject, R
 /// # Errors
 /// Never for a parsed object.
 pub(crate) fn to_raw(object: &CanonicalJsonObject) -> Result<RawJson, Refusal> {
-    RawJson::of(object).map_err(|_| Refusal::internal())
+    RawJson::of(object).map_err(|error| Refusal::caused_by(&error))
 }
 
 /// Returns a field that is an object.

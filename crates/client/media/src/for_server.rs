@@ -69,7 +69,7 @@ async fn find(
 ) -> Result<StoredMedia, Refusal> {
     app.limits().check_caller("media of server")?;
     let id = MediaId::parse(id).map_err(|_| lookup::media_not_found())?;
-    let federation = app.federation().cloned().ok_or_else(Refusal::internal)?;
+    let federation = app.federation().cloned().ok_or_else(|| Refusal::internal())?;
     // The room of a reserved URI is only known after the upload.
     let file = lookup::content(app, &id, timeout_ms).await?;
     let is_allowed = app.engine().read(move |reader| match reader.media_row(id.as_str())? {
@@ -84,7 +84,7 @@ async fn serve(media: &MediaRepository, file: &StoredMedia, request_headers: &He
     let file_start = frame.head.len() as u64;
     let file_end = file_start + file.size_bytes;
     let size = file_end + frame.tail.len() as u64;
-    let value = |text: &str| HeaderValue::from_str(text).map_err(|_| Refusal::internal());
+    let value = |text: &str| HeaderValue::from_str(text).map_err(|error| Refusal::caused_by(&error));
     let mut headers = HeaderMap::new();
     headers.insert(header::CONTENT_TYPE, value(&frame.content_type)?);
     headers.insert(header::ETAG, value(&response::etag(&file.sha256))?);

@@ -154,7 +154,7 @@ impl RemoteMedia {
         file: &RemoteFile,
         upload_wait: Duration,
     ) -> Result<(), Refusal> {
-        let federation = app.federation().ok_or_else(Refusal::internal)?;
+        let federation = app.federation().ok_or_else(|| Refusal::internal())?;
         let is_site = federation.site(&file.server).is_some();
         let download = async {
             let _of_user = if is_site {
@@ -255,11 +255,11 @@ impl RemoteMedia {
 /// Returns the fact that makes a deleted copy accessible again.
 fn cached_again(copy: alphorn_store::MediaRow) -> Result<MediaFact, Refusal> {
     Ok(MediaFact::Cached {
-        server: copy.user.as_str().try_into().map_err(|_| Refusal::internal())?,
+        server: copy.user.as_str().try_into().map_err(|error| Refusal::caused_by(&error))?,
         content_type: copy.content_type.unwrap_or_default(),
         file_name: copy.file_name,
         size_bytes: copy.size_bytes.unwrap_or(0),
         sha256: copy.sha256.unwrap_or_default(),
-        object: copy.object.ok_or_else(Refusal::internal)?,
+        object: copy.object.ok_or_else(|| Refusal::internal())?,
     })
 }

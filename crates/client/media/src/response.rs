@@ -37,7 +37,7 @@ pub(crate) fn headers(
     file_name: Option<&str>,
     tag: &str,
 ) -> std::result::Result<HeaderMap, Refusal> {
-    let value = |text: &str| HeaderValue::from_str(text).map_err(|_| Refusal::internal());
+    let value = |text: &str| HeaderValue::from_str(text).map_err(|error| Refusal::caused_by(&error));
     let mut headers = HeaderMap::new();
     headers.insert(header::CONTENT_TYPE, value(content_type)?);
     headers.insert(header::CONTENT_DISPOSITION, value(&content_disposition(content_type, file_name))?);
@@ -117,7 +117,7 @@ pub(crate) fn requested_range(request_headers: &HeaderMap, tag: &str, size: u64)
 /// Returns the value of `Content-Range`.
 pub(crate) fn content_range(part: &Range<u64>, size: u64) -> std::result::Result<HeaderValue, Refusal> {
     let text = format!("bytes {}-{}/{size}", part.start, part.end.saturating_sub(1));
-    HeaderValue::from_str(&text).map_err(|_| Refusal::internal())
+    HeaderValue::from_str(&text).map_err(|error| Refusal::caused_by(&error))
 }
 
 /// Returns `416 Range Not Satisfiable`.

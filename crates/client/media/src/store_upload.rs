@@ -46,8 +46,10 @@ const BYTES_LIMIT: &str = "upload bytes";
 impl UploadPermit {
     fn take(app: &App, user: &str, bytes: u64) -> alphorn_http::Result<Self> {
         let subject = Subject::User(user.to_owned());
-        let uploads_in_progress =
-            app.uploads_in_progress().take(&user.to_owned(), bytes).map_err(|_| Refusal::internal())?;
+        let uploads_in_progress = app
+            .uploads_in_progress()
+            .take(&user.to_owned(), bytes)
+            .map_err(|error| Refusal::caused_by(&error))?;
         app.limits().check_amount(BYTES_LIMIT, &subject, amount(bytes), 0.0)?;
         Ok(Self { app: app.clone(), subject, bytes, _uploading: uploads_in_progress })
     }

@@ -46,7 +46,7 @@ pub(crate) async fn resolve(
     }
     let found = app.engine().read(move |reader| {
         let row = local_alias(reader, alias.as_str())?;
-        let room = RoomId::parse(&row.room_id).map_err(|_| Refusal::internal())?;
+        let room = RoomId::parse(&row.room_id).map_err(|error| Refusal::caused_by(&error))?;
         Ok((room, servers(reader, &row, &own)?))
     });
     found.await

@@ -91,5 +91,5 @@ pub(crate) fn is_joined(reader: &Reader<'_>, room: &RoomRow, user: &str) -> Resu
 
 /// Serializes the content of an event.
 pub(crate) fn raw(value: &impl serde::Serialize) -> Result<RawJson, Refusal> {
-    RawJson::of(value).map_err(|_| Refusal::internal())
+    RawJson::of(value).map_err(|error| Refusal::caused_by(&error))
 }

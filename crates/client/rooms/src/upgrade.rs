@@ -88,7 +88,7 @@ fn plan(
     if !state_content::is_joined(reader, &row, user.as_str())? {
         return Err(Refusal::forbidden("you are not a member of this room").into());
     }
-    let power = state_content::power(reader, &row)?.ok_or_else(Refusal::internal)?;
+    let power = state_content::power(reader, &row)?.ok_or_else(|| Refusal::internal())?;
     let required_level = power.required_level("m.room.tombstone", true);
     if !power.of_user(&user).reaches(required_level) {
         let message = format!("upgrading this room requires power level {required_level}");
@@ -188,13 +188,13 @@ pub(crate) async fn move_directory_entries(
 }
 
 async fn move_alias(app: &App, alias: &str, old: &OwnedRoomId, new: &OwnedRoomId) -> Result<(), Refusal> {
-    let alias = RoomAliasId::parse(alias).map_err(|_| Refusal::internal())?;
+    let alias = RoomAliasId::parse(alias).map_err(|error| Refusal::caused_by(&error))?;
     let (old, new) = (old.clone(), new.clone());
     app.engine()
         .decide(Aggregate::Alias(alias.to_string()), move |reader| {
             let entry = reader.alias(alias.as_str())?.filter(|(room, _)| room == old.as_str());
             let Some((_, creator)) = entry else { return Ok((Vec::new(), ())) };
-            let creator = OwnedUserId::try_from(creator).map_err(|_| Refusal::internal())?;
+            let creator = OwnedUserId::try_from(creator).map_err(|error| Refusal::caused_by(&error))?;
             let fact = DirectoryFact::AliasSet { alias: alias.clone(), room: new.clone(), creator };
             Ok((vec![Fact::Directory(fact)], ()))
         })

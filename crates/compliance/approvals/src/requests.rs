@@ -265,8 +265,10 @@ fn next_after_sha256(policy: &Jws, decisions: &[Jws]) -> Result<String, Flaw> {
 pub(crate) fn details(context: &Context<'_>, id: &str) -> Result<Details, ReadError> {
     let stored = context.access.visible_request(context.reader, id, context.now)?;
     let Submission { id, policy_version, expires_at, request, message, content, .. } = stored.submission;
-    let policy =
-        context.reader.approval_version(&policy_of(&id), policy_version)?.ok_or_else(Refusal::internal)?;
+    let policy = context
+        .reader
+        .approval_version(&policy_of(&id), policy_version)?
+        .ok_or_else(|| Refusal::internal())?;
     let decisions = context.reader.approval_decisions(&id)?;
     let after_sha256 = next_after_sha256(&policy, &decisions)?;
     let mut proof = Proof { format: FORMAT.to_owned(), content, policy, request, decisions };

@@ -81,7 +81,7 @@ pub(crate) async fn exchange(
     };
     // A task of its own has the budgets of the server. Otherwise one sender could use up those of the archiver.
     let task = tokio::spawn(respond(app, media, user, manifest, request));
-    Ok(Json(task.await.map_err(|_| Refusal::internal())??))
+    Ok(Json(task.await.map_err(|error| Refusal::caused_by(&error))??))
 }
 
 fn check(request: &Request, now: TimestampMs) -> Result<(), Refusal> {

@@ -58,5 +58,5 @@ fn require_archive(reader: &Reader<'_>) -> Result<(ArchiveSetup, Manifest), Read
 }
 
 fn raw_json(value: &impl serde::Serialize) -> Result<alphorn_model::RawJson, Refusal> {
-    alphorn_model::RawJson::of(value).map_err(|_| Refusal::internal())
+    alphorn_model::RawJson::of(value).map_err(|error| Refusal::caused_by(&error))
 }

@@ -29,7 +29,7 @@ pub(crate) struct Notices {
 }
 
 fn parse_user(user: &str) -> Result<OwnedUserId, Refusal> {
-    OwnedUserId::try_from(user).map_err(|_| Refusal::internal())
+    OwnedUserId::try_from(user).map_err(|error| Refusal::caused_by(&error))
 }
 
 /// Returns the room that the archive has created for a person, unless they have left it.

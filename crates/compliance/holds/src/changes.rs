@@ -95,7 +95,7 @@ impl Principal {
             return Ok(false);
         };
         let room = OwnedRoomId::try_from(room_id.as_str()).map_err(|_| unknown_room())?;
-        let user = OwnedUserId::try_from(user).map_err(|_| Refusal::internal())?;
+        let user = OwnedUserId::try_from(user).map_err(|error| Refusal::caused_by(&error))?;
         let room_id = room_id.clone();
         let is_joined = self.read(move |this, reader| {
             let Some(room) = reader.room(&room_id)? else { return Ok(false) };

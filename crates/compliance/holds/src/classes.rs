@@ -153,7 +153,7 @@ fn check_archiving(reader: &Reader<'_>, class: &Class) -> Result<(), ReadError> 
 
 /// The content of a residency event.
 pub(crate) fn residency_content(labels: &[String]) -> Result<RawJson, Refusal> {
-    RawJson::of(&json!({ "labels": labels })).map_err(|_| Refusal::internal())
+    RawJson::of(&json!({ "labels": labels })).map_err(|error| Refusal::caused_by(&error))
 }
 
 impl Principal {

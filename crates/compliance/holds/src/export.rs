@@ -80,7 +80,7 @@ enum Line<'a> {
 }
 
 fn push(lines: &mut String, line: &Line<'_>) -> Result<(), Refusal> {
-    let text = serde_json::to_string(line).map_err(|_| Refusal::internal())?;
+    let text = serde_json::to_string(line).map_err(|error| Refusal::caused_by(&error))?;
     // The JSON of an event is copied as it is, and can have line breaks between its values.
     lines.push_str(&text.replace(['\n', '\r'], " "));
     lines.push('\n');

@@ -112,7 +112,7 @@ fn read_page(
             let (json, size_bytes) = reader.record_json(loaded)?;
             (record, bytes) = (json, bytes + size_bytes);
         }
-        page.entries.push(file_entry(&mut record, entry, user).ok_or_else(Refusal::internal)?);
+        page.entries.push(file_entry(&mut record, entry, user).ok_or_else(|| Refusal::internal())?);
         if count == ENTRIES_MAX || bytes >= BYTES_MAX {
             page.next = cursor(entry);
             break;

@@ -98,7 +98,7 @@ impl Eraser<'_> {
     async fn prepare_and_erase(&self, erasure: &Erasure) -> Result<Option<u64>, Refusal> {
         if erasure.due.is_some() {
             // Leaving rooms adds entries, so it comes first.
-            let user = UserId::parse(&erasure.user).map_err(|_| Refusal::internal())?;
+            let user = UserId::parse(&erasure.user).map_err(|error| Refusal::caused_by(&error))?;
             self.engine.admin(Actor::server()).deactivate(&user, true).await?;
             let is_bound =
                 self.engine.read(move |reader| Ok(!reader.bindings(user.as_str())?.is_empty())).await?;

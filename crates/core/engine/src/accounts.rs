@@ -95,7 +95,7 @@ impl<'a> AccountHandle<'a> {
         })];
         if !account.guest {
             let display_name = account.display_name.unwrap_or_else(|| self.user.localpart().to_owned());
-            let value = RawJson::of(&display_name).map_err(|_| Refusal::internal())?;
+            let value = RawJson::of(&display_name).map_err(|error| Refusal::caused_by(&error))?;
             facts.push(Fact::Account(AccountFact::ProfileChanged {
                 key: "displayname".to_owned(),
                 value: Some(value),

@@ -29,7 +29,7 @@ struct Tasks {
 }
 
 fn parse_user(user: &str) -> Result<OwnedUserId, Refusal> {
-    OwnedUserId::try_from(user).map_err(|_| Refusal::internal())
+    OwnedUserId::try_from(user).map_err(|error| Refusal::caused_by(&error))
 }
 
 /// Returns true if a user created a room.
@@ -168,7 +168,7 @@ impl Engine {
         });
         let Some((join, (body, kind))) = due.await? else { return Ok(()) };
         let content = json!({ "msgtype": "m.notice", "body": body, ARCHIVE_FIELD: kind });
-        let content = RawJson::of(&content).map_err(|_| Refusal::internal())?;
+        let content = RawJson::of(&content).map_err(|error| Refusal::caused_by(&error))?;
         let mut event = NewEvent::new(user.clone(), "m.room.message", None, content);
         event.transaction =
             Some(Transaction { user, device: String::new(), id: format!("joined-{}", join.0) });

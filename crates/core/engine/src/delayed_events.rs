@@ -123,7 +123,8 @@ impl Engine {
     /// Sends the event as its user. Because its id is the transaction id, the room accepts it only once.
     async fn send_delayed_event(&self, scheduled: &ScheduledEvent) -> Result<(), Refusal> {
         let DelayedEvent { id, device, room, event_type, state_key, content, .. } = &scheduled.event;
-        let user = OwnedUserId::try_from(scheduled.user.clone()).map_err(|_| Refusal::internal())?;
+        let user =
+            OwnedUserId::try_from(scheduled.user.clone()).map_err(|error| Refusal::caused_by(&error))?;
         // Participants must disappear from calls even if their account was locked meanwhile.
         if !ends_call(event_type, content) {
             self.check_account_may_send(&scheduled.user).await?;

@@ -79,7 +79,7 @@ impl FairQueue {
     pub(crate) async fn wait_for_turn(&self, subject: Subject) -> Result<Turn, Refusal> {
         match self.enter(subject)? {
             Place::Running(turn) => Ok(turn),
-            Place::Waiting(turn) => turn.await.map_err(|_| Refusal::internal()),
+            Place::Waiting(turn) => turn.await.map_err(|error| Refusal::caused_by(&error)),
         }
     }
 
@@ -115,7 +115,7 @@ impl FairQueue {
             // The panic message may contain user data. The panic hook has logged the location.
             tracing::error!("blocking task panicked");
         }
-        result.and_then(Result::ok).ok_or_else(Refusal::internal)
+        result.and_then(Result::ok).ok_or_else(|| Refusal::internal())
     }
 
     /// Returns a turn if the subject does not have to wait for it.

@@ -127,8 +127,8 @@ impl Passwords {
         &self,
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Refusal> {
-        let _permit = self.hash_permits.acquire().await.map_err(|_| Refusal::internal())?;
-        tokio::task::spawn_blocking(work).await.map_err(|_| Refusal::internal())
+        let _permit = self.hash_permits.acquire().await.map_err(|error| Refusal::caused_by(&error))?;
+        tokio::task::spawn_blocking(work).await.map_err(|error| Refusal::caused_by(&error))
     }
 }
 

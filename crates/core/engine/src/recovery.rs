@@ -135,7 +135,7 @@ fn notify_devices<'a>(
     user: &'a str,
     officers: impl Iterator<Item = &'a String>,
 ) -> Result<Fact, ReadError> {
-    let content = RawJson::of(&json!({ "user_id": user })).map_err(|_| Refusal::internal())?;
+    let content = RawJson::of(&json!({ "user_id": user })).map_err(|error| Refusal::caused_by(&error))?;
     let mut messages = Vec::new();
     for name in officers.map(String::as_str).chain([user]) {
         let Ok(receiver) = UserId::parse(name) else { continue };

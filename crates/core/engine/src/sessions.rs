@@ -258,7 +258,7 @@ impl<'a> Sessions<'a> {
         if account.locked {
             return Err(account_locked());
         }
-        let user = UserId::parse(&owner.user).map_err(|_| Refusal::internal())?;
+        let user = UserId::parse(&owner.user).map_err(|error| Refusal::caused_by(&error))?;
         let mut cacheable = true;
         if let Some(hashes) = replaced_tokens {
             let fact = Fact::Account(AccountFact::TokensRevoked { hashes });

@@ -32,5 +32,5 @@ impl<A: Admit, P: DeserializeOwned + Send> FromRequestParts<App> for Admitted<A,
 /// # Errors
 /// If the routes lack it.
 pub fn service<T: Clone + Send + Sync + 'static>(parts: &Parts) -> Result<T> {
-    Ok(parts.extensions.get().cloned().ok_or_else(Refusal::internal)?)
+    Ok(parts.extensions.get().cloned().ok_or_else(|| Refusal::internal())?)
 }

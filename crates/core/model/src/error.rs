@@ -199,9 +199,20 @@ impl Refusal {
         Self::new(ErrorCode::MissingParam, message)
     }
 
-    /// `M_UNKNOWN` with status 500, for faults of the server. The cause is logged, and not sent to the client.
+    /// `M_UNKNOWN` with status 500, for a state that must not occur. The caller's place is logged.
     #[must_use]
+    #[track_caller]
     pub fn internal() -> Self {
+        Self::caused_by(&"unexpected state")
+    }
+
+    /// `M_UNKNOWN` with status 500, for faults of the server. The cause and the caller's place are logged, and not sent to
+    /// the client.
+    #[must_use]
+    #[track_caller]
+    pub fn caused_by(cause: &dyn std::fmt::Display) -> Self {
+        let (cause, at) = (without_quotation(&cause.to_string()), std::panic::Location::caller());
+        tracing::error!(cause, %at, "internal error");
         Self::new(ErrorCode::Unknown, "internal server error")
     }
 
@@ -224,5 +235,23 @@ impl Refusal {
     pub fn writes_unavailable(reason: &str) -> Self {
         Self::new(ErrorCode::WritesUnavailable, format!("writes are temporarily unavailable: {reason}"))
             .with("retry_after_ms", 2000)
+    }
+}
+
+/// Parsers quote their input, which can be a message or a secret.
+fn without_quotation(text: &str) -> String {
+    const QUOTES: [char; 2] = ['"', '`'];
+    let Some((before, rest)) = text.split_once(QUOTES) else { return text.to_owned() };
+    format!("{before}…{}", rest.rsplit_once(QUOTES).map_or("", |(_, after)| after))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn causes_are_logged_without_the_input_that_they_quote() {
+        let error = serde_json::from_str::<u8>(r#""a \"secret\" word""#).unwrap_err().to_string();
+        assert_eq!(without_quotation(&error), "invalid type: string …, expected u8 at line 1 column 19");
     }
 }

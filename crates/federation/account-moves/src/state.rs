@@ -45,7 +45,7 @@ pub(crate) async fn load<S: State + Send + 'static>(
 }
 
 pub(crate) fn raw(value: &impl Serialize) -> Result<RawJson, Refusal> {
-    RawJson::of(value).map_err(|_| Refusal::internal())
+    RawJson::of(value).map_err(|error| Refusal::caused_by(&error))
 }
 
 pub(crate) fn global_data(kind: &str, content: &impl Serialize) -> Result<Fact, Refusal> {

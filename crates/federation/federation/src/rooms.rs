@@ -178,8 +178,8 @@ impl Shared {
         T: Send + 'static,
         F: Future<Output = Result<T, Refusal>> + Send + 'static,
     {
-        let this = self.this.upgrade().ok_or_else(Refusal::internal)?;
-        tokio::spawn(work(SharedRooms(this))).await.map_err(|_| Refusal::internal())?
+        let this = self.this.upgrade().ok_or_else(|| Refusal::internal())?;
+        tokio::spawn(work(SharedRooms(this))).await.map_err(|error| Refusal::caused_by(&error))?
     }
 }
 

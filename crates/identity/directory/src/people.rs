@@ -272,7 +272,7 @@ pub(crate) fn second_password_removal(reader: &Reader<'_>, user: &str) -> Result
 }
 
 fn profile_changed(key: &str, value: Option<&String>) -> Result<Fact, Refusal> {
-    let value = value.map(RawJson::of).transpose().map_err(|_| Refusal::internal())?;
+    let value = value.map(RawJson::of).transpose().map_err(|error| Refusal::caused_by(&error))?;
     Ok(Fact::Account(AccountFact::ProfileChanged { key: key.to_owned(), value }))
 }
 

@@ -159,7 +159,7 @@ impl Report {
         let report = (previous != Some(self))
             .then(|| RawJson::of(self))
             .transpose()
-            .map_err(|_| Refusal::internal())?;
+            .map_err(|error| Refusal::caused_by(&error))?;
         Ok(Fact::Provisioning(ProvisioningFact::Reported { source, report }))
     }
 }

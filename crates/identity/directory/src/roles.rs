@@ -99,7 +99,7 @@ async fn update_roles(directory: &Directory) -> Result<(), Refusal> {
         decision.await?;
     }
     for user in revocations {
-        let id = OwnedUserId::try_from(user.as_str()).map_err(|_| Refusal::internal())?;
+        let id = OwnedUserId::try_from(user.as_str()).map_err(|error| Refusal::caused_by(&error))?;
         match engine.admin(actor()).set_admin(&id, false).await {
             Err(refusal) if refusal.code == ErrorCode::Forbidden => continue,
             result => result?,

@@ -28,7 +28,7 @@ impl FromRequestParts<App> for Context {
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, ApiError> {
         // `routes` adds a layer that sets it.
-        let service: Arc<SignIn> = parts.extensions.get().cloned().ok_or_else(Refusal::internal)?;
+        let service: Arc<SignIn> = parts.extensions.get().cloned().ok_or_else(|| Refusal::internal())?;
         let public = service.settings.origin.clone().ok_or_else(|| {
             Refusal::new(
                 ErrorCode::Unrecognized,

@@ -45,7 +45,7 @@ impl SignIn {
     }
 
     fn announce(&self, request: &DeviceRequest) -> Result<(), Refusal> {
-        let data = serde_json::to_string(request).map_err(|_| Refusal::internal())?;
+        let data = serde_json::to_string(request).map_err(|error| Refusal::caused_by(&error))?;
         self.shared.create(self.entry_key(&request.code), data, request.address, request.expires_at).map(drop)
     }
 

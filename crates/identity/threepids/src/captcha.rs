@@ -21,7 +21,7 @@ impl Captcha {
         let request = Request::post(&self.verify_url)
             .header(header::CONTENT_TYPE, "application/x-www-form-urlencoded")
             .body(format!("secret={secret}&response={response}&remoteip={address}").into())
-            .map_err(|_| Refusal::internal())?;
+            .map_err(|error| Refusal::caused_by(&error))?;
         let verdict = self.egress.exchange(request).await.map_err(|error| {
             tracing::warn!(%error, "the captcha service cannot be reached");
             Refusal::new(ErrorCode::ConnectionFailed, "the captcha service cannot be reached")

@@ -141,7 +141,8 @@ impl Connection<'_> {
         let request = json!({
             "method": "POST", "uri": path, "origin": signer.server_name(), "destination_is": self.name, "content": body,
         });
-        let canonical = CanonicalJsonValue::try_from(request).map_err(|_| Refusal::internal())?.to_string();
+        let canonical =
+            CanonicalJsonValue::try_from(request).map_err(|error| Refusal::caused_by(&error))?.to_string();
         let authorization = format!(
             "X-Matrix origin=\"{}\",key=\"{}\",sig=\"{}\",destination=\"{}\"",
             signer.server_name(),

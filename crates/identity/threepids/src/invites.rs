@@ -54,7 +54,7 @@ impl Threepids {
             request["medium"] = invite.medium.as_str().into();
             request["address"] = invite.address.as_str().into();
             let (token, content) = server.store_invite(&invite.id_access_token, &request).await?;
-            let content = RawJson::of(&content).map_err(|_| Refusal::internal())?;
+            let content = RawJson::of(&content).map_err(|error| Refusal::caused_by(&error))?;
             RoomCommand::Event(NewEvent::new(sender.clone(), room::INVITE, Some(token), content))
         };
         engine.room(room_id).execute(command).await?;

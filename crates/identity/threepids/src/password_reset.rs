@@ -64,7 +64,8 @@ pub(crate) async fn reset(
         }
         Ok(user)
     };
-    let user = UserId::parse(engine.read(check.clone()).await?).map_err(|_| Refusal::internal())?;
+    let user =
+        UserId::parse(engine.read(check.clone()).await?).map_err(|error| Refusal::caused_by(&error))?;
     if let Some(rules) = app.sign_in_rules() {
         // Otherwise a mailbox would get around a provider, or could enrol the second factor that a policy requires.
         rules.check_password_login(&user, peer.ip()).await.map_err(|_| denied())?;

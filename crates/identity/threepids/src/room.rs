@@ -60,11 +60,12 @@ fn check_power(reader: &Reader<'_>, row: &RoomRow, id: &RoomId, user: &UserId) -
     for event_type in ["m.room.create", "m.room.power_levels"] {
         if let Some(event) = reader.state_event(row.nid, event_type, "")? {
             let event = Pdu::parse(event.event_id.clone(), id.to_owned(), &event.pdu, false);
-            events.push(Arc::new(event.map_err(|_| Refusal::internal())?));
+            events.push(Arc::new(event.map_err(|error| Refusal::caused_by(&error))?));
         }
     }
     let tip = Vec::from_iter(events.first().map(|create| (create.event_id.clone(), 1)));
-    let state = RoomState::load(id.to_owned(), &row.version, events, tip).map_err(|_| Refusal::internal())?;
+    let state = RoomState::load(id.to_owned(), &row.version, events, tip)
+        .map_err(|error| Refusal::caused_by(&error))?;
     if !state.power_levels().is_some_and(|power| power.of_user(user).reaches(power.invite)) {
         return Err(Refusal::forbidden("your power level does not allow inviting").into());
     }

@@ -51,7 +51,7 @@ impl ThirdParties for Threepids {
 
     fn check_captcha<'a>(&'a self, response: &'a str, address: IpAddr) -> BoxFuture<'a, Result<bool>> {
         async move {
-            self.settings.captcha.as_ref().ok_or_else(Refusal::internal)?.verify(response, address).await
+            self.settings.captcha.as_ref().ok_or_else(|| Refusal::internal())?.verify(response, address).await
         }
         .boxed()
     }

@@ -67,7 +67,7 @@ pub(crate) struct Validation {
 
 impl Validation {
     pub(crate) fn from_proof(engine: &Engine, proof: &str) -> Result<Self> {
-        Ok(engine.open(PROOF_PURPOSE, proof).ok_or_else(Refusal::internal)?)
+        Ok(engine.open(PROOF_PURPOSE, proof).ok_or_else(|| Refusal::internal())?)
     }
 }
 

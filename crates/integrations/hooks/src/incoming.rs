@@ -69,7 +69,7 @@ impl FromRequestParts<App> for CalledHook {
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
         let Path(token) = Path::<String>::from_request_parts(parts, app).await?;
         // `routes` adds a layer that sets it.
-        let hooks: Hooks = parts.extensions.get().cloned().ok_or_else(Refusal::internal)?;
+        let hooks: Hooks = parts.extensions.get().cloned().ok_or_else(|| Refusal::internal())?;
         let (stored, _) = match find(&hooks, &token).await {
             // Senders do not retry after this refusal, and another node may have created the hook a moment ago.
             Err(refusal) if refusal.code == ErrorCode::NotFound => {

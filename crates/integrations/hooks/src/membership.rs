@@ -76,7 +76,7 @@ async fn set_level(
     if before == level.map(Value::from) {
         return Ok(());
     }
-    let content = RawJson::of(&content).map_err(|_| Refusal::internal())?;
+    let content = RawJson::of(&content).map_err(|error| Refusal::caused_by(&error))?;
     let event = NewEvent::new(sender.clone(), POWER_LEVELS, Some(String::new()), content);
     hooks.engine().room(room).execute(RoomCommand::Event(event)).await.map(drop)
 }

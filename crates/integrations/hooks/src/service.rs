@@ -131,7 +131,7 @@ impl Hooks {
         once: Option<&str>,
         content: &Value,
     ) -> Result<OwnedEventId, Refusal> {
-        let content = RawJson::of(content).map_err(|_| Refusal::internal())?;
+        let content = RawJson::of(content).map_err(|error| Refusal::caused_by(&error))?;
         let mut event = NewEvent::new(sender.clone(), "m.room.message", None, content);
         event.transaction =
             once.map(|id| Transaction { user: sender.clone(), device: String::new(), id: token_hash(id) });

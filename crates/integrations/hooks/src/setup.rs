@@ -322,6 +322,6 @@ impl Principal {
                 membership::leave(&hooks, &room, &client.user, &user).await;
             }
         });
-        if hook.room.is_empty() { Ok(()) } else { leaving.await.map_err(|_| Refusal::internal()) }
+        if hook.room.is_empty() { Ok(()) } else { leaving.await.map_err(|error| Refusal::caused_by(&error)) }
     }
 }

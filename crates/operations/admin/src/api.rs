@@ -132,7 +132,7 @@ where
             client.require_admin()?;
         }
         // `routes` adds a layer that sets it.
-        let services = parts.extensions.get::<Services>().cloned().ok_or_else(Refusal::internal)?;
+        let services = parts.extensions.get::<Services>().cloned().ok_or_else(|| Refusal::internal())?;
         let alphorn_http::Path(path) = alphorn_http::Path::<P>::from_request_parts(&mut parts, app).await?;
         let alphorn_http::Query(query) = alphorn_http::Query::from_request_parts(&mut parts, app).await?;
         let body = read_body(Request::from_parts(parts, body), app).await?;

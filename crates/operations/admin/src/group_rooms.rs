@@ -10,5 +10,5 @@ pub(crate) fn new_group_rooms(app: &App, with_room: bool) -> Result<NewGroupRoom
         return Ok(NewGroupRooms::None);
     }
     let version = RoomVersionId::try_from(app.config().default_room_version.as_str());
-    Ok(NewGroupRooms::OfSameName(version.map_err(|_| Refusal::internal())?))
+    Ok(NewGroupRooms::OfSameName(version.map_err(|error| Refusal::caused_by(&error))?))
 }

@@ -77,7 +77,8 @@ struct Storage {
 
 async fn storage(call: AdminRequest) -> Result<Json<Storage>> {
     let host = std::sync::Arc::clone(&call.services.host);
-    let disk = tokio::task::spawn_blocking(move || host.disk()).await.map_err(|_| Refusal::internal())?;
+    let disk =
+        tokio::task::spawn_blocking(move || host.disk()).await.map_err(|error| Refusal::caused_by(&error))?;
     let figures = call.app.engine().read(|reader| Ok((reader.applied()?, reader.media_total_of_all()?)));
     let (records, media) = figures.await?;
     Ok(Json(Storage {

@@ -232,7 +232,7 @@ impl SettingsChange {
         let mut changes = Map::new();
         let mut put = |name: &str, value: Value| changes.insert(name.to_owned(), value);
         if let Some(mode) = &self.registration_mode {
-            put("registration_mode", serde_json::to_value(mode).map_err(|_| Refusal::internal())?);
+            put("registration_mode", serde_json::to_value(mode).map_err(|error| Refusal::caused_by(&error))?);
         }
         for (name, value, bytes_max) in [
             ("organisation_name", &self.organisation_name, NAME_BYTES_MAX),

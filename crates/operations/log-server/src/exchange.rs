@@ -151,7 +151,10 @@ async fn hello(
             let now_ms = SystemClock.now_ms();
             Json(HelloResponse { highest_mark, is_removed, version, now_ms, site, addresses }).into_response()
         }
-        Err(error) => refuse(StatusCode::INTERNAL_SERVER_ERROR, format!("{error:#}")),
+        Err(error) => {
+            tracing::error!(error = format!("{error:#}"), "cannot answer another machine");
+            refuse(StatusCode::INTERNAL_SERVER_ERROR, format!("{error:#}"))
+        }
     }
 }
 

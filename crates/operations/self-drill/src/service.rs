@@ -210,7 +210,7 @@ impl Drills {
 
     /// Adds a person's approval of the terms that they have seen, or withdraws it with `None`.
     pub(crate) async fn approve(&self, actor: Actor, kind: Kind, terms: Option<u64>) -> Result<(), Refusal> {
-        let user = actor.user.as_ref().ok_or_else(Refusal::internal)?.to_string();
+        let user = actor.user.as_ref().ok_or_else(|| Refusal::internal())?.to_string();
         let change = self.change(move |reader, state| {
             // Approvals of people who have lost their role are removed here, so that the list cannot grow.
             let mut approvers = state.approvers(reader, kind)?;

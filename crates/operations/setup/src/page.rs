@@ -138,7 +138,7 @@ impl Page {
         let setup = Arc::clone(&self.0);
         let applied =
             tokio::task::spawn_blocking(move || apply(&setup.folder, &setup.config, &answers)).await;
-        let done = applied.map_err(|_| WrongAnswer::new("", Refusal::internal()))??;
+        let done = applied.map_err(|error| WrongAnswer::new("", Refusal::caused_by(&error)))??;
         self.0.finished.send_replace(true);
         Ok(done)
     }

@@ -68,7 +68,7 @@ impl FromRequestParts<App> for Session {
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
         let NonGuestClient(client) = NonGuestClient::from_request_parts(parts, app).await?;
         // `routes` adds a layer that sets it.
-        let alerts = parts.extensions.get::<Alerts>().cloned().ok_or_else(Refusal::internal)?;
+        let alerts = parts.extensions.get::<Alerts>().cloned().ok_or_else(|| Refusal::internal())?;
         Ok(Self { app: app.clone(), client, alerts })
     }
 }

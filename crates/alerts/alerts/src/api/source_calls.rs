@@ -59,7 +59,7 @@ impl FromRequestParts<App> for CallingSource {
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
         let Path(id) = Path::<String>::from_request_parts(parts, app).await?;
-        let alerts = parts.extensions.get::<Alerts>().cloned().ok_or_else(Refusal::internal)?;
+        let alerts = parts.extensions.get::<Alerts>().cloned().ok_or_else(|| Refusal::internal())?;
         let without_scheme =
             || Some(parts.headers.get(header::AUTHORIZATION)?.to_str().ok()?.trim().to_owned());
         let Some(token) = bearer_token(parts).or_else(without_scheme) else {

@@ -145,7 +145,7 @@ async fn in_background<T: Send + 'static>(
     work: impl FnOnce() -> T + Send + 'static,
 ) -> Result<T, Refusal> {
     let _turn = alerts.engine.wait_for_body_turn().await?;
-    spawn_blocking(work).await.map_err(|_| Refusal::internal())
+    spawn_blocking(work).await.map_err(|error| Refusal::caused_by(&error))
 }
 
 async fn linked_message(alerts: &Alerts, url: Option<String>) -> Result<Message, Refusal> {

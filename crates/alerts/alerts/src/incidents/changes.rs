@@ -168,7 +168,7 @@ fn original(
         reader.redactable_event(event_id)?.filter(|event| room.is_some_and(|room| room.nid == event.room));
     let event =
         event.ok_or_else(|| Refusal::invalid_param("the message is not in the room of this incident"))?;
-    let header: Header = serde_json::from_str(event.pdu.get()).map_err(|_| Refusal::internal())?;
+    let header: Header = serde_json::from_str(event.pdu.get()).map_err(|error| Refusal::caused_by(&error))?;
     Ok((header.sender, header.origin_server_ts))
 }
 

@@ -85,8 +85,8 @@ async fn create_room(alerts: &Alerts, Incident { id, opening, .. }: Incident) ->
     room.name = Some(heading(&opening));
     room.topic = Some(IncidentTexts::of(language).topic.to_owned());
     room.creation_content.insert(INCIDENT_FIELD.to_owned(), id.as_str().into());
-    let encryption =
-        RawJson::of(&json!({ "algorithm": "m.megolm.v1.aes-sha2" })).map_err(|_| Refusal::internal())?;
+    let encryption = RawJson::of(&json!({ "algorithm": "m.megolm.v1.aes-sha2" }))
+        .map_err(|error| Refusal::caused_by(&error))?;
     room.initial_state.push(("m.room.encryption".to_owned(), String::new(), encryption));
     let created = alerts.engine.create_room(room).await?;
     let decision = alerts.engine.decide(Aggregate::Incident(id.clone()), move |reader| {

@@ -18,7 +18,9 @@ impl ReportKey {
     /// # Errors
     /// If the cryptographic library refuses the seed.
     pub fn new(key: &LinkKey) -> Result<Self, Refusal> {
-        Ed25519KeyPair::from_seed_unchecked(&key.report_seed()).map(Self).map_err(|_| Refusal::internal())
+        Ed25519KeyPair::from_seed_unchecked(&key.report_seed())
+            .map(Self)
+            .map_err(|error| Refusal::caused_by(&error))
     }
 
     /// The public key, in Base64.

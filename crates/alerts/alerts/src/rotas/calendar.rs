@@ -22,7 +22,7 @@ const FUTURE_MS: TimestampMs = 180 * DAY_MS;
 
 /// Replaces the token of a person's feed, or revokes the feed.
 pub(crate) async fn set_token(principal: &Principal, token: Option<&str>) -> Result<(), Refusal> {
-    let (user, hash) = (principal.user.clone().ok_or_else(Refusal::internal)?, token.map(token_hash));
+    let (user, hash) = (principal.user.clone().ok_or_else(|| Refusal::internal())?, token.map(token_hash));
     principal
         .change(Aggregate::User(user), move |_, _| Ok(vec![Fact::Rota(RotaFact::FeedChanged(hash.clone()))]))
         .await

@@ -146,7 +146,7 @@ fn schedule_of(
         .iter()
         .copied()
         .reduce(|first, last| Period { end: last.end, ..first })
-        .ok_or_else(Refusal::internal)?;
+        .ok_or_else(|| Refusal::internal())?;
     let around = Period { start: within.start.saturating_sub(MARGIN_MS), end: within.end + MARGIN_MS };
     let mut shifts = shifts(reader, &stored, around)?;
     shifts.retain(|shift| clip(shift.period, within).is_some());

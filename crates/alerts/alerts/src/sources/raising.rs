@@ -87,7 +87,7 @@ fn next_change(
     }
     for (index, (id, is_resolved)) in reader.open_source_alerts(&stored.id)?.into_iter().enumerate() {
         if is_resolved || index >= OPEN_ALERTS_MAX {
-            let alert = reader.alert(&id)?.ok_or_else(Refusal::internal)?;
+            let alert = reader.alert(&id)?.ok_or_else(|| Refusal::internal())?;
             // An alert that makes space for newer ones expires, and the duty officer learns if answers are missing.
             let report =
                 alert.next_step_at().filter(|_| !is_resolved).map(|_| AlertFact::ShortfallReported {});

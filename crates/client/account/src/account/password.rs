@@ -34,7 +34,7 @@ pub(super) async fn post(
     check_password(&app, &password)?;
     let Some(client) = client else {
         resetter
-            .ok_or_else(Refusal::internal)?
+            .ok_or_else(|| Refusal::internal())?
             .reset_password(&app, peer, &body, password, logout_devices)
             .await?;
         return empty_object();

@@ -172,7 +172,7 @@ impl Rules {
 
     /// Returns the content of the account data `m.push_rules`.
     pub(super) fn content(&self) -> Result<RawJson, Refusal> {
-        RawJson::of(&json!({ "global": self })).map_err(|_| Refusal::internal())
+        RawJson::of(&json!({ "global": self })).map_err(|error| Refusal::caused_by(&error))
     }
 
     pub(super) fn of(&self, kind: Kind) -> &[Rule] {

@@ -103,7 +103,7 @@ pub(super) async fn activate(
         let mut definition: Map<String, Value> = serde_json::from_str(stored.get()).unwrap_or_default();
         definition.insert("activated".to_owned(), true.into());
         let Pusher { app_id, pushkey, device, .. } = pusher;
-        let pusher = RawJson::of(&definition).map_err(|_| Refusal::internal())?;
+        let pusher = RawJson::of(&definition).map_err(|error| Refusal::caused_by(&error))?;
         Ok((vec![Fact::Account(AccountFact::PusherSet { app_id, pushkey, pusher, device })], ()))
     });
     decision.await?;

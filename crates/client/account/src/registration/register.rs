@@ -86,7 +86,7 @@ async fn register_person(
     if let Some(password) = &request.password {
         usernames::check_password(app, password)?;
     }
-    let parameters = serde_json::to_value(&request).map_err(|_| Refusal::internal())?;
+    let parameters = serde_json::to_value(&request).map_err(|error| Refusal::caused_by(&error))?;
     let requirement = AuthRequirement {
         operation: OPERATION.to_owned(),
         user: None,
@@ -134,7 +134,7 @@ async fn upgrading_guest(app: &App, request: &RegistrationRequest) -> Result<Opt
 /// returns the response again.
 async fn repeat_response(app: &App, peer: PeerAddr, user: &str, request: RegistrationRequest) -> Result {
     let mut attempt = app.start_login_attempt(peer.ip(), Some(user))?;
-    let user = UserId::parse(user).map_err(|_| Refusal::internal())?;
+    let user = UserId::parse(user).map_err(|error| Refusal::caused_by(&error))?;
     let name = user.to_string();
     let account = app.engine().read(move |reader| Ok(reader.account(&name)?)).await?;
     let hash = account.and_then(|account| account.password_hash);

@@ -31,7 +31,7 @@ async fn locked_requester(app: &App, parts: &Parts) -> Result<LogoutRequester> {
     let hash = token_hash(&bearer_token(parts).unwrap_or_default());
     let owner = app.engine().read(move |reader| Ok(reader.token_owner(&hash)?)).await?;
     let owner = owner.ok_or_else(|| Refusal::new(ErrorCode::UnknownToken, "unknown access token"))?;
-    let user = UserId::parse(&owner.user).map_err(|_| Refusal::internal())?;
+    let user = UserId::parse(&owner.user).map_err(|error| Refusal::caused_by(&error))?;
     Ok(LogoutRequester { user, device: owner.device })
 }
 

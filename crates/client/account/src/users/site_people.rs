@@ -110,7 +110,7 @@ fn read_changes(reader: &Reader<'_>, since: &str) -> Result<PeopleChanges, ReadE
         let is_listed = reader.account(&user)?.as_ref().is_some_and(is_person)
             && !crate::moved::has_moved(reader, &user)?;
         let profile = is_listed.then(|| copied_profile(reader, &user)).transpose()?;
-        changes.people.insert(UserId::parse(user).map_err(|_| Refusal::internal())?, profile);
+        changes.people.insert(UserId::parse(user).map_err(|error| Refusal::caused_by(&error))?, profile);
     }
     Ok(changes)
 }

@@ -134,7 +134,7 @@ impl JsonWriter {
     }
 
     fn page(&mut self, keys: &[BackupSession]) -> std::result::Result<String, Refusal> {
-        let quoted = |text: &str| serde_json::to_string(text).map_err(|_| Refusal::internal());
+        let quoted = |text: &str| serde_json::to_string(text).map_err(|error| Refusal::caused_by(&error));
         let mut out = String::new();
         for key in keys {
             if self.by_room && self.room.as_ref() != Some(&key.room) {

@@ -97,7 +97,7 @@ pub(crate) async fn claim_for_server(State(app): State<App>, request: SignedRequ
     let origin = request.origin.to_string();
     let claimer = if is_site { Claimer::Site(origin) } else { Claimer::Server(origin) };
     // The new scope lacks the exemption of sites from rate limits, which would include the budgets of devices.
-    let network = Caller::current().ok_or_else(Refusal::internal)?.network();
+    let network = Caller::current().ok_or_else(|| Refusal::internal())?.network();
     let claimed = Caller::scope(network, async {
         Caller::identify(request.origin.as_str());
         claim_local(&app, &claimer, local).await

@@ -78,7 +78,7 @@ impl CrossSigningKey {
     pub(super) fn stored(reader: &Reader<'_>, user: &str, usage: Usage) -> Result<Option<Self>, ReadError> {
         let Some(raw) = reader.cross_signing_key(user, usage.as_str())? else { return Ok(None) };
         let object = signed_json::parse(&raw, usage.field())?;
-        let public_key = only_public_key(&object).ok_or_else(Refusal::internal)?.to_owned();
+        let public_key = only_public_key(&object).ok_or_else(|| Refusal::internal())?.to_owned();
         Ok(Some(Self { object, public_key }))
     }
 

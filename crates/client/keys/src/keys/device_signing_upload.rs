@@ -64,7 +64,7 @@ fn key(
     match body.get(usage.field()) {
         None | Some(Value::Null) => Ok(None),
         Some(value) => {
-            let raw = RawJson::of(value).map_err(|_| Refusal::internal())?;
+            let raw = RawJson::of(value).map_err(|error| Refusal::caused_by(&error))?;
             CrossSigningKey::check(&raw, usage, user).map(Some)
         }
     }

@@ -108,7 +108,7 @@ pub(super) async fn queue(
         for (_, messages) in edus {
             let message_id = secret::alphanumeric(app.engine().entropy(), 20);
             let content = Content { sender: sender.clone(), kind: kind.to_owned(), message_id, messages };
-            let content = RawJson::of(&content).map_err(|_| Refusal::internal())?;
+            let content = RawJson::of(&content).map_err(|error| Refusal::caused_by(&error))?;
             facts.push(Fact::RemoteKeys(RemoteKeysFact::MessagesQueued { server: server.clone(), content }));
         }
     }

@@ -45,7 +45,7 @@ pub(super) async fn find_for_server(
 ) -> Result {
     app.limits().check_caller("query of server")?;
     let alias = parse(&query.room_alias)?;
-    let federation = app.federation().cloned().ok_or_else(Refusal::internal)?;
+    let federation = app.federation().cloned().ok_or_else(|| Refusal::internal())?;
     let own = app.engine().server_name().clone();
     let response = app.engine().read(move |reader| {
         let room = resolve::local_alias(reader, alias.as_str())?;
@@ -115,7 +115,7 @@ fn may_remove(reader: &Reader<'_>, room: Option<&RoomRow>, user: &str) -> Result
     if !state_content::is_joined(reader, room, user)? {
         return Ok(false);
     }
-    let user = alphorn_model::UserId::parse(user).map_err(|_| Refusal::internal())?;
+    let user = alphorn_model::UserId::parse(user).map_err(|error| Refusal::caused_by(&error))?;
     let power = state_content::power(reader, room)?;
     Ok(power.is_some_and(|power| {
         power.of_user(&user).reaches(power.required_level("m.room.canonical_alias", true))

@@ -125,7 +125,7 @@ pub(super) async fn search_for_server(State(app): State<App>, request: SignedReq
 /// Sites can always read the directory. Other servers can read it if everybody can.
 async fn respond_to_server(app: &App, origin: OwnedServerName, body: Body) -> Result {
     app.limits().check_caller("query of server")?;
-    let federation = app.federation().cloned().ok_or_else(Refusal::internal)?;
+    let federation = app.federation().cloned().ok_or_else(|| Refusal::internal())?;
     if federation.site(&origin).is_none() && !app.config().public_directory_open {
         return Err(Refusal::forbidden("the room directory of this server is not public").into());
     }

@@ -94,7 +94,8 @@ fn move_marker(
         if before.is_some_and(|(place, position)| place == room.row.nid && position >= event.position) {
             return Ok(None);
         }
-        let content = RawJson::of(&json!({ "event_id": marker.event })).map_err(|_| Refusal::internal())?;
+        let content =
+            RawJson::of(&json!({ "event_id": marker.event })).map_err(|error| Refusal::caused_by(&error))?;
         let (room, kind) = (Some(room_id.clone()), marker.kind);
         return Ok(Some(Fact::Account(AccountFact::AccountDataSet { room, kind, content })));
     }

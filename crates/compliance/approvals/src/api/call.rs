@@ -12,7 +12,7 @@ pub(super) fn admit(parts: &Parts, app: &App, actor: Actor, caller: String) -> R
     let action = if parts.method == Method::GET { "approval query" } else { "approval change" };
     app.limits().check(action, Subject::User(caller.clone()))?;
     // `routes` adds a layer that sets it.
-    let settings = parts.extensions.get().cloned().ok_or_else(Refusal::internal)?;
+    let settings = parts.extensions.get().cloned().ok_or_else(|| Refusal::internal())?;
     Ok(Principal { engine: app.engine().clone(), settings, actor, caller })
 }
 

@@ -82,7 +82,7 @@ impl FromRequestParts<App> for SystemCall {
             id: format!("{caller}.{reference}"),
             principal: admit(parts, app, Actor::script(), caller)?,
             system,
-            waiting: parts.extensions.get().cloned().ok_or_else(Refusal::internal)?,
+            waiting: parts.extensions.get().cloned().ok_or_else(|| Refusal::internal())?,
             shutdown: app.shutdown().clone(),
         })
     }

@@ -42,8 +42,8 @@ async fn file(
     Admitted(caller, (hold_id, media_id)): Person<(String, String)>,
     Extension(media): Extension<Arc<MediaRepository>>,
 ) -> Result<Response> {
-    let key =
-        BlobKey::parse(&caller.export_file(hold_id, media_id).await?).map_err(|_| Refusal::internal())?;
+    let key = BlobKey::parse(&caller.export_file(hold_id, media_id).await?)
+        .map_err(|error| Refusal::caused_by(&error))?;
     let content = media.read(&key, None).await.map_err(|error| {
         tracing::error!(%error, blob = %key, "could not read a held file");
         Refusal::internal()

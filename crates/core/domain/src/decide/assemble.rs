@@ -126,7 +126,7 @@ pub(super) fn sign_object(
         event.insert("event_id".to_owned(), Json::String(event_id.clone()));
     }
     let reference_hash = ctx.signer.hash_and_sign(&mut event, &rules.redaction).map_err(signing_refusal)?;
-    let pdu = RawJson::of(&event).map_err(|_| Refusal::internal())?;
+    let pdu = RawJson::of(&event).map_err(|error| Refusal::caused_by(&error))?;
     if pdu.get().len() > EVENT_BYTES_MAX {
         return Err(too_large());
     }
@@ -138,7 +138,7 @@ pub(super) fn sign_object(
         };
         format!("${}", alphabet.encode(reference_hash))
     });
-    Ok(EventFact::new(EventId::parse(event_id).map_err(|_| Refusal::internal())?, pdu))
+    Ok(EventFact::new(EventId::parse(event_id).map_err(|error| Refusal::caused_by(&error))?, pdu))
 }
 
 /// Serialises the event in the format of its room version.

@@ -165,7 +165,7 @@ pub fn decide_creation(room: NewRoom, ctx: &Context<'_>) -> Result<(OwnedRoomId,
 /// When the server name is not valid in a room id.
 pub fn choose_room_id(ctx: &Context<'_>) -> Result<OwnedRoomId, Refusal> {
     let id = format!("!{}:{}", random_letters(ctx.entropy, 18), ctx.signer.server_name());
-    RoomId::parse(id).map_err(|_| Refusal::internal())
+    RoomId::parse(id).map_err(|error| Refusal::caused_by(&error))
 }
 
 /// A room that is being created.
@@ -193,9 +193,9 @@ impl<'a> RoomBuilder<'a> {
         if rules.room_id_format == RoomIdFormatVersion::V1 {
             return Ok(builder);
         }
-        let create = builder.state.state("m.room.create", "").ok_or_else(Refusal::internal)?;
+        let create = builder.state.state("m.room.create", "").ok_or_else(|| Refusal::internal())?;
         let id = format!("!{}", create.event_id.as_str().trim_start_matches('$'));
-        let id = RoomId::parse(id).map_err(|_| Refusal::internal())?;
+        let id = RoomId::parse(id).map_err(|error| Refusal::caused_by(&error))?;
         let facts = builder.facts;
         let mut builder = Self::new(id, room, ctx);
         for fact in facts.into_iter().skip(1) {
@@ -223,7 +223,7 @@ impl<'a> RoomBuilder<'a> {
     }
 
     fn add_state(&mut self, event_type: &str, content: Value) -> Result<(), Refusal> {
-        let content = RawJson::of(&content).map_err(|_| Refusal::internal())?;
+        let content = RawJson::of(&content).map_err(|error| Refusal::caused_by(&error))?;
         self.add_raw_state(event_type, "", content)
     }
 

@@ -345,7 +345,7 @@ fn membership_event(
     if is_direct {
         content.insert("is_direct".to_owned(), Value::Bool(true));
     }
-    let content = RawJson::of(&Value::Object(content)).map_err(|_| Refusal::internal())?;
+    let content = RawJson::of(&Value::Object(content)).map_err(|error| Refusal::caused_by(&error))?;
     Ok(NewEvent {
         transaction: details.transaction,
         timestamp_ms: details.timestamp_ms,

@@ -99,5 +99,5 @@ fn require_redact_level(state: &RoomState, sender: &OwnedUserId) -> StepResult<(
 }
 
 fn raw(value: &Value) -> Result<RawJson, Refusal> {
-    RawJson::of(value).map_err(|_| Refusal::internal())
+    RawJson::of(value).map_err(|error| Refusal::caused_by(&error))
 }

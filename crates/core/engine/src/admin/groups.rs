@@ -213,7 +213,7 @@ impl Admin {
         room.creator_profile = self.engine.read(move |reader| member_details(reader, &own)).await?;
         room.name = Some(name.to_owned());
         let encryption = RawJson::of(&json!({ "algorithm": "m.megolm.v1.aes-sha2" }));
-        let encryption = encryption.map_err(|_| Refusal::internal())?;
+        let encryption = encryption.map_err(|error| Refusal::caused_by(&error))?;
         room.initial_state = vec![("m.room.encryption".to_owned(), String::new(), encryption)];
         self.engine.create_room(room).await
     }

@@ -72,7 +72,7 @@ impl ImportedPerson {
                         value: value.clone(),
                     }));
                 }
-                let value = Some(RawJson::of(value).map_err(|_| Refusal::internal())?);
+                let value = Some(RawJson::of(value).map_err(|error| Refusal::caused_by(&error))?);
                 facts.push(Fact::Account(AccountFact::ProfileChanged { key: (*key).to_owned(), value }));
             }
         }

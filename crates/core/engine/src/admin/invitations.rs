@@ -129,7 +129,7 @@ impl<'a> InvitationHandle<'a> {
         let user = self.account().await?.0.user;
         let password_hash = Some(self.engine.passwords().hash(password).await?);
         let (hash, now) = (token_hash(self.code), self.engine.now_ms());
-        let user_id = OwnedUserId::try_from(user.as_str()).map_err(|_| Refusal::internal())?;
+        let user_id = OwnedUserId::try_from(user.as_str()).map_err(|error| Refusal::caused_by(&error))?;
         self.engine
             .decide(Aggregate::User(user.clone()), move |reader| {
                 let (account, signs_out) = find_invited_account(reader, &hash, now)?;

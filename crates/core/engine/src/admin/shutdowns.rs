@@ -115,7 +115,7 @@ impl Admin {
         room.power_level_content_override.insert("users_default".to_owned(), MOVED_MEMBERS_LEVEL.into());
         let id = self.engine.create_room(room).await?;
         let content = json!({ "msgtype": "m.text", "body": notice.message });
-        let content = RawJson::of(&content).map_err(|_| Refusal::internal())?;
+        let content = RawJson::of(&content).map_err(|error| Refusal::caused_by(&error))?;
         let message = NewEvent::new(notice.creator, "m.room.message", None, content);
         self.engine.room(&id).execute(RoomCommand::Event(message)).await?;
         Ok(id)

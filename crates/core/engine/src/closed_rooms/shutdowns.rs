@@ -25,7 +25,7 @@ impl Engine {
         let nid = shutdown.room;
         let row = self.read(move |reader| Ok(reader.room_by_nid(nid)?)).await?;
         let room =
-            row.and_then(|row| OwnedRoomId::try_from(row.room_id).ok()).ok_or_else(Refusal::internal)?;
+            row.and_then(|row| OwnedRoomId::try_from(row.room_id).ok()).ok_or_else(|| Refusal::internal())?;
         let new_room = shutdown.new_room.as_deref().and_then(|id| OwnedRoomId::try_from(id).ok());
         if let Some(new_room) = &new_room {
             self.move_aliases(&room, new_room).await?;

@@ -33,7 +33,7 @@ struct Step {
 impl Planner {
     fn step(&self, reader: &Reader<'_>) -> Result<Step, ReadError> {
         let purge = &self.purge;
-        let room = reader.room_by_nid(purge.room)?.ok_or_else(Refusal::internal)?;
+        let room = reader.room_by_nid(purge.room)?.ok_or_else(|| Refusal::internal())?;
         // The store lets the purge of a protected room fail.
         let is_protected = reader.is_history_protected(&room, self.now)?;
         let rows = match is_protected {

@@ -101,7 +101,7 @@ pub(super) fn adjust(reader: &Reader<'_>, nid: i64, mut event: NewEvent) -> Resu
     {
         let first: Value = serde_json::from_str(first.pdu.get()).unwrap_or_default();
         if first["content"]["algorithm"].is_string() {
-            event.content = RawJson::of(&first["content"]).map_err(|_| Refusal::internal())?;
+            event.content = RawJson::of(&first["content"]).map_err(|error| Refusal::caused_by(&error))?;
             return Ok(event);
         }
     }
@@ -124,7 +124,7 @@ pub(super) fn prepare_creation(reader: &Reader<'_>, room: &mut NewRoom) -> Resul
         return Ok(());
     }
     if !room.initial_state.iter().any(|(kind, key, _)| kind == FUNCTIONAL_MEMBERS && key.is_empty()) {
-        let content = RawJson::of(&json!({})).map_err(|_| Refusal::internal())?;
+        let content = RawJson::of(&json!({})).map_err(|error| Refusal::caused_by(&error))?;
         room.initial_state.push((FUNCTIONAL_MEMBERS.to_owned(), String::new(), content));
     }
     for (kind, _, content) in room.initial_state.iter_mut().filter(|(_, key, _)| key.is_empty()) {

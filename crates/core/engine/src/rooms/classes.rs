@@ -145,7 +145,7 @@ pub(super) fn prepare_creation(
         let content: Value = serde_json::from_str(content.get()).unwrap_or_default();
         labels.extend(residency_labels(&content).map(str::to_owned));
     }
-    let content = RawJson::of(&json!({ "labels": labels })).map_err(|_| Refusal::internal())?;
+    let content = RawJson::of(&json!({ "labels": labels })).map_err(|error| Refusal::caused_by(&error))?;
     room.initial_state.push((RESIDENCY.to_owned(), String::new(), content));
     Ok(())
 }

@@ -155,7 +155,7 @@ fn decide_with_members(
                 }
                 let mut content = further.clone();
                 content.extend(reason.clone().map(|reason| ("reason".to_owned(), reason.into())));
-                let content = RawJson::of(&content).map_err(|_| Refusal::internal())?;
+                let content = RawJson::of(&content).map_err(|error| Refusal::caused_by(&error))?;
                 let event = NewEvent::new(sender.clone(), "m.room.redaction", None, content);
                 let event =
                     NewEvent { redacts: Some(target.clone()), transaction: transaction.clone(), ..event };

@@ -30,7 +30,7 @@ impl RoomHandle<'_> {
                 return Ok(());
             }
             for guest in guests {
-                let user = UserId::parse(guest).map_err(|_| Refusal::internal())?;
+                let user = UserId::parse(guest).map_err(|error| Refusal::caused_by(&error))?;
                 let change = MembershipChange::Leave { user, details: MemberDetails::default() };
                 self.execute_here(RoomCommand::Membership(change)).await?;
             }

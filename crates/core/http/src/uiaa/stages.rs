@@ -32,7 +32,7 @@ impl App {
                 let credentials = fields.get("threepid_creds").or_else(|| fields.get("threepidCreds"));
                 let credentials =
                     credentials.ok_or_else(|| Refusal::missing_param("missing field `threepid_creds`"))?;
-                let third_parties = self.third_parties().ok_or_else(Refusal::internal)?;
+                let third_parties = self.third_parties().ok_or_else(|| Refusal::internal())?;
                 let proof = third_parties.address_proof(self, &requirement.operation, credentials).await?;
                 Ok(proof.map(Some).ok_or("the address has not been validated"))
             }
@@ -40,7 +40,7 @@ impl App {
                 let response = text(fields, "response")?
                     .ok_or_else(|| Refusal::missing_param("missing field `response`"))?;
                 self.limits().check("captcha", Subject::address(client_address.ip()))?;
-                let third_parties = self.third_parties().ok_or_else(Refusal::internal)?;
+                let third_parties = self.third_parties().ok_or_else(|| Refusal::internal())?;
                 let is_solved = third_parties.check_captcha(response, client_address.ip()).await?;
                 Ok(if is_solved { Ok(None) } else { Err("the captcha was not solved") })
             }

@@ -59,7 +59,7 @@ async fn version() -> Result {
 
 async fn own_keys(Extension(transport): Extension<Arc<Transport>>) -> Result {
     let document = transport.keys.own_document().await;
-    JsonResponse::from_value(&document.ok_or_else(Refusal::internal)?)
+    JsonResponse::from_value(&document.ok_or_else(|| Refusal::internal())?)
 }
 
 #[derive(Deserialize)]
@@ -111,7 +111,7 @@ async fn notarise(app: &App, request: &Parts, body: &[u8], mut questions: Vec<Qu
         server_keys: Vec<RawJson>,
     }
     // `routes` adds a layer that sets it.
-    let transport = request.extensions.get::<Arc<Transport>>().ok_or_else(Refusal::internal)?;
+    let transport = request.extensions.get::<Arc<Transport>>().ok_or_else(|| Refusal::internal())?;
     let is_signed = request.headers.contains_key(header::AUTHORIZATION);
     let origin = if is_signed { transport.authenticate(request, body).await.ok() } else { None };
     if origin.as_ref().is_none_or(|origin| transport.client.settings.site(origin).is_none()) {

@@ -264,7 +264,7 @@ impl Shared {
         let event = self.sign_template(
             &room,
             request,
-            serde_json::from_value(template).map_err(|_| Refusal::internal())?,
+            serde_json::from_value(template).map_err(|error| Refusal::caused_by(&error))?,
         )?;
         let event_id = event.pdu.event_id.clone();
         self.engine().graph(&room.id).set_unverified_membership(&room.version, event, Vec::new()).await?;

@@ -47,7 +47,7 @@ impl Peer<'_> {
     pub(crate) async fn fetch_history_to(self, depth: u64) -> Result<bool, Refusal> {
         for _ in 0..REQUESTS_MAX {
             let is_deep_enough = self.shared.read_room(&self.room.id, move |reader, _, stored| {
-                let stored = stored.ok_or_else(Refusal::internal)?;
+                let stored = stored.ok_or_else(|| Refusal::internal())?;
                 let is_complete = reader.entered_room(stored.nid)?.is_none_or(|room| room.missing.is_empty());
                 let oldest =
                     reader.timeline_forwards(stored.nid, Position::EARLIEST, Position::START, 1)?.next();
@@ -69,7 +69,7 @@ impl Peer<'_> {
     /// Returns true if the known settings since a depth let members read what was sent before they joined.
     pub(crate) async fn is_history_shared_since(self, depth: u64) -> Result<bool, Refusal> {
         let read = self.shared.read_room(&self.room.id, move |reader, _, stored| {
-            let stored = stored.ok_or_else(Refusal::internal)?;
+            let stored = stored.ok_or_else(|| Refusal::internal())?;
             for (_, position) in reader.state_entry_history(stored.nid, SETTING, "")?.into_iter().rev() {
                 let setting = reader.event_at(position)?;
                 let setting = setting.and_then(|event| {

@@ -55,7 +55,8 @@ impl Shared {
         id: OwnedRoomId,
         fact: EventFact,
     ) -> Result<OwnedEventId, Refusal> {
-        let stored = self.read_room(&id, |_, _, stored| Ok(stored)).await?.ok_or_else(Refusal::internal)?;
+        let stored =
+            self.read_room(&id, |_, _, stored| Ok(stored)).await?.ok_or_else(|| Refusal::internal())?;
         let event = VerifiedEvent::trusted(fact.event_id, &id, fact.pdu).map_err(refusal_for)?;
         let residency: Option<Value> = event
             .pdu
@@ -129,7 +130,7 @@ impl Shared {
             Some(_) => sites.chain([self.engine().server_name().host()]).collect(),
             None => vec!["*"],
         };
-        RawJson::of(&json!({ "allow": allow })).map_err(|_| Refusal::internal())
+        RawJson::of(&json!({ "allow": allow })).map_err(|error| Refusal::caused_by(&error))
     }
 
     /// See [`Policy::read`].
@@ -165,7 +166,7 @@ impl Shared {
         // The request contains the whole event.
         let server = policy.server.clone();
         let access = self.read_room_short(&room.id, move |reader, federation, stored| {
-            federation.check_room_access(reader, stored.ok_or_else(Refusal::internal)?.nid, &server)
+            federation.check_room_access(reader, stored.ok_or_else(|| Refusal::internal())?.nid, &server)
         });
         access.await.map_err(|refusal| match refusal.code {
             ErrorCode::Forbidden => Refusal::forbidden(format!(
@@ -203,7 +204,7 @@ impl Peer<'_> {
         }
         let (server, sender) = (self.server.to_owned(), event.pdu.sender.clone());
         let read = self.shared.read_room(&self.room.id, move |reader, federation, stored| {
-            let stored = stored.ok_or_else(Refusal::internal)?;
+            let stored = stored.ok_or_else(|| Refusal::internal())?;
             federation.check_room_access(reader, stored.nid, &server)?;
             ServerView::open(reader, &stored.room.id, &server)?.description(Some(sender.as_str()))
         });

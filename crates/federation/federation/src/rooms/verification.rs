@@ -111,7 +111,7 @@ impl Shared {
         work: impl FnOnce() -> T + Send + 'static,
     ) -> Result<T, Refusal> {
         let _permit = self.verifiers.acquire().await;
-        tokio::task::spawn_blocking(work).await.map_err(|_| Refusal::internal())
+        tokio::task::spawn_blocking(work).await.map_err(|error| Refusal::caused_by(&error))
     }
 
     async fn fetch_keys(&self, needed: NeededKeys, source: &ServerName) -> Keys {

@@ -38,7 +38,7 @@ impl PasswordState {
         let (sealer, user) = (engine.clone(), user.to_owned());
         let decision = engine.decide(Aggregate::User(user.clone()), move |reader| {
             let json = serde_json::to_vec(&change(Self::read(&sealer, reader, &user)?)?)
-                .map_err(|_| Refusal::internal())?;
+                .map_err(|error| Refusal::caused_by(&error))?;
             let sealed_hash = Some(sealer.signer().secrets().seal(&purpose(&user), &json, sealer.entropy()));
             Ok((vec![Fact::Provisioning(ProvisioningFact::PasswordCached { sealed_hash })], ()))
         });

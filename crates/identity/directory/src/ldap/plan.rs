@@ -69,7 +69,7 @@ pub(super) async fn read_accounts(directory: &Directory) -> Result<Accounts, Ref
         let read = directory.engine().read(move |reader| {
             let mut page = Vec::new();
             for person in reader.linked_people_after(Ldap, &after, PEOPLE_PER_READ)? {
-                let account = reader.account(&person.user)?.ok_or_else(Refusal::internal)?;
+                let account = reader.account(&person.user)?.ok_or_else(|| Refusal::internal())?;
                 page.push((person.entry.subject.clone(), (person, account)));
             }
             Ok(page)
@@ -314,7 +314,7 @@ impl Plan {
             return Ok(());
         }
         let changes = serde_json::to_vec(&(&self.locks, &self.unlocks, &self.removals))
-            .map_err(|_| Refusal::internal())?;
+            .map_err(|error| Refusal::caused_by(&error))?;
         let fingerprint: String =
             Sha256::digest(changes).iter().take(16).map(|byte| format!("{byte:02x}")).collect();
         self.is_confirmed = state.fingerprint == fingerprint && now < state.confirmed_at + window_ms(Ldap);

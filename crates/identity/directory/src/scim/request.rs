@@ -47,7 +47,7 @@ impl FromRequestParts<App> for Call {
         Caller::identify(CALLER);
         app.limits().check("scim", Subject::User(CALLER.to_owned()))?;
         // `routes` adds a layer that sets it.
-        let directory: Directory = parts.extensions.get().cloned().ok_or_else(Refusal::internal)?;
+        let directory: Directory = parts.extensions.get().cloned().ok_or_else(|| Refusal::internal())?;
         Ok(Self { base: format!("{}{BASE}", directory.base_url()), directory })
     }
 }

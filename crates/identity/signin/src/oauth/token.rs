@@ -140,7 +140,7 @@ pub(super) async fn revoke(context: Context, form: Fields) -> OAuthResult {
     });
     if let Some((user, device)) = owner.await? {
         Caller::identify(&user);
-        let user = UserId::parse(user).map_err(|_| Refusal::internal())?;
+        let user = UserId::parse(user).map_err(|error| Refusal::caused_by(&error))?;
         engine.account(&user).log_out(device).await?;
     }
     Ok(Json(json!({})))

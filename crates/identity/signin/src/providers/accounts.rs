@@ -130,5 +130,5 @@ pub(crate) async fn create(app: &App, visitor: &Visitor) -> Result<OwnedUserId, 
     });
     decided.await?;
     // If two nodes did this at once, the first link on the log counts.
-    owner(app, visitor).await?.ok_or_else(Refusal::internal)
+    owner(app, visitor).await?.ok_or_else(|| Refusal::internal())
 }

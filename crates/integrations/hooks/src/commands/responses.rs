@@ -154,7 +154,7 @@ pub(crate) async fn receive(
         return Ok("ok");
     };
     let content = json!({ "room_id": room, "command": name, "response": text.content(false) });
-    let content = RawJson::of(&content).map_err(|_| Refusal::internal())?;
+    let content = RawJson::of(&content).map_err(|error| Refusal::caused_by(&error))?;
     let messages =
         vec![ToDeviceMessage { user, device, kind: "io.alphorn.command_response".to_owned(), content }];
     let sent = Fact::Keys(KeysFact::ToDeviceSent { transaction: None, messages });

@@ -46,7 +46,7 @@ pub(crate) async fn create(engine: &Engine, client: &Client) -> Result<String> {
         "data": {},
         "io.alphorn.channel": channel,
     });
-    let pusher = RawJson::of(&pusher).map_err(|_| Refusal::internal())?;
+    let pusher = RawJson::of(&pusher).map_err(|error| Refusal::caused_by(&error))?;
     // It belongs to no device, because people set it up on a computer on which they sign out later.
     let set = AccountFact::PusherSet {
         app_id: ALERT_TOPIC.to_owned(),

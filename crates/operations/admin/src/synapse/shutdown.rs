@@ -45,7 +45,7 @@ async fn begin(call: &Request) -> Result<OwnedRoomId> {
         Some(user) => Some(NoticeRoom {
             creator: local_user(&call.app, user)?,
             version: RoomVersionId::try_from(call.app.config().default_room_version.as_str())
-                .map_err(|_| Refusal::internal())?,
+                .map_err(|error| Refusal::caused_by(&error))?,
             name: body.room_name.as_deref().unwrap_or(ROOM_NAME).to_owned(),
             message: body.message.as_deref().unwrap_or(MESSAGE).to_owned(),
         }),

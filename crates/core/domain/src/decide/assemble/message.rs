@@ -70,23 +70,23 @@ pub(super) fn sign(draft: &Draft, signer: &Signer) -> Result<EventFact, Refusal>
         kind: &draft.type_text,
     };
     let mut json = Vec::with_capacity(ENVELOPE_BYTES + draft.content.get().len());
-    serde_json::to_writer(&mut json, &message).map_err(|_| Refusal::internal())?;
+    serde_json::to_writer(&mut json, &message).map_err(|error| Refusal::caused_by(&error))?;
     let content_hash = STANDARD_NO_PAD.encode(Sha256::digest(&json));
     let message = Message { hashes: Some(Entry("sha256", content_hash.as_str())), ..message };
 
     json.clear();
     let no_content = CanonicalJsonObject::new();
     serde_json::to_writer(&mut json, &Message { content: &no_content, ..message })
-        .map_err(|_| Refusal::internal())?;
+        .map_err(|error| Refusal::caused_by(&error))?;
     let signature = signer.sign_canonical(&json);
     let event_id = ["$", URL_SAFE_NO_PAD.encode(Sha256::digest(&json)).as_str()].concat();
 
     let signatures = Some(Entry(signer.server_name().as_str(), Entry(signer.key_id(), signature.as_str())));
-    let pdu = RawJson::of(&Message { signatures, ..message }).map_err(|_| Refusal::internal())?;
+    let pdu = RawJson::of(&Message { signatures, ..message }).map_err(|error| Refusal::caused_by(&error))?;
     if pdu.get().len() > EVENT_BYTES_MAX {
         return Err(too_large());
     }
-    Ok(EventFact::new(EventId::parse(event_id).map_err(|_| Refusal::internal())?, pdu))
+    Ok(EventFact::new(EventId::parse(event_id).map_err(|error| Refusal::caused_by(&error))?, pdu))
 }
 
 #[cfg(test)]

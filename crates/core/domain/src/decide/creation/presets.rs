@@ -87,7 +87,7 @@ pub(super) fn power_levels(
     if let Some(object) = content.as_object_mut() {
         object.extend(room.power_level_content_override.clone());
     }
-    RawJson::of(&content).map_err(|_| Refusal::internal())
+    RawJson::of(&content).map_err(|error| Refusal::caused_by(&error))
 }
 
 /// Adds the additional creators. In a trusted private chat, all invited users are creators.

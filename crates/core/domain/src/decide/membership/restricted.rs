@@ -28,7 +28,7 @@ pub(super) fn find_authorising_user(
     if !allowed_by_rooms {
         return Err(Refusal::forbidden("only members of certain other rooms can join this room").into());
     }
-    let power = state.power_levels().ok_or_else(Refusal::internal)?;
+    let power = state.power_levels().ok_or_else(|| Refusal::internal())?;
     let candidates = candidates(state, power, ctx);
     for candidate in &candidates {
         if state.member(candidate).membership() == Some("join") {
