@@ -265,6 +265,7 @@ fn health_state(
 
 async fn prepare(config: &Config, clock: Arc<dyn Clock>) -> anyhow::Result<ServerIdentity> {
     let folder = DataDir::open_or_create(&config.data_dir)?;
+    alphorn_egress::keep_addresses_in(folder.path("hosts"));
     if cluster::is_node(config) {
         alphorn_log_server::loading::ensure_finished(&config.data_dir)?;
         cluster::join(&folder, config).await?;

@@ -10,6 +10,7 @@ mod mute;
 mod network;
 mod pinned;
 mod proxy;
+mod resolver;
 mod tcp;
 mod url;
 mod webhook;
@@ -28,7 +29,6 @@ use rustls::{ClientConfig, RootCertStore};
 use rustls_pki_types::{CertificateDer, ServerName, pem::PemObject as _};
 use tokio::{
     io::{AsyncRead, AsyncWrite},
-    net::TcpStream,
     task::JoinHandle,
 };
 use tokio_rustls::TlsConnector;
@@ -41,7 +41,9 @@ pub use filter::{Destinations, is_public};
 pub use mute::{check_unmuted, set_muted, wait_until_unmuted};
 pub use network::{organisation_roots, parse_roots, proxy_for, set_network};
 pub use proxy::Proxy;
-pub use url::{origin, resolve_reference};
+pub use resolver::{Resolver, is_stale, keep_addresses_in, keep_resolved, known_addresses};
+pub use tcp::connect_to_any;
+pub use url::{host_of, origin, resolve_reference};
 pub use webhook::{SignedWebhook, format_webhook_secret, hmac_sha256};
 
 /// Maximum size of a response in bytes.
@@ -86,6 +88,7 @@ pub struct Egress {
     tls: TlsConnector,
     destinations: Destinations,
     timeout: Duration,
+    resolver: Resolver,
 }
 
 impl Egress {
@@ -114,7 +117,12 @@ impl Egress {
             .map_err(|error| EgressError::Certificates(error.to_string()))?
             .with_root_certificates(roots)
             .with_no_client_auth();
-        Ok(Self { tls: TlsConnector::from(Arc::new(config)), destinations, timeout })
+        Ok(Self {
+            tls: TlsConnector::from(Arc::new(config)),
+            destinations,
+            timeout,
+            resolver: Resolver::default(),
+        })
     }
 
     /// Sends JSON with `POST`. Returns the status and the body of the response.
@@ -173,7 +181,7 @@ impl Egress {
     async fn open_stream(&self, target: &Target) -> Result<Box<dyn Stream>, EgressError> {
         let stream = match proxy_for(&target.host) {
             Some(proxy) => proxy.tunnel(&self.host_for(&proxy, target).await?, target.port).await?,
-            None => TcpStream::connect(&*self.resolve(&target.host, target.port).await?)
+            None => connect_to_any(&self.resolve(&target.host, target.port).await?)
                 .await
                 .map_err(connection_error)?,
         };
@@ -188,9 +196,13 @@ impl Egress {
     /// Resolves a host to the addresses to which requests are allowed. A server on `localhost` often listens on only one.
     async fn resolve(&self, host: &str, port: u16) -> Result<Vec<SocketAddr>, EgressError> {
         check_unmuted()?;
-        let found = tokio::net::lookup_host((host, port)).await.map_err(connection_error)?;
+        let found = self
+            .resolver
+            .resolve(host, port, self.destinations.trusts(host))
+            .await
+            .map_err(connection_error)?;
         let (allowed, forbidden): (Vec<_>, Vec<_>) =
-            found.partition(|address| self.destinations.include(host, address.ip()));
+            found.into_iter().partition(|address| self.destinations.include(host, address.ip()));
         match (allowed.is_empty(), forbidden.first()) {
             (false, _) => Ok(allowed),
             (true, Some(address)) => Err(EgressError::Forbidden(address.ip())),

@@ -12,6 +12,7 @@ use tokio::{
 };
 
 use crate::EgressError;
+use crate::{Resolver, connect_to_any};
 
 /// Most bytes of the response to `CONNECT`.
 const HEAD_BYTES_MAX: usize = 16 << 10;
@@ -66,7 +67,9 @@ impl Proxy {
     /// # Errors
     /// If it cannot be reached.
     pub async fn connect(&self) -> Result<TcpStream, EgressError> {
-        let stream = TcpStream::connect((self.host.as_str(), self.port)).await;
+        let stream =
+            async { connect_to_any(&Resolver::default().resolve(&self.host, self.port, true).await?).await }
+                .await;
         stream.map_err(|error| EgressError::Proxy(format!("cannot be reached: {error}")))
     }
 

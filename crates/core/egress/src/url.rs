@@ -36,6 +36,16 @@ impl Target {
     }
 }
 
+/// Returns the host of a URL with any scheme. Its path can be a pattern that is not valid in a URL.
+#[must_use]
+pub fn host_of(url: &str) -> String {
+    let authority =
+        url.split(['/', '?', '#']).nth(2).and_then(|text| text.parse::<http::uri::Authority>().ok());
+    authority
+        .map(|authority| authority.host().trim_matches(['[', ']']).to_ascii_lowercase())
+        .unwrap_or_default()
+}
+
 /// Returns the scheme and host of a valid URL. The rest can contain a secret.
 #[must_use]
 pub fn origin(url: &str) -> Option<String> {

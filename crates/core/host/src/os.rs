@@ -54,3 +54,14 @@ pub fn disk_space(folder: &Path) -> Option<(u64, u64)> {
     let found = rustix::fs::statvfs(folder).ok()?;
     Some((found.f_bavail.saturating_mul(found.f_frsize), found.f_blocks.saturating_mul(found.f_frsize)))
 }
+
+/// Runs work that something outside can block. The runtime's threads for blocking work also read the store. Returns `None`
+/// if it panics.
+pub async fn on_own_thread<T: Send + 'static>(
+    name: &str,
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Option<T> {
+    let (sender, receiver) = tokio::sync::oneshot::channel();
+    std::thread::Builder::new().name(name.to_owned()).spawn(move || drop(sender.send(work()))).ok()?;
+    receiver.await.ok()
+}

@@ -7,6 +7,7 @@ use std::{
     time::Duration,
 };
 
+use alphorn_egress::Resolver;
 use alphorn_egress::{Destinations, Proxy, proxy_for};
 use bytes::Bytes;
 use futures_util::{StreamExt as _, future::join_all, stream::FuturesUnordered};
@@ -35,7 +36,6 @@ const PING_TIMEOUT: Duration = Duration::from_secs(10);
 /// All of these durations are this many times longer on a slow link.
 pub(crate) const SLOW_LINK_FACTOR: u32 = 10;
 
-const DNS_THREADS_MAX: usize = 64;
 const HEADERS_BYTES_MAX: u32 = 64 * 1024;
 const STREAM_WINDOW_BYTES: u32 = 1 << 20;
 
@@ -62,17 +62,13 @@ struct Endpoint {
 pub(crate) struct Connector {
     tls: TlsConnector,
     destinations: Destinations,
-    dns_threads: Arc<Semaphore>,
+    resolver: Resolver,
 }
 
 impl Connector {
     pub(crate) fn new(mut tls: ClientConfig, destinations: Destinations) -> Self {
         tls.alpn_protocols = crate::tls::protocols();
-        Self {
-            tls: Arc::new(tls).into(),
-            destinations,
-            dns_threads: Arc::new(Semaphore::new(DNS_THREADS_MAX)),
-        }
+        Self { tls: Arc::new(tls).into(), destinations, resolver: Resolver::default() }
     }
 
     /// Connects to the first address of a route that completes a handshake. `avoided` is tried last.
@@ -113,7 +109,7 @@ impl Connector {
         let lookups = route.targets.iter().map(|(host, port)| async move {
             match is_left_to_proxy(host) {
                 true => Ok(Vec::new()),
-                false => dns::addresses(host, *port, &self.dns_threads).await,
+                false => dns::addresses(host, *port, &self.resolver, self.destinations.trusts(host)).await,
             }
         });
         let mut allowed = Vec::new();

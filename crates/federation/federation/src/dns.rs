@@ -6,6 +6,7 @@ use std::{
     time::Duration,
 };
 
+use alphorn_egress::Resolver;
 use alphorn_model::{Entropy as _, SystemEntropy};
 use simple_dns::{CLASS, Name, Packet, PacketFlag, Question, RCODE, TYPE, rdata::RData};
 use tokio::{
@@ -20,25 +21,17 @@ const NAME_SERVERS_MAX: usize = 3;
 /// The most addresses of a host, and targets of a service, that are tried.
 const RESULTS_MAX: usize = 4;
 
-/// Returns the addresses of a host. The operating system's resolver blocks, and strangers can make it slow. So it gets
-/// a thread of its own, as far as `threads` allows, instead of one that reads from the store.
+/// Returns the addresses of a host, in the order in which they are tried.
 pub(crate) async fn addresses(
     host: &str,
     port: u16,
-    threads: &Arc<Semaphore>,
+    resolver: &Resolver,
+    is_trusted: bool,
 ) -> Result<Vec<SocketAddr>, String> {
-    if let Ok(address) = host.parse::<IpAddr>() {
-        return Ok(vec![SocketAddr::new(address, port)]);
-    }
-    let permit = Arc::clone(threads).acquire_owned().await.map_err(|error| error.to_string())?;
-    let ((sender, receiver), name) = (oneshot::channel(), host.to_owned());
-    let look_up = move || {
-        let found = (name, port).to_socket_addrs().map(Iterator::collect::<Vec<_>>);
-        drop((permit, sender.send(found)));
-    };
-    std::thread::Builder::new().name("dns".to_owned()).spawn(look_up).map_err(|error| error.to_string())?;
-    let found = receiver.await.map_err(|error| error.to_string())?;
-    let found = found.map_err(|error| format!("cannot resolve {host}: {error}"))?;
+    let found = resolver
+        .resolve(host, port, is_trusted)
+        .await
+        .map_err(|error| format!("cannot resolve {host}: {error}"))?;
     // Both families are tried early, because one of them may not be routed.
     let (v6, v4): (Vec<_>, Vec<_>) = found.into_iter().partition(SocketAddr::is_ipv6);
     Ok((0..RESULTS_MAX).flat_map(|index| [v6.get(index), v4.get(index)]).flatten().copied().collect())

@@ -1,6 +1,7 @@
 //! SMTP without extensions, for relays that refuse `EHLO`. RFC 5321, section 3.2, asks clients to fall back to `HELO`; the
 //! library does not.
 
+use alphorn_egress::{Resolver, connect_to_any};
 use lettre::{address::Envelope, transport::smtp::extension::ClientId};
 use tokio::{
     io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader},
@@ -17,7 +18,8 @@ pub(crate) async fn send(
     envelope: &Envelope,
     message: &[u8],
 ) -> std::io::Result<Option<u16>> {
-    let (reader, mut writer) = TcpStream::connect((host, port)).await?.into_split();
+    let addresses = Resolver::default().resolve(host, port, true).await?;
+    let (reader, mut writer) = connect_to_any(&addresses).await?.into_split();
     let mut replies = BufReader::new(reader.take(REPLIES_BYTES_MAX)).lines();
     let sender = envelope.from().map(ToString::to_string).unwrap_or_default();
     let mut commands =

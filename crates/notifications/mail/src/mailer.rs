@@ -1,7 +1,9 @@
 //! The connection to the mail server.
 
+use std::net::SocketAddr;
 use std::{net::IpAddr, sync::Arc, time::Duration};
 
+use alphorn_egress::{Resolver, connect_to_any};
 use lettre::{
     AsyncSmtpTransport, AsyncTransport, Message, Tokio1Executor,
     address::Envelope,
@@ -102,10 +104,17 @@ pub fn parse_address(address: &str) -> Result<lettre::Address, MailError> {
     address.parse().map_err(|_| MailError::Refused("the address is not valid".to_owned()))
 }
 
+type Transport = AsyncSmtpTransport<Tokio1Executor>;
+
 /// Sends e-mail through one mail server.
 pub struct Mailer {
-    builder: Mutex<AsyncSmtpTransportBuilder>,
-    transport: Mutex<AsyncSmtpTransport<Tokio1Executor>>,
+    host: String,
+    port: u16,
+    tls: Tls,
+    credentials: Mutex<Option<Credentials>>,
+    resolver: Resolver,
+    /// The connections, and the address to which they go.
+    transport: Mutex<Option<(SocketAddr, Transport)>>,
     sender: Mailbox,
     /// The host and port, if neither encryption nor authentication is needed.
     plain_relay: Option<(String, u16)>,
@@ -156,17 +165,15 @@ impl Mailer {
             server.encryption == Encryption::None && server.credentials.is_none() && server.oauth.is_none();
         let own_name = own_name(&server.base_url, &sender);
         let plain_relay = is_plain.then(|| (server.host.clone(), server.port.unwrap_or(usual_port)));
-        let mut builder = AsyncSmtpTransport::<Tokio1Executor>::builder_dangerous(server.host)
-            .port(server.port.unwrap_or(usual_port))
-            .tls(tls)
-            .hello_name(own_name.clone())
-            .timeout(Some(TIMEOUT));
-        if let Some((user, password)) = server.credentials {
-            builder = builder.credentials(Credentials::new(user, password));
-        }
         Ok(Self {
-            transport: Mutex::new(builder.clone().build()),
-            builder: Mutex::new(builder),
+            host: server.host,
+            port: server.port.unwrap_or(usual_port),
+            tls,
+            credentials: Mutex::new(
+                server.credentials.map(|(user, password)| Credentials::new(user, password)),
+            ),
+            resolver: Resolver::default(),
+            transport: Mutex::default(),
             own_name,
             oauth: server.oauth,
             token_until: tokio::sync::Mutex::default(),
@@ -183,21 +190,53 @@ impl Mailer {
     }
 
     /// Returns the connections, with a valid token if they need one.
-    async fn transport(&self) -> Result<AsyncSmtpTransport<Tokio1Executor>, MailError> {
+    async fn transport(&self) -> Result<Transport, MailError> {
         if let Some((user, client)) = &self.oauth {
             let mut until = self.token_until.lock().await;
             if until.is_none_or(|until| until <= Instant::now()) {
                 let result = Box::pin(client.fetch_token()).await;
                 let (token, lifetime) =
                     result.map_err(|error| MailError::Unavailable(format!("no OAuth token: {error}")))?;
-                let builder = self.builder.lock().clone().credentials(Credentials::new(user.clone(), token));
-                let builder = builder.authentication(vec![Mechanism::Xoauth2]);
-                *self.transport.lock() = builder.clone().build();
-                *self.builder.lock() = builder;
+                *self.credentials.lock() = Some(Credentials::new(user.clone(), token));
+                *self.transport.lock() = None;
                 *until = Some(Instant::now() + lifetime / 2);
             }
         }
-        Ok(self.transport.lock().clone())
+        self.with_timeout(0, Box::pin(self.connections()))
+            .await?
+            .map_err(|error| MailError::Unavailable(error.to_string()))
+    }
+
+    /// The library gets an address, because it would look a name up on the threads that read the store.
+    async fn connections(&self) -> std::io::Result<Transport> {
+        let addresses = self.resolver.resolve(&self.host, self.port, true).await?;
+        if let Some((_, transport)) =
+            self.transport.lock().as_ref().filter(|(used, _)| addresses.contains(used))
+        {
+            return Ok(transport.clone());
+        }
+        let address = match addresses[..] {
+            [only] => only,
+            _ => connect_to_any(&addresses).await?.peer_addr()?,
+        };
+        let mut builder = Transport::builder_dangerous(address.ip().to_string())
+            .port(self.port)
+            .tls(self.tls.clone())
+            .hello_name(self.own_name.clone())
+            .timeout(Some(TIMEOUT));
+        if let Some(credentials) = self.credentials.lock().clone() {
+            builder = builder.credentials(credentials);
+        }
+        if self.oauth.is_some() {
+            builder = builder.authentication(vec![Mechanism::Xoauth2]);
+        }
+        Ok(self.transport.lock().insert((address, builder.build())).1.clone())
+    }
+
+    /// Gives up the connections after an error, so that the next attempt chooses among the addresses again.
+    fn unavailable(&self, error: &dyn std::error::Error) -> MailError {
+        *self.transport.lock() = None;
+        MailError::Unavailable(describe(error))
     }
 
     /// Limits a conversation. The library's own timeout only applies to connecting.
@@ -231,7 +270,7 @@ impl Mailer {
             Ok(true) => Ok(()),
             Ok(false) => Err(MailError::Unavailable("it closes connections".to_owned())),
             Err(error) if self.relay_without_extensions(&error).is_some() => Ok(()),
-            Err(error) => Err(MailError::Unavailable(describe(&error))),
+            Err(error) => Err(self.unavailable(&error)),
         }
     }
 
@@ -337,7 +376,7 @@ impl Mailer {
                 Ok(None) => Ok("accepted without extensions".to_owned()),
                 Ok(Some(code @ ..500)) => Err(MailError::Deferred(format!("reply {code}"))),
                 Ok(Some(code)) => Err(MailError::Refused(format!("reply {code}"))),
-                Err(error) => Err(MailError::Unavailable(describe(&error))),
+                Err(error) => Err(self.unavailable(&error)),
             };
         }
         match result {
@@ -347,7 +386,7 @@ impl Mailer {
                 Err(MailError::Refused(describe(&error)))
             }
             Err(error) if error.is_transient() => Err(MailError::Deferred(describe(&error))),
-            Err(error) => Err(MailError::Unavailable(describe(&error))),
+            Err(error) => Err(self.unavailable(&error)),
         }
     }
 }
@@ -359,8 +398,7 @@ struct InterruptionGuard<'a>(Option<&'a Mailer>);
 impl Drop for InterruptionGuard<'_> {
     fn drop(&mut self) {
         if let Some(mailer) = self.0 {
-            let transport = mailer.builder.lock().clone().build();
-            *mailer.transport.lock() = transport;
+            *mailer.transport.lock() = None;
         }
     }
 }

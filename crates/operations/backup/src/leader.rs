@@ -2,6 +2,7 @@
 
 use std::{collections::HashSet, path::Path, sync::atomic::Ordering, time::Duration};
 
+use alphorn_host::os::on_own_thread;
 use alphorn_model::alert::Language;
 use tokio::time::Instant;
 
@@ -34,8 +35,9 @@ impl Backups {
         loop {
             tokio::time::sleep(FOLDER_CHECK_INTERVAL).await;
             let Ok(Some(Plan { target, .. })) = self.plan_unless_paused().await else { continue };
+            let marker = Path::new(&target).join(MARKER);
             let is_missing = !Target::is_bucket(&target)
-                && matches!(tokio::fs::try_exists(Path::new(&target).join(MARKER)).await, Ok(false));
+                && matches!(on_own_thread("target", move || marker.try_exists()).await, Some(Ok(false)));
             self.lacks_folder.store(is_missing, Ordering::Relaxed);
             if is_missing {
                 return tracing::warn!(

@@ -102,12 +102,13 @@ pub(crate) async fn send(url: &str, request: http::request::Builder) -> Result<A
 }
 
 async fn connect(host: &str, port: u16) -> Result<TcpStream, Reach> {
+    // Clients have no last good answer, so this asks the system. Checks run on threads of their own.
     let addresses = tokio::time::timeout(TIMEOUT, tokio::net::lookup_host((host, port))).await;
     let addresses: Vec<SocketAddr> = addresses.ok().and_then(Result::ok).ok_or(Reach::UnknownHost)?.collect();
     if addresses.is_empty() {
         return Err(Reach::UnknownHost);
     }
-    match tokio::time::timeout(TIMEOUT, TcpStream::connect(addresses.as_slice())).await {
+    match tokio::time::timeout(TIMEOUT, alphorn_egress::connect_to_any(&addresses)).await {
         Ok(Ok(stream)) => Ok(stream),
         _ => Err(Reach::NoAnswer),
     }
