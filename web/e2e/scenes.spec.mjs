@@ -1,4 +1,4 @@
-// Gives each test of tests/ a server and a browser of its own. A failed one leaves a trace, screenshots and the
+// Runs each test of tests/ with a server and a browser of its own. A failed one leaves a trace, screenshots and the
 // servers' logs in test-results/.
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";

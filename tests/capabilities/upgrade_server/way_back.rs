@@ -107,13 +107,13 @@ async fn nothing_is_lost_on_the_way_up_and_back_until_the_upgrade_is_finalised()
     assert!(!valid && printed.contains("unknown key"), "no release has used it yet: {printed}");
     install(&mut server, &next).await;
     assert_eq!(status(&server).await["stage"], "reversible", "this needs a debug build");
-    assert!(has_tables_of_binary::next_release().unwrap());
+    assert!(has_tables_of_next_release(&server));
     // The next release has a new kind of fact, which this one could not read.
     root.post(TOKENS, json!({})).await.expect_error(409, "IO.ALPHORN.UPGRADE_NOT_FINALISED");
     wait_for_more(&mut acknowledged).await;
 
     install(&mut server, &this).await;
-    assert!(!has_tables_of_binary::next_release().unwrap());
+    assert!(!has_tables_of_next_release(&server));
     let (_, printed) = run(&server, &["upgrade", "check"]).await;
     assert!(printed.contains("`upgrade.next_setting` has no effect: version 999.0.0 used it"), "{printed}");
     wait_for_more(&mut acknowledged).await;
@@ -139,7 +139,7 @@ async fn nothing_is_lost_on_the_way_up_and_back_until_the_upgrade_is_finalised()
     assert!(server.launch().await.is_err());
     let reason = format!("an upgrade to feature level {} was finalised", FEATURE_LEVEL + 1);
     assert!(server.log_tail().contains(&reason), "{}", server.log_tail());
-    assert!(has_tables_of_binary::next_release().unwrap(), "a refusal changes nothing");
+    assert!(has_tables_of_next_release(&server), "a refusal changes nothing");
 }
 
 #[tokio::test]

@@ -55,7 +55,7 @@ impl Findings {
         self.skipped.extend(line.strip_prefix(SKIPPED).map(str::to_owned));
         match line.strip_prefix("test ").and_then(|rest| rest.split_once(' ')) {
             Some((test, rest)) if rest.starts_with("has been running") => {
-                self.unfinished.push(test.to_owned())
+                self.unfinished.push(test.to_owned());
             }
             Some((test, _)) => self.unfinished.retain(|other| other != test),
             None => {}
