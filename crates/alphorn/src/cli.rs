@@ -72,6 +72,9 @@ pub(crate) enum Command {
     Setup(SetupOptions),
     /// Find problems of this server, and suggest corrections.
     Doctor,
+    /// Rehearse a day without the Internet, and handle a failed sign-in service.
+    #[command(subcommand)]
+    Outage(crate::outage::OutageCommand),
     /// Say when the disk of each node is full, from its growth so far.
     Plan,
     /// Collect what others need to help you.

@@ -90,6 +90,7 @@ fn administer(cli: &Cli, output: Output) -> anyhow::Result<()> {
     }
     match &cli.command {
         Command::Plan => alphorn_monitoring::cli::plan::plan(config, output),
+        Command::Outage(command) => command.run(config, output),
         Command::Doctor => doctor::doctor(&loaded, output),
         Command::Upgrade(command) => alphorn_upgrade::cli::upgrade(&loaded, output, command),
         Command::Drill(command) => alphorn_self_drill::cli::drill(config, output, command),

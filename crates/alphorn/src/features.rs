@@ -19,6 +19,7 @@ use alphorn_host::node::{Node, after_unmute};
 use alphorn_log_server::node_connection::follow_log_servers;
 use alphorn_media::{BlobKey, MediaRepository};
 use alphorn_meetings::Meetings;
+use alphorn_monitoring::checks::CheckList;
 use alphorn_push::server::config::PushConfig;
 use alphorn_room_journal::Journal;
 use alphorn_self_drill::Drills;
@@ -83,6 +84,7 @@ pub(crate) struct Features {
     pub(crate) appservices: Appservices,
     pub(crate) backups: Backups,
     pub(crate) calls: Option<Calls>,
+    pub(crate) checks: CheckList,
     pub(crate) drills: Drills,
     /// Notified when a self-drill drains this node.
     pub(crate) drain: Arc<Notify>,
@@ -122,11 +124,15 @@ impl Features {
             alphorn_self_drill::start::start(node, environment, Arc::new(host), Box::new(participants));
         let evidence = alphorn_evidence::start::start(node, Arc::new(EvidenceHost(alerts.report_key()?)))?;
         let upgrade = node.metrics.report(alphorn_upgrade::metrics::register);
+        alphorn_log_server::replica::add_check(node);
+        crate::doctor::add_checks(node);
+        let checks = CheckList::start(node, Arc::new(alerts.clone()));
         Ok(Self {
             alerts,
             appservices,
             backups,
             calls,
+            checks,
             drills,
             drain,
             evidence,
@@ -151,6 +157,7 @@ impl Features {
             .with::<alphorn_archive::control::ControlRequest>()
             .with::<alphorn_holds::control::ControlRequest>()
             .with::<alphorn_privacy::control::ControlRequest>()
+            .with::<alphorn_signin::cli::ControlRequest>()
             .with::<alphorn_setup::control::ControlRequest>();
         operations
             .routes()
@@ -159,6 +166,7 @@ impl Features {
             .merge(alphorn_log_server::standby_sites::control_routes(node.members.clone()))
             .merge(alphorn_room_journal::start::control_routes(self.room_journal.clone()))
             .merge(alphorn_self_drill::start::control_routes(self.drills.clone()))
+            .merge(self.checks.control_routes())
             .merge(self.evidence.control_routes())
     }
 }

@@ -7,6 +7,7 @@ mod doctor;
 mod features;
 mod host_stats;
 mod optional_resources;
+mod outage;
 mod remote_data;
 mod router;
 mod serve;

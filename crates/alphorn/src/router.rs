@@ -70,7 +70,7 @@ pub(crate) fn router(
         alphorn_holds::routes(Arc::clone(&node.media)),
         alphorn_hooks::start::start(node, &app)?,
         alphorn_meetings::routes(features.meetings.clone()),
-        alphorn_monitoring::routes(histories),
+        alphorn_monitoring::routes(histories, features.checks.clone()),
         alphorn_privacy::routes(),
         alphorn_push::server::routes(push_server),
         alphorn_room_journal::routes(features.room_journal.clone()),

@@ -14,6 +14,7 @@ use alphorn_engine::{Engine, report_panics, supervise};
 use alphorn_federation::config::site_listeners;
 use alphorn_federation::start::Federation;
 use alphorn_host::backend::{Backend, WriterHandle};
+use alphorn_host::checks::Checks;
 use alphorn_host::control::socket;
 use alphorn_host::data_dir::DataDir;
 use alphorn_host::identity::SigningKey;
@@ -130,12 +131,14 @@ async fn serve(
         config: config.clone(),
         engine: backend.engine.clone(),
         media,
+        checks: Arc::new(Checks::new(config)),
         metrics: Arc::clone(&metrics),
         cluster: backend.cluster.clone(),
         members: members.clone(),
         trusted_authorities: alphorn_federation::config::trusted_authorities(config)?,
     };
     let features = Features::start(&node, key, Arc::clone(federation), environment).await?;
+    alphorn_monitoring::doctor::add(&node, &monitor);
     let api = router::router(&node, &features, monitor.source(), stopping.clone())?;
     let check = Arc::clone(&health.check);
     let challenges = start_acme(config, &prepared, &metrics, stopping.clone())?;

@@ -49,6 +49,15 @@ pub(crate) fn apply_alert(write: &Write<'_>, fact: &AlertFact) -> Result<()> {
             }
             alert
         }
+        (AlertFact::InternetExcluded { inside }, Some(alert)) if alert.drill => {
+            Alert { inside: Some(inside.clone()), ..alert }
+        }
+        (AlertFact::ClockChanged {}, Some(mut alert)) if alert.closure.is_none() => {
+            // After a jump backwards, the next step and the next attempts would wait until the old time returns.
+            alert.steps_at.iter_mut().for_each(|at| *at = write.time.min(*at));
+            deliveries::restart(write, &alert.id)?;
+            Alert { restarted_at: Some(write.time), ..alert }
+        }
         _ => return Ok(()),
     };
     state::save(write, &alert)
@@ -76,6 +85,8 @@ fn raise(write: &Write<'_>, sender: &str, plan: &Plan, drill: bool) -> Alert {
         sender_name: None,
         filled_at_origin: false,
         meeting: None,
+        inside: None,
+        restarted_at: None,
     }
 }
 
@@ -170,7 +181,10 @@ pub(crate) fn apply_progress(write: &Write<'_>, fact: &AlertProgressFact) -> Res
 
 fn end_attempt(write: &Write<'_>, key: &DeliveryKey, outcome: DeliveryOutcome) -> Result<()> {
     deliveries::end_attempt(write, key, outcome)?;
-    let is_exempt = key.channel != Channel::Chat && matches!(key.notice, Notice::Closure | Notice::Shortfall);
+    // A rehearsal must not use up the budget of real alerts.
+    let is_exempt = key.channel != Channel::Chat
+        && (matches!(key.notice, Notice::Closure | Notice::Shortfall)
+            || write.reader().alert(&key.alert)?.is_some_and(|alert| alert.inside.is_some()));
     if is_exempt && outcome == DeliveryOutcome::Sent {
         providers::record_exemption(write, key.channel)?;
     } else if key.channel != Channel::Chat && outcome == DeliveryOutcome::Sent {

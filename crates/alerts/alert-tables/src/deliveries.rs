@@ -172,6 +172,13 @@ pub(super) fn queue_one(
     Ok(())
 }
 
+/// Treats the messages of an alert as if they had just been queued.
+pub(super) fn restart(write: &Write<'_>, alert: &str) -> Result<()> {
+    write
+        .run("UPDATE alert_deliveries SET queued_at = ?2, due = 0 WHERE alert = ?1", (alert, write.time))
+        .map(drop)
+}
+
 /// Cancels all messages of one kind.
 pub(super) fn cancel(write: &Write<'_>, alert: &str, notice: Notice) -> Result<()> {
     write.run("DELETE FROM alert_deliveries WHERE alert = ?1 AND notice = ?2", (alert, to_json(&notice)?))?;

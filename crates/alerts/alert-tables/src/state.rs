@@ -61,13 +61,27 @@ pub struct Alert {
     /// The id of the meeting about it, and the number of text messages with its link that could not be sent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub meeting: Option<(String, u32)>,
+    /// For the rehearsal of an outage: the ids of the only providers and push gateways that it uses.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inside: Option<Vec<String>>,
+    /// When its lifetime began again, because the clock had jumped.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restarted_at: Option<TimestampMs>,
 }
 
 impl Alert {
     /// When it ends by itself.
     #[must_use]
     pub fn expires_at(&self) -> TimestampMs {
-        self.raised_at.saturating_add(u64::from(self.plan.lifetime_seconds) * 1_000)
+        self.restarted_at
+            .unwrap_or(self.raised_at)
+            .saturating_add(u64::from(self.plan.lifetime_seconds) * 1_000)
+    }
+
+    /// Returns false if it is a rehearsal that leaves out the provider or push gateway with this id.
+    #[must_use]
+    pub fn may_use(&self, service: &String) -> bool {
+        self.inside.as_ref().is_none_or(|inside| inside.contains(service))
     }
 
     /// Returns true if it can be answered at this time.

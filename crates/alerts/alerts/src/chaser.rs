@@ -18,7 +18,7 @@ use crate::{audience::further_recipients, follower::NextRound, service::Alerts};
 const TIMERS_MAX: usize = 32;
 
 /// The longest wait for a timer. The clock may be set in the meantime.
-const WAIT_MS_MAX: u64 = 5_000;
+const WAIT_MS_MAX: u64 = 1_000;
 
 pub(crate) async fn fire_timers(alerts: &Alerts) -> Result<NextRound, Refusal> {
     let timers = alerts.read(|reader| Ok(reader.alert_timers(TIMERS_MAX)?)).await?;

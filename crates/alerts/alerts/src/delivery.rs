@@ -4,6 +4,7 @@
 mod calls;
 mod chat;
 mod external;
+mod lanes;
 mod pace;
 
 use std::{
@@ -22,6 +23,8 @@ use alphorn_model::{
 use alphorn_store::Reader;
 use serde_json::json;
 
+use crate::locations::{needs_internet, provider_id};
+use crate::provider::Provider;
 use crate::queries::Queries as _;
 use crate::{
     follower::NextRound,
@@ -33,7 +36,8 @@ use crate::{
 
 pub(crate) use calls::make_calls;
 pub(crate) use chat::send_chat;
-pub(crate) use external::{Pacers, send_external};
+pub(crate) use external::send_external;
+pub(crate) use lanes::Lanes;
 
 /// Messages that are examined in one round.
 const EXAMINED_MAX: usize = 200;
@@ -71,6 +75,10 @@ impl Job {
         format!("{:.32}", start + &short_hash(&json!(self.key).to_string(), 32))
     }
 
+    fn may_use(&self, provider: &dyn Provider) -> bool {
+        self.alert.may_use(&provider_id(self.key.channel, provider))
+    }
+
     fn ended(&self, outcome: DeliveryOutcome) -> AlertProgressFact {
         AlertProgressFact::AttemptEnded(self.key.clone(), outcome)
     }
@@ -102,16 +110,17 @@ struct Batch {
 }
 
 impl Batch {
-    /// Reads at most `jobs_max` messages that are due. `admit` can give one a result without sending it.
+    /// Reads at most `jobs_max` messages that are due and not `taken`. `admit` can give one a result without sending it.
     fn read(
         reader: &Reader<'_>,
         settings: &Settings,
         channel: Channel,
         now: TimestampMs,
-        jobs_max: usize,
+        (jobs_max, taken): (usize, &[DeliveryKey]),
         mut admit: impl FnMut(&Alert, Notice) -> Result<(), DeliveryOutcome>,
     ) -> Result<Self, ReadError> {
-        let due = reader.due_deliveries(channel, now, EXAMINED_MAX)?;
+        let mut due = reader.due_deliveries(channel, now, EXAMINED_MAX)?;
+        due.retain(|delivery| !taken.contains(&delivery.key));
         let next_round = match reader.pending_deliveries(channel, 1)? {
             0 => NextRound::OnTrigger,
             _ if due.is_empty() => NextRound::Within(POLL_INTERVAL),
@@ -131,6 +140,7 @@ impl Batch {
                 _ if !is_configured => Err(DeliveryOutcome::NotConfigured),
                 _ if now >= deadline(&alert, &delivery) => Err(DeliveryOutcome::Expired),
                 None => Err(DeliveryOutcome::NoAddress),
+                Some(_) if needs_internet(settings, &alert, channel) => Err(DeliveryOutcome::NeedsInternet),
                 Some(address) => admit(&alert, key.notice).map(|()| address),
             };
             match admitted {

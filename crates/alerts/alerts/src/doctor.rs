@@ -1,139 +1,143 @@
-//! Whether alerts would arrive: people, senders and tests, the providers, and push gateways.
+//! The checks of alerts: their providers, push gateways, sources, feeds and webhooks.
 
-use alphorn_config::Config;
+mod readiness;
+
+use std::time::Duration;
+
+use alphorn_alert_tables::prelude::*;
 use alphorn_config::time::format_time;
-use alphorn_host::control::client;
-use alphorn_host::doctor::Finding;
-use alphorn_model::alert::Channel;
-use anyhow::Context as _;
-use serde::de::DeserializeOwned;
+use alphorn_host::checks::Check;
+use alphorn_host::doctor::{Announcement, Finding};
+use alphorn_host::node::Node;
+use alphorn_model::{Refusal, TimestampMs, alert::Channel};
 
-use crate::readiness::{Gap, Readiness};
-use crate::start::{CONTROL_PATH, READINESS_PATH};
-use crate::{ChannelList, ChannelStatus};
+use crate::channel_status::{ChannelStatus, GatewayStatus};
+use crate::texts::{DeliveryTexts, Texts};
+use crate::{health::ordinary_budget, locations, service::Alerts};
 
-async fn request<T: DeserializeOwned>(config: &Config, path: &str) -> anyhow::Result<T> {
-    let stream = client::connect(&config.data_dir).await?.context("the server has stopped")?;
-    Ok(serde_json::from_value(client::post(stream, path, Vec::new()).await?)?)
+const RUNBOOK: &str = "runbooks.md#phones-are-silent";
+const NAMED_GATEWAYS_MAX: usize = 3;
+/// Nobody is warned of shorter failures of a push gateway.
+const GATEWAY_FAILURE_MS_MIN: TimestampMs = 15_000;
+
+pub(crate) fn add_checks(node: &Node, alerts: &Alerts) {
+    // An officer who has just sent an alert has to know at once.
+    let urgent = Check {
+        interval: Duration::from_secs(3),
+        patience: Duration::ZERO,
+        ..Check::often("channels", RUNBOOK)
+    };
+    node.checks.add(urgent, alerts, channels);
+    node.checks.add(Check::often("names", "runbooks.md#the-internet-is-gone"), alerts, names);
+    node.checks.add(Check::rarely("feeds", "runbooks.md#the-internet-is-gone"), alerts, feeds_and_webhooks);
+    node.checks.add(Check::rarely("readiness", "outage.md#are-we-ready"), alerts, readiness::check);
+    locations::hosts(&alerts.settings).iter().for_each(|host| alphorn_egress::keep_resolved(host));
 }
 
-/// Returns the findings of `alphorn doctor`.
-pub async fn check(config: &Config) -> Vec<Finding> {
-    let list: ChannelList = match request(config, CONTROL_PATH).await {
-        Ok(list) => list,
-        Err(error) => {
-            return vec![Finding::warning(
-                "channels",
-                format!("{error:#}"),
-                "restart the server, and try again",
-            )];
-        }
-    };
-    let mut findings: Vec<_> = list.channels.iter().flat_map(channel).collect();
-    for gateway in &list.failing_gateways {
-        let (name, since, error) = (&gateway.name, format_time(gateway.failing_since), &gateway.error);
-        let found = format!(
-            "{name} has failed since {since}: {error}; people whose notifications wait: {}",
-            gateway.people
-        );
-        findings.push(Finding::warning(
-            "push",
-            found,
-            "check that the firewall or `egress.proxy` lets this server reach it",
-        ));
-    }
-    if list.failing_gateways.is_empty() {
-        findings.push(Finding::good("push", "no notification waits for a failing gateway"));
-    }
+async fn names(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {
+    let mut hosts = locations::hosts(&alerts.settings);
+    hosts.iter().for_each(|host| alphorn_egress::keep_resolved(host));
+    hosts.retain(|host| alphorn_egress::is_stale(host));
+    let found = format!(
+        "the name server gives no answer for {}, so the last known addresses serve",
+        hosts.join(", ")
+    );
+    Ok(Vec::from_iter(
+        (!hosts.is_empty()).then(|| Finding::fault("dns", found, "check the name server and its line")),
+    ))
+}
+
+async fn feeds_and_webhooks(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {
+    let (feeds, webhooks) =
+        alerts.engine.read(|reader| Ok((reader.cap_sources()?, reader.webhooks()?))).await?;
+    let feeds = feeds.into_iter().map(|feed| ("warnings", feed.id, feed.error));
+    let all = feeds.chain(webhooks.into_iter().map(|webhook| ("webhooks", webhook.id, webhook.error)));
+    let remedy = "the server retries by itself once the cause is removed";
+    Ok(all
+        .filter_map(|(check, id, error)| {
+            Some(Finding::fault(check, format!("{id} fails: {}", error?), remedy).about(id))
+        })
+        .collect())
+}
+
+async fn channels(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {
+    let list = alerts.channel_list().await?;
+    let used = list.channels.iter().filter(|status| !status.providers.is_empty());
+    let mut findings: Vec<_> = used.flat_map(|status| channel(&alerts, status)).collect();
+    findings.push(gateways(&alerts, &list.failing_gateways));
     for name in &list.refused_sources {
         let found = format!("a request of {name} was refused within the last day");
-        findings.push(Finding::warning("sources", found, "the page of the source says why"));
+        // The source tells its own duty officer.
+        findings.push(
+            Finding::fault("sources", found, "the page of the source says why")
+                .about(name)
+                .announced(Announcement::Nobody),
+        );
     }
-    // A server of an earlier version does not know this request.
-    findings.extend(request(config, READINESS_PATH).await.iter().flat_map(readiness));
-    findings
+    Ok(findings)
 }
 
-fn readiness(state: &Readiness) -> Vec<Finding> {
-    let Readiness { people, signed_in, ringing, .. } = state;
-    let senders: Vec<_> = state.senders.iter().take(5).map(|sender| sender.user_id.as_str()).collect();
-    let senders = if senders.is_empty() { "nobody".to_owned() } else { senders.join(", ") };
-    let test = state.last_test.as_ref().map_or("none was sent yet".to_owned(), |test| {
-        format!("{} of {people} people answered the one of {}", test.answered, format_time(test.sent_at))
-    });
-    let lines: [(_, _, &[_], _); 5] = [
-        (
-            "people",
-            format!("{signed_in} of {people} are signed in"),
-            &[Gap::People, Gap::SignedIn],
-            "add and invite people on the page \"People\"",
-        ),
-        (
-            "phones",
-            format!("{ringing} of {people} people have a device that rings"),
-            &[Gap::Ringing],
-            "the page \"Channels\" says whom no alert reaches, and why",
-        ),
-        (
-            "senders",
-            format!("{senders} can send alerts"),
-            &[Gap::Senders],
-            "see `alphorn alert roles --help`",
-        ),
-        (
-            "templates",
-            state.templates.to_string(),
-            &[Gap::Templates],
-            "add the standard ones on the administration's first page",
-        ),
-        (
-            "test alert",
-            test,
-            &[Gap::TestDue, Gap::TestAnswers],
-            "send one on the administration's first page",
-        ),
-    ];
-    let finding = |(check, found, gaps, remedy): (_, String, &[Gap], &str)| match gaps
-        .iter()
-        .any(|gap| state.gaps.contains(gap))
-    {
-        true => Finding::warning(check, found, remedy),
-        false => Finding::good(check, found),
+/// Users choose their gateways, so all of them together are one finding.
+fn gateways(alerts: &Alerts, failing: &[GatewayStatus]) -> Finding {
+    let Some(since) = failing.iter().map(|gateway| gateway.failing_since).min() else {
+        return Finding::good("push", "no notification waits for a failing gateway");
     };
-    lines.map(finding).into()
+    let (people, language) =
+        (failing.iter().map(|gateway| gateway.people).sum::<u32>(), alerts.settings.language);
+    let mut text =
+        Texts::of(language).labelled(DeliveryTexts::of(language).gateway_failing, &people.to_string());
+    let mut found = String::new();
+    for GatewayStatus { name, error, failing_since, .. } in failing.iter().take(NAMED_GATEWAYS_MAX) {
+        text += &format!("\n{name}: {error}");
+        found += &format!("{name} has failed since {}: {error}; ", format_time(*failing_since));
+    }
+    let is_short = alerts.engine.now_ms().abs_diff(since) < GATEWAY_FAILURE_MS_MIN;
+    let remedy = "check that the firewall or `egress.proxy` lets this server reach it";
+    Finding::fault("push", format!("{found}people whose notifications wait: {people}"), remedy)
+        .announced(if is_short { Announcement::Nobody } else { Announcement::Officers(text) })
 }
 
-fn channel(status: &ChannelStatus) -> Vec<Finding> {
-    let (check, test) = match status.channel {
-        Channel::Sms => ("sms", "alphorn alert test NUMBER"),
-        Channel::Voice => ("calls", "alphorn alert test --call NUMBER"),
-        Channel::Email | Channel::Chat => ("e-mail", "alphorn alert test ADDRESS"),
+fn channel(alerts: &Alerts, status: &ChannelStatus) -> Vec<Finding> {
+    let (check, protocol, test) = match status.channel {
+        Channel::Sms => ("sms", "SMS", "alphorn alert test NUMBER"),
+        Channel::Voice => ("calls", "Asterisk", "alphorn alert test --call NUMBER"),
+        Channel::Email | Channel::Chat => ("e-mail", "SMTP", "alphorn alert test ADDRESS"),
     };
+    let texts = Texts::of(alerts.settings.language);
+    let warning = |label: &str, value: &str| Announcement::Officers(texts.labelled(label, value));
     let has_other = status.providers.iter().any(|provider| provider.error.is_none());
-    let grade = if has_other { Finding::warning } else { Finding::problem };
+    let grade = if has_other { Finding::fault } else { Finding::problem };
     let mut findings = Vec::new();
     for provider in &status.providers {
         let name = &provider.name;
-        findings.push(match (&provider.error, provider.checked_at) {
-            (Some(error), _) => grade(
-                check,
-                format!("{name} fails: {error}"),
-                format!("remove the cause, and test it on the page \"Channels\" or with `{test}`"),
-            ),
-            (None, Some(at)) => Finding::good(check, format!("{name} worked at {}", format_time(at))),
+        let finding = match (&provider.error, provider.checked_at) {
+            (Some(error), _) => {
+                let remedy =
+                    format!("remove the cause, and test it on the page \"Channels\" or with `{test}`");
+                grade(check, format!("{name} fails: {error}"), remedy)
+                    .announced(warning(texts.provider_failing, &format!("{name} ({protocol})")))
+            }
+            (None, Some(at)) => Finding::good(check, format!("{name} responded at {}", format_time(at))),
             (None, None) => Finding::warning(
                 check,
                 format!("{name} has not been used yet"),
                 "send a test on the page \"Channels\"",
             ),
-        });
+        };
+        findings.push(finding.about(name));
     }
-    if !status.providers.is_empty() && status.sent >= status.budget {
-        findings.push(Finding::problem(
+    let remedy = "raise it in the section [alerts]";
+    if status.sent >= ordinary_budget(alerts.settings.route(status.channel)).max(1) {
+        let finding = Finding::fault(
             check,
-            "the daily budget is used up",
-            "raise it in the section [alerts]",
-        ));
+            "half of the daily budget is used up, and the rest is for critical alerts",
+            remedy,
+        );
+        findings.push(finding.about("budget").announced(warning(texts.budget_low, protocol)));
+    }
+    if status.sent >= status.budget {
+        let finding = Finding::problem(check, "the daily budget is used up", remedy);
+        findings.push(finding.about("reserve").announced(warning(texts.budget_used_up, protocol)));
     }
     findings
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use alphorn_model::Refusal;
 
+use crate::clock_jumps;
 use crate::service::Alerts;
 
 /// The pause after a failed round.
@@ -61,6 +62,7 @@ where
         let turn = if journal.is_some() { Some(alerts.sender.begin_round().await) } else { None };
         changes.mark_unchanged();
         let applied = notifier.applied();
+        clock_jumps::settle(alerts).await;
         let next_round = Box::pin(round()).await;
         drop(turn);
         let timeout = match next_round {

@@ -1,6 +1,6 @@
-//! The health of providers: regular tests, and warnings to the officers.
+//! The health of providers: their results, and regular tests.
 
-use std::{collections::HashSet, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::{Engine, ReadError};
@@ -20,7 +20,7 @@ use crate::{
     provider::{Envelope, Provider, ProviderError, Route, with_timeout},
     rooms,
     service::{Alerts, Settings},
-    texts::{DeliveryTexts, Texts},
+    texts::Texts,
 };
 
 /// The channels that have providers.
@@ -29,18 +29,15 @@ pub(crate) const CHANNELS: [Channel; 3] = [Channel::Email, Channel::Sms, Channel
 const WATCH_INTERVAL: Duration = Duration::from_secs(5);
 const HOUR_MS: TimestampMs = 3_600_000;
 
-/// How often a provider that does not work is tested.
+/// How often a provider that does not work is tested: with a message, and without one.
 const RETEST_INTERVAL_MS: TimestampMs = 4 * 60_000;
+const RECONNECT_INTERVAL_MS: TimestampMs = 30_000;
 
 /// A provider that refuses this many messages at once, and accepts none, is misconfigured or has blocked the sender.
 const REFUSALS_MIN: u32 = 3;
 
-/// Most failing push gateways that are read, and that a warning names.
+/// Most failing push gateways that are read.
 pub(crate) const GATEWAYS_MAX: usize = 50;
-const NAMED_GATEWAYS_MAX: usize = 3;
-
-/// Officers are not warned of shorter failures of a push gateway.
-const GATEWAY_FAILURE_MS_MIN: TimestampMs = 15_000;
 
 /// Longest error that is stored, in characters.
 const ERROR_CHARS_MAX: usize = 200;
@@ -136,98 +133,45 @@ pub async fn record_test(
     engine.append_facts(Aggregate::AlertProgress, vec![Fact::AlertProgress(fact)]).await.map(drop)
 }
 
-/// Tests providers that were not used for an hour, and warns the officers, until the future is dropped.
+/// Tests providers that fail or were not used for an hour, until the future is dropped. One that hangs delays no other.
 pub(crate) async fn watch(alerts: &Alerts) {
-    let mut warned = CHANNELS.map(|channel| (channel, HashSet::new()));
-    let mut warned_gateways = HashSet::new();
-    loop {
-        tokio::time::sleep(WATCH_INTERVAL).await;
-        if let Err(error) = Box::pin(watch_gateways(alerts, &mut warned_gateways)).await {
-            tracing::warn!(%error, "could not check the push gateways");
-        }
-        for (channel, warned) in &mut warned {
-            if !alerts.settings.route(*channel).providers.is_empty()
-                && let Err(error) = Box::pin(watch_channel(alerts, *channel, warned)).await
-            {
-                tracing::warn!(%error, "could not check the providers of alerts");
-            }
+    let mut watchers = Vec::new();
+    for channel in CHANNELS {
+        for provider in &alerts.settings.route(channel).providers {
+            watchers.push(async move {
+                loop {
+                    tokio::time::sleep(WATCH_INTERVAL).await;
+                    if let Err(error) = Box::pin(test_if_due(alerts, channel, &**provider)).await {
+                        tracing::warn!(%error, "could not check a provider of alerts");
+                    }
+                }
+            });
         }
     }
+    let _never: Vec<()> = futures_util::future::join_all(watchers).await;
+    std::future::pending::<()>().await;
 }
 
-/// Users choose their gateways, so there is at most one warning per hour, however many fail.
-async fn watch_gateways(alerts: &Alerts, warned: &mut HashSet<String>) -> Result<(), Refusal> {
-    let (now, language) = (alerts.engine.now_ms(), alerts.settings.language);
-    let mut failing = alerts.read(|reader| Ok(reader.failing_gateways(NAMED_GATEWAYS_MAX)?)).await?;
-    failing.retain(|gateway| gateway.since.saturating_add(GATEWAY_FAILURE_MS_MIN) <= now);
-    let Some(id) =
-        failing.iter().map(|gateway| gateway.since / HOUR_MS).max().map(|hour| format!("push {hour}"))
-    else {
-        warned.clear();
-        return Ok(());
-    };
-    if !warned.contains(&id) {
-        let people: u32 = failing.iter().map(|gateway| gateway.people).sum();
-        let mut text =
-            Texts::of(language).labelled(DeliveryTexts::of(language).gateway_failing, &people.to_string());
-        text.extend(
-            failing.iter().map(|gateway| format!("\n{}: {}", gateway.failure.gateway, gateway.failure.error)),
-        );
-        warn_officers(alerts, &id, &text).await?;
-        warned.insert(id);
-    }
-    Ok(())
-}
-
-/// `warned` has the ids of the current warnings. It only saves work: rooms recognise a warning that is sent again.
-async fn watch_channel(
-    alerts: &Alerts,
-    channel: Channel,
-    warned: &mut HashSet<String>,
-) -> Result<(), Refusal> {
-    let (settings, now) = (Arc::clone(&alerts.settings), alerts.engine.now_ms());
+async fn test_if_due(alerts: &Alerts, channel: Channel, provider: &dyn Provider) -> Result<(), Refusal> {
+    let (name, now) = (provider.name().to_owned(), alerts.engine.now_ms());
     let read = alerts.read(move |reader| {
-        let is_in_use = !reader.alert_role_holders("", 1)?.is_empty();
-        let states = if is_in_use { provider_states(reader, &settings, channel, now)? } else { Vec::new() };
-        Ok((states, reader.used_alert_budget(channel, now)?))
+        Ok((reader.provider_health(channel, &name, now)?, !reader.alert_role_holders("", 1)?.is_empty()))
     });
-    let ((states, used), route) = (read.await?, alerts.settings.route(channel));
-    let texts = Texts::of(alerts.settings.language);
-    let name = match channel {
-        Channel::Sms => "SMS",
-        Channel::Voice => "Asterisk",
-        _ => "SMTP",
+    let ((health, is_in_use), to) = (read.await?, alerts.settings.route(channel).test_address.as_deref());
+    let interval = match (&health.error, to) {
+        (None, _) => HOUR_MS,
+        (Some(_), Some(_)) => RETEST_INTERVAL_MS,
+        (Some(_), None) => RECONNECT_INTERVAL_MS,
     };
-    let mut warnings = Vec::new();
-    for (provider, health) in &states {
-        let interval = if health.error.is_some() { RETEST_INTERVAL_MS } else { HOUR_MS };
-        if health.checked_at.is_none_or(|at| at.saturating_add(interval) <= now) {
-            test(alerts, channel, &**provider, route.test_address.as_deref()).await?;
-        }
-        if let Some(since) = health.failing_since {
-            // A provider that fails again and again causes one warning per hour.
-            let provider = format!("{} ({name})", provider.name());
-            warnings.push((
-                format!("{provider} {}", since / HOUR_MS),
-                texts.labelled(texts.provider_failing, &provider),
-            ));
-        }
+    if !is_in_use || health.checked_at.is_some_and(|at| now.abs_diff(at) < interval) {
+        return Ok(());
     }
-    if used >= route.messages_per_day_max.max(1) {
-        warnings.push((
-            format!("{name} reserve {}", now / HOUR_MS / 24),
-            texts.labelled(texts.budget_used_up, name),
-        ));
-    } else if used >= ordinary_budget(route).max(1) {
-        warnings
-            .push((format!("{name} budget {}", now / HOUR_MS / 24), texts.labelled(texts.budget_low, name)));
-    }
-    for (id, text) in warnings.iter().filter(|(id, _)| !warned.contains(id)) {
-        tracing::warn!(warning = text, "a channel for alerts needs attention");
-        warn_officers(alerts, id, text).await?;
-    }
-    *warned = warnings.into_iter().map(|(id, _)| id).collect();
-    Ok(())
+    let Some(request) = health.error.filter(|_| to.is_none()).and_then(|error| provider.reconnect(&error))
+    else {
+        return test(alerts, channel, provider, to).await;
+    };
+    let error = with_timeout(request).await.err().map(|error| error.to_string());
+    record_test(&alerts.engine, (channel, provider.name()), false, error).await
 }
 
 pub(crate) async fn warn_officers(alerts: &Alerts, id: &str, text: &str) -> Result<(), Refusal> {

@@ -15,17 +15,19 @@ mod channel_status;
 mod chaser;
 mod check_ins;
 pub mod cli;
+mod clock_jumps;
 mod commands;
 pub mod config;
 pub mod control;
 mod delivery;
-pub mod doctor;
+mod doctor;
 mod duty;
 mod follower;
 mod health;
 pub mod incidents;
 mod link;
 mod link_page;
+mod locations;
 mod meetings;
 mod message;
 mod metrics;
@@ -39,6 +41,7 @@ mod push;
 mod queries;
 mod reach;
 mod readiness;
+pub mod rehearsal;
 mod replies;
 mod report;
 mod roles;
@@ -103,8 +106,8 @@ use webhooks::sending;
 pub async fn run_sender(alerts: Alerts) {
     let alerts = &alerts;
     let send = |channel| async move {
-        let pacers = delivery::Pacers::default();
-        follow(alerts, Trigger::AlertFacts, || delivery::send_external(alerts, channel, &pacers)).await;
+        let lanes = delivery::Lanes::new(alerts.settings.route(channel));
+        follow(alerts, Trigger::AlertFacts, || delivery::send_external(alerts, channel, &lanes)).await;
     };
     tokio::join!(
         supervise("alert timers", || follow(alerts, Trigger::AlertFacts, || chaser::fire_timers(alerts))),
@@ -127,6 +130,7 @@ pub async fn run(mut alerts: Alerts) {
         supervise("alert replies", || follow(alerts, Trigger::AnyRecord, || replies::process(alerts))),
         supervise("alert providers", || health::watch(alerts)),
         supervise("test alerts", || test_alerts::send_regularly(alerts)),
+        supervise("rehearsals", || follow(alerts, Trigger::AlertFacts, || rehearsal::record_results(alerts))),
         supervise("alerts to sites", || sites::run(alerts)),
         supervise("ending sessions", || sessions::watch(alerts)),
         supervise("alert rooms", || follow(alerts, Trigger::RoleChanges, || rooms::prepare(alerts))),

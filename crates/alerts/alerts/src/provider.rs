@@ -48,12 +48,20 @@ pub trait Provider: Send + Sync + 'static {
     /// The name that officers see. It is unique within the channel.
     fn name(&self) -> &str;
 
+    /// The host that it connects to.
+    fn host(&self) -> String;
+
     /// Hands a message over.
     fn send<'a>(&'a self, envelope: &'a Envelope) -> BoxFuture<'a, Result<(), ProviderError>>;
 
     /// Its known limits. It can also ask to wait.
     fn pace(&self) -> Pace {
         Pace::default()
+    }
+
+    /// Tests whether it can be reached again, if it has failed with an error that only says that it cannot.
+    fn reconnect(&self, _error: &str) -> Option<BoxFuture<'_, Result<(), ProviderError>>> {
+        None
     }
 
     /// Tests the provider without sending a message, if that is possible.

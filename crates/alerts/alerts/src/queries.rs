@@ -32,8 +32,6 @@ pub(crate) struct FailingGateway {
 pub(crate) struct ProviderHealth {
     /// When it was last used or tested.
     pub(crate) checked_at: Option<TimestampMs>,
-    /// Since when it does not work.
-    pub(crate) failing_since: Option<TimestampMs>,
     /// Why it does not work.
     pub(crate) error: Option<String>,
     /// The messages that it accepted within the last 24 hours.
@@ -153,12 +151,12 @@ pub(crate) impl Reader<'_> {
 
     /// Returns what is known about a provider.
     fn provider_health(&self, channel: Channel, provider: &str, now: TimestampMs) -> Result<ProviderHealth> {
-        let sql = "SELECT p.checked_at, p.failing_since, p.error, coalesce(sum(u.sent), 0), coalesce(sum(u.failed), 0) \
+        let sql = "SELECT p.checked_at, p.error, coalesce(sum(u.sent), 0), coalesce(sum(u.failed), 0) \
                    FROM alert_providers p LEFT JOIN alert_usage u ON u.channel = ?1 AND u.provider = ?2 \
                    AND u.hour >= ?3 WHERE p.channel = ?1 AND p.provider = ?2";
         let health = self.one(sql, (channel as u8, provider, day_before(now)), |row| {
-            let (checked_at, failing_since, error) = (row.get(0)?, row.get(1)?, row.get(2)?);
-            Ok(ProviderHealth { checked_at, failing_since, error, sent: row.get(3)?, failed: row.get(4)? })
+            let (checked_at, error) = (row.get(0)?, row.get(1)?);
+            Ok(ProviderHealth { checked_at, error, sent: row.get(2)?, failed: row.get(3)? })
         });
         Ok(health?.unwrap_or_default())
     }

@@ -5,6 +5,7 @@ use std::{collections::HashSet, sync::Arc};
 
 use alphorn_alert_tables::{Alert, Recipient, prelude::*};
 use alphorn_engine::{ReadError, push::Pusher};
+use alphorn_host::premises::ServiceKind;
 use alphorn_http::SignInRules;
 use alphorn_model::{
     TimestampMs,
@@ -13,6 +14,7 @@ use alphorn_model::{
 };
 use alphorn_store::Reader;
 
+use crate::locations::provider_id;
 use crate::queries::Queries as _;
 use crate::{
     health::{CHANNELS, GATEWAYS_MAX, provider_states},
@@ -24,11 +26,15 @@ use crate::{
 const OUTAGES_MIN: u32 = 2;
 
 /// The state of all channels at one time.
+#[derive(Clone)]
 pub struct Reach {
     settings: Arc<Settings>,
     policies: Option<Arc<dyn SignInRules>>,
     failing_gateways: HashSet<String>,
-    failing_channels: Vec<Channel>,
+    /// The channel and id of each provider, and whether it works.
+    providers: Vec<(Channel, String, bool)>,
+    /// Without the Internet: the ids of the only providers and gateways that count.
+    inside: Option<Vec<String>>,
     now: TimestampMs,
 }
 
@@ -38,11 +44,12 @@ impl Alerts {
     /// # Errors
     /// If the store fails.
     pub fn reach(&self, reader: &Reader<'_>) -> Result<Reach, ReadError> {
-        let (now, mut failing_channels) = (self.engine.now_ms(), Vec::new());
+        let (now, mut providers) = (self.engine.now_ms(), Vec::new());
         for channel in CHANNELS {
             let states = provider_states(reader, &self.settings, channel, now)?;
-            failing_channels
-                .extend(states.iter().all(|(_, health)| health.error.is_some()).then_some(channel));
+            providers.extend(states.iter().map(|(provider, health)| {
+                (channel, provider_id(channel, &**provider), health.error.is_none())
+            }));
         }
         let gateways = reader
             .failing_gateways(GATEWAYS_MAX)?
@@ -52,13 +59,37 @@ impl Alerts {
             settings: Arc::clone(&self.settings),
             policies: self.policies(),
             failing_gateways: gateways.map(|gateway| gateway.failure.gateway).collect(),
-            failing_channels,
+            providers,
+            inside: None,
             now,
         })
     }
 }
 
 impl Reach {
+    /// The same, as if only these providers and gateways existed.
+    pub(crate) fn without_internet(&self, inside: Vec<String>) -> Self {
+        Self { inside: Some(inside), ..self.clone() }
+    }
+
+    fn counts(&self, service: &String) -> bool {
+        self.inside.as_ref().is_none_or(|inside| inside.contains(service))
+    }
+
+    /// Returns why nothing rings for a person, or `None` if something does. E-mail wakes nobody.
+    pub(crate) fn why_silent(
+        &self,
+        reader: &Reader<'_>,
+        user: &str,
+    ) -> Result<Option<Vec<Obstacle>>, ReadError> {
+        let mut obstacles = Vec::new();
+        for channel in self.channels().into_iter().filter(|channel| *channel != Channel::Email) {
+            let Some(cause) = self.cause(reader, user, channel)? else { return Ok(None) };
+            obstacles.push(Obstacle { channel, cause });
+        }
+        Ok(Some(obstacles))
+    }
+
     /// Returns chat, and the channels that have a provider.
     #[must_use]
     pub fn channels(&self) -> Vec<Channel> {
@@ -89,7 +120,12 @@ impl Reach {
             return Ok(Some(Cause::NotConfigured));
         }
         let cause = address_or_cause(reader, &self.settings, user, channel)?.err();
-        Ok(cause.or(self.failing_channels.contains(&channel).then_some(Cause::ProviderFailing)))
+        let usable = self.providers.iter().filter(|(own, id, _)| *own == channel && self.counts(id));
+        Ok(cause.or(match usable.map(|(.., works)| *works).max() {
+            Some(true) => None,
+            Some(false) => Some(Cause::ProviderFailing),
+            None => Some(Cause::NeedsInternet),
+        }))
     }
 
     fn chat_cause(&self, reader: &Reader<'_>, user: &str) -> Result<Option<Cause>, ReadError> {
@@ -107,6 +143,11 @@ impl Reach {
             let is_in_outage = pusher.channel.is_none() && self.failing_gateways.contains(pusher.gateway());
             cause = cause.max(Some(match has_ended(&pusher.device)? {
                 true => Cause::SessionEnded,
+                false
+                    if pusher.channel.is_none() && !self.counts(&ServiceKind::Push.id(pusher.gateway())) =>
+                {
+                    Cause::NeedsInternet
+                }
                 false if is_in_outage || failing.contains(&pusher.position) => Cause::GatewayFailing,
                 false => return Ok(None),
             }));
@@ -148,6 +189,9 @@ impl Reach {
     ) -> Result<Vec<Obstacle>, ReadError> {
         if recipient.stage >= Stage::OnDevice {
             return Ok(Vec::new());
+        }
+        if let (Some(inside), None) = (&alert.inside, &self.inside) {
+            return self.without_internet(inside.clone()).obstacles_of(reader, alert, recipient);
         }
         if let Some(remote) = &recipient.remote {
             return Ok(remote.obstacles.clone());

@@ -1,7 +1,8 @@
-//! Whether an alert would reach the people now. The first page of the administration and `alphorn doctor` show this.
+//! Whether an alert would reach the people, today and without the Internet. The first page of the administration and `alphorn doctor` show this.
 
 use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_engine::ReadError;
+use alphorn_host::{doctor::is_nearly_all, premises::Service};
 use alphorn_model::{
     TimestampMs,
     alert::{Channel, Target},
@@ -11,6 +12,7 @@ use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::locations;
 use crate::queries::Queries as _;
 use crate::{
     access::{Access, ROLE_HOLDERS_MAX},
@@ -22,10 +24,8 @@ use crate::{
     test_alerts::{self, PERIOD_MS},
 };
 
-/// The share of the people that counts as everybody: some are always ill or away.
-const PERCENT_MIN: u32 = 90;
 const DAY_MS: TimestampMs = 86_400_000;
-const TEST_AGE_MS_MAX: TimestampMs = 92 * DAY_MS;
+pub(crate) const TEST_AGE_MS_MAX: TimestampMs = 92 * DAY_MS;
 const NAMES_MAX: usize = 100;
 
 /// What is missing.
@@ -38,6 +38,8 @@ pub(crate) enum Gap {
     SignedIn,
     /// Fewer than 90% can be reached while their app is closed.
     Ringing,
+    /// They can today, but not without the Internet.
+    RingingWithoutInternet,
     /// Nobody can send alerts.
     Senders,
     /// There is no template.
@@ -63,7 +65,7 @@ pub(crate) struct LastTest {
     alert_id: String,
     pub(crate) sent_at: TimestampMs,
     /// Whether people can still answer.
-    open: bool,
+    pub(crate) open: bool,
     /// How many of today's people have answered.
     pub(crate) answered: u32,
     /// The first 100 of the others, beginning with those who have dropped out.
@@ -79,6 +81,15 @@ pub(crate) struct Readiness {
     pub(crate) signed_in: u32,
     /// Those whom a notification, text message or call reaches. E-mail wakes nobody.
     pub(crate) ringing: u32,
+    /// Those whom one reaches without the Internet.
+    pub(crate) ringing_without_internet: u32,
+    /// Those who depend on text messages or calls for that.
+    #[serde(skip)]
+    pub(crate) needing_budget: u32,
+    #[serde(skip)]
+    pub(crate) services: Vec<Service>,
+    /// Whether the regular tests are rehearsals of an outage.
+    tests_without_internet: bool,
     /// The first 100 people who can send alerts.
     pub(crate) senders: Vec<Person>,
     /// Whether roles need no confirmation, because nobody could give it.
@@ -100,14 +111,21 @@ impl Readiness {
             templates: reader.alert_templates(TEMPLATES_MAX)?.len(),
             last_test: LastTest::read(reader, &people, now)?,
             next_test_at: first_at.map(|first_at| test_alerts::next_at(first_at, now)),
+            services: locations::services(reader, &alerts.settings, &people)?,
+            tests_without_internet: test_alerts::are_rehearsals(reader)?,
             ..Self::default()
         };
+        let offline = reach.without_internet(locations::inside_ids(&readiness.services));
         for user in &people {
             let chat = reach.cause(reader, user, Channel::Chat)?;
-            let works = |channel| reach.cause(reader, user, channel).map(|cause| cause.is_none());
             readiness.people += 1;
             readiness.signed_in += u32::from(!matches!(chat, Some(Cause::NoDevice | Cause::SessionEnded)));
-            readiness.ringing += u32::from(chat.is_none() || works(Channel::Sms)? || works(Channel::Voice)?);
+            let rings_offline = offline.why_silent(reader, user)?.is_none();
+            readiness.ringing +=
+                u32::from(rings_offline || chat.is_none() || reach.why_silent(reader, user)?.is_none());
+            readiness.ringing_without_internet += u32::from(rings_offline);
+            readiness.needing_budget +=
+                u32::from(rings_offline && offline.cause(reader, user, Channel::Chat)?.is_some());
         }
         for holder in reader.alert_role_holders("", ROLE_HOLDERS_MAX)? {
             if readiness.senders.len() < NAMES_MAX && Access::of(reader, &holder.user)?.roles.sender.is_some()
@@ -121,7 +139,7 @@ impl Readiness {
 
     /// `first_at` is the time of the first regular test.
     fn find_gaps(&self, first_at: Option<TimestampMs>, now: TimestampMs) -> Vec<Gap> {
-        let is_few = |count: u32| count * 100 < self.people * PERCENT_MIN;
+        let is_few = |count: u32| !is_nearly_all(count, self.people);
         let is_regular = first_at.is_some_and(|at| at + DAY_MS < now);
         let age_max = if is_regular { PERIOD_MS + DAY_MS } else { TEST_AGE_MS_MAX };
         let recent = self.last_test.as_ref().filter(|test| now.saturating_sub(test.sent_at) <= age_max);
@@ -129,6 +147,7 @@ impl Readiness {
             (Gap::People, self.people < 2),
             (Gap::SignedIn, is_few(self.signed_in)),
             (Gap::Ringing, is_few(self.ringing)),
+            (Gap::RingingWithoutInternet, !is_few(self.ringing) && is_few(self.ringing_without_internet)),
             (Gap::Senders, self.senders.is_empty()),
             (Gap::Templates, self.templates == 0),
             (Gap::TestDue, recent.is_none()),
@@ -179,6 +198,7 @@ mod tests {
             signed_in: 90,
             ringing: 90,
             senders: vec![Person { user_id: String::new(), name: String::new() }],
+            ringing_without_internet: 100,
             templates: 1,
             last_test: Some(LastTest {
                 alert_id: String::new(),

@@ -1,5 +1,6 @@
 //! The alert service: what its endpoints and followers share.
 
+use std::time::Instant;
 use std::{
     net::Ipv4Addr,
     sync::{Arc, OnceLock, Weak, atomic::AtomicU64},
@@ -79,6 +80,8 @@ pub struct Alerts {
     pub(crate) reply_locks: Arc<[Mutex<()>; REPLY_LOCKS]>,
     /// The last day on which a report of an SMS gateway was refused, since the Unix epoch.
     pub(crate) callback_refused_on: Arc<AtomicU64>,
+    /// The last reading of the monotonic clock and the wall clock.
+    pub(crate) last_time: Arc<Mutex<(Instant, u64)>>,
     neighbours: Arc<OnceLock<Neighbours>>,
 }
 
@@ -137,6 +140,7 @@ impl Alerts {
             }),
             reply_locks: Arc::new(std::array::from_fn(|_| Mutex::default())),
             callback_refused_on: Arc::default(),
+            last_time: Arc::new((Instant::now(), engine.now_ms()).into()),
             neighbours: Arc::default(),
             engine,
             sender,

@@ -39,6 +39,26 @@ impl Provider for SmsGateway {
         &self.name
     }
 
+    fn host(&self) -> String {
+        alphorn_egress::host_of(&self.url)
+    }
+
+    fn reconnect(&self, error: &str) -> Option<BoxFuture<'_, Result<(), ProviderError>>> {
+        ["the request timed out", "connection failed", "the proxy"]
+            .into_iter()
+            .find(|start| error.starts_with(start))?;
+        let origin = self.url.split(['/', '?']).take(3).collect::<Vec<_>>().join("/");
+        Some(Box::pin(async move {
+            let request = Request::head(origin).body(Vec::new().into()).map_err(unavailable)?;
+            match self.egress.exchange(request).await.map_err(unavailable)?.status().as_u16() {
+                status @ 502..=504 => {
+                    Err(unavailable(format!("connection failed behind a proxy: status {status}")))
+                }
+                _ => Ok(()),
+            }
+        }))
+    }
+
     fn pace(&self) -> Pace {
         self.pace
     }

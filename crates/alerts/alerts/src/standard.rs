@@ -49,6 +49,15 @@ pub(crate) fn test_plan(language: Language) -> Plan {
     Plan { lifetime_seconds: 24 * HOUR_SECONDS, ..test }
 }
 
+/// The test that rehearses an outage. Like an emergency, it uses text messages at once, and calls after five minutes.
+pub(crate) fn rehearsal_plan(language: Language) -> Plan {
+    let mut plan = test_plan(language);
+    if let [first, second] = plan.steps.as_mut_slice() {
+        (first.sms, first.wait_seconds, second.sms, second.voice) = (true, 300, false, true);
+    }
+    plan
+}
+
 fn templates(language: Language) -> [(String, Plan); 4] {
     let texts = StandardAlerts::of(language);
     let check_in = |words| Plan { check_in: true, ..plan(Severity::Critical, language, words, 300) };

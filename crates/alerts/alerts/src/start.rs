@@ -30,6 +30,7 @@ use crate::config::voice::audio_url;
 use crate::config::{AlertsConfig, parse_header};
 use crate::metrics::observe;
 use crate::readiness::Readiness;
+use crate::rehearsal;
 use crate::voice::{Asterisk, AsteriskSettings, Speech, Voice};
 use crate::{
     Alerts, Envelope, LinkKey, Pace, Provider, ProviderError, ReceiptFields, Route, Settings, SmsAccount,
@@ -90,6 +91,7 @@ pub fn start(
     };
     let alerts = Alerts::new(engine.with_fallback(), settings, sender)?;
     observe(node, alerts.clone());
+    crate::doctor::add_checks(node, &alerts);
     tokio::spawn(node::after_unmute(crate::run_sender(alerts.clone())));
     let running = alerts.clone();
     node.start_on_one_node("alerts", move |_| crate::run(running.clone()));
@@ -124,7 +126,7 @@ pub fn email_route(config: &Config) -> anyhow::Result<Route> {
         };
         let is_taken = providers.iter().any(|provider| provider.name() == host);
         let name = if is_taken { format!("{host} (2)") } else { host.clone() };
-        providers.push(Arc::new(MailProvider { name, mailer, pace: pace(email) }));
+        providers.push(Arc::new(MailProvider { host: host.clone(), name, mailer, pace: pace(email) }));
     }
     Ok(Route {
         providers,
@@ -195,9 +197,12 @@ fn sms_callbacks(config: &Config) -> Vec<SmsCallback> {
     callbacks.collect()
 }
 
-/// The requests with which `alphorn doctor` learns whether alerts would arrive.
+/// The requests of `alphorn outage`, and those with which `alphorn doctor` of version 1.0 learns whether alerts would arrive.
 pub fn control_routes(alerts: Alerts) -> Router {
     let service = alerts.clone();
+    let rehearsals = Router::new()
+        .route(rehearsal::cli::CONTROL_PATH, post(rehearsal::cli::respond))
+        .with_state(alerts.clone());
     let readiness = move || async move {
         let engine = service.engine.clone();
         response(engine.read(move |reader| Readiness::read(reader, &service)).await)
@@ -205,7 +210,7 @@ pub fn control_routes(alerts: Alerts) -> Router {
     let respond = move || async move {
         alerts.channel_list().await.map(Json).map_err(|_| StatusCode::SERVICE_UNAVAILABLE)
     };
-    Router::new().route(CONTROL_PATH, post(respond)).route(READINESS_PATH, post(readiness))
+    rehearsals.route(CONTROL_PATH, post(respond)).route(READINESS_PATH, post(readiness))
 }
 
 /// Returns the configured phone systems.
@@ -246,12 +251,17 @@ pub(crate) fn voice(config: &Config) -> anyhow::Result<Voice> {
 }
 
 struct MailProvider {
+    host: String,
     name: String,
     mailer: Mailer,
     pace: Pace,
 }
 
 impl Provider for MailProvider {
+    fn host(&self) -> String {
+        self.host.clone()
+    }
+
     fn name(&self) -> &str {
         &self.name
     }

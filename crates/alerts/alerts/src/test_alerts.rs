@@ -1,5 +1,6 @@
 //! Test alerts to everybody: sent at once, or every four weeks.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use alphorn_alert_tables::{Alert, prelude::*};
@@ -8,6 +9,10 @@ use alphorn_model::{
     Aggregate, Fact, Position, Refusal, TimestampMs,
     alert::Target,
     fact::{Actor, AdministrationFact, AuditAction},
+};
+use alphorn_model::{
+    fact::AlertFact,
+    feature_level::{FOURTH, Feature},
 };
 use alphorn_store::{AuditFilter, Reader};
 use serde_json::{Map, json};
@@ -20,9 +25,14 @@ use crate::{
     service::Alerts,
     standard::test_plan,
 };
+use crate::{audience::resolve, locations, standard::rehearsal_plan};
 
 /// The server's setting with the time of the first regular test.
 const SETTING: &str = "alert_tests_from_ms";
+/// The setting that says whether the regular tests are rehearsals of an outage.
+const REHEARSAL_SETTING: &str = "alert_tests_without_internet";
+/// The audit action of a rehearsal.
+pub(crate) const REHEARSAL_ACTION: &str = "alerts.rehearse_outage";
 const ACTION: &str = "alerts.test_everybody";
 const HOUR_MS: TimestampMs = 3_600_000;
 /// Tests keep their weekday and hour.
@@ -37,6 +47,10 @@ const ALERTS_MAX: usize = 100;
 
 pub(crate) fn first_at(reader: &Reader<'_>) -> Result<Option<TimestampMs>, ReadError> {
     Ok(reader.settings()?.get(SETTING).and_then(serde_json::Value::as_u64))
+}
+
+pub(crate) fn are_rehearsals(reader: &Reader<'_>) -> Result<bool, ReadError> {
+    Ok(reader.settings()?.contains_key(REHEARSAL_SETTING))
 }
 
 /// Returns the first regular time after `now`.
@@ -70,32 +84,45 @@ pub(crate) fn latest(reader: &Reader<'_>) -> Result<Vec<Alert>, ReadError> {
 
 impl Alerts {
     /// Sends a test to everybody, and returns its id.
-    pub(crate) async fn send_test(&self, actor: Actor) -> Result<String, Refusal> {
+    pub(crate) async fn send_test(&self, actor: Actor, is_rehearsal: bool) -> Result<String, Refusal> {
         let (now, service) = (self.engine.now_ms(), self.user.to_string());
         let tests = self.read(latest).await?;
         let is_repeated = |test: &Alert| {
-            test.sender == service && test.is_open(now) && now.abs_diff(test.raised_at) < REPEAT_MS
+            test.sender == service
+                && test.inside.is_some() == is_rehearsal
+                && test.is_open(now)
+                && now.abs_diff(test.raised_at) < REPEAT_MS
         };
         match tests.into_iter().find(is_repeated) {
             Some(test) => Ok(test.id),
-            None => self.raise_test(actor, now).await,
+            None => self.raise_test(actor, format!("{} {is_rehearsal}", now / 1_000), is_rehearsal).await,
         }
     }
 
-    /// Raises the test of a time, unless it exists.
-    async fn raise_test(&self, actor: Actor, at: TimestampMs) -> Result<String, Refusal> {
-        let (id, sender) = (short_hash(&format!("test {}", at / 1_000), ID_CHARS), self.user.to_string());
+    /// Raises the test with a key, unless it exists.
+    async fn raise_test(&self, actor: Actor, key: String, is_rehearsal: bool) -> Result<String, Refusal> {
+        if is_rehearsal {
+            alphorn_egress::learn_addresses(&locations::hosts(&self.settings)).await;
+        }
+        let settings = Arc::clone(&self.settings);
+        let (id, sender) = (short_hash(&format!("test {key}"), ID_CHARS), self.user.to_string());
         let (language, now, engine) =
             (self.settings.language, self.engine.now_ms(), self.engine.without_fallback());
         let decision = engine.decide(Aggregate::Alert(id.clone()), move |reader| {
             if reader.alert(&id)?.is_some() {
                 return Ok((Vec::new(), id.clone()));
             }
-            let mut plan = test_plan(language);
+            let mut plan = if is_rehearsal { rehearsal_plan(language) } else { test_plan(language) };
             let substitutes = [officers(reader)?, reader.administrators(1)?].concat();
             plan.duty_officer =
                 actor.user.as_ref().map(ToString::to_string).or(substitutes.into_iter().next());
             let mut facts = raising(reader, &id, sender.clone(), plan, true, now)?;
+            if is_rehearsal {
+                let people = Vec::from_iter(resolve(reader, &[Target::Everybody], now)?);
+                let inside = locations::inside_ids(&locations::services(reader, &settings, &people)?);
+                facts.push(Fact::Alert(AlertFact::InternetExcluded { inside }));
+                facts.push(audit(AuditAction::new(actor.clone(), REHEARSAL_ACTION).on_target(&id)));
+            }
             facts.push(audit(AuditAction::new(actor.clone(), ACTION).on_target(&id)));
             Ok((facts, id.clone()))
         });
@@ -107,12 +134,21 @@ impl Alerts {
         &self,
         actor: Actor,
         first_at: Option<TimestampMs>,
+        are_rehearsals: bool,
     ) -> Result<(), Refusal> {
+        if are_rehearsals {
+            self.engine.check_feature(Feature { level: FOURTH, path: "AlertFact.InternetExcluded" }).await?;
+        }
         if first_at.is_some_and(|at| at.abs_diff(self.engine.now_ms()) > 2 * PERIOD_MS) {
             return Err(Refusal::invalid_param("the first test must be within eight weeks of now"));
         }
-        let changes = Map::from_iter([(SETTING.to_owned(), json!(first_at))]);
-        let action = AuditAction::new(actor, "alerts.schedule_tests").with("first_at", first_at);
+        let changes = Map::from_iter([
+            (SETTING.to_owned(), json!(first_at)),
+            (REHEARSAL_SETTING.to_owned(), json!(are_rehearsals.then_some(true))),
+        ]);
+        let action = AuditAction::new(actor, "alerts.schedule_tests")
+            .with("first_at", first_at)
+            .with("without_internet", are_rehearsals);
         let facts =
             vec![Fact::Administration(AdministrationFact::SettingsChanged { changes }), audit(action)];
         self.engine.without_fallback().decide(Aggregate::Server, move |_| Ok((facts.clone(), ()))).await
@@ -124,7 +160,10 @@ pub(crate) async fn send_regularly(alerts: &Alerts) {
     let send_if_due = async || {
         let due = alerts.read(first_at).await?.and_then(|first_at| due_at(first_at, alerts.engine.now_ms()));
         match due {
-            Some(at) => alerts.raise_test(Actor::script(), at).await.map(drop),
+            Some(at) => alerts
+                .raise_test(Actor::script(), (at / 1_000).to_string(), alerts.read(are_rehearsals).await?)
+                .await
+                .map(drop),
             None => Ok(()),
         }
     };

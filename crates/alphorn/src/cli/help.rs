@@ -7,7 +7,7 @@ use super::Cli;
 pub(super) const GROUPS: [(&str, &[&str]); 6] = [
     ("Daily work", &["serve", "setup", "doctor", "user", "alert", "backup", "restore", "upgrade"]),
     ("People and rooms", &["group", "token", "role", "person", "room", "import", "export"]),
-    ("Alerts", &["oncall", "incident", "source", "webhook", "cap", "watch"]),
+    ("Alerts", &["outage", "oncall", "incident", "source", "webhook", "cap", "watch"]),
     ("Records", &["audit", "hold", "class", "archive", "case", "journal", "approvals", "evidence"]),
     ("Several machines", &["cluster", "drill", "federation"]),
     ("Maintenance", &["config", "plan", "store", "log", "support", "completions", "man"]),

@@ -124,7 +124,11 @@ async fn file_response(file: &'static File, asked: &HeaderMap, other_nodes: &Oth
         .get(header::IF_NONE_MATCH)
         .and_then(|value| value.to_str().ok())
         .is_some_and(|known| known.split(',').any(|one| one.trim().trim_start_matches("W/") == tag));
-    let Ok((bytes, encoding)) = file.encoded(asked).await else {
+    let encoded = file
+        .encoded(asked)
+        .await
+        .inspect_err(|error| tracing::error!(%error, "cannot unpack a file of the web client"));
+    let Ok((bytes, encoding)) = encoded else {
         return respond(StatusCode::INTERNAL_SERVER_ERROR, Body::empty(), other_nodes);
     };
     let mut response = if unchanged {

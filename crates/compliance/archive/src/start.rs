@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use alphorn_host::checks::Check;
+use alphorn_host::doctor::Finding;
 use alphorn_host::node::Node;
 use prometheus_client::metrics::gauge::ConstGauge;
 use prometheus_client::registry::Registry;
@@ -46,6 +48,20 @@ fn register(registry: &mut Registry, figures: &Figures) {
 pub fn start(node: &Node) -> anyhow::Result<()> {
     let follower = crate::Follower::new(&node.engine, node.config.rooms.default_version.as_str().try_into()?);
     node.start_on_one_node("archive", move |engine| follower.clone().run(engine));
+    node.checks.add(
+        Check::rarely("archive", "runbooks.md#alphornarchiversilent"),
+        &node.engine,
+        |engine| async move {
+            let silent = || {
+                Finding::problem(
+                    "archive",
+                    "no archiver has made a request for 15 minutes",
+                    "start the archiver",
+                )
+            };
+            Ok(Vec::from_iter(crate::figures(&engine).await?.is_archiver_silent.then(silent)))
+        },
+    );
     let (engine, reported) = (node.engine.clone(), node.metrics.report(register));
     tokio::spawn(async move {
         loop {

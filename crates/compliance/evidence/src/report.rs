@@ -167,10 +167,11 @@ fn lines(
     forwarding: Option<Forwarding>,
 ) -> Result<Vec<Line>, ReadError> {
     let mut lines = operation::availability(reader, period)?;
-    let sources: [Source; 15] = [
+    let sources: [Source; 16] = [
         operation::restores,
         operation::drills,
         site_drills::site_drills,
+        operation::outage_rehearsals,
         operation::upgrades,
         operation::incidents,
         operation::incident_reports,

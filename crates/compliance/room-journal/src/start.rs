@@ -2,8 +2,11 @@
 
 use std::sync::Arc;
 
+use alphorn_host::checks::Check;
 use alphorn_host::control::response;
+use alphorn_host::doctor::{Announcement, Finding};
 use alphorn_host::node::Node;
+use alphorn_model::alert::Language;
 use alphorn_model::{ErrorCode, Refusal};
 use axum::extract::State;
 use axum::response::Response;
@@ -11,6 +14,7 @@ use axum::routing::post;
 use axum::{Json, Router};
 use serde::{Deserialize, Serialize};
 
+use crate::alarm::Alarm;
 use crate::{Journal, PlanRequest};
 
 /// The path of requests on the control socket.
@@ -41,9 +45,22 @@ pub fn start(node: &Node, alerts: Arc<dyn alphorn_engine::AdministratorAlerts>) 
         };
         observed.observe(update).await;
     });
+    node.checks.add(Check::rarely("journal", "runbooks.md#alphornjournalatrisk"), &journal, check);
     let running = journal.clone();
     node.start_on_one_node(LEASE, move |_| run(running.clone()));
     journal
+}
+
+async fn check(journal: Journal) -> Result<Vec<Finding>, Refusal> {
+    let status = Box::pin(journal.status())
+        .await
+        .map_err(|error| Refusal::new(ErrorCode::Unknown, error.to_string()))?;
+    let finding = |alarm: &Alarm| {
+        Finding::problem("journal", alarm.title(Language::En), "`alphorn journal status` says why")
+            .about(format_args!("{alarm:?}"))
+            .announced(Announcement::EndOnly)
+    };
+    Ok(status.alarms.iter().map(finding).collect())
 }
 
 async fn run(journal: Journal) {

@@ -26,7 +26,7 @@ pub use maintenance::{DRILL_HOLDER, Maintenance, Obstacle, Turn};
 pub use manager::Manager;
 pub use media::{MediaHashes, SharedMedia};
 pub use members::{CallContact, CallLoad, Members, NodeRelease, NodeStatus, PendingRestart, StandbyStatus};
-pub use monitoring::{ReplicaCount, count_replicas, exchange_measurements};
+pub use monitoring::{ReplicaCount, count_replicas, exchange_measurements, incomplete_streams};
 pub use sliding_sync::{ReplicatedConnections, replicate_connections};
 pub use snapshot::{SnapshotError, serve_snapshots};
 pub use trim::{Trimmer, report_positions};

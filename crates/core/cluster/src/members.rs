@@ -1,6 +1,8 @@
 //! Cluster membership: nodes announce themselves every two seconds over NATS, in addition to the log, so that their status
 //! is known while nothing can be written.
 
+mod clocks;
+
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -8,6 +10,7 @@ use std::time::Duration;
 
 use alphorn_engine::Engine;
 use alphorn_log::jetstream::{Channel, ClusterHandle, Incoming, State};
+use alphorn_model::cluster_time;
 use alphorn_model::{Digest, Seq, TimestampMs, feature_level, release, secret};
 use futures_util::StreamExt as _;
 use parking_lot::Mutex;
@@ -100,7 +103,10 @@ struct NodeAnnouncement {
     url: Option<String>,
     applied: Seq,
     ready: bool,
+    /// The machine's own time, and the one on which it last saw a majority agree.
     now_ms: TimestampMs,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    agreed_ms: Option<TimestampMs>,
     version: String,
     /// The node's site. The first one has no name.
     #[serde(default)]
@@ -327,6 +333,7 @@ impl Members {
                         Incoming::NewPeer => true,
                         Incoming::Ignored => false,
                     };
+                    self.compare_clocks();
                     self.publish_addresses();
                     if !is_new_peer {
                         continue;
@@ -356,7 +363,8 @@ impl Members {
             restart,
             quiet_ms,
             ready: *self.cluster.state().borrow() == State::Live && !*self.leaving.borrow(),
-            now_ms: self.engine.now_ms(),
+            now_ms: cluster_time::machine_ms(),
+            agreed_ms: cluster_time::agreed_ms(),
             version: release::version().to_owned(),
             calls: self.own_calls.borrow().clone(),
             claim,
@@ -467,7 +475,14 @@ impl Members {
     pub fn slowest_clock(&self) -> Option<TimestampMs> {
         let peers = self.peers.lock();
         let awake = peers.values().filter(|peer| peer.is_awake());
-        earliest(awake.map(|peer| (peer.announcement.now_ms, peer.received_at.elapsed())))
+        // If the others have outvoted this machine, its own clock may still be the right one.
+        let own = Some(cluster_time::machine_ms())
+            .filter(|own| own + cluster_time::TOLERANCE_MS <= self.engine.now_ms());
+        earliest(
+            awake
+                .map(|peer| (peer.announcement.now_ms, peer.received_at.elapsed()))
+                .chain(own.map(|own| (own, Duration::ZERO))),
+        )
     }
 
     /// The last record that each node has applied, for this node and those that are up.

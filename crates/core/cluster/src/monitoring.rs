@@ -5,6 +5,7 @@ use std::time::Duration;
 use alphorn_log::jetstream::{ClusterHandle, Incoming, silence};
 use async_nats::jetstream::{self, stream::PeerInfo};
 use futures_util::StreamExt as _;
+use futures_util::TryStreamExt as _;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::watch;
@@ -32,6 +33,20 @@ pub async fn count_replicas(cluster: &ClusterHandle) -> Option<ReplicaCount> {
     };
     group.leader.as_ref().filter(|leader| !leader.is_empty())?;
     Some(ReplicaCount { all, current: 1 + group.replicas.iter().filter(|peer| follows(peer)).count() })
+}
+
+/// Returns the streams, such as that of the files, of which a replica does not follow. `None` if that is not known.
+pub async fn incomplete_streams(cluster: &ClusterHandle) -> Option<Vec<String>> {
+    let context = jetstream::new(cluster.client().clone());
+    // The second list leaves out streams that do not respond.
+    let (mut names, mut streams) =
+        (context.stream_names().try_collect::<Vec<_>>().await.ok()?, context.streams());
+    while let Some(info) = streams.try_next().await.ok()? {
+        let followers =
+            info.cluster.iter().flat_map(|group| &group.replicas).filter(|peer| follows(peer)).count();
+        names.retain(|name| *name != info.config.name || followers + 1 < info.config.num_replicas);
+    }
+    Some(names)
 }
 
 /// Under load, the slower of two healthy followers is always a few records behind.

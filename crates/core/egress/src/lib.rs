@@ -41,7 +41,7 @@ pub use filter::{Destinations, is_public};
 pub use mute::{check_unmuted, set_muted, wait_until_unmuted};
 pub use network::{organisation_roots, parse_roots, proxy_for, set_network};
 pub use proxy::Proxy;
-pub use resolver::{Resolver, is_stale, keep_addresses_in, keep_resolved, known_addresses};
+pub use resolver::{Resolver, is_stale, keep_addresses_in, keep_resolved, known_addresses, learn_addresses};
 pub use tcp::connect_to_any;
 pub use url::{host_of, origin, resolve_reference};
 pub use webhook::{SignedWebhook, format_webhook_secret, hmac_sha256};

@@ -74,6 +74,11 @@ impl Egress {
             .dangerous()
             .with_custom_certificate_verifier(Arc::new(verifier))
             .with_no_client_auth();
-        Ok(Self { tls: TlsConnector::from(Arc::new(config)), destinations, timeout })
+        Ok(Self {
+            tls: TlsConnector::from(Arc::new(config)),
+            destinations,
+            timeout,
+            resolver: crate::Resolver::default(),
+        })
     }
 }

@@ -218,6 +218,23 @@ pub fn keep_resolved(host: &str) {
     }
 }
 
+/// Like [`keep_resolved`], but waits a moment for the hosts that were never looked up.
+pub async fn learn_addresses(hosts: &[String]) {
+    hosts.iter().for_each(|host| keep_resolved(host));
+    let all = async {
+        for host in hosts.iter().filter(|host| known_addresses(host).is_empty()) {
+            drop(
+                TRUSTED
+                    .entry(host)
+                    .subscribe()
+                    .wait_for(|entry| entry.running_since.is_none() || entry.has_failed)
+                    .await,
+            );
+        }
+    };
+    let _elapsed = tokio::time::timeout(REUSE, all).await;
+}
+
 /// Returns the last known addresses of a host, without asking.
 #[must_use]
 pub fn known_addresses(host: &str) -> Vec<IpAddr> {

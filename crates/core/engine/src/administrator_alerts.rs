@@ -11,4 +11,15 @@ pub trait AdministratorAlerts: Send + Sync + 'static {
     /// Raises an alert, once for each key.
     fn alert<'a>(&'a self, key: &'a str, title: &'a str, text: &'a str)
     -> BoxFuture<'a, Result<(), Refusal>>;
+
+    /// Ends the alert of a key. Returns false if it is not open.
+    fn end<'a>(&'a self, key: &'a str, note: &'a str) -> BoxFuture<'a, Result<bool, Refusal>>;
+
+    /// Sends a chat message, once for each key, and perhaps to the duty officers too.
+    fn inform<'a>(
+        &'a self,
+        key: &'a str,
+        text: &'a str,
+        with_officers: bool,
+    ) -> BoxFuture<'a, Result<(), Refusal>>;
 }

@@ -15,6 +15,6 @@ impl Erased {
 
     /// Returns the value, or an internal error if it has another type.
     pub(crate) fn downcast<T: 'static>(self) -> Result<T, Refusal> {
-        self.0.downcast().map(|value| *value).map_err(|error| Refusal::caused_by(&error))
+        self.0.downcast().map(|value| *value).map_err(|_| Refusal::internal())
     }
 }

@@ -2,6 +2,7 @@
 //! them itself if no server runs.
 
 pub mod client;
+mod findings;
 pub mod socket;
 pub mod users;
 

@@ -14,6 +14,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use tokio::sync::mpsc;
 
+use crate::checks::Checks;
 use crate::cursors;
 use crate::metrics::Metrics;
 
@@ -27,6 +28,8 @@ pub struct Node {
     pub media: Arc<MediaRepository>,
     /// The metrics, to which features add theirs.
     pub metrics: Arc<Metrics>,
+    /// The checks, to which features add theirs.
+    pub checks: Arc<Checks>,
     /// The connection to the cluster.
     pub cluster: Option<ClusterHandle>,
     /// The nodes of the cluster.

@@ -146,6 +146,12 @@ impl App {
         self.0.password_directory.get().filter(|_| account.has_directory_password).cloned()
     }
 
+    /// The directory that checks passwords, if there is one.
+    #[must_use]
+    pub fn directory(&self) -> Option<Arc<dyn PasswordDirectory>> {
+        self.0.password_directory.get().cloned()
+    }
+
     /// Password checks that are waiting or running for unknown networks.
     #[must_use]
     pub(crate) fn password_checks(&self) -> &Arc<Pool<IpAddr>> {

@@ -11,6 +11,7 @@ mod body;
 mod client;
 mod config;
 mod confinement;
+pub mod declarations;
 mod failed_sign_ins;
 pub mod federation;
 pub mod filter;

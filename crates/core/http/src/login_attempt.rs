@@ -10,6 +10,7 @@ use std::net::IpAddr;
 
 use alphorn_engine::budget::{PoolShare, Subject, network};
 use alphorn_model::OwnedUserId;
+use alphorn_model::Refusal;
 use alphorn_store::Account;
 
 use crate::{ApiError, App, limit::rate_limited};
@@ -125,6 +126,19 @@ impl LoginAttempt {
 }
 
 impl App {
+    /// Returns the refusal of a password that was not accepted. While the directory fails, it may be the right one. Everybody
+    /// then reads that, so that the refusal does not tell which accounts exist.
+    pub async fn password_refusal(&self) -> Refusal {
+        if let Some(directory) = self.directory()
+            && self.engine().read(move |reader| directory.is_failing(reader)).await.unwrap_or(false)
+        {
+            let message = "the password could not be confirmed, and the organisation's directory is unavailable: try the \
+                           password that you last used here, or ask your service desk for a one-time code";
+            return Refusal::forbidden(message).with("io.alphorn.reason", "directory_unavailable");
+        }
+        Refusal::forbidden("incorrect username or password")
+    }
+
     /// Refuses a session for a user who has only entered or chosen a password, if that is not enough.
     ///
     /// # Errors

@@ -78,6 +78,18 @@ impl Settings {
         values.filter_map(Value::as_str).map(str::to_owned).collect()
     }
 
+    /// Returns an entry of a setting that is a map.
+    #[must_use]
+    pub fn entry(&self, name: &str, key: &str) -> Option<Value> {
+        self.0.read().get(name)?.get(key).cloned()
+    }
+
+    /// Returns the keys of a setting that is a map.
+    #[must_use]
+    pub fn keys(&self, name: &str) -> Vec<String> {
+        self.0.read().get(name).and_then(Value::as_object).into_iter().flat_map(Map::keys).cloned().collect()
+    }
+
     /// The names of the changed settings.
     #[must_use]
     pub fn names(&self) -> Vec<String> {

@@ -314,6 +314,12 @@ impl ClusterHandle {
         self.health.digest_at(seq)
     }
 
+    /// A record that one of the replicas has left out since this node started.
+    #[must_use]
+    pub fn damaged_record(&self) -> Option<Seq> {
+        self.health.damaged_record()
+    }
+
     /// Whether this node is fenced.
     #[must_use]
     pub fn is_fenced(&self) -> bool {

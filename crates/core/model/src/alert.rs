@@ -338,4 +338,6 @@ pub enum DeliveryOutcome {
     Throttled,
     /// A gateway accepted it, and has reported that the phone did not receive it.
     Undelivered,
+    /// A rehearsal has left it out, because no provider is known to work without the Internet.
+    NeedsInternet,
 }

@@ -21,6 +21,9 @@ pub const SECOND: u32 = 2;
 /// The level of alerts across sites, the backlog of pushes, meetings, and further results of messages and requests.
 pub const THIRD: u32 = 3;
 
+/// The level of rehearsed outages, alerts that outlast a change of the clock, and declared failures of sign-in services.
+pub const FOURTH: u32 = 4;
+
 /// Lines with a level and the path of a part.
 const LIST: &str = include_str!("../feature-levels.txt");
 

@@ -5,6 +5,7 @@
 pub mod alert;
 pub mod approval;
 pub mod cap;
+pub mod cluster_time;
 pub mod compliance;
 pub mod content_checks;
 pub mod data_map;

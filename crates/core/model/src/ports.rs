@@ -23,11 +23,8 @@ pub trait Entropy: Send + Sync + 'static {
 pub struct SystemClock;
 
 impl Clock for SystemClock {
-    #[expect(clippy::disallowed_methods, reason = "this is the only place that reads the system clock")]
     fn now_ms(&self) -> TimestampMs {
-        std::time::SystemTime::now()
-            .duration_since(std::time::UNIX_EPOCH)
-            .map_or(0, |age| u64::try_from(age.as_millis()).unwrap_or(u64::MAX))
+        crate::cluster_time::corrected(crate::cluster_time::machine_ms())
     }
 }
 

@@ -31,6 +31,10 @@ pub enum Cause {
     OverBudget,
     /// The message waits for its turn.
     Queued,
+    /// In a rehearsal: no gateway or provider is known to work without the Internet.
+    NeedsInternet,
+    /// In the report of a rehearsal: the message was refused, or nothing confirms that it has arrived.
+    Undelivered,
 }
 
 /// A channel that does not reach a person.

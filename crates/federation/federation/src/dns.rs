@@ -1,8 +1,7 @@
 //! Addresses from the operating system, and SRV records (RFC 2782) from its name servers.
 
 use std::{
-    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs as _},
-    sync::Arc,
+    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
     time::Duration,
 };
 
@@ -12,7 +11,6 @@ use simple_dns::{CLASS, Name, Packet, PacketFlag, Question, RCODE, TYPE, rdata::
 use tokio::{
     io::{AsyncReadExt as _, AsyncWriteExt as _},
     net::{TcpStream, UdpSocket},
-    sync::{Semaphore, oneshot},
 };
 
 const QUERY_TIMEOUT: Duration = Duration::from_secs(2);

@@ -21,20 +21,23 @@ pub async fn check(config: &Config, own: &str) -> Vec<Finding> {
     };
     let mut findings = Vec::new();
     for name in config.section::<FederationConfig>().sites.keys().filter(|name| *name != own) {
-        findings.push(match items(&status, "sites").find(|site| site["server"] == name.as_str()) {
-            None => Finding::warning(CHECK, format!("the running server does not know {name}"), RESTART),
-            Some(site) if site["unreachable_since"].is_null() && site["last_response_at"].is_u64() => {
-                Finding::good(CHECK, format!("the server reaches {name}"))
-            }
-            Some(site) => Finding::warning(
-                CHECK,
-                format!(
-                    "the server does not reach {name}; waiting events: {}",
-                    text(&site["backlog"], "events")
+        findings.push(
+            match items(&status, "sites").find(|site| site["server"] == name.as_str()) {
+                None => Finding::warning(CHECK, format!("the running server does not know {name}"), RESTART),
+                Some(site) if site["unreachable_since"].is_null() && site["last_response_at"].is_u64() => {
+                    Finding::good(CHECK, format!("the server reaches {name}"))
+                }
+                Some(site) => Finding::fault(
+                    CHECK,
+                    format!(
+                        "the server does not reach {name}; waiting events: {}",
+                        text(&site["backlog"], "events")
+                    ),
+                    "`alphorn federation check` says why",
                 ),
-                "`alphorn federation check` says why",
-            ),
-        });
+            }
+            .about(name),
+        );
     }
     findings
 }

@@ -29,6 +29,13 @@ pub(crate) impl Reader<'_> {
         Ok(self.one(sql, [source.as_str()], |row| Ok((row.get(0)?, row.get(1)?)))?.unwrap_or_default())
     }
 
+    /// Returns the permanent ids of at most `limit` active people.
+    fn active_subjects(&self, source: DirectorySource, limit: usize) -> Result<Vec<String>> {
+        let sql =
+            "SELECT subject FROM directory_people WHERE source = ?1 AND active = 1 ORDER BY subject LIMIT ?2";
+        self.all(sql, (source.as_str(), limit), |row| row.get(0))
+    }
+
     /// Counts the people who stopped being active after a time, and still are not.
     fn count_leavers_since(&self, source: DirectorySource, time: TimestampMs) -> Result<usize> {
         let sql = "SELECT count(*) FROM directory_people INDEXED BY directory_leavers WHERE source = ?1 AND left_at > ?2";

@@ -116,6 +116,9 @@ pub(crate) struct Stop {
 pub(crate) struct Report {
     /// Why the run failed.
     pub(crate) error: Option<String>,
+    /// Since when the directory cannot be read, or lists none of the people, in milliseconds since the Unix epoch.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) failing_since: Option<TimestampMs>,
     /// The number of people in the directory.
     pub(crate) people: usize,
     /// The number of groups in the directory.

@@ -39,7 +39,11 @@ impl Directory {
     pub fn new(app: App, settings: Settings) -> Self {
         let ldap = settings.ldap.map(Arc::new);
         if let Some(ldap) = &ldap {
-            app.set_password_directory(Arc::new(LdapPasswords::new(app.engine().clone(), Arc::clone(ldap))));
+            app.set_password_directory(Arc::new(LdapPasswords::new(
+                app.engine().clone(),
+                app.settings().clone(),
+                Arc::clone(ldap),
+            )));
         }
         let run_requests = watch_facts(app.engine(), |fact| {
             matches!(fact, Fact::Provisioning(ProvisioningFact::RunRequested {}))

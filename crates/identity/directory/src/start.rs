@@ -1,6 +1,7 @@
 //! LDAP and SCIM, as configured.
 
 use alphorn_engine::budget::Rate;
+use alphorn_host::checks::Check;
 use std::fs;
 use std::sync::Arc;
 use std::time::Duration;
@@ -59,7 +60,12 @@ pub fn start(node: &Node, app: &App) -> anyhow::Result<Router<App>> {
     node.start_on_one_node("directory", move |_| crate::run(follower.clone()));
     let reported = Arc::clone(&health);
     node.metrics.collect(move |registry| crate::metrics::register(registry, &reported));
-    tokio::spawn(async move { health.follow(observed).await });
+    let check = Check {
+        interval: Duration::from_secs(10),
+        ..Check::often("directory", "runbooks.md#nobody-can-sign-in")
+    };
+    node.checks
+        .add(check, &(health, observed), |(health, directory)| async move { health.check(&directory).await });
     Ok(crate::routes(directory))
 }
 

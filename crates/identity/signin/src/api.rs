@@ -5,6 +5,7 @@ mod people;
 use std::sync::Arc;
 
 use alphorn_engine::{budget::Caller, grant_of_device};
+use alphorn_http::Client;
 use alphorn_http::{
     App, Json, JsonBody, MaybeClient, NonGuestClient, Path, Result,
     openapi::{Document, Empty, OperationInfo, OperationTypes},
@@ -17,11 +18,16 @@ use axum::{
     routing::{MethodFilter, get, on},
 };
 use http::Method;
+use http::{HeaderMap, Uri};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use url::Url;
 
 use crate::{SignIn, confirmation::reset_key, settings::PasswordMode};
+use crate::{
+    context::host_of,
+    declarations::{Declaration, SignInServices},
+};
 
 const BASE: &str = "/_alphorn/v1/sign-in";
 
@@ -86,10 +92,42 @@ pub(crate) fn routes() -> Router<App> {
         info,
         people::change_identities,
     );
+    let info = (
+        "services.list",
+        "Lists the providers and the directory, with their declared states. For administrators.",
+    );
+    api.on::<Empty, SignInServices, _>((Method::GET, "/services"), info, services);
+    let info =
+        ("services.declare", "Declares one of them failed, compromised or working. For administrators.");
+    api.on::<Declaration, SignInServices, _>((Method::PUT, "/services"), info, declare);
     let description =
         "Signing in, besides the OAuth 2.0 API of the Matrix specification. See docs/sign-in.md.";
     let document = api.document.finish("Alphorn sign-in API", description);
     api.router.route(&format!("{BASE}/openapi.json"), get(move || std::future::ready(Json(document.clone()))))
+}
+
+async fn services(
+    State(app): State<App>,
+    Extension(service): Service,
+    client: Client,
+) -> Result<Json<SignInServices>> {
+    client.require_admin()?;
+    let known = service
+        .providers
+        .iter()
+        .map(|one| (one.settings.issuer.clone(), one.settings.name.clone()))
+        .collect();
+    Ok(Json(SignInServices::read(&service.engine, known, app.directory().is_some()).await?))
+}
+
+async fn declare(
+    app: State<App>,
+    service: Service,
+    client: Client,
+    JsonBody(body): JsonBody<Declaration>,
+) -> Result<Json<SignInServices>> {
+    let (engine, actor) = (service.engine.clone(), client.actor());
+    Ok(Json(services(app, service, client).await?.0.declare(&engine, actor, body).await?))
 }
 
 /// The ways to sign in.
@@ -97,6 +135,8 @@ pub(crate) fn routes() -> Router<App> {
 struct Options {
     /// The origins at which the sign-in pages work, the public one first. Empty if the server has none.
     origins: Vec<String>,
+    /// The host of this request. Passwords and one-time codes also work on the pages there.
+    host: Option<String>,
     /// Whether anybody can use a password.
     passwords: bool,
     /// The names of the identity providers.
@@ -107,6 +147,10 @@ struct Options {
     resets_passwords: bool,
     /// Whether the caller's account has a password.
     has_password: bool,
+    /// Whether the caller could not sign in while their provider or directory fails.
+    lacks_second_way: bool,
+    /// Whether the caller can choose a password on the account page.
+    may_set_password: bool,
     /// Whether an administrator has ever set the caller's password, or made a link that does.
     password_was_reset: bool,
     /// Whether the caller confirms sensitive actions with their password, and not on a page.
@@ -125,10 +169,12 @@ async fn options(
     State(app): State<App>,
     Extension(service): Service,
     MaybeClient(client): MaybeClient,
+    (headers, uri): (HeaderMap, Uri),
 ) -> Result<Json<Options>> {
     let passwords = service.settings.passwords != PasswordMode::Off;
     let providers = service.providers.iter().map(|provider| provider.settings.name.clone()).collect();
     let mut options = Options { origins: service.origins(), passwords, providers, ..Options::default() };
+    options.host = host_of(&headers, &uri).map(str::to_owned);
     let public_domain = || Url::parse(options.origins.first()?).ok()?.domain().map(str::to_owned);
     options.passkey_domain = service.settings.passkey_domain.clone().or_else(public_domain);
     if let Some(third_parties) = app.third_parties() {
@@ -143,6 +189,11 @@ async fn options(
         options.confirms_with_password = service.password_confirms(&person);
         options.reset_confirmed =
             service.engine.read(move |reader| Ok(reader.request_decision(&key, now)?.is_some())).await?;
+        options.may_set_password = service.may_set_password(&person);
+        let (reading, directory) = (Arc::clone(&service), app.directory());
+        let ways =
+            service.engine.read(move |reader| reading.ways_of(reader, directory.as_deref(), &person.account));
+        options.lacks_second_way = ways.await?.lack_a_second();
         options.issues_codes = people::issues_codes(&service, &client).await?;
         options.sign_out_ticket =
             Some(service.engine.seal(SIGN_OUT_PURPOSE, &(&client.user, &client.device)));

@@ -19,8 +19,15 @@ pub(crate) struct Context {
     pub(crate) public: String,
     /// The origin of the request if it is one of the nodes', and otherwise the public one.
     pub(crate) origin: String,
+    /// The host that the request names. Nothing but the browser that has sent it may be led there.
+    pub(crate) host: Option<String>,
     pub(crate) query: Fields,
     pub(crate) headers: HeaderMap,
+}
+
+pub(crate) fn host_of<'a>(headers: &'a HeaderMap, uri: &'a http::Uri) -> Option<&'a str> {
+    let host = headers.get(header::HOST).and_then(|host| host.to_str().ok());
+    host.or_else(|| uri.authority().map(|authority| authority.as_str()))
 }
 
 impl FromRequestParts<App> for Context {
@@ -36,13 +43,13 @@ impl FromRequestParts<App> for Context {
             )
         })?;
         let Ok(peer) = PeerAddr::from_request_parts(parts, app).await;
-        let host = parts.headers.get(header::HOST).and_then(|host| host.to_str().ok());
-        let host = host.or_else(|| parts.uri.authority().map(|authority| authority.as_str()));
+        let host = host_of(&parts.headers, &parts.uri);
         let own = service.origins().into_iter().find(|origin| origin.split("://").nth(1) == host);
         Ok(Self {
             app: app.clone(),
             address: peer.ip(),
             origin: own.unwrap_or_else(|| public.clone()),
+            host: host.map(str::to_owned),
             query: Fields::parse(parts.uri.query().unwrap_or_default().as_bytes()),
             headers: parts.headers.clone(),
             public,

@@ -2,10 +2,13 @@
 //! Specification: Client-Server API, "OAuth 2.0 API". See docs/sign-in.md and decisions 0062 to 0064.
 
 mod api;
+pub mod cli;
 pub mod config;
 mod confirmation;
 mod context;
+mod declarations;
 mod device_requests;
+mod doctor;
 mod factors;
 mod flow;
 mod form;
@@ -43,6 +46,8 @@ pub use shared::SharedEntry;
 pub struct SignIn {
     engine: Engine,
     settings: Settings,
+    /// The settings that administrators change while the server runs.
+    declared: alphorn_http::settings::Settings,
     providers: Vec<Provider>,
     shared: SharedEntries,
     session_terms: TtlCache<SessionTerms>,

@@ -5,6 +5,7 @@ mod clients;
 mod error;
 mod id_token;
 mod metadata;
+mod origins;
 mod refresh;
 mod token;
 

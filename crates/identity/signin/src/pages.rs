@@ -65,6 +65,8 @@ impl From<Refusal> for Failure {
             _ if reason == Some("no_name") => Text::NoName,
             _ if reason == Some("password_expired") => Text::PasswordExpired,
             _ if reason == Some("logon_restricted") => Text::LogonRestricted,
+            _ if reason == Some("directory_unavailable") => Text::DirectoryUnavailable,
+            _ if reason == Some("directory_disabled") => Text::DirectoryDisabled,
             ErrorCode::LimitExceeded => Text::TooManyAttempts,
             ErrorCode::WritesUnavailable | ErrorCode::NodeBehind | ErrorCode::ConnectionFailed => {
                 Text::Unavailable

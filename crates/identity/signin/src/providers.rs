@@ -6,6 +6,7 @@ mod cas;
 pub(crate) mod cas_response;
 pub(crate) mod client_certificate;
 mod exchanges;
+mod health;
 mod http_client;
 pub(crate) mod logout;
 mod tokens;
@@ -13,6 +14,8 @@ mod tokens;
 use std::{net::IpAddr, sync::Arc, time::Duration};
 
 use alphorn_engine::token_hash;
+use alphorn_host::doctor::{Announcement, Finding};
+use alphorn_http::settings::Settings;
 use alphorn_model::{TimestampMs, fact::ProviderSession};
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use http::{Request, header};
@@ -89,6 +92,9 @@ type Discovery = (Instant, Option<Arc<CoreProviderMetadata>>);
 
 pub(crate) struct Provider {
     pub(crate) settings: ProviderSettings,
+    declared: Settings,
+    /// When and why a sign-in last failed through the fault of the provider, unless one has succeeded since.
+    failure: parking_lot::Mutex<Option<(Instant, Finding)>>,
     http: HttpClient,
     exchanges: Exchanges,
     discovery: Mutex<Option<Discovery>>,
@@ -122,8 +128,10 @@ impl ProviderRequest {
 }
 
 impl Provider {
-    pub(crate) fn new(settings: ProviderSettings) -> Self {
+    pub(crate) fn new(settings: ProviderSettings, declared: Settings) -> Self {
         Self {
+            declared,
+            failure: parking_lot::Mutex::default(),
             http: HttpClient(Arc::clone(&settings.egress)),
             settings,
             exchanges: Exchanges::new(),
@@ -132,9 +140,9 @@ impl Provider {
         }
     }
 
-    /// Returns false if the provider is silent.
+    /// Returns false if the provider is silent or switched off.
     pub(crate) async fn responds(&self) -> bool {
-        if self.settings.cas.is_none() {
+        if self.settings.cas.is_none() || self.is_switched_off() {
             return self.metadata().await.is_some();
         }
         let mut probe = self.probe.lock().await;
@@ -144,7 +152,7 @@ impl Provider {
         let request = Request::get(format!("{}/login", self.settings.issuer.trim_end_matches('/')));
         let Ok(request) = request.body(Vec::new().into()) else { return false };
         let response = tokio::time::timeout(SILENCE, self.settings.egress.exchange(request)).await;
-        let responds = matches!(response, Ok(Ok(response)) if !response.status().is_server_error());
+        let responds = matches!(response, Ok(Ok(response)) if !response.status().is_server_error() && response.status() != 429);
         if !responds {
             tracing::warn!(issuer = self.settings.issuer, "the identity provider cannot be used");
         }
@@ -154,7 +162,7 @@ impl Provider {
     /// Returns the metadata with the current keys, or `None` if the provider does not respond properly. Requests that
     /// arrive together share one discovery.
     pub(crate) async fn metadata(&self) -> Option<Arc<CoreProviderMetadata>> {
-        if self.settings.cas.is_some() {
+        if self.settings.cas.is_some() || self.is_switched_off() {
             return None;
         }
         let mut discovery = self.discovery.lock().await;
@@ -252,7 +260,7 @@ impl Provider {
         let body: Value = alphorn_model::json::parse(response.body()).unwrap_or_default();
         match response.status().as_u16() {
             200 => Ok(body),
-            500.. => Err(ProviderError::Silent),
+            408 | 429 | 500.. => Err(ProviderError::Silent),
             status => {
                 let text = |name: &str, chars_max| clean(body[name].as_str().unwrap_or_default(), chars_max);
                 let mut error =
@@ -313,12 +321,19 @@ impl Provider {
         (callback, code): (&str, &str),
         address: IpAddr,
     ) -> Result<Visitor, ProviderError> {
-        if self.settings.cas.is_none() {
+        if self.settings.cas.is_none() || self.is_switched_off() {
             self.metadata().await.ok_or(ProviderError::Silent)?;
         }
         let _turn = self.exchanges.wait_for_turn(address).await.ok_or(ProviderError::Limited)?;
         let error = match self.exchange(service, request, callback, code).await {
-            Ok(visitor) => return Ok(visitor),
+            Ok(visitor) => {
+                *self.failure.lock() = None;
+                return Ok(visitor);
+            }
+            // The token comes straight from the provider, so no browser can cause this.
+            Err(ProviderError::Invalid(text)) if text == tokens::UNSIGNED => {
+                return Err(self.note_failure(&text, Announcement::Administrators));
+            }
             Err(error) => error,
         };
         if matches!(error, ProviderError::Silent) {
@@ -327,14 +342,14 @@ impl Provider {
                 format!("{}{}", if self.settings.cas.is_some() { "ST-" } else { "" }, service.random_id());
             let probe = tokio::time::timeout(SILENCE, self.exchange(service, request, callback, &own_code));
             if matches!(probe.await, Err(_) | Ok(Err(ProviderError::Silent))) {
-                return Err(ProviderError::Down);
+                return Err(self.note_failure("it confirms nobody", Announcement::Administrators));
             }
         }
         if let ProviderError::Unauthorised(text) = &error
             && self.refuses_credentials(service, request, callback).await
         {
             self.report_credentials(service, text);
-            return Err(ProviderError::Down);
+            return Err(self.note_failure("it refuses the secret of this server", Announcement::EndOnly));
         }
         if self.exchanges.record_failure(address) {
             let error = match &error {

@@ -35,8 +35,10 @@ impl SignIn {
     /// Creates the service.
     #[must_use]
     pub fn new(engine: Engine, mut settings: Settings) -> Arc<Self> {
+        let declared = alphorn_http::settings::Settings::follow(&engine);
         Arc::new(Self {
-            providers: settings.providers.drain(..).map(Provider::new).collect(),
+            providers: settings.providers.drain(..).map(|one| Provider::new(one, declared.clone())).collect(),
+            declared,
             shared: SharedEntries::new(engine.clock()),
             session_terms: TtlCache::new(SESSIONS_CACHED, SESSION_CACHE_MS),
             refresh_addresses: TtlCache::new(SESSIONS_CACHED, REPEAT_MS),

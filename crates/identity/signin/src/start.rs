@@ -55,6 +55,7 @@ pub fn start(
     };
     let service = SignIn::new(app.engine().clone(), settings);
     app.set_sign_in_rules(service.rules());
+    crate::doctor::add_checks(node, app, &service);
     if let Some(members) = members {
         tokio::spawn(replicate(members.cluster(), Arc::clone(&service)));
     }

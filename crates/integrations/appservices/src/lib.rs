@@ -4,6 +4,7 @@
 mod api;
 pub mod config;
 mod cursor;
+mod doctor;
 mod ephemeral;
 mod interest;
 mod metrics;

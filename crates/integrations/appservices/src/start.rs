@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use alphorn_config::Config;
 use alphorn_egress::{Destinations, Egress};
-use alphorn_host::cluster;
 use alphorn_host::node::Node;
+use alphorn_host::{checks::Check, cluster};
 use alphorn_http::{App, AppServices};
 use anyhow::Context as _;
 use axum::Router;
@@ -54,6 +54,11 @@ impl Appservices {
                 crate::metrics::register(metrics, registry.statistics());
             }
         });
+        node.checks.add(
+            Check::rarely("bridges", "runbooks.md#alphornbridgefails"),
+            &registry,
+            crate::doctor::check,
+        );
         node.start_on_one_node(NAME, move |_| send_transactions(Arc::clone(&sender)));
         Ok(Self { registry, files })
     }

@@ -3,10 +3,7 @@
 
 use alphorn_egress::{Resolver, connect_to_any};
 use lettre::{address::Envelope, transport::smtp::extension::ClientId};
-use tokio::{
-    io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader},
-    net::TcpStream,
-};
+use tokio::io::{AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 
 /// Most bytes that are read from the relay for one e-mail.
 const REPLIES_BYTES_MAX: u64 = 64 * 1_024;

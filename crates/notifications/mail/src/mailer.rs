@@ -12,7 +12,6 @@ use lettre::{
         header::{ContentTransferEncoding, ContentType},
     },
     transport::smtp::{
-        AsyncSmtpTransportBuilder,
         authentication::{Credentials, Mechanism},
         client::{Certificate, Tls, TlsParameters},
         extension::ClientId,

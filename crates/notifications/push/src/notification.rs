@@ -7,8 +7,11 @@ use alphorn_engine::{
     Engine, ReadError,
     push::{self, Pusher, PusherKind, WebPushKeys, unread_notifications},
 };
+use alphorn_host::premises::ServiceKind;
 use alphorn_model::{Position, Refusal, TimestampMs, text::shorten};
 use alphorn_store::Reader;
+use alphorn_store::StoredEvent;
+use serde_json::Value;
 
 /// Most notifications that wait in memory for one pusher.
 pub(crate) const QUEUE_LENGTH_MAX: usize = 200;
@@ -118,6 +121,7 @@ pub(crate) async fn read_again(
 /// signed out, the account locked, or the message deleted.
 pub(crate) async fn is_still_valid(engine: &Engine, notification: &Notification) -> bool {
     let (key, event_id) = (notification.key.clone(), notification.event_id.clone());
+    let gateway = notification.gateway.clone();
     let is_valid = engine.read(move |reader| {
         let pushers = reader.pushers(&key.user)?;
         let has_pusher =
@@ -127,7 +131,12 @@ pub(crate) async fn is_still_valid(engine: &Engine, notification: &Notification)
             Some(id) => {
                 let event =
                     reader.fact_position(id)?.map(|position| reader.event_at(position)).transpose()?;
-                event.flatten().is_some_and(|event| event.redacted_by.is_none())
+                match event.flatten() {
+                    Some(event) => {
+                        event.redacted_by.is_none() && !is_left_out(reader, &event, &key.user, &gateway)?
+                    }
+                    None => false,
+                }
             }
             None => true,
         };
@@ -135,6 +144,21 @@ pub(crate) async fn is_still_valid(engine: &Engine, notification: &Notification)
     });
     // If the store cannot be read, a redundant notification is better than none.
     is_valid.await.unwrap_or(true)
+}
+
+/// Returns true if an event belongs to the rehearsal of an outage, and the gateway needs the Internet.
+fn is_left_out(
+    reader: &Reader<'_>,
+    event: &StoredEvent,
+    user: &str,
+    gateway: &str,
+) -> Result<bool, ReadError> {
+    if reader.alert_room(user)? != Some(event.room) {
+        return Ok(false);
+    }
+    let event: Value = serde_json::from_str(event.pdu.get()).unwrap_or_default();
+    let alert = reader.alert(event["content"]["io.alphorn.alert"]["id"].as_str().unwrap_or_default())?;
+    Ok(alert.is_some_and(|alert| !alert.may_use(&ServiceKind::Push.id(gateway))))
 }
 
 /// Whether an account is neither locked nor deactivated.

@@ -136,7 +136,7 @@ impl Operation for ControlRequest {
                         true => DeviceSignOut::All { accept_history_loss },
                         false => DeviceSignOut::Keep,
                     };
-                    change_password(engine, &config.passwords, &name, password, sign_out).await
+                    change_password(engine, config, &name, password, sign_out).await
                 }
                 Self::UserDeactivate { name } => deactivate(engine, &name).await,
                 Self::UserList { after } => list_users(engine, after).await,
@@ -196,13 +196,25 @@ async fn add_user(
 
 async fn change_password(
     engine: &Engine,
-    passwords: &Passwords,
+    config: &Config,
     name: &str,
     password: String,
     sign_out: DeviceSignOut,
 ) -> Result<Value, Refusal> {
     let user = user_id(engine.server_name(), name)?;
-    check_length(passwords, &password)?;
+    check_length(&config.passwords, &password)?;
+    let (settings, id) = (config.to_json(), user.to_string());
+    let account = engine.read(move |reader| Ok(reader.account(&id)?)).await?;
+    let is_of_directory = account.is_some_and(|account| account.has_directory_password && !account.admin);
+    let obstacle = match is_of_directory && settings.pointer("/directory/ldap/urls/0").is_some() {
+        true => Some("the directory checks the password of this account"),
+        false => (settings["signin"]["passwords"] == "off").then_some("`signin.passwords` is off"),
+    };
+    if let Some(obstacle) = obstacle {
+        return Err(Refusal::forbidden(format!(
+            "{obstacle}, so a new one would not work: issue a one-time code on the person's page"
+        )));
+    }
     admin_of(engine).set_password(&user, password, sign_out).await?;
     Ok(json!({ "user_id": user }))
 }

@@ -1,9 +1,11 @@
 //! Continuous backups, and whether the server is still mute after a restore.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::{path::Path, sync::mpsc, thread, time::Duration};
 
 use alphorn_config::Config;
 use alphorn_config::time::format_time;
+use alphorn_host::doctor::Announcement;
 use alphorn_host::doctor::{Finding, machine};
 use alphorn_model::alert::Language;
 
@@ -39,14 +41,15 @@ pub fn check(config: &Config) -> Vec<Finding> {
             }
             Alarm::LockBroken => "use an S3 server that enforces Object Lock in compliance mode",
         };
-        findings.push(Finding::problem(CHECK, alarm.title(Language::En), remedy));
+        findings.push(
+            Finding::problem(CHECK, alarm.title(Language::En), remedy)
+                .about(format_args!("{alarm:?}"))
+                .announced(Announcement::EndOnly),
+        );
     }
     for error in &status.errors {
-        findings.push(Finding::warning(
-            CHECK,
-            error,
-            "the server retries by itself once the cause is removed",
-        ));
+        let finding = Finding::fault(CHECK, error, "the server retries by itself once the cause is removed");
+        findings.push(finding.announced(Announcement::Nobody));
     }
     // Another node may be writing the backups, and this one must be able to take over.
     if status.errors.is_empty() && !Target::is_bucket(&plan.target) && !is_mounted(&plan.target) {
@@ -76,7 +79,7 @@ pub fn check(config: &Config) -> Vec<Finding> {
     }
     if plan.same_disk {
         let remedy = "move it to another machine: `alphorn backup plan --to DIR`";
-        findings.push(Finding::warning(
+        findings.push(Finding::note(
             CHECK,
             "it is on the same disk as the data, and is lost with it",
             remedy,
@@ -87,7 +90,16 @@ pub fn check(config: &Config) -> Vec<Finding> {
 
 /// A folder that only the server's user may read counts as mounted.
 fn is_mounted(folder: &str) -> bool {
+    // A share that hangs keeps one thread, however often it is checked.
+    static IS_WAITING: AtomicBool = AtomicBool::new(false);
+    if IS_WAITING.swap(true, Ordering::Relaxed) {
+        return false;
+    }
     let (marker, (sender, receiver)) = (Path::new(folder).join(MARKER), mpsc::channel());
-    thread::spawn(move || sender.send(marker.try_exists().unwrap_or(true)));
+    thread::spawn(move || {
+        let exists = marker.try_exists().unwrap_or(true);
+        IS_WAITING.store(false, Ordering::Relaxed);
+        sender.send(exists)
+    });
     receiver.recv_timeout(SHARE_TIMEOUT).unwrap_or(false)
 }

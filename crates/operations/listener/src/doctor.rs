@@ -8,6 +8,7 @@ use std::net::SocketAddr;
 use alphorn_config::{Config, Listener, Loaded, Source};
 use alphorn_host::control::client;
 use alphorn_host::doctor::Finding;
+use alphorn_host::doctor::Nature;
 use axum::{Json, Router, routing::post};
 use serde_json::Value;
 
@@ -36,7 +37,7 @@ pub fn name(name: Option<&str>, has_sites: bool) -> Finding {
         format!("`{name}` is not a domain, so other servers cannot look it up, and it can never be changed");
     let remedy =
         "if nobody uses it yet, start again with an empty data directory and your organisation's domain";
-    Finding::warning(NAME, found, remedy)
+    Finding::note(NAME, found, remedy)
 }
 
 /// Checks whether the public address leads to this server, with a certificate that devices accept.
@@ -44,7 +45,7 @@ pub async fn check(config: &Config, name: &str, has_calls: bool) -> Vec<Finding>
     let Some(url) = &config.public_base_url else {
         let found = "no public address is configured, so links contain the address that each person uses";
         let remedy = "set `public_base_url` to the address that works on all devices";
-        return vec![Finding::warning(ADDRESS, found, remedy)];
+        return vec![Finding::note(ADDRESS, found, remedy)];
     };
     match reach::get(url, IDENTITY).await {
         Ok(answer) if answer.json_text("server_name").as_deref() == Some(name) => {
@@ -60,6 +61,7 @@ pub async fn check(config: &Config, name: &str, has_calls: bool) -> Vec<Finding>
             }];
             if url.starts_with("https") {
                 findings.push(certificate::judge(config, url, &answer.certificates));
+                findings.extend(certificate::days_left(&answer.certificates));
             } else {
                 let found = format!("{url} is not encrypted: everybody on the network can read passwords");
                 findings.push(Finding::warning("certificate", found, "use an https address"));
@@ -71,13 +73,17 @@ pub async fn check(config: &Config, name: &str, has_calls: bool) -> Vec<Finding>
             let remedy = "correct the DNS entry, or let the proxy forward all paths to Alphorn";
             vec![Finding::problem(ADDRESS, format!("another server answers at {url}"), remedy)]
         }
+        // Some servers cannot reach their own public address although people can, so these two can be accepted.
         Err(Reach::UnknownHost) => {
             let remedy = "add the host name to your DNS, or correct `public_base_url`";
-            vec![Finding::problem(ADDRESS, format!("the host name of {url} is unknown"), remedy)]
+            vec![
+                Finding::problem(ADDRESS, format!("the host name of {url} is unknown"), remedy)
+                    .of_nature(Nature::Gap),
+            ]
         }
         Err(Reach::NoAnswer | Reach::Invalid) => {
             let remedy = "check `listeners`, the port and the firewall, or correct `public_base_url`";
-            vec![Finding::problem(ADDRESS, format!("nobody answers at {url}"), remedy)]
+            vec![Finding::problem(ADDRESS, format!("nobody answers at {url}"), remedy).of_nature(Nature::Gap)]
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Issues the certificates of the log servers, with an authority that only they trust.
 
+use alphorn_model::cluster_time::EARLIEST_MS;
 use alphorn_model::{Clock as _, SystemClock};
 use rcgen::{
     BasicConstraints, CertificateParams, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer, KeyPair,
@@ -9,16 +10,16 @@ use time::{Duration, OffsetDateTime};
 
 const AUTHORITY_DAYS: i64 = 20 * 365;
 const SERVER_DAYS: i64 = 365;
-/// The clocks of the machines may differ.
-const BACKDATE_DAYS: i64 = 2;
 
 fn params(name: &str, days: i64) -> CertificateParams {
     let seconds = i64::try_from(SystemClock.now_ms() / 1000).unwrap_or_default();
     let now = OffsetDateTime::from_unix_timestamp(seconds).unwrap_or(OffsetDateTime::UNIX_EPOCH);
     let mut params = CertificateParams::default();
     params.distinguished_name.push(DnType::CommonName, name);
-    params.not_before = now - Duration::days(BACKDATE_DAYS);
-    params.not_after = now + Duration::days(days);
+    // The other machines must accept it even if this clock is far ahead or behind.
+    let earliest = OffsetDateTime::UNIX_EPOCH + std::time::Duration::from_millis(EARLIEST_MS);
+    params.not_before = OffsetDateTime::UNIX_EPOCH;
+    params.not_after = now.max(earliest) + Duration::days(days);
     params
 }
 

@@ -19,6 +19,7 @@ use alphorn_host::output::Output;
 use alphorn_host::progress::Progress;
 use alphorn_host::services::Services;
 use alphorn_host::{identity, services};
+use alphorn_log::jetstream::Names;
 use alphorn_log::jetstream::{Cluster, TrimOutcome};
 use alphorn_maintenance::{epoch, media, store};
 use alphorn_media::storage::Storage;
@@ -30,6 +31,8 @@ use futures_util::FutureExt as _;
 use serde_json::json;
 
 use crate::files::LocalCluster;
+use crate::marks;
+use crate::salvage::{ReplicaFiles, records_after};
 
 /// Records that are sent to the cluster's log at the same time.
 const IMPORT_BATCH: usize = 250;
@@ -201,8 +204,11 @@ async fn leave(config: &Config, output: Output, without_files: bool) -> anyhow::
         config.cluster.name
     );
     let records = maintenance::last_record_at(&path)?;
-    let (mut files, mut complete) = (0, false);
-    if !without_files {
+    let files;
+    let (mut complete, mut losses) = (false, String::new());
+    if without_files {
+        (files, losses) = save_replica(config, &folder, records, output).await?;
+    } else {
         let name = identity::server_name(&folder, None)?;
         let cluster = Cluster::connect(settings(&config.cluster, name.as_str())?).await?;
         if let Some(log) = cluster.describe().await? {
@@ -226,14 +232,46 @@ async fn leave(config: &Config, output: Output, without_files: bool) -> anyhow::
         LocalCluster::forget(folder.root())?;
         services.disable(services::LOG_SERVER)?;
     }
-    let result = json!({ "records": records, "files": files });
+    let result = json!({ "records": records, "files": files, "losses": Vec::from_iter(losses.lines()) });
     output.print(&result, |_| {
         let next = if is_managed { "Start it again." } else { "Remove `cluster.nats` from its configuration before you start it." };
         format!(
-            "This is now a standalone server with {records} records. {files} files were copied.\n{next} Do not start the other \
+            "This is now a standalone server with {records} records. {files} files were copied.\n{losses}{next} Do not start the other \
              nodes again.\n"
         )
     })
+}
+
+/// Saves the files from the replica of this machine. Returns their number, and a line about each kind of loss.
+async fn save_replica(
+    config: &Config,
+    folder: &DataDir,
+    records: u64,
+    output: Output,
+) -> anyhow::Result<(u64, String)> {
+    let (local, names) =
+        (LocalCluster::read(folder.root())?, Names::new(&config.cluster.name, &config.cluster.site));
+    let replica =
+        local.as_ref().and_then(LocalCluster::own).map(|own| marks::folder(folder.root(), &own.log_server));
+    let found = ReplicaFiles::find(replica.as_deref(), &names.media_stream(), folder.path(DATABASE))
+        .context("cannot read the replica")?;
+    let storage =
+        Storage::replicated(&folder.path(MEDIA), Arc::new(found)).context("cannot open the media folder")?;
+    let (files, lost) = media::fetch_missing(&folder.path(DATABASE), folder.root(), &storage, output).await?;
+    let mut losses = String::new();
+    if !lost.is_empty() {
+        losses +=
+            &format!("{} files are NOT on this machine; `alphorn store check` lists them.\n", lost.len());
+    }
+    if let Some(replica) = replica
+        && let count @ 1.. = records_after(&replica, &names.stream(), records)?
+    {
+        losses += &format!(
+            "{count} records were written while this node did not follow the log, and are NOT included. They remain in {}.\n",
+            replica.display()
+        );
+    }
+    Ok((files, losses))
 }
 
 async fn join(config: &Config, output: Output) -> anyhow::Result<()> {

@@ -1,10 +1,11 @@
-//! The other machines of the cluster: whether they respond, and whether one of them can fail.
+//! The other machines of the cluster: whether they respond.
 
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-use alphorn_cluster::{MACHINES, Machine, Machines, Stage};
+use alphorn_cluster::{Machine, Stage};
 use alphorn_config::Config;
+use alphorn_host::doctor::Announcement;
 use alphorn_host::doctor::Finding;
 use alphorn_model::{Clock as _, SystemClock};
 use hyper::Uri;
@@ -34,43 +35,35 @@ pub async fn check(config: &Config) -> Vec<Finding> {
         let remedy = "run `systemctl start alphorn-log`; `journalctl --unit alphorn-log` says why it stopped";
         findings.push(Finding::problem(CHECK, "the log server of this machine does not run", remedy));
     }
-    for (node, response) in supervisor::say_hello(&cluster, 0).await {
+    let responses = supervisor::say_hello(&cluster, 0).await;
+    let needs_others = !cluster.machines.log_servers_except(Some(cluster.node)).is_empty();
+    let is_alone = needs_others && responses.iter().all(|(_, response)| response.is_err());
+    for (node, response) in responses {
         let Some(machine) = cluster.machines.get(node) else { continue };
-        findings.push(match response {
-            Ok(response) => judge(machine, &response).await,
-            Err(error) => Finding::problem(
-                CHECK,
-                format!("machine {node}: {error}"),
-                format!("if it does not return, run `alphorn cluster replace {node}`"),
-            ),
-        });
+        findings.push(
+            match response {
+                Ok(response) => judge(machine, &response).await,
+                Err(error) => Finding::problem(
+                    CHECK,
+                    format!("machine {node}: {error}"),
+                    match is_alone {
+                        true => {
+                            "if no other machine returns, run `alphorn cluster leave --alone` here".to_owned()
+                        }
+                        false => format!("if it does not return, run `alphorn cluster replace {node}`"),
+                    },
+                ),
+            }
+            .about(node),
+        );
     }
-    if cluster.machines.list.len() < MACHINES {
-        let found =
-            "the server stops if its first machine fails, because the cluster has less than three machines";
-        findings.push(Finding::warning(
-            CHECK,
-            found,
-            "run `alphorn cluster token`, and let another one join",
-        ));
-    }
-    findings.extend(check_public_address(config.public_base_url.as_deref(), &cluster.machines));
-    findings
+    // The check `machines` tells the administrators.
+    findings.into_iter().map(|finding| finding.announced(Announcement::Nobody)).collect()
 }
 
 /// Returns the IP address that a URL has in place of a name.
 pub(crate) fn address_of(url: &str) -> Option<IpAddr> {
     url.parse::<Uri>().ok()?.host()?.trim_matches(['[', ']']).parse().ok()
-}
-
-/// Warns if the public address is that of a single machine.
-fn check_public_address(url: Option<&str>, machines: &Machines) -> Option<Finding> {
-    let url = url?;
-    let address = address_of(url)?;
-    let node = machines.list.iter().find(|machine| machine.address == address)?.node;
-    let found = format!("{url} leads only to machine {node}, so links and new devices fail while it is down");
-    let remedy = "use an address that leads to all machines: see \"The public address\" in docs/cluster.md";
-    Some(Finding::warning(CHECK, found, remedy))
 }
 
 async fn connects(address: IpAddr, port: u16) -> bool {
@@ -100,21 +93,4 @@ async fn judge(machine: &Machine, response: &HelloResponse) -> Finding {
         }
     }
     Finding::good(CHECK, format!("machine {node} ({}) responds", machine.address))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_public_address_of_one_machine_is_reported() {
-        let mut machines = Machines::first([10, 0, 0, 1].into(), "a".to_owned());
-        machines.add("fd00::2".parse().unwrap(), "b".to_owned(), None).unwrap();
-        let found = |url| check_public_address(url, &machines).map(|finding| finding.found);
-        assert!(found(Some("https://10.0.0.1:8448")).unwrap().contains("only to machine 1"));
-        assert!(found(Some("https://[fd00::2]/")).unwrap().contains("only to machine 2"));
-        for url in [None, Some("https://10.0.0.10:8448"), Some("https://chat.example.org")] {
-            assert_eq!(found(url), None);
-        }
-    }
 }

@@ -17,7 +17,7 @@ use crate::{CLIENT_PORT, ROUTE_PORT, SITE_PORT, loading, marks, tls_files};
 
 const ROUTE_USER: &str = "routes";
 /// Without authentication, so only for this machine.
-const MONITORING: &str = "127.0.0.1:8222";
+pub(super) const MONITORING: &str = "127.0.0.1:8222";
 const RECORD_BYTES_MAX: u32 = 8 << 20;
 const MEMORY_BYTES_MAX: u32 = 64 << 20;
 

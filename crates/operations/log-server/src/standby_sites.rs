@@ -45,10 +45,10 @@ impl StandbySite {
             false => self.describe(),
         };
         if self.heard_s_ago.is_some_and(|seconds| seconds <= SILENCE_S_MAX) {
-            return Finding::good(CHECK, found);
+            return Finding::good(CHECK, found).about(&self.site);
         }
         let remedy = "check the link between the sites, and run `alphorn cluster status` at both";
-        Finding::warning(CHECK, found, remedy)
+        Finding::fault(CHECK, found, remedy).about(&self.site)
     }
 }
 
@@ -60,11 +60,13 @@ pub fn control_routes(members: Option<Members>) -> Router {
 
 /// Asks the node of this machine. The result is empty if it does not run.
 pub async fn list(config: &Config) -> Vec<StandbySite> {
-    let nodes = async {
-        let stream = client::connect(&config.data_dir).await.ok()??;
-        serde_json::from_value(client::post(stream, CONTROL_PATH, Vec::new()).await.ok()?).ok()
-    };
-    from_nodes(nodes.await.unwrap_or_default())
+    from_nodes(nodes(config).await.unwrap_or_default())
+}
+
+/// Returns the nodes of all sites, if that of this machine runs.
+pub(crate) async fn nodes(config: &Config) -> Option<Vec<NodeStatus>> {
+    let stream = client::connect(&config.data_dir).await.ok()??;
+    serde_json::from_value(client::post(stream, CONTROL_PATH, Vec::new()).await.ok()?).ok()
 }
 
 /// The newest announcement of a site describes it.

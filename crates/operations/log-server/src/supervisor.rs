@@ -15,6 +15,7 @@ use tokio::sync::watch;
 use crate::client::{RequestError, post};
 use crate::exchange::{HELLO, Hello, HelloResponse};
 use crate::files::{FOLDER, LocalCluster};
+use crate::replica;
 use crate::state::{State, bearer};
 use crate::token::fingerprint;
 use crate::{exchange, fault, marks, nats_config, process, tls_files};
@@ -83,6 +84,7 @@ async fn keep_running(
         let mut child = process::start(&program, data_dir, quiet)?;
         let counting = tokio::spawn(count(Arc::clone(state)));
         let electing = tokio::spawn(help_to_elect(Arc::clone(state), program.clone()));
+        let folder = marks::folder(data_dir, current.own().map_or("", |own| &own.log_server));
         let event = tokio::select! {
             ended = child.wait() => if fault::is_active(data_dir) {
                 Event::Drill
@@ -90,6 +92,7 @@ async fn keep_running(
                 tracing::error!(?ended, "the NATS server ended; it is started again");
                 Event::Ended
             },
+            () = replica::until_restart_helps(&folder) => Event::NotStoring,
             _ = stopping.wait_for(|stopping| *stopping) => Event::Stop,
             _ = cluster.wait_for(|cluster| cluster.own().is_none()) => Event::Removed,
         };
@@ -101,6 +104,10 @@ async fn keep_running(
                 _ = stopping.wait_for(|stopping| *stopping) => return Ok(()),
                 () = fault::wait_for_end(data_dir) => follows_drill = true,
             },
+            Event::NotStoring => {
+                tracing::warn!("the NATS server stores nothing since a write failed; it is started again");
+                process::stop(child).await;
+            }
             Event::Removed => process::stop(child).await,
             Event::Stop => {
                 process::stop(child).await;
@@ -140,6 +147,8 @@ enum Event {
     Ended,
     /// A self-drill has killed it.
     Drill,
+    /// Its disk was full, and has space again.
+    NotStoring,
     Stop,
     /// Another machine has taken the place of this one.
     Removed,

@@ -87,3 +87,35 @@ pub async fn replicate(database: &Path, storage: &Storage, output: Output) -> an
         }
     }
 }
+
+/// Fetches the files that the data directory lacks. Returns their number, and the ids of those that are lost.
+pub async fn fetch_missing(
+    database: &Path,
+    root: &Path,
+    storage: &Storage,
+    output: Output,
+) -> anyhow::Result<(u64, Vec<String>)> {
+    let (local, mut progress) =
+        (Storage::open_local_read_only(&root.join(MEDIA)), Progress::of("saving files", output.json));
+    let (mut last, mut copied, mut lost) = (String::new(), 0, Vec::new());
+    loop {
+        let page = maintenance::media_at(database, &last, PAGE).context("cannot read the list of media")?;
+        let Some(end) = page.last() else { return Ok((copied, lost)) };
+        last = end.id.clone();
+        for file in page {
+            let Some(key) = file.object.as_deref().and_then(|key| BlobKey::parse(key).ok()) else { continue };
+            if local.measure(&key).await.is_ok() {
+                continue;
+            }
+            match storage.measure(&key).await {
+                Ok(_) => copied += 1,
+                Err(StorageError::NotFound) => lost.push(file.id),
+                Err(StorageError::Unavailable(cause)) if !cause.is::<std::io::Error>() => lost.push(file.id),
+                Err(error) => {
+                    return Err(anyhow::Error::new(error).context(format!("cannot save {}", file.id)));
+                }
+            }
+            progress.count(copied);
+        }
+    }
+}

@@ -2,17 +2,18 @@
 
 use std::sync::Arc;
 
-use alphorn_http::openapi::{Document, Empty, OperationInfo, OperationTypes};
-use alphorn_http::{App, Client, Json, Result};
+use alphorn_http::ApiBuilder;
+use alphorn_http::openapi::Empty;
+use alphorn_http::{App, Client, Result};
 use alphorn_model::TimestampMs;
 use axum::extract::State;
-use axum::routing::get;
 use axum::{Extension, Router};
 use futures_util::future::BoxFuture;
 use http::Method;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use crate::checks::CheckList;
 use crate::figures::{Figure, figures};
 use crate::history::{Histories, WINDOW_MS};
 use crate::plan::{StoragePlan, plan};
@@ -23,20 +24,13 @@ const BASE: &str = "/_alphorn/v1/operation";
 pub type HistorySource = Arc<dyn Fn() -> BoxFuture<'static, Histories> + Send + Sync>;
 
 /// Returns the routes of this package.
-pub fn routes(source: HistorySource) -> Router<App> {
-    let path = format!("{BASE}/report");
-    let info = OperationInfo {
-        id: "operation.getReport",
-        summary: "Returns the twelve figures of operation, and when each storage is full.",
-    };
-    let mut document = Document::default();
-    document.add(&Method::GET, &path, info, &OperationTypes::of::<Empty, Empty, Report>(true));
-    let document = document
-        .finish("Alphorn operation API", "What the nodes have measured. For administrators and operators.");
-    Router::new()
-        .route(&path, get(report))
-        .route(&format!("{BASE}/openapi.json"), get(move || std::future::ready(Json(document.clone()))))
+pub fn routes(source: HistorySource, checks: CheckList) -> Router<App> {
+    let about =
+        ("operation.getReport", "Returns the twelve figures of operation, and when each storage is full.");
+    crate::checks::api::add(ApiBuilder::new(BASE).on(Method::GET, "/report", about, report))
+        .finish("Alphorn operation API", "What the nodes have measured. For administrators and operators.")
         .layer(Extension(source))
+        .layer(Extension(checks))
 }
 
 /// What the nodes have measured.
@@ -55,19 +49,19 @@ struct Report {
 }
 
 async fn report(
-    State(app): State<App>,
-    client: Client,
-    Extension(source): Extension<HistorySource>,
-) -> Result<Json<Report>> {
+    (State(app), client, Extension(source)): (State<App>, Client, Extension<HistorySource>),
+    _: Empty,
+    _: Empty,
+) -> Result<Report> {
     app.require_operator(&client).await?;
     let histories = source().await;
     let now_ms = app.engine().now_ms();
     let first_ms = histories.all().map(|history| history.since_ms).min().unwrap_or(now_ms);
-    Ok(Json(Report {
+    Ok(Report {
         now_ms,
         since_ms: first_ms.max(now_ms.saturating_sub(WINDOW_MS)),
         is_cluster: histories.own.levels.is_cluster,
         figures: figures(&histories, now_ms),
         plan: plan(&histories, now_ms),
-    }))
+    })
 }

@@ -3,7 +3,9 @@
 //! can contain. See `docs/decisions/0082-nodes-keep-a-history-of-their-metrics.md`.
 
 mod api;
+pub mod checks;
 pub mod cli;
+pub mod doctor;
 mod exposition;
 mod figures;
 pub mod health;

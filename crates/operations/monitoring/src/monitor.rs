@@ -90,6 +90,10 @@ impl Monitor {
         })
     }
 
+    pub(crate) async fn state(&self) -> NodeState {
+        Box::pin(self.probe.measure()).await
+    }
+
     /// Starts the regular readings, once the server accepts requests.
     pub fn start(self: &Arc<Self>) {
         let monitor = Arc::clone(self);

@@ -1,7 +1,10 @@
 //! Whether the organisation is ready, and what closes the gaps.
 
+use alphorn_engine::ReadError;
 use alphorn_http::{ApiBuilder, Result, openapi::Empty};
+use alphorn_model::Refusal;
 use alphorn_model::{TimestampMs, alert::Language};
+use alphorn_store::Reader;
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -11,6 +14,11 @@ use crate::{
     access::{Access, require},
     readiness::Readiness,
     standard::add_standard_templates,
+};
+use crate::{
+    locations,
+    rehearsal::{OutageReach, Rehearsal},
+    service::Alerts,
 };
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
@@ -42,16 +50,56 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
         ("readiness.addStandardTemplates", summary),
         add_templates,
     )
+    .on_request(
+        Method::POST,
+        "/readiness/rehearsal",
+        (
+            "readiness.rehearse",
+            "Sends a test alert as if the Internet were gone. For officers and administrators.",
+        ),
+        rehearse,
+    )
+    .on_request(
+        Method::GET,
+        "/readiness/rehearsal",
+        ("readiness.getRehearsal", "Returns whom the last rehearsal has missed, and why."),
+        last_rehearsal,
+    )
+    .on_request(
+        Method::GET,
+        "/readiness/without-internet",
+        ("readiness.predictOutage", "Returns whom an alert would miss without the Internet, and why."),
+        predict,
+    )
+}
+
+async fn overview<T: Send + 'static>(
+    session: &Session,
+    read: fn(&Reader<'_>, &Alerts) -> Result<T, ReadError>,
+) -> Result<T> {
+    session.limit("alert overview")?;
+    let alerts = session.alerts.clone();
+    alphorn_egress::learn_addresses(&locations::hosts(&alerts.settings)).await;
+    session
+        .read(move |reader, access| {
+            require(access.can_see_setup())?;
+            read(reader, &alerts)
+        })
+        .await
 }
 
 async fn get(Request { session, .. }: Request) -> Result<Readiness> {
-    session.limit("alert overview")?;
-    let alerts = session.alerts.clone();
-    let read = session.read(move |reader, access| {
-        require(access.can_see_setup())?;
-        Readiness::read(reader, &alerts)
-    });
-    read.await
+    overview(&session, Readiness::read).await
+}
+
+async fn predict(Request { session, .. }: Request) -> Result<OutageReach> {
+    overview(&session, OutageReach::predict).await
+}
+
+async fn last_rehearsal(Request { session, .. }: Request) -> Result<Rehearsal> {
+    Ok(overview(&session, Rehearsal::last)
+        .await?
+        .ok_or_else(|| Refusal::not_found("there was no rehearsal yet"))?)
 }
 
 async fn admit(session: &Session, is_permitted: fn(&Access) -> bool) -> Result<()> {
@@ -65,10 +113,18 @@ struct SentTest {
     alert_id: String,
 }
 
-async fn send_test(Request { session, .. }: Request) -> Result<SentTest> {
-    admit(&session, Access::can_test_channels).await?;
+async fn send(session: &Session, is_rehearsal: bool) -> Result<SentTest> {
+    admit(session, Access::can_test_channels).await?;
     session.limit("alert")?;
-    Ok(SentTest { alert_id: session.alerts.send_test(session.actor()).await? })
+    Ok(SentTest { alert_id: session.alerts.send_test(session.actor(), is_rehearsal).await? })
+}
+
+async fn send_test(Request { session, .. }: Request) -> Result<SentTest> {
+    send(&session, false).await
+}
+
+async fn rehearse(Request { session, .. }: Request) -> Result<SentTest> {
+    send(&session, true).await
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -76,11 +132,14 @@ async fn send_test(Request { session, .. }: Request) -> Result<SentTest> {
 struct TestSchedule {
     /// When the first test is sent; `null` stops the tests.
     first_at: Option<TimestampMs>,
+    /// Whether the tests are rehearsals of an outage.
+    #[serde(default)]
+    without_internet: bool,
 }
 
 async fn schedule(Request { session, body, .. }: Request<(), Empty, TestSchedule>) -> Result<Empty> {
     admit(&session, Access::can_test_channels).await?;
-    session.alerts.schedule_tests(session.actor(), body.first_at).await?;
+    session.alerts.schedule_tests(session.actor(), body.first_at, body.without_internet).await?;
     Ok(Empty {})
 }
 

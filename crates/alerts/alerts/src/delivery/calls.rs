@@ -91,7 +91,8 @@ async fn start_calls(alerts: &Alerts, lines: &Mutex<Lines>) -> Result<NextRound,
     }
     let (settings, now) = (Arc::clone(&alerts.settings), alerts.engine.now_ms());
     // The batch includes the calls under way, so they count against the budget.
-    let read = alerts.read(move |reader| read_batch(reader, &settings, Channel::Voice, now, EXAMINED_MAX));
+    let read =
+        alerts.read(move |reader| read_batch(reader, &settings, Channel::Voice, now, (EXAMINED_MAX, &[])));
     let (mut batch, providers) = read.await?;
     let named = |name: &str| voice.systems.iter().find(|system| system.name() == name).cloned();
     let systems: Vec<_> = providers.iter().filter_map(|provider| named(provider.name())).collect();
@@ -119,7 +120,8 @@ async fn start_calls(alerts: &Alerts, lines: &Mutex<Lines>) -> Result<NextRound,
     })
 }
 
-async fn deliver(alerts: Alerts, job: Arc<Job>, systems: Vec<Asterisk>) {
+async fn deliver(alerts: Alerts, job: Arc<Job>, mut systems: Vec<Asterisk>) {
+    systems.retain(|system| job.may_use(system));
     // The line stays occupied until the log has the result. Otherwise, the person would be called again.
     let record = async |facts: Vec<AlertProgressFact>| {
         while let Err(error) = alerts.record(facts.clone()).await {

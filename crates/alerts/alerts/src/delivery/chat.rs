@@ -24,7 +24,8 @@ const REACTION_RECIPIENTS_MAX: u32 = 1_000;
 pub(crate) async fn send_chat(alerts: &Alerts) -> Result<NextRound, Refusal> {
     let (service, now) = (alerts.clone(), alerts.engine.now_ms());
     let read = alerts.read(move |reader| {
-        let batch = Batch::read(reader, &service.settings, Channel::Chat, now, JOBS_MAX, |_, _| Ok(()))?;
+        let batch =
+            Batch::read(reader, &service.settings, Channel::Chat, now, (JOBS_MAX, &[]), |_, _| Ok(()))?;
         let rooms: Result<Vec<_>, _> =
             batch.jobs.iter().map(|job| rooms::find(reader, &service.user, &job.address)).collect();
         Ok((batch, rooms?))

@@ -4,6 +4,7 @@ use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_engine::ReadError;
+use alphorn_model::fact::DeliveryKey;
 use alphorn_model::{
     Refusal, TimestampMs,
     alert::{Channel, DeliveryOutcome, Notice},
@@ -12,9 +13,10 @@ use alphorn_model::{
 };
 use alphorn_store::Reader;
 use futures_util::future::join_all;
-use parking_lot::Mutex;
+use tokio::sync::watch;
 use tokio::time::Instant;
 
+use super::lanes::{Lane, Lanes};
 use super::{Batch, Job, is_withdrawal, pace::Pacer};
 use crate::queries::ProviderHealth;
 use crate::queries::Queries as _;
@@ -35,6 +37,9 @@ const PASSED_OVER_MS: TimestampMs = 5 * 60_000;
 /// The pause after a round in which all messages have to be tried again.
 const FAILURE_PAUSE: Duration = Duration::from_secs(1);
 
+/// If a batch takes longer, the other providers go on with the next ones.
+const PATIENCE: Duration = Duration::from_secs(2);
+
 /// How often providers that have no room are asked again.
 const PACE_INTERVAL: Duration = Duration::from_millis(250);
 
@@ -45,13 +50,6 @@ const ONE_SOURCE_DIVISOR: u32 = 10;
 /// A message with its result so far.
 type Attempt = (Job, DeliveryOutcome);
 
-/// The pace of each provider of a channel, by its name.
-pub(crate) type Pacers = Mutex<HashMap<String, Pacer>>;
-
-fn room(pacers: &Pacers, provider: &dyn Provider) -> usize {
-    pacers.lock().entry(provider.name().to_owned()).or_default().room(provider.pace(), Instant::now())
-}
-
 fn is_passed_over(health: &ProviderHealth, now: TimestampMs) -> bool {
     health.error.is_some() && health.checked_at > Some(now.saturating_sub(PASSED_OVER_MS))
 }
@@ -59,11 +57,20 @@ fn is_passed_over(health: &ProviderHealth, now: TimestampMs) -> bool {
 pub(crate) async fn send_external(
     alerts: &Alerts,
     channel: Channel,
-    pacers: &Pacers,
+    lanes: &Lanes,
+) -> Result<NextRound, Refusal> {
+    round(alerts, channel, lanes, Vec::new()).await
+}
+
+/// Sends the next batch. `under_way` has the batches that slow providers are still working on.
+async fn round(
+    alerts: &Alerts,
+    channel: Channel,
+    lanes: &Lanes,
+    mut under_way: Vec<Vec<DeliveryKey>>,
 ) -> Result<NextRound, Refusal> {
     let (settings, now) = (Arc::clone(&alerts.settings), alerts.engine.now_ms());
-    let rooms: Vec<_> =
-        settings.route(channel).providers.iter().map(|provider| room(pacers, &**provider)).collect();
+    let (rooms, taken) = (Vec::from_iter(lanes.0.iter().map(Lane::room)), under_way.concat());
     let read = alerts.read(move |reader| {
         // A provider that fails must not set the pace for one that works.
         let states = provider_states(reader, &settings, channel, now)?;
@@ -73,27 +80,66 @@ pub(crate) async fn send_external(
             .max()
             .or(rooms.iter().max())
             .map_or(JOBS_MAX, |room| JOBS_MAX.min(*room));
-        let batch =
-            (jobs_max > 0).then(|| read_batch(reader, &settings, channel, now, jobs_max)).transpose()?;
-        Ok((batch, reader.feature_level()?))
+        let batch = (jobs_max > 0)
+            .then(|| read_batch(reader, &settings, channel, now, (jobs_max, &taken)))
+            .transpose()?;
+        Ok((batch, reader.feature_level()?, states.iter().any(|(_, health)| health.error.is_some())))
     });
-    let (Some((Batch { jobs, mut results, next_round }, providers)), level) = read.await? else {
+    let (Some((Batch { jobs, mut results, next_round }, providers)), level, has_failures) = read.await?
+    else {
         return Ok(NextRound::Within(PACE_INTERVAL));
     };
     log_given_up(channel, &results);
     // The attempts are on the log first, so that a withdrawal reaches everybody who may have received the alert.
     results.extend(jobs.iter().map(|job| AlertProgressFact::AttemptStarted(job.key.clone())));
     alerts.record(results).await?;
+    under_way.push(jobs.iter().map(|job| job.key.clone()).collect());
+    let order: Vec<_> = providers.iter().filter_map(|provider| lanes.of(&**provider)).collect();
+    let (sending, mut ended) = watch::channel(());
+    let own = async move {
+        let _until_it_ends = sending;
+        send_batch(alerts, (channel, level), &order, jobs).await
+    };
+    let others = async {
+        let mut pause = if has_failures { PACE_INTERVAL } else { PATIENCE };
+        while under_way.len() < lanes.0.len() && tokio::time::timeout(pause, ended.changed()).await.is_err() {
+            let is_held_up = lanes.0.iter().any(|lane| lane.pacer.try_lock().is_err());
+            let has_more = is_held_up
+                && matches!(
+                    Box::pin(round(alerts, channel, lanes, under_way.clone())).await?,
+                    NextRound::Now
+                );
+            pause = if has_more { Duration::ZERO } else { PACE_INTERVAL };
+        }
+        Ok(next_round)
+    };
+    let (own, others) = tokio::join!(own, others);
+    own.and(others)
+}
 
+/// Offers messages to one provider after the other, and records the results.
+async fn send_batch(
+    alerts: &Alerts,
+    (channel, level): (Channel, u32),
+    lanes: &[&Lane],
+    jobs: Vec<Job>,
+) -> Result<(), Refusal> {
     let (count, mut facts) = (jobs.len(), Vec::new());
     // A message is given up only if all providers refuse it permanently.
     let mut unsent: Vec<Attempt> = jobs.into_iter().map(|job| (job, DeliveryOutcome::Refused)).collect();
-    for provider in providers {
-        unsent = without_cancelled(alerts, unsent).await?;
-        let excess = unsent.split_off(unsent.len().min(room(pacers, &*provider)));
-        if !unsent.is_empty() {
-            unsent = hand_over(&*provider, (channel, pacers), unsent, &mut facts).await;
+    for Lane { provider, pacer } in lanes {
+        let mut offered: Vec<_>;
+        (offered, unsent) = without_cancelled(alerts, unsent)
+            .await?
+            .into_iter()
+            .partition(|(job, _)| job.may_use(&**provider));
+        let mut pacer = pacer.try_lock().ok();
+        let room = pacer.as_mut().map_or(0, |pacer| pacer.room(provider.pace(), Instant::now()));
+        let excess = offered.split_off(offered.len().min(room));
+        if let Some(pacer) = pacer.as_mut().filter(|_| !offered.is_empty()) {
+            unsent.extend(hand_over(&**provider, (channel, pacer), offered, &mut facts).await);
         }
+        // A provider that is busy now may be the only one that takes them.
         unsent.extend(excess.into_iter().map(|(job, _)| (job, DeliveryOutcome::Throttled)));
     }
     let is_known =
@@ -108,7 +154,7 @@ pub(crate) async fn send_external(
     {
         tokio::time::sleep(FAILURE_PAUSE).await;
     }
-    Ok(next_round)
+    Ok(())
 }
 
 fn log_given_up(channel: Channel, facts: &[AlertProgressFact]) {
@@ -134,15 +180,15 @@ pub(super) fn read_batch(
     settings: &Settings,
     channel: Channel,
     now: TimestampMs,
-    jobs_max: usize,
+    (jobs_max, taken): (usize, &[DeliveryKey]),
 ) -> Result<(Batch, Vec<Arc<dyn Provider>>), ReadError> {
     let route = settings.route(channel);
     let mut states = provider_states(reader, settings, channel, now)?;
-    let mut used = reader.used_alert_budget(channel, now)?;
+    let mut used = reader.used_alert_budget(channel, now)? + u32::try_from(taken.len()).unwrap_or(0);
     let mut by_source: HashMap<_, _> = reader.used_source_budgets(channel, now)?.into_iter().collect();
     let admit = |alert: &Alert, notice| {
         // Withdrawals are limited by the messages that they correct, and the duty officer receives one per alert.
-        let budget = match is_emergency(&alert.plan, alert.drill) {
+        let budget = match is_emergency(&alert.plan, alert.drill) || alert.inside.is_some() {
             _ if notice == Notice::Shortfall || is_withdrawal(alert, notice) => return Ok(()),
             true => route.messages_per_day_max,
             false => ordinary_budget(route),
@@ -162,7 +208,7 @@ pub(super) fn read_batch(
         used += 1;
         Ok(())
     };
-    let batch = Batch::read(reader, settings, channel, now, jobs_max, admit)?;
+    let batch = Batch::read(reader, settings, channel, now, (jobs_max, taken), admit)?;
     states.sort_by_key(|(_, health)| is_passed_over(health, now));
     Ok((batch, states.into_iter().map(|(provider, _)| provider).collect()))
 }
@@ -187,7 +233,7 @@ async fn without_cancelled(alerts: &Alerts, attempts: Vec<Attempt>) -> Result<Ve
 /// Sends messages through one provider, and returns those that it has not accepted.
 async fn hand_over(
     provider: &dyn Provider,
-    (channel, pacers): (Channel, &Pacers),
+    (channel, pacer): (Channel, &mut Pacer),
     attempts: Vec<Attempt>,
     facts: &mut Vec<AlertProgressFact>,
 ) -> Vec<Attempt> {
@@ -199,11 +245,7 @@ async fn hand_over(
     };
     let envelopes: Vec<Envelope> = attempts.iter().map(envelope).collect();
     let results = join_all(envelopes.iter().map(|envelope| with_timeout(provider.send(envelope)))).await;
-    let is_stalled = pacers.lock().entry(provider.name().to_owned()).or_default().note(
-        provider.pace(),
-        &results,
-        Instant::now(),
-    );
+    let is_stalled = pacer.note(provider.pace(), &results, Instant::now());
     // A provider that only asks to wait has not failed.
     let judge = |result: &Result<(), ProviderError>| match result {
         Err(ProviderError::Deferred(reason, _)) => {

@@ -77,6 +77,10 @@ impl Asterisk {
 }
 
 impl Provider for Asterisk {
+    fn host(&self) -> String {
+        alphorn_egress::host_of(&self.settings.url)
+    }
+
     fn name(&self) -> &str {
         &self.settings.name
     }

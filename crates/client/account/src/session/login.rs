@@ -104,7 +104,9 @@ async fn by_password(app: &App, peer: PeerAddr, body: &Body, new: NewSession) ->
         attempt = attempt.for_account(&account.user);
     }
     let is_correct = attempt.verify_account_password(password.clone(), account.as_ref()).await?;
-    let account = account.filter(|_| is_correct).ok_or_else(incorrect_password)?;
+    let Some(account) = account.filter(|_| is_correct) else {
+        return Err(app.password_refusal().await.into());
+    };
     attempt.record_success(&account.user);
     if !account.admin {
         let name = account.user.clone();
@@ -141,7 +143,7 @@ fn check_may_log_in(account: &Account) -> Result<OwnedUserId> {
         let refusal = Refusal::new(ErrorCode::UserLocked, "account locked");
         return Err(refusal.with("soft_logout", true).into());
     }
-    UserId::parse(&account.user).map_err(|_| Refusal::internal().into())
+    UserId::parse(&account.user).map_err(|error| Refusal::caused_by(&error).into())
 }
 
 async fn by_token(app: &App, peer: PeerAddr, body: &Body, new: NewSession) -> Result {

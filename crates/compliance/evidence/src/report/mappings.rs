@@ -49,7 +49,7 @@ const DORA: Mapping = Mapping {
     name: "DORA, Regulation (EU) 2022/2554",
     date: "2026-12-26",
     articles: &[
-        ("availability drills site_drills continuity_plan", "Art. 11"),
+        ("availability drills site_drills outage_rehearsals continuity_plan", "Art. 11"),
         ("restores", "Art. 12"),
         ("access_review administrators upgrades", "Art. 9(4)"),
         ("incidents", "Art. 17"),
@@ -63,7 +63,7 @@ const NIS2: Mapping = Mapping {
     date: "2026-12-26",
     articles: &[
         ("incidents", "Art. 21(2)(b)"),
-        ("availability restores drills site_drills continuity_plan", "Art. 21(2)(c)"),
+        ("availability restores drills site_drills outage_rehearsals continuity_plan", "Art. 21(2)(c)"),
         ("training", "Art. 21(2)(g)"),
         ("access_review administrators", "Art. 21(2)(i)"),
         ("incident_reports", "Art. 23(4)"),
@@ -74,7 +74,10 @@ const FINMA: Mapping = Mapping {
     name: "FINMA",
     date: "2026-12-26",
     articles: &[
-        ("availability restores drills site_drills incidents continuity_plan", "Circular 2023/1"),
+        (
+            "availability restores drills site_drills outage_rehearsals incidents continuity_plan",
+            "Circular 2023/1",
+        ),
         ("incident_reports", "Guidance 05/2020"),
     ],
 };
@@ -86,7 +89,7 @@ const HIPAA: Mapping = Mapping {
         ("access_review administrators", "164.308(a)(4)"),
         ("training", "164.308(a)(5)"),
         ("incidents", "164.308(a)(6)"),
-        ("restores drills site_drills continuity_plan", "164.308(a)(7)"),
+        ("restores drills site_drills outage_rehearsals continuity_plan", "164.308(a)(7)"),
         ("audit_log security_log forwarding", "164.312(b)"),
     ],
 };
@@ -104,7 +107,7 @@ const ISO_27001: Mapping = Mapping {
         ("training", "6.3"),
         ("erasures", "8.10"),
         ("restores", "8.13"),
-        ("availability drills site_drills", "8.14"),
+        ("availability drills site_drills outage_rehearsals", "8.14"),
         ("audit_log security_log forwarding", "8.15"),
         ("upgrades", "8.32"),
     ],

@@ -131,6 +131,22 @@ pub(super) fn drills(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadE
     Ok(line.measured(figure).with(counts).with([("longest_pause_ms", pause_ms), ("lost", lost)]))
 }
 
+pub(super) fn outage_rehearsals(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadError> {
+    let source = "Test alerts that used only the gateways that count as inside, by their address or an administrator's word";
+    let mut line = Line::new("outage_rehearsals", "Do alerts reach the people without the Internet?", source);
+    let results = line.actions(reader, period, "alerts.rehearsal_result")?;
+    let Some(last) = results.last() else {
+        return Ok(line.unchecked("No rehearsal of an outage has ended."));
+    };
+    let values @ [(_, people), (_, reached), (_, answered)] =
+        ["people", "reached", "answered"].map(|name| (name, detail(last, name).unwrap_or(0)));
+    let figure = format!(
+        "Rehearsals: {}. The last one reached {reached} of {people} people, and {answered} answered.",
+        results.len()
+    );
+    Ok(line.measured(figure).with(values).with([("rehearsals", count(&results))]))
+}
+
 pub(super) fn upgrades(reader: &Reader<'_>, period: &Period) -> Result<Line, ReadError> {
     let mut line = Line::new("upgrades", "Did upgrades change the format of the data?", "The audit log");
     let entries = line.actions(reader, period, "server.finalise_upgrade")?;

@@ -191,11 +191,10 @@ pub(super) fn integer(number: u64) -> Result<Json, Refusal> {
     number.map(Json::Integer).ok_or_else(|| Refusal::invalid_param("the timestamp is out of range"))
 }
 
-#[expect(clippy::needless_pass_by_value, reason = "used as a function of map_err")]
 fn signing_refusal(error: JsonError) -> Refusal {
     match error {
         JsonError::PduTooLarge => too_large(),
-        _ => Refusal::internal(),
+        other => Refusal::caused_by(&other),
     }
 }
 

@@ -1,3 +1,5 @@
+//! Lookups with a name server that answers, fails or hangs.
+
 use std::sync::mpsc;
 
 use super::*;

@@ -62,3 +62,14 @@ pub async fn post(stream: UnixStream, path: &str, body: Vec<u8>) -> anyhow::Resu
         }
     }
 }
+
+/// Sends a request that only a running server can execute, and returns the result.
+pub fn ask_server(folder: &Path, path: &str, request: &impl serde::Serialize) -> anyhow::Result<Value> {
+    let body = serde_json::to_vec(request)?;
+    tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
+        let missing = || {
+            format!("the server is not running in {}: start it first, or use --data-dir", folder.display())
+        };
+        post(connect(folder).await?.with_context(missing)?, path, body).await
+    })
+}

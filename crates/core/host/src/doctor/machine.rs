@@ -48,7 +48,7 @@ pub fn clock() -> Finding {
                 "install systemd-timesyncd or chrony, and name a time server that this machine reaches";
             Finding::warning("clock", found, remedy)
         }
-        _ => Finding::warning(
+        _ => Finding::note(
             "clock",
             "systemd does not say whether it is synchronised",
             "check that the host uses a time server",
@@ -81,5 +81,9 @@ pub fn last_copy(config: &Config) -> Option<Finding> {
     if days > BACKUP_DAYS_MAX {
         return Some(Finding::warning("backup", format!("the last one was made {days} days ago"), remedy));
     }
-    Some(Finding::good("backup", "the last one is recent"))
+    Some(Finding::warning(
+        "backup",
+        "the last one is recent, but it is a single copy that nobody rehearses",
+        remedy,
+    ))
 }

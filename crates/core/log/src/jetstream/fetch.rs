@@ -21,6 +21,10 @@ const BATCH_BYTES_MAX: usize = 16 << 20;
 /// How long to wait for the next message of a response.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
+/// How often a missing record is requested again. NATS chooses the replica at random.
+const GAP_ATTEMPTS: u32 = 40;
+const GAP_PAUSE: Duration = Duration::from_millis(25);
+
 /// Why records could not be fetched.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum FetchError {
@@ -39,6 +43,8 @@ pub(super) struct RecordBatch {
     pub(super) records: Vec<ReceivedRecord>,
     /// The number of records after them.
     pub(super) pending: u64,
+    /// The record that a replica has sent in place of the first one.
+    found_instead: Option<Seq>,
 }
 
 /// Fetches records, starting with `from`. The result is empty if there are none yet.
@@ -67,7 +73,27 @@ pub(super) async fn fetch_range(
     }
 }
 
+/// Any replica can respond, and one with a damaged disk leaves a record out. So a gap counts only if it persists.
 async fn request(shared: &SharedState, from: Seq, count: usize) -> Result<RecordBatch, FetchError> {
+    let mut attempts = 0;
+    loop {
+        match ask_a_replica(shared, from, if attempts == 0 { count } else { 1 }).await? {
+            RecordBatch { found_instead: Some(found), .. } if attempts == GAP_ATTEMPTS => {
+                return Err(FetchError::Unusable(gap_message(from, found)));
+            }
+            RecordBatch { found_instead: Some(_), .. } => attempts += 1,
+            batch => {
+                if attempts > 0 && !batch.records.is_empty() {
+                    shared.health.note_damage(from);
+                }
+                return Ok(batch);
+            }
+        }
+        tokio::time::sleep(GAP_PAUSE).await;
+    }
+}
+
+async fn ask_a_replica(shared: &SharedState, from: Seq, count: usize) -> Result<RecordBatch, FetchError> {
     let unreachable = |reason: String| FetchError::Unreachable(reason);
     let inbox = shared.client.new_inbox();
     let mut messages =
@@ -107,7 +133,11 @@ async fn request(shared: &SharedState, from: Seq, count: usize) -> Result<Record
                 let next = from + batch.records.len() as Seq;
                 let found = received.record.seq;
                 if found != next {
-                    return Err(FetchError::Unusable(gap_message(next, found)));
+                    match batch.records.is_empty() {
+                        true => batch.found_instead = Some(found),
+                        false => shared.health.note_damage(next),
+                    }
+                    return Ok(RecordBatch { pending: 1, ..batch });
                 }
                 batch.records.push(received);
             }

@@ -61,6 +61,8 @@ struct Inner {
     /// Since when the broker reports fewer records than the store has applied.
     log_behind_since: Option<Instant>,
     disk_full: bool,
+    /// A record that one of the replicas has left out.
+    damaged: Option<Seq>,
     fenced: Option<String>,
     /// Whether the node was fenced because of its store.
     store_quarantined: bool,
@@ -219,6 +221,17 @@ impl Health {
         inner.log_behind_since =
             if is_behind { inner.log_behind_since.or_else(|| Some(Instant::now())) } else { None };
         inner.log_behind_since.map(|since| since.elapsed())
+    }
+
+    /// Notes that a replica lacks a record.
+    pub(super) fn note_damage(&self, seq: Seq) {
+        if self.inner.lock().damaged.replace(seq) != Some(seq) {
+            tracing::warn!(seq, "a replica of the log lacks a record, asking the others");
+        }
+    }
+
+    pub(super) fn damaged_record(&self) -> Option<Seq> {
+        self.inner.lock().damaged
     }
 
     /// Sets whether the local disk is full.

@@ -315,6 +315,8 @@ pub const DECLARATIONS: &[Declaration] = &[
         .shows("meeting/room meeting/title meeting/schedule"),
     unfiled("meeting.mailed", RoomSettings),
     impersonal("alert.meeting_opened"),
+    impersonal("alert.internet_excluded"),
+    impersonal("alert.clock_changed"),
     impersonal("hook.deleted"),
     impersonal("hook.used"),
     impersonal("hook.advanced"),

@@ -70,6 +70,13 @@ pub enum AlertFact {
         /// The id of the meeting.
         meeting: String,
     },
+    /// The drill is a rehearsal of an outage, and uses nothing that needs the Internet.
+    InternetExcluded {
+        /// The ids of the providers and push gateways that work without it.
+        inside: Vec<String>,
+    },
+    /// The server's clock has jumped, so the lifetime begins again.
+    ClockChanged {},
 }
 
 /// What happened to messages and recipients. These facts have no precondition, so that nodes never conflict.

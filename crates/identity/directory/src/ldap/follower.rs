@@ -6,6 +6,7 @@ use std::{
     time::Duration,
 };
 
+use alphorn_http::declarations::DIRECTORY;
 use alphorn_model::{
     Aggregate, ErrorCode, Fact, Refusal,
     fact::ProvisioningFact,
@@ -32,6 +33,9 @@ const LISTING_TIMEOUT: Duration = Duration::from_secs(600);
 /// Accounts that are changed at the same time, so that they share flushes.
 const PARALLEL_UPDATES: usize = 16;
 
+/// How soon a declaration stops even a run that has begun.
+const SWITCH_INTERVAL: Duration = Duration::from_millis(250);
+
 /// What the two loops tell each other.
 #[derive(Default)]
 struct Signals {
@@ -42,11 +46,20 @@ struct Signals {
 
 pub(crate) async fn follow(directory: &Directory) {
     let Some(client) = &directory.ldap else { return };
-    let signals = Signals::default();
-    tokio::join!(
-        Box::pin(repeat_runs(directory, client, &signals)),
-        Box::pin(repeat_checks(directory, client, &signals))
-    );
+    let until_off = async |is_off: bool| {
+        while directory.app.settings().is_switched_off(DIRECTORY) != is_off {
+            sleep(SWITCH_INTERVAL).await;
+        }
+    };
+    loop {
+        until_off(false).await;
+        let signals = Signals::default();
+        tokio::select! {
+            () = until_off(true) => {}
+            () = Box::pin(repeat_runs(directory, client, &signals)) => {}
+            () = Box::pin(repeat_checks(directory, client, &signals)) => {}
+        }
+    }
 }
 
 async fn repeat_runs(directory: &Directory, client: &LdapClient, signals: &Signals) {
@@ -134,7 +147,7 @@ async fn make_plan(directory: &Directory, client: &LdapClient) -> Result<Plan, R
         Ok(listing) => Box::pin(Plan::new(directory, &accounts, listing)).await,
         Err(error) => {
             let mut plan = Plan::default();
-            plan.report.error = Some(error.to_string());
+            (plan.report.error, plan.report.failing_since) = (Some(error.to_string()), Some(now));
             Ok(plan)
         }
     }
@@ -170,6 +183,8 @@ async fn run(directory: &Directory, client: &LdapClient) -> Result<bool, Refusal
         problems.into_iter().for_each(|problem| report.add_problem(problem));
     }
     let previous = engine.read(|reader| Ok(Report::of(&reader.directory_state(Ldap)?))).await?;
+    let earlier = previous.as_ref().and_then(|previous| previous.failing_since);
+    report.failing_since = report.failing_since.map(|now| earlier.map_or(now, |since| since.min(now)));
     let mut facts = vec![report.fact(Ldap, previous.as_ref())?];
     if is_confirmed {
         // The confirmation is used up, and the locks of this run do not count towards the limit of the next.

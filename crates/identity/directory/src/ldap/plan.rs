@@ -165,6 +165,7 @@ impl Plan {
         let lacks_disabled = returns.len() >= RETURNS_MIN && !returns.contains(&false);
         let is_empty = lacks_people || lacks_disabled || (lacks_groups && !plan.removals.is_empty());
         plan.check_limit(directory, is_empty).await?;
+        plan.report.failing_since = (lacks_people && !plan.is_confirmed).then(|| directory.engine().now_ms());
         Ok(plan)
     }
 

@@ -4,6 +4,7 @@ use alphorn_engine::{
     budget::{Caller, Subject},
     token_hash,
 };
+use alphorn_http::declarations::DIRECTORY;
 use alphorn_http::{App, JsonBody, Path, PeerAddr};
 use alphorn_model::Refusal;
 use axum::extract::{FromRequest, FromRequestParts, Request};
@@ -44,6 +45,12 @@ impl FromRequestParts<App> for Call {
         // The token, or the previous request of a directory, may be on another node only.
         app.engine().read_barrier().await?;
         find(hash).await?.ok_or_else(unknown)?;
+        if app.settings().is_switched_off(DIRECTORY) {
+            return Err(ScimError::new(
+                503,
+                "an administrator has declared the directory failed or compromised",
+            ));
+        }
         Caller::identify(CALLER);
         app.limits().check("scim", Subject::User(CALLER.to_owned()))?;
         // `routes` adds a layer that sets it.

@@ -124,7 +124,8 @@ impl Client {
 
     pub(super) fn find(context: &Context, id: &str) -> Result<Self, OAuthError> {
         if id == WEB_CLIENT {
-            let redirect_uris = context.service.origins().iter().map(|origin| format!("{origin}/")).collect();
+            let redirect_uris =
+                context.web_client_origins().iter().map(|origin| format!("{origin}/")).collect();
             return Ok(Self { redirect_uris, ..Self::web() });
         }
         context.engine().open(PURPOSE, id).ok_or_else(|| OAuthError::new("invalid_client", "unknown client"))

@@ -10,6 +10,7 @@ use alphorn_model::{
 use alphorn_store::Account;
 
 use super::{Failure, Outcome, layout::redirect};
+use crate::settings::PasswordMode;
 use crate::{
     context::Context,
     device_requests::Decision,
@@ -35,7 +36,12 @@ pub(super) async fn prove(
     })?;
     let failed_issuer = flow.failed_issuer(context.engine().now_ms());
     if way == Way::Password && !context.service.accepts_password_of(&person, failed_issuer).await {
-        return Err(Failure(Text::PasswordNotAllowed));
+        let is_emergency = context.service.settings.passwords == PasswordMode::Emergency;
+        return Err(Failure(if is_emergency {
+            Text::PasswordForEmergencies
+        } else {
+            Text::PasswordNotAllowed
+        }));
     }
     let trusted = provider.as_ref().and_then(|session| context.service.provider(&session.issuer));
     let second_factor = matches!(way, Way::Passkey | Way::OfficerCode)
@@ -100,7 +106,10 @@ async fn by_password(context: &Context, flow: &mut Flow, form: &Fields) -> Resul
     }
     let is_correct =
         attempt.verify_account_password(form.text("password").to_owned(), account.as_ref()).await?;
-    let account = account.filter(|_| is_correct).ok_or(Failure(Text::WrongPassword))?;
+    let Some(account) = account.filter(|_| is_correct) else {
+        let refusal = context.app.password_refusal().await;
+        return Err(if refusal.extra.is_empty() { Failure(Text::WrongPassword) } else { refusal.into() });
+    };
     let user = UserId::parse(&account.user).map_err(|_| Failure(Text::WrongPassword))?;
     let person = context.service.person(user.as_str()).await?;
     // In the meantime the owner may have changed the password, or the check may have replaced an imported hash.
@@ -216,6 +225,9 @@ pub(super) async fn go_to_provider(
         .ok()
         .and_then(|index: usize| service.providers.get(index))
         .ok_or(Failure(Text::Failed))?;
+    if provider.is_switched_off() {
+        return Err(Failure(Text::ProviderSwitchedOff));
+    }
     let asks_again = matches!(&flow.goal, Goal::Authorize(request) if request.asks_again);
     let request = ProviderRequest {
         issuer: provider.settings.issuer.clone(),

@@ -1,6 +1,7 @@
 //! Decides what a flow needs next. Every page and every form passes this, whatever the first proof was.
 
 use alphorn_engine::budget::Caller;
+use alphorn_http::declarations::DeclaredState;
 use alphorn_model::{ErrorCode, Refusal};
 
 use crate::{
@@ -28,7 +29,17 @@ pub(super) enum Step {
 fn objection(context: &Context, flow: &Flow, proof: &Proof, person: &Person) -> Option<Text> {
     // An access token alone must not be enough to manage the account.
     let is_too_weak = proof.way == Way::OtherDevice && (!flow.creates_session() || flow.visitor.is_some());
-    if person.stamp != proof.stamp || is_too_weak {
+    let issuer = proof
+        .authentication
+        .provider
+        .as_ref()
+        .filter(|_| proof.way == Way::Provider)
+        .map(|session| &session.issuer);
+    if issuer
+        .is_some_and(|issuer| context.service.declared.declared_state(issuer) == DeclaredState::Compromised)
+    {
+        Some(Text::ProviderSwitchedOff)
+    } else if person.stamp != proof.stamp || is_too_weak {
         Some(Text::Expired)
     } else if person.account.locked || person.account.guest {
         Some(Text::Locked)

@@ -39,14 +39,24 @@ fn username_field(page: Page<'_>) -> Markup {
     }
 }
 
+/// Returns true if the browser uses an address that providers and passkeys do not know.
+fn is_at_other_address(page: Page<'_>) -> bool {
+    let is_known =
+        |uri: &str| page.context.service.origins().iter().any(|origin| uri == format!("{origin}/"));
+    matches!(&page.flow.goal, Goal::Authorize(request) if request.is_web_client && !is_known(&request.redirect_uri))
+}
+
 fn use_passkey(page: Page<'_>) -> Markup {
+    if is_at_other_address(page) {
+        return html! { p.hint { a href=(page.context.public) { (page.with(Text::OnlyAtPublicAddress, &page.context.public)) } } };
+    }
     let ceremony = Passkeys::new(page.context, &page.flow.id).and_then(|passkeys| passkeys.start_use());
     page.passkey_form("passkey", Text::UsePasskey, ceremony)
 }
 
 fn sign_in(page: Page<'_>) -> Response {
     let (flow, service) = (page.flow, &page.context.service);
-    let has_providers = !service.providers.is_empty();
+    let has_providers = !service.providers.is_empty() && !is_at_other_address(page);
     let is_web_client = matches!(&flow.goal, Goal::Authorize(request) if request.is_web_client);
     let password = html! {
         (username_field(page))
@@ -56,7 +66,7 @@ fn sign_in(page: Page<'_>) -> Response {
     let body = html! {
         @if flow.visitor.is_some() { p { (page.text(Text::JoinSignIn)) } }
         @else if !flow.creates_session() { p { (page.text(Text::ProveFirst)) } }
-        @for (index, provider) in service.providers.iter().enumerate() {
+        @for (index, provider) in service.providers.iter().enumerate().filter(|_| has_providers) {
             (page.form("provider", &html! {
                 button.primary name="provider" value=(index) { (page.with(Text::ContinueWith, &provider.settings.name)) }
             }))

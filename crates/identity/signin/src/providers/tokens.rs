@@ -17,6 +17,8 @@ use serde_json::Value;
 const ALGORITHMS: [CoreJwsSigningAlgorithm; 5] =
     [RsaSsaPkcs1V15Sha256, RsaSsaPssSha256, EcdsaP256Sha256, EcdsaP384Sha384, EdDsa];
 
+pub(super) const UNSIGNED: &str = "no key of the provider has signed the token";
+
 /// Most keys that are tried for a token.
 const KEYS_MAX: usize = 10;
 
@@ -52,7 +54,7 @@ fn signed_claims(metadata: &CoreProviderMetadata, token: &str) -> Result<Value, 
     let is_signed = keys
         .take(KEYS_MAX)
         .any(|key| key.verify_signature(&algorithm, signed.as_bytes(), &signature).is_ok());
-    is_signed.then_some(claims).ok_or("no key of the provider has signed the token")
+    is_signed.then_some(claims).ok_or(UNSIGNED)
 }
 
 /// Checks the signature, issuer, audience, expiry and nonce of a token, and returns all of its claims. The nonce tells ID

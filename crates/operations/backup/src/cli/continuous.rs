@@ -36,17 +36,9 @@ pub(crate) fn request(config: &Config, request: &BackupRequest) -> anyhow::Resul
 }
 
 fn post<T: DeserializeOwned>(config: &Config, path: &str, request: &impl Serialize) -> anyhow::Result<T> {
-    tokio::runtime::Builder::new_current_thread().enable_all().build()?.block_on(async {
-        let stream = client::connect(&config.data_dir).await?;
-        let stream = stream.with_context(|| {
-            format!(
-                "the server is not running in {}: start it first, or use --data-dir",
-                config.data_dir.display()
-            )
-        })?;
-        let response = client::post(stream, path, serde_json::to_vec(request)?).await;
-        Ok(serde_json::from_value(response.map_err(explain_read_only)?)?)
-    })
+    Ok(serde_json::from_value(
+        client::ask_server(&config.data_dir, path, request).map_err(explain_read_only)?,
+    )?)
 }
 
 /// To the service, a directory is read-only even if its disk is not.

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use alphorn_config::{Config, domain_of};
 use alphorn_host::addresses::outward_addresses;
 use alphorn_host::data_dir::{DataDir, make_private_folder, read_text, write_file};
+use alphorn_model::cluster_time::EARLIEST_MS;
 use alphorn_model::{Clock, OwnedServerName, ServerName, TimestampMs};
 use rcgen::{
     BasicConstraints, CertificateParams, DistinguishedName, DnType, ExtendedKeyUsagePurpose, IsCa, Issuer,
@@ -152,7 +153,12 @@ impl Authority {
             read_text(&about_path)?.and_then(|text| serde_json::from_str(&text).ok());
         let (names, now) = (self.names(), self.clock.now_ms());
         let good = issued.as_ref().is_some_and(|issued| {
-            names.is_subset(&issued.names) && issued.not_after_ms > now + RENEW_BEFORE_DAYS * DAY_MS
+            // It was issued while the clock was ahead, unless the clock is obviously behind now.
+            let is_not_yet_valid =
+                issued.not_after_ms > now + (SERVER_DAYS + BACKDATE_DAYS) * DAY_MS && now >= EARLIEST_MS;
+            names.is_subset(&issued.names)
+                && !is_not_yet_valid
+                && issued.not_after_ms > now + RENEW_BEFORE_DAYS * DAY_MS
         });
         if good && cert_path.exists() && key_path.exists() {
             return Ok(false);
@@ -223,8 +229,9 @@ fn authority_params(name: &ServerName, now: TimestampMs) -> CertificateParams {
     params.distinguished_name = common_name(&format!("Alphorn authority of {}", name.host()));
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
-    params.not_before = date(now.saturating_sub(BACKDATE_DAYS * DAY_MS));
-    params.not_after = date(now + AUTHORITY_DAYS * DAY_MS);
+    // It cannot be renewed, so it must be valid even if the clock is wrong now.
+    params.not_before = date(now.saturating_sub(BACKDATE_DAYS * DAY_MS).min(EARLIEST_MS));
+    params.not_after = date(now.max(EARLIEST_MS) + AUTHORITY_DAYS * DAY_MS);
     params
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use alphorn_config::Config;
 use alphorn_host::data_dir::read_text;
+use alphorn_host::doctor::Announcement;
 use alphorn_host::doctor::Finding;
 use alphorn_model::{Clock as _, SystemClock};
 use rustls::client::WebPkiServerVerifier;
@@ -13,6 +14,7 @@ use rustls::crypto::ring;
 use rustls::{CertificateError, Error, RootCertStore};
 use rustls_pki_types::pem::PemObject as _;
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
+use x509_cert::der::Decode as _;
 
 use crate::acme;
 
@@ -34,8 +36,9 @@ pub fn missing_secret(config: &Config) -> Option<Finding> {
     let is_needed = config.tls.cert_file.is_none() && config.data_dir.join("tls/ca.key").exists();
     let found =
         format!("{} is missing, so the private authority cannot renew the certificate", secret.display());
-    (is_needed && !secret.exists())
-        .then(|| Finding::warning(CHECK, found, "put your copy there, and restart the server"))
+    (is_needed && !secret.exists()).then(|| {
+        Finding::warning(CHECK, found, "put your copy there, and restart the server").about("secret")
+    })
 }
 
 /// Judges the certificates that a URL presents.
@@ -56,7 +59,7 @@ pub(super) fn judge(config: &Config, url: &str, presented: &[CertificateDer<'_>]
         }
         Ok(()) if public.is_err() => {
             let found = "the server's own authority issued it, so every device has to trust that once";
-            Finding::warning(CHECK, found, format!("{url}/certificate explains how"))
+            Finding::note(CHECK, found, format!("{url}/certificate explains how"))
         }
         Ok(()) => Finding::good(CHECK, "devices trust it"),
         Err(Error::InvalidCertificate(error)) => match error {
@@ -80,6 +83,29 @@ pub(super) fn judge(config: &Config, url: &str, presented: &[CertificateDer<'_>]
             Finding::problem(CHECK, format!("browsers refuse it: {error}"), "use another certificate")
         }
     }
+}
+
+/// Returns why a browser could not use the server at a URL.
+pub async fn refusal_at(config: &Config, url: &str) -> Option<String> {
+    let Ok(answer) = crate::reach::get(url, "/readable").await else {
+        return Some("nobody answers there".to_owned());
+    };
+    let finding = url.starts_with("https").then(|| judge(config, url, &answer.certificates));
+    finding.filter(Finding::is_open).map(|finding| finding.found)
+}
+
+/// Says how long the presented certificate lasts if nothing can renew it.
+pub(super) fn days_left(presented: &[CertificateDer<'_>]) -> Option<Finding> {
+    let leaf = x509_cert::Certificate::from_der(presented.first()?).ok()?;
+    let end = leaf.tbs_certificate().validity().not_after.to_unix_duration();
+    let left = end.saturating_sub(Duration::from_millis(SystemClock.now_ms()));
+    let (days, remedy) = (
+        left.as_secs() / 86_400,
+        "use one that lasts longer, or install the private authority on all devices",
+    );
+    let finding =
+        Finding::good_if(left >= SOON, CHECK, format!("the certificate lasts {days} more days"), remedy);
+    Some(finding.with("days", days).announced(Announcement::Nobody).without_internet(Vec::new()))
 }
 
 fn verify(

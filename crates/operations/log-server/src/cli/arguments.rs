@@ -104,8 +104,8 @@ pub enum ClusterCommand {
     },
     /// Turn this stopped node into a standalone server.
     Leave {
-        /// Do not copy files that only the cluster has; they will be missing.
-        #[arg(long)]
+        /// The other machines are lost: save the files from this machine's replica, without asking the cluster.
+        #[arg(long = "alone", visible_alias = "without-files")]
         without_files: bool,
     },
 }

@@ -2,13 +2,16 @@
 
 use alphorn_cluster::{MACHINES, Machine, Machines, Stage};
 use alphorn_config::Config;
+use alphorn_host::checks::{Selection, ServerFindings};
 use alphorn_host::cluster::settings;
+use alphorn_host::doctor::{Finding, Grade};
 use alphorn_host::output::Output;
 use alphorn_log::jetstream::{Cluster, Description, Replica};
 use anyhow::Context as _;
 use serde_json::{Value, json};
 
 use crate::files::LocalCluster;
+use crate::replica;
 use crate::{standby_sites, state};
 
 pub(super) async fn status(config: &Config, output: Output) -> anyhow::Result<()> {
@@ -24,24 +27,53 @@ pub(super) async fn status(config: &Config, output: Output) -> anyhow::Result<()
         }
     };
     let log = log.with_context(|| format!("the cluster {:?} has no log yet", config.cluster.name))?;
+    let doubts = doubts(config).await;
+    let is_intact = doubts.iter().all(|finding| finding.check != replica::CHECK);
     let mut result = status_json(&log);
     if let (Value::Object(result), Some(machines)) = (&mut result, &machines) {
         result.insert("machines".to_owned(), serde_json::to_value(&machines.list)?);
-        result.insert("any_machine_can_fail".to_owned(), can_lose_one(machines, &log).into());
+        result.insert("any_machine_can_fail".to_owned(), (can_lose_one(machines, &log) && is_intact).into());
+        result.insert(
+            "browsers_can_follow".to_owned(),
+            doubts.iter().all(|finding| finding.check == replica::CHECK).into(),
+        );
     }
     let mut others = standby_sites::list(config).await;
     others.retain(|site| !site.here);
     if let Value::Object(result) = &mut result {
         result.insert("standby_sites".to_owned(), serde_json::to_value(&others)?);
+        result.insert("findings".to_owned(), serde_json::to_value(&doubts)?);
     }
     output.print(&result, |_| {
         let others: String =
             others.iter().map(|site| format!("Standby site: {}\n", site.describe())).collect();
         let machines = machines.map_or_else(String::new, |machines| machines_text(&machines, &log));
+        let verdict = match (result["any_machine_can_fail"] == true, doubts.is_empty()) {
+            (true, true) => "Any one of the three machines can fail.\n",
+            (true, false) => "Browsers may not follow. Correct this before any machine can fail unnoticed:\n",
+            (false, _) if !is_intact => "A replica is not sound, so no other machine may fail:\n",
+            (false, _) => "",
+        };
+        let machines = machines + verdict + &doubts.iter().map(Finding::to_text).collect::<String>();
         let site = &config.cluster.site;
         let site = if site.is_empty() { String::new() } else { format!("Site {site}\n") };
         site + &status_text(&log) + &machines + &others
     })
+}
+
+/// Returns the findings of the running node that speak against losing a machine.
+async fn doubts(config: &Config) -> Vec<Finding> {
+    let selection = Selection::Only(["machines", "failover", replica::CHECK].map(str::to_owned).into());
+    let mut findings = ServerFindings::request(config, &selection).await.map_or_else(
+        |error| {
+            vec![Finding::warning("cluster", format!("browsers and disks were not checked: {error:#}"), "")]
+        },
+        ServerFindings::into_list,
+    );
+    findings.retain(|one| {
+        one.grade != Grade::Good && ["machines", "cluster", "failover", replica::CHECK].contains(&&*one.check)
+    });
+    findings
 }
 
 fn status_json(log: &Description) -> Value {
@@ -151,7 +183,7 @@ fn summary(machines: &Machines, log: &Description, failed: Option<u32>) -> Strin
             "Machine {node} does not respond. The server continues, but does not survive the loss of another machine. If \
              machine {node} does not return, run `alphorn cluster replace {node}`.\n"
         ),
-        _ if can_lose_one(machines, log) => "Any one of the three machines can fail.\n".to_owned(),
+        _ if can_lose_one(machines, log) => "All three machines follow the log.\n".to_owned(),
         _ => {
             "The log is being copied to all machines. Until that is done, none of them may fail.\n".to_owned()
         }
@@ -185,7 +217,7 @@ mod tests {
         machines.set_stage(2, Stage::Member);
         machines.set_stage(3, Stage::Member);
         let text = machines_text(&machines, &log(&[("a", true), ("b", true), ("c", true)]));
-        assert!(text.contains("Any one of the three machines can fail"), "{text}");
+        assert!(text.contains("All three machines follow the log"), "{text}");
         let text = machines_text(&machines, &log(&[("a", true), ("b", false), ("c", true)]));
         assert!(text.contains("alphorn cluster replace 2"), "{text}");
         assert!(text.contains("2  10.0.0.2 (b): offline"), "{text}");

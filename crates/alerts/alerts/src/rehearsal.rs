@@ -1,0 +1,197 @@
+//! Whom an alert would miss without the Internet: the prediction, and the report of a rehearsal.
+
+pub mod cli;
+
+use std::time::Duration;
+
+use alphorn_alert_tables::{Alert, Recipient, prelude::*};
+use alphorn_engine::ReadError;
+use alphorn_model::alert::{Channel, DeliveryOutcome, Stage, Target};
+use alphorn_model::fact::{Actor, AuditAction};
+use alphorn_model::reach::{Cause, Obstacle};
+use alphorn_model::{Aggregate, Refusal, TimestampMs};
+use alphorn_store::{AuditEntry, AuditFilter, Reader};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::queries::Queries as _;
+use crate::{
+    audience::{RECIPIENTS_MAX, resolve},
+    commands::audit,
+    follower::NextRound,
+    locations,
+    people::Person,
+    reach::Reach,
+    service::Alerts,
+    test_alerts::REHEARSAL_ACTION,
+};
+
+const RESULT_ACTION: &str = "alerts.rehearsal_result";
+/// After this time, or at the end of the alert, the result goes into the audit log.
+const DURATION_MS: TimestampMs = 3_600_000;
+/// More rehearsals than can run at the same time.
+const RECENT_MAX: usize = 10;
+
+/// Somebody for whom nothing rings without the Internet.
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub(crate) struct MissedPerson {
+    #[serde(flatten)]
+    pub(crate) person: Person,
+    /// Why, for each channel that can ring.
+    pub(crate) obstacles: Vec<Obstacle>,
+}
+
+/// Whom an alert reaches without the Internet.
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
+pub(crate) struct OutageReach {
+    pub(crate) people: u32,
+    /// In a rehearsal: a gateway in the house has taken their text message or call, or they have a way to be rung and have
+    /// confirmed the alert.
+    pub(crate) reached: u32,
+    /// In a rehearsal: those of `missed` for whom a message or call is still to come.
+    pub(crate) waiting: u32,
+    /// All who are not reached.
+    pub(crate) missed: Vec<MissedPerson>,
+}
+
+impl OutageReach {
+    pub(crate) fn predict(reader: &Reader<'_>, alerts: &Alerts) -> Result<Self, ReadError> {
+        let people = Vec::from_iter(resolve(reader, &[Target::Everybody], alerts.engine.now_ms())?);
+        let inside = locations::inside_ids(&locations::services(reader, &alerts.settings, &people)?);
+        let (reach, mut all) = (alerts.reach(reader)?.without_internet(inside), Self::default());
+        for user in &people {
+            all.add(reader, user, reach.why_silent(reader, user)?)?;
+        }
+        Ok(all)
+    }
+
+    fn add(
+        &mut self,
+        reader: &Reader<'_>,
+        user: &str,
+        silence: Option<Vec<Obstacle>>,
+    ) -> Result<(), ReadError> {
+        self.people += 1;
+        self.reached += u32::from(silence.is_none());
+        if let Some(obstacles) = silence {
+            self.waiting += u32::from(obstacles.iter().any(|obstacle| obstacle.cause == Cause::Queued));
+            self.missed.push(MissedPerson { person: Person::find(reader, user)?, obstacles });
+        }
+        Ok(())
+    }
+}
+
+/// The report of a rehearsal.
+#[derive(Serialize, Deserialize, JsonSchema)]
+pub(crate) struct Rehearsal {
+    pub(crate) alert_id: String,
+    pub(crate) sent_at: TimestampMs,
+    /// How many have answered, in any way.
+    pub(crate) answered: u32,
+    /// The ids of the providers and push gateways that it has used.
+    pub(crate) inside: Vec<String>,
+    #[serde(flatten)]
+    pub(crate) reach: OutageReach,
+}
+
+impl Rehearsal {
+    pub(crate) fn last(reader: &Reader<'_>, alerts: &Alerts) -> Result<Option<Self>, ReadError> {
+        let id = started(reader, 1)?.pop().and_then(|entry| entry.action.target).unwrap_or_default();
+        reader.alert(&id)?.map(|alert| Self::of(reader, alerts, &alert)).transpose()
+    }
+
+    fn of(reader: &Reader<'_>, alerts: &Alerts, alert: &Alert) -> Result<Self, ReadError> {
+        let inside = alert.inside.clone().unwrap_or_default();
+        let (offline, mut reach) =
+            (alerts.reach(reader)?.without_internet(inside.clone()), OutageReach::default());
+        for stage in [Stage::Waiting, Stage::HandedOver, Stage::OnDevice, Stage::Seen, Stage::Answered] {
+            for recipient in reader.recipients(&alert.id, stage, "", RECIPIENTS_MAX)? {
+                reach.add(reader, &recipient.user, why_missed(reader, &offline, alert, &recipient)?)?;
+            }
+        }
+        Ok(Self {
+            alert_id: alert.id.clone(),
+            sent_at: alert.raised_at,
+            answered: alert.answered,
+            inside,
+            reach,
+        })
+    }
+}
+
+/// An answer alone does not count: the app may have happened to be open.
+fn why_missed(
+    reader: &Reader<'_>,
+    offline: &Reach,
+    alert: &Alert,
+    recipient: &Recipient,
+) -> Result<Option<Vec<Obstacle>>, ReadError> {
+    let (is_confirmed, mut obstacles) = (recipient.stage >= Stage::OnDevice, Vec::new());
+    for channel in offline.channels().into_iter().filter(|channel| *channel != Channel::Email) {
+        let outcome = recipient
+            .attempts
+            .get(&channel)
+            .filter(|_| channel != Channel::Chat)
+            .map(|(outcome, _)| *outcome);
+        let cause = match outcome {
+            Some(DeliveryOutcome::Sent) => return Ok(None),
+            Some(DeliveryOutcome::NeedsInternet) => Cause::NeedsInternet,
+            Some(DeliveryOutcome::OverBudget) => Cause::OverBudget,
+            Some(DeliveryOutcome::NotConfigured) => Cause::NotConfigured,
+            Some(DeliveryOutcome::NoAddress) => {
+                offline.cause(reader, &recipient.user, channel)?.unwrap_or(Cause::NoAddress)
+            }
+            Some(DeliveryOutcome::Refused | DeliveryOutcome::Undelivered) => Cause::Undelivered,
+            Some(DeliveryOutcome::Retrying | DeliveryOutcome::Expired) => Cause::ProviderFailing,
+            Some(DeliveryOutcome::Throttled) | None => {
+                match offline.cause(reader, &recipient.user, channel)? {
+                    Some(cause) => cause,
+                    // An answer cancels the messages that still wait.
+                    None if recipient.answer.is_some() || (channel == Channel::Chat && is_confirmed) => {
+                        return Ok(None);
+                    }
+                    None if channel == Channel::Chat || alert.closure.is_some() => Cause::Undelivered,
+                    None => Cause::Queued,
+                }
+            }
+        };
+        obstacles.push(Obstacle { channel, cause });
+    }
+    Ok(Some(obstacles))
+}
+
+fn started(reader: &Reader<'_>, limit: usize) -> Result<Vec<AuditEntry>, ReadError> {
+    let filter = AuditFilter { action: Some(REHEARSAL_ACTION.to_owned()), ..AuditFilter::default() };
+    Ok(reader.audit_before(&filter, None, limit, limit)?.0)
+}
+
+/// Writes the result of each rehearsal to the audit log, from which the auditors' evidence is made.
+pub(crate) async fn record_results(alerts: &Alerts) -> Result<NextRound, Refusal> {
+    let running = alerts.read(|reader| {
+        let mut running = Vec::new();
+        for id in started(reader, RECENT_MAX)?.into_iter().filter_map(|entry| entry.action.target) {
+            if !reader.was_audited(&id, RESULT_ACTION)? {
+                running.extend(reader.alert(&id)?);
+            }
+        }
+        Ok(running)
+    });
+    let (running, now) = (running.await?, alerts.engine.now_ms());
+    let next_round =
+        if running.is_empty() { NextRound::OnTrigger } else { NextRound::Within(Duration::from_secs(60)) };
+    for alert in
+        running.into_iter().filter(|alert| alert.closure.is_some() || alert.raised_at + DURATION_MS <= now)
+    {
+        let service = alerts.clone();
+        let decision = alerts.engine.decide(Aggregate::Alert(alert.id.clone()), move |reader| {
+            let Rehearsal { answered, inside, reach, .. } = Rehearsal::of(reader, &service, &alert)?;
+            let action =
+                AuditAction::new(Actor::server(), RESULT_ACTION).on_target(&alert.id).with("inside", inside);
+            let action =
+                action.with("people", reach.people).with("reached", reach.reached).with("answered", answered);
+            Ok((Vec::from_iter((!reader.was_audited(&alert.id, RESULT_ACTION)?).then(|| audit(action))), ()))
+        });
+        decision.await?;
+    }
+    Ok(next_round)
+}

@@ -1,0 +1,155 @@
+//! Reads uploaded files from this machine's replica. Without a majority, NATS serves none of them, so this reads its message
+//! blocks. The caller compares each file with the hash in the log.
+
+use std::collections::HashMap;
+use std::io::{self, Cursor};
+use std::os::unix::fs::FileExt as _;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use alphorn_media::StorageError;
+use alphorn_media::storage::{SharedStore, SharedStoreReader};
+use alphorn_store::maintenance;
+use futures_util::future::{BoxFuture, ready};
+use serde_json::Value;
+use tokio_util::io::StreamReader;
+
+/// The length, sequence number, time and length of the subject, all little-endian.
+const HEAD_BYTES: usize = 22;
+const CHECKSUM_BYTES: usize = 8;
+/// The bit of the length which says that headers precede the payload.
+const HAS_HEADERS: u32 = 1 << 31;
+/// The bits of the sequence number that mark erased messages and tombstones.
+const IS_VOID: u64 = 3 << 62;
+
+struct Message<'a> {
+    seq: u64,
+    subject: &'a [u8],
+    payload: &'a [u8],
+    /// Where the next one begins.
+    end: usize,
+}
+
+fn message_at(block: &[u8], start: usize) -> Option<Message<'_>> {
+    let length = u32::from_le_bytes(*block.get(start..)?.first_chunk()?);
+    let end = start + (length & !HAS_HEADERS) as usize;
+    let (head, rest) =
+        block.get(start..end)?.split_last_chunk::<CHECKSUM_BYTES>()?.0.split_first_chunk::<HEAD_BYTES>()?;
+    let (subject, mut payload) = rest.split_at_checked(u16::from_le_bytes(*head.last_chunk()?).into())?;
+    if length & HAS_HEADERS != 0 {
+        let (size, rest) = payload.split_first_chunk()?;
+        payload = rest.get(u32::from_le_bytes(*size) as usize..)?;
+    }
+    Some(Message { seq: u64::from_le_bytes(*head.get(4..)?.first_chunk()?), subject, payload, end })
+}
+
+fn messages(block: &[u8]) -> impl Iterator<Item = Message<'_>> {
+    std::iter::successors(message_at(block, 0), |last| message_at(block, last.end))
+        .filter(|one| one.seq & IS_VOID == 0)
+}
+
+/// Returns the blocks of a stream in their order. `folder` has the data of the log server.
+fn blocks(folder: &Path, stream: &str) -> io::Result<Vec<PathBuf>> {
+    let entries = match std::fs::read_dir(folder.join("jetstream/ALPHORN/streams").join(stream).join("msgs"))
+    {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
+        entries => entries?.collect::<io::Result<Vec<_>>>()?,
+    };
+    let numbered = |entry: &std::fs::DirEntry| {
+        Some((entry.file_name().to_str()?.strip_suffix(".blk")?.parse::<u64>().ok()?, entry.path()))
+    };
+    Ok(entries
+        .iter()
+        .filter_map(numbered)
+        .collect::<std::collections::BTreeMap<_, _>>()
+        .into_values()
+        .collect())
+}
+
+/// Counts the records with facts that the replica of the log has after a record.
+pub(crate) fn records_after(folder: &Path, stream: &str, last: u64) -> io::Result<usize> {
+    let has_facts = |one: &Message<'_>| {
+        serde_json::from_slice::<Value>(one.payload).is_ok_and(|record| !record["facts"][0].is_null())
+    };
+    let mut count = 0;
+    for path in blocks(folder, stream)?.iter().rev() {
+        let block = std::fs::read(path)?;
+        count += messages(&block).filter(|one| one.seq > last && has_facts(one)).count();
+        if messages(&block).any(|one| one.seq <= last) {
+            break;
+        }
+    }
+    Ok(count)
+}
+
+/// The files in the replica. Nothing is written to it.
+#[derive(Debug, Default)]
+pub(crate) struct ReplicaFiles {
+    database: PathBuf,
+    /// The id of each object, by its name.
+    ids: HashMap<String, String>,
+    /// The block, offset and length of each chunk, by the id of its object.
+    chunks: HashMap<String, Vec<(Arc<Path>, u64, usize)>>,
+}
+
+impl ReplicaFiles {
+    /// Finds the files in the replica of a stream, if this machine has one.
+    pub(crate) fn find(folder: Option<&Path>, stream: &str, database: PathBuf) -> io::Result<Self> {
+        let mut files = Self { database, ..Self::default() };
+        for path in folder
+            .map(|folder| blocks(folder, stream))
+            .transpose()?
+            .into_iter()
+            .flatten()
+            .map(Arc::<Path>::from)
+        {
+            for Message { subject, payload, end, .. } in messages(&std::fs::read(&path)?) {
+                if let Some((_, id)) = String::from_utf8_lossy(subject).rsplit_once(".C.") {
+                    let offset = (end - CHECKSUM_BYTES - payload.len()) as u64;
+                    files.chunks.entry(id.to_owned()).or_default().push((
+                        Arc::clone(&path),
+                        offset,
+                        payload.len(),
+                    ));
+                } else if let Ok(object) = serde_json::from_slice::<Value>(payload) {
+                    let [name, id] = ["name", "nuid"].map(|field| object[field].as_str().map(str::to_owned));
+                    files.ids.extend(name.zip(id));
+                }
+            }
+        }
+        Ok(files)
+    }
+}
+
+impl SharedStore for ReplicaFiles {
+    fn get(&self, name: String) -> BoxFuture<'static, Result<SharedStoreReader, StorageError>> {
+        let read = |(path, offset, length): (Arc<Path>, u64, usize)| {
+            let mut chunk = vec![0; length];
+            std::fs::File::open(path)?.read_exact_at(&mut chunk, offset).map(|()| Cursor::new(chunk))
+        };
+        let chunks = self
+            .ids
+            .get(&name)
+            .map(|id| self.chunks.get(id).cloned().unwrap_or_default().into_iter().map(read));
+        let reader = chunks.map(|chunks| {
+            Box::new(StreamReader::new(futures_util::stream::iter(chunks))) as SharedStoreReader
+        });
+        Box::pin(ready(reader.ok_or(StorageError::NotFound)))
+    }
+
+    fn expected_sha256(&self, name: &str) -> BoxFuture<'static, Option<String>> {
+        Box::pin(ready(
+            maintenance::hash_of_object_at(&self.database, name.rsplit('/').next().unwrap_or_default())
+                .ok()
+                .flatten(),
+        ))
+    }
+
+    fn put(&self, _: String, _: tokio::fs::File) -> BoxFuture<'static, Result<(), StorageError>> {
+        Box::pin(ready(Err(StorageError::Unavailable("the replica is only read".into()))))
+    }
+
+    fn delete(&self, _: String) -> BoxFuture<'static, Result<(), StorageError>> {
+        Box::pin(ready(Err(StorageError::Unavailable("the replica is only read".into()))))
+    }
+}

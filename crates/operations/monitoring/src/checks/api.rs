@@ -1,0 +1,74 @@
+//! The endpoints of the page *Are we ready?*.
+
+use alphorn_host::doctor::Finding;
+use alphorn_http::openapi::Empty;
+use alphorn_http::{ApiBuilder, App, Client, Result};
+use alphorn_model::fact::Actor;
+use axum::Extension;
+use axum::extract::State;
+use http::Method;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::CheckList;
+
+type Caller = (State<App>, Client, Extension<CheckList>);
+
+pub(crate) fn add(api: ApiBuilder) -> ApiBuilder {
+    let locating = "Says whether a service works without the Internet. For administrators.";
+    api.on(Method::GET, "/checks", ("checks.list", "Runs all checks, and returns their findings."), list)
+        .on(
+            Method::PUT,
+            "/checks/acceptance",
+            ("checks.accept", "Accepts a gap, or reopens it. For administrators."),
+            accept,
+        )
+        .on(Method::PUT, "/checks/location", ("checks.locate", locating), locate)
+}
+
+#[derive(Serialize, JsonSchema)]
+struct Findings {
+    findings: Vec<Finding>,
+}
+
+async fn list((State(app), client, Extension(list)): Caller, _: Empty, _: Empty) -> Result<Findings> {
+    app.require_operator(&client).await?;
+    app.limit_compliance_request(&client, true)?;
+    Ok(Findings { findings: list.findings().await })
+}
+
+fn administrator(app: &App, client: &Client) -> Result<Actor> {
+    client.require_admin()?;
+    app.limit_compliance_request(client, false)?;
+    Ok(client.actor())
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct Acceptance {
+    /// The id of the finding.
+    id: String,
+    accepted: bool,
+    /// Why, for the audit log.
+    #[serde(default)]
+    reason: Option<String>,
+}
+
+async fn accept((State(app), client, Extension(list)): Caller, _: Empty, body: Acceptance) -> Result<Empty> {
+    list.accept(administrator(&app, &client)?, body.id, body.accepted, body.reason).await?;
+    Ok(Empty {})
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct Location {
+    /// The id of the service.
+    id: String,
+    /// `null` lets its address decide.
+    inside: Option<bool>,
+}
+
+async fn locate((State(app), client, Extension(list)): Caller, _: Empty, body: Location) -> Result<Empty> {
+    list.locate(administrator(&app, &client)?, body.id, body.inside).await?;
+    Ok(Empty {})
+}
