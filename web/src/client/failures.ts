@@ -6,6 +6,8 @@ export type FailureKind =
     | "password-not-allowed"
     | "password-expired"
     | "logon-restricted"
+    | "directory-unavailable"
+    | "directory-disabled"
     | "bad-phone"
     | "wrong-network"
     | "locked-account"
@@ -120,6 +122,8 @@ export function failureOf(errcode: unknown, retryAfterMs?: unknown, reason?: unk
     if (kind === "forbidden" && reason === "password_not_allowed") return new Failure("password-not-allowed");
     if (kind === "forbidden" && reason === "password_expired") return new Failure("password-expired");
     if (kind === "forbidden" && reason === "logon_restricted") return new Failure("logon-restricted");
+    if (reason === "directory_unavailable") return new Failure("directory-unavailable");
+    if (reason === "directory_disabled") return new Failure("directory-disabled");
     if (reason === "invalid_phone") return new Failure("bad-phone");
     return new Failure(kind, typeof retryAfterMs === "number" ? Math.ceil(retryAfterMs / 1000) : null);
 }

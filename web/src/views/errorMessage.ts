@@ -7,6 +7,8 @@ export const ERROR_MESSAGES: Record<FailureKind, TranslationKey> = {
     "wrong-password": "errors.wrongPassword",
     "password-expired": "errors.passwordExpired",
     "logon-restricted": "errors.logonRestricted",
+    "directory-unavailable": "errors.directoryUnavailable",
+    "directory-disabled": "errors.directoryDisabled",
     "bad-phone": "errors.badPhone",
     "password-not-allowed": "errors.passwordNotAllowed",
     "wrong-network": "errors.wrongNetwork",

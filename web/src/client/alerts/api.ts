@@ -62,7 +62,11 @@ export class AlertsApi {
 
     readiness = () => this.#call<"Readiness">("GET", "/readiness");
     sendTest = () => this.#call<"SentTest">("POST", "/readiness/test");
-    scheduleTests = (firstAt: number | null) => this.#call("PUT", "/readiness/schedule", { first_at: firstAt });
+    scheduleTests = (firstAt: number | null, isRehearsal = false) =>
+        this.#call("PUT", "/readiness/schedule", { first_at: firstAt, without_internet: isRehearsal });
+    rehearseOutage = () => this.#call<"SentTest">("POST", "/readiness/rehearsal");
+    lastRehearsal = () => this.#call<"Rehearsal">("GET", "/readiness/rehearsal");
+    reachWithoutInternet = () => this.#call<"OutageReach">("GET", "/readiness/without-internet");
     addStandardTemplates = (language: string) => this.#call("POST", "/readiness/templates", { language });
 
     rotas = () => this.#call<"RotaList">("GET", "/rotas");

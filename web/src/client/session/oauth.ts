@@ -50,7 +50,9 @@ export const scopeOf = (deviceId: string): string => `urn:matrix:client:api:* ur
 
 /** Leaves this page. */
 export async function goToSignInPage({ provider, ticket, user, credentials, ...device }: BrowserSignIn): Promise<void> {
-    const home = pageUrl(await fetchSignInOptions(), "/");
+    const options = await fetchSignInOptions();
+    // The public name may be what has failed. Only a provider needs it, to send the browser back.
+    const home = provider === undefined && options?.host === location.host ? `${baseUrl()}/` : pageUrl(options, "/");
     // The server sends codes only to addresses that it knows.
     if (home !== `${baseUrl()}/`) return location.assign(home);
     // On a shared computer the stored keys do not outlast a visit to another page.

@@ -57,3 +57,22 @@ export async function removeIdentity(
 export function resetFactors(client: MatrixClient, userId: string, reason: string): Promise<unknown> {
     return request(client, "POST", apiPath`/people/${userId}/reset`, { reason }, undefined, SIGN_IN_API);
 }
+
+/** An identity provider or the directory, and what an administrator has declared about it. */
+export interface SignInService {
+    id: string;
+    name: string;
+    state: "working" | "failed" | "compromised";
+}
+
+export function fetchSignInServices(client: MatrixClient): Promise<{ services: SignInService[] }> {
+    return request(client, "GET", "/services", undefined, undefined, SIGN_IN_API);
+}
+
+export function declareService(
+    client: MatrixClient,
+    { id, state }: SignInService,
+    reason: string | null,
+): Promise<unknown> {
+    return request(client, "PUT", "/services", { service: id, state, reason }, undefined, SIGN_IN_API);
+}

@@ -18,6 +18,11 @@ export interface SignInOptions {
     issues_codes: boolean;
     /** An administrator has once set the password, or made a link that does. */
     password_was_reset?: boolean;
+    /** The host at which the server was asked, if codes and passwords work there. */
+    host?: string | null;
+    /** The user could not sign in while their provider or directory fails. */
+    lacks_second_way?: boolean;
+    may_set_password?: boolean;
     passkey_domain?: string | null;
     sign_out_ticket?: string | null;
 }

@@ -1,6 +1,6 @@
 /** The part of the manual that explains each section of the administration. */
 export const MANUAL_PAGES: Readonly<Record<string, string>> = {
-    overview: "installation/are-we-ready",
+    overview: "outage/are-we-ready",
     unreachable: "channels/push-notifications",
     directory: "people/connecting-a-directory",
     "move-in": "integrations/importing",

@@ -50,6 +50,7 @@ export const OUTCOME_LABELS: Labels<"DeliveryOutcome"> = {
     expired: "alerts.outcomeExpired",
     throttled: "alerts.outcomeThrottled",
     undelivered: "alerts.outcomeUndelivered",
+    needs_internet: "alerts.causeNeedsInternet",
 };
 
 export const CAUSE_LABELS: Labels<"Cause"> = {
@@ -64,6 +65,8 @@ export const CAUSE_LABELS: Labels<"Cause"> = {
     provider_failing: "alerts.causeProviderFailing",
     over_budget: "alerts.outcomeOverBudget",
     queued: "alerts.causeQueued",
+    needs_internet: "alerts.causeNeedsInternet",
+    undelivered: "alerts.outcomeUndelivered",
 };
 
 export const SITE_PROBLEM_LABELS: Labels<"SiteProblem"> = {

@@ -17,6 +17,7 @@ import { CriticalMessages } from "./CriticalMessages.tsx";
 import { useConnectionStatus, useContinuity, useNotice, useOutbox } from "./connection.ts";
 import { organisation } from "./organisationStore.ts";
 import { reloadReason } from "./updateStore.ts";
+import { useSecondWayBanner } from "./useSecondWayBanner.tsx";
 
 const NewSignIns = lazy(() => language.loadNamespace("keys").then(() => import("../security/NewSignIns.tsx")));
 
@@ -30,12 +31,13 @@ export function BannerSlot() {
     const words = useNoticeBanner(notice);
     const unkept = useStorageBanner();
     const update = useUpdateBanner();
+    const secondWay = useSecondWayBanner();
     const opened = useStore(useClient().storesReady);
     // The most severe first. A warning about possible loss is always added.
     const shown =
         words && unkept
             ? { ...words, text: bannerText(words.text, unkept.text) }
-            : (words ?? unkept ?? other ?? update);
+            : (words ?? unkept ?? other ?? update ?? secondWay);
     // Always rendered, so that screen readers announce new content.
     return (
         <div className="slot">

@@ -1,5 +1,7 @@
 /** The nodes of the cluster, their lag, and standby sites. */
 import { CircleCheck, Clock, Unplug, type LucideIcon } from "lucide-react";
+import { fetchFindings } from "../../../client/admin/operation.ts";
+import { useClient } from "../../ClientContext.ts";
 import { nodeHealth, type NodeHealth, type ServerNode } from "../../../model/admin/serverHealth.ts";
 import { formatCount } from "../../../model/admin/format.ts";
 import type { TranslationKey } from "../../../i18n/i18n.ts";
@@ -18,6 +20,7 @@ import { UpgradeSummary } from "./UpgradeSummary.tsx";
 
 /** Nodes announce themselves about this often. */
 export const NODES_EVERY_MS = 3000;
+const CHECKS_EVERY_MS = 10_000;
 
 const HEALTH: Record<NodeHealth, { words: TranslationKey; tone: string; icon: LucideIcon }> = {
     good: { words: "adminNodes.good", tone: "ok", icon: CircleCheck },
@@ -34,6 +37,8 @@ export function NodesPage() {
         failure,
         load,
     } = useAdminResource<ServerNode[]>("", (admin) => admin.nodes(), NODES_EVERY_MS);
+    const client = useClient();
+    const checks = useAdminResource("", () => fetchFindings(client), CHECKS_EVERY_MS);
     if (!nodes) {
         return (
             <Page title={t("admin.nodes")} state={t("adminNodes.about")}>
@@ -41,7 +46,7 @@ export function NodesPage() {
             </Page>
         );
     }
-    const finding = clusterSummary(nodes, t);
+    const finding = clusterSummary(nodes, checks.failure ? null : checks.value, t);
     const sites = new Set(nodes.map((node) => node.site)).size;
     const columns = [
         { head: t("adminNodes.node"), cell: (node: ServerNode) => <NodeName node={node} /> },

@@ -1,4 +1,6 @@
 /** The health of the cluster in one sentence. */
+import type { Finding } from "../../../client/admin/operation.ts";
+import { failoverDoubts } from "../../../model/admin/readiness.ts";
 import { nodeName } from "../../../model/connectionStatus.ts";
 import { clusterState, clusterTone, type ServerNode, type Tone } from "../../../model/admin/serverHealth.ts";
 import type { t } from "../../../i18n/i18n.ts";
@@ -12,6 +14,8 @@ export interface ClusterSummary {
     title: string;
     /** Explains it, or says what to do. */
     text: string;
+    /** All nodes work, but a check says that they may not survive a failure. */
+    isInDoubt?: boolean;
 }
 
 /** At most three names, and the number of the others. */
@@ -20,18 +24,24 @@ function names(nodes: readonly ServerNode[]): string {
     return nodes.length > 3 ? `${shown} + ${nodes.length - 3}` : shown;
 }
 
-export function clusterSummary(nodes: readonly ServerNode[], words: typeof t): ClusterSummary {
+/** Without findings, it promises nothing. */
+export function clusterSummary(
+    nodes: readonly ServerNode[],
+    findings: readonly Finding[] | null,
+    words: typeof t,
+): ClusterSummary {
     const state = clusterState(nodes);
     const tone = clusterTone(state.kind);
     switch (state.kind) {
         case "alone":
             return { tone, title: words("adminNodes.alone"), text: words("adminNodes.aloneText") };
-        case "all":
-            return {
-                tone,
-                title: words("adminNodes.allGood", { count: nodes.filter((node) => !node.standby).length }),
-                text: words("adminNodes.allGoodText"),
-            };
+        case "all": {
+            const title = words("adminNodes.allGood", { count: nodes.filter((node) => !node.standby).length });
+            if (!findings) return { tone: "calm", title, text: "" };
+            return failoverDoubts(findings).length > 0
+                ? { tone: "urgent", title, text: words("adminNodes.noReserve"), isInDoubt: true }
+                : { tone, title, text: words("adminNodes.allGoodText") };
+        }
         case "none":
             return { tone, title: words("adminNodes.noneWrite"), text: words("adminNodes.noneWriteText") };
         case "last":

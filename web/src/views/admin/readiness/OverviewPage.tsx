@@ -1,6 +1,7 @@
 /** "Are we ready?": whether an alert would reach the people, and whether the server would survive a failure. */
 import { ChevronRight } from "lucide-react";
 import { fetchBackupStatus } from "../../../client/admin/backups.ts";
+import { fetchFindings } from "../../../client/admin/operation.ts";
 import { auditName } from "../../../model/admin/audit.ts";
 import { formatBytes, formatCount, formatDateTime } from "../../../model/admin/format.ts";
 import { isDiskNearlyFull } from "../../../model/admin/serverHealth.ts";
@@ -15,11 +16,11 @@ import { UnreadableMessages } from "../operation/UnreadableMessages.tsx";
 import { UpgradeSummary } from "../operation/UpgradeSummary.tsx";
 import { Skeleton } from "../parts/List.tsx";
 import { Page } from "../parts/PageLayout.tsx";
-import { StatusSummary } from "../parts/StatusSummary.tsx";
 import { useAdminResource } from "../parts/useAdminApi.ts";
 import { alertLines } from "./alertLines.tsx";
-import { Line } from "./Line.tsx";
+import { Columns } from "./Columns.tsx";
 import { serverLines } from "./serverLines.tsx";
+import { SignInServices } from "./SignInServices.tsx";
 import { TestAlerts } from "./TestAlerts.tsx";
 import "./readiness.css";
 
@@ -37,7 +38,8 @@ export function OverviewPage() {
     } = useAdminResource(
         "",
         async (admin) => {
-            const [readiness, backups, nodes, storage, reports, settings, acts] = await Promise.all([
+            const [findings, readiness, backups, nodes, storage, reports, settings, acts] = await Promise.all([
+                fetchFindings(client),
                 api.readiness(),
                 fetchBackupStatus(client),
                 admin.nodes(),
@@ -46,7 +48,7 @@ export function OverviewPage() {
                 admin.call("get", "/settings"),
                 admin.call("get", "/audit", { query: { limit: 5 } }),
             ]);
-            return { readiness, backups, nodes, storage, settings, reports, acts: acts.entries };
+            return { findings, readiness, backups, nodes, storage, settings, reports, acts: acts.entries };
         },
         REFRESH_MS,
     );
@@ -60,30 +62,16 @@ export function OverviewPage() {
     const { readiness, nodes, storage, acts } = seen;
     const reload = (): void => void load();
     const lines = [...alertLines(readiness, t, language, reload), ...serverLines(seen, t, language, reload)];
-    const count = lines.filter(({ state }) => state === "gap").length;
     const [reports, tight] = [seen.reports.entries, isDiskNearlyFull(storage)];
     const free = storage.free_bytes === null ? null : formatBytes(storage.free_bytes, language);
     const open = seen.reports.next === null ? formatCount(reports.length, language) : `${reports.length}+`;
     return (
         <Page title={t("adminReadiness.title")} state={t("adminReadiness.about")}>
-            {failure ? (
-                <ErrorLine error={errorMessage(failure)} />
-            ) : count > 0 ? (
-                <StatusSummary
-                    tone="urgent"
-                    title={t("adminReadiness.notReady")}
-                    text={t("adminReadiness.notReadyText", { count })}
-                />
-            ) : (
-                <StatusSummary tone="ok" title={t("adminReadiness.ready")} text={t("adminReadiness.readyText")} />
-            )}
+            {failure && <ErrorLine error={errorMessage(failure)} />}
             <UpgradeSummary />
-            <ul className="card readiness">
-                {lines.map((line) => (
-                    <Line key={line.id} {...line} />
-                ))}
-            </ul>
+            <Columns own={lines} findings={seen.findings} isStale={failure !== null} reload={reload} />
             <TestAlerts found={readiness} reload={reload} />
+            <SignInServices reload={reload} />
             <div className="figures">
                 <Figure section="nodes" name={t("admin.nodes")} figure={formatCount(nodes.length, language)} />
                 <Figure section="storage" name={t("adminNodes.freeSpace")} figure={free ?? "—"} warn={tight} />

@@ -3,12 +3,14 @@ import { useState } from "react";
 import type { Schemas } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
 import { Field } from "../../../design/Field.tsx";
+import { Switch } from "../../../design/Switch.tsx";
 import { formatCount, formatDateTime } from "../../../model/admin/format.ts";
 import { useInboxStore } from "../../alerts/useAlerts.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useAsyncAction } from "../../useAsyncAction.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { ActionDialog } from "../parts/ActionDialog.tsx";
+import { Rehearse } from "./Rehearsal.tsx";
 
 const DAY_MS = 86_400_000;
 
@@ -47,14 +49,15 @@ function ScheduleDialog({ onDone, onClose }: { onDone: () => void; onClose: () =
     const t = useTranslation();
     const { api } = useInboxStore();
     const [first, setFirst] = useState(() => tenOClockIn(7));
+    const [isRehearsal, setRehearsal] = useState(false);
     return (
         <ActionDialog
             title={t("adminReadiness.schedule")}
-            effect={`${t("adminReadiness.sendTestEffect")} ${t("adminReadiness.scheduleEffect")}`}
+            effect={`${t(isRehearsal ? "adminReadiness.rehearseEffect" : "adminReadiness.sendTestEffect")} ${t("adminReadiness.scheduleEffect")}`}
             confirmLabel={t("adminReadiness.scheduleButton")}
             doneMessage={t("adminReadiness.scheduled")}
             asksReason={false}
-            run={() => api.scheduleTests(new Date(first).getTime())}
+            run={() => api.scheduleTests(new Date(first).getTime(), isRehearsal)}
             onDone={onDone}
             onClose={onClose}
         >
@@ -67,6 +70,7 @@ function ScheduleDialog({ onDone, onClose }: { onDone: () => void; onClose: () =
                 value={first}
                 onChange={(event) => setFirst(event.target.value)}
             />
+            <Switch label={t("adminReadiness.rehearse")} checked={isRehearsal} onChange={setRehearsal} />
         </ActionDialog>
     );
 }
@@ -84,11 +88,14 @@ export function TestAlerts({ found, reload }: { found: Schemas["Readiness"]; rel
             <h2>{t("adminReadiness.tests")}</h2>
             <p className="sm muted">
                 {next
-                    ? t("adminReadiness.nextTest", { time: formatDateTime(next, language) })
+                    ? t(found.tests_without_internet ? "adminReadiness.nextRehearsal" : "adminReadiness.nextTest", {
+                          time: formatDateTime(next, language),
+                      })
                     : t("adminReadiness.noSchedule")}
             </p>
             <div className="row">
                 {test && <SendTest onDone={reload} />}
+                <Rehearse onDone={reload} />
                 <Button size="small" onClick={next ? stop : () => setScheduling(true)}>
                     {t(next ? "adminReadiness.stopSchedule" : "adminReadiness.schedule")}
                 </Button>

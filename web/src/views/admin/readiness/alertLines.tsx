@@ -41,6 +41,7 @@ export function alertLines(found: Readiness, t: Translate, language: Language, r
         has("people")
             ? {
                   id: "people",
+                  check: "people",
                   state: "gap",
                   title: t("adminReadiness.alone"),
                   text: t("adminReadiness.aloneText"),
@@ -48,6 +49,7 @@ export function alertLines(found: Readiness, t: Translate, language: Language, r
               }
             : {
                   id: "people",
+                  check: "people",
                   state: state("signed_in"),
                   title: t("adminReadiness.signedIn", share(found.signed_in)),
                   text: t("adminReadiness.signedInText"),
@@ -55,6 +57,7 @@ export function alertLines(found: Readiness, t: Translate, language: Language, r
               },
         {
             id: "ringing",
+            check: "phones",
             state: state("ringing"),
             title: t("adminReadiness.ringing", share(found.ringing)),
             text: t("adminReadiness.ringingText"),
@@ -62,6 +65,7 @@ export function alertLines(found: Readiness, t: Translate, language: Language, r
         },
         {
             id: "senders",
+            check: "senders",
             state: state("senders"),
             title: names ? t("adminReadiness.senders", { names }) : t("adminReadiness.noSenders"),
             text: t(found.sole_administrator ? "adminReadiness.soleAdministrator" : "adminReadiness.twoPeople"),
@@ -77,6 +81,7 @@ export function alertLines(found: Readiness, t: Translate, language: Language, r
         },
         {
             id: "templates",
+            check: "templates",
             state: state("templates"),
             title: t("adminReadiness.templates", { count: formatCount(found.templates, language) }),
             text: t("adminReadiness.templatesText"),
@@ -90,6 +95,7 @@ export function alertLines(found: Readiness, t: Translate, language: Language, r
         },
         {
             id: "test",
+            check: "test alert",
             state: state("test_due", "test_answers"),
             title: test
                 ? t("adminReadiness.test", { ...share(test.answered), time: formatDateTime(test.sent_at, language) })

@@ -1,9 +1,10 @@
 /** The lines about the backup and the machines. */
-import type { Settings, Storage } from "../../../client/admin/admin.ts";
+import type { Settings } from "../../../client/admin/admin.ts";
 import type { BackupStatus } from "../../../client/admin/backups.ts";
+import type { Finding } from "../../../client/admin/operation.ts";
 import type { Language, Translate } from "../../../i18n/i18n.ts";
-import { formatBytes, formatDateTime } from "../../../model/admin/format.ts";
-import { isDiskNearlyFull, type ServerNode } from "../../../model/admin/serverHealth.ts";
+import { formatDateTime } from "../../../model/admin/format.ts";
+import type { ServerNode } from "../../../model/admin/serverHealth.ts";
 import { StartBackups } from "../continuity/StartBackups.tsx";
 import { clusterSummary } from "../operation/clusterSummary.ts";
 import { StepLink, type LineProps } from "./Line.tsx";
@@ -11,7 +12,7 @@ import { StepLink, type LineProps } from "./Line.tsx";
 export interface ServerState {
     backups: BackupStatus;
     nodes: ServerNode[];
-    storage: Storage;
+    findings: Finding[];
     settings: Settings;
 }
 
@@ -20,7 +21,14 @@ const STATES = { ok: "ready", calm: "note", urgent: "gap", critical: "gap" } as 
 function backupLine(status: BackupStatus, t: Translate, language: Language, reload: () => void): LineProps {
     const time = (at: number): string => formatDateTime(at, language);
     const step = <StepLink to={{ page: "admin", section: "continuity" }} label="adminReadiness.viewBackups" />;
-    const gap = (title: string, text: string): LineProps => ({ id: "backup", state: "gap", title, text, step });
+    const gap = (title: string, text: string): LineProps => ({
+        id: "backup",
+        check: "backup",
+        state: "gap",
+        title,
+        text,
+        step,
+    });
     if (status.muted_restore_ms)
         return gap(t("adminContinuity.mute", { time: time(status.muted_restore_ms) }), t("adminContinuity.muteText"));
     if (!status.plan)
@@ -38,6 +46,7 @@ function backupLine(status: BackupStatus, t: Translate, language: Language, relo
     const proven = t("adminContinuity.proven", { time: time(status.last_success_at_ms) });
     return {
         id: "backup",
+        check: "backup",
         state: status.plan.same_disk ? "note" : "ready",
         title: t("adminReadiness.backup", { time: time(status.last_segment_at_ms ?? status.last_snapshot_at_ms ?? 0) }),
         text: status.plan.same_disk ? `${proven}. ${t("adminReadiness.sameDisk")}` : proven,
@@ -45,20 +54,16 @@ function backupLine(status: BackupStatus, t: Translate, language: Language, relo
 }
 
 export function serverLines(found: ServerState, t: Translate, language: Language, reload: () => void): LineProps[] {
-    const { tone, title, text } = clusterSummary(found.nodes, t);
-    const state = STATES[tone];
+    const { tone, title, text, isInDoubt } = clusterSummary(found.nodes, found.findings, t);
+    // A doubt has its own line, on which it can be accepted.
+    const state = isInDoubt ? "note" : STATES[tone];
     const step = (
         <StepLink to={{ page: "admin", section: "nodes" }} label="adminNodes.stepNodes" plain={state !== "gap"} />
     );
-    const lines = [backupLine(found.backups, t, language, reload), { id: "machines", state, title, text, step }];
-    if (isDiskNearlyFull(found.storage))
-        lines.push({
-            id: "disk",
-            state: "gap",
-            title: t("adminNodes.diskTight", { free: formatBytes(found.storage.free_bytes ?? 0, language) }),
-            text: t("adminNodes.diskTightText"),
-            step: <StepLink to={{ page: "admin", section: "storage" }} label="adminNodes.stepStorage" />,
-        });
+    const lines = [
+        backupLine(found.backups, t, language, reload),
+        { id: "machines", check: "machines", state, title, text, step },
+    ];
     if (found.settings.emergency_phone === null)
         lines.push({
             id: "phone",

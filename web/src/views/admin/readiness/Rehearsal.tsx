@@ -1,0 +1,71 @@
+/** Starts the rehearsal of an outage, and names those who would be missed without the Internet. */
+import { useState } from "react";
+import type { Schemas } from "../../../client/alerts/api.ts";
+import { Button } from "../../../design/Button.tsx";
+import { language } from "../../../i18n/i18n.ts";
+import { obstacleText } from "../../alerts/labels.ts";
+import { useInboxStore } from "../../alerts/useAlerts.ts";
+import { ErrorLine } from "../../ErrorLine.tsx";
+import { errorMessage } from "../../errorMessage.ts";
+import { useTranslation } from "../../useTranslation.ts";
+import { ActionDialog } from "../parts/ActionDialog.tsx";
+import { Skeleton } from "../parts/List.tsx";
+import { useAdminResource } from "../parts/useAdminApi.ts";
+
+export function Rehearse({ isPrimary, onDone }: { isPrimary?: boolean; onDone: () => void }) {
+    const t = useTranslation();
+    const { api } = useInboxStore();
+    const [isOpen, setOpen] = useState(false);
+    return (
+        <>
+            <Button variant={isPrimary ? "primary" : "default"} size="small" onClick={() => setOpen(true)}>
+                {t("adminReadiness.rehearse")}
+            </Button>
+            {isOpen && (
+                <ActionDialog
+                    title={t("adminReadiness.rehearse")}
+                    effect={t("adminReadiness.rehearseEffect")}
+                    confirmLabel={t("adminReadiness.send")}
+                    doneMessage={t("adminReadiness.testSent")}
+                    asksReason={false}
+                    run={api.rehearseOutage}
+                    onDone={onDone}
+                    onClose={() => setOpen(false)}
+                />
+            )}
+        </>
+    );
+}
+
+interface MissedProps {
+    count: number;
+    load: () => Promise<{ missed: Schemas["MissedPerson"][] }>;
+}
+
+/** The list can have thousands of names, so it is loaded when it is opened. */
+export function MissedPeople(props: MissedProps) {
+    const t = useTranslation();
+    const [isOpen, setOpen] = useState(false);
+    return (
+        <details onToggle={(event) => setOpen(event.currentTarget.open)}>
+            <summary>{t("adminReadiness.missed", { count: props.count })}</summary>
+            {isOpen && <MissedList {...props} />}
+        </details>
+    );
+}
+
+function MissedList({ count, load }: MissedProps) {
+    const t = useTranslation();
+    const { value, failure } = useAdminResource(String(count), () => language.loadNamespace("alerts").then(load));
+    if (!value) return failure ? <ErrorLine error={errorMessage(failure)} /> : <Skeleton />;
+    return (
+        <ul className="missed sm">
+            {value.missed.map(({ user_id, name, obstacles }) => (
+                <li key={user_id}>
+                    <bdi title={user_id}>{name}</bdi>
+                    <div className="muted">{obstacles.map((obstacle) => obstacleText(t, obstacle)).join(", ")}</div>
+                </li>
+            ))}
+        </ul>
+    );
+}
