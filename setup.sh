@@ -29,6 +29,15 @@ if [ "${for_tests:-}" = true ]; then
   # Drills change the clock of a node.
   compgen -G '/usr/lib/*/faketime/libfaketime.so.1' >/dev/null || [ -e /usr/lib/faketime/libfaketime.so.1 ] ||
     [ -e "${ALPHORN_FAKETIME:-}" ] || packages+=(libfaketime)
+  # The outage drill of the fuller tiers runs as root, with a name server and a directory.
+  if [[ " $* " =~ \ --(full|all)\  ]] && [ "$(id -u)" -eq 0 ]; then
+    [ -e /usr/sbin/dnsmasq ] || packages+=(dnsmasq-base)
+    if [ ! -e /usr/sbin/slapd ]; then
+      # Without a configuration, the package starts no service.
+      ! need debconf-set-selections || debconf-set-selections <<<'slapd slapd/no_configuration boolean true'
+      packages+=(slapd)
+    fi
+  fi
 fi
 
 if [ ${#packages[@]} -gt 0 ]; then

@@ -6,6 +6,7 @@ mod calls;
 mod channels;
 mod gateways;
 mod mail_servers;
+mod outage;
 mod reach;
 mod readiness;
 mod text_replies;

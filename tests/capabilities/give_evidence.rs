@@ -111,6 +111,7 @@ async fn evidence_says_what_it_rests_on_and_is_verified_without_the_server() {
         "restores",
         "drills",
         "site_drills",
+        "outage_rehearsals",
         "access_review",
         "journal",
         "forwarding",

@@ -4,6 +4,7 @@
 use std::time::Duration;
 
 use alphorn_tests::Server;
+use alphorn_tests::alerts::{nurse, officer, plan, raise, until, wait_for_chat};
 use alphorn_tests::fake_clock::FakeClock;
 use alphorn_tests::user::room_path;
 use serde_json::json;
@@ -42,4 +43,21 @@ async fn a_clock_far_ahead_deletes_no_messages() {
 
     clock.set(0).unwrap();
     assert_eq!(alice.get(&path).await.expect_ok()["content"]["body"], "kept for a day");
+}
+
+#[tokio::test]
+async fn a_clock_that_jumps_ahead_ends_no_alert() {
+    let Some(clock) = FakeClock::find() else {
+        return alphorn_tests::skip::needs("libfaketime");
+    };
+    let builder =
+        clock.environment().iter().fold(Server::builder(), |builder, (name, value)| builder.env(name, value));
+    let server = builder.start().await;
+    let (officer, nurse) = (officer(&server).await, nurse(&server, 1).await);
+    let alert = raise(&officer, plan("Fire")).await;
+    wait_for_chat(&nurse, "Fire").await;
+    clock.set(3 * DAY_S).unwrap();
+    nurse.put(&format!("{alert}/answer"), json!({ "choice": 1 })).await.expect_ok();
+    until("the jump is noticed", async || server.log_text().contains("the clock has jumped")).await;
+    nurse.put(&format!("{alert}/answer"), json!({ "choice": 2 })).await.expect_ok();
 }

@@ -15,10 +15,16 @@ async fn readiness(user: &User) -> Value {
 
 /// Checks the gaps, and that `alphorn doctor` warns of the same.
 async fn expect_gaps(server: &Server, root: &User, gaps: &[&str], checks: &[&str]) {
-    assert_eq!(readiness(root).await["gaps"], json!(gaps));
+    let mut today = readiness(root).await["gaps"].as_array().unwrap().clone();
+    today.retain(|gap| gap != "ringing_without_internet");
+    assert_eq!(today, gaps);
     let report: Value =
         serde_json::from_slice(&server.run_async(&["doctor", "--json"]).await.stdout).unwrap();
-    let warnings = report["findings"].as_array().unwrap().iter().filter(|finding| finding["grade"] != "good");
+    let warnings = report["findings"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .filter(|finding| finding["grade"] != "good" && finding["without_internet"] == false);
     let mut warned: Vec<_> = warnings.map(|finding| finding["check"].as_str().unwrap()).collect();
     warned.retain(|check| ["people", "phones", "senders", "templates", "test alert"].contains(check));
     assert_eq!(warned, checks);

@@ -90,9 +90,30 @@ async fn people_sign_in_with_the_password_of_the_directory_also_while_it_is_down
     sign_in(&server, "anna").await;
     server.login("root").await;
     for (name, password) in [("anna", "wrong"), ("ben", "ben's password"), ("cleo", "cleo's password")] {
-        attempt(&server, name, password).await.expect_error(403, "M_FORBIDDEN");
+        let refusal = attempt(&server, name, password).await.expect_error(403, "M_FORBIDDEN");
+        assert_eq!(refusal["io.alphorn.reason"], "directory_unavailable");
     }
     assert!(!server.log_text().contains("anna's password"));
+    assert!(!server.run_async(&["user", "passwd", "cleo", "--generate"]).await.status.success());
+}
+
+#[tokio::test]
+async fn a_directory_that_is_declared_failed_or_compromised_is_not_believed() {
+    let (ldap, server, root) = start().await;
+    ldap.data().add_person("anna");
+    run(&root, |report| report["people"] == 1).await;
+    let anna = sign_in(&server, "anna").await;
+    ldap.data().set("anna", "userPassword", &["the attacker's"]);
+    for (state, saved, changed) in [("failed", 200, 403), ("compromised", 403, 403), ("working", 403, 200)] {
+        let (path, body) =
+            ("/_alphorn/v1/sign-in/services", json!({ "service": "directory", "state": state }));
+        anna.put(path, body.clone()).await.expect_status(403);
+        root.put(path, body).await.expect_ok();
+        let audit = root.get("/_alphorn/admin/v1/audit?action=sign_in.declare").await.expect_ok();
+        assert_eq!(audit["entries"][0]["details"]["state"], state);
+        attempt(&server, "anna", "anna's password").await.expect_status(saved);
+        attempt(&server, "anna", "the attacker's").await.expect_status(changed);
+    }
 }
 
 #[tokio::test]

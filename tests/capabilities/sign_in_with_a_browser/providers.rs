@@ -241,6 +241,14 @@ async fn people_get_in_while_the_provider_is_down() {
     provider.visit(&mut browser, &KEY, json!({ "sub": "a" })).await;
     assert_eq!(app.user(&app.finish(&mut browser).await).await.user_id, alice.user_id);
 
+    for (state, status) in [("failed", 200), ("working", 403)] {
+        let issuer = root.get(&format!("{API}/services")).await.expect_ok()["services"][0]["id"].take();
+        assert!(
+            server.run_async(&["outage", "declare", issuer.as_str().unwrap(), state]).await.status.success()
+        );
+        password_login(&server, "alice").await.expect_status(status);
+    }
+
     provider.task.abort();
     // The server also starts without the provider.
     server.stop().await;

@@ -77,7 +77,7 @@ fn every_alert_has_a_runbook_and_a_test() {
     let tests = read("tests/clients/monitoring/rules.yml");
     let alerts: Vec<_> =
         rules.split("- alert: ").skip(1).map(|rule| rule.split_once('\n').unwrap()).collect();
-    assert_eq!(alerts.len(), runbooks.matches("\n## ").count());
+    assert_eq!(alerts.len(), runbooks.matches("\n## Alphorn").count());
     for (name, rule) in alerts {
         assert!(rule.contains(&format!("/runbooks.md#{}\n", name.to_lowercase())), "{name} has no link");
         assert!(runbooks.contains(&format!("\n## {name}\n")), "{name} has no runbook");

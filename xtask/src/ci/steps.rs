@@ -111,6 +111,10 @@ pub(super) fn every() -> Vec<Step> {
         step("journeys", true, Work::Web("journeys")),
         step("web-e2e", true, Work::Web("e2e")),
         cargo("drills", true, &["test", "--workspace", "--locked", "--test=drills"]),
+        Step {
+            needs: "root /usr/sbin/dnsmasq /usr/sbin/slapd",
+            ..step("outage", true, Work::Shell("tests/clients/outage/run --short"))
+        },
     ]
 }
 

@@ -13,6 +13,7 @@ use crate::checkout::Checkout;
 /// The name of a suite, its command, and what it needs: programs, or one of [`CONDITIONS`].
 const SUITES: &[(&str, &str, &str)] = &[
     ("jetstream", "ALPHORN_TEST_LOG=jetstream cargo test --workspace --locked --test=capabilities", ""),
+    ("outage-measured", "tests/clients/outage/run alone cluster", "root /usr/sbin/dnsmasq /usr/sbin/slapd"),
     ("web-upgrade", "tests/clients/web-upgrade/run", "chromium"),
     ("web-interop", "npm --prefix web run --silent e2e:interop", "chromium"),
     ("web-continuity", "npm --prefix web run --silent e2e:continuity", "chromium"),

@@ -22,8 +22,16 @@ const COMPLETIONS: [(&str, &str); 3] = [
 ];
 
 /// Documents that the alert rules link to, directly or through the runbooks.
-const DOCUMENTS: [&str; 7] =
-    ["runbooks.md", "monitoring.md", "installation.md", "cluster.md", "nats.md", "backups.md", "upgrades.md"];
+const DOCUMENTS: [&str; 8] = [
+    "runbooks.md",
+    "outage.md",
+    "monitoring.md",
+    "installation.md",
+    "cluster.md",
+    "nats.md",
+    "backups.md",
+    "upgrades.md",
+];
 
 /// The units of systemd.
 const UNITS: [&str; 6] = [

@@ -1,0 +1,156 @@
+"""Machines with Alphorn, each in a network namespace. The script's own namespace is the building's network."""
+
+import contextlib
+import http.client
+import json
+import os
+import re
+import signal
+import ssl
+import subprocess
+import tempfile
+import time
+from pathlib import Path
+
+HOUSE, NAME, PASSWORD = "10.77.0.1", "chat.clinic.test", "correct horse battery"
+CLIENT, ALERTS = "/_matrix/client/v3", "/_alphorn/v1/alerts"
+UNVERIFIED = ssl._create_unverified_context()
+START = time.monotonic()
+
+
+def shell(script):
+    subprocess.run(["sh", "-ec", script], check=True)
+
+
+def say(text):
+    print(f"{time.monotonic() - START:4.0f} s  {text}")
+
+
+def until(what, condition, seconds=300):
+    end, error = time.monotonic() + seconds, None
+    while time.monotonic() < end:
+        try:
+            if result := condition():
+                say(what)
+                return result
+        except (OSError, http.client.HTTPException) as failure:
+            error = failure
+        time.sleep(2)
+    raise AssertionError(f"timed out: {what} ({error})")
+
+
+@contextlib.contextmanager
+def building():
+    """Yields a folder. The ends of the logs in it are printed after a failure."""
+    assert os.getpid() == 1 and not subprocess.check_output(["ip", "route"]), "start this with ./run, which isolates it"
+    for name in [name for name in os.environ if name.lower().endswith("_proxy")]:
+        del os.environ[name]
+    with tempfile.TemporaryDirectory(prefix="outage-", ignore_cleanup_errors=True) as name:
+        folder = Path(name)
+        (folder / "resolv.conf").write_text(f"nameserver {HOUSE}\n")
+        shell(f"""mount --bind {folder}/resolv.conf /etc/resolv.conf; mkdir -p /run/netns; mount -t tmpfs netns /run/netns
+            ip link set lo up; ip link add lan address 02:00:00:77:00:01 up type bridge; ip address add {HOUSE}/16 dev lan
+            echo 0 >/proc/sys/net/ipv4/ip_forward; ip route add local 10.77.128.0/17 dev lo""")
+        try:
+            yield folder
+        except BaseException:
+            for log in sorted(folder.glob("*.log")):
+                print(log.name, *log.read_text().splitlines()[-25:], sep="\n  ")
+            raise
+
+
+class Device:
+    """A client with its own address, because rate limits are on."""
+
+    count = 0
+
+    def __init__(self, machine, token=None):
+        Device.count += 1
+        self.machine, self.token, self.address = machine, token, f"10.77.{128 + Device.count // 250}.{1 + Device.count % 250}"
+
+    def call(self, method, path, body=None):
+        options = {"timeout": 60, "source_address": (self.address, 0), "context": UNVERIFIED}
+        with contextlib.closing(http.client.HTTPSConnection(self.machine.address, 8448, **options)) as connection:
+            headers = {"Authorization": f"Bearer {self.token}"} if self.token else {}
+            connection.request(method, path, json.dumps(body) if isinstance(body, dict) else body, headers)
+            response = connection.getresponse()
+            content = response.read()
+        if response.status != 200:
+            raise http.client.HTTPException(f"{path}: {response.status} {content}")
+        return json.loads(content) if "json" in response.getheader("Content-Type", "") else content
+
+    def sign_in(self, user, password=PASSWORD):
+        self.token = self.call("POST", f"{CLIENT}/login", {"type": "m.login.password", "user": user, "password": password})["access_token"]
+        return self
+
+    def write(self, room, text="hello"):
+        return self.call("PUT", f"{CLIENT}/rooms/{room}/send/m.room.message/{time.time_ns()}", {"msgtype": "m.text", "body": text})["event_id"]
+
+    def alert(self, title):
+        step = {"audience": [{"kind": "everybody"}], "sms": True, "wait_seconds": 3600}
+        plan = {"severity": "critical", "title": title, "answers": ["Seen"], "lifetime_seconds": 8 * 3600, "steps": [step]}
+        return self.call("POST", ALERTS, {"transaction_id": str(time.time_ns()), "plan": plan})["id"]
+
+    def findings(self):
+        return {finding["id"]: finding for finding in self.call("GET", "/_alphorn/v1/operation/checks")["findings"]}
+
+    def faults(self):
+        return {one["check"] for one in self.findings().values() if one["grade"] != "good" and one["nature"] == "fault"}
+
+
+class Machine:
+    def __init__(self, folder, number, settings=""):
+        self.name, self.address, self.processes, self.environment = f"m{number}", f"10.77.0.1{number}", {}, dict(os.environ)
+        self.disk, self.config = folder / self.name, folder / f"{self.name}.toml"
+        self.disk.mkdir()
+        self.config.write_text(f'data_dir = "{self.disk}/data"\npublic_base_url = "https://{NAME}:8448"\n{settings}')
+        shell(f"""m={self.name}; ip netns add $m; ip link add $m master lan up type veth peer eth0 netns $m
+            ip -n $m link set lo up; ip -n $m link set eth0 up; ip -n $m address add {self.address}/16 dev eth0
+            ip -n $m route add default via {HOUSE}""")
+
+    def command(self, words):
+        return ["ip", "netns", "exec", self.name, os.environ["ALPHORN_BIN"], "--config", self.config, *words.split()]
+
+    def run(self, words, check=True):
+        result = subprocess.run(self.command(words), input=PASSWORD, text=True, capture_output=True, timeout=600, env=self.environment)
+        assert not (check and result.returncode), f"{words}: {result.stderr}"
+        return result.stdout + result.stderr
+
+    def start(self):
+        """Like systemd, it starts a program again that ends before the machine is ready."""
+        programs = ["serve", "cluster log-server"] if (self.disk / "data/cluster/cluster.json").exists() else ["serve"]
+
+        def is_ready():
+            for words in programs:
+                if words not in self.processes or self.processes[words].poll() is not None:
+                    with open(f"{self.disk} {words}.log", "a") as log:
+                        options = {"stdout": log, "stderr": log, "env": self.environment, "start_new_session": True}
+                        self.processes[words] = subprocess.Popen(self.command(words), **options)
+            return Device(self).call("GET", "/ready") is not None
+
+        until(f"{self.name} is ready", is_ready)
+
+    def stop(self, how=signal.SIGTERM):
+        for process in self.processes.values():
+            if process.poll() is None:
+                os.killpg(process.pid, how)
+            process.wait(120)
+        self.processes = {}
+
+    def any_can_fail(self):
+        return re.search(r"[Aa]ny (one|machine).* can fail", self.run("cluster status", check=False))
+
+
+def set_up(first, *others):
+    """Follows the manual, and returns the administrator's device."""
+    first.run(f"setup --server-name clinic.test --url https://{NAME}:8448 --admin admin --password-stdin")
+    first.start()
+    if others:
+        first.stop()
+        tokens = re.findall(r"--token (\S+)", first.run("cluster create"))
+        first.start()
+        for machine, token in zip(others, tokens, strict=True):
+            machine.run(f"cluster join {first.address} --token {token}")
+            machine.start()
+        until("any machine can fail", first.any_can_fail)
+    return until("the administrator signs in", lambda: Device(first).sign_in("admin"))
