@@ -32,7 +32,7 @@ fn run(input: &[u8]) -> String {
     let (reply, [id, status, delivered]) =
         (["from", "text"].map(String::from), ["/id", "/status", "1"].map(String::from));
     let receipt = ReceiptFields { id, status, delivered, failures: &["2"] };
-    let callback = SmsCallback { token: String::new(), reply: Some(reply), receipt: Some(receipt) };
+    let callback = SmsCallback { reply: Some(reply), receipt: Some(receipt), ..SmsCallback::default() };
     let report = callback.parse("", input).as_ref().map(std::mem::discriminant);
     format!("audio {}, event {event:?}, report {report:?}", audio.is_some())
 }

@@ -23,7 +23,7 @@ fn run(input: &[u8]) -> String {
     }
     assert_eq!(LinkKey::new(&[7; 64]).verify(&text), None, "a forged link is accepted");
     assert_eq!(fill_blanks(&text, |name| Some(format!("{{{name}}}"))), text);
-    let envelope = Envelope { id: String::new(), to: String::new(), subject: String::new(), text };
+    let envelope = Envelope { text, ..Envelope::default() };
     let body = BodyFormat::Json.render(r#""{text}""#, &envelope);
     assert_eq!(serde_json::from_str(&body).ok(), Some(envelope.text));
     format!("choice {choice:?}, number {}", number.is_some())

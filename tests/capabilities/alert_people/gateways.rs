@@ -3,6 +3,7 @@
 use alphorn_tests::alerts::{ALERTS, nurse, officer, on_channel, plan, raise, recipient, until};
 use alphorn_tests::mock::Mock;
 use alphorn_tests::{Server, User};
+use alphorn_tests::{alerts::wait_for_chat, sms::SmsGateway};
 use serde_json::json;
 
 use super::submit;
@@ -135,4 +136,58 @@ async fn requests_go_through_the_proxy_which_opens_no_way_around_the_address_fil
         proxy.calls("10.0.0.1").is_empty() && proxy.calls("POST").is_empty() && gateway.calls("").is_empty()
     );
     assert!(!server.log_text().contains("pr0xy"));
+}
+
+#[tokio::test]
+async fn the_next_gateway_takes_over_from_one_whose_messages_do_not_arrive() {
+    let (lossy, spare) = (SmsGateway::start().await.unwrap(), SmsGateway::start().await.unwrap());
+    let receipts =
+        format!("callback_token = '{TOKEN}'\nreceipt_fields = ['id', 'status']\ndelivered_status = 'ok'\n");
+    let start = "public_base_url = 'https://localhost:1'\n[alerts]\nsms_prefixes = ['+4179']\n".to_owned();
+    let server = Server::builder()
+        .config(&[start, lossy.config("lossy"), receipts, spare.config("spare")].concat())
+        .start()
+        .await;
+    let (officer, anna) = (officer(&server).await, nurse(&server, 1).await);
+    for index in [2, 3] {
+        nurse(&server, index).await;
+    }
+    let alert = raise(&officer, plan("Fire")).await;
+    until("the texts", async || lossy.messages("Fire").len() == 3).await;
+    let path = format!("{ALERTS}/channels/sms/callback?access_token={TOKEN}");
+    for sms in lossy.messages("Fire").iter().cycle().take(6) {
+        submit(&server, &path, &format!("id={}&status=undelivered", sms.id)).await;
+    }
+    until("the second attempts", async || spare.messages("Fire").len() >= 3).await;
+    wait_for_outcome(&officer, &alert, &anna, "sent").await;
+    wait_for_chat(&officer, "lossy (SMS)").await;
+    raise(&officer, plan("Flood")).await;
+    until("the next alert", async || spare.messages("Flood").len() == 3).await;
+    assert_eq!((lossy.messages("").len(), spare.messages("").len()), (3, 6));
+    submit(&server, &path, "id=test&status=ok").await;
+    assert!(
+        !officer.get(&format!("{ALERTS}/channels")).await.expect_ok().to_string().contains("do not arrive")
+    );
+}
+
+#[tokio::test]
+async fn a_long_message_counts_as_delivered_when_all_its_parts_are() {
+    let gateway = Mock::start().await.unwrap();
+    gateway.respond(200, r#"{"messages": [{"status": "0"}, {"status": "0"}]}"#);
+    let (server, officer, anna) = start("vonage", &format!("http://{}", gateway.address), "").await;
+    let alert = raise(&officer, plan("Fire 🔥")).await;
+    wait_for_outcome(&officer, &alert, &anna, "sent").await;
+    let body = gateway.calls("Fire").remove(0).body;
+    assert!(
+        body.contains("&ttl=3600000&") && !body.contains("Or+reply"),
+        "nobody can reply to a name: {body}"
+    );
+    let reference = body.split_once("client-ref=").unwrap().1;
+    let count: u8 = reference.split_once('-').unwrap().1.parse().unwrap();
+    for part in [1].into_iter().chain(1..=count) {
+        assert_eq!(recipient(&officer, &alert, &anna.user_id).await["stage"], "handed_over");
+        let report = format!("client-ref={reference}&status=delivered&messageId={part}");
+        submit(&server, &format!("{ALERTS}/channels/sms/callback?access_token={TOKEN}"), &report).await;
+    }
+    assert_eq!(recipient(&officer, &alert, &anna.user_id).await["stage"], "on_device");
 }

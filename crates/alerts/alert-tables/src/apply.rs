@@ -18,6 +18,7 @@ use super::{
     webhooks::publish,
 };
 use crate::prelude::*;
+use crate::receipts;
 
 /// How many replies of a recipient are recognised when they are reported again.
 const REPLIES_MAX: usize = 16;
@@ -166,6 +167,16 @@ pub(crate) fn apply_progress(write: &Write<'_>, fact: &AlertProgressFact) -> Res
         }
         AlertProgressFact::ReplyNoted { alert, user, key, sent_at, needs_hint } => {
             note_reply(write, (alert, user), key, *sent_at, *needs_hint)
+        }
+        AlertProgressFact::SoundReported { alert, user, is_blocked } => {
+            recipients::update(write, alert, user, |recipient| recipient.is_sound_blocked = *is_blocked)
+        }
+        AlertProgressFact::TextDelivered { provider } => receipts::record_delivery(write, provider),
+        AlertProgressFact::TextLost { provider, alert, user, resend } => {
+            receipts::record_loss(write, provider, (alert, user), *resend)
+        }
+        AlertProgressFact::PartDelivered { alert, user, message, part, count } => {
+            receipts::record_part(write, (alert, user), (message, part), *count)
         }
         AlertProgressFact::SiteReported(report) => sites::apply_report(write, report),
         AlertProgressFact::SiteFailed { alert, site, problem, detail, is_final } => {

@@ -28,6 +28,7 @@ pub(super) const fn uses(step: &Step, channel: Channel) -> bool {
 
 /// The priority of messages that can wait for all others. The highest is 0.
 const LOWEST_PRIORITY: u8 = 8;
+const LOWEST_URGENT_PRIORITY: u8 = 3;
 
 /// Alerts with at most this many recipients overtake larger ones of the same severity.
 const SMALL_AUDIENCE_MAX: u32 = 100;
@@ -45,6 +46,8 @@ pub struct Delivery {
     pub in_doubt: bool,
     /// Whether an attempt has failed.
     pub has_failed: bool,
+    /// Whether it belongs to a real alert that is urgent or critical.
+    pub is_urgent: bool,
 }
 
 /// Selects recipients of an alert.
@@ -79,7 +82,13 @@ pub impl Reader<'_> {
             due.extend(self.all(sql, (channel as u8, priority, now, limit - due.len()), |row| {
                 let (notice, cause) = (from_json(row, 2)?, Position(row.get(3)?));
                 let key = DeliveryKey { alert: row.get(0)?, user: row.get(1)?, channel, notice, cause };
-                Ok(Delivery { key, queued_at: row.get(4)?, in_doubt: row.get(5)?, has_failed: row.get(6)? })
+                Ok(Delivery {
+                    key,
+                    queued_at: row.get(4)?,
+                    in_doubt: row.get(5)?,
+                    has_failed: row.get(6)?,
+                    is_urgent: priority <= LOWEST_URGENT_PRIORITY,
+                })
             })?);
         }
         Ok(due)

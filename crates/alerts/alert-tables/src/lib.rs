@@ -10,6 +10,7 @@ mod incidents;
 mod merge;
 mod overlay;
 mod providers;
+mod receipts;
 mod recipients;
 mod replies;
 mod rotas;

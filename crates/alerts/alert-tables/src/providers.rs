@@ -37,7 +37,7 @@ pub(super) fn record_use(
     if sent == 0 && failed > 0 && error.is_none() {
         // Refusals do not show that the provider works: they neither clear an error nor postpone its test.
         write.run(
-            "INSERT INTO alert_providers VALUES (?1, ?2, NULL, NULL, NULL, ?3) \
+            "INSERT INTO alert_providers VALUES (?1, ?2, NULL, NULL, NULL, ?3, 0, 0) \
              ON CONFLICT DO UPDATE SET refusals = refusals + ?3",
             (channel as u8, provider, failed),
         )?;
@@ -47,7 +47,7 @@ pub(super) fn record_use(
             (channel as u8, provider, write.time, REFUSALS_MAX),
         )?;
     } else {
-        write.run("INSERT INTO alert_providers VALUES (?1, ?2, ?3, ?4, ?5, 0) ON CONFLICT DO UPDATE SET checked_at = ?3, \
+        write.run("INSERT INTO alert_providers VALUES (?1, ?2, ?3, ?4, ?5, 0, 0, 0) ON CONFLICT DO UPDATE SET checked_at = ?3, \
              failing_since = iif(?5 IS NULL, NULL, coalesce(failing_since, ?4)), error = ?5, refusals = 0",
 (channel as u8, provider, write.time, error.map(|_| write.time), error))?;
     }
@@ -70,7 +70,13 @@ pub(super) fn record_source_use(write: &Write<'_>, channel: Channel, alert: &str
     Ok(())
 }
 
-fn add_usage(write: &Write<'_>, channel: Channel, provider: &str, sent: u32, failed: u32) -> Result<()> {
+pub(super) fn add_usage(
+    write: &Write<'_>,
+    channel: Channel,
+    provider: &str,
+    sent: u32,
+    failed: u32,
+) -> Result<()> {
     write.run(
         "INSERT INTO alert_usage VALUES (?1, ?2, ?3, ?4, ?5) \
          ON CONFLICT DO UPDATE SET sent = sent + ?4, failed = failed + ?5",

@@ -1,6 +1,6 @@
 //! The recipients of alerts, and their totals, so that a board does not have to count them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use alphorn_model::{
     Position, TimestampMs,
@@ -50,6 +50,15 @@ pub struct Recipient {
     /// Whether the person was told how to answer by text message.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_hint: bool,
+    /// Whether a browser has reported that it cannot play the sound.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_sound_blocked: bool,
+    /// The gateways that have reported a text message as lost.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub lost_by: BTreeSet<String>,
+    /// The delivered parts of text messages that are not yet complete, each after the hash of its message.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub parts: BTreeSet<(String, String)>,
     /// Set for a person of another site.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub remote: Option<Box<RemoteDetails>>,

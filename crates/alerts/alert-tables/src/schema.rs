@@ -51,7 +51,8 @@ const TABLES: &[(&str, &str)] = &[
     (
         "alert_providers",
         "channel INTEGER NOT NULL, provider TEXT NOT NULL, checked_at INTEGER, failing_since INTEGER, \
-         error TEXT, refusals INTEGER NOT NULL, PRIMARY KEY (channel, provider)",
+         error TEXT, refusals INTEGER NOT NULL DEFAULT 0, delivered_at INTEGER NOT NULL DEFAULT 0, \
+         lost INTEGER NOT NULL DEFAULT 0, PRIMARY KEY (channel, provider)",
     ),
     (
         "alert_usage",

@@ -1,5 +1,7 @@
 //! Alerts that tell the administrators of a problem of the server itself.
 
+use std::collections::BTreeSet;
+
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::AdministratorAlerts;
 use alphorn_model::alert::Ending;
@@ -8,7 +10,6 @@ use alphorn_model::{
     alert::{Language, Severity, Target},
 };
 use futures_util::future::BoxFuture;
-use std::collections::BTreeSet;
 
 use crate::{access::officers, automatic::closing};
 use crate::{

@@ -7,6 +7,7 @@ mod external;
 mod lanes;
 mod pace;
 
+use std::collections::BTreeSet;
 use std::{
     collections::HashMap,
     sync::{Arc, atomic::AtomicBool},
@@ -61,6 +62,11 @@ struct Job {
     in_doubt: bool,
     /// Whether this call has to end, because a critical alert waits for the same phone.
     is_displaced: AtomicBool,
+    is_urgent: bool,
+    /// How long it is worth delivering.
+    lifetime: Duration,
+    /// The gateways that have lost it, unless all have.
+    lost_by: BTreeSet<String>,
 }
 
 impl Job {
@@ -77,11 +83,28 @@ impl Job {
 
     fn may_use(&self, provider: &dyn Provider) -> bool {
         self.alert.may_use(&provider_id(self.key.channel, provider))
+            && !self.lost_by.contains(provider.name())
     }
 
     fn ended(&self, outcome: DeliveryOutcome) -> AlertProgressFact {
         AlertProgressFact::AttemptEnded(self.key.clone(), outcome)
     }
+}
+
+fn lost_by(
+    reader: &Reader<'_>,
+    settings: &Settings,
+    key: &DeliveryKey,
+) -> Result<BTreeSet<String>, ReadError> {
+    let recipient = if (key.channel, key.notice) == (Channel::Sms, Notice::Alert) {
+        reader.recipient(&key.alert, &key.user)?
+    } else {
+        None
+    };
+    Ok(recipient
+        .map(|recipient| recipient.lost_by)
+        .filter(|names| names.len() < settings.sms.providers.len())
+        .unwrap_or_default())
 }
 
 fn is_withdrawal(alert: &Alert, notice: Notice) -> bool {
@@ -147,7 +170,19 @@ impl Batch {
                 Ok(address) => {
                     let message = compose(reader, settings, &alert, &delivery)?;
                     let (in_doubt, is_displaced) = (delivery.in_doubt, AtomicBool::new(false));
-                    batch.jobs.push(Job { key, alert, address, message, in_doubt, is_displaced });
+                    let (is_urgent, lost_by) = (delivery.is_urgent, lost_by(reader, settings, &key)?);
+                    let lifetime = Duration::from_millis(deadline(&alert, &delivery) - now);
+                    batch.jobs.push(Job {
+                        key,
+                        alert,
+                        address,
+                        message,
+                        in_doubt,
+                        is_displaced,
+                        is_urgent,
+                        lifetime,
+                        lost_by,
+                    });
                 }
                 Err(outcome) => batch.results.push(AlertProgressFact::AttemptEnded(key, outcome)),
             }

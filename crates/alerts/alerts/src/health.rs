@@ -39,6 +39,9 @@ const REFUSALS_MIN: u32 = 3;
 /// Most failing push gateways that are read.
 pub(crate) const GATEWAYS_MAX: usize = 50;
 
+/// How the ids of test messages begin.
+pub(crate) const TEST_ID_START: &str = "test";
+
 /// Longest error that is stored, in characters.
 const ERROR_CHARS_MAX: usize = 200;
 
@@ -96,7 +99,8 @@ pub(crate) fn usage_fact(
 /// Returns the message with which a provider is tested.
 pub fn test_message(entropy: &dyn Entropy, language: Language, to: &str) -> Envelope {
     let text = Texts::of(language).test.to_owned();
-    Envelope { id: secret::alphanumeric(entropy, 32), to: to.to_owned(), subject: text.clone(), text }
+    let id = format!("{TEST_ID_START}{}", secret::alphanumeric(entropy, 28));
+    Envelope { id, to: to.to_owned(), subject: text.clone(), text, ..Envelope::default() }
 }
 
 /// Tests a provider, with a message if there is an address, and records the result.

@@ -55,6 +55,7 @@ mod sms;
 mod sms_callback;
 mod sms_format;
 mod sms_presets;
+mod sms_receipts;
 mod sms_replies;
 mod sms_report;
 pub mod sources;
@@ -92,7 +93,7 @@ pub use sites::routes as site_routes;
 pub use sms::SmsGateway;
 pub use sms_format::BodyFormat;
 pub use sms_presets::{SmsAccount, SmsPreset, SmsRequest};
-pub use sms_report::{ReceiptFields, SmsCallback, SmsReply, SmsReport};
+pub use sms_report::{ReceiptFields, SmsCallback, SmsReceipt, SmsReply, SmsReport};
 pub use standard::add_standard_templates;
 pub use watcher::{CheckResult, OnCheck, WatchSettings, WatchState, Watcher};
 

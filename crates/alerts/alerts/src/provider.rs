@@ -8,7 +8,7 @@ use futures_util::future::BoxFuture;
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A message for a provider.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub struct Envelope {
     /// The same for all attempts to send this message, so that repetitions can be recognised.
     pub id: String,
@@ -18,6 +18,10 @@ pub struct Envelope {
     pub subject: String,
     /// The text.
     pub text: String,
+    /// Whether it goes before others.
+    pub is_urgent: bool,
+    /// How long its alert still lasts.
+    pub lifetime: Option<Duration>,
 }
 
 /// Why a provider has not accepted a message.
@@ -41,6 +45,8 @@ pub struct Pace {
     pub parallel_max: Option<u16>,
     /// Most messages within a minute.
     pub per_minute_max: Option<u32>,
+    /// If it accepts everything into a queue of its own: how long each part of a text message takes there.
+    pub part_time: Duration,
 }
 
 /// A mail server or SMS gateway.

@@ -151,7 +151,8 @@ pub(crate) impl Reader<'_> {
 
     /// Returns what is known about a provider.
     fn provider_health(&self, channel: Channel, provider: &str, now: TimestampMs) -> Result<ProviderHealth> {
-        let sql = "SELECT p.checked_at, p.error, coalesce(sum(u.sent), 0), coalesce(sum(u.failed), 0) \
+        let sql = "SELECT p.checked_at, coalesce(p.error, iif(p.lost >= 3, 'it accepts messages, but they do not arrive', NULL)), \
+                   coalesce(sum(u.sent), 0), coalesce(sum(u.failed), 0) \
                    FROM alert_providers p LEFT JOIN alert_usage u ON u.channel = ?1 AND u.provider = ?2 \
                    AND u.hour >= ?3 WHERE p.channel = ?1 AND p.provider = ?2";
         let health = self.one(sql, (channel as u8, provider, day_before(now)), |row| {

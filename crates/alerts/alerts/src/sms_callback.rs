@@ -2,15 +2,10 @@
 
 use std::sync::atomic::Ordering;
 
-use alphorn_alert_tables::{Alert, Recipient, prelude::*};
+use alphorn_alert_tables::Alert;
 use alphorn_engine::budget::{Caller, Subject};
 use alphorn_http::{App, RawBody, Result, bearer_token};
-use alphorn_model::{
-    ErrorCode, Position, Refusal,
-    alert::{Channel, DeliveryOutcome, Notice, Stage},
-    fact::{AlertProgressFact, DeliveryKey},
-    feature_level, phone,
-};
+use alphorn_model::{ErrorCode, Refusal, alert::Channel, fact::DeliveryKey, phone};
 use axum::{
     Extension,
     extract::{FromRequest as _, Request, State},
@@ -18,10 +13,9 @@ use axum::{
 };
 use http::header;
 
-use crate::queries::Queries as _;
 use crate::{
     health::warn_officers,
-    link::{ID_CHARS, token_hash},
+    link::token_hash,
     service::{Alerts, Settings},
     sms_replies,
     sms_report::SmsReport,
@@ -35,7 +29,11 @@ const DAY_MS: u64 = 24 * 3_600_000;
 
 /// The lines of a text message that offer a reply. Any gateway may send it, so all of them have to report replies.
 pub(crate) fn reply_prompt(settings: &Settings, alert: &Alert, key: &DeliveryKey) -> String {
-    let reporting = settings.sms_callbacks.iter().filter(|callback| callback.reply.is_some()).count();
+    let reporting = settings
+        .sms_callbacks
+        .iter()
+        .filter(|callback| callback.reply.is_some() && !callback.is_one_way)
+        .count();
     if key.channel != Channel::Sms || reporting < settings.sms.providers.len() {
         return String::new();
     }
@@ -68,8 +66,9 @@ pub(crate) async fn receive(
         return Err(Refusal::new(ErrorCode::TooLarge, "request too large").into());
     }
     match callback.parse(&query, &body) {
-        Some(SmsReport::Receipt(id)) => record_receipt(&alerts, id, true).await?,
-        Some(SmsReport::Failure(id)) => record_receipt(&alerts, id, false).await?,
+        Some(SmsReport::Receipt(receipt)) => {
+            crate::sms_receipts::record(&alerts, callback.provider.clone(), receipt).await?;
+        }
         Some(SmsReport::Reply(reply)) => {
             // Many gateways omit the plus sign.
             let parse = |text: &str| phone::parse(text, settings.country_code).ok();
@@ -98,27 +97,4 @@ async fn warn_of_refusal(alerts: &Alerts) {
     if let Err(error) = warn_officers(alerts, &format!("callback {day}"), text).await {
         tracing::warn!(%error, "could not warn the officers of a refused report");
     }
-}
-
-async fn record_receipt(alerts: &Alerts, id: String, is_delivered: bool) -> Result<(), Refusal> {
-    let now = alerts.engine.now_ms();
-    let read = alerts.engine.read(move |reader| {
-        let Some((alert, handle)) = id.get(..ID_CHARS).zip(id.get(ID_CHARS..2 * ID_CHARS)) else {
-            return Ok(None);
-        };
-        let (found, stage) =
-            (reader.alert(alert)?.zip(reader.recipient_by_handle(alert, handle)?), Stage::OnDevice);
-        let news = found.filter(|(alert, recipient)| alert.is_open(now) && recipient.stage < stage);
-        let Some((Alert { id: alert, .. }, Recipient { user, attempts, .. })) = news else { return Ok(None) };
-        if is_delivered {
-            return Ok(Some(AlertProgressFact::Reached { alert, user, stage }));
-        }
-        let (channel, outcome) = (Channel::Sms, DeliveryOutcome::Undelivered);
-        let is_news = attempts.get(&channel).is_none_or(|(last, _)| *last != outcome)
-            && reader.feature_level()? >= feature_level::THIRD;
-        // This cause matches no message that waits, such as a reminder.
-        let key = DeliveryKey { alert, user, channel, notice: Notice::Alert, cause: Position::START };
-        Ok(is_news.then_some(AlertProgressFact::AttemptEnded(key, outcome)))
-    });
-    alerts.record(read.await?.into_iter().collect()).await
 }

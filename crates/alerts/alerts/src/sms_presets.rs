@@ -1,19 +1,19 @@
 //! The requests, responses and reports of common SMS gateways.
 
+use std::time::Duration;
+
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::sms_format::is_gsm;
 use crate::{
     provider::ProviderError,
     sms_callback::PATH,
     sms_format::BodyFormat,
     sms_report::{ReceiptFields, SmsCallback},
 };
-
-/// The characters of GSM 03.38 other than those of ASCII. Any other character makes a message more than twice as expensive.
-const GSM_CHARACTERS: &str = "£¥èéùìòÇØøÅåΔΦΓΛΩΠΨΣΘΞÆæßÉ¤¡ÄÖÑÜ§¿äöñüà€\n\r";
 
 /// A kind of gateway.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
@@ -59,7 +59,21 @@ fn escape(text: &str) -> String {
     form_urlencoded::byte_serialize(text.as_bytes()).collect()
 }
 
+fn is_messaging_service(sender: &str) -> bool {
+    sender.starts_with("MG") && sender.len() == 34
+}
+
 impl SmsPreset {
+    /// The usual time for one part in the gateway's own queue. Kannel orders its queue by priority, and Vonage refuses what is too fast.
+    pub(crate) fn part_time(self, sender: &str) -> Duration {
+        Duration::from_millis(match self {
+            Self::Twilio if sender.starts_with("+1") => 1_000,
+            Self::Twilio => 100,
+            Self::SmsEagle => 2_000,
+            Self::Kannel | Self::Vonage => 0,
+        })
+    }
+
     /// The address of a gateway that is the same for everybody.
     #[must_use]
     pub const fn origin(self) -> Option<&'static str> {
@@ -87,20 +101,20 @@ impl SmsPreset {
                 // The mask asks for "delivered", "not delivered" and "refused by the SMSC".
                 let query =
                     format!("username={user}&password={password}&from={sender}&to={{to}}&text={{text}}");
+                let urgency = "priority={urgent}&validity={valid_minutes}";
                 let reports = receipts("dlr-mask=19&dlr-url", "&status=%d");
-                let path = format!("/cgi-bin/sendsms?{query}&charset=UTF-8&coding={{encoding}}{reports}");
+                let path =
+                    format!("/cgi-bin/sendsms?{query}&{urgency}&charset=UTF-8&coding={{encoding}}{reports}");
                 (path, None, BodyFormat::Query, String::new())
             }
             Self::Twilio => {
                 let credentials =
                     format!("Basic {}", STANDARD.encode(format!("{}:{}", account.user, account.password)));
-                let from = if sender.starts_with("MG") && sender.len() == 34 {
-                    "MessagingServiceSid"
-                } else {
-                    "From"
-                };
-                let body =
-                    format!("To={{to}}&{from}={sender}&Body={{text}}{}", receipts("StatusCallback", ""));
+                let from = if is_messaging_service(&sender) { "MessagingServiceSid" } else { "From" };
+                let body = format!(
+                    "To={{to}}&{from}={sender}&Body={{text}}&ValidityPeriod={{valid_seconds}}{}",
+                    receipts("StatusCallback", "")
+                );
                 (
                     format!("/2010-04-01/Accounts/{user}/Messages.json"),
                     Some(("Authorization", credentials)),
@@ -110,7 +124,9 @@ impl SmsPreset {
             }
             Self::Vonage => {
                 let from = sender.trim_start_matches("%2B");
-                let message = "to={digits}&text={text}&type={encoding}&client-ref={id}";
+                // Each part has a receipt of its own, which repeats the reference.
+                let message =
+                    "to={digits}&text={text}&ttl={valid_seconds}000&type={encoding}&client-ref={id}-{parts}";
                 (
                     "/sms/json".to_owned(),
                     None,
@@ -134,7 +150,7 @@ impl SmsPreset {
 
     /// Returns how the gateway reports.
     #[must_use]
-    pub fn callback(self, token: String) -> SmsCallback {
+    pub fn callback(self, provider: String, token: String, sender: &str) -> SmsCallback {
         let (reply, receipt) = match self {
             Self::Kannel => (["from", "text"], Some(["id", "status", "1"])),
             Self::Twilio => (["From", "Body"], Some(["id", "MessageStatus", "delivered"])),
@@ -146,7 +162,10 @@ impl SmsPreset {
             let [id, status, delivered] = fields.map(str::to_owned);
             ReceiptFields { id, status, delivered, failures }
         });
-        SmsCallback { token, reply: Some(reply.map(str::to_owned)), receipt }
+        // A modem always sends with its own number.
+        let is_one_way =
+            self != Self::SmsEagle && sender.contains(char::is_alphabetic) && !is_messaging_service(sender);
+        SmsCallback { provider, is_one_way, token, reply: Some(reply.map(str::to_owned)), receipt }
     }
 
     /// The gateway's name for the encoding that a text needs.
@@ -156,8 +175,7 @@ impl SmsPreset {
             Self::Vonage => ["text", "unicode"],
             Self::Twilio | Self::SmsEagle => ["standard", "unicode"],
         };
-        let is_gsm = |c: char| (matches!(c, ' '..='~') && c != '`') || GSM_CHARACTERS.contains(c);
-        if text.chars().all(is_gsm) { gsm } else { unicode }
+        if is_gsm(text) { gsm } else { unicode }
     }
 
     /// Returns what a response means, unless its status says so. Errors quote only codes, because texts can contain secrets.

@@ -170,14 +170,14 @@ fn by_number(
 
 impl Addressee {
     /// Returns true if the recipient has answered after a reply was sent.
-    fn has_newer_answer(&self, reply: &SmsReply, key: &str) -> bool {
+    fn has_newer_answer(&self, reply: &SmsReply, key: &str, now: TimestampMs) -> bool {
         let Recipient { answer: Some(answer), last_answer_at, replied_at, replies, .. } = &self.recipient
         else {
             return false;
         };
-        // A time before the alert is that of another time zone.
-        match (reply.sent_at.filter(|at| at.saturating_add(SKEW_MS) >= self.alert.raised_at), answer.way) {
-            (Some(at), AnswerWay::Sms) => Some(at) < *replied_at,
+        // The clock of a gateway can also be a few minutes ahead.
+        match (reply.time_within(self.alert.raised_at.saturating_sub(SKEW_MS), now + 300_000), answer.way) {
+            (Some(_), AnswerWay::Sms) => reply.sent_at < *replied_at,
             (Some(at), _) => Some(at.saturating_add(SKEW_MS)) < *last_answer_at,
             // Without an id or a time, the same text can also be somebody who changes their mind again by text message.
             (None, way) => way != AnswerWay::Sms && replies.iter().any(|known| known == key),
@@ -190,6 +190,7 @@ impl Addressee {
         settings: &Settings,
         reply: &SmsReply,
         level: u32,
+        now: TimestampMs,
     ) -> (Option<u8>, Vec<AlertProgressFact>) {
         let (alert, user, language) =
             (self.alert.id.clone(), self.recipient.user.clone(), self.alert.plan.language);
@@ -202,7 +203,7 @@ impl Addressee {
         }
         let reading =
             read_reply(&reply.text, settings.link_key.reply_code(&alert, &user), &self.alert.plan.answers);
-        let is_late = reading.choice.is_some() && self.has_newer_answer(reply, &key);
+        let is_late = reading.choice.is_some() && self.has_newer_answer(reply, &key, now);
         let label = |label| Some(Texts::of(language).labelled(label, &reading.text));
         let (choice, remark) = match reading.choice {
             _ if !self.is_sender => (None, label(DeliveryTexts::of(language).other_number)),
@@ -248,7 +249,7 @@ pub(crate) async fn receive(alerts: &Alerts, from: String, mut reply: SmsReply) 
         let level = reader.feature_level()?;
         Ok(found
             .into_iter()
-            .map(|addressee| (addressee.judge(&settings, &reply, level), addressee))
+            .map(|addressee| (addressee.judge(&settings, &reply, level, now), addressee))
             .collect::<Vec<_>>())
     });
     let found = read.await?;

@@ -14,7 +14,12 @@ const TIME_FIELDS: [&str; 7] =
     ["messagetimestamp", "sentat", "datesent", "receivedat", "timestamp", "time", "date"];
 
 /// How a gateway reports. A field is a JSON pointer, or the name of a parameter of the query, a form or a JSON object.
+#[derive(Default)]
 pub struct SmsCallback {
+    /// The name of the gateway.
+    pub provider: String,
+    /// Whether its sender is a name, to which phones cannot reply.
+    pub is_one_way: bool,
     /// Authenticates the gateway.
     pub token: String,
     /// The fields with the sender and the text of a reply.
@@ -48,15 +53,33 @@ pub struct SmsReply {
     pub sent_at: Option<TimestampMs>,
 }
 
+impl SmsReply {
+    /// Returns when it was sent, between `earliest` and `latest`. Many gateways state their local time without its zone, so a time outside
+    /// is moved by whole hours, or else by quarters, to the latest one that is possible.
+    pub(crate) fn time_within(&self, earliest: TimestampMs, latest: TimestampMs) -> Option<TimestampMs> {
+        let stated = self.sent_at?;
+        let moved =
+            [3_600_000, 900_000].map(|step| latest.saturating_sub((latest + step - stated % step) % step));
+        [stated].into_iter().chain(moved).find(|time| (earliest..=latest).contains(time))
+    }
+}
+
 /// What a gateway reports.
 #[derive(Debug)]
 pub enum SmsReport {
     /// Somebody has replied.
     Reply(SmsReply),
-    /// The message with this id has reached the phone.
-    Receipt(String),
-    /// The message with this id will not reach it.
-    Failure(String),
+    /// A message has reached the phone, or never will.
+    Receipt(SmsReceipt),
+}
+
+/// What became of a message.
+#[derive(Debug)]
+pub struct SmsReceipt {
+    pub(crate) id: String,
+    pub(crate) is_delivered: bool,
+    /// If each part has its own receipt: the id of this one, and how many there are.
+    pub(crate) part: Option<(String, u8)>,
 }
 
 /// The parameters of a request.
@@ -129,10 +152,11 @@ impl SmsCallback {
             && let Some((id, status)) = fields.get(&receipt.id, None).zip(fields.get(&receipt.status, None))
         {
             let is = |other: &&str| status.eq_ignore_ascii_case(other);
-            if is(&receipt.delivered.as_str()) {
-                return Some(SmsReport::Receipt(id));
-            } else if FAILURES.iter().chain(receipt.failures).any(is) {
-                return Some(SmsReport::Failure(id));
+            let is_delivered = is(&receipt.delivered.as_str());
+            if is_delivered || FAILURES.iter().chain(receipt.failures).any(is) {
+                let count = id.split_once('-').and_then(|(_, count)| count.parse().ok());
+                let part = fields.find(&receipt.id, &ID_FIELDS, Some).zip(count);
+                return Some(SmsReport::Receipt(SmsReceipt { id, is_delivered, part }));
             }
         }
         let [from, text] = self.reply.as_ref()?;

@@ -65,7 +65,8 @@ const ASTERISK_TIMEOUT: Duration = Duration::from_secs(10);
 const WEBHOOK_TIMEOUT: Duration = Duration::from_secs(15);
 /// The hosts at which mailboxes of Exchange Online send, and the limits of such a mailbox.
 const EXCHANGE_HOSTS: [&str; 2] = ["smtp.office365.com", "smtp-mail.outlook.com"];
-const EXCHANGE_PACE: Pace = Pace { parallel_max: Some(3), per_minute_max: Some(30) };
+const EXCHANGE_PACE: Pace =
+    Pace { parallel_max: Some(3), per_minute_max: Some(30), part_time: Duration::ZERO };
 
 /// Creates the alert service, and starts its followers.
 pub fn start(
@@ -144,6 +145,8 @@ pub fn sms_route(config: &Config) -> anyhow::Result<Route> {
     for gateway in &alerts.sms_gateways {
         let SmsRequest { url, mut headers, format, body } = sms_request(config, gateway);
         headers.extend(gateway.headers.iter().filter_map(parse_header));
+        let unpaced = gateway.preset.filter(|_| gateway.max_per_minute.is_none());
+        let part_time = unpaced.map_or(Duration::ZERO, |preset| preset.part_time(&gateway.sender));
         providers.push(Arc::new(SmsGateway {
             name: gateway.name.clone(),
             url,
@@ -151,7 +154,7 @@ pub fn sms_route(config: &Config) -> anyhow::Result<Route> {
             format,
             body,
             preset: gateway.preset,
-            pace: Pace { parallel_max: None, per_minute_max: gateway.max_per_minute },
+            pace: Pace { parallel_max: None, per_minute_max: gateway.max_per_minute, part_time },
             success_text: gateway.success_text.clone(),
             // Only the operator chooses these addresses, and gateways are often in the local network.
             egress: Arc::new(Egress::new(Destinations::All, SMS_TIMEOUT, authorities.as_deref())?),
@@ -183,7 +186,7 @@ fn sms_callbacks(config: &Config) -> Vec<SmsCallback> {
     let callbacks = config.section::<AlertsConfig>().sms_gateways.iter().filter_map(|gateway| {
         let token = gateway.callback_token.as_ref()?.reveal().to_owned();
         if let Some(preset) = gateway.preset {
-            return Some(preset.callback(token));
+            return Some(preset.callback(gateway.name.clone(), token, &gateway.sender));
         }
         let receipt = <[String; 2]>::try_from(gateway.receipt_fields.clone()).ok();
         let receipt = receipt.map(|[id, status]| ReceiptFields {
@@ -192,7 +195,13 @@ fn sms_callbacks(config: &Config) -> Vec<SmsCallback> {
             delivered: gateway.delivered_status.clone(),
             failures: &[],
         });
-        Some(SmsCallback { token, reply: gateway.reply_fields.clone().try_into().ok(), receipt })
+        Some(SmsCallback {
+            provider: gateway.name.clone(),
+            is_one_way: false,
+            token,
+            reply: gateway.reply_fields.clone().try_into().ok(),
+            receipt,
+        })
     });
     callbacks.collect()
 }
@@ -268,7 +277,7 @@ impl Provider for MailProvider {
 
     fn send<'a>(&'a self, envelope: &'a Envelope) -> BoxFuture<'a, Result<(), ProviderError>> {
         async move {
-            let Envelope { id, to, subject, text } = envelope;
+            let Envelope { id, to, subject, text, .. } = envelope;
             let result = self.mailer.send(to, None, subject.clone(), text.clone(), Some(id)).await;
             // A refused connection looks like the refusal of one e-mail, but means that the provider fails. A mail server that
             // asks to wait gets no further connection.
@@ -312,5 +321,6 @@ pub(crate) fn pace(email: &Email) -> Pace {
     Pace {
         parallel_max: email.max_connections.or(usual.parallel_max),
         per_minute_max: email.max_per_minute.or(usual.per_minute_max),
+        ..usual
     }
 }

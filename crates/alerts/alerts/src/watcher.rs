@@ -263,7 +263,14 @@ impl<F: FnMut(&WatchState)> Watcher<F> {
         let text = format!("{subject} ({}, {source})", format_utc(since, "%Y-%m-%d %H:%M UTC"));
         let envelope = |to: &String| {
             let id = short_hash(&format!("{to} {since} {text} {:?}", self.state.alerted.get(to)), 32);
-            Envelope { id, to: to.clone(), subject: subject.clone(), text: text.clone() }
+            Envelope {
+                id,
+                to: to.clone(),
+                subject: subject.clone(),
+                text: text.clone(),
+                is_urgent: true,
+                lifetime: None,
+            }
         };
         let results =
             join_all(addresses.iter().map(|to| hand_over(self.settings.providers(to), envelope(to)))).await;

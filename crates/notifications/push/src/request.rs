@@ -75,7 +75,15 @@ pub(crate) async fn send(
                 .as_array()
                 .is_some_and(|keys| keys.iter().any(|key| *key == notification.key.pushkey))
         }
-        (403 | 404 | 410, Transport::WebPush(_)) => true,
+        (404 | 410, Transport::WebPush(_)) => true,
+        (403, Transport::WebPush(_)) => {
+            // Apple names the reason in one word. Anything else could quote the subscription.
+            let body: Value = alphorn_model::json::parse(response.body()).unwrap_or_default();
+            let word =
+                body["reason"].as_str().filter(|word| word.bytes().all(|byte| byte.is_ascii_alphabetic()));
+            let error = format!("it refuses this server's token ({})", word.unwrap_or("status 403"));
+            return Err(Failure { cause: cause(&error, false), wait: None, is_refusal: true });
+        }
         (status, _) => {
             return Err(Failure {
                 cause: cause(&format!("it responds with status {status}"), status >= 500),

@@ -148,6 +148,8 @@ struct RecipientDetails {
     phone: Option<String>,
     /// Whether the person is signed in anywhere.
     has_device: bool,
+    /// Whether a browser shows the alert, but cannot play its sound.
+    sound_blocked: bool,
     /// The recipient whose deputy this person is.
     deputy_of: Option<Person>,
     stage: Stage,
@@ -183,6 +185,7 @@ fn details(
         department: recipient.department,
         phone,
         has_device,
+        sound_blocked: recipient.is_sound_blocked,
         deputy_of: Person::find_optional(reader, recipient.deputy_of.as_deref())?,
         stage: recipient.stage,
         answer: recipient.answer,

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use alphorn_alert_tables::prelude::*;
 use alphorn_http::{ApiBuilder, Result, openapi::Empty};
+use alphorn_model::feature_level::FOURTH;
 use alphorn_model::{
     Aggregate, Fact, Refusal,
     alert::{Answer, AnswerWay, Channel, Contact, Roles, Stage},
@@ -126,17 +127,37 @@ async fn answer(Request { session, path, body, .. }: Request<String, Empty, OwnA
 struct Receipt {
     /// Whether it has also displayed the alert.
     seen: bool,
+    /// Whether it cannot play the sound.
+    #[serde(default)]
+    sound_blocked: Option<bool>,
 }
 
 async fn receipt(Request { session, path, body, .. }: Request<String, Empty, Receipt>) -> Result<Empty> {
+    if body.sound_blocked.is_some() {
+        session.limit("alert setup")?;
+    }
     let (stage, now) =
         (if body.seen { Stage::Seen } else { Stage::OnDevice }, session.alerts.engine.now_ms());
     let read = session.read(move |reader, access| {
         let recipient = reader.recipient(&path, &access.user)?.ok_or_else(unknown_alert)?;
-        let is_news = recipient.stage < stage && reader.alert(&path)?.is_some_and(|alert| alert.is_open(now));
-        Ok(is_news.then_some(AlertProgressFact::Reached { alert: path, user: access.user, stage }))
+        if !reader.alert(&path)?.is_some_and(|alert| alert.is_open(now)) {
+            return Ok(Vec::new());
+        }
+        let (alert, user, level) = (path, access.user, reader.feature_level()?);
+        let change = body
+            .sound_blocked
+            .filter(|is_blocked| *is_blocked != recipient.is_sound_blocked && level >= FOURTH);
+        let sound = change.map(|is_blocked| AlertProgressFact::SoundReported {
+            alert: alert.clone(),
+            user: user.clone(),
+            is_blocked,
+        });
+        Ok(sound
+            .into_iter()
+            .chain((recipient.stage < stage).then_some(AlertProgressFact::Reached { alert, user, stage }))
+            .collect())
     });
-    session.alerts.record(read.await?.into_iter().collect()).await?;
+    session.alerts.record(read.await?).await?;
     Ok(Empty {})
 }
 

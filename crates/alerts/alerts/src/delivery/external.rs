@@ -20,6 +20,7 @@ use super::lanes::{Lane, Lanes};
 use super::{Batch, Job, is_withdrawal, pace::Pacer};
 use crate::queries::ProviderHealth;
 use crate::queries::Queries as _;
+use crate::sms_format::count_parts;
 use crate::{
     commands::is_emergency,
     follower::NextRound,
@@ -83,12 +84,26 @@ async fn round(
         let batch = (jobs_max > 0)
             .then(|| read_batch(reader, &settings, channel, now, (jobs_max, &taken)))
             .transpose()?;
-        Ok((batch, reader.feature_level()?, states.iter().any(|(_, health)| health.error.is_some())))
+        let passed_over = Vec::from_iter(states.iter().map(|(_, health)| is_passed_over(health, now)));
+        Ok((
+            batch,
+            reader.feature_level()?,
+            passed_over,
+            states.iter().any(|(_, health)| health.error.is_some()),
+        ))
     });
-    let (Some((Batch { jobs, mut results, next_round }, providers)), level, has_failures) = read.await?
+    let (
+        Some((Batch { mut jobs, mut results, mut next_round }, providers)),
+        level,
+        passed_over,
+        has_failures,
+    ) = read.await?
     else {
         return Ok(NextRound::Within(PACE_INTERVAL));
     };
+    if hold_back(&mut jobs, &lanes.0, &passed_over) {
+        next_round = NextRound::Within(PACE_INTERVAL);
+    }
     log_given_up(channel, &results);
     // The attempts are on the log first, so that a withdrawal reaches everybody who may have received the alert.
     results.extend(jobs.iter().map(|job| AlertProgressFact::AttemptStarted(job.key.clone())));
@@ -117,6 +132,19 @@ async fn round(
     own.and(others)
 }
 
+/// Removes the messages that are not urgent, as far as no provider has room to spare. Returns true if there were any.
+fn hold_back(jobs: &mut Vec<Job>, lanes: &[Lane], passed_over: &[bool]) -> bool {
+    let (all, mut ordinary) = (jobs.len(), 0);
+    jobs.retain(|job| {
+        let usable = lanes.iter().zip(passed_over).filter(|(lane, _)| job.may_use(&*lane.provider));
+        let best = usable.map(|(lane, is_passed_over)| (!is_passed_over, lane.spare_room())).max();
+        let fits = best.is_none_or(|(_, spare)| ordinary < spare);
+        ordinary += usize::from(fits && !job.is_urgent);
+        fits || job.is_urgent
+    });
+    jobs.len() < all
+}
+
 /// Offers messages to one provider after the other, and records the results.
 async fn send_batch(
     alerts: &Alerts,
@@ -134,7 +162,12 @@ async fn send_batch(
             .into_iter()
             .partition(|(job, _)| job.may_use(&**provider));
         let mut pacer = pacer.try_lock().ok();
-        let room = pacer.as_mut().map_or(0, |pacer| pacer.room(provider.pace(), Instant::now()));
+        offered.sort_by_key(|(job, _)| !job.is_urgent);
+        let (pace, now, urgent) =
+            (provider.pace(), Instant::now(), offered.partition_point(|(job, _)| job.is_urgent));
+        let room = pacer
+            .as_mut()
+            .map_or(0, |pacer| pacer.room(pace, now).min(pacer.spare_room(pace, now).max(urgent)));
         let excess = offered.split_off(offered.len().min(room));
         if let Some(pacer) = pacer.as_mut().filter(|_| !offered.is_empty()) {
             unsent.extend(hand_over(&**provider, (channel, pacer), offered, &mut facts).await);
@@ -242,10 +275,19 @@ async fn hand_over(
         to: job.address.clone(),
         subject: job.message.headline.clone(),
         text: job.message.text.clone(),
+        is_urgent: job.is_urgent,
+        lifetime: Some(job.lifetime),
     };
     let envelopes: Vec<Envelope> = attempts.iter().map(envelope).collect();
     let results = join_all(envelopes.iter().map(|envelope| with_timeout(provider.send(envelope)))).await;
     let is_stalled = pacer.note(provider.pace(), &results, Instant::now());
+    let queued =
+        envelopes.iter().zip(&results).filter(|(envelope, result)| !envelope.is_urgent && result.is_ok());
+    pacer.note_backlog(
+        provider.pace(),
+        queued.map(|(envelope, _)| count_parts(&envelope.text)).sum(),
+        Instant::now(),
+    );
     // A provider that only asks to wait has not failed.
     let judge = |result: &Result<(), ProviderError>| match result {
         Err(ProviderError::Deferred(reason, _)) => {

@@ -15,6 +15,11 @@ pub(super) struct Lane {
 }
 
 impl Lane {
+    /// Returns how many messages that are not urgent the provider can take now.
+    pub(super) fn spare_room(&self) -> usize {
+        self.pacer.try_lock().map_or(0, |mut pacer| pacer.spare_room(self.provider.pace(), Instant::now()))
+    }
+
     /// Returns how many messages the provider can take now.
     pub(super) fn room(&self) -> usize {
         self.pacer.try_lock().map_or(0, |mut pacer| pacer.room(self.provider.pace(), Instant::now()))

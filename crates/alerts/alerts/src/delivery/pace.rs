@@ -18,6 +18,9 @@ const REQUESTED_PAUSE_MAX: Duration = Duration::from_secs(60);
 /// A provider that defers everything for this long counts as failing.
 const STALL: Duration = Duration::from_secs(120);
 
+/// The longest that other messages may keep an urgent one waiting in a gateway's own queue.
+const BACKLOG_MAX: Duration = Duration::from_secs(20);
+
 /// What a provider has taken recently.
 #[derive(Default)]
 pub(crate) struct Pacer {
@@ -25,6 +28,8 @@ pub(crate) struct Pacer {
     pause: Duration,
     paused_until: Option<Instant>,
     deferring_since: Option<Instant>,
+    /// When its own queue has sent the messages that are not urgent.
+    busy_until: Option<Instant>,
 }
 
 impl Pacer {
@@ -35,6 +40,21 @@ impl Pacer {
             pace.per_minute_max.map_or(usize::MAX, |most| (most as usize).saturating_sub(self.sent_at.len()));
         let is_paused = self.paused_until.is_some_and(|until| now < until);
         if is_paused { 0 } else { in_window.min(pace.parallel_max.map_or(usize::MAX, usize::from)) }
+    }
+
+    /// Returns how many of them need not be urgent. A quarter of its limit is reserved, and its own queue stays short.
+    pub(super) fn spare_room(&mut self, pace: Pace, now: Instant) -> usize {
+        let per_minute_max = pace.per_minute_max.map(|most| most - most / 4);
+        let free = BACKLOG_MAX.saturating_sub(self.busy_until.unwrap_or(now).saturating_duration_since(now));
+        // Few messages have more parts than this.
+        let fitting = free.as_millis().checked_div(4 * pace.part_time.as_millis());
+        self.room(Pace { per_minute_max, ..pace }, now)
+            .min(fitting.and_then(|count| count.try_into().ok()).unwrap_or(usize::MAX))
+    }
+
+    /// Notes that the provider has queued parts that are not urgent.
+    pub(super) fn note_backlog(&mut self, pace: Pace, parts: u32, now: Instant) {
+        self.busy_until = Some(self.busy_until.unwrap_or(now).max(now) + pace.part_time * parts);
     }
 
     /// Notes the results of a round. Returns true if the provider has deferred all messages for a long time.
@@ -69,7 +89,7 @@ mod tests {
     #[test]
     fn a_mailbox_of_exchange_gets_three_at_once_and_thirty_a_minute() {
         let (mut pacer, now) = (Pacer::default(), Instant::now());
-        let pace = Pace { parallel_max: Some(3), per_minute_max: Some(30) };
+        let pace = Pace { parallel_max: Some(3), per_minute_max: Some(30), ..Pace::default() };
         for _ in 0..10 {
             assert_eq!(pacer.room(pace, now), 3);
             pacer.note(pace, &[Ok(()), Ok(()), Ok(())], now);
@@ -86,5 +106,17 @@ mod tests {
         assert!(pacer.room(pace, now + Duration::from_secs(20)) > 0);
         assert!(pacer.note(pace, &deferral, now + STALL));
         assert!(!pacer.note(pace, &[Ok(())], now + STALL));
+    }
+
+    #[test]
+    fn other_messages_leave_room_for_urgent_ones() {
+        let (mut pacer, now) = (Pacer::default(), Instant::now());
+        let limited = Pace { per_minute_max: Some(4), ..Pace::default() };
+        pacer.note(limited, &[Ok(()), Ok(()), Ok(())], now);
+        assert_eq!((pacer.room(limited, now), pacer.spare_room(limited, now)), (1, 0));
+        let queueing = Pace { part_time: Duration::from_secs(1), ..Pace::default() };
+        pacer.note_backlog(queueing, 20, now);
+        assert_eq!((pacer.room(queueing, now), pacer.spare_room(queueing, now)), (usize::MAX, 0));
+        assert_eq!(pacer.spare_room(queueing, now + Duration::from_secs(8)), 2);
     }
 }

@@ -27,6 +27,9 @@ const GRACE: Duration = Duration::from_secs(20);
 /// A playback also fails when the person hangs up. The end of the call is reported within this time.
 const HANGUP_DELAY: Duration = Duration::from_secs(3);
 
+/// A test call takes a carrier's sound for a ringing tone if it lasts this long.
+const ANNOUNCEMENT: Duration = Duration::from_secs(6);
+
 /// What followed a recording.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Reaction {
@@ -79,11 +82,21 @@ impl Call {
         mut ringing: Option<oneshot::Sender<()>>,
     ) -> Result<bool, ProviderError> {
         let deadline = Instant::now() + Duration::from_secs(self.system.settings.ring_seconds.into()) + GRACE;
+        let mut progress_at: Option<Instant> = None;
         while !self.is_picked_up {
-            match self.next_event(deadline).await? {
+            let tone_at = progress_at.filter(|_| ringing.is_some()).map(|at| at + ANNOUNCEMENT);
+            match self.next_event(tone_at.unwrap_or(deadline)).await? {
+                None if tone_at.is_some() => {}
+                Some(Event::Progress) => {
+                    progress_at.get_or_insert_with(Instant::now);
+                    continue;
+                }
                 Some(Event::Ringing) => self.has_rung = true,
                 Some(Event::PickedUp) => self.is_picked_up = true,
-                Some(Event::HungUp(_)) if self.has_rung => return Ok(false),
+                // From 34 to 63, the network lacks a line or a service.
+                Some(Event::HungUp(..34 | 64..)) if self.has_rung => return Ok(false),
+                // The time for ringing is over.
+                Some(Event::HungUp(0 | 16 | 18)) if progress_at.is_some() => return Ok(false),
                 Some(Event::HungUp(cause)) => return check_cause(cause).map(|()| false),
                 Some(_) => continue,
                 None => return Err(unavailable("Asterisk did not report the result of a call")),

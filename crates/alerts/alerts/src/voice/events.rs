@@ -20,6 +20,8 @@ const EVENTS_MAX: usize = 64;
 pub enum Event {
     /// The phone rings.
     Ringing,
+    /// The carrier plays something: a ringing tone, or an announcement that the call has failed.
+    Progress,
     /// A person or a machine has picked up.
     PickedUp,
     /// A key was pressed. Keys without a digit are 0.
@@ -41,7 +43,8 @@ pub fn parse_event(message: &[u8]) -> Option<(String, Event)> {
     let message: Value = alphorn_model::json::parse(message).ok()?;
     let text = |pointer| message.pointer(pointer).and_then(Value::as_str);
     let event = match text("/type")? {
-        "Dial" if matches!(text("/dialstatus")?, "RINGING" | "PROGRESS") => Event::Ringing,
+        "Dial" if text("/dialstatus")? == "RINGING" => Event::Ringing,
+        "Dial" if text("/dialstatus")? == "PROGRESS" => Event::Progress,
         "ChannelStateChange" if text("/channel/state")? == "Ringing" => Event::Ringing,
         "StasisStart" => Event::PickedUp,
         "ChannelDtmfReceived" => Event::Key(text("/digit")?.parse().unwrap_or(0)),

@@ -116,6 +116,44 @@ pub enum AlertProgressFact {
         /// The text.
         text: String,
     },
+    /// A browser cannot play the sound of an alert, or can again.
+    SoundReported {
+        /// The id of the alert.
+        alert: String,
+        /// The recipient.
+        user: String,
+        /// Whether it is silent.
+        is_blocked: bool,
+    },
+    /// A text message has reached a phone.
+    TextDelivered {
+        /// The gateway.
+        provider: String,
+    },
+    /// A text message that a gateway had accepted will not arrive. For a test, `alert` and `user` are empty.
+    TextLost {
+        /// The gateway.
+        provider: String,
+        /// The id of the alert.
+        alert: String,
+        /// The recipient.
+        user: String,
+        /// Whether another gateway can try.
+        resend: bool,
+    },
+    /// One part of a long text message has reached the phone.
+    PartDelivered {
+        /// The id of the alert.
+        alert: String,
+        /// The recipient.
+        user: String,
+        /// A hash of the message's id.
+        message: String,
+        /// A hash of the part's id.
+        part: String,
+        /// How many parts the message has.
+        count: u8,
+    },
     /// A gateway has reported a reply to a text message.
     ReplyNoted {
         /// The id of the alert.
