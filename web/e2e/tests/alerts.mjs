@@ -34,14 +34,18 @@ async function smsGateway(server) {
 
 /** Runs in the page: `sounding()` returns true while a siren plays. */
 export function watchSiren() {
-    const contexts = [];
+    const playing = new Set();
     globalThis.OscillatorNode = class extends OscillatorNode {
         start() {
-            contexts.push(this.context);
+            playing.add(this);
             super.start();
         }
+        stop() {
+            playing.delete(this);
+            super.stop();
+        }
     };
-    globalThis.sounding = () => contexts.some((context) => context.state === "running");
+    globalThis.sounding = () => [...playing].some(({ context }) => context.state === "running");
 }
 
 async function prepare(server) {

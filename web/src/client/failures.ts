@@ -5,6 +5,7 @@ export type FailureKind =
     | "wrong-password"
     | "password-not-allowed"
     | "password-expired"
+    | "cannot-call"
     | "logon-restricted"
     | "directory-unavailable"
     | "directory-disabled"

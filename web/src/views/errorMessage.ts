@@ -9,6 +9,7 @@ export const ERROR_MESSAGES: Record<FailureKind, TranslationKey> = {
     "logon-restricted": "errors.logonRestricted",
     "directory-unavailable": "errors.directoryUnavailable",
     "directory-disabled": "errors.directoryDisabled",
+    "cannot-call": "errors.cannotCall",
     "bad-phone": "errors.badPhone",
     "password-not-allowed": "errors.passwordNotAllowed",
     "wrong-network": "errors.wrongNetwork",

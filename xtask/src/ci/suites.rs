@@ -15,6 +15,7 @@ const SUITES: &[(&str, &str, &str)] = &[
     ("jetstream", "ALPHORN_TEST_LOG=jetstream cargo test --workspace --locked --test=capabilities", ""),
     ("outage-measured", "tests/clients/outage/run alone cluster", "root /usr/sbin/dnsmasq /usr/sbin/slapd"),
     ("web-upgrade", "tests/clients/web-upgrade/run", "chromium"),
+    ("webkit", "xvfb-run --auto-servernum node web/e2e/inWebKit.mjs", "chromium WebKitWebDriver xvfb-run"),
     ("web-interop", "npm --prefix web run --silent e2e:interop", "chromium"),
     ("web-continuity", "npm --prefix web run --silent e2e:continuity", "chromium"),
     ("element-call", "npm --prefix web run --silent e2e:calls -- element-call", "chromium"),

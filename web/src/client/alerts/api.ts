@@ -30,6 +30,8 @@ export class AlertsApi {
     inbox = () => this.#call<"Inbox">("GET", "/inbox");
     answer = (id: string, choice: number) => this.#call("PUT", apiPath`/${id}/answer`, { choice });
     confirmReceipt = (id: string, seen: boolean) => this.#call("PUT", apiPath`/${id}/receipt`, { seen });
+    reportSound = (id: string, isBlocked: boolean) =>
+        this.#call("PUT", apiPath`/${id}/receipt`, { seen: false, sound_blocked: isBlocked });
     contact = () => this.#call<"Addresses">("GET", "/contact");
     setContact = (contact: Schemas["Contact"]) => this.#call("PUT", "/contact", contact);
 

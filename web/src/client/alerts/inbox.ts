@@ -21,6 +21,8 @@ export class Inbox extends Store<Schemas["Inbox"] | null> {
     readonly #receipts = new Set<string>();
     /** Alerts that were answered on this device, and whose confirmation has not arrived. */
     readonly #answered = new Set<string | undefined>();
+    /** What was last reported about the sound of each alert. */
+    readonly #blocked = new Map<string, boolean>();
     #timer: ReturnType<typeof setTimeout> | undefined;
     #active = false;
     #polling = false;
@@ -80,6 +82,13 @@ export class Inbox extends Store<Schemas["Inbox"] | null> {
         if (alert.closure || [proven, "seen", "answered"].includes(stage) || this.#receipts.has(key)) return;
         this.#receipts.add(key);
         this.api.confirmReceipt(alert.id, proven === "seen").catch(() => this.#receipts.delete(key));
+    }
+
+    /** Tells the board that this browser cannot play the sound of an alert, or can again. */
+    reportSound(id: string, isBlocked: boolean): void {
+        if (isBlocked === (this.#blocked.get(id) ?? false)) return;
+        this.#blocked.set(id, isBlocked);
+        this.api.reportSound(id, isBlocked).catch(() => this.#blocked.set(id, !isBlocked));
     }
 
     async answer(id: string, choice: number): Promise<void> {

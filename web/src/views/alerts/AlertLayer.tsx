@@ -11,6 +11,7 @@ import { Button } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { ErrorText } from "../ErrorLine.tsx";
+import { soundBlocked } from "../notifications/speaker.ts";
 import { router } from "../router.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { AlertHead, SentBy } from "./AlertCard.tsx";
@@ -47,6 +48,10 @@ export default function AlertLayer() {
     const drill = audible?.alert.drill;
     useEffect(() => (drill === undefined ? undefined : startSiren(drill)), [drill]);
     useEffect(() => alertBadge.set(waiting.length), [waiting.length]);
+    const [store, isBlocked] = [useInboxStore(), useStore(soundBlocked)];
+    useEffect(() => {
+        for (const { alert } of waiting) if (alert.severity !== "information") store.reportSound(alert.id, isBlocked);
+    });
     const [first] = critical;
     if (!first) {
         const cards = due.filter((entry) => entry.alert.severity !== "information");
@@ -125,6 +130,7 @@ function FullScreenAlert({ entry, count, onSilence, onPostpone }: Props) {
     const inbox = useInboxStore();
     const { session } = useClient();
     const action = useAlertAction();
+    const isBlocked = useStore(soundBlocked);
     const dialog = useRef<HTMLDialogElement>(null);
     const armed = useArmed();
     const { alert } = entry;
@@ -148,6 +154,7 @@ function FullScreenAlert({ entry, count, onSilence, onPostpone }: Props) {
         >
             <AlertHead of={alert}>
                 <SentBy alert={alert} deputyOf={entry.deputy_of} />
+                {isBlocked && <p className="b">{t("link.soundBlocked")}</p>}
                 {count > 1 && <p className="b">{t("alerts.firstOf", { total: count })}</p>}
             </AlertHead>
             <div className="al-answers">

@@ -1,10 +1,11 @@
 /** The sound of a critical alert. It uses no timers, because browsers slow them down in hidden tabs. */
+import { speaker } from "../notifications/speaker.ts";
 
 const LOUDNESS = 0.35;
 
 /** Sounds until the returned function is called. A drill is lower and slower. */
 export function startSiren(drill: boolean): () => void {
-    const audio = new AudioContext();
+    const audio = speaker();
     const tone = new OscillatorNode(audio, { type: "triangle", frequency: drill ? 440 : 830 });
     const alternation = new OscillatorNode(audio, { type: "square", frequency: drill ? 0.5 : 1.5 });
     alternation.connect(new GainNode(audio, { gain: drill ? 50 : 130 })).connect(tone.frequency);
@@ -12,10 +13,9 @@ export function startSiren(drill: boolean): () => void {
     tone.start();
     alternation.start();
     navigator.vibrate?.(Array.from({ length: 99 }, () => 500));
-    // Without a press on the page, some browsers play nothing.
-    void audio.resume().catch(() => undefined);
     return () => {
         navigator.vibrate?.(0);
-        void audio.close();
+        tone.stop();
+        alternation.stop();
     };
 }

@@ -20,12 +20,14 @@ function callsOf(client: AlphornClient): Calls {
     return calls;
 }
 
+const canCall = (): boolean => "RTCPeerConnection" in globalThis;
+
 export const useCalls = (): Calls => callsOf(useClient());
 
 /** Joins or starts a call. The first time on a device, the user checks camera and microphone before. */
 export function startCall(calls: Calls, roomId: string, camera: boolean): void {
     minimised.set(false);
-    if (!deviceChoice.getSnapshot().checked) return lobby.set({ roomId, camera });
+    if (canCall() && !deviceChoice.getSnapshot().checked) return lobby.set({ roomId, camera });
     joinAtOnce(calls, roomId, camera);
 }
 
@@ -33,6 +35,7 @@ export function startCall(calls: Calls, roomId: string, camera: boolean): void {
 export function joinAtOnce(calls: Calls, roomId: string, camera: boolean): void {
     minimised.set(false);
     lobby.set(null);
+    if (!canCall()) return showError(new Failure("cannot-call"));
     calls.join(roomId, { microphone: true, camera }).catch(showError);
 }
 

@@ -1,4 +1,5 @@
 /** The sound of an incoming call, until it is answered. */
+import { canSound, speaker } from "../notifications/speaker.ts";
 
 /** Two calls of an alphorn: rising, with a pause for speaking. */
 const NOTES = [
@@ -11,9 +12,12 @@ const LOUDNESS = 0.2;
 
 /** Rings until the returned function is called. */
 export function ring(): () => void {
-    const audio = new AudioContext();
+    const audio = speaker();
+    const output = audio.createGain();
+    output.connect(audio.destination);
     const play = (): void => {
         navigator.vibrate?.([400, 200, 400]);
+        if (!canSound()) return;
         for (const { at, hz, seconds } of NOTES) {
             const start = audio.currentTime + 0.02 + at;
             const tone = audio.createOscillator();
@@ -23,18 +27,16 @@ export function ring(): () => void {
             volume.gain.setValueAtTime(0, start);
             volume.gain.linearRampToValueAtTime(LOUDNESS, start + 0.03);
             volume.gain.exponentialRampToValueAtTime(0.0001, start + seconds);
-            tone.connect(volume).connect(audio.destination);
+            tone.connect(volume).connect(output);
             tone.start(start);
             tone.stop(start + seconds);
         }
     };
-    // Without a press on the page, some browsers play nothing.
-    void audio.resume().catch(() => undefined);
     play();
     const timer = setInterval(play, REPEAT_MS);
     return () => {
         clearInterval(timer);
         navigator.vibrate?.(0);
-        void audio.close();
+        output.disconnect();
     };
 }

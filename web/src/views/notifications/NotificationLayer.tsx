@@ -14,6 +14,7 @@ import { router } from "../router.ts";
 import { setBadge } from "./badge.ts";
 import { permission } from "./permission.ts";
 import { playSound } from "./sounds.ts";
+import { canSound } from "./speaker.ts";
 import { notificationPreferences } from "./preferences.ts";
 import { usePush } from "./usePush.ts";
 
@@ -56,7 +57,8 @@ function useIncomingMessages(): void {
                     preferences: device,
                 });
                 if (decision.tone) playSound(decision.tone);
-                if (decision.banner && permission.getSnapshot() === "granted") show(one, device.text);
+                if (decision.banner && permission.getSnapshot() === "granted")
+                    show(one, device.text, !decision.tone || canSound());
                 if (decision.inApp && one.alert) {
                     const { headline, asks } = one.alert;
                     const run = () => (asks ? router.go({ page: "alerts", section: "inbox" }) : open(one));
@@ -98,12 +100,19 @@ function textOf({ preview }: IncomingMessage): string {
     return preview.kind === "text" ? cleanName(preview.text, "…") : t(PREVIEW_LABELS[preview.kind]);
 }
 
-function show(one: IncomingMessage, withText: boolean): void {
+function show(one: IncomingMessage, withText: boolean, silent: boolean): void {
     const from = one.direct ? one.sender.name : t("notifications.from", { name: one.sender.name, room: one.roomName });
     const title = one.priority ? t("notifications.priority", { from }) : from;
     const body = withText ? textOf(one) : t("notifications.newMessage");
-    // A new notification replaces the previous one of the same room. The client plays its own sound.
-    const options = { body, tag: one.roomId, silent: true, icon: "/icon.svg", requireInteraction: one.priority };
+    // A new notification replaces the previous one of the same room. It sounds if the page cannot.
+    const options = {
+        body,
+        tag: one.roomId,
+        silent,
+        renotify: !silent,
+        icon: "/icon.svg",
+        requireInteraction: one.priority,
+    };
     const showByWorker = (): void =>
         void navigator.serviceWorker?.ready.then((worker) =>
             worker.showNotification(title, { ...options, data: { roomId: one.roomId, eventId: one.eventId } }),

@@ -1,5 +1,6 @@
 /** Notification sounds. Each has its own rhythm, so that they can be distinguished without hearing the pitch. */
 import type { Tone } from "../../model/notifications.ts";
+import { canSound, speaker } from "./speaker.ts";
 
 interface Note {
     atMs: number;
@@ -34,7 +35,6 @@ const TONES: Record<Tone, { notes: readonly Note[]; loud: number; buzz: readonly
 const SOUND_INTERVAL_MS = 1200;
 const ORDER: readonly Tone[] = ["message", "mention", "priority"];
 
-let context: AudioContext | null = null;
 let last: { at: number; tone: Tone } | null = null;
 
 /** A burst of messages plays one sound. A more important one interrupts it. */
@@ -49,13 +49,8 @@ export function playSound(tone: Tone): void {
 export function playTone(tone: Tone): void {
     const { notes, loud, buzz } = TONES[tone];
     navigator.vibrate?.([...buzz]);
-    try {
-        context ??= new AudioContext();
-        void context.resume();
-        for (const note of notes) playNote(context, note, loud);
-    } catch {
-        // The badge is sufficient.
-    }
+    // A blocked context would play all that it has collected at the next click.
+    if (canSound() || navigator.userActivation?.isActive) for (const note of notes) playNote(speaker(), note, loud);
 }
 
 function playNote(audio: AudioContext, { atMs, hz, ms }: Note, loud: number): void {

@@ -18,6 +18,7 @@ import { useConnectionStatus, useContinuity, useNotice, useOutbox } from "./conn
 import { organisation } from "./organisationStore.ts";
 import { reloadReason } from "./updateStore.ts";
 import { useSecondWayBanner } from "./useSecondWayBanner.tsx";
+import { useSoundBanner } from "./useSoundBanner.tsx";
 
 const NewSignIns = lazy(() => language.loadNamespace("keys").then(() => import("../security/NewSignIns.tsx")));
 
@@ -31,13 +32,14 @@ export function BannerSlot() {
     const words = useNoticeBanner(notice);
     const unkept = useStorageBanner();
     const update = useUpdateBanner();
+    const sound = useSoundBanner();
     const secondWay = useSecondWayBanner();
     const opened = useStore(useClient().storesReady);
     // The most severe first. A warning about possible loss is always added.
     const shown =
         words && unkept
             ? { ...words, text: bannerText(words.text, unkept.text) }
-            : (words ?? unkept ?? other ?? update ?? secondWay);
+            : (words ?? unkept ?? sound ?? other ?? update ?? secondWay);
     // Always rendered, so that screen readers announce new content.
     return (
         <div className="slot">

@@ -42,7 +42,7 @@ function translated({ id, grade, values, services }: Finding): [TranslationKey, 
             return ["adminReadiness.certificate", "adminReadiness.certificateText"];
         case "rehearsal/offline":
             return [
-                values["sent_at"] ? "adminReadiness.rehearsal" : "adminReadiness.noRehearsal",
+                values.sent_at ? "adminReadiness.rehearsal" : "adminReadiness.noRehearsal",
                 "adminReadiness.rehearsalText",
             ];
         case "address/offline": {
@@ -65,7 +65,7 @@ export function lineOf(finding: Finding, t: Translate, language: Language): Line
         return { ...line, title: subject ? t(subject) : capitalised(check), text: <FindingText finding={finding} /> };
     const words = {
         ...Object.fromEntries(Object.entries(values).map(([name, value]) => [name, formatCount(value, language)])),
-        time: formatDateTime(values["sent_at"] ?? 0, language),
+        time: formatDateTime(values.sent_at ?? 0, language),
         name: services[0]?.name ?? "",
     };
     return { ...line, title: t(keys[0], words), text: t(keys[1]) };
@@ -83,7 +83,7 @@ export function todayLines(
         const findings = today.filter(({ check }) => check === line.check);
         const state = worstState(findings.map(stateOf));
         const open = findings.find((finding) => stateOf(finding) === "gap");
-        const text = open && line.state !== "gap" ? <FindingText finding={open} /> : line.text;
+        const text = open && line.state !== "gap" ? <FindingText key={open.id} finding={open} /> : line.text;
         return { ...line, findings, text, state: state === "accepted" ? state : worstState([state, line.state]) };
     });
     const [first, last, others]: [LineProps[], LineProps[], LineProps[]] = [[], [], []];
@@ -101,10 +101,7 @@ const ORDER = ["phones", "budget", "sign-in", "address", "certificate", "rehears
 export function offlineLines(all: Finding[], t: Translate, language: Language): LineProps[] {
     return all
         .filter((finding) => finding.without_internet)
-        .sort(
-            (a, b) =>
-                ORDER.indexOf(a.check) - ORDER.indexOf(b.check) || (a.values["days"] ?? 0) - (b.values["days"] ?? 0),
-        )
+        .sort((a, b) => ORDER.indexOf(a.check) - ORDER.indexOf(b.check) || (a.values.days ?? 0) - (b.values.days ?? 0))
         .filter((finding, index, sorted) => finding.grade !== "good" || sorted[index - 1]?.check !== finding.check)
         .map((finding) => lineOf(finding, t, language));
 }

@@ -140,6 +140,9 @@ export function RecipientTable({ alert, recipients, onAnswer }: TableProps) {
                                 {!answer && !recipient.has_device && (
                                     <p className="critical ct">{t("alerts.noDevice")}</p>
                                 )}
+                                {!answer && recipient.sound_blocked && (
+                                    <p className="critical ct">{t("alerts.soundBlocked")}</p>
+                                )}
                                 {remark && (
                                     <p className="al-remark b">
                                         <q dir="auto">{remark}</q>

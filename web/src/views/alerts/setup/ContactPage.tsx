@@ -13,6 +13,22 @@ import { startSiren } from "../siren.ts";
 import { useInbox, useResource, useAlertAction } from "../useAlerts.ts";
 
 const SOUND_TEST_MS = 2_000;
+/** For five seconds after a click, browsers allow sounds that they would block for a real alert. */
+const SOUND_DELAY_MS = 6_000;
+
+function SoundTest() {
+    const t = useTranslation();
+    const [isWaiting, setWaiting] = useState(false);
+    const start = (): void => {
+        if (isWaiting) return;
+        setWaiting(true);
+        setTimeout(() => {
+            setWaiting(false);
+            setTimeout(startSiren(false), SOUND_TEST_MS);
+        }, SOUND_DELAY_MS);
+    };
+    return <Button onClick={start}>{t(isWaiting ? "alerts.soundComing" : "alerts.testSound")}</Button>;
+}
 
 export function ContactPage() {
     const t = useTranslation();
@@ -23,9 +39,7 @@ export function ContactPage() {
             <div className="card al-box al-narrow">
                 <p>{t("alerts.soundHint")}</p>
                 <div>
-                    <Button onClick={() => setTimeout(startSiren(false), SOUND_TEST_MS)}>
-                        {t("alerts.testSound")}
-                    </Button>
+                    <SoundTest />
                 </div>
             </div>
         </AlertPage>

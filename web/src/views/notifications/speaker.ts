@@ -1,0 +1,31 @@
+/**
+ * The page's one audio context. Browsers start a context only after a click or key, and WebKit only right after it. So it
+ * is started at the first chance, and kept running for the alert that comes hours later.
+ */
+import { WritableStore } from "../../model/store.ts";
+
+/** A context that is allowed to start needs less than this. */
+const START_MS = 3_000;
+
+/** The browser refuses to play sound. */
+export const soundBlocked = new WritableStore(false);
+
+let context: AudioContext | undefined;
+
+function create(): AudioContext {
+    const audio = new AudioContext();
+    const report = (): void => soundBlocked.set(audio.state !== "running");
+    audio.addEventListener("statechange", report);
+    setTimeout(report, START_MS);
+    // Not `pointerdown`: the banner would disappear, and move the page, in the middle of a click.
+    for (const type of ["click", "keydown", "visibilitychange"]) document.addEventListener(type, speaker, true);
+    return audio;
+}
+
+export function speaker(): AudioContext {
+    context ??= create();
+    if (context.state !== "running") void context.resume().catch(() => undefined);
+    return context;
+}
+
+export const canSound = (): boolean => speaker().state === "running";
