@@ -35,7 +35,7 @@ pub(crate) use help::parse;
 
 /// A Matrix homeserver in a single program.
 #[derive(Debug, Parser)]
-#[command(name = "alphorn", version, about, propagate_version = true, disable_help_subcommand = true)]
+#[command(name = "alphorn", version = alphorn_model::release::version(), about, propagate_version = true, disable_help_subcommand = true)]
 pub(crate) struct Cli {
     #[command(flatten)]
     pub(crate) common: Common,

@@ -54,14 +54,17 @@ async fn a_rehearsal_leaves_out_the_cloud_and_a_real_alert_does_not() {
     let line = report.lines().find(|line| line.starts_with(&ben.user_id)).unwrap();
     assert!(line.ends_with("app: needs the Internet; SMS: no number"), "{line}");
     wait_for_chat(&ben, "DRILL").await;
-    push.expect_nothing().await;
     assert_eq!(
         [&providers.sms, &providers.second_sms].map(|gateway| gateway.messages("DRILL").len()),
         [0, 2]
     );
 
     raise(&officer, plan("Fire")).await;
-    assert!(push.next().await.unwrap().to_string().contains("Fire"));
+    let mut pushed = String::new();
+    while !pushed.contains("Fire") {
+        pushed += &push.next().await.unwrap().to_string();
+    }
+    assert!(!pushed.contains("DRILL"), "{pushed}");
     until("the text", async || providers.sms.messages("Fire").iter().any(|sms| sms.to == number(1))).await;
 }
 

@@ -133,7 +133,8 @@ async fn a_stranger_with_the_name_and_address_of_the_administrator_gets_a_new_ac
         (KEY, json!({ "sub": "1", "exp": 1_000 })),
     ] {
         provider.visit(&mut browser, &key, claims).await;
-        browser.expect("didn’t confirm");
+        // The token comes straight from the provider, so an unknown key is its failure.
+        browser.expect(if key == KEY { "didn’t confirm" } else { "isn’t responding" });
     }
     let claims = json!({ "sub": "2", "sid": "a", "preferred_username": "Root@example.org", "name": "root", "email": "root@example.org" });
     provider.visit(&mut browser, &KEY, claims).await;

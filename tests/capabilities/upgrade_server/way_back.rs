@@ -175,10 +175,10 @@ async fn an_upgrade_is_not_finalised_while_another_program_is_installed() {
     // A link can be removed while other tests use the program. It must be on the same file system.
     let folder = tempfile::tempdir_in(server.binary().parent().unwrap()).unwrap();
     let (this, link) = (server.binary().to_owned(), folder.path().join("alphorn"));
-    std::fs::hard_link(&this, &link).unwrap();
-    server.set_binary(&link);
     let next = binary::next_release().unwrap();
-    install(&mut server, &next).await;
+    std::fs::hard_link(&next, &link).or_else(|_| std::fs::copy(&next, &link).map(drop)).unwrap();
+    install(&mut server, &link).await;
+    server.set_binary(&next);
     std::fs::remove_file(&link).unwrap();
     std::os::unix::fs::symlink(&this, &link).unwrap();
     let (done, printed) = run(&server, &["upgrade", "finalise", "--yes"]).await;

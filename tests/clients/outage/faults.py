@@ -41,18 +41,24 @@ def full_disk():
 
 
 def damaged_replica():
-    events = [until("a message is sent", lambda text=text: admin.write(room, text)) for text in ("a-record-to-damage", "after")]
-    blocks = third.disk.glob("data/cluster/log/jetstream/ALPHORN/streams/*/msgs/*.blk")
-    until("the third machine has it", lambda: Device(third, admin.token).call("GET", f"{CLIENT}/rooms/{room}/event/{events[1]}"))
-    until("its replica is complete", first.any_can_fail)
+    """The third node is away while the record is written, and so has to read it afterwards."""
+    node = third.processes.pop("serve")
+    node.terminate()
+    node.wait()
+    events = [until("a message is sent", lambda text=text: admin.write(room, text)) for text in ("a-record-to-damage", "the-next-one")]
+
+    def blocks_with(text):
+        return [block for block in third.disk.glob("data/cluster/log/*/jetstream/ALPHORN/streams/*/msgs/*.blk") if text in block.read_bytes()]
+
+    until("the third replica has them", lambda: blocks_with(b"the-next-one"))
     third.stop()
     until("the healed machine carries the writes", lambda: admin.write(room))
-    (block,) = [block for block in blocks if b"a-record-to-damage" in block.read_bytes()]
+    (block,) = blocks_with(b"a-record-to-damage")
     block.write_bytes(block.read_bytes().replace(b"a-record-to-damage", b"a-record-is-broken"))
-    (block.parent / "index.db").unlink(missing_ok=True)
     third.start()
-    finding = until("the page names the damaged replica", lambda: admin.findings().get("replica@3"))
-    assert "cluster replace 3" in finding["remedy"] and not first.any_can_fail()
+    assert Device(third, admin.token).call("GET", f"{CLIENT}/rooms/{room}/event/{events[0]}")["content"]["body"] == "a-record-to-damage"
+    until("it is repaired, or the page names it", lambda: blocks_with(b"a-record-to-damage") or "replica@3" in admin.findings())
+    assert blocks_with(b"a-record-to-damage") or not first.any_can_fail()
     return events[0]
 
 

@@ -138,7 +138,7 @@ class Machine:
         self.processes = {}
 
     def any_can_fail(self):
-        return re.search(r"[Aa]ny (one|machine).* can fail", self.run("cluster status", check=False))
+        return "Any one of the three machines can fail" in self.run("cluster status", check=False)
 
 
 def set_up(first, *others):

@@ -1,12 +1,12 @@
 //! LDAP and SCIM, as configured.
 
-use alphorn_engine::budget::Rate;
-use alphorn_host::checks::Check;
 use std::fs;
 use std::sync::Arc;
 use std::time::Duration;
 
 use alphorn_egress::{Destinations, Egress};
+use alphorn_engine::budget::Rate;
+use alphorn_host::checks::Check;
 use alphorn_host::node::Node;
 use alphorn_http::App;
 use anyhow::Context as _;

@@ -1,11 +1,11 @@
 //! Starts application services: reads their files, and sends their transactions from one node at a time.
 
-use alphorn_engine::budget::Rate;
 use std::sync::Arc;
 use std::time::Duration;
 
 use alphorn_config::Config;
 use alphorn_egress::{Destinations, Egress};
+use alphorn_engine::budget::Rate;
 use alphorn_host::node::Node;
 use alphorn_host::{checks::Check, cluster};
 use alphorn_http::{App, AppServices};

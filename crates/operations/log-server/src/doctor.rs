@@ -1,7 +1,9 @@
 //! The other machines of the cluster: whether they respond.
 
+use std::collections::{BTreeMap, btree_map::Entry};
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
+use std::time::Instant;
 
 use alphorn_cluster::{Machine, Stage};
 use alphorn_config::Config;
@@ -10,6 +12,7 @@ use alphorn_host::doctor::Finding;
 use alphorn_model::{Clock as _, SystemClock};
 use hyper::Uri;
 use tokio::net::TcpStream;
+use tokio::sync::Mutex;
 
 use crate::exchange::{CLOCK_SKEW_MS_MAX, HelloResponse};
 use crate::files::LocalCluster;
@@ -66,9 +69,17 @@ pub(crate) fn address_of(url: &str) -> Option<IpAddr> {
     url.parse::<Uri>().ok()?.host()?.trim_matches(['[', ']']).parse().ok()
 }
 
+/// NATS logs each bare connection as an error, so a running server tries an open port only once a day.
 async fn connects(address: IpAddr, port: u16) -> bool {
-    let connection = TcpStream::connect(SocketAddr::new(address, port));
-    tokio::time::timeout(CONNECT_TIMEOUT, connection).await.is_ok_and(|connected| connected.is_ok())
+    static OPEN: Mutex<BTreeMap<SocketAddr, Instant>> = Mutex::const_new(BTreeMap::new());
+    let (target, mut open) = (SocketAddr::new(address, port), OPEN.lock().await);
+    open.retain(|_, at| at.elapsed() < Duration::from_secs(86_400));
+    if let Entry::Vacant(entry) = open.entry(target)
+        && let Ok(Ok(_)) = tokio::time::timeout(CONNECT_TIMEOUT, TcpStream::connect(target)).await
+    {
+        entry.insert(Instant::now());
+    }
+    open.contains_key(&target)
 }
 
 /// Judges a machine that responds.

@@ -50,7 +50,7 @@ pub(super) async fn status(config: &Config, output: Output) -> anyhow::Result<()
         let machines = machines.map_or_else(String::new, |machines| machines_text(&machines, &log));
         let verdict = match (result["any_machine_can_fail"] == true, doubts.is_empty()) {
             (true, true) => "Any one of the three machines can fail.\n",
-            (true, false) => "Browsers may not follow. Correct this before any machine can fail unnoticed:\n",
+            (true, false) => "The log is safe, but browsers may not follow. Before any machine can fail without an outage, correct this:\n",
             (false, _) if !is_intact => "A replica is not sound, so no other machine may fail:\n",
             (false, _) => "",
         };
