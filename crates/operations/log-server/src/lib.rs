@@ -5,6 +5,7 @@
 //! servers find out whether their disk is older than it should be. Standby sites connect at a fourth one.
 
 mod attempts;
+mod blocks;
 mod certificate;
 pub mod cli;
 mod client;
@@ -20,6 +21,7 @@ pub mod node_connection;
 mod process;
 pub mod replica;
 mod salvage;
+mod scrub;
 mod site;
 pub mod standby_sites;
 mod state;

@@ -1,7 +1,8 @@
 //! What the NATS server of this machine says about its own data. The other servers call a replica current even if its disk has
 //! lost records.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use alphorn_host::checks::Check;
@@ -9,10 +10,13 @@ use alphorn_host::doctor::Finding;
 use alphorn_host::node::Node;
 use alphorn_host::os;
 use alphorn_listener::reach;
+use alphorn_model::Refusal;
 use serde_json::Value;
+use tokio::sync::Mutex;
 
 use crate::files::LocalCluster;
 use crate::nats_config::MONITORING;
+use crate::{marks, scrub::Scrub};
 
 pub(crate) const CHECK: &str = "replica";
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
@@ -59,21 +63,54 @@ fn missing_records(state: &Value, stream: &str) -> Option<u64> {
 /// Adds the check of this machine's replica.
 pub fn add_check(node: &Node) {
     let Some(cluster) = &node.cluster else { return };
-    let is_managed = LocalCluster::read(&node.config.data_dir).is_ok_and(|local| local.is_some());
-    let check = Check::often(CHECK, "runbooks.md#a-replica-is-damaged").local();
-    node.checks.add(check, cluster, move |cluster| async move {
-        let finding = if !is_managed {
-            let remedy = "replace the NATS server whose /jsz?streams=true counts too few messages, and restart this node";
-            cluster.damaged_record().map(|seq| Finding::problem(CHECK, format!("one replica of the log lacks record {seq}"), remedy))
-        } else if has_stopped_storing().await {
-            let remedy = "free space on its disk: Alphorn then restarts the log server by itself";
-            let finding = Finding::problem(CHECK, "the log server stores nothing, because a write has failed", remedy);
-            Some(finding.about("disk").with_runbook("runbooks.md#alphornstoragefull"))
-        } else {
-            let missing = ask("/jsz?streams=true").await.and_then(|state| missing_records(&state, &cluster.names().stream()));
-            let remedy = format!("check the disk, stop this machine, and run `alphorn cluster replace {}` on another one", cluster.node());
-            missing.filter(|count| *count > 0).map(|count| Finding::problem(CHECK, format!("the replica of the log is damaged; missing records: {count}"), remedy))
-        };
-        Ok(Vec::from_iter(finding))
-    });
+    let (check, data_dir) =
+        (Check::often(CHECK, "runbooks.md#a-replica-is-damaged").local(), &node.config.data_dir);
+    let local = LocalCluster::read(data_dir).ok().flatten();
+    let Some(own) = local.as_ref().and_then(LocalCluster::own) else {
+        return node.checks.add(check, cluster, |cluster| async move {
+            let remedy = "replace the NATS server whose disk has failed, and restart this node";
+            let found =
+                cluster.damaged_record().map(|seq| format!("one replica of the log lacks record {seq}"));
+            Ok(Vec::from_iter(found.map(|found| Finding::problem(CHECK, found, remedy))))
+        });
+    };
+    let (stream, folder) = (cluster.names().stream(), marks::folder(data_dir, &own.log_server));
+    let scrubs = Mutex::new([stream.clone(), cluster.names().media_stream()].map(Scrub::new));
+    node.checks.add(check, &Arc::new(Replica { node: own.node, stream, folder, scrubs }), examine);
+}
+
+struct Replica {
+    node: u32,
+    stream: String,
+    folder: PathBuf,
+    scrubs: Mutex<[Scrub; 2]>,
+}
+
+async fn examine(replica: Arc<Replica>) -> Result<Vec<Finding>, Refusal> {
+    if has_stopped_storing().await {
+        let remedy = "free space on its disk: Alphorn then restarts the log server by itself";
+        let finding =
+            Finding::problem(CHECK, "the log server stores nothing, because a write has failed", remedy);
+        return Ok(vec![finding.about("disk").with_runbook("runbooks.md#alphornstoragefull")]);
+    }
+    let missing = ask("/jsz?streams=true")
+        .await
+        .and_then(|state| missing_records(&state, &replica.stream))
+        .unwrap_or(0);
+    let remedy = format!(
+        "check the disk, stop this machine, and run `alphorn cluster replace {}` on another one",
+        replica.node
+    );
+    let step = move || {
+        replica
+            .scrubs
+            .blocking_lock()
+            .iter_mut()
+            .map(|scrub| scrub.step(&replica.folder))
+            .sum::<std::io::Result<usize>>()
+    };
+    let damaged = os::on_own_thread("scrub", step).await.ok_or_else(|| Refusal::internal())?;
+    let damaged = damaged.map_err(|error| Refusal::caused_by(&error))?;
+    let found = format!("the replica is damaged; missing records: {missing}, unreadable blocks: {damaged}");
+    Ok(Vec::from_iter((missing > 0 || damaged > 0).then(|| Finding::problem(CHECK, found, remedy))))
 }

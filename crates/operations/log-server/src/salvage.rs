@@ -14,57 +14,7 @@ use futures_util::future::{BoxFuture, ready};
 use serde_json::Value;
 use tokio_util::io::StreamReader;
 
-/// The length, sequence number, time and length of the subject, all little-endian.
-const HEAD_BYTES: usize = 22;
-const CHECKSUM_BYTES: usize = 8;
-/// The bit of the length which says that headers precede the payload.
-const HAS_HEADERS: u32 = 1 << 31;
-/// The bits of the sequence number that mark erased messages and tombstones.
-const IS_VOID: u64 = 3 << 62;
-
-struct Message<'a> {
-    seq: u64,
-    subject: &'a [u8],
-    payload: &'a [u8],
-    /// Where the next one begins.
-    end: usize,
-}
-
-fn message_at(block: &[u8], start: usize) -> Option<Message<'_>> {
-    let length = u32::from_le_bytes(*block.get(start..)?.first_chunk()?);
-    let end = start + (length & !HAS_HEADERS) as usize;
-    let (head, rest) =
-        block.get(start..end)?.split_last_chunk::<CHECKSUM_BYTES>()?.0.split_first_chunk::<HEAD_BYTES>()?;
-    let (subject, mut payload) = rest.split_at_checked(u16::from_le_bytes(*head.last_chunk()?).into())?;
-    if length & HAS_HEADERS != 0 {
-        let (size, rest) = payload.split_first_chunk()?;
-        payload = rest.get(u32::from_le_bytes(*size) as usize..)?;
-    }
-    Some(Message { seq: u64::from_le_bytes(*head.get(4..)?.first_chunk()?), subject, payload, end })
-}
-
-fn messages(block: &[u8]) -> impl Iterator<Item = Message<'_>> {
-    std::iter::successors(message_at(block, 0), |last| message_at(block, last.end))
-        .filter(|one| one.seq & IS_VOID == 0)
-}
-
-/// Returns the blocks of a stream in their order. `folder` has the data of the log server.
-fn blocks(folder: &Path, stream: &str) -> io::Result<Vec<PathBuf>> {
-    let entries = match std::fs::read_dir(folder.join("jetstream/ALPHORN/streams").join(stream).join("msgs"))
-    {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Vec::new()),
-        entries => entries?.collect::<io::Result<Vec<_>>>()?,
-    };
-    let numbered = |entry: &std::fs::DirEntry| {
-        Some((entry.file_name().to_str()?.strip_suffix(".blk")?.parse::<u64>().ok()?, entry.path()))
-    };
-    Ok(entries
-        .iter()
-        .filter_map(numbered)
-        .collect::<std::collections::BTreeMap<_, _>>()
-        .into_values()
-        .collect())
-}
+use crate::blocks::{CHECKSUM_BYTES, Message, blocks, messages};
 
 /// Counts the records with facts that the replica of the log has after a record.
 pub(crate) fn records_after(folder: &Path, stream: &str, last: u64) -> io::Result<usize> {
