@@ -12,13 +12,14 @@ use crate::admin_api::administrator;
 const DRILLS: &str = "/_alphorn/v1/drills";
 
 /// Everything that the role adds to the rights of an ordinary account.
-const ALLOWED: [&str; 11] = [
+const ALLOWED: [&str; 12] = [
     "GET /_alphorn/admin/v1/backups/status",
     "GET /_alphorn/admin/v1/nodes",
     "GET /_alphorn/admin/v1/storage",
     "GET /_alphorn/admin/v1/upgrade",
     "GET /_alphorn/v1/drills/readiness",
     "GET /_alphorn/v1/drills/status",
+    "GET /_alphorn/v1/operation/checks",
     "GET /_alphorn/v1/operation/report",
     "POST /_alphorn/admin/v1/backups/unmute",
     "POST /_alphorn/v1/drills/approve",
@@ -65,6 +66,7 @@ async fn of_all_endpoints_the_role_opens_only_those_for_operation() {
         (operator(&server).await, server.register("ben").await, server.register("anna").await);
     let room = anna.create_room(json!({ "name": "planted room" })).await;
     anna.send_text(&room, "planted message").await;
+    run(&server, "alert roles anna --sender critical").await;
     let (mut refused, mut opened) = (0, BTreeSet::new());
     for (method, path) in endpoints(&alphorn_tests::segment(&anna.user_id)) {
         if is_refused(&ben, &method, &path).await {

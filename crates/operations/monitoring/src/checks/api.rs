@@ -12,6 +12,10 @@ use serde::{Deserialize, Serialize};
 
 use super::CheckList;
 
+/// The checks of the machines. The others can name people, whom operators must not see.
+const FOR_OPERATORS: [&str; 9] =
+    ["backup", "certificate", "clock", "cluster", "disk", "failover", "machines", "node", "replica"];
+
 type Caller = (State<App>, Client, Extension<CheckList>);
 
 pub(crate) fn add(api: ApiBuilder) -> ApiBuilder {
@@ -34,7 +38,9 @@ struct Findings {
 async fn list((State(app), client, Extension(list)): Caller, _: Empty, _: Empty) -> Result<Findings> {
     app.require_operator(&client).await?;
     app.limit_compliance_request(&client, true)?;
-    Ok(Findings { findings: list.findings().await })
+    let mut findings = list.findings().await;
+    findings.retain(|finding| client.require_admin().is_ok() || FOR_OPERATORS.contains(&&*finding.check));
+    Ok(Findings { findings })
 }
 
 fn administrator(app: &App, client: &Client) -> Result<Actor> {
