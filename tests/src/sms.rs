@@ -111,6 +111,9 @@ impl Drop for SmsGateway {
 
 async fn respond(request: Request<Incoming>, state: Arc<Mutex<State>>) -> io::Result<Response<String>> {
     let (parts, body) = request.into_parts();
+    if parts.method == "HEAD" && lock(&state).behaviour == Behaviour::Accept {
+        return Ok(Response::new(String::new()));
+    }
     let header = |name| parts.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default();
     let body: Value = serde_json::from_slice(&body.collect().await.map_err(io::Error::other)?.to_bytes())?;
     let field = |name: &str| body[name].as_str().unwrap_or_default().to_owned();

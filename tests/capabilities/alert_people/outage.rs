@@ -66,6 +66,12 @@ async fn a_rehearsal_leaves_out_the_cloud_and_a_real_alert_does_not() {
     }
     assert!(!pushed.contains("DRILL"), "{pushed}");
     until("the text", async || providers.sms.messages("Fire").iter().any(|sms| sms.to == number(1))).await;
+
+    set_profile(&ben, "phone", &number(2)).await;
+    until("a new rehearsal", async || {
+        run(&server, "outage rehearse").await.contains("reached 3 of 4 people")
+    })
+    .await;
 }
 
 #[tokio::test]

@@ -114,13 +114,15 @@ fn channel(alerts: &Alerts, status: &ChannelStatus) -> Vec<Finding> {
             (Some(error), _) => {
                 let remedy =
                     format!("remove the cause, and test it on the page \"Channels\" or with `{test}`");
-                grade(check, format!("{name} fails: {error}"), remedy)
-                    .announced(warning(texts.provider_failing, &format!("{name} ({protocol})")))
+                grade(check, format!("the provider {name} fails: {error}"), remedy)
+                    .announced(warning(texts.provider_failing, &format!("{name} ({protocol})\n{error}")))
             }
-            (None, Some(at)) => Finding::good(check, format!("{name} responded at {}", format_time(at))),
+            (None, Some(at)) => {
+                Finding::good(check, format!("the provider {name} responded at {}", format_time(at)))
+            }
             (None, None) => Finding::warning(
                 check,
-                format!("{name} has not been used yet"),
+                format!("the provider {name} has not been used yet"),
                 "send a test on the page \"Channels\"",
             ),
         };

@@ -28,6 +28,7 @@ pub(crate) const CHANNELS: [Channel; 3] = [Channel::Email, Channel::Sms, Channel
 
 const WATCH_INTERVAL: Duration = Duration::from_secs(5);
 const HOUR_MS: TimestampMs = 3_600_000;
+const CONTACT_INTERVAL_MS: TimestampMs = 10 * 60_000;
 
 /// How often a provider that does not work is tested: with a message, and without one.
 const RETEST_INTERVAL_MS: TimestampMs = 4 * 60_000;
@@ -162,7 +163,11 @@ async fn test_if_due(alerts: &Alerts, channel: Channel, provider: &dyn Provider)
         Ok((reader.provider_health(channel, &name, now)?, !reader.alert_role_holders("", 1)?.is_empty()))
     });
     let ((health, is_in_use), to) = (read.await?, alerts.settings.route(channel).test_address.as_deref());
+    // A gateway that cannot be tested has at least to respond.
+    let contact =
+        health.checked_at.filter(|_| to.is_none()).and_then(|_| provider.reconnect(health.error.as_deref()));
     let interval = match (&health.error, to) {
+        (None, _) if contact.is_some() => CONTACT_INTERVAL_MS,
         (None, _) => HOUR_MS,
         (Some(_), Some(_)) => RETEST_INTERVAL_MS,
         (Some(_), None) => RECONNECT_INTERVAL_MS,
@@ -170,8 +175,7 @@ async fn test_if_due(alerts: &Alerts, channel: Channel, provider: &dyn Provider)
     if !is_in_use || health.checked_at.is_some_and(|at| now.abs_diff(at) < interval) {
         return Ok(());
     }
-    let Some(request) = health.error.filter(|_| to.is_none()).and_then(|error| provider.reconnect(&error))
-    else {
+    let Some(request) = contact else {
         return test(alerts, channel, provider, to).await;
     };
     let error = with_timeout(request).await.err().map(|error| error.to_string());

@@ -65,8 +65,8 @@ pub trait Provider: Send + Sync + 'static {
         Pace::default()
     }
 
-    /// Tests whether it can be reached again, if it has failed with an error that only says that it cannot.
-    fn reconnect(&self, _error: &str) -> Option<BoxFuture<'_, Result<(), ProviderError>>> {
+    /// Tests whether it can be reached, unless its last error says more than that it cannot.
+    fn reconnect(&self, _error: Option<&str>) -> Option<BoxFuture<'_, Result<(), ProviderError>>> {
         None
     }
 

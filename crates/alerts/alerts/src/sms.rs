@@ -43,10 +43,10 @@ impl Provider for SmsGateway {
         alphorn_egress::host_of(&self.url)
     }
 
-    fn reconnect(&self, error: &str) -> Option<BoxFuture<'_, Result<(), ProviderError>>> {
+    fn reconnect(&self, error: Option<&str>) -> Option<BoxFuture<'_, Result<(), ProviderError>>> {
         ["the request timed out", "connection failed", "the proxy"]
             .into_iter()
-            .find(|start| error.starts_with(start))?;
+            .find(|start| error.is_none_or(|error| error.starts_with(start)))?;
         let origin = self.url.split(['/', '?']).take(3).collect::<Vec<_>>().join("/");
         Some(Box::pin(async move {
             let request = Request::head(origin).body(Vec::new().into()).map_err(unavailable)?;

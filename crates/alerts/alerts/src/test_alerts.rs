@@ -41,6 +41,8 @@ pub(crate) const PERIOD_MS: TimestampMs = 28 * 24 * HOUR_MS;
 const DELAY_MS_MAX: TimestampMs = 3 * HOUR_MS;
 /// Requests within this time are the same test.
 const REPEAT_MS: TimestampMs = 10 * 60_000;
+/// A rehearsal is repeated as soon as a gap is closed, so only a double click is the same one.
+const REHEARSAL_REPEAT_MS: TimestampMs = 2_000;
 const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// The open and the closed alerts that are searched for drills.
 const ALERTS_MAX: usize = 100;
@@ -91,7 +93,7 @@ impl Alerts {
             test.sender == service
                 && test.inside.is_some() == is_rehearsal
                 && test.is_open(now)
-                && now.abs_diff(test.raised_at) < REPEAT_MS
+                && now.abs_diff(test.raised_at) < if is_rehearsal { REHEARSAL_REPEAT_MS } else { REPEAT_MS }
         };
         match tests.into_iter().find(is_repeated) {
             Some(test) => Ok(test.id),

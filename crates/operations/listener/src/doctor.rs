@@ -62,9 +62,19 @@ pub async fn check(config: &Config, name: &str, has_calls: bool) -> Vec<Finding>
             if url.starts_with("https") {
                 findings.push(certificate::judge(config, url, &answer.certificates));
                 findings.extend(certificate::days_left(&answer.certificates));
+            } else if ["localhost", "127.0.0.1", "::1"].contains(&alphorn_egress::host_of(url).as_str()) {
+                let found = format!("{url} works only on this machine");
+                findings.push(Finding::note(
+                    "certificate",
+                    found,
+                    "use an https address, so that others can join",
+                ));
             } else {
                 let found = format!("{url} is not encrypted: everybody on the network can read passwords");
-                findings.push(Finding::warning("certificate", found, "use an https address"));
+                findings.push(
+                    Finding::warning("certificate", found, "use an https address")
+                        .with_runbook("installation.md#certificates"),
+                );
             }
             findings.extend(proxy::check(config, url, has_calls).await);
             findings

@@ -107,7 +107,7 @@ async fn admit(session: &Session, is_permitted: fn(&Access) -> bool) -> Result<(
     session.read(move |_, access| Ok(require(is_permitted(&access))?)).await
 }
 
-/// A test alert. Requests within ten minutes return the same one.
+/// A test alert. Requests within ten minutes return the same one, except for rehearsals.
 #[derive(Serialize, JsonSchema)]
 struct SentTest {
     alert_id: String,

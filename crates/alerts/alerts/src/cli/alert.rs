@@ -61,7 +61,10 @@ async fn test(config: &Config, output: Output, to: &str) -> anyhow::Result<()> {
             number.context("expected an e-mail address, or a number such as +41795550102")?,
         )
     };
-    anyhow::ensure!(!route.providers.is_empty(), "no provider is configured for this kind of address");
+    anyhow::ensure!(
+        !route.providers.is_empty(),
+        "no provider is configured for this kind of address; if the server runs with --config, name the same file"
+    );
     let mut results = Vec::new();
     for provider in &route.providers {
         let error = provider

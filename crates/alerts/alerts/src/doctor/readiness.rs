@@ -14,7 +14,7 @@ pub(super) async fn check(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {
     let last = engine.read(move |reader| Rehearsal::last(reader, &second)).await?;
     let mut findings = today(&state);
     let Readiness { people, ringing_without_internet: count, needing_budget, services, .. } = state;
-    let remedy = "add an SMS modem or the phone system, or let phones ring through Alphorn's own push server";
+    let remedy = "people need a number and an SMS modem or phone system, or Alphorn's own push server; the first page says who lacks what";
     let phones = Finding::good_if(
         is_nearly_all(count, people),
         "phones",
@@ -50,7 +50,7 @@ fn rehearsal(last: Option<Rehearsal>, now: TimestampMs) -> Finding {
     else {
         return Finding::warning(
             CHECK,
-            "no alert was tried in the last three months",
+            "alerts are untested: there was no rehearsal in the last three months",
             "run `alphorn outage rehearse`",
         );
     };
@@ -71,7 +71,7 @@ fn today(state: &Readiness) -> Vec<Finding> {
     let senders: Vec<_> = state.senders.iter().take(5).map(|sender| sender.user_id.as_str()).collect();
     let senders = if senders.is_empty() { "nobody".to_owned() } else { senders.join(", ") };
     let test = state.last_test.as_ref().map_or("none was sent yet".to_owned(), |test| {
-        format!("{} of {people} people answered the one of {}", test.answered, format_time(test.sent_at))
+        format!("{} of {people} people answered the test of {}", test.answered, format_time(test.sent_at))
     });
     let lines: [(_, _, &[_], _); 5] = [
         (

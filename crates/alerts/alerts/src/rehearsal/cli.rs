@@ -76,7 +76,9 @@ fn describe(report: &Rehearsal) -> String {
         [one.person.user_id.clone(), Vec::from_iter(one.obstacles.iter().map(explain)).join("; ")]
     };
     let names = table(["MISSED", "WHY"], missed.iter().map(row).collect());
-    format!("{summary}\n{names}\n`alphorn outage report` includes later confirmations.\n")
+    format!(
+        "{summary}\n{names}\nConfirmations can still arrive. To see them, run `alphorn outage report` later.\n"
+    )
 }
 
 fn explain(Obstacle { channel, cause }: &Obstacle) -> String {

@@ -63,7 +63,11 @@ function MissedList({ count, load }: MissedProps) {
             {value.missed.map(({ user_id, name, obstacles }) => (
                 <li key={user_id}>
                     <bdi title={user_id}>{name}</bdi>
-                    <div className="muted">{obstacles.map((obstacle) => obstacleText(t, obstacle)).join(", ")}</div>
+                    {obstacles.map((obstacle) => (
+                        <div key={obstacle.channel} className="muted">
+                            {obstacleText(t, obstacle)}
+                        </div>
+                    ))}
                 </li>
             ))}
         </ul>

@@ -21,7 +21,7 @@ const SUBJECTS: Record<string, TranslationKey> = {
 };
 
 const capitalised = (text: string): string =>
-    text.replace(/^[a-z]+(?=[ ,:]|$)/, (word) => word.charAt(0).toUpperCase() + word.slice(1));
+    text.replace(/^[a-z]+(?=[,:]? |$)/, (word) => word.charAt(0).toUpperCase() + word.slice(1));
 
 /** The server describes causes and remedies in English. */
 export function FindingText({ finding: { found, remedy, node } }: { finding: Finding }) {
