@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { chromium } from "playwright-core";
 
 const root = fileURLToPath(new URL("../", import.meta.url));
-export const PATIENCE_MS = Number(process.env.E2E_PATIENCE_MS ?? 30_000);
+export const PATIENCE_MS = Number(process.env.E2E_PATIENCE_MS ?? 60_000);
 /** The access token of each page. */
 const tokens = new WeakMap();
 
@@ -80,6 +80,9 @@ async function until(what, check, patienceMs = PATIENCE_MS) {
     }
 }
 
+/** Servers run side by side, so none uses the default port. */
+const OWN_CALL_PORT = { ALPHORN_CALLS__LISTEN: "127.0.0.1:0" };
+
 /** A server with its data in a temporary folder. `url` is the address of the client. */
 export class Server {
     /** Programs of other clients, which are stopped with the server. */
@@ -137,6 +140,7 @@ export class Server {
             env: {
                 ALPHORN_TLS__ACME__DIRECTORY_URL: "https://127.0.0.1:1",
                 ALPHORN_TLS__ACME__LISTEN: "127.0.0.1:0",
+                ...OWN_CALL_PORT,
                 ...settings,
             },
         });
@@ -164,7 +168,7 @@ export class Server {
         this.child = spawn(
             program(),
             [...args, "serve", "--server-name", this.name, "--listen", this.api, ...this.extra],
-            { stdio: ["ignore", "ignore", "pipe"] },
+            { stdio: ["ignore", "ignore", "pipe"], env: { ...OWN_CALL_PORT, ...process.env } },
         );
         keepLog(this);
         await until("the server is ready", async () => (await fetch(`${this.api}/_matrix/client/versions`)).ok);

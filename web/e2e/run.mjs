@@ -1,13 +1,13 @@
 // `npm run e2e [-- WORDS]`: runs the browser tests with Playwright Test: those whose file or name contains one of the
-// words, or all that need no other program. `--journeys` selects those of `./test`. Other options, such as
+// words, or those of CI. `--journeys`, `--slowest` and `--all` select groups. Other options, such as
 // `--repeat-each=5`, are Playwright's.
 import { spawnSync } from "node:child_process";
 import { createRequire } from "node:module";
 import { fileURLToPath } from "node:url";
-import { select } from "./selection.mjs";
+import { GROUPS, select } from "./selection.mjs";
 
-const given = process.argv.slice(2).filter((word) => word !== "--all" && word !== "--slowest");
-const options = given.filter((word) => word.startsWith("--") && word !== "--journeys");
+const given = process.argv.slice(2);
+const options = given.filter((word) => word.startsWith("--") && !GROUPS.has(word));
 const words = given.filter((word) => !options.includes(word));
 const selected = await select(words);
 if (selected.length === 0) {

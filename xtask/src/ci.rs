@@ -23,7 +23,7 @@ usage: ./test [--full | --changed | --all] [--quick] [--only STEP] [--list]
 
 Runs the unit tests, the capabilities and ten browser journeys.
 
-  --full        also run the linters, fuzzing, the drills and the other browser tests, as CI does
+  --full        also run the linters, fuzzing, the drills and most browser tests, as CI does
   --changed     run those steps of --full that the changes since the upstream branch can affect
   --all         also run the suites with other programs, for several hours. Steps that have passed with the
                 same files are not repeated, and suites whose programs are missing are skipped
@@ -68,7 +68,6 @@ impl Options {
                 "--quick" => options.quick = true,
                 "--list" => options.list = true,
                 "--only" => match args.next() {
-                    Some(step) if step == "web-slowest" => options.only.push("web-e2e".to_owned()),
                     Some(step) => options.only.push(step.clone()),
                     None => bail!("--only needs the name of a step"),
                 },

@@ -14,6 +14,7 @@ use crate::checkout::Checkout;
 const SUITES: &[(&str, &str, &str)] = &[
     ("jetstream", "ALPHORN_TEST_LOG=jetstream cargo test --workspace --locked --test=capabilities", ""),
     ("outage-measured", "tests/clients/outage/run alone cluster", "root /usr/sbin/dnsmasq /usr/sbin/slapd"),
+    ("web-slowest", "npm --prefix web run --silent e2e -- --slowest", "chromium"),
     ("web-upgrade", "tests/clients/web-upgrade/run", "chromium"),
     ("webkit", "xvfb-run --auto-servernum node web/e2e/inWebKit.mjs", "chromium WebKitWebDriver xvfb-run"),
     ("web-interop", "npm --prefix web run --silent e2e:interop", "chromium"),
