@@ -1,4 +1,4 @@
-// The first day of an organisation, from an empty data directory with default settings, until the first page has nothing left to do.
+// The first day of an organisation, from an empty data directory with default settings, until the first page says "All is ready".
 // The administrator uses only what the screen shows. Two colleagues use browsers, and scripts stand in for the apps of the others.
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
@@ -126,8 +126,8 @@ async function testAlert(server, page, phones, apps) {
         await call(server, "PUT", `/_alphorn/v1/alerts/${entries[0].alert.id}/answer`, { choice: 1 }, app);
 }
 
-/** The push gateway may forward to the cloud, so the page asks. No app confirms the rehearsal, and that gap is accepted. */
-async function rehearse(page) {
+/** The push gateway may forward to the cloud, so the page asks. The rehearsal is a gap until the apps confirm it. */
+async function rehearse(server, page, apps) {
     await line(page, "phones/offline", "gap");
     await page.locator('[data-service^="push:"]').getByRole("radio", { name: "Yes" }).click();
     await line(page, "phones/offline", "ready");
@@ -141,6 +141,9 @@ async function rehearse(page) {
     await rehearsal.getByRole("button", { name: "Accept gap" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Accept gap" }).click();
     await line(page, "rehearsal/offline", "accepted");
+    const { entries } = await call(server, "GET", "/_alphorn/v1/alerts/inbox", undefined, apps[1]);
+    const { alert } = entries.find(({ stage }) => stage !== "answered");
+    for (const app of apps) await call(server, "PUT", `/_alphorn/v1/alerts/${alert.id}/answer`, { choice: 1 }, app);
 }
 
 async function approve(page, phones) {
@@ -226,14 +229,14 @@ async function dayOne(world) {
     await press(page, "Schedule");
     await page.getByText("Next regular test").waitFor();
     await page.getByText("No answer to the last test: 1").waitFor();
-    await rehearse(page);
+    await rehearse(server, page, apps);
     // The disk of this machine may be nearly full.
     await until(
         "no gap is left",
         async () => (await page.locator('[data-state="gap"]:not([data-line="disk"])').count()) === 0,
     );
-    await page.locator(':text("Accepted gaps: 1"), [data-line="disk"][data-state="gap"]').waitFor();
-    assert.equal(await page.getByText("All is ready").count(), 0);
+    await page.locator(':text("All is ready"), [data-line="disk"][data-state="gap"]').waitFor();
+
     await lookAtBoth(page, "day-one-ready");
 
     const [data, copy] = [join(server.folder, "data"), join(server.folder, "copy")];

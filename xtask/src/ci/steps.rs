@@ -110,7 +110,9 @@ pub(super) fn every() -> Vec<Step> {
         cargo("capabilities", true, &["test", "--workspace", "--locked", "--test=capabilities"]),
         step("journeys", true, Work::Web("journeys")),
         step("web-e2e", true, Work::Web("e2e")),
-        cargo("drills", true, &["test", "--workspace", "--locked", "--test=drills"]),
+        cargo("drills", true, &["test", "--workspace", "--locked", "--test=drills", "--", "--skip=calls::"]),
+        // It listens for gaps in real time, so nothing else runs meanwhile.
+        cargo("call-drill", true, &["test", "--workspace", "--locked", "--test=drills", "calls::"]),
         Step {
             needs: "root /usr/sbin/dnsmasq /usr/sbin/slapd",
             ..step("outage", true, Work::Shell("tests/clients/outage/run --short"))

@@ -1,6 +1,7 @@
 //! Answers: recognising them in what people write, and recording those that arrive with a request.
 
 use std::cmp::Reverse;
+use std::time::{Duration, Instant};
 
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::Engine;
@@ -95,7 +96,12 @@ pub(crate) async fn record(
             Ok(reader.alert(&id)?.ok_or_else(unknown_alert)?)
         })
     };
-    let alert = find().await?;
+    let (mut alert, start) = (find().await?, Instant::now());
+    // The clock may just have jumped. Within a second, the alert is either closed or given its lifetime again.
+    while alert.closure.is_none() && !alert.is_open(answer.at) && start.elapsed() < Duration::from_secs(5) {
+        tokio::time::sleep(Duration::from_millis(100)).await;
+        alert = find().await?;
+    }
     check_range("`choice`", usize::from(answer.choice), 1..=alert.plan.answers.len())?;
     if !alert.is_open(answer.at) {
         return Err(ended());
