@@ -10,6 +10,9 @@ import { app } from "./views/app.ts";
 import { reloadReason } from "./views/shell/updateStore.ts";
 import { refreshStoredPage, registerWorker } from "./worker/register.ts";
 import { Root, Shell } from "./views/Root.tsx";
+import { startSpeakerAtGestures } from "./views/notifications/speaker.ts";
+
+startSpeakerAtGestures();
 
 const place = document.getElementById("root");
 if (!place) throw new Error("the page has no root");

@@ -6,6 +6,7 @@ const LOUDNESS = 0.35;
 /** Sounds until the returned function is called. A drill is lower and slower. */
 export function startSiren(drill: boolean): () => void {
     const audio = speaker();
+    if (!audio) return () => undefined;
     const tone = new OscillatorNode(audio, { type: "triangle", frequency: drill ? 440 : 830 });
     const alternation = new OscillatorNode(audio, { type: "square", frequency: drill ? 0.5 : 1.5 });
     alternation.connect(new GainNode(audio, { gain: drill ? 50 : 130 })).connect(tone.frequency);

@@ -13,6 +13,7 @@ const LOUDNESS = 0.2;
 /** Rings until the returned function is called. */
 export function ring(): () => void {
     const audio = speaker();
+    if (!audio) return () => undefined;
     const output = audio.createGain();
     output.connect(audio.destination);
     const play = (): void => {

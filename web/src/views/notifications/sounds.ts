@@ -49,8 +49,10 @@ export function playSound(tone: Tone): void {
 export function playTone(tone: Tone): void {
     const { notes, loud, buzz } = TONES[tone];
     navigator.vibrate?.([...buzz]);
+    const audio = speaker();
+    if (!audio) return;
     // A blocked context would play all that it has collected at the next click.
-    if (canSound() || navigator.userActivation?.isActive) for (const note of notes) playNote(speaker(), note, loud);
+    if (canSound() || navigator.userActivation?.isActive) for (const note of notes) playNote(audio, note, loud);
 }
 
 function playNote(audio: AudioContext, { atMs, hz, ms }: Note, loud: number): void {

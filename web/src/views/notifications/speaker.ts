@@ -17,15 +17,24 @@ function create(): AudioContext {
     const report = (): void => soundBlocked.set(audio.state !== "running");
     audio.addEventListener("statechange", report);
     setTimeout(report, START_MS);
-    // Not `pointerdown`: the banner would disappear, and move the page, in the middle of a click.
-    for (const type of ["click", "keydown", "visibilitychange"]) document.addEventListener(type, speaker, true);
     return audio;
 }
 
-export function speaker(): AudioContext {
+/** Null without Web Audio, as in Apple's Lockdown Mode. */
+export function speaker(): AudioContext | null {
+    if (!("AudioContext" in globalThis)) {
+        soundBlocked.set(true);
+        return null;
+    }
     context ??= create();
     if (context.state !== "running") void context.resume().catch(() => undefined);
     return context;
 }
 
-export const canSound = (): boolean => speaker().state === "running";
+export const canSound = (): boolean => speaker()?.state === "running";
+
+/** Called before the sign-in, whose click or key then already counts. */
+export function startSpeakerAtGestures(): void {
+    // Not `pointerdown`: the banner would disappear, and move the page, in the middle of a click.
+    for (const type of ["click", "keydown", "visibilitychange"]) document.addEventListener(type, speaker, true);
+}
