@@ -14,7 +14,7 @@ const JOURNEYS = [
     "next-person.mjs the next user of a device",
     "talking.mjs two users exchange",
 ];
-// By the start of their name alone. Only `./test --all` runs these: with them, CI would need over 90 minutes on two cores.
+// By the start of their name alone. Only `./test --all` runs these, so that CI stays well within its time on two cores.
 const SLOWEST = [
     "a device whose clock is an hour fast",
     "a full device loses neither",
