@@ -396,7 +396,10 @@ export class Browser {
         });
         context.setDefaultTimeout(PATIENCE_MS);
         // The setup guide is postponed, except in its own tests.
-        if (!guide) await context.addInitScript(() => localStorage.setItem("alphorn.guide", "9999999999999"));
+        if (!guide)
+            await context.addInitScript(() => {
+                if (location.href !== "about:blank") localStorage.setItem("alphorn.guide", "9999999999999");
+            });
         // A device with a wrong clock.
         if (skewMs !== 0) await context.addInitScript(skewed, skewMs);
         // Scripts that have to run before the client.
