@@ -25,7 +25,7 @@ use hyper::{
     client::conn::http1::{self, SendRequest},
 };
 use hyper_util::rt::TokioIo;
-use rustls::{ClientConfig, RootCertStore};
+use rustls::ClientConfig;
 use rustls_pki_types::{CertificateDer, ServerName, pem::PemObject as _};
 use tokio::{
     io::{AsyncRead, AsyncWrite},
@@ -101,11 +101,7 @@ impl Egress {
         timeout: Duration,
         extra_ca_pem: Option<&[u8]>,
     ) -> Result<Self, EgressError> {
-        let mut roots = RootCertStore::empty();
-        // Without certificates of the operating system, servers with an added authority can still be reached.
-        let (trusted_count, _) =
-            roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
-        tracing::debug!(trusted_count, "loaded the certificates of the operating system");
+        let mut roots = network::SYSTEM_ROOTS.clone();
         roots.add_parsable_certificates(organisation_roots());
         for certificate in extra_ca_pem.into_iter().flat_map(CertificateDer::pem_slice_iter) {
             let certificate = certificate.map_err(|error| EgressError::Certificates(error.to_string()))?;
@@ -194,7 +190,10 @@ impl Egress {
     }
 
     /// Resolves a host to the addresses to which requests are allowed. A server on `localhost` often listens on only one.
-    async fn resolve(&self, host: &str, port: u16) -> Result<Vec<SocketAddr>, EgressError> {
+    ///
+    /// # Errors
+    /// If there is none.
+    pub async fn resolve(&self, host: &str, port: u16) -> Result<Vec<SocketAddr>, EgressError> {
         check_unmuted()?;
         let found = self
             .resolver

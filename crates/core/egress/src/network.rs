@@ -1,13 +1,21 @@
 //! The organisation's network: its proxy and its root certificates. They are properties of the whole process, so that no client
 //! can be forgotten.
 
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Arc, LazyLock, PoisonError, RwLock};
 
 use rustls_pki_types::{CertificateDer, pem::PemObject as _};
 
 use crate::{EgressError, Proxy};
 
 static NETWORK: RwLock<Network> = RwLock::new(Network { proxy: None, roots: Vec::new() });
+
+/// The certificates of the operating system. Without any, servers with an added authority can still be reached.
+pub(crate) static SYSTEM_ROOTS: LazyLock<rustls::RootCertStore> = LazyLock::new(|| {
+    let mut roots = rustls::RootCertStore::empty();
+    let (trusted_count, _) = roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+    tracing::debug!(trusted_count, "loaded the certificates of the operating system");
+    roots
+});
 
 struct Network {
     proxy: Option<Arc<Proxy>>,
