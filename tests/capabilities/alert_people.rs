@@ -4,6 +4,7 @@
 mod abuse;
 mod calls;
 mod channels;
+mod desktops;
 mod gateways;
 mod mail_servers;
 mod outage;

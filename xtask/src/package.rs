@@ -11,6 +11,7 @@ mod installation;
 mod materials;
 mod nats_server;
 mod release;
+mod speech;
 mod tree;
 
 use std::fmt::Write as _;

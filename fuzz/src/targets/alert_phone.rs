@@ -7,9 +7,14 @@ use super::Target;
 
 pub(super) const TARGET: Target = Target {
     name: "alert_phone",
-    about: "events of Asterisk, reports of SMS gateways, and WAV files",
+    about: "events of Asterisk, SDP, keys in RTP and INFO, reports of SMS gateways, and WAV files",
     run,
     tokens: &[
+        "\nm=audio ",
+        "\nc=IN IP4 ",
+        " RTP/AVP 8",
+        "\na=rtpmap:",
+        "Signal=",
         "RIFF",
         "WAVE",
         "fmt ",
@@ -34,5 +39,15 @@ fn run(input: &[u8]) -> String {
     let receipt = ReceiptFields { id, status, delivered, failures: &["2"] };
     let callback = SmsCallback { reply: Some(reply), receipt: Some(receipt), ..SmsCallback::default() };
     let report = callback.parse("", input).as_ref().map(std::mem::discriminant);
-    format!("audio {}, event {event:?}, report {report:?}", audio.is_some())
+    let mut reader = alphorn_sip::KeyReader::default();
+    let keys = [reader.read(input, [101, 96]), alphorn_sip::key_of_info(input)];
+    assert!(
+        keys.iter().flatten().all(|key| *key < 12) && reader.read(input, [101, 96]).is_none(),
+        "a key is invalid or repeated"
+    );
+    let has_stream = alphorn_sip::RemoteAudio::parse(input).is_some();
+    format!(
+        "keys {keys:?}, stream {has_stream}, audio {}, event {event:?}, report {report:?}",
+        audio.is_some()
+    )
 }

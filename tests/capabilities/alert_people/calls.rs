@@ -104,7 +104,7 @@ async fn a_drill_leaves_lines_and_budget_to_critical_calls_and_an_answer_stops_t
     assert_eq!(phones.calls().len(), 3);
     let report = text_of(&officer.get(&format!("{ALERTS}/{}/report", drill["id"].as_str().unwrap())).await);
     assert!(report.contains("over_budget") && report.contains("no_address"), "{report}");
-    wait_for_chat(&officer, "cannot be sent through this provider: dead (Asterisk)").await;
+    wait_for_chat(&officer, "cannot be sent through this provider: dead (PBX)").await;
 }
 
 #[tokio::test]
@@ -131,7 +131,7 @@ async fn officers_test_calls_and_learn_of_a_call_without_speech() {
     pick_up(&server, &phones, 1).await;
     let playback = json!({ "id": phones.calls()[1].playbacks[0].0, "state": "failed" });
     phones.report(1, "Up", json!({ "type": "PlaybackFinished", "playback": playback }));
-    wait_for_chat(&officer, "cannot be sent through this provider: second (Asterisk)").await;
+    wait_for_chat(&officer, "cannot be sent through this provider: second (PBX)").await;
     wait_until_idle(&officer).await;
     assert_eq!(phones.calls().len(), 2);
 }

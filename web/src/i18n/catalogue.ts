@@ -35,6 +35,7 @@ import type drills from "./drills.en.json";
 import type deadlines from "./deadlines.en.json";
 import type evidence from "./evidence.en.json";
 import type incidents from "./incidents.en.json";
+import type ringing from "./ringing.en.json";
 import type onCall from "./onCall.en.json";
 import type people from "./people.en.json";
 import type governance from "./governance.en.json";
@@ -102,6 +103,7 @@ export interface Catalogue {
     evidence: typeof evidence;
     incidents: typeof incidents;
     onCall: typeof onCall;
+    ringing: typeof ringing;
     people: typeof people;
     governance: typeof governance;
     spaces: typeof spaces;

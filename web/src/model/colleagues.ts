@@ -10,6 +10,7 @@ export interface WorkProfile {
     role: string;
     site: string;
     phone: string;
+    extension: string;
     email: string;
     status: UserStatus | null;
 }
@@ -19,6 +20,7 @@ export const WORK_FIELDS = {
     role: "io.alphorn.role",
     site: "io.alphorn.site",
     phone: "io.alphorn.phone",
+    extension: "io.alphorn.extension",
     email: "io.alphorn.email",
 } as const;
 
@@ -36,13 +38,14 @@ export function parseWorkProfile(fields: Readonly<Record<string, unknown>>, nowM
         const value = fields[name];
         return typeof value === "string" ? cleanName(value, "", FIELD_LENGTH_MAX) : "";
     };
-    const phone = text(WORK_FIELDS.phone);
+    const number = (name: string): string => (/^[0-9 +\-/().*#,]+$/.test(text(name)) ? text(name) : "");
     const email = text(WORK_FIELDS.email);
     return {
         department: text(WORK_FIELDS.department),
         role: text(WORK_FIELDS.role),
         site: text(WORK_FIELDS.site),
-        phone: /^[0-9 +\-/().*#,]+$/.test(phone) ? phone : "",
+        phone: number(WORK_FIELDS.phone),
+        extension: number(WORK_FIELDS.extension),
         email: /^[^\s@<>"?&]+@[^\s@<>"?&]+$/.test(email) ? email : "",
         status: parseUserStatus(fields[STATUS_FIELD], nowMs),
     };
@@ -85,7 +88,10 @@ export function findColleagues(all: readonly Colleague[], typed: string): Collea
     const ranked: { person: Colleague; score: number }[] = [];
     for (const person of all) {
         const name = matchScore(person.name, typed);
-        const rest = matchScore(`${person.name} ${localpart(person.id)} ${workLine(person)} ${person.phone}`, typed);
+        const rest = matchScore(
+            `${person.name} ${localpart(person.id)} ${workLine(person)} ${person.phone} ${person.extension}`,
+            typed,
+        );
         if (name + rest > 0) ranked.push({ person, score: 3 * name + rest });
     }
     return ranked.sort((a, b) => b.score - a.score).map(({ person }) => person);

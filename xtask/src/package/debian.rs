@@ -86,7 +86,7 @@ fn description(version: &str, architecture: &str, libc: &str, installed: &Tree) 
          Maintainer: {MAINTAINER}\n\
          Installed-Size: {size_kib}\n\
          Depends: adduser, debconf (>= 0.5) | debconf-2.0, libc6 (>= {libc}), libgcc-s1 (>= 4.2)\n\
-         Recommends: ca-certificates\n\
+         Recommends: ca-certificates, espeak-ng\n\
          Section: net\n\
          Priority: optional\n\
          {DESCRIPTION}"

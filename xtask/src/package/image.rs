@@ -70,6 +70,7 @@ fn layer(contents: &Contents<'_>) -> Result<Tree> {
     for (path, library) in contents.nats_server.libraries()? {
         tree.add_program(path.trim_start_matches('/'), library);
     }
+    super::speech::add(&mut tree)?;
     tree.add("etc/passwd", format!("alphorn:x:{USER}:{USER}:Alphorn:/{DATA}:/sbin/nologin\n"));
     tree.add("etc/group", format!("alphorn:x:{USER}:\n"));
     tree.add("etc/nsswitch.conf", "hosts: files dns\n");

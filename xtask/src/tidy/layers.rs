@@ -77,6 +77,11 @@ const LAYERS: &[Layer] = &[
         never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
     },
     Layer {
+        package: "alphorn-sip",
+        may_use: &[&[MODEL, "alphorn-egress"]],
+        never: &[DATABASE, BROKER, CLIENT_API_TYPES, ANY_ERROR],
+    },
+    Layer {
         package: "alphorn-sfu",
         may_use: &[&[MODEL]],
         never: &[RUNTIME, HTTP, DATABASE, BROKER, RANDOMNESS, CLOCK, CLIENT_API_TYPES, ANY_ERROR],
@@ -166,6 +171,7 @@ const LAYERS: &[Layer] = &[
                 "alphorn-mail",
                 "alphorn-meetings",
                 "alphorn-payloads",
+                "alphorn-sip",
             ],
         ],
     ),

@@ -5,6 +5,7 @@ use alphorn_model::{
     Position, TimestampMs,
     alert::{Channel, DeliveryOutcome, Ending, Notice, Severity, Step},
     fact::DeliveryKey,
+    place::{PLACE_PREFIX, is_place},
 };
 use alphorn_store::{
     Origin, Reader, Result, Write,
@@ -150,6 +151,7 @@ pub(super) fn queue(
         &format!(
             "INSERT INTO alert_deliveries (alert, user, channel, notice, cause, priority, queued_at) \
              SELECT ?1, user, ?2, ?3, ?4, ?5, ?6 FROM alert_recipients r WHERE alert = ?1 AND remote = 0 AND {condition} \
+             AND instr(user, '{PLACE_PREFIX}') != 1 \
              ON CONFLICT DO UPDATE SET queued_at = ?6, due = 0"
         ),
         (&alert.id, channel as u8, to_json(&notice)?, cause(write).0, priority(alert, notice), write.time),
@@ -165,6 +167,10 @@ pub(super) fn queue_one(
     channel: Channel,
     user: &str,
 ) -> Result<()> {
+    // The desktop program fetches what a place has to know.
+    if is_place(user) {
+        return Ok(());
+    }
     write.run(
         "INSERT OR REPLACE INTO alert_deliveries (alert, user, channel, notice, cause, priority, queued_at) \
          VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)",

@@ -31,7 +31,7 @@ pub use overlay::AlertOverlay;
 pub use providers::day_before;
 pub use recipients::{Recipient, RemoteDetails, recipient_handle};
 pub use rotas::StoredRota;
-pub use setup::RoleHolder;
+pub use setup::{RoleHolder, StoredPlace};
 pub use sites::SiteLink;
 pub use sources::{StoredSignal, StoredSource};
 pub use state::Alert;

@@ -23,6 +23,11 @@ const TABLES: &[(&str, &str)] = &[
          stage INTEGER NOT NULL DEFAULT 0, choice INTEGER NOT NULL DEFAULT 0, tried INTEGER NOT NULL DEFAULT 1, \
          remote INTEGER NOT NULL, changed INTEGER, recipient TEXT NOT NULL, PRIMARY KEY (alert, user)",
     ),
+    // A deleted place has no link. It keeps its row, because boards and reports name it.
+    (
+        "alert_places",
+        "id TEXT PRIMARY KEY, place TEXT NOT NULL, saved_by TEXT NOT NULL, hash TEXT, deleted INTEGER NOT NULL",
+    ),
     (
         "alert_sites",
         "alert TEXT NOT NULL, site TEXT NOT NULL, active INTEGER NOT NULL, link TEXT NOT NULL, PRIMARY KEY (alert, site)",
@@ -140,6 +145,7 @@ CREATE INDEX IF NOT EXISTS cap_warnings_by_time ON cap_warnings (source, time, a
 CREATE INDEX IF NOT EXISTS cap_warnings_by_state ON cap_warnings (source, state, expires, severity, pos);
 CREATE INDEX IF NOT EXISTS cap_warnings_unprocessed ON cap_warnings (source, state, pos) WHERE processed = 0;
 CREATE INDEX IF NOT EXISTS cap_references_by_time ON cap_references (time);
+CREATE INDEX IF NOT EXISTS alert_places_by_hash ON alert_places (hash);
 CREATE INDEX IF NOT EXISTS alerts_due ON alerts (due) WHERE open = 1;
 CREATE INDEX IF NOT EXISTS alerts_by_pos ON alerts (open, pos);
 CREATE INDEX IF NOT EXISTS alerts_by_sender ON alerts (sender, open, pos);

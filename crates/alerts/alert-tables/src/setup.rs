@@ -3,6 +3,7 @@
 use alphorn_model::{
     alert::{Proposal, Roles},
     fact::AlertSetupFact,
+    place::Place,
 };
 use alphorn_store::{
     Reader, Result, Write,
@@ -25,6 +26,31 @@ pub struct RoleHolder {
     pub proposal: Option<Proposal>,
 }
 
+/// A place.
+#[derive(Debug, Clone)]
+pub struct StoredPlace {
+    /// Its id.
+    pub id: String,
+    /// Its description.
+    pub place: Place,
+    /// Who saved it last.
+    pub saved_by: String,
+    /// The hash of its link.
+    pub hash: Option<String>,
+    /// Whether only earlier alerts still name it.
+    pub is_deleted: bool,
+}
+
+fn place(row: &sql::Row<'_>) -> sql::Result<StoredPlace> {
+    Ok(StoredPlace {
+        id: row.get(0)?,
+        place: from_json(row, 1)?,
+        saved_by: row.get(2)?,
+        hash: row.get(3)?,
+        is_deleted: row.get(4)?,
+    })
+}
+
 fn holder(row: &sql::Row<'_>) -> sql::Result<RoleHolder> {
     Ok(RoleHolder { user: row.get(0)?, roles: from_json(row, 1)?, proposal: from_json(row, 2)? })
 }
@@ -32,6 +58,21 @@ fn holder(row: &sql::Row<'_>) -> sql::Result<RoleHolder> {
 /// Queries about roles, rooms and audiences.
 #[easy_ext::ext(SetupQueries)]
 pub impl Reader<'_> {
+    /// Returns a place, also a deleted one.
+    fn place(&self, id: &str) -> Result<Option<StoredPlace>> {
+        self.one("SELECT * FROM alert_places WHERE id = ?1", [id], place)
+    }
+
+    /// Returns the place whose link has this hash.
+    fn place_with_link(&self, hash: &str) -> Result<Option<StoredPlace>> {
+        self.one("SELECT * FROM alert_places WHERE hash = ?1", [hash], place)
+    }
+
+    /// Returns all places that exist.
+    fn places(&self) -> Result<Vec<StoredPlace>> {
+        self.all("SELECT * FROM alert_places WHERE deleted = 0 ORDER BY id", [], place)
+    }
+
     /// Returns the roles of a person.
     fn alert_roles(&self, user: &str) -> Result<RoleHolder> {
         let found =
@@ -83,6 +124,12 @@ pub(crate) fn apply_setup(write: &Write<'_>, fact: &AlertSetupFact) -> Result<()
             "INSERT OR REPLACE INTO alert_contacts VALUES (?1, ?2)",
             (write.subject, to_json(contact)?),
         )?,
+        AlertSetupFact::PlaceChanged { id, place: Some(place), by } => write.run(
+            "INSERT INTO alert_places VALUES (?1, ?2, ?3, NULL, 0) ON CONFLICT DO UPDATE SET place = ?2, saved_by = ?3, deleted = 0",
+            (id, to_json(place)?, by),
+        )?,
+        AlertSetupFact::PlaceChanged { id, place: None, .. } => write.run("UPDATE alert_places SET deleted = 1, hash = NULL WHERE id = ?1", [id])?,
+        AlertSetupFact::PlaceLinked { id, hash } => write.run("UPDATE alert_places SET hash = ?2 WHERE id = ?1", (id, hash))?,
         AlertSetupFact::RoomAssigned(room) => write.run(
             "INSERT OR REPLACE INTO alert_rooms SELECT ?1, nid FROM rooms WHERE room_id = ?2",
             (write.subject, room.as_str()),

@@ -7,6 +7,7 @@ use alphorn_model::{
     alert::{Plan, Roles, Severity, is_service},
     incident::IncidentChange,
     integration::{Source, SourceFormat},
+    place::is_place,
 };
 use alphorn_store::Reader;
 use schemars::JsonSchema;
@@ -202,6 +203,11 @@ impl Access {
         self.is_admin || self.roles.officer
     }
 
+    /// The phone system, and places.
+    pub(crate) const fn can_set_up_devices(&self) -> bool {
+        self.is_admin
+    }
+
     pub(crate) const fn can_assign_roles(&self) -> bool {
         self.is_admin
     }
@@ -212,8 +218,10 @@ impl Access {
 
     /// Whether the person can end, withdraw and escalate an alert, and answer for others.
     pub(crate) fn can_manage(&self, alert: &Alert) -> bool {
-        let is_automatic =
-            alert.is_from_source() || alert.origin().is_some() || is_service(&alert.sender, &self.user);
+        let is_automatic = alert.is_from_source()
+            || is_place(&alert.sender)
+            || alert.origin().is_some()
+            || is_service(&alert.sender, &self.user);
         let responsible = if is_automatic { alert.duty_officer() } else { alert.sender.as_str() };
         self.roles.officer || (self.roles.sender.is_some() && responsible == self.user)
     }

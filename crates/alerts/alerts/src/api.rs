@@ -4,11 +4,15 @@ mod audiences;
 mod boards;
 mod cap;
 mod channels;
+mod desktop_calls;
+mod desktops;
 mod inbox;
 mod incidents;
 mod integrations;
 mod lifecycle;
 mod meetings;
+mod phone_system;
+mod places;
 mod readiness;
 mod request;
 mod role_holders;
@@ -34,6 +38,10 @@ fn api() -> ApiBuilder {
         audiences::add,
         role_holders::add,
         channels::add,
+        phone_system::add,
+        desktops::add,
+        desktop_calls::add,
+        places::add,
         readiness::add,
         rotas::add,
         rotas::add_exceptions,

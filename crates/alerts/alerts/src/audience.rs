@@ -6,8 +6,10 @@ use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     ErrorCode, Refusal, TimestampMs,
-    alert::{Stage, Step, Target},
+    alert::SITE_PREFIX,
+    alert::{Plan, Stage, Step, Target},
     fact::NewRecipient,
+    place::{PLACE_PREFIX, is_place},
     work_profile::{DEPARTMENT, ROLE, SITE},
 };
 use alphorn_store::{Membership, Reader};
@@ -36,7 +38,7 @@ const CHOICES_MAX: usize = 2_000;
 
 /// A group of people, or a rota.
 #[derive(Serialize, Deserialize, JsonSchema)]
-struct Group {
+pub(crate) struct Group {
     id: String,
     name: String,
 }
@@ -49,6 +51,9 @@ pub(crate) struct Audiences {
     departments: Vec<String>,
     roles: Vec<String>,
     sites: Vec<String>,
+    /// The places of this site.
+    #[serde(default)]
+    pub(crate) places: Vec<Group>,
 }
 
 impl Audiences {
@@ -61,6 +66,11 @@ impl Audiences {
                 .map(|stored| Group { id: stored.id, name: stored.rota.name })
                 .collect(),
             groups: groups.map(|group| Group { id: group.id, name: group.name }).collect(),
+            places: reader
+                .places()?
+                .into_iter()
+                .map(|stored| Group { id: stored.id, name: stored.place.name })
+                .collect(),
             departments: reader.work_values(DEPARTMENT, CHOICES_MAX)?,
             roles: reader.work_values(ROLE, CHOICES_MAX)?,
             sites: reader.work_values(SITE, CHOICES_MAX)?,
@@ -81,6 +91,9 @@ pub(crate) fn check_target(reader: &Reader<'_>, user: &str, target: &Target) -> 
         }
         Target::Group(id) if reader.group(id)?.is_none() => Refusal::invalid_param("unknown group"),
         Target::OnCall(id) if reader.rota(id)?.is_none() => Refusal::invalid_param("unknown rota"),
+        Target::Place(id) if reader.place(id)?.is_none_or(|stored| stored.is_deleted) => {
+            Refusal::invalid_param("unknown place")
+        }
         Target::Person(id) if reader.account(id)?.is_none() => Refusal::invalid_param("unknown person"),
         Target::Room(id) if !is_member(reader, id, user)? => Refusal::forbidden("you are not in this room"),
         Target::Remote(path) if target.remote().is_some() => {
@@ -106,7 +119,7 @@ pub(crate) fn resolve(
             Target::Department(name) => reader.people_by_work(DEPARTMENT, name, CANDIDATES_MAX)?,
             Target::Role(name) => reader.people_by_work(ROLE, name, CANDIDATES_MAX)?,
             Target::Site(name) => reader.people_by_work(SITE, name, CANDIDATES_MAX)?,
-            Target::Remote(_) => continue,
+            Target::Remote(_) | Target::Place(_) => continue,
             Target::Person(id) => vec![id.clone()],
             Target::OnCall(id) => on_call(reader, id, now)?,
             Target::Room(id) => {
@@ -122,6 +135,49 @@ pub(crate) fn resolve(
         }
     }
     Ok(people)
+}
+
+/// Returns the people and the places of an audience. A check-in asks people about themselves, so it has only the places that it names.
+pub(crate) fn resolve_with_places(
+    reader: &Reader<'_>,
+    audience: &[Target],
+    is_check_in: bool,
+    now: TimestampMs,
+) -> Result<BTreeSet<String>, ReadError> {
+    let mut recipients = resolve(reader, audience, now)?;
+    for stored in reader.places()? {
+        let includes = |target: &Target| match target {
+            Target::Place(id) => *id == stored.id,
+            _ if is_check_in => false,
+            Target::Department(name) => *name == stored.place.department,
+            Target::Site(name) => *name == stored.place.site,
+            other => *other == Target::Everybody,
+        };
+        recipients.extend(audience.iter().any(includes).then(|| format!("{PLACE_PREFIX}{}", stored.id)));
+    }
+    Ok(recipients)
+}
+
+/// Returns the people and places of a step. A call for help is silent at its own place, and other sites know only people.
+fn resolve_step(
+    reader: &Reader<'_>,
+    (sender, plan): (&str, &Plan),
+    step: &Step,
+    now: TimestampMs,
+) -> Result<BTreeSet<String>, ReadError> {
+    let mut recipients = resolve_with_places(reader, &step.audience, plan.check_in, now)?;
+    recipients.retain(|id| !is_place(id) || (id != sender && !sender.starts_with(SITE_PREFIX)));
+    Ok(recipients)
+}
+
+/// Returns the people and places of the first step.
+pub(crate) fn resolve_first(
+    reader: &Reader<'_>,
+    sender: &str,
+    plan: &Plan,
+    now: TimestampMs,
+) -> Result<BTreeSet<String>, ReadError> {
+    plan.steps.first().map_or(Ok(BTreeSet::new()), |step| resolve_step(reader, (sender, plan), step, now))
 }
 
 fn everybody(reader: &Reader<'_>) -> Result<BTreeSet<String>, ReadError> {
@@ -140,18 +196,23 @@ pub(crate) fn new_recipient(
     user: String,
     deputy_of: Option<String>,
 ) -> Result<NewRecipient, ReadError> {
-    let department = profile_text(reader, &user, DEPARTMENT)?.unwrap_or_default();
+    let department = match user.strip_prefix(PLACE_PREFIX) {
+        Some(id) => reader.place(id)?.map(|stored| stored.place.department),
+        None => profile_text(reader, &user, DEPARTMENT)?,
+    };
+    let department = department.unwrap_or_default();
     Ok(NewRecipient { user, department, deputy_of })
 }
 
 /// Returns the recipients of a new alert.
 pub(crate) fn first_recipients(
     reader: &Reader<'_>,
-    audience: &[Target],
+    sender: &str,
+    plan: &Plan,
     now: TimestampMs,
 ) -> Result<Vec<NewRecipient>, ReadError> {
-    let people = resolve(reader, audience, now)?;
-    if people.is_empty() && !has_sites(audience) {
+    let people = resolve_first(reader, sender, plan, now)?;
+    if people.is_empty() && !plan.steps.first().is_some_and(|step| has_sites(&step.audience)) {
         return Err(Refusal::invalid_param("the audience contains nobody").into());
     }
     if people.len() > RECIPIENTS_MAX {
@@ -169,7 +230,9 @@ pub(crate) fn further_recipients(
     now: TimestampMs,
 ) -> Result<Vec<NewRecipient>, ReadError> {
     let mut people = if step.deputies { deputies(reader, alert)? } else { BTreeMap::new() };
-    people.extend(resolve(reader, &step.audience, now)?.into_iter().map(|user| (user, None)));
+    people.extend(
+        resolve_step(reader, (&alert.sender, &alert.plan), step, now)?.into_iter().map(|user| (user, None)),
+    );
     let space = RECIPIENTS_MAX.saturating_sub(alert.recipients as usize);
     let mut added = Vec::new();
     for (user, deputy_of) in people {

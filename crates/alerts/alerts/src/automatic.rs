@@ -10,7 +10,7 @@ use alphorn_store::Reader;
 
 use crate::{
     access::officers,
-    audience::{RECIPIENTS_MAX, has_sites, new_recipient, resolve},
+    audience::{RECIPIENTS_MAX, has_sites, new_recipient, resolve_first},
     commands::audit,
     plan::{TARGETS_MAX, TEXT_CHARS_MAX, TITLE_CHARS_MAX},
     service::Alerts,
@@ -82,7 +82,7 @@ pub(crate) fn raising(
     now: TimestampMs,
 ) -> Result<Vec<Fact>, ReadError> {
     let audience = plan.steps.first().map_or(&[][..], |step| &step.audience);
-    let mut people = resolve(reader, audience, now)?;
+    let mut people = resolve_first(reader, &sender, &plan, now)?;
     if people.is_empty() && !has_sites(audience) {
         people.extend(plan.duty_officer.clone());
     }

@@ -176,7 +176,7 @@ pub async fn raise(engine: &Engine, actor: Actor, sender: String, new: NewAlert)
         if open.len() >= OPEN_ALERTS_MAX {
             return Err(conflict("you have too many open alerts: end some of them").into());
         }
-        let added = first_recipients(reader, plan.steps.first().map_or(&[], |step| &step.audience), now)?;
+        let added = first_recipients(reader, &sender, &plan, now)?;
         let action = AuditAction::new(actor.clone(), "alerts.raise").on_target(&id);
         let action =
             action.with("sender", sender.as_str()).with("recipients", added.len()).with("drill", drill);

@@ -44,7 +44,7 @@ pub struct AlertsConfig {
     pub(crate) sms_gateways: Vec<SmsGateway>,
     /// A second mail server, which sends alerts if that of `[email]` fails.
     pub(crate) fallback_email: Email,
-    /// Phone calls: see docs/channels.md.
+    /// Phone calls: see docs/telephones.md.
     pub(crate) voice: Voice,
 }
 

@@ -158,7 +158,7 @@ impl Batch {
                 None => Arc::new(reader.alert(&key.alert)?.ok_or_else(|| Refusal::internal())?),
             };
             alerts.insert(key.alert.clone(), Arc::clone(&alert));
-            let is_configured = channel == Channel::Chat || !settings.route(channel).providers.is_empty();
+            let is_configured = channel == Channel::Chat || settings.route(channel).is_set_up();
             let admitted = match address(reader, settings, &key.user, channel)? {
                 _ if !is_configured => Err(DeliveryOutcome::NotConfigured),
                 _ if now >= deadline(&alert, &delivery) => Err(DeliveryOutcome::Expired),

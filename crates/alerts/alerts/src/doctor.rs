@@ -100,7 +100,7 @@ fn gateways(alerts: &Alerts, failing: &[GatewayStatus]) -> Finding {
 fn channel(alerts: &Alerts, status: &ChannelStatus) -> Vec<Finding> {
     let (check, protocol, test) = match status.channel {
         Channel::Sms => ("sms", "SMS", "alphorn alert test NUMBER"),
-        Channel::Voice => ("calls", "Asterisk", "alphorn alert test --call NUMBER"),
+        Channel::Voice => ("calls", "PBX", "alphorn alert test --call NUMBER"),
         Channel::Email | Channel::Chat => ("e-mail", "SMTP", "alphorn alert test ADDRESS"),
     };
     let texts = Texts::of(alerts.settings.language);

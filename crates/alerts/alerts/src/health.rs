@@ -61,7 +61,7 @@ pub(crate) fn provider_states(
     channel: Channel,
     now: TimestampMs,
 ) -> Result<Vec<ProviderState>, ReadError> {
-    let providers = settings.route(channel).providers.iter();
+    let providers = settings.route(channel).current();
     providers
         .map(|provider| Ok((Arc::clone(provider), reader.provider_health(channel, provider.name(), now)?)))
         .collect()
@@ -172,7 +172,8 @@ async fn test_if_due(alerts: &Alerts, channel: Channel, provider: &dyn Provider)
         (Some(_), Some(_)) => RETEST_INTERVAL_MS,
         (Some(_), None) => RECONNECT_INTERVAL_MS,
     };
-    if !is_in_use || health.checked_at.is_some_and(|at| now.abs_diff(at) < interval) {
+    if !is_in_use || !provider.is_set_up() || health.checked_at.is_some_and(|at| now.abs_diff(at) < interval)
+    {
         return Ok(());
     }
     let Some(request) = contact else {

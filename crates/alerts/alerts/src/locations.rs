@@ -29,7 +29,7 @@ pub(crate) fn provider_id(channel: Channel, provider: &dyn Provider) -> String {
 
 /// Returns true if an alert is a rehearsal that leaves out all providers of a channel.
 pub(crate) fn needs_internet(settings: &Settings, alert: &Alert, channel: Channel) -> bool {
-    let mut providers = settings.route(channel).providers.iter();
+    let mut providers = settings.route(channel).current();
     channel != Channel::Chat && !providers.any(|provider| alert.may_use(&provider_id(channel, &**provider)))
 }
 
@@ -37,7 +37,7 @@ pub(crate) fn needs_internet(settings: &Settings, alert: &Alert, channel: Channe
 pub(crate) fn hosts(settings: &Settings) -> Vec<String> {
     CHANNELS
         .iter()
-        .flat_map(|channel| &settings.route(*channel).providers)
+        .flat_map(|channel| settings.route(*channel).current())
         .map(|provider| provider.host())
         .collect()
 }
@@ -50,7 +50,7 @@ pub(crate) fn services(
 ) -> Result<Vec<Service>, ReadError> {
     let (premises, mut services, mut uses) = (Premises::read(reader)?, Vec::new(), BTreeMap::<_, u32>::new());
     for channel in CHANNELS {
-        let providers = settings.route(channel).providers.iter();
+        let providers = settings.route(channel).current();
         services.extend(
             providers.map(|provider| premises.locate(kind_of(channel), provider.name(), &provider.host())),
         );

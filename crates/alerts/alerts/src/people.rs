@@ -6,14 +6,15 @@ use alphorn_model::{
     alert::{Channel, is_service},
     cap::CAP_PREFIX,
     integration::SOURCE_PREFIX,
-    phone,
+    place::PLACE_PREFIX,
     reach::Cause,
-    work_profile::{EMAIL, PHONE},
+    work_profile::{EMAIL, EXTENSION, PHONE},
 };
 use alphorn_store::{Account, Membership, Reader};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::phone_numbers::parse_number;
 use crate::queries::Queries as _;
 use crate::service::Settings;
 
@@ -23,7 +24,7 @@ const FIELD_CHARS_MAX: usize = 100;
 /// A person.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct Person {
-    /// The user id. For the sender of an alert, it can also be `source:` and the id of a source, or `site:` and the
+    /// The user id, or `place:` and the id of a place. For the sender of an alert, it can also be `source:` and the id of a source, or `site:` and the
     /// server name of another site.
     pub(crate) user_id: String,
     /// The display name, or the user id without one.
@@ -37,6 +38,9 @@ impl Person {
                 if let Some(id) = user.strip_prefix(CAP_PREFIX).and_then(|rest| rest.split(':').next()) =>
             {
                 reader.cap_source(id)?.map(|stored| stored.source.name)
+            }
+            None if let Some(id) = user.strip_prefix(PLACE_PREFIX) => {
+                reader.place(id)?.map(|stored| stored.place.name)
             }
             None if is_service(user, user) => Some("Alphorn".to_owned()),
             Some(id) => reader.alert_source(id)?.map(|stored| stored.source.name),
@@ -112,7 +116,13 @@ pub(crate) fn address_or_cause(
             None => Err(Cause::NoAddress),
         },
         Channel::Sms | Channel::Voice => {
-            let results = numbers(reader, user)?.map(|number| allowed_number(settings, channel, &number));
+            // The phones in the house still ring when the lines to the outside are gone.
+            let extension =
+                if channel == Channel::Voice { profile_text(reader, user, EXTENSION)? } else { None };
+            let results = extension
+                .into_iter()
+                .chain(numbers(reader, user)?)
+                .map(|number| allowed_number(settings, channel, &number));
             results.reduce(Result::or).unwrap_or(Err(Cause::NoAddress))
         }
     })
@@ -131,9 +141,13 @@ pub(crate) fn numbers(
     Ok([reader.alert_contact(user)?.mobile, profile_text(reader, user, PHONE)?].into_iter().flatten())
 }
 
-/// Returns a number in international format, if the channel may use it.
+/// Returns an extension or a number in international format, if the channel may use it.
 pub(crate) fn allowed_number(settings: &Settings, channel: Channel, text: &str) -> Result<String, Cause> {
-    let number = phone::parse(text, settings.country_code).map_err(|_| Cause::UnusableAddress)?;
-    let prefixes = if channel == Channel::Voice { &settings.voice.prefixes } else { &settings.sms_prefixes };
-    prefixes.iter().any(|prefix| number.starts_with(prefix)).then_some(number).ok_or(Cause::NumberNotAllowed)
+    let number = parse_number(text, settings.country_code).map_err(|_| Cause::UnusableAddress)?;
+    let is_allowed = match channel {
+        Channel::Voice => settings.voice.systems.iter().any(|system| system.allows(&number)),
+        _ if !number.starts_with('+') => return Err(Cause::UnusableAddress),
+        _ => settings.sms_prefixes.iter().any(|prefix| number.starts_with(prefix)),
+    };
+    is_allowed.then_some(number).ok_or(Cause::NumberNotAllowed)
 }

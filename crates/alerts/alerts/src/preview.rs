@@ -14,7 +14,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    audience::resolve,
+    audience::resolve_with_places,
     health::{CHANNELS, ordinary_budget},
     people::Person,
     service::Alerts,
@@ -36,6 +36,8 @@ pub(crate) struct Audience {
     /// The severity, which decides how much of the budgets the alert can use; by default, `critical`.
     #[serde(default)]
     severity: Option<Severity>,
+    #[serde(skip)]
+    pub(crate) is_only_people: bool,
 }
 
 /// Another site.
@@ -107,9 +109,9 @@ impl Preview {
         let is_used = |channel| {
             channel == Channel::Chat || request.channels.as_ref().is_none_or(|used| used.contains(&channel))
         };
-        for user in resolve(reader, &request.audience, now)? {
+        for user in resolve_with_places(reader, &request.audience, request.is_only_people, now)? {
             let (mut obstacles, mut is_reached, mut needs_open_app) = (Vec::new(), false, false);
-            for channel in reach.channels() {
+            for channel in reach.channels_of(&user) {
                 let count = preview.count_of(channel);
                 let is_over_budget = budgets.get(&channel).is_some_and(|budget| *count >= *budget);
                 let cause =

@@ -60,6 +60,11 @@ pub trait Provider: Send + Sync + 'static {
     /// Hands a message over.
     fn send<'a>(&'a self, envelope: &'a Envelope) -> BoxFuture<'a, Result<(), ProviderError>>;
 
+    /// False while an administrator has not entered it.
+    fn is_set_up(&self) -> bool {
+        true
+    }
+
     /// Its known limits. It can also ask to wait.
     fn pace(&self) -> Pace {
         Pace::default()
@@ -84,6 +89,17 @@ pub struct Route {
     pub messages_per_day_max: u32,
     /// Receives the hourly test message of each provider.
     pub test_address: Option<String>,
+}
+
+impl Route {
+    /// The providers that are set up now.
+    pub(crate) fn current(&self) -> impl Iterator<Item = &Arc<dyn Provider>> {
+        self.providers.iter().filter(|provider| provider.is_set_up())
+    }
+
+    pub(crate) fn is_set_up(&self) -> bool {
+        self.current().next().is_some()
+    }
 }
 
 /// Limits the time of a request to a provider.

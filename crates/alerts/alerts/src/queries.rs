@@ -70,6 +70,11 @@ pub(crate) struct RecipientCount {
 
 #[easy_ext::ext(Queries)]
 pub(crate) impl Reader<'_> {
+    /// Returns the ids of all recipients of an alert.
+    fn recipient_ids(&self, alert: &str) -> Result<Vec<String>> {
+        self.all("SELECT user FROM alert_recipients WHERE alert = ?1", [alert], |row| row.get(0))
+    }
+
     /// Returns the positions of a user's pushers whose gateway fails.
     fn failing_pushers(&self, user: &str) -> Result<Vec<Position>> {
         self.all("SELECT pos FROM pushers WHERE user = ?1 AND failure IS NOT NULL", [user], |row| {

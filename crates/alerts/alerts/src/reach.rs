@@ -10,10 +10,13 @@ use alphorn_http::SignInRules;
 use alphorn_model::{
     TimestampMs,
     alert::{Channel, Stage},
+    fact::AccessKeyKind,
+    place::{PLACE_PREFIX, is_place},
     reach::{Cause, Obstacle},
 };
 use alphorn_store::Reader;
 
+use crate::desktop_hub::{Contact, Hub};
 use crate::locations::provider_id;
 use crate::queries::Queries as _;
 use crate::{
@@ -29,6 +32,7 @@ const OUTAGES_MIN: u32 = 2;
 #[derive(Clone)]
 pub struct Reach {
     settings: Arc<Settings>,
+    desktops: Arc<Hub>,
     policies: Option<Arc<dyn SignInRules>>,
     failing_gateways: HashSet<String>,
     /// The channel and id of each provider, and whether it works.
@@ -58,6 +62,7 @@ impl Alerts {
         Ok(Reach {
             settings: Arc::clone(&self.settings),
             policies: self.policies(),
+            desktops: Arc::clone(&self.desktops),
             failing_gateways: gateways.map(|gateway| gateway.failure.gateway).collect(),
             providers,
             inside: None,
@@ -83,7 +88,7 @@ impl Reach {
         user: &str,
     ) -> Result<Option<Vec<Obstacle>>, ReadError> {
         let mut obstacles = Vec::new();
-        for channel in self.channels().into_iter().filter(|channel| *channel != Channel::Email) {
+        for channel in self.channels_of(user).into_iter().filter(|channel| *channel != Channel::Email) {
             let Some(cause) = self.cause(reader, user, channel)? else { return Ok(None) };
             obstacles.push(Obstacle { channel, cause });
         }
@@ -99,8 +104,34 @@ impl Reach {
             .collect()
     }
 
+    /// A place has only the desktop program, which counts as chat.
+    pub(crate) fn channels_of(&self, user: &str) -> Vec<Channel> {
+        if is_place(user) { vec![Channel::Chat] } else { self.channels() }
+    }
+
+    /// The last contacts with the desktop programs of a person or place.
+    fn contacts(&self, reader: &Reader<'_>, user: &str) -> Result<Vec<Contact>, ReadError> {
+        let hashes = match user.strip_prefix(PLACE_PREFIX) {
+            Some(id) => Vec::from_iter(reader.place(id)?.and_then(|stored| stored.hash)),
+            None => {
+                reader.access_keys(AccessKeyKind::Desktop, user)?.into_iter().map(|key| key.hash).collect()
+            }
+        };
+        Ok(hashes.iter().filter_map(|hash| self.desktops.contact(hash)).collect())
+    }
+
+    /// Returns true if a desktop program can be what has confirmed an alert of this time.
+    pub(crate) fn had_desktop(
+        &self,
+        reader: &Reader<'_>,
+        user: &str,
+        at: TimestampMs,
+    ) -> Result<bool, ReadError> {
+        Ok(is_place(user) || self.contacts(reader, user)?.iter().any(|contact| contact.at >= at))
+    }
+
     fn is_configured(&self, channel: Channel) -> bool {
-        !self.settings.route(channel).providers.is_empty()
+        self.settings.route(channel).is_set_up()
     }
 
     /// Returns why a channel does not reach a person with an active account.
@@ -129,6 +160,14 @@ impl Reach {
     }
 
     fn chat_cause(&self, reader: &Reader<'_>, user: &str) -> Result<Option<Cause>, ReadError> {
+        let connected =
+            self.contacts(reader, user)?.into_iter().filter(|contact| contact.is_connected(self.now));
+        match connected.map(|contact| contact.can_sound).max() {
+            Some(true) => return Ok(None),
+            Some(false) if is_place(user) => return Ok(Some(Cause::NoSound)),
+            None if is_place(user) => return Ok(Some(Cause::NotConnected)),
+            _ => {}
+        }
         let has_ended = |device: &str| -> Result<bool, ReadError> {
             // An alert topic has no session.
             let policies = self.policies.as_ref().filter(|_| !device.is_empty());
@@ -192,6 +231,9 @@ impl Reach {
         }
         if let (Some(inside), None) = (&alert.inside, &self.inside) {
             return self.without_internet(inside.clone()).obstacles_of(reader, alert, recipient);
+        }
+        if is_place(&recipient.user) {
+            return self.obstacles(reader, &recipient.user, &[Channel::Chat]);
         }
         if let Some(remote) = &recipient.remote {
             return Ok(remote.obstacles.clone());

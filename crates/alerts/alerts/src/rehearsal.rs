@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::queries::Queries as _;
 use crate::{
-    audience::{RECIPIENTS_MAX, resolve},
+    audience::{RECIPIENTS_MAX, resolve_with_places},
     commands::audit,
     follower::NextRound,
     locations,
@@ -56,7 +56,8 @@ pub(crate) struct OutageReach {
 
 impl OutageReach {
     pub(crate) fn predict(reader: &Reader<'_>, alerts: &Alerts) -> Result<Self, ReadError> {
-        let people = Vec::from_iter(resolve(reader, &[Target::Everybody], alerts.engine.now_ms())?);
+        let people =
+            Vec::from_iter(resolve_with_places(reader, &[Target::Everybody], false, alerts.engine.now_ms())?);
         let inside = locations::inside_ids(&locations::services(reader, &alerts.settings, &people)?);
         let (reach, mut all) = (alerts.reach(reader)?.without_internet(inside), Self::default());
         for user in &people {
@@ -127,7 +128,16 @@ fn why_missed(
     recipient: &Recipient,
 ) -> Result<Option<Vec<Obstacle>>, ReadError> {
     let (is_confirmed, mut obstacles) = (recipient.stage >= Stage::OnDevice, Vec::new());
-    for channel in offline.channels().into_iter().filter(|channel| *channel != Channel::Email) {
+    // The computer may have been switched off since.
+    if is_confirmed
+        && !recipient.is_sound_blocked
+        && offline.had_desktop(reader, &recipient.user, alert.raised_at)?
+    {
+        return Ok(None);
+    }
+    for channel in
+        offline.channels_of(&recipient.user).into_iter().filter(|channel| *channel != Channel::Email)
+    {
         let outcome = recipient
             .attempts
             .get(&channel)

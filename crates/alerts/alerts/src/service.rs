@@ -19,7 +19,7 @@ use alphorn_model::{
 use alphorn_store::Reader;
 use tokio::sync::{Mutex, watch};
 
-use crate::{link::LinkKey, provider::Route, sms_report::SmsCallback, voice::Voice};
+use crate::{desktop_hub::Hub, link::LinkKey, provider::Route, sms_report::SmsCallback, voice::Voice};
 
 /// The configuration of alerts.
 pub struct Settings {
@@ -82,6 +82,8 @@ pub struct Alerts {
     pub(crate) callback_refused_on: Arc<AtomicU64>,
     /// The last reading of the monotonic clock and the wall clock.
     pub(crate) last_time: Arc<Mutex<(Instant, u64)>>,
+    /// The desktop programs that are connected.
+    pub(crate) desktops: Arc<Hub>,
     neighbours: Arc<OnceLock<Neighbours>>,
 }
 
@@ -142,6 +144,7 @@ impl Alerts {
             callback_refused_on: Arc::default(),
             last_time: Arc::new((Instant::now(), engine.now_ms()).into()),
             neighbours: Arc::default(),
+            desktops: Arc::default(),
             engine,
             sender,
             settings: Arc::new(settings),

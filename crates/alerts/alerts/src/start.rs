@@ -19,7 +19,7 @@ use alphorn_model::SystemEntropy;
 use anyhow::Context as _;
 use axum::http::StatusCode;
 use axum::routing::post;
-use axum::{Json, Router};
+use axum::{Json, Router, extract::State};
 use futures_util::future::BoxFuture;
 use futures_util::{FutureExt as _, TryFutureExt as _};
 use hkdf::Hkdf;
@@ -31,14 +31,15 @@ use crate::config::{AlertsConfig, parse_header};
 use crate::metrics::observe;
 use crate::readiness::Readiness;
 use crate::rehearsal;
-use crate::voice::{Asterisk, AsteriskSettings, Speech, Voice};
+use crate::voice::{Asterisk, AsteriskSettings, PhoneSystem, Sip, Speech, Voice};
 use crate::{
     Alerts, Envelope, LinkKey, Pace, Provider, ProviderError, ReceiptFields, Route, Settings, SmsAccount,
     SmsCallback, SmsGateway, SmsRequest, config,
 };
+use crate::{phone_numbers::AllowedNumbers, phone_setup};
 
 /// The rate limits of the endpoints.
-pub const RATES: [(&str, Rate); 11] = [
+pub const RATES: [(&str, Rate); 12] = [
     // Critical alerts have a limit of their own, which drills and less serious alerts cannot use up.
     ("alert", Rate { per_second: 1.0 / 60.0, burst: 10.0 }),
     ("critical alert", Rate { per_second: 1.0 / 30.0, burst: 10.0 }),
@@ -46,6 +47,7 @@ pub const RATES: [(&str, Rate); 11] = [
     ("incident", Rate { per_second: 1.0 / 120.0, burst: 5.0 }),
     ("incident report", Rate { per_second: 0.1, burst: 10.0 }),
     ("alert answer", Rate { per_second: 0.5, burst: 50.0 }),
+    ("desktop", Rate { per_second: 5.0, burst: 200.0 }),
     ("alert setup", Rate { per_second: 1.0, burst: 60.0 }),
     ("alert overview", Rate { per_second: 2.0, burst: 100.0 }),
     ("alert source", Rate { per_second: 5.0, burst: 300.0 }),
@@ -90,7 +92,9 @@ pub fn start(
         country_code: config.section::<AlertsConfig>().country_code(),
         webhook_egress: webhook_egress(config)?,
     };
+    settings.voice.sip.follow(engine);
     let alerts = Alerts::new(engine.with_fallback(), settings, sender)?;
+    crate::desktop::start(node, &alerts);
     observe(node, alerts.clone());
     crate::doctor::add_checks(node, &alerts);
     tokio::spawn(node::after_unmute(crate::run_sender(alerts.clone())));
@@ -211,6 +215,12 @@ pub fn control_routes(alerts: Alerts) -> Router {
     let service = alerts.clone();
     let rehearsals = Router::new()
         .route(rehearsal::cli::CONTROL_PATH, post(rehearsal::cli::respond))
+        .route(
+            phone_setup::CONTROL_PATH,
+            post(async |State(alerts): State<Alerts>, Json(to): Json<String>| {
+                response(alerts.test_call(&to).await)
+            }),
+        )
         .with_state(alerts.clone());
     let readiness = move || async move {
         let engine = service.engine.clone();
@@ -234,9 +244,10 @@ pub(crate) fn voice(config: &Config) -> anyhow::Result<Voice> {
         config.section::<AlertsConfig>().language,
         &SystemEntropy,
     ));
-    let mut systems = Vec::new();
+    let (mut systems, numbers) =
+        (Vec::new(), Arc::new(AllowedNumbers::new(&voice.prefixes, &voice.extensions)));
     for system in &voice.asterisk {
-        systems.push(Asterisk::new(AsteriskSettings {
+        let asterisk = Asterisk::new(AsteriskSettings {
             name: system.name.clone(),
             url: system.url.trim_end_matches('/').to_owned(),
             credentials: format!("{}:{}", system.user, system.password.reveal()),
@@ -246,17 +257,14 @@ pub(crate) fn voice(config: &Config) -> anyhow::Result<Voice> {
             egress: Egress::new(Destinations::All, ASTERISK_TIMEOUT, authorities.as_deref())?,
             speech: Arc::clone(&speech),
             entropy: Arc::new(SystemEntropy),
-        }));
+        });
+        systems.push(PhoneSystem::Asterisk(asterisk, Arc::clone(&numbers)));
     }
+    let sip = Arc::new(Sip::new(Arc::clone(&speech), Duration::from_secs(voice.ring_seconds.into())));
+    systems.push(PhoneSystem::Sip(Arc::clone(&sip)));
     let providers = systems.iter().map(|system| Arc::new(system.clone()) as Arc<dyn Provider>).collect();
     let route = Route { providers, messages_per_day_max: voice.max_calls_per_day, test_address: None };
-    Ok(Voice {
-        route,
-        systems,
-        speech,
-        prefixes: voice.prefixes.clone(),
-        calls_max: voice.max_concurrent_calls,
-    })
+    Ok(Voice { route, systems, speech, sip, default_calls_max: voice.max_concurrent_calls })
 }
 
 struct MailProvider {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use alphorn_model::{
     Aggregate, Fact, RawJson, Refusal,
-    fact::{AccountFact, DelayedEventFact, KeysFact},
+    fact::{AccessKeyKind, AccountFact, DelayedEventFact, KeysFact},
 };
 use alphorn_store::Reader;
 use serde_json::Value;
@@ -14,7 +14,8 @@ use crate::{
 };
 
 /// Returns the facts of [`session_end_facts`], and those that end the user's alert topic. It belongs to no device, so any
-/// of them may have its link. The topic also ends without a device if `is_selected` accepts an empty id.
+/// of them may have its link. The topic also ends without a device if `is_selected` accepts an empty id, and so do
+/// all access keys.
 ///
 /// # Errors
 /// If the store fails.
@@ -31,6 +32,12 @@ pub fn sign_out_facts(
         facts.extend(topics.map(|Pusher { app_id, pushkey, .. }| {
             Fact::Account(AccountFact::PusherRemoved { app_id, pushkey })
         }));
+    }
+    if is_selected("") {
+        for kind in [AccessKeyKind::Desktop, AccessKeyKind::AppPassword] {
+            let keys = reader.access_keys(kind, user)?.into_iter();
+            facts.extend(keys.map(|key| Fact::Account(AccountFact::AccessKeyRemoved { hash: key.hash })));
+        }
     }
     Ok(facts)
 }

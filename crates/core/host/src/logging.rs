@@ -12,8 +12,9 @@ use tracing_subscriber::util::SubscriberInitExt as _;
 
 /// Libraries that log details about every event, and warn about each one that loses a conflict.
 const NOISY_TARGETS: [&str; 1] = ["ruma_state_res"];
-/// The libraries of calls warn about each invalid packet, so that a participant could fill the disk.
-const SILENT_TARGETS: [&str; 4] = ["dimpl", "is::", "sctp_proto", "str0m"];
+/// The libraries of calls warn about each invalid packet, so that a participant could fill the disk. That of SIP logs
+/// whole messages, with numbers and credentials.
+const SILENT_TARGETS: [&str; 5] = ["dimpl", "is::", "rsipstack", "sctp_proto", "str0m"];
 
 /// Starts logging for the whole process.
 pub fn start(config: &Log) -> anyhow::Result<()> {

@@ -94,7 +94,7 @@ pub enum Channel {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case", tag = "kind", content = "id")]
 pub enum Target {
-    /// All people with an active account.
+    /// All people with an active account, and all places.
     Everybody,
     /// The members of a group, by its id.
     Group(String),
@@ -112,6 +112,8 @@ pub enum Target {
     OnCall(String),
     /// People of another site: its server name for all of them, or `SERVER/KIND/ID`, such as `bern.example.org/role/Nurse`.
     Remote(String),
+    /// A place with a desktop program, by its id.
+    Place(String),
 }
 
 impl Target {

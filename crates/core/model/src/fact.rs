@@ -37,7 +37,7 @@ mod sign_in;
 
 use serde::{Deserialize, Serialize};
 
-pub use account::{AccountFact, FollowUp};
+pub use account::{AccessKeyKind, AccountFact, FollowUp};
 pub use administration::{Actor, AdministrationFact, AuditAction};
 pub use alert::{AlertFact, AlertProgressFact, AlertSetupFact, DeliveryKey, NewRecipient};
 pub use approval::ApprovalFact;

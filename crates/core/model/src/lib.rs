@@ -21,6 +21,7 @@ pub mod journal;
 pub mod json;
 pub mod meeting;
 pub mod phone;
+pub mod place;
 pub mod ports;
 pub mod position;
 pub mod provisioning;

@@ -53,8 +53,7 @@ pub fn parse(text: &str, country_code: Option<u16>) -> Result<String, PhoneError
     dial(&clean(text)?, country_code)
 }
 
-/// Returns a number as colleagues should see it: as it was written, unless it has lost its beginning. Extensions are accepted,
-/// although alerts cannot use them.
+/// Returns a number as colleagues should see it: as it was written, unless it has lost its beginning. Extensions are accepted.
 ///
 /// # Errors
 /// If nobody could dial it.
@@ -72,6 +71,15 @@ pub fn for_profile(text: &str, country_code: Option<u16>) -> Result<String, Phon
         Err(PhoneError::NoCountry) if digits.starts_with('0') && digits.len() < DIGITS_MAX => Ok(text),
         result => result.map(|_| text.clone()),
     }
+}
+
+/// Returns the digits of an extension: a short number within the organisation.
+#[must_use]
+pub fn extension(text: &str) -> Option<String> {
+    let digits: String =
+        clean(text).ok()?.chars().filter(|character| !" -/().".contains(*character)).collect();
+    ((2..DIGITS_MIN).contains(&digits.len()) && digits.bytes().all(|byte| byte.is_ascii_digit()))
+        .then_some(digits)
 }
 
 fn plans(country_code: u16) -> Vec<&'static Metadata> {
@@ -126,7 +134,7 @@ fn clean(text: &str) -> Result<String, PhoneError> {
 fn without_decimals(number: &str) -> &str {
     let whole = number.split_once(['.', ',']).filter(|(whole, decimals)| {
         matches!(*decimals, "0" | "00")
-            && whole.len() > DIGITS_MIN + 1
+            && (whole.len() > DIGITS_MIN + 1 || (3..DIGITS_MIN).contains(&whole.len()))
             && whole.bytes().all(|byte| byte.is_ascii_digit())
     });
     whole.map_or(number, |(whole, _)| whole)

@@ -35,6 +35,10 @@ pub enum Cause {
     NeedsInternet,
     /// In the report of a rehearsal: the message was refused, or nothing confirms that it has arrived.
     Undelivered,
+    /// The desktop program of a place is not connected.
+    NotConnected,
+    /// The desktop program of a place cannot play sounds.
+    NoSound,
 }
 
 /// A channel that does not reach a person.

@@ -15,5 +15,8 @@ pub const COPIED_FIELDS: [&str; 5] = ["displayname", "avatar_url", DEPARTMENT, R
 /// The phone number.
 pub const PHONE: &str = "io.alphorn.phone";
 
+/// The short number on the organisation's phone system.
+pub const EXTENSION: &str = "io.alphorn.extension";
+
 /// The e-mail address.
 pub const EMAIL: &str = "io.alphorn.email";

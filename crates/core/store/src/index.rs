@@ -1,6 +1,7 @@
 //! The derived tables: one file per subject, with the code that derives the tables from facts, and the queries.
 //! Deriving is deterministic: the same log results in the same tables.
 
+pub(crate) mod access_keys;
 pub mod account_data;
 pub mod accounts;
 pub mod appservices;

@@ -27,6 +27,7 @@ mod transaction_filter;
 mod write;
 mod writer;
 
+pub use index::access_keys::AccessKey;
 pub use index::{
     account_data::AccountDataRow,
     accounts::{Account, AccountKind},

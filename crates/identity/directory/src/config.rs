@@ -119,6 +119,8 @@ pub(crate) struct Profile {
     pub(crate) email: String,
     /// The phone number.
     pub(crate) phone: String,
+    /// The extension on the phone system, for example `ipPhone`.
+    pub(crate) extension: String,
     /// The department. By default `department` in Active Directory, otherwise `departmentNumber`.
     pub(crate) department: Option<String>,
     /// The job title.
@@ -133,6 +135,7 @@ impl Default for Profile {
             display_name: "displayName".to_owned(),
             email: "mail".to_owned(),
             phone: "telephoneNumber".to_owned(),
+            extension: String::new(),
             department: None,
             role: "title".to_owned(),
             site: "physicalDeliveryOfficeName".to_owned(),

@@ -6,7 +6,7 @@ use alphorn_model::{
     fact::{AccountFact, IdentityFact, ProvisioningFact},
     phone,
     provisioning::{DirectoryPerson, DirectorySource, EntryKind, PersonStatus},
-    work_profile::{DEPARTMENT, EMAIL, PHONE, ROLE, SITE},
+    work_profile::{DEPARTMENT, EMAIL, EXTENSION, PHONE, ROLE, SITE},
 };
 use alphorn_store::{Account, LinkedPerson, Reader};
 
@@ -24,7 +24,7 @@ pub(crate) const PEOPLE_MAX: usize = 100_000;
 pub(crate) const DISPLAY_NAME: &str = "displayname";
 
 /// The fields of the profile that a directory provides.
-pub(crate) const FIELDS: [&str; 6] = [DISPLAY_NAME, EMAIL, PHONE, DEPARTMENT, ROLE, SITE];
+pub(crate) const FIELDS: [&str; 7] = [DISPLAY_NAME, EMAIL, PHONE, DEPARTMENT, ROLE, SITE, EXTENSION];
 
 /// A change of an entry.
 #[derive(Debug, Clone)]

@@ -62,6 +62,20 @@ export class AlertsApi {
     channels = () => this.#call<"ChannelList">("GET", "/channels");
     testChannel = (channel: string) => this.#call<"ChannelStatus">("POST", apiPath`/channels/${channel}/test`);
 
+    phoneSystem = () => this.#call<"PhoneSystemState">("GET", "/phone_system");
+    savePhoneSystem = (settings: Schemas["SipSettings"]) =>
+        this.#call<"PhoneSystemState">("PUT", "/phone_system", settings);
+    removePhoneSystem = () => this.#call("DELETE", "/phone_system");
+    makeTestCall = (number: string) => this.#call<"TestCallResult">("POST", "/phone_system/test", { number });
+
+    desktops = () => this.#call<"DesktopList">("GET", "/desktops");
+    pairDesktop = (id: string, name: string) => this.#call("PUT", apiPath`/desktops/${id}`, { name });
+    removeDesktop = (id: string) => this.#call("DELETE", apiPath`/desktops/${id}`);
+    places = () => this.#call<"PlaceList">("GET", "/places");
+    savePlace = (id: string, place: Schemas["Place"]) => this.#call("PUT", apiPath`/places/${id}`, place);
+    deletePlace = (id: string) => this.#call("DELETE", apiPath`/places/${id}`);
+    linkPlace = (id: string) => this.#call<"PlaceKey">("POST", apiPath`/places/${id}/link`, {});
+
     readiness = () => this.#call<"Readiness">("GET", "/readiness");
     sendTest = () => this.#call<"SentTest">("POST", "/readiness/test");
     scheduleTests = (firstAt: number | null, isRehearsal = false) =>

@@ -30,6 +30,11 @@ const incidentTexts = () => Promise.all([language.loadNamespace("incidents"), la
 const IncidentsPage = lazy(() => incidentTexts().then(() => import("./incidents/IncidentsPage.tsx")));
 const WarningsPage = lazy(() => incidentTexts().then(() => import("./warnings/WarningsPage.tsx")));
 
+const ringingTexts = () => language.loadNamespace("onCall");
+const PhoneSystemPage = lazy(() => ringingTexts().then(() => import("./ringing/PhoneSystemPage.tsx")));
+const PlacesPage = lazy(() => ringingTexts().then(() => import("./ringing/PlacesPage.tsx")));
+const ComputersPage = lazy(() => ringingTexts().then(() => import("./ringing/ComputersPage.tsx")));
+
 export default function Alerts({ section, item }: { section?: string; item?: string }) {
     const t = useTranslation();
     const phone = useMedia(PHONE);
@@ -90,6 +95,12 @@ function Section({ section, item }: { section?: string; item?: string }) {
             return <RolesPage />;
         case "channels":
             return <ChannelsPage />;
+        case "phone-system":
+            return <PhoneSystemPage />;
+        case "places":
+            return <PlacesPage />;
+        case "computers":
+            return <ComputersPage request={item} />;
         case "contact":
             return <ContactPage />;
         default:

@@ -6,8 +6,11 @@ import {
     ClipboardList,
     CloudLightning,
     FileText,
+    Laptop,
+    MapPin,
     Megaphone,
     Monitor,
+    Phone,
     Plug,
     RadioTower,
     ServerCrash,
@@ -61,11 +64,14 @@ export function AlertsNav({ inbox, section, item }: { inbox: Schemas["Inbox"]; s
                 {inbox.can_see_setup && link("warnings", "alerts.warnings", CloudLightning)}
                 {link("oncall", "alerts.onCall", CalendarClock)}
                 {link("contact", "alerts.contact", Smartphone)}
+                {link("computers", "alerts.computers", Laptop)}
                 {hasBoards && link("history", "alerts.history", Archive)}
                 {hasBoards && link("wall", "alerts.wall", Monitor)}
                 {planner && link("templates", "alerts.templates", FileText)}
                 {inbox.can_see_setup && link("roles", "alerts.roles", Users)}
                 {inbox.can_see_setup && link("channels", "alerts.channels", RadioTower)}
+                {inbox.can_assign_roles && link("phone-system", "alerts.phoneSystem", Phone)}
+                {inbox.can_see_setup && link("places", "alerts.places", MapPin)}
                 {inbox.can_see_setup && link("integrations", "alerts.integrations", Plug)}
                 {hasDrills && link("drills", "alerts.failoverDrills", ServerCrash)}
             </div>

@@ -54,6 +54,8 @@ export const OUTCOME_LABELS: Labels<"DeliveryOutcome"> = {
 };
 
 export const CAUSE_LABELS: Labels<"Cause"> = {
+    not_connected: "alerts.causeNotConnected",
+    no_sound: "alerts.causeNoSound",
     no_device: "alerts.causeNoDevice",
     session_ended: "alerts.causeSessionEnded",
     no_notifications: "alerts.causeNoNotifications",

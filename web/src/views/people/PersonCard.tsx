@@ -121,12 +121,12 @@ function PersonCard({ userId, roomId, onClose }: OpenCard & { onClose: () => voi
                                 <CallPerson userId={userId} onCall={onClose} />
                             </Suspense>
                         )}
-                        {profile.phone && (
-                            <a className="btn" href={phoneUrl(profile.phone)}>
+                        {[...new Set([profile.extension, profile.phone])].filter(Boolean).map((number) => (
+                            <a key={number} className="btn" href={phoneUrl(number)}>
                                 <Phone className="i" aria-hidden="true" />
-                                {profile.phone}
+                                {number}
                             </a>
-                        )}
+                        ))}
                         {profile.email && (
                             <a className="btn" href={`mailto:${profile.email}`}>
                                 <Mail className="i" aria-hidden="true" />

@@ -56,7 +56,17 @@ export function usePersonLine(userId: string): string {
 }
 
 function withoutWork(person: DirectoryUser): Colleague {
-    return { ...person, department: "", role: "", site: "", phone: "", email: "", status: null, presence: null };
+    return {
+        ...person,
+        department: "",
+        role: "",
+        site: "",
+        phone: "",
+        extension: "",
+        email: "",
+        status: null,
+        presence: null,
+    };
 }
 
 function useUserSearch(words: string): { found: readonly DirectoryUser[]; query: string } {

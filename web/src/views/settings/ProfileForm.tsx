@@ -22,12 +22,13 @@ export interface ProfileFormProps {
 }
 
 type WorkField = keyof typeof WORK_FIELDS;
-const NO_WORK: Record<WorkField, string> = { department: "", role: "", site: "", phone: "", email: "" };
+const NO_WORK: Record<WorkField, string> = { department: "", role: "", site: "", phone: "", extension: "", email: "" };
 const WORK_INPUTS: readonly { field: WorkField; label: TranslationKey; hint?: TranslationKey }[] = [
     { field: "department", label: "settings.department" },
     { field: "role", label: "settings.role", hint: "settings.roleHint" },
     { field: "site", label: "settings.site" },
     { field: "phone", label: "settings.phone", hint: "settings.phoneHint" },
+    { field: "extension", label: "settings.extension", hint: "settings.extensionHint" },
     { field: "email", label: "settings.email" },
 ];
 
@@ -39,7 +40,8 @@ function useWorkProfile() {
     useEffect(() => {
         let here = true;
         new People(client.sdk).fetchProfile(client.session.userId).then(
-            ({ department, role, site, phone, email }) => here && setStored({ department, role, site, phone, email }),
+            ({ department, role, site, phone, extension, email }) =>
+                here && setStored({ department, role, site, phone, extension, email }),
             () => undefined,
         );
         return () => {
@@ -131,7 +133,7 @@ export function ProfileForm({ form, onSaved, withButton }: ProfileFormProps) {
                     label={t(label)}
                     name={field}
                     hint={hint && t(hint)}
-                    type={field === "phone" ? "tel" : field === "email" ? "email" : "text"}
+                    type={field === "phone" || field === "extension" ? "tel" : field === "email" ? "email" : "text"}
                     value={work.values[field]}
                     maxLength={field === "phone" ? 50 : 80}
                     onChange={(event) => work.change(field, event.target.value)}

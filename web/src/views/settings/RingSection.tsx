@@ -43,6 +43,7 @@ function usePushDevices(): PushDevices | null {
 }
 
 export function RingSection() {
+    const t = useTranslation();
     const value = usePushDevices();
     const iPhone = <IPhone />;
     return (
@@ -50,6 +51,7 @@ export function RingSection() {
             <ThisBrowser />
             {IS_IPHONE && iPhone}
             <DeviceList devices={value?.devices} />
+            <Link to={{ page: "alerts", section: "computers" }}>{t("notifications.desktop")}</Link>
             <Android address={value?.server_url ?? location.origin} />
             <LoudAlerts exists={value?.devices.some((one) => one.way === "alert_topic") ?? false} />
             {!IS_IPHONE && iPhone}

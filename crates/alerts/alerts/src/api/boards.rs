@@ -7,7 +7,7 @@ use alphorn_model::{
     Position, TimestampMs,
     alert::{Answer, Channel, DeliveryOutcome, Stage},
     reach::{Cause, Obstacle},
-    work_profile::PHONE,
+    work_profile::{EXTENSION, PHONE},
 };
 use alphorn_store::Reader;
 use axum::response::{IntoResponse as _, Response};
@@ -174,7 +174,14 @@ fn details(
         Some(remote) => {
             (remote.phone.clone(), obstacles.iter().all(|obstacle| obstacle.cause != Cause::NoDevice))
         }
-        None => (profile_text(reader, &recipient.user, PHONE)?, !reader.devices(&recipient.user)?.is_empty()),
+        None => (
+            profile_text(reader, &recipient.user, PHONE)?.or(profile_text(
+                reader,
+                &recipient.user,
+                EXTENSION,
+            )?),
+            !reader.devices(&recipient.user)?.is_empty(),
+        ),
     };
     let attempts =
         recipient.attempts.into_iter().map(|(channel, (outcome, at))| Attempt { channel, outcome, at });

@@ -56,7 +56,12 @@ async fn test(Request { session, path: channel, .. }: Request<Channel>) -> Resul
     });
     let to = read.await?;
     session.limit("alert")?;
-    let providers = alerts.settings.route(channel).providers.iter();
+    let can_call = |name: &str| alerts.settings.voice.system(name).is_some_and(|system| system.allows(&to));
+    let providers = alerts
+        .settings
+        .route(channel)
+        .current()
+        .filter(|provider| channel != Channel::Voice || can_call(provider.name()));
     let tests = providers.map(|provider| health::test(alerts, channel, &**provider, Some(&to)));
     join_all(tests).await.into_iter().collect::<Result<(), _>>()?;
     let settings = Arc::clone(&alerts.settings);
@@ -68,7 +73,7 @@ pub(super) async fn audio(
     Path(file): Path<String>,
 ) -> Result<impl IntoResponse> {
     let voice = &alerts.settings.voice;
-    let found = if voice.systems.is_empty() { None } else { voice.speech.file(&file).await };
+    let found = if voice.route.is_set_up() { voice.speech.file(&file).await } else { None };
     let audio = found.ok_or_else(|| Refusal::not_found("unknown file"))?;
     // Asterisk fetches the speech of an alert once for all calls. A test has to prove that it can fetch.
     let caching = if file == TEST_FILE { "no-cache" } else { "private, max-age=3600" };

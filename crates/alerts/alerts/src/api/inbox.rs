@@ -9,7 +9,6 @@ use alphorn_model::{
     Aggregate, Fact, Refusal,
     alert::{Answer, AnswerWay, Channel, Contact, Roles, Stage},
     fact::{AlertProgressFact, AlertSetupFact},
-    phone,
 };
 use http::Method;
 use schemars::JsonSchema;
@@ -23,6 +22,8 @@ use crate::{
     board::Summary,
     health::CHANNELS,
     people::{Person, address, allowed_number, is_active},
+    phone_numbers::parse_number,
+    service::Alerts,
 };
 
 const OPEN_ALERTS_MAX: usize = 50;
@@ -81,8 +82,7 @@ struct Inbox {
 
 async fn inbox(Request { session, .. }: Request) -> Result<Inbox> {
     let settings = Arc::clone(&session.alerts.settings);
-    let channels =
-        CHANNELS.into_iter().filter(|channel| !settings.route(*channel).providers.is_empty()).collect();
+    let channels = CHANNELS.into_iter().filter(|channel| settings.route(*channel).is_set_up()).collect();
     let read = session.read(move |reader, access| {
         let mut closed = reader.recent_alerts_to(&access.user, RECENT_ALERTS_MAX)?;
         closed.retain(|alert| alert.closure.is_some());
@@ -108,9 +108,9 @@ async fn inbox(Request { session, .. }: Request) -> Result<Inbox> {
 /// Your answer.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct OwnAnswer {
+pub(super) struct OwnAnswer {
     /// The number of the answer, from 1.
-    choice: u8,
+    pub(super) choice: u8,
 }
 
 async fn answer(Request { session, path, body, .. }: Request<String, Empty, OwnAnswer>) -> Result<Empty> {
@@ -124,7 +124,7 @@ async fn answer(Request { session, path, body, .. }: Request<String, Empty, OwnA
 /// What your device confirms.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct Receipt {
+pub(super) struct Receipt {
     /// Whether it has also displayed the alert.
     seen: bool,
     /// Whether it cannot play the sound.
@@ -136,14 +136,22 @@ async fn receipt(Request { session, path, body, .. }: Request<String, Empty, Rec
     if body.sound_blocked.is_some() {
         session.limit("alert setup")?;
     }
-    let (stage, now) =
-        (if body.seen { Stage::Seen } else { Stage::OnDevice }, session.alerts.engine.now_ms());
-    let read = session.read(move |reader, access| {
-        let recipient = reader.recipient(&path, &access.user)?.ok_or_else(unknown_alert)?;
-        if !reader.alert(&path)?.is_some_and(|alert| alert.is_open(now)) {
+    record_receipt(&session.alerts, path, session.user(), body).await
+}
+
+pub(super) async fn record_receipt(
+    alerts: &Alerts,
+    alert: String,
+    user: String,
+    body: Receipt,
+) -> Result<Empty> {
+    let (stage, now) = (if body.seen { Stage::Seen } else { Stage::OnDevice }, alerts.engine.now_ms());
+    let read = alerts.engine.read(move |reader| {
+        let recipient = reader.recipient(&alert, &user)?.ok_or_else(unknown_alert)?;
+        if !reader.alert(&alert)?.is_some_and(|alert| alert.is_open(now)) {
             return Ok(Vec::new());
         }
-        let (alert, user, level) = (path, access.user, reader.feature_level()?);
+        let level = reader.feature_level()?;
         let change = body
             .sound_blocked
             .filter(|is_blocked| *is_blocked != recipient.is_sound_blocked && level >= FOURTH);
@@ -157,7 +165,7 @@ async fn receipt(Request { session, path, body, .. }: Request<String, Empty, Rec
             .chain((recipient.stage < stage).then_some(AlertProgressFact::Reached { alert, user, stage }))
             .collect())
     });
-    session.alerts.record(read.await?).await?;
+    alerts.record(read.await?).await?;
     Ok(Empty {})
 }
 
@@ -191,7 +199,7 @@ async fn contact(Request { session, .. }: Request) -> Result<Addresses> {
 async fn set_contact(Request { session, mut body, .. }: Request<(), Empty, Contact>) -> Result<Empty> {
     session.limit("alert setup")?;
     if let Some(number) = &mut body.mobile {
-        phone::parse(number, session.alerts.settings.country_code)
+        parse_number(number, session.alerts.settings.country_code)
             .map_err(|error| Refusal::invalid_param(error.to_string()))?;
         *number = [Channel::Sms, Channel::Voice]
             .into_iter()

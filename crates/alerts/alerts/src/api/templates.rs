@@ -108,6 +108,18 @@ async fn change(session: Session, id: String, plan: Option<Plan>) -> Result<Empt
             }
             require(plan.iter().chain(&stored).all(|plan| access.can_edit_cap_source(&id, plan.severity)))?;
         }
+        if let Some(using) =
+            reader.places()?.iter().find(|using| using.place.help_template.as_ref() == Some(&id))
+        {
+            if plan.is_none() {
+                return Err(conflict(&format!(
+                    "the place \"{}\" calls for help with this template",
+                    using.place.name
+                ))
+                .into());
+            }
+            require(plan.iter().chain(&stored).all(|plan| access.can_send(plan.severity, Some(&id))))?;
+        }
         if stored.is_none() && reader.alert_templates(TEMPLATES_MAX)?.len() == TEMPLATES_MAX {
             return Err(conflict("there are too many templates: delete some of them").into());
         }

@@ -1,6 +1,8 @@
 //! `alphorn alert`.
 
 use crate::arguments::alert::{AlertCommand, AlertRequest};
+use crate::phone_numbers::parse_number;
+use crate::phone_setup::{CONTROL_PATH, TestCallResult};
 use alphorn_config::Config;
 use alphorn_host::control::{client, execute};
 use alphorn_host::output::Output;
@@ -82,10 +84,24 @@ async fn test(config: &Config, output: Output, to: &str) -> anyhow::Result<()> {
 }
 
 async fn test_call(config: &Config, output: Output, to: &str) -> anyhow::Result<()> {
-    let to = phone::parse(to, config.section::<AlertsConfig>().country_code())
-        .context("expected a number such as +41795550102")?;
+    let to = parse_number(to, config.section::<AlertsConfig>().country_code())
+        .context("expected a number such as +41795550102 or 4711")?;
     let mut results = Vec::new();
     for system in voice(config)?.systems {
+        // Only a running server knows the system that is connected by SIP.
+        if !system.is_set_up() {
+            if matches!(client::connect(&config.data_dir).await, Ok(Some(_))) {
+                let (folder, to) = (config.data_dir.clone(), to.clone());
+                let response =
+                    tokio::task::spawn_blocking(move || client::ask_server(&folder, CONTROL_PATH, &to))
+                        .await??;
+                let result: Option<TestCallResult> = serde_json::from_value(response)?;
+                results.extend(
+                    result.map(|result| test_result(system.name(), result.error.map(ProviderError::Refused))),
+                );
+            }
+            continue;
+        }
         let message = test_message(&SystemEntropy, config.section::<AlertsConfig>().language, &to);
         results.push(test_result(system.name(), system.announce(&message, None).await.err()));
     }

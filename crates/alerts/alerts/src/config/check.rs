@@ -1,15 +1,12 @@
 //! Validation of SMS gateways.
 
+use crate::phone_numbers::is_number_prefix;
 use alphorn_config::{Check, Config, is_base_url};
 
 use crate::SmsPreset;
 use crate::config::{AlertsConfig, SmsGateway, parse_header};
 
 const GATEWAYS: &str = "alerts.sms_gateways";
-
-pub(super) fn is_number_prefix(text: &str) -> bool {
-    text.strip_prefix('+').is_some_and(|rest| rest.bytes().all(|byte| byte.is_ascii_digit()))
-}
 
 pub(crate) fn check_alerts(check: &mut Check<'_>, config: &Config) {
     let alerts = config.section::<AlertsConfig>();

@@ -7,15 +7,17 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::config::AlertsConfig;
-use crate::config::check::is_number_prefix;
+use crate::phone_numbers::{is_number_prefix, parse_range};
 
 /// Phone calls for alerts.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct Voice {
-    /// Only numbers that start with one of these are called, for example `["+417", "+4144"]`. Required with a phone
-    /// system, because people enter their own numbers.
+    /// Asterisk calls only outside numbers that start with one of these, for example `["+417", "+4144"]`, because people enter
+    /// their own numbers.
     pub(crate) prefixes: Vec<String>,
+    /// The extensions that Asterisk may call, for example `["4000-4999"]`.
+    pub(crate) extensions: Vec<String>,
     /// Most calls within 24 hours. The second half is reserved for critical alerts.
     pub(crate) max_calls_per_day: u32,
     /// Most calls at the same time, from 1 to 100. The second half is reserved for critical alerts.
@@ -38,6 +40,7 @@ impl Default for Voice {
     fn default() -> Self {
         Self {
             prefixes: Vec::new(),
+            extensions: Vec::new(),
             max_calls_per_day: 5_000,
             max_concurrent_calls: 10,
             ring_seconds: 30,
@@ -92,7 +95,12 @@ pub(super) fn check_voice(check: &mut Check<'_>, config: &Config) {
         return;
     }
     check.positive("alerts.voice.ring_seconds", voice.ring_seconds.into());
-    if voice.prefixes.is_empty() || !voice.prefixes.iter().all(|prefix| is_number_prefix(prefix)) {
+    if voice.extensions.iter().any(|range| parse_range(range).is_none()) {
+        check.fail("alerts.voice.extensions", "is invalid", r#"list ranges such as ["4000-4999"]"#);
+    }
+    if (voice.prefixes.is_empty() && voice.extensions.is_empty())
+        || !voice.prefixes.iter().all(|prefix| is_number_prefix(prefix))
+    {
         check.fail(
             "alerts.voice.prefixes",
             "is missing or invalid",

@@ -24,10 +24,10 @@ use crate::{
     commands::is_emergency,
     follower::{NextRound, Trigger, follow},
     health::usage_fact,
-    provider::{Provider as _, ProviderError},
+    provider::ProviderError,
     service::Alerts,
     texts::{PhoneTexts, Texts},
-    voice::{Asterisk, Call, NO_AUDIO, Reaction, Recording},
+    voice::{Call, NO_AUDIO, PhoneSystem, Reaction, Recording},
 };
 
 /// How often the message is spoken if no key is pressed.
@@ -86,7 +86,7 @@ async fn start_calls(alerts: &Alerts, lines: &Mutex<Lines>) -> Result<NextRound,
     while let Some(ended) = lines.tasks.try_join_next_with_id() {
         lines.jobs.remove(&ended.map_or_else(|error| error.id(), |(id, ())| id));
     }
-    if lines.jobs.len() >= voice.calls_max {
+    if lines.jobs.len() >= voice.calls_max() {
         return Ok(NextRound::Within(POLL_INTERVAL));
     }
     let (settings, now) = (Arc::clone(&alerts.settings), alerts.engine.now_ms());
@@ -94,12 +94,12 @@ async fn start_calls(alerts: &Alerts, lines: &Mutex<Lines>) -> Result<NextRound,
     let read =
         alerts.read(move |reader| read_batch(reader, &settings, Channel::Voice, now, (EXAMINED_MAX, &[])));
     let (mut batch, providers) = read.await?;
-    let named = |name: &str| voice.systems.iter().find(|system| system.name() == name).cloned();
-    let systems: Vec<_> = providers.iter().filter_map(|provider| named(provider.name())).collect();
+    let systems: Vec<_> =
+        providers.iter().filter_map(|provider| voice.system(provider.name()).cloned()).collect();
     let mut is_waiting = false;
     batch.jobs.sort_by_key(|job| !job.in_doubt);
     for job in batch.jobs.into_iter().map(Arc::new) {
-        if lines.admits(&job, voice.calls_max) {
+        if lines.admits(&job, voice.calls_max()) {
             let task =
                 lines.tasks.spawn(Box::pin(deliver(alerts.clone(), Arc::clone(&job), systems.clone())));
             lines.jobs.insert(task.id(), job);
@@ -120,8 +120,8 @@ async fn start_calls(alerts: &Alerts, lines: &Mutex<Lines>) -> Result<NextRound,
     })
 }
 
-async fn deliver(alerts: Alerts, job: Arc<Job>, mut systems: Vec<Asterisk>) {
-    systems.retain(|system| job.may_use(system));
+async fn deliver(alerts: Alerts, job: Arc<Job>, mut systems: Vec<PhoneSystem>) {
+    systems.retain(|system| job.may_use(system) && system.allows(&job.address));
     // The line stays occupied until the log has the result. Otherwise, the person would be called again.
     let record = async |facts: Vec<AlertProgressFact>| {
         while let Err(error) = alerts.record(facts.clone()).await {
@@ -131,9 +131,9 @@ async fn deliver(alerts: Alerts, job: Arc<Job>, mut systems: Vec<Asterisk>) {
     };
     record(vec![AlertProgressFact::AttemptStarted(job.key.clone())]).await;
     let (mut facts, id) = (Vec::new(), job.id());
-    let lookups = systems.iter().map(|system| async {
-        (system.clone(), if job.in_doubt { system.resume(&id).await.ok().flatten() } else { None })
-    });
+    let lookups = systems
+        .iter()
+        .map(|system| async { (system.clone(), if job.in_doubt { system.resume(&id).await } else { None }) });
     let mut attempts = join_all(lookups).await;
     attempts.sort_by_key(|(_, call)| call.is_none());
     let (mut outcome, mut was_silent) = (DeliveryOutcome::Refused, false);
@@ -145,6 +145,11 @@ async fn deliver(alerts: Alerts, job: Arc<Job>, mut systems: Vec<Asterisk>) {
             Ok(Reaction::NoAudio) => {
                 was_silent = true;
                 Err(ProviderError::Unavailable(NO_AUDIO.to_owned()))
+            }
+            // It says nothing about the system, and costs nothing.
+            Ok(Reaction::Busy) => {
+                outcome = DeliveryOutcome::Retrying;
+                continue;
             }
             Ok(_) => {
                 outcome = DeliveryOutcome::Sent;
@@ -198,7 +203,7 @@ async fn unless_cancelled<T>(alerts: &Alerts, job: &Job, part: impl Future<Outpu
 async fn attempt(
     alerts: &Alerts,
     job: &Job,
-    system: &Asterisk,
+    system: &PhoneSystem,
     under_way: Option<Call>,
 ) -> Result<Option<Reaction>, ProviderError> {
     let message = alerts.settings.voice.speech.record(job.alert.plan.language, &job.message.text).await?;
@@ -219,11 +224,10 @@ async fn converse(
     call: &mut Call,
     message: &Recording,
 ) -> Result<Reaction, ProviderError> {
-    if !unless_cancelled(alerts, job, call.wait_for_pickup(None)).await.unwrap_or(Ok(false))? {
-        return Ok(Reaction::HungUp);
-    }
+    let pickup =
+        unless_cancelled(alerts, job, call.wait_for_pickup(None)).await.unwrap_or(Ok(Reaction::HungUp))?;
     let pause = if job.key.notice == Notice::Alert { KEY_PAUSE } else { Duration::ZERO };
-    let (mut reaction, mut readings, mut keys) = (Reaction::Silence, 0, 0);
+    let (mut reaction, mut readings, mut keys) = (pickup, 0, 0);
     loop {
         reaction = match reaction {
             Reaction::Silence if readings < READINGS => {

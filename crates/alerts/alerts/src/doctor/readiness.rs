@@ -14,7 +14,7 @@ pub(super) async fn check(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {
     let last = engine.read(move |reader| Rehearsal::last(reader, &second)).await?;
     let mut findings = today(&state);
     let Readiness { people, ringing_without_internet: count, needing_budget, services, .. } = state;
-    let remedy = "people need a number and an SMS modem or phone system, or Alphorn's own push server; the first page says who lacks what";
+    let remedy = "people need a number and an SMS modem or phone system, the desktop program, or Alphorn's own push server; the first page says who lacks what";
     let phones = Finding::good_if(
         is_nearly_all(count, people),
         "phones",
@@ -22,9 +22,8 @@ pub(super) async fn check(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {
         remedy,
     );
     findings.push(phones.with("count", count).with("people", people).without_internet(services));
-    let routes = [&alerts.settings.sms, &alerts.settings.voice.route]
-        .into_iter()
-        .filter(|route| !route.providers.is_empty());
+    let routes =
+        [&alerts.settings.sms, &alerts.settings.voice.route].into_iter().filter(|route| route.is_set_up());
     let budget: u64 = routes.map(|route| u64::from(route.messages_per_day_max)).sum();
     if budget < needing_budget.into() {
         let found = format!(

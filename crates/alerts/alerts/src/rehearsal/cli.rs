@@ -89,6 +89,8 @@ fn explain(Obstacle { channel, cause }: &Obstacle) -> String {
         Channel::Voice => "call",
     };
     let cause = match cause {
+        Cause::NotConnected => "the desktop program is not connected",
+        Cause::NoSound => "the computer cannot play sounds",
         Cause::NoDevice | Cause::SessionEnded => "not signed in",
         Cause::NoNotifications => "notifications are off",
         Cause::GatewayFailing | Cause::ProviderFailing => "the gateway fails",

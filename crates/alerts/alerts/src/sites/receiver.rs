@@ -66,7 +66,7 @@ fn check_targets<'a>(
     mut targets: impl Iterator<Item = &'a Target>,
 ) -> Result<(), ReadError> {
     targets.try_for_each(|target| match target {
-        Target::Room(_) | Target::Remote(_) => {
+        Target::Room(_) | Target::Place(_) | Target::Remote(_) => {
             Err(Refusal::invalid_param("another site cannot choose this audience").into())
         }
         _ => check_target(reader, "", target),
@@ -75,7 +75,9 @@ fn check_targets<'a>(
 
 async fn audiences(State(app): State<App>, Origin(origin): Origin) -> Result<Json<Audiences>> {
     allowed_site(&app, &origin)?;
-    Ok(Json(app.engine().read(Audiences::read).await?))
+    let mut audiences = app.engine().read(Audiences::read).await?;
+    audiences.places.clear();
+    Ok(Json(audiences))
 }
 
 async fn preview(
@@ -84,7 +86,8 @@ async fn preview(
     request: SignedRequest,
 ) -> Result<Json<Preview>> {
     allowed_site(&app, &request.origin)?;
-    let audience: Audience = request.json(&app).await?;
+    let mut audience: Audience = request.json(&app).await?;
+    audience.is_only_people = true;
     check_range("the number of audiences", audience.audience.len(), 0..=TARGETS_MAX)?;
     let read = app.engine().read(move |reader| {
         check_targets(reader, audience.audience.iter())?;
@@ -115,8 +118,7 @@ impl Mirror {
         {
             return Err(conflict("your site has too many open alerts here: end some of them").into());
         }
-        let added =
-            first_recipients(reader, plan.steps.first().map_or(&[], |step| &step.audience), self.now)?;
+        let added = first_recipients(reader, SITE_PREFIX, &plan, self.now)?;
         let duty_officer = officers(reader)?.into_iter().next().or(reader.administrator()?);
         let plan = Plan {
             duty_officer,

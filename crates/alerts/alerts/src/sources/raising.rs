@@ -16,7 +16,7 @@ use super::{SIGNALS_MAX, SILENCE, WINDOW_MS, call_precision_ms, shorten};
 use crate::queries::Queries as _;
 use crate::{
     access::duty_officer_of,
-    audience::{RECIPIENTS_MAX, new_recipient, resolve},
+    audience::{RECIPIENTS_MAX, new_recipient, resolve_first},
     commands::{OPEN_ALERTS_MAX, audit},
     follower::NextRound,
     link::{ID_CHARS, short_hash},
@@ -181,7 +181,7 @@ fn raise(
         short_hash(&format!("{} {} {}", stored.grant.token_hash, first.position.0, first.time), ID_CHARS);
     let mut plan = worded(template(reader, stored)?, &first.signal, others);
     let officer = duty_officer_of(reader, &plan, &stored.grant.by)?;
-    let mut people = resolve(reader, plan.steps.first().map_or(&[], |step| &step.audience), now)?;
+    let mut people = resolve_first(reader, SOURCE_PREFIX, &plan, now)?;
     if people.is_empty() {
         people.insert(officer.clone());
     }

@@ -1,4 +1,4 @@
-//! One call. Dropping it does not hang up, so that the node which sends next can continue it.
+//! One call through Asterisk. Dropping it does not hang up, so that the node which sends next can continue it.
 
 use std::{sync::Arc, time::Duration};
 
@@ -22,13 +22,13 @@ pub(crate) const NO_AUDIO: &str =
     "Asterisk cannot play the speech: check that it reaches `alerts.voice.audio_url`";
 
 /// How much later than expected an event of Asterisk can arrive.
-const GRACE: Duration = Duration::from_secs(20);
+pub(super) const GRACE: Duration = Duration::from_secs(20);
 
 /// A playback also fails when the person hangs up. The end of the call is reported within this time.
 const HANGUP_DELAY: Duration = Duration::from_secs(3);
 
 /// A test call takes a carrier's sound for a ringing tone if it lasts this long.
-const ANNOUNCEMENT: Duration = Duration::from_secs(6);
+pub(super) const ANNOUNCEMENT: Duration = Duration::from_secs(6);
 
 /// What followed a recording.
 #[derive(Debug, PartialEq, Eq)]
@@ -38,6 +38,8 @@ pub(crate) enum Reaction {
     HungUp,
     /// Asterisk could not play it.
     NoAudio,
+    /// The phone is busy or switched off, and has not rung.
+    Busy,
 }
 
 pub(crate) struct Call {

@@ -13,7 +13,7 @@ use tokio::{
 
 use super::{
     AUDIO_PATH,
-    wave::{RATE, to_phone_quality},
+    wave::{HEADER_BYTES, RATE, to_phone_quality},
 };
 use crate::{link::short_hash, provider::ProviderError, texts::Texts};
 
@@ -34,6 +34,10 @@ pub(crate) struct Recording {
 }
 
 impl Recording {
+    pub(super) fn samples(&self) -> Bytes {
+        self.audio.get().map(|file| file.slice(HEADER_BYTES..)).unwrap_or_default()
+    }
+
     pub(super) fn duration(&self) -> Duration {
         Duration::from_secs(self.audio.get().map_or(0, Bytes::len) as u64) / (2 * RATE)
     }
@@ -128,7 +132,7 @@ impl Speech {
         let mut words = self.command.iter().map(|word| word.replace("{language}", Texts::of(language).code));
         let mut command = Command::new(words.next().unwrap_or_default());
         command.args(words).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
-        let (mut child, mut output) = (command.kill_on_drop(true).spawn()?, Vec::new());
+        let (mut child, mut output) = (command.kill_on_drop(true).spawn().map_err(explain)?, Vec::new());
         if let Some((mut stdin, stdout)) = child.stdin.take().zip(child.stdout.take()) {
             stdin.write_all(sentences(text).as_bytes()).await?;
             drop(stdin);
@@ -138,6 +142,15 @@ impl Speech {
             status if status.success() => Ok(output),
             status => Err(std::io::Error::other(status.to_string())),
         }
+    }
+}
+
+fn explain(error: std::io::Error) -> std::io::Error {
+    match error.kind() {
+        std::io::ErrorKind::NotFound => std::io::Error::other(
+            "the program is not installed; the default one comes with `apt install espeak-ng`",
+        ),
+        _ => error,
     }
 }
 

@@ -1,7 +1,10 @@
-//! Converts WAV files to the sample rate that Asterisk plays.
+//! Converts WAV files to the sample rate of a phone line.
 
 /// Samples per second on a phone line.
 pub(super) const RATE: u32 = 8_000;
+
+/// What precedes the samples in a converted file.
+pub(super) const HEADER_BYTES: usize = 44;
 
 /// Silence at the start, in samples. People need a moment to lift the phone, and must not miss the word "drill".
 const LEAD_SAMPLES: usize = 8_000;

@@ -8,7 +8,7 @@ use alphorn_model::{
     fact::AccountFact,
     ids::ID_BYTES_MAX,
     phone::{self, PhoneError},
-    work_profile::PHONE,
+    work_profile::{EXTENSION, PHONE},
 };
 use axum::extract::State;
 use serde_json::{Map, Value};
@@ -63,7 +63,7 @@ fn check_value(key: &str, value: Value, country_code: Option<u16>) -> Result<Opt
         ("displayname" | "avatar_url" | "m.tz", other) if !other.is_string() => {
             return Err(Refusal::bad_json(format!("`{key}` must be a string")).into());
         }
-        (PHONE, Value::String(text)) if !text.trim().is_empty() => {
+        (PHONE | EXTENSION, Value::String(text)) if !text.trim().is_empty() => {
             let refuse = |error: PhoneError| {
                 Refusal::invalid_param(error.to_string()).with("io.alphorn.reason", "invalid_phone")
             };

@@ -48,7 +48,8 @@ pub(super) async fn post(State(app): State<App>, requester: LogoutRequester) -> 
 pub(super) async fn post_all(State(app): State<App>, requester: LogoutRequester) -> Result {
     let name = requester.user.to_string();
     let devices = app.engine().read(move |reader| Ok(reader.devices(&name)?)).await?;
-    let devices = devices.into_iter().map(|device| device.device).collect();
+    // The empty id stands for the links and keys that belong to no device.
+    let devices = devices.into_iter().map(|device| device.device).chain([String::new()]).collect();
     app.engine().account(&requester.user).delete_devices(devices).await?;
     empty_object()
 }

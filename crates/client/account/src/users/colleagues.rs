@@ -7,7 +7,7 @@ use alphorn_engine::{PresenceState, ReadError};
 use alphorn_http::{App, JsonResponse, NonGuestClient, Query, Result, federation::Site};
 use alphorn_model::{
     RawJson,
-    work_profile::{DEPARTMENT, EMAIL, PHONE, ROLE, SITE},
+    work_profile::{DEPARTMENT, EMAIL, EXTENSION, PHONE, ROLE, SITE},
 };
 use alphorn_store::{Account, Reader, server_of};
 use axum::extract::State;
@@ -25,8 +25,17 @@ const OTHER_SITES: &str = "sites";
 const FIELD_BYTES_MAX: usize = 1_000;
 
 /// The profile fields in the list.
-const FIELDS: [&str; 8] =
-    ["displayname", "avatar_url", DEPARTMENT, ROLE, SITE, PHONE, EMAIL, "org.matrix.msc4426.status"];
+const FIELDS: [&str; 9] = [
+    "displayname",
+    "avatar_url",
+    DEPARTMENT,
+    ROLE,
+    SITE,
+    PHONE,
+    EXTENSION,
+    EMAIL,
+    "org.matrix.msc4426.status",
+];
 
 #[derive(Deserialize)]
 pub(super) struct Params {

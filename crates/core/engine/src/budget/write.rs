@@ -82,6 +82,7 @@ impl Priority {
                 | AccountFact::TokensRevoked { .. }
                 | AccountFact::RoomForgotten { .. }
                 | AccountFact::PusherRemoved { .. }
+                | AccountFact::AccessKeyRemoved { .. }
                 | AccountFact::FollowedUp { .. } => Self::Essential,
                 AccountFact::AccountDataSet { .. } | AccountFact::FilterStored { .. } => Self::Bulk,
                 _ => Self::Ordinary,

@@ -134,6 +134,7 @@ fn endpoint_group(route: Option<&str>) -> &'static str {
         // Connections of calls last as long as the calls.
         (Some("_alphorn"), Some("v1")) if route.starts_with(CALLS_PATH) => return "other",
         (Some("_alphorn"), Some("v1")) if route.starts_with("/_alphorn/v1/push/") => return "other",
+        (Some("_alphorn"), _) if route.ends_with("/desktop/sync") => return "sync",
         (Some("_synapse" | "_alphorn"), _) => return "admin",
         (Some("health" | "ready" | "readable" | "metrics"), _) => return "health",
         _ => return "other",

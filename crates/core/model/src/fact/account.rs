@@ -182,6 +182,20 @@ pub enum AccountFact {
         /// The push key.
         pushkey: String,
     },
+    /// A program received an access key.
+    AccessKeyAdded {
+        /// The SHA-256 hash of its random secret.
+        hash: String,
+        /// What it allows.
+        kind: AccessKeyKind,
+        /// The name by which the person recognises it.
+        name: String,
+    },
+    /// An access key was revoked.
+    AccessKeyRemoved {
+        /// Its hash.
+        hash: String,
+    },
     /// An OpenID token was issued. Specification: "OpenID".
     OpenIdIssued {
         /// SHA-256 of the token.
@@ -257,4 +271,14 @@ pub enum AccountFact {
         /// Whether it follows the room now.
         peeking: bool,
     },
+}
+
+/// What an access key allows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum AccessKeyKind {
+    /// Receiving and answering the person's alerts in the desktop program.
+    Desktop,
+    /// Signing in instead of the password.
+    AppPassword,
 }

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     OwnedRoomId, Position, TimestampMs,
     alert::{Answer, Channel, Closure, Contact, DeliveryOutcome, Notice, Plan, Proposal, Roles, Stage},
+    place::Place,
     site_alert::{SiteProblem, SiteReport},
 };
 
@@ -231,4 +232,20 @@ pub enum AlertSetupFact {
     ContactChanged(Contact),
     /// A room became the alert room of a person (aggregate: the user).
     RoomAssigned(OwnedRoomId),
+    /// A place was saved or deleted.
+    PlaceChanged {
+        /// Its id.
+        id: String,
+        /// The place, unless it was deleted.
+        place: Option<Place>,
+        /// Who did it.
+        by: String,
+    },
+    /// A place received a link, which replaces its previous one.
+    PlaceLinked {
+        /// Its id.
+        id: String,
+        /// The SHA-256 hash of the link's secret.
+        hash: String,
+    },
 }

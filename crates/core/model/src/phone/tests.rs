@@ -89,3 +89,15 @@ fn a_second_trunk_prefix_is_no_part_of_a_number() {
     assert_eq!(parse("+41 00 79 55 01 02", Some(41)), Err(PhoneError::Length));
     assert_eq!(parse("8 812 555 35 35", Some(7)).as_deref(), Ok("+78125553535"));
 }
+
+#[test]
+fn an_extension_is_read_as_people_and_spreadsheets_write_it() {
+    for text in
+        ["4711", " 47 11 ", "-4711", "x4711", "DECT 4711", "ext. 4711", "4711.0", "'4711", "4'711", "(4711)"]
+    {
+        assert_eq!(extension(text).as_deref(), Some("4711"), "{text}");
+    }
+    for text in ["", "7", "+4711", "4711, 4712", "4711 / 4712", "079 555 01 02", "47#11"] {
+        assert_eq!(extension(text), None, "{text}");
+    }
+}

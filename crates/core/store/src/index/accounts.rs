@@ -312,6 +312,8 @@ fn apply_account_part(write: &Write<'_>, fact: &AccountFact) -> Result<()> {
         AccountFact::PusherSet { app_id, pushkey, pusher, device } => {
             pushers::set(write, app_id, pushkey, pusher, device)
         }
+        AccountFact::AccessKeyAdded { hash, kind, name } => super::access_keys::add(write, hash, *kind, name),
+        AccountFact::AccessKeyRemoved { hash } => super::access_keys::remove(write, hash),
         AccountFact::PusherRemoved { app_id, pushkey } => pushers::remove(write, app_id, pushkey),
         AccountFact::OpenIdIssued { token_hash, expires_at, device } => {
             devices::issue_openid(write, token_hash, *expires_at, device.as_deref())

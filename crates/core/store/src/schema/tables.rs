@@ -131,6 +131,10 @@ pub(super) const DERIVED: &[(&str, &str)] = &[
     ("search_pending", "pos INTEGER PRIMARY KEY, room INTEGER NOT NULL, tokens TEXT NOT NULL"),
     // --- accounts
     (
+        "access_keys",
+        "hash TEXT PRIMARY KEY, user TEXT NOT NULL, kind TEXT NOT NULL, name TEXT NOT NULL, created_at INTEGER NOT NULL",
+    ),
+    (
         "accounts",
         "user TEXT PRIMARY KEY, password_hash TEXT, admin INTEGER NOT NULL, guest INTEGER NOT NULL, \
          deactivated INTEGER NOT NULL DEFAULT 0, locked INTEGER NOT NULL DEFAULT 0, \
@@ -527,6 +531,7 @@ pub(super) const WITH_ROW_ID: &[&str] = &[
 /// See [`Schema::personal`](crate::Schema::personal).
 pub(super) const PERSONAL: &[&str] = &[
     "profiles",
+    "access_keys",
     "pushers",
     "threepids",
     "cross_signing",

@@ -298,6 +298,10 @@ fn profile(attributes: &Object) -> BTreeMap<String, String> {
         part(ENTERPRISE, "department"),
         text_of(attributes, "title"),
         preferred("addresses", "locality"),
+        attributes.get("phoneNumbers").and_then(|numbers| numbers.as_array()).and_then(|numbers| {
+            let mut phones = numbers.iter().filter(|item| item["type"] != "fax" && item["type"] != "pager");
+            phones.find_map(|item| alphorn_model::phone::extension(item["value"].as_str()?))
+        }),
     ];
     let fields =
         FIELDS.into_iter().zip(values).filter_map(|(key, value)| Some((key.to_owned(), clean_line(&value?))));

@@ -8,7 +8,7 @@ use alphorn_http::{App, Json, Result, usernames};
 use alphorn_model::{
     ErrorCode, OwnedUserId, Refusal,
     text::fold,
-    work_profile::{DEPARTMENT, EMAIL, PHONE, ROLE, SITE},
+    work_profile::{DEPARTMENT, EMAIL, EXTENSION, PHONE, ROLE, SITE},
 };
 use alphorn_store::Reader;
 use schemars::JsonSchema;
@@ -63,7 +63,7 @@ pub(super) struct ImportedRow {
     phone: Option<String>,
     /// The effect.
     effect: RowEffect,
-    /// What changes for an existing person: `display_name`, `department`, `role`, `site`, `phone`, `email`, `groups`.
+    /// What changes for an existing person: `display_name`, `department`, `role`, `site`, `phone`, `extension`, `email`, `groups`.
     changes: Vec<&'static str>,
     /// Why the person cannot be imported.
     problem: Option<ImportProblem>,
@@ -126,6 +126,7 @@ fn field_name(key: &str) -> &'static str {
         ROLE => "role",
         SITE => "site",
         PHONE => "phone",
+        EXTENSION => "extension",
         EMAIL => "email",
         _ => "display_name",
     }
@@ -215,6 +216,7 @@ fn plan(
         (ROLE, row.role.as_ref()),
         (SITE, row.site.as_ref()),
         (PHONE, row.phone.as_ref()),
+        (EXTENSION, row.extension.as_ref()),
         (EMAIL, row.email.as_ref()),
     ];
     // Empty cells change nothing.

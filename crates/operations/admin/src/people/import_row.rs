@@ -50,6 +50,9 @@ pub(super) struct ImportRow {
     /// The phone number.
     #[serde(default)]
     pub(super) phone: Option<String>,
+    /// The extension on the phone system.
+    #[serde(default)]
+    pub(super) extension: Option<String>,
     /// The e-mail address.
     #[serde(default)]
     pub(super) email: Option<String>,
@@ -101,19 +104,27 @@ impl ImportRow {
         }
         let given = |field: &Option<String>| field.as_deref().map(str::trim).unwrap_or_default().to_owned();
         let (phone, email) = (given(&self.phone), given(&self.email));
-        for field in [&given(&self.department), &given(&self.role), &given(&self.site), &phone, &email] {
+        for field in [
+            &given(&self.department),
+            &given(&self.role),
+            &given(&self.site),
+            &phone,
+            &given(&self.extension),
+            &email,
+        ] {
             if field.len() > FIELD_BYTES_MAX || !is_printable(field) {
                 return Err(ImportProblem::FieldTooLong);
             }
         }
-        self.phone = match phone::for_profile(&phone, country_code) {
+        let repair = |text: &str| match phone::for_profile(text, country_code) {
             // Lists have dashes for "none".
-            _ if !phone.contains(char::is_alphanumeric) => None,
-            Ok(number) => Some(number),
-            Err(PhoneError::Rounded) => return Err(ImportProblem::RoundedPhone),
-            Err(PhoneError::NoCountry) => return Err(ImportProblem::PhoneWithoutCountry),
-            Err(_) => return Err(ImportProblem::InvalidPhone),
+            _ if !text.contains(char::is_alphanumeric) => Ok(None),
+            Ok(number) => Ok(Some(number)),
+            Err(PhoneError::Rounded) => Err(ImportProblem::RoundedPhone),
+            Err(PhoneError::NoCountry) => Err(ImportProblem::PhoneWithoutCountry),
+            Err(_) => Err(ImportProblem::InvalidPhone),
         };
+        (self.phone, self.extension) = (repair(&phone)?, repair(&given(&self.extension))?);
         let parts = email.split_once('@');
         let is_address =
             parts.is_some_and(|(name, host)| !name.is_empty() && !host.is_empty() && !host.contains('@'));

@@ -1,5 +1,5 @@
-/** Texts of rotas and integrations. */
-export const words = import.meta.glob<Record<string, unknown>>("../../onCall.de.json", {
+/** Texts of rotas, integrations, phone systems and computers. */
+export const words = import.meta.glob<Record<string, unknown>>("../../{onCall,ringing}.de.json", {
     eager: true,
     import: "default",
 });

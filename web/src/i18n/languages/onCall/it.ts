@@ -1,5 +1,5 @@
-/** Texts of rotas and integrations. */
-export const words = import.meta.glob<Record<string, unknown>>("../../onCall.it.json", {
+/** Texts of rotas, integrations, phone systems and computers. */
+export const words = import.meta.glob<Record<string, unknown>>("../../{onCall,ringing}.it.json", {
     eager: true,
     import: "default",
 });

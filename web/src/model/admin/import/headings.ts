@@ -13,6 +13,7 @@ export const COLUMN_FIELDS = [
     "site",
     "mobile",
     "phone",
+    "extension",
     "email",
     "rooms",
     "status",
@@ -55,7 +56,9 @@ const HEADINGS: Record<ColumnField, string> = {
     mobile: "mobile mobilephone mobiltelefon mobil natel handy portable telephonemobile cellulare",
     phone: `businessphone officephone workphone telefongeschaftlich telephonebureau telephoneprofessionnel
         telefonoufficio telephonenumber phonenumber phone telephone telefon telefonnummer numerodetelephone telefono
-        numeroditelefono tel businessphones festnetz rufnummer extension durchwahl interno`,
+        numeroditelefono tel businessphones festnetz rufnummer`,
+    extension: `dect dectnummer extension ext ipphone internenummer intern nebenstelle kurzwahl durchwahl numerointerne interne
+        numerointerno interno`,
     email: `email mail emailaddress emailadresse mailadresse primarysmtpaddress courriel adresseemail adressemail
         adressedemessagerie adresseelectronique postaelettronica indirizzoemail indirizzopostaelettronica
         indirizzodipostaelettronica windowsemailaddress proxyaddresses`,
@@ -86,6 +89,7 @@ for (const field of COLUMN_FIELDS) {
 
 /** Headings of numbers and addresses have many forms, such as "Tel. Geschäft" and "Work email". */
 const PATTERNS: [ColumnField, RegExp][] = [
+    ["extension", /\b(dect|extension)\b|(tel|phone)\w* intern[eo]?\b/],
     ["mobile", /\b(mobile?|cell|gsm|portable|cellulare)\b|(mobile?|cell)(tel|phone|n)|natel|handy/],
     ["phone", /\btel\b|telefon|phone/],
     ["email", /\b(e?mail|courriel)\b|mailadd?ress/],

@@ -18,6 +18,7 @@ export interface ImportedPerson {
     role: string | null;
     site: string | null;
     phone: string | null;
+    extension?: string;
     email: string | null;
     groups: string[];
 }
@@ -134,7 +135,10 @@ function readPerson(texts: Texts, departmentRooms: boolean): Omit<PersonLine, "l
             role: values("role").find((role) => !isHonorific(role)) ?? null,
             site: value("site") || null,
             // Alerts need a number that receives text messages.
-            phone: [...values("mobile"), ...values("phone")].find((number) => number !== "0") ?? null,
+            phone:
+                [...values("mobile"), ...values("phone"), ...values("extension")].find((number) => number !== "0") ??
+                null,
+            extension: [...values("extension"), ...values("phone")].find((number) => /^\D*(\d\W?){2,6}$/.test(number)),
             email: email || null,
             groups: [...new Set(groups.filter(Boolean))],
         },

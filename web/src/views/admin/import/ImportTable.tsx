@@ -60,6 +60,7 @@ const CHANGES: Record<string, TranslationKey> = {
     role: "adminImport.role",
     site: "adminImport.site",
     phone: "adminPeople.phone",
+    extension: "adminImport.extension",
     email: "adminPeople.mail",
     groups: "adminPeople.rooms",
 };
@@ -97,7 +98,11 @@ export function ImportTable({ preview: { lines, newGroups }, question }: Props) 
                     <Name of={one.person.display_name || "–"} className="b" />
                     {one.userId && <bdi className="dim sub">{one.person.username}</bdi>}
                     {one.choices && (
-                        <bdi className="dim sub">{[one.person.role, one.person.phone].filter(Boolean).join(" · ")}</bdi>
+                        <bdi className="dim sub">
+                            {[...new Set([one.person.role, one.person.phone, one.person.extension])]
+                                .filter(Boolean)
+                                .join(" · ")}
+                        </bdi>
                     )}
                 </span>
             ),

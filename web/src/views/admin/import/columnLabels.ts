@@ -15,6 +15,7 @@ export const COLUMN_LABELS: Record<ColumnField, TranslationKey> = {
     site: "adminImport.site",
     mobile: "adminImport.mobile",
     phone: "adminPeople.phone",
+    extension: "adminImport.extension",
     email: "adminPeople.mail",
     rooms: "adminPeople.rooms",
     status: "adminImport.status",

@@ -127,6 +127,12 @@ export function RecipientTable({ alert, recipients, onAnswer }: TableProps) {
                         <tr key={person.user_id}>
                             <td>
                                 <Name of={person.name} className="b" />
+                                {person.user_id.startsWith("place:") && (
+                                    <>
+                                        {" "}
+                                        <span className="tag">{t("alerts.place")}</span>
+                                    </>
+                                )}
                                 <p className="muted">
                                     <bdi>{department}</bdi>{" "}
                                     {phone && <a href={`tel:${phone.replace(/[^\d+]/g, "")}`}>{phone}</a>}

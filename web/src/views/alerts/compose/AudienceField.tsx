@@ -23,6 +23,7 @@ const KIND_LABELS: Record<Target["kind"], TranslationKey> = {
     site: "alerts.site",
     room: "alerts.room",
     person: "alerts.person",
+    place: "alerts.place",
     remote: "alerts.otherSite",
 };
 
@@ -79,6 +80,7 @@ function useOptions(choices: Props["choices"]): Option[] {
         ...(choices?.departments ?? []).map((id): Option => ({ target: { kind: "department", id }, name: id })),
         ...(choices?.roles ?? []).map((id): Option => ({ target: { kind: "role", id }, name: id })),
         ...(choices?.sites ?? []).map((id): Option => ({ target: { kind: "site", id }, name: id })),
+        ...(choices?.places ?? []).map(({ id, name }): Option => ({ target: { kind: "place", id }, name })),
         ...rooms.map(({ id, name }): Option => ({ target: { kind: "room", id }, name })),
         ...remote.filter((option) => !isWholeSite(option)),
     ];

@@ -3,6 +3,7 @@ import type { Schemas } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
 import { dateAndTime } from "../../../model/time.ts";
 import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
+import { Link } from "../../Link.tsx";
 import { useTranslation, useLanguage } from "../../useTranslation.ts";
 import { AlertPage } from "../AlertPage.tsx";
 import { Reach } from "../compose/Reach.tsx";
@@ -64,6 +65,11 @@ function ChannelCard({ status: { channel, providers, ...figures } }: { status: S
         <div className="card al-box al-narrow">
             <div className="row wrap">
                 <h2 className="grow">{t(CHANNEL_LABELS[channel])}</h2>
+                {channel === "voice" && inbox?.can_assign_roles && (
+                    <Link to={{ page: "alerts", section: "phone-system" }} className="btn">
+                        {t("alerts.phoneSystem")}
+                    </Link>
+                )}
                 {canTest && (
                     <Button
                         busy={action.busy}

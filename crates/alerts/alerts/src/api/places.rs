@@ -1,0 +1,160 @@
+//! Places and their links.
+
+use std::sync::Arc;
+
+use alphorn_alert_tables::prelude::*;
+use alphorn_engine::ReadError;
+use alphorn_http::{ApiBuilder, Result, openapi::Empty};
+use alphorn_model::{Aggregate, Fact, Refusal, alert::Target, fact::AlertSetupFact, place::Place, secret};
+use alphorn_store::Reader;
+use http::Method;
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::request::{Request, Session};
+use crate::{
+    access::{Access, require},
+    commands::{audit, conflict},
+    desktop_hub::DesktopStatus,
+    link::token_hash,
+    plan::{self, TEMPLATES_MAX, check_id, check_line},
+    queries::Queries as _,
+};
+
+const PLACES_MAX: usize = 2_000;
+
+pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
+    const PATH: &str = "/places/{place_id}";
+    api.on_request(
+        Method::GET,
+        "/places",
+        ("places.listPlaces", "Returns all places, and whether they ring."),
+        list,
+    )
+    .on_request(
+        Method::PUT,
+        PATH,
+        ("places.savePlace", "Creates or changes a place."),
+        |request: Request<String, Empty, Place>| change(request.session, request.path, Some(request.body)),
+    )
+    .on_request(
+        Method::DELETE,
+        PATH,
+        ("places.deletePlace", "Deletes a place."),
+        |request: Request<String>| change(request.session, request.path, None),
+    )
+    .on_request(
+        Method::POST,
+        "/places/{place_id}/link",
+        ("places.linkPlace", "Returns a new key for the computer of a place, and revokes the previous one."),
+        link,
+    )
+}
+
+/// A place and its state.
+#[derive(Serialize, JsonSchema)]
+struct PlaceEntry {
+    id: String,
+    place: Place,
+    status: DesktopStatus,
+}
+
+/// All places.
+#[derive(Serialize, JsonSchema)]
+struct PlaceList {
+    places: Vec<PlaceEntry>,
+}
+
+async fn list(Request { session, .. }: Request) -> Result<PlaceList> {
+    let (hub, now) = (Arc::clone(&session.alerts.desktops), session.alerts.engine.now_ms());
+    let read = session.read(move |reader, access| {
+        require(access.can_see_setup())?;
+        let places = reader.places()?.into_iter().map(|stored| PlaceEntry {
+            status: hub.status(&stored.hash.unwrap_or_default(), now),
+            id: stored.id,
+            place: stored.place,
+        });
+        Ok(PlaceList { places: places.collect() })
+    });
+    read.await
+}
+
+/// Whoever has the key of a place can press its button, so only somebody who can send that template hands it out.
+fn check_button(reader: &Reader<'_>, access: &Access, place: &Place) -> Result<(), ReadError> {
+    let Some(id) = &place.help_template else { return Ok(()) };
+    let plan = reader.alert_template(id)?.ok_or_else(|| Refusal::invalid_param("unknown template"))?;
+    let refusal =
+        || Refusal::forbidden("your alert roles do not allow you to send the template of this button").into();
+    if access.can_send(plan.severity, Some(id)) { Ok(()) } else { Err(refusal()) }
+}
+
+fn check_place(reader: &Reader<'_>, id: &str, place: &Place) -> Result<(), ReadError> {
+    check_line("the name", &place.name, 1..=60)?;
+    [&place.department, &place.site]
+        .iter()
+        .try_for_each(|text| check_line("a department or site", text, 0..=255))?;
+    let others = Vec::from_iter(reader.places()?.into_iter().filter(|other| other.id != id));
+    if others.iter().any(|other| other.place.name == place.name) {
+        return Err(conflict("another place has this name").into());
+    }
+    if others.len() < PLACES_MAX {
+        Ok(())
+    } else {
+        Err(conflict(&format!("there are {PLACES_MAX} places already")).into())
+    }
+}
+
+async fn change(session: Session, id: String, mut place: Option<Place>) -> Result<Empty> {
+    for text in place.iter_mut().flat_map(|place| [&mut place.name, &mut place.department, &mut place.site]) {
+        *text = text.trim().to_owned();
+    }
+    let principal = session.principal("alert setup")?;
+    let change = principal.change(Aggregate::Server, move |reader, context| {
+        require(context.access.can_set_up_devices())?;
+        check_id(&id)?;
+        let action = if let Some(place) = &place {
+            check_place(reader, &id, place)?;
+            check_button(reader, &context.access, place)?;
+            context.action("alerts.save_place", &id).with("template", place.help_template.clone())
+        } else {
+            let (templates, target) = (reader.alert_templates(TEMPLATES_MAX)?, Target::Place(id.clone()));
+            if let Some((_, user)) =
+                templates.iter().find(|(_, template)| plan::targets(template).any(|used| *used == target))
+            {
+                return Err(conflict(&format!("the template \"{}\" alerts this place", user.title)).into());
+            }
+            context.action("alerts.delete_place", &id)
+        };
+        let fact = AlertSetupFact::PlaceChanged {
+            id: id.clone(),
+            place: place.clone(),
+            by: context.access.user.clone(),
+        };
+        Ok(vec![Fact::AlertSetup(fact), audit(action)])
+    });
+    change.await?;
+    Ok(Empty {})
+}
+
+/// The secret of a place's link. It is shown only once.
+#[derive(Serialize, JsonSchema)]
+struct PlaceKey {
+    key: String,
+}
+
+async fn link(Request { session, path: id, .. }: Request<String>) -> Result<PlaceKey> {
+    let key = secret::alphanumeric(session.alerts.engine.entropy(), 32);
+    let (principal, hash) = (session.principal("alert setup")?, token_hash(&key));
+    let change = principal.change(Aggregate::Server, move |reader, context| {
+        require(context.access.can_set_up_devices())?;
+        let stored = reader
+            .place(&id)?
+            .filter(|stored| !stored.is_deleted)
+            .ok_or_else(|| Refusal::not_found("place not found"))?;
+        check_button(reader, &context.access, &stored.place)?;
+        let fact = AlertSetupFact::PlaceLinked { id: id.clone(), hash: hash.clone() };
+        Ok(vec![Fact::AlertSetup(fact), audit(context.action("alerts.link_place", &id))])
+    });
+    change.await?;
+    Ok(PlaceKey { key })
+}

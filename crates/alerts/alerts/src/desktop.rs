@@ -1,0 +1,151 @@
+//! The server's side of the desktop program. A program asks for its whole state, and the request waits until that differs from what
+//! it knows. So nothing is queued, any node can respond, and the emergency journal serves it too.
+
+mod calls;
+pub(crate) mod help;
+pub(crate) mod state;
+
+use std::{
+    collections::HashSet,
+    sync::{Arc, atomic::Ordering::Relaxed},
+    time::Duration,
+};
+
+use alphorn_alert_tables::prelude::*;
+use alphorn_host::{
+    checks::Check,
+    doctor::Finding,
+    node::{self, Node},
+};
+use alphorn_model::{
+    Aggregate, Fact, Position, Refusal,
+    fact::{AccountFact, AlertProgressFact, AlertSetupFact},
+    place::PLACE_PREFIX,
+};
+use tokio::{sync::mpsc, time::sleep};
+
+use crate::{
+    desktop_hub::{Contact, DesktopStatus},
+    queries::Queries as _,
+    service::Alerts,
+};
+
+const OPEN_ALERTS_MAX: usize = 1_000;
+const ROUND_PAUSE: Duration = Duration::from_millis(100);
+const SHARE_INTERVAL: Duration = Duration::from_secs(2);
+const CONTACTS_PER_MESSAGE: usize = 2_000;
+const NAMED_PLACES_MAX: usize = 10;
+
+pub(crate) fn start(node: &Node, alerts: &Alerts) {
+    let hub = Arc::clone(&alerts.desktops);
+    alerts.engine.notifier().add_record_hook(move |record| {
+        for fact in &record.facts {
+            match (fact, &record.aggregate) {
+                (Fact::AlertProgress(AlertProgressFact::Answered { user, .. }), _)
+                | (Fact::Account(AccountFact::AccessKeyRemoved { .. }), Aggregate::User(user)) => {
+                    hub.wake(user)
+                }
+                (
+                    Fact::AlertSetup(
+                        AlertSetupFact::PlaceChanged { id, .. } | AlertSetupFact::PlaceLinked { id, .. },
+                    ),
+                    _,
+                ) => {
+                    hub.wake(&format!("{PLACE_PREFIX}{id}"));
+                }
+                _ => {}
+            }
+        }
+    });
+    let (sender, outgoing) = mpsc::channel(128);
+    if let Some(cluster) = node.members.as_ref().map(|members| members.cluster()) {
+        let (hub, engine) = (Arc::clone(&alerts.desktops), alerts.engine.clone());
+        let receive = move |contacts: Vec<(String, bool)>| {
+            contacts
+                .into_iter()
+                .for_each(|(hash, can_sound)| hub.note(hash, Contact { at: engine.now_ms(), can_sound }));
+        };
+        tokio::spawn(
+            async move { node::exchange(&cluster, "desktops", || outgoing, |own| own, receive).await },
+        );
+    }
+    // A computer that restarts is no reason for a warning.
+    let check = Check {
+        patience: Duration::from_secs(300),
+        ..Check::often("places", "desktop.md#if-a-place-does-not-ring")
+    };
+    node.checks.add(check, alerts, check_places);
+    let alerts = alerts.clone();
+    tokio::spawn(async move {
+        alerts.desktops.used.notified().await;
+        tokio::join!(announce_alerts(&alerts), calls::follow(&alerts), share_contacts(&alerts, sender));
+    });
+}
+
+/// Wakes the recipients of each alert that begins, takes a step, has enough people, or ends.
+async fn announce_alerts(alerts: &Alerts) {
+    let (mut facts, mut journal) =
+        (alerts.alert_facts.clone(), alerts.engine.fallback().map(|journal| journal.changes()));
+    let mut known = HashSet::new();
+    loop {
+        let before = known.clone();
+        let read = alerts.read(move |reader| {
+            let open = reader.alerts(true, Position::END, OPEN_ALERTS_MAX)?.into_iter();
+            let open: HashSet<_> = open.map(|alert| (alert.id, alert.steps_at.len(), alert.filled)).collect();
+            let changed: HashSet<_> = open.symmetric_difference(&before).map(|(id, ..)| id).collect();
+            let owners =
+                changed.into_iter().map(|id| reader.recipient_ids(id)).collect::<Result<Vec<_>, _>>()?;
+            Ok((open, owners))
+        });
+        let Ok((open, owners)) = read
+            .await
+            .inspect_err(|error| tracing::warn!(%error, "could not notify desktop programs, retrying"))
+        else {
+            sleep(Duration::from_secs(1)).await;
+            continue;
+        };
+        known = open;
+        owners.iter().flatten().for_each(|owner| alerts.desktops.wake(owner));
+        sleep(ROUND_PAUSE).await;
+        tokio::select! {
+            _ = facts.changed() => {}
+            Some(()) = async { journal.as_mut()?.changed().await.ok() } => {}
+        }
+    }
+}
+
+/// Tells the other nodes who is connected, and tells the programs if this node has lost the others.
+async fn share_contacts(alerts: &Alerts, sender: mpsc::Sender<Vec<(String, bool)>>) {
+    let (hub, engine) = (&alerts.desktops, alerts.engine.without_fallback());
+    loop {
+        sleep(SHARE_INTERVAL).await;
+        let contacts = Vec::from_iter(std::mem::take(&mut *hub.unshared.lock()));
+        for part in contacts.chunks(CONTACTS_PER_MESSAGE) {
+            let _no_cluster = sender.try_send(part.to_vec());
+        }
+        hub.forget_old(engine.now_ms());
+        let is_cut_off =
+            !matches!(tokio::time::timeout(2 * SHARE_INTERVAL, engine.read_barrier()).await, Ok(Ok(_)));
+        if hub.is_cut_off.swap(is_cut_off, Relaxed) != is_cut_off {
+            hub.wake_all();
+        }
+    }
+}
+
+async fn check_places(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {
+    let (places, now) = (alerts.read(|reader| Ok(reader.places()?)).await?, alerts.engine.now_ms());
+    let silent = places.iter().filter(|stored| {
+        alerts.desktops.status(stored.hash.as_deref().unwrap_or_default(), now) != DesktopStatus::Connected
+    });
+    let names = Vec::from_iter(silent.map(|stored| stored.place.name.as_str()));
+    let found = format!("{} of {} places ring", places.len() - names.len(), places.len());
+    let finding = || match names.chunks(NAMED_PLACES_MAX).next() {
+        None => Finding::good("places", found.clone()),
+        Some(names) => Finding::fault(
+            "places",
+            format!("{found}; not connected or without sound: {}", names.join("; ")),
+            "check their computers: see the page \"Places\"",
+        ),
+    };
+    Ok(if places.is_empty() { Vec::new() } else { vec![finding()] })
+}

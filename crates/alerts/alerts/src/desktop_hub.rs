@@ -1,0 +1,104 @@
+//! What a node knows about desktop programs. It is in memory only: the log must not record when people's computers are on.
+
+use std::{collections::HashMap, sync::atomic::AtomicBool};
+
+use alphorn_model::TimestampMs;
+use parking_lot::Mutex;
+use schemars::JsonSchema;
+use serde::Serialize;
+use tokio::sync::{Notify, watch};
+
+/// A program asks at least every 20 seconds.
+const CONNECTED_MS: TimestampMs = 50_000;
+const REMEMBERED_MS: TimestampMs = 7 * 86_400_000;
+const CONTACTS_MAX: usize = 200_000;
+
+/// The last request of a program.
+#[derive(Clone, Copy)]
+pub(crate) struct Contact {
+    pub(crate) at: TimestampMs,
+    pub(crate) can_sound: bool,
+}
+
+impl Contact {
+    pub(crate) const fn is_connected(&self, now: TimestampMs) -> bool {
+        now.abs_diff(self.at) < CONNECTED_MS
+    }
+}
+
+/// The state of a desktop program.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum DesktopStatus {
+    Connected,
+    /// It is connected, but its computer cannot play sounds.
+    NoSound,
+    NotConnected,
+}
+
+/// A call that rings.
+#[derive(Clone, Serialize, JsonSchema)]
+pub(crate) struct RingingCall {
+    pub(crate) room_id: String,
+    /// The name of the caller.
+    pub(crate) caller: String,
+    pub(crate) started_at: TimestampMs,
+}
+
+#[derive(Default)]
+pub(crate) struct Hub {
+    /// By person or place.
+    waiting: Mutex<HashMap<String, watch::Sender<()>>>,
+    /// By the hash of the link.
+    contacts: Mutex<HashMap<String, Contact>>,
+    /// The contacts of which the other nodes do not know yet.
+    pub(crate) unshared: Mutex<HashMap<String, bool>>,
+    /// By the person who is called.
+    pub(crate) calls: Mutex<HashMap<String, RingingCall>>,
+    /// Whether this node may lack alerts that the others have.
+    pub(crate) is_cut_off: AtomicBool,
+    pub(crate) used: Notify,
+}
+
+impl Hub {
+    pub(crate) fn subscribe(&self, owner: &str) -> watch::Receiver<()> {
+        self.used.notify_one();
+        self.waiting.lock().entry(owner.to_owned()).or_default().subscribe()
+    }
+
+    pub(crate) fn wake(&self, owner: &str) {
+        if let Some(sender) = self.waiting.lock().get(owner) {
+            sender.send_replace(());
+        }
+    }
+
+    pub(crate) fn wake_all(&self) {
+        self.waiting.lock().values().for_each(|sender| sender.send_replace(()));
+    }
+
+    pub(crate) fn note(&self, hash: String, contact: Contact) {
+        let mut contacts = self.contacts.lock();
+        if contacts.len() < CONTACTS_MAX || contacts.contains_key(&hash) {
+            contacts.insert(hash, contact);
+        }
+    }
+
+    pub(crate) fn contact(&self, hash: &str) -> Option<Contact> {
+        self.contacts.lock().get(hash).copied()
+    }
+
+    pub(crate) fn status(&self, hash: &str, now: TimestampMs) -> DesktopStatus {
+        match self.contact(hash).filter(|contact| contact.is_connected(now)) {
+            Some(Contact { can_sound: true, .. }) => DesktopStatus::Connected,
+            Some(_) => DesktopStatus::NoSound,
+            None => DesktopStatus::NotConnected,
+        }
+    }
+
+    pub(crate) fn forget_old(&self, now: TimestampMs) {
+        self.waiting.lock().retain(|_, sender| !sender.is_closed());
+        let mut contacts = self.contacts.lock();
+        let age_max = if contacts.len() < CONTACTS_MAX / 2 { REMEMBERED_MS } else { CONNECTED_MS };
+        contacts.retain(|_, contact| now.abs_diff(contact.at) < age_max);
+    }
+}

@@ -1,0 +1,29 @@
+//! Places: computers that receive alerts for whoever is near them.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// As the recipient or sender of an alert, a place is named by this prefix and its id.
+pub const PLACE_PREFIX: &str = "place:";
+
+/// A place, such as the desk of a ward.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Place {
+    /// Its name.
+    pub name: String,
+    /// Alerts to this department reach it.
+    #[serde(default)]
+    pub department: String,
+    /// Alerts to this site reach it.
+    #[serde(default)]
+    pub site: String,
+    /// The template with which people there can call for help.
+    #[serde(default)]
+    pub help_template: Option<String>,
+}
+
+/// Returns true if a recipient or sender is a place.
+#[must_use]
+pub fn is_place(id: &str) -> bool {
+    id.starts_with(PLACE_PREFIX)
+}

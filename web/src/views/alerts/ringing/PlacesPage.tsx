@@ -1,0 +1,157 @@
+/** Places: computers that ring for the people near them. */
+import { useState } from "react";
+import type { AlertsApi, Schemas } from "../../../client/alerts/api.ts";
+import { Button } from "../../../design/Button.tsx";
+import { Dialog } from "../../../design/Dialog.tsx";
+import { Field } from "../../../design/Field.tsx";
+import { Name } from "../../../design/Name.tsx";
+import { ErrorLine } from "../../ErrorLine.tsx";
+import { useTranslation } from "../../useTranslation.ts";
+import { AlertPage } from "../AlertPage.tsx";
+import { ConfirmButton, FormDialog, Select } from "../controls.tsx";
+import { SecretField } from "../SecretField.tsx";
+import { useInbox, useResource } from "../useAlerts.ts";
+import { STATUS_REFRESH_MS, Status } from "./Status.tsx";
+
+type Place = Schemas["Place"];
+
+interface Draft {
+    id: string;
+    place: Place;
+}
+
+/** Reports keep naming a deleted place, so its id is never used again. */
+function newDraft(): Draft {
+    const id = Array.from(crypto.getRandomValues(new Uint32Array(2)), (part) => part.toString(36)).join("");
+    return { id, place: { name: "", department: "", site: "", help_template: null } };
+}
+
+export default function PlacesPage() {
+    const t = useTranslation();
+    const canEdit = useInbox()?.can_assign_roles;
+    const { value, error } = useResource("places", (api) => api.places(), STATUS_REFRESH_MS);
+    const [draft, setDraft] = useState<Draft | null>(null);
+    const [key, setKey] = useState<string | null>(null);
+    const link = async (api: AlertsApi, id: string): Promise<void> => setKey((await api.linkPlace(id)).key);
+    const places = [...(value?.places ?? [])].sort((one, other) => one.place.name.localeCompare(other.place.name));
+    const add = (
+        <Button variant="primary" onClick={() => setDraft(newDraft())}>
+            {t("ringing.addPlace")}
+        </Button>
+    );
+    return (
+        <AlertPage title={t("alerts.places")} actions={canEdit && add}>
+            <p className="al-narrow">{t("ringing.placesHint")}</p>
+            <ErrorLine error={error} />
+            {places.map(({ id, place, status }) => (
+                <div key={id} className="card al-box al-narrow">
+                    <div className="row wrap">
+                        <h2 className="grow">
+                            <Name of={place.name} />
+                        </h2>
+                        <Status status={status} />
+                    </div>
+                    <p className="sm muted">
+                        {[place.department, place.site, place.help_template && t("ringing.helpButton")]
+                            .filter(Boolean)
+                            .join(" · ")}
+                    </p>
+                    {canEdit && (
+                        <div className="row wrap">
+                            <Button size="small" onClick={() => setDraft({ id, place })}>
+                                {t("ringing.edit")}
+                            </Button>
+                            <ConfirmButton label={t("ringing.newKey")} submit={(api) => link(api, id)}>
+                                <p>{t("ringing.newKeyHint")}</p>
+                            </ConfirmButton>
+                            <ConfirmButton label={t("alerts.remove")} submit={(api) => api.deletePlace(id)}>
+                                <p>{t("ringing.stopsRinging", { name: place.name })}</p>
+                            </ConfirmButton>
+                        </div>
+                    )}
+                </div>
+            ))}
+            {draft && <PlaceDialog draft={draft} link={link} onClose={() => setDraft(null)} />}
+            {key && !draft && <Installation placeKey={key} onClose={() => setKey(null)} />}
+        </AlertPage>
+    );
+}
+
+function PlaceDialog({
+    draft,
+    link,
+    onClose,
+}: {
+    draft: Draft;
+    link: (api: AlertsApi, id: string) => Promise<void>;
+    onClose: () => void;
+}) {
+    const t = useTranslation();
+    const [place, setPlace] = useState(draft.place);
+    const templates = useResource("templates", (api) => api.templates()).value?.templates ?? [];
+    const choices = useResource("choices", (api) => api.choices()).value;
+    const usable = templates.filter(({ id, can_send }) => can_send || id === draft.place.help_template);
+    const save = async (api: AlertsApi): Promise<void> => {
+        await api.savePlace(draft.id, place);
+        if (!draft.place.name) await link(api, draft.id);
+    };
+    const field = (name: "department" | "site", label: string, known: string[] = []) => (
+        <>
+            <Field
+                label={label}
+                list={`place-${name}`}
+                value={place[name]}
+                onChange={(event) => setPlace({ ...place, [name]: event.target.value })}
+            />
+            <datalist id={`place-${name}`}>
+                {known.map((value) => (
+                    <option key={value} value={value} />
+                ))}
+            </datalist>
+        </>
+    );
+    return (
+        <FormDialog
+            title={draft.place.name || t("ringing.addPlace")}
+            label={t("alerts.save")}
+            submit={save}
+            onClose={onClose}
+        >
+            <Field
+                label={t("onCall.name")}
+                hint={t("ringing.nameHint")}
+                required
+                maxLength={60}
+                value={place.name}
+                onChange={(event) => setPlace({ ...place, name: event.target.value })}
+            />
+            {field("department", t("alerts.department"), choices?.departments)}
+            {field("site", t("alerts.site"), choices?.sites)}
+            <Select
+                label={t("ringing.helpButton")}
+                value={place.help_template ?? ""}
+                options={[["", t("ringing.noButton")], ...usable.map(({ id, plan }) => [id, plan.title] as const)]}
+                onChange={(id) => setPlace({ ...place, help_template: id || null })}
+            />
+            <p className="hint">{t("ringing.helpHint")}</p>
+        </FormDialog>
+    );
+}
+
+function Installation({ placeKey, onClose }: { placeKey: string; onClose: () => void }) {
+    const t = useTranslation();
+    const settings = `SERVER=${location.origin} PLACE_KEY=${placeKey}`;
+    return (
+        <Dialog title={t("ringing.install")} closeLabel={t("shell.close")} onClose={onClose}>
+            <div className="al-form">
+                <p>{t("ringing.installHint")}</p>
+                <SecretField label="Windows" value={`msiexec /i alphorn-desktop.msi /qn ${settings}`} />
+                <SecretField
+                    label="Linux"
+                    value={`printf '%s\\n' ${settings} >/etc/alphorn-desktop.conf && apt install -y ./alphorn-desktop.deb`}
+                />
+                <SecretField label="PLACE_KEY" value={placeKey} />
+            </div>
+        </Dialog>
+    );
+}
