@@ -117,6 +117,11 @@ pub(super) fn every() -> Vec<Step> {
             needs: "root /usr/sbin/dnsmasq /usr/sbin/slapd",
             ..step("outage", true, Work::Shell("tests/clients/outage/run --short"))
         },
+        Step {
+            needs: "root sipp baresip espeak-ng",
+            ..step("phones", true, Work::Shell("tests/clients/ringing/run lines"))
+        },
+        step("desktop", true, Work::Shell("desktop/check")),
     ]
 }
 

@@ -35,6 +35,11 @@ const SUITES: &[(&str, &str, &str)] = &[
     ("oauth", "npm --prefix tests/clients/oauth ci && node tests/clients/oauth/scenario.mjs", "chromium"),
     ("oauth-cluster", "cargo test --workspace --locked --test=sign-in-cluster", ""),
     ("channels", "tests/clients/channels/run", "root postfix bearerbox tinyproxy ip"),
+    (
+        "ringing",
+        "tests/clients/ringing/run house",
+        "root baresip espeak-ng kamailio mmdebstrap openbox pulseaudio wine wixl xdotool Xvfb x86_64-w64-mingw32-gcc",
+    ),
     ("hooks", "tests/clients/hooks/run", "venv prometheus-alertmanager"),
     ("bridges", "tests/clients/bridges/run", "venv ngircd"),
     ("push", "tests/clients/push/run", "venv ntfy"),

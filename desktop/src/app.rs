@@ -1,0 +1,306 @@
+//! Connects the model to the server, the speaker and the user's folder. Nothing here waits, because it runs in the window's thread.
+
+use std::{
+    collections::HashMap,
+    sync::{Arc, atomic::Ordering::Relaxed, mpsc},
+    thread,
+    time::{Duration, Instant, SystemTime},
+};
+
+use serde_json::{Value, json};
+use sha2::{Digest as _, Sha256};
+
+use crate::{
+    client::{Client, agents},
+    model::{FOR_GOOD, Model, POSTPONEMENT, Pending},
+    protocol::{Failure, State},
+    settings::{Folder, Link, Machine, server_url},
+    sound::{Player, Sound, Speaker},
+    texts,
+    view::{Action, Screen, View},
+};
+
+pub const TICK: Duration = Duration::from_millis(100);
+
+/// After a longer gap between ticks, the computer has slept, and its connections are dead.
+const SLEEP_GAP: Duration = Duration::from_secs(10);
+
+/// How long requests are repeated. A call for help must not arrive when everything is over.
+const ANSWER_TIME: Duration = Duration::from_secs(3_600);
+const HELP_TIME: Duration = Duration::from_secs(300);
+const RECEIPT_TIME: Duration = Duration::from_secs(600);
+
+enum Event {
+    Synced(Result<State, Failure>),
+    /// The key of a request, its result, and the heading if it has failed.
+    Sent(String, Result<(), Failure>, &'static str),
+}
+
+pub struct App {
+    machine: Machine,
+    pub folder: Folder,
+    model: Model,
+    shown: Screen,
+    player: Player,
+    open_url: fn(&str) -> bool,
+    client: Option<Arc<Client>>,
+    events: (mpsc::SyncSender<Event>, mpsc::Receiver<Event>),
+    /// The nodes in the saved link, or `None` if it is not saved.
+    saved_nodes: Option<Vec<String>>,
+    /// What the server was told about the sound of each alert.
+    receipts: HashMap<String, bool>,
+    test_until: Instant,
+    last_tick: SystemTime,
+}
+
+fn hex(bytes: &[u8]) -> String {
+    bytes.iter().map(|byte| format!("{byte:02x}")).collect()
+}
+
+fn encode(text: &str) -> String {
+    text.bytes()
+        .map(
+            |byte| {
+                if byte.is_ascii_alphanumeric() {
+                    char::from(byte).to_string()
+                } else {
+                    format!("%{byte:02X}")
+                }
+            },
+        )
+        .collect()
+}
+
+impl App {
+    pub fn start(machine: Machine, folder: Folder, speaker: Speaker, open_url: fn(&str) -> bool) -> Self {
+        let saved =
+            folder.link().filter(|link| machine.server.as_ref().is_none_or(|server| *server == link.server));
+        let address = machine
+            .server
+            .is_none()
+            .then(|| saved.as_ref().map(|link| link.server.clone()).unwrap_or_default());
+        // A place never acts as the person who once used its computer, nor the other way round.
+        let link = match (machine.server.clone(), machine.place_key.clone()) {
+            (Some(server), Some(secret)) => {
+                Ok(Link { server, secret, nodes: saved.map(|link| link.nodes).unwrap_or_default() })
+            }
+            (None, Some(_)) => Err(Failure::Refused("PLACE_KEY is set, but SERVER is missing".to_owned())),
+            (_, None) => saved.filter(|link| !link.secret.is_empty()).ok_or(Failure::Unpaired),
+        };
+        let mut app = Self {
+            model: Model::new(
+                texts::for_locale(&sys_locale::get_locale().unwrap_or_default()),
+                machine.place_key.is_some(),
+                address,
+            ),
+            machine,
+            folder,
+            shown: Screen::new(Instant::now()),
+            player: Player::start(speaker),
+            open_url,
+            client: None,
+            events: mpsc::sync_channel(64),
+            saved_nodes: None,
+            receipts: HashMap::new(),
+            test_until: Instant::now(),
+            last_tick: SystemTime::now(),
+        };
+        match link {
+            Ok(link) => app.connect(link),
+            Err(failure) => app.model.receive(Err(failure), Instant::now()),
+        }
+        app
+    }
+
+    fn connect(&mut self, link: Link) {
+        self.client.take().inspect(|old| old.is_stopped.store(true, Relaxed));
+        let client = match agents(&self.machine) {
+            Ok(agents) => Arc::clone(self.client.insert(Arc::new(Client::new(agents, link)))),
+            Err(cause) => return self.model.receive(Err(Failure::Refused(cause)), Instant::now()),
+        };
+        let (events, works) = (self.events.0.clone(), Arc::clone(&self.player.works));
+        thread::spawn(move || {
+            client.follow(|| works.load(Relaxed), |result| drop(events.send(Event::Synced(result))))
+        });
+    }
+
+    fn link(&self) -> Option<Link> {
+        self.client.as_ref().map(|client| client.link().clone())
+    }
+
+    pub const fn view(&self) -> Option<&View> {
+        self.shown.view.as_ref()
+    }
+
+    pub fn status(&self) -> (bool, &'static str) {
+        self.model.status()
+    }
+
+    pub const fn open_window(&mut self) {
+        self.model.is_window_open = true;
+    }
+
+    /// Returns true if the view has changed.
+    pub fn tick(&mut self) -> bool {
+        let (now, last_tick) = (Instant::now(), std::mem::replace(&mut self.last_tick, SystemTime::now()));
+        if last_tick.elapsed().is_ok_and(|gap| gap > SLEEP_GAP)
+            && let Some(link) = self.link()
+        {
+            self.connect(link);
+        }
+        // The previous tick has put them on the screen.
+        self.confirm_alerts();
+        while let Ok(event) = self.events.1.try_recv() {
+            self.handle(event, now);
+        }
+        self.model.is_window_open |= self.folder.take_window_request();
+        self.model.can_sound = self.player.works.load(Relaxed);
+        let (view, sound) = self.model.decide(now);
+        self.model.is_window_open &= view.as_ref().is_none_or(|view| !view.is_unasked);
+        self.player.set(sound.max((now < self.test_until).then_some(Sound::Siren)));
+        self.shown.replace(view, now)
+    }
+
+    fn handle(&mut self, event: Event, now: Instant) {
+        match event {
+            Event::Synced(result) => {
+                if let Some(mut link) = self
+                    .link()
+                    .filter(|link| result.is_ok() && self.saved_nodes.as_ref() != Some(&link.nodes))
+                {
+                    link.secret.retain(|_| !self.model.is_place);
+                    if let Err(error) = self.folder.save(&link) {
+                        self.model.notice = Some((self.model.texts.not_saved, error.to_string()));
+                    }
+                    self.saved_nodes = Some(link.nodes);
+                }
+                self.model.receive(result, now);
+            }
+            Event::Sent(key, result, heading) => {
+                self.model.pending.retain(|pending| pending.key != key);
+                let cause = match result {
+                    Ok(()) => return self.model.is_window_open |= heading == self.model.texts.help_failed,
+                    Err(Failure::Unpaired) => self.model.texts.unpaired.to_owned(),
+                    Err(Failure::Refused(cause) | Failure::Unreachable(cause)) => cause,
+                };
+                self.model.hidden.insert(key, now + POSTPONEMENT);
+                self.model.notice = Some((heading, cause));
+            }
+        }
+    }
+
+    /// Nobody may be in front of the screen, so an alert never counts as seen.
+    fn confirm_alerts(&mut self) {
+        let (alerts, can_sound) =
+            (self.model.state.as_ref().map_or(&[][..], |state| &state.alerts), self.model.can_sound);
+        self.receipts.retain(|id, _| alerts.iter().any(|alert| alert.id == *id));
+        for alert in alerts.iter().filter(|alert| !alert.withdrawn) {
+            if self.receipts.insert(alert.id.clone(), can_sound) != Some(can_sound) {
+                self.send(
+                    format!("receipts/{}", encode(&alert.id)),
+                    json!({ "seen": false, "sound_blocked": !can_sound }),
+                    RECEIPT_TIME,
+                    drop,
+                );
+            }
+        }
+    }
+
+    fn send(
+        &self,
+        path: String,
+        body: Value,
+        time_max: Duration,
+        done: impl FnOnce(Result<(), Failure>) + Send + 'static,
+    ) {
+        let (client, start) = (self.client.clone(), SystemTime::now());
+        let is_wanted = move || start.elapsed().unwrap_or_default() < time_max;
+        thread::spawn(move || {
+            done(client.map_or(Err(Failure::Unpaired), |client| client.send(&path, &body, is_wanted)))
+        });
+    }
+
+    /// Returns what reports the result of a request that the user is told about if it is late or fails.
+    fn track(
+        &mut self,
+        key: String,
+        [warning, failed]: [&'static str; 2],
+    ) -> impl FnOnce(Result<(), Failure>) + use<> {
+        self.model.pending.push(Pending { key: key.clone(), since: Instant::now(), warning });
+        let events = self.events.0.clone();
+        move |result| drop(events.send(Event::Sent(key, result, failed)))
+    }
+
+    pub fn close_window(&mut self) {
+        self.press(self.view().map_or(0, |view| view.buttons.len().saturating_sub(1)), "");
+    }
+
+    /// `field` is what stands in the view's field.
+    pub fn press(&mut self, index: usize, field: &str) {
+        let (now, texts) = (Instant::now(), self.model.texts);
+        match self.shown.press(index, now) {
+            Some(Action::Answer { alert, choice })
+                if self.model.hidden.insert(alert.clone(), now + FOR_GOOD).is_none() =>
+            {
+                let done = self.track(alert.clone(), [texts.answer_waits, texts.answer_failed]);
+                self.send(
+                    format!("answers/{}", encode(&alert)),
+                    json!({ "choice": choice }),
+                    ANSWER_TIME,
+                    done,
+                );
+            }
+            Some(Action::CallForHelp)
+                if self.model.pending.iter().all(|pending| pending.warning != texts.help_waits) =>
+            {
+                let id = format!("{:?}", SystemTime::now());
+                let done = self.track(id.clone(), [texts.help_waits, texts.help_failed]);
+                self.send("help".to_owned(), json!({ "transaction_id": id }), HELP_TIME, done);
+            }
+            Some(Action::Postpone(key)) => drop(self.model.hidden.insert(key, now + POSTPONEMENT)),
+            Some(Action::Dismiss(key)) => drop(self.model.hidden.insert(key, now + FOR_GOOD)),
+            Some(Action::OpenCall { key, room }) => {
+                self.model.hidden.insert(key, now + POSTPONEMENT);
+                self.browse(&format!("chats/{}", encode(&room)));
+            }
+            Some(Action::OpenClient) => {
+                self.model.close();
+                self.browse("");
+            }
+            Some(Action::Pair) => self.pair(field),
+            Some(Action::TestSound) => self.test_until = now + Duration::from_secs(2),
+            Some(Action::Close) => self.model.close(),
+            Some(Action::Answer { .. } | Action::CallForHelp) | None => {}
+        }
+    }
+
+    /// The browser's session belongs to the server's own address, and its client finds the other nodes itself.
+    fn browse(&mut self, page: &str) {
+        let failed =
+            self.link().map(|link| format!("{}/{page}", link.server)).filter(|url| !(self.open_url)(url));
+        self.model.notice = failed.map(|url| (self.model.texts.no_browser, url));
+    }
+
+    fn pair(&mut self, field: &str) {
+        if self.model.address.is_some() && !field.trim().is_empty() {
+            self.model.address = Some(server_url(field));
+        }
+        let Some(server) =
+            self.machine.server.clone().or(self.model.address.clone()).filter(|server| !server.is_empty())
+        else {
+            return;
+        };
+        let mut bytes = [0; 32];
+        if let Err(error) = getrandom::fill(&mut bytes) {
+            return self.model.notice = Some((self.model.texts.not_saved, error.to_string()));
+        }
+        let (secret, hash) = (hex(&bytes), hex(&Sha256::digest(hex(&bytes))));
+        let name = std::env::var("COMPUTERNAME")
+            .or_else(|_| std::fs::read_to_string("/proc/sys/kernel/hostname"))
+            .unwrap_or_default();
+        (self.model.code, self.model.is_window_open, self.saved_nodes) =
+            (Some(format!("{hash:.6}").to_uppercase()), true, None);
+        self.connect(Link { server, secret, nodes: Vec::new() });
+        self.browse(&format!("alerts/computers/{hash}{}", encode(name.trim())));
+    }
+}

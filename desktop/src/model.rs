@@ -1,0 +1,270 @@
+//! Decides what is shown and heard. It has neither a clock nor a network.
+
+#[cfg(test)]
+mod tests;
+
+use std::{
+    collections::HashMap,
+    time::{Duration, Instant},
+};
+
+use crate::{
+    protocol::{Alert, Call, Failure, Severity, State},
+    sound::Sound,
+    texts::Texts,
+    view::{Action, Colour, View},
+};
+
+pub const POSTPONEMENT: Duration = Duration::from_secs(120);
+/// Longer than any alert lasts.
+pub const FOR_GOOD: Duration = Duration::from_secs(31 * 86_400);
+
+/// A restart of the server, or a change of networks, opens no window.
+const OUTAGE_PATIENCE: Duration = Duration::from_secs(60);
+const REQUEST_PATIENCE: Duration = Duration::from_secs(2);
+
+/// A request of the user that the server has not confirmed yet.
+pub struct Pending {
+    pub key: String,
+    pub since: Instant,
+    pub warning: &'static str,
+}
+
+pub struct Model {
+    pub texts: &'static Texts,
+    pub is_place: bool,
+    /// The address that the user can change. `None` if the administrator has set it.
+    pub address: Option<String>,
+    /// The code of a pairing that is under way.
+    pub code: Option<String>,
+    pub can_sound: bool,
+    pub is_window_open: bool,
+    pub notice: Option<(&'static str, String)>,
+    pub pending: Vec<Pending>,
+    /// Until when alerts and calls are hidden, by their keys.
+    pub hidden: HashMap<String, Instant>,
+    pub state: Option<State>,
+    failure: Option<Failure>,
+    /// When the window reports the failure, unless the user has seen it.
+    warn_at: Option<Instant>,
+    /// Since when each round of an alert has been on the screen.
+    sounding: HashMap<String, Instant>,
+}
+
+fn round_key(alert: &Alert) -> String {
+    if alert.withdrawn { format!("{} withdrawn", alert.id) } else { format!("{} {}", alert.id, alert.round) }
+}
+
+fn call_key(call: &Call) -> String {
+    format!("{} {}", call.room_id, call.started_at)
+}
+
+impl Model {
+    pub fn new(texts: &'static Texts, is_place: bool, address: Option<String>) -> Self {
+        Self {
+            texts,
+            is_place,
+            address,
+            code: None,
+            can_sound: true,
+            is_window_open: false,
+            notice: None,
+            pending: Vec::new(),
+            hidden: HashMap::new(),
+            state: None,
+            failure: None,
+            warn_at: None,
+            sounding: HashMap::new(),
+        }
+    }
+
+    /// Alerts stay while the server cannot be reached.
+    pub fn receive(&mut self, result: Result<State, Failure>, now: Instant) {
+        match &result {
+            Ok(state) => (self.state, self.code, self.warn_at) = (Some(state.clone()), None, None),
+            Err(Failure::Unpaired) if self.failure != Some(Failure::Unpaired) => {
+                (self.state, self.warn_at) = (None, Some(now))
+            }
+            Err(_) if self.failure.is_none() => self.warn_at = Some(now + OUTAGE_PATIENCE),
+            Err(_) => {}
+        }
+        if let Some(state) = self.state.as_mut().filter(|_| result.is_err()) {
+            state.call = None;
+        }
+        self.failure = result.err();
+    }
+
+    pub fn close(&mut self) {
+        if self.notice.take().is_none() {
+            (self.is_window_open, self.warn_at) = (false, None);
+            self.pending.clear();
+        }
+    }
+
+    /// Whether alerts ring, and the same in words.
+    pub fn status(&self) -> (bool, &'static str) {
+        match (&self.failure, &self.state) {
+            (Some(Failure::Unpaired), _) => (false, self.texts.unpaired),
+            (Some(_), _) => (false, self.texts.not_connected),
+            (None, None) => (false, self.texts.connecting),
+            _ if self.can_sound => (true, self.texts.connected),
+            _ => (false, self.texts.no_sound),
+        }
+    }
+
+    pub fn decide(&mut self, now: Instant) -> (Option<View>, Option<Sound>) {
+        self.hidden.retain(|_, until| now < *until);
+        let is_shown = |key: &String| !self.hidden.contains_key(key);
+        let all = self.state.iter().flat_map(|state| &state.alerts);
+        let mut alerts = Vec::from_iter(
+            all.filter(|alert| is_shown(&round_key(alert)) && (alert.withdrawn || is_shown(&alert.id))),
+        );
+        alerts.sort_by_key(|alert| {
+            (!alert.withdrawn && alert.severity == Severity::Information, alert.withdrawn)
+        });
+        self.sounding.retain(|key, _| alerts.iter().any(|alert| round_key(alert) == *key));
+        let mut sound = None;
+        for alert in &alerts {
+            let (own, seconds) = match alert.severity {
+                Severity::Critical if !alert.withdrawn => {
+                    (if alert.drill { Sound::Drill } else { Sound::Siren }, 300)
+                }
+                Severity::Urgent if !alert.withdrawn => (Sound::Chime, 30),
+                _ => (Sound::Chime, 1),
+            };
+            let age = now - *self.sounding.entry(round_key(alert)).or_insert(now);
+            sound = sound.max((age.as_secs() < seconds).then_some(own));
+        }
+        let call = self
+            .state
+            .as_ref()
+            .and_then(|state| state.call.as_ref())
+            .filter(|call| is_shown(&call_key(call)));
+        let alert = alerts.first().map(|alert| self.alert_view(alert, alerts.len() - 1));
+        let wants_status = self.is_window_open || self.warn_at.is_some_and(|at| at <= now);
+        let view = (alert.clone().filter(|view| view.covers_screen))
+            .or_else(|| call.map(|call| self.call_view(call)))
+            .or_else(|| self.problem_view(now))
+            // The button for help must not wait behind an alert that has stopped sounding.
+            .or(alert.filter(|_| !self.is_window_open || sound.is_some()))
+            .or_else(|| wants_status.then(|| self.status_view()));
+        (view.map(|view| self.with_keys(view)), sound.max(call.map(|_| Sound::Ring)))
+    }
+
+    fn with_keys(&self, mut view: View) -> View {
+        for (digit, (label, _)) in (1..=9).zip(&mut view.buttons).filter(|_| view.is_unasked) {
+            *label += &format!("   ({}+{digit})", self.texts.keys);
+        }
+        view
+    }
+
+    fn alert_view(&self, alert: &Alert, others: usize) -> View {
+        let (texts, is_pressing) = (self.texts, !alert.withdrawn && alert.severity != Severity::Information);
+        let answers = (1..=9).zip(&alert.answers).filter(|_| !alert.withdrawn);
+        let answers = answers
+            .map(|(choice, label)| (label.clone(), Action::Answer { alert: alert.id.clone(), choice }));
+        let last = if is_pressing {
+            (texts.later.to_owned(), Action::Postpone(round_key(alert)))
+        } else {
+            (texts.close.to_owned(), Action::Dismiss(round_key(alert)))
+        };
+        let join = |parts: &[(bool, &str)]| {
+            Vec::from_iter(parts.iter().filter(|(is_shown, _)| *is_shown).map(|(_, text)| *text)).join(" · ")
+        };
+        let (owner, (rings, status)) = (self.state.as_ref().map_or("", |state| &state.name), self.status());
+        View {
+            colour: match alert.severity {
+                _ if !is_pressing => Colour::Plain,
+                _ if alert.drill => Colour::Drill,
+                Severity::Critical => Colour::Critical,
+                _ => Colour::Urgent,
+            },
+            covers_screen: is_pressing && alert.severity == Severity::Critical,
+            is_unasked: true,
+            heading: join(&[
+                (alert.drill, texts.drill),
+                (alert.withdrawn, texts.withdrawn),
+                (true, &alert.title),
+            ]),
+            text: alert.text.clone(),
+            note: join(&[
+                (true, &format!("{} → {owner}", alert.sender)),
+                (others > 0, &format!("{} {others}", texts.more)),
+                (!rings, status),
+            ]),
+            field: None,
+            buttons: answers.chain([last]).collect(),
+        }
+    }
+
+    fn call_view(&self, call: &Call) -> View {
+        let open = Action::OpenCall { key: call_key(call), room: call.room_id.clone() };
+        let buttons = vec![
+            (self.texts.open.to_owned(), open),
+            (self.texts.close.to_owned(), Action::Dismiss(call_key(call))),
+        ];
+        View {
+            is_unasked: true,
+            heading: call.caller.clone(),
+            text: self.texts.incoming_call.to_owned(),
+            buttons,
+            ..View::default()
+        }
+    }
+
+    fn problem_view(&self, now: Instant) -> Option<View> {
+        let late = self.pending.iter().find(|pending| now - pending.since > REQUEST_PATIENCE);
+        let (heading, text) = self.notice.clone().or(late.map(|pending| (pending.warning, String::new())))?;
+        let buttons = vec![(self.texts.close.to_owned(), Action::Close)];
+        Some(View {
+            colour: Colour::Urgent,
+            is_unasked: true,
+            heading: heading.to_owned(),
+            text,
+            buttons,
+            ..View::default()
+        })
+    }
+
+    fn status_view(&self) -> View {
+        let (texts, (rings, status)) = (self.texts, self.status());
+        let colour = if rings { Colour::Plain } else { Colour::Urgent };
+        let mut view =
+            View { colour, is_unasked: !self.is_window_open, heading: status.to_owned(), ..View::default() };
+        if let Some(Failure::Unreachable(cause) | Failure::Refused(cause)) = &self.failure {
+            let is_untrusted = ["ertifi", "tls"].iter().any(|word| cause.contains(word));
+            view.note = if is_untrusted { format!("{} {cause}", texts.untrusted) } else { cause.clone() };
+        }
+        let mut add = |label: &str, action| view.buttons.push((label.to_owned(), action));
+        match (&self.state, &self.failure) {
+            (Some(state), _) => {
+                view.text.clone_from(&state.name);
+                if let Some(help) = state.help.as_ref().filter(|_| self.is_window_open) {
+                    add(&format!("{} {}", texts.help, help.title), Action::CallForHelp);
+                    if let Some(progress) = help.progress.as_ref().filter(|_| self.failure.is_none()) {
+                        (view.heading, view.text) = (
+                            texts.help_sent.to_owned(),
+                            format!("{}: {} / {}", progress.answer, progress.accepted, progress.recipients),
+                        );
+                    }
+                }
+                add(texts.open, Action::OpenClient);
+                add(texts.test_sound, Action::TestSound);
+            }
+            (None, Some(Failure::Unpaired)) if self.is_place => {
+                texts.place_unpaired.clone_into(&mut view.text)
+            }
+            (None, Some(failure)) if !self.is_place => {
+                add(texts.pair, Action::Pair);
+                if let Some(code) = self.code.clone().filter(|_| *failure == Failure::Unpaired) {
+                    (view.heading, view.text, view.colour) = (code, texts.confirm.to_owned(), Colour::Plain);
+                } else if self.address.is_some() {
+                    (view.text, view.field) = (texts.address.to_owned(), self.address.clone());
+                }
+            }
+            (None, _) => {}
+        }
+        add(texts.close, Action::Close);
+        view
+    }
+}
