@@ -64,11 +64,19 @@ const common = (): UserConfig & { test: unknown } => ({
     test: { include: ["tests/**/*.test.ts", "src/**/*.test.ts"], environment: "node" },
 });
 
+/** The server's sign-in pages need it at a fixed address. */
+const passwordStrength: import("vite").Plugin = {
+    name: "password-strength",
+    buildStart() {
+        this.emitFile({ type: "chunk", id: "src/model/passwordStrength.worker.ts", fileName: "password-strength.js" });
+    },
+};
+
 export default defineConfig(async ({ command }) => {
     if (command !== "build") return common();
     const codeSplitting = await firstLoadChunks(fileURLToPath(new URL(".", import.meta.url)), common());
     return mergeConfig(common(), {
-        plugins: [serviceWorker()],
+        plugins: [serviceWorker(), passwordStrength],
         build: { rolldownOptions: { output: { codeSplitting } } },
     });
 });

@@ -269,3 +269,25 @@ async fn the_document_of_the_api_is_up_to_date() {
     }
     assert!(std::fs::read_to_string(path).unwrap() == document, "run this test with ALPHORN_WRITE_DOCS=1");
 }
+
+#[tokio::test]
+async fn a_password_that_the_server_has_seen_does_not_sign() {
+    let server = Server::start().await;
+    let bank = Bank::open(&server).await;
+    let [rita, anna, ben, _] = &bank.clerks;
+    let request = rita.request(&bank.policy, "1");
+    rita.ask(&request).await.expect_ok();
+    let keys = anna
+        .user
+        .post("/_matrix/client/v3/keys/query", json!({ "device_keys": { anna.id(): [] } }))
+        .await
+        .expect_ok();
+    let key = keys["master_keys"][anna.id()]["keys"].as_object().unwrap().values().next();
+    let lock = format!("/_matrix/client/v3/user/{}/account_data/io.alphorn.keyring.password", anna.id());
+    // A deleted lock is still in backups.
+    for content in [json!({ "master_key": key, "encrypted": { "password": {} } }), json!({})] {
+        anna.user.put(&lock, content).await.expect_ok();
+        assert_refused(&anna.approve(&request).await, 409, "has to renew them");
+    }
+    ben.approve(&request).await.expect_ok();
+}

@@ -40,6 +40,7 @@ mod ignore_users;
 mod import_people;
 mod invite_by_mail;
 mod join_and_leave_rooms;
+mod keep_passwords;
 mod keep_records;
 mod leave_rooms;
 mod lock_accounts;

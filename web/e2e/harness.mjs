@@ -1,4 +1,5 @@
 // The environment of the browser tests: a real server in a temporary folder, and users in Chromium.
+import { proofFor } from "./secrets.mjs";
 import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync } from "node:fs";
 import { createServer } from "node:net";
@@ -218,7 +219,7 @@ export class Server {
                 "--password-stdin",
                 ...(admin ? ["--admin"] : []),
             ],
-            `${password}\n`,
+            `${await proofFor(this.api, password)}\n`,
         );
         if (shown) await this.asPerson(name, password, shown);
         return { name, password, id: `@${name}:${this.name}` };
@@ -284,7 +285,7 @@ export class Server {
         const { access_token: token } = await call("POST", "/login", {
             type: "m.login.password",
             identifier,
-            password,
+            password: await proofFor(this.api, password, name),
             device_id: device,
         });
         return (method, path, body) => call(method, path, body, token);
@@ -310,7 +311,7 @@ export class Server {
         const { access_token: token, user_id: id } = await ask("POST", "/_matrix/client/v3/login", {
             type: "m.login.password",
             identifier,
-            password,
+            password: await proofFor(this.api, password, name),
         });
         await act(ask, token, id);
         await ask("POST", "/_matrix/client/v3/logout", {}, token);

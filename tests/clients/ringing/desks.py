@@ -14,11 +14,11 @@ from staff import spawn
 SERVER = f"https://{NAME}:8448"
 
 
-def announce(folder, machine):
+def announce(folder, *machines):
     """Gives the server its name, and returns the file of its own authority."""
-    (folder / "hosts").write_text(f"127.0.0.1 localhost {os.uname().nodename}\n{machine.address} {NAME}\n")
+    (folder / "hosts").write_text(f"127.0.0.1 localhost {os.uname().nodename}\n" + "".join(f"{one.address} {NAME}\n" for one in machines))
     shell(f"mount --bind {folder}/hosts /etc/hosts")
-    return machine.disk / "data/tls/ca.pem"
+    return machines[0].disk / "data/tls/ca.pem"
 
 
 class Desk:

@@ -52,7 +52,9 @@ with building() as folder:
     windows.start("wineboot")
     start_asterisk(folder, phone)
     pbx_authority, machines = start_kamailio(folder, phone), [Machine(folder, number) for number in (1, 2, 3)]
+    announce(folder, *machines)
     admin = set_up(*machines)
+    # From here on the name leads only to the first node, so the programs have to learn the others.
     authority, lars, _ = announce(folder, machines[0]), hire(machines[0], "lars"), hire(machines[0], "nina", "4711")
 
     linux.install_deb(SERVER=SERVER, AUTHORITY=authority)

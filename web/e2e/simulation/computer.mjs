@@ -108,10 +108,12 @@ const commands = {
         return key.encodedPrivateKey;
     },
 
-    changePassword: ({ password, next }) =>
-        web.changePassword
-            ? web.changePassword(client, next, false, password)
-            : client.account.changePassword(next, false, password),
+    changePassword({ password, next }) {
+        const stop = answerPrompts(password);
+        return (web.changePassword?.(client, next, false) ?? client.account.changePassword(next, false))
+            .then(() => undefined)
+            .finally(stop);
+    },
 
     async write({ roomId, text, losesKeys }) {
         traffic.losesKeys = losesKeys;
@@ -131,7 +133,10 @@ const commands = {
         await settle();
         const questions =
             client.keyring?.requests.questions.getSnapshot().filter(({ userId }) => genuine.includes(userId)) ?? [];
-        for (const question of questions) await client.keyring.requests.consent(question, true);
+        for (const question of questions)
+            await (question.reason === "newcomer"
+                ? client.keyring.requests.welcome([question])
+                : client.keyring.requests.consent(question, true));
         if (questions.length > 0) await settle();
         // Two minutes have passed.
         await client.keyring?.dehydrated.settle().catch(() => undefined);

@@ -1,4 +1,5 @@
 // The people, rooms and computers of the simulation, and the record of who was entitled to which message.
+import { proofFor } from "../secrets.mjs";
 import { MessageChannel, Worker } from "node:worker_threads";
 import { until } from "../harness.mjs";
 
@@ -45,7 +46,11 @@ export class Hospital {
     }
 
     async login({ name, password }) {
-        const body = { type: "m.login.password", identifier: { type: "m.id.user", user: name }, password };
+        const body = {
+            type: "m.login.password",
+            identifier: { type: "m.id.user", user: name },
+            password: await proofFor(this.site.url, password, name),
+        };
         return (await this.api(null, "POST", "/login", body)).access_token;
     }
 
@@ -61,15 +66,25 @@ export class Hospital {
         this.adminToken = await this.login(await this.site.administrator());
         for (const person of people) {
             const password = `${person.name} in the alps`;
-            const body = { username: person.name, password, auth: { type: "m.login.dummy" }, inhibit_login: true };
+            const body = {
+                username: person.name,
+                password: await proofFor(this.site.url, password),
+                auth: { type: "m.login.dummy" },
+                inhibit_login: true,
+            };
             const { user_id: id } = await this.api(null, "POST", "/register", body);
             this.people.set(person.name, { ...person, id, password, since: 0 });
         }
-        for (const { history, members } of rooms) {
+        for (const { history, members, isImported } of rooms) {
+            if (isImported) {
+                this.rooms.push({ history, owner: members[0], members: new Set() });
+                for (const name of members) await this.import(this.rooms.at(-1), name);
+                continue;
+            }
             const state = [ENCRYPTION, { type: "m.room.history_visibility", content: { history_visibility: history } }];
             const [owner, ...others] = members;
             const { room_id: id } = await this.as(owner, (ask) => ask("POST", "/createRoom", { initial_state: state }));
-            const room = { id, owner, members: new Set([owner]) };
+            const room = { id, history, owner, members: new Set([owner]) };
             this.rooms.push(room);
             for (const name of others) await this.join(room, name);
         }
@@ -80,7 +95,25 @@ export class Hospital {
             ask("POST", `/rooms/${room.id}/invite`, { user_id: this.people.get(name).id }),
         );
         await this.as(name, (ask) => ask("POST", `/join/${room.id}`, {}));
+        this.#admit(room, name);
+    }
+
+    /** A staff list puts the person into a group, and so into its room. */
+    async import(room, name) {
+        await this.as(name, async (ask) => {
+            const joined = async () => (await ask("GET", "/joined_rooms")).joined_rooms;
+            const [before, people] = [await joined(), [{ username: name, display_name: name, groups: ["Imported"] }]];
+            await this.api(this.adminToken, "POST", "/_alphorn/admin/v1/people/import", { people, with_rooms: true });
+            await until("the import has taken effect", async () => (await joined()).length > before.length);
+            room.id = (await joined()).find((id) => !before.includes(id));
+        });
+        this.#admit(room, name);
+    }
+
+    #admit(room, name) {
         room.members.add(name);
+        for (const message of this.messages)
+            if (message.room === room && room.history === "shared") message.recipients.add(name);
     }
 
     /** What happens between two shifts. */
@@ -89,6 +122,7 @@ export class Hospital {
         if (kind === "changed password") person.changesPassword = true;
         if (kind === "reset password") await this.resetPassword(person);
         if (kind === "lost browser") await this.loseBrowser(person);
+        if (kind === "import") await this.import(this.rooms.at(-1), name);
         if (kind !== "transfer") return;
         const room = this.rooms[index];
         await this.as(leaves, (ask) => ask("POST", `/rooms/${room.id}/leave`, {}));

@@ -46,6 +46,7 @@ export function makePlan({ seed, people: count, days }) {
             history: "shared",
             members: shuffled(names(() => true)).slice(0, 2),
         })),
+        { history: "shared", isImported: true, members: names(({ from }) => from === 0).slice(0, 5) },
     ];
     const members = rooms.map((room) => new Set(room.members));
     const incidents = Array.from({ length: Math.ceil(count / 8) }, () => INCIDENTS)
@@ -72,6 +73,10 @@ export function makePlan({ seed, people: count, days }) {
             event.leaves = pick([...members[group]].slice(1));
             members[group].delete(event.leaves);
             if (event.joins) members[group].add(event.joins);
+        }
+        for (const name of names(({ from }) => from > 0 && from === number)) {
+            events.push({ kind: "import", name });
+            members.at(-1).add(name);
         }
         const sessions = crew.map(([, person]) => {
             worked.set(person, number);

@@ -215,6 +215,14 @@ export const tests = {
         await until("Anna hears Beat", () => hears(a, BEAT.hz));
         await until("Beat hears Anna", () => hears(b, ANNA.hz));
         await accessible(a, "in a call");
+        const codes = new Set();
+        for (const page of [a, b]) {
+            await page.getByRole("button", { name: "Security code" }).click();
+            await page.getByText("Verified by its owner").nth(1).waitFor();
+            codes.add(await page.locator("[data-code]").textContent());
+            await page.click('.dlg button[aria-label="Close"]');
+        }
+        assert.match([...codes].join(), /^(\d{5} ?){6}$/);
 
         await a.click('.call-control:has-text("Mute")');
         await b.waitForSelector(`.call-tile[data-user="${anna.id}"] .call-name .sr:has-text("muted")`);

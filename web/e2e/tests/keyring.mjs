@@ -165,7 +165,7 @@ export const tests = {
         await page.waitForSelector('.dlg:has-text("Your password was changed")');
         await look(page, "keyring-password-changed");
         await accessible(page, "the ways to unlock");
-        await page.click('.dlg button:has-text("I have none of these")');
+        await page.click('.dlg button:has-text("Get my messages from colleagues")');
         await page.click('.dlg footer button:has-text("Reset keys")');
         await page.fill('.dlg input[autocomplete="current-password"]', reset.password);
         await page.click('.dlg footer button:has-text("Confirm")');

@@ -1,6 +1,6 @@
 // The accounts and browser storage of released versions. tests/clients/web-upgrade/run builds their programs.
 import assert from "node:assert/strict";
-import { needing, Server, signIn, until } from "../harness.mjs";
+import { needing, program, run, Server, signIn, until } from "../harness.mjs";
 import { look } from "../look.mjs";
 import { accountData, arrive, computer, once, openWard, reads, ward, write } from "../shifts.mjs";
 import { createKey } from "./security.mjs";
@@ -85,6 +85,23 @@ async function sessionsOfTheLastRelease(world) {
     await until("the draft is there", async () => (await b.inputValue(".cmp textarea")) === "A draft");
     for (const page of [b, await arrive(world, beat)])
         for (const text of ["Before the upgrade", "After the upgrade"]) await reads(page, text);
+
+    await run(program(), ["--data-dir", `${world.server.folder}/data`, "upgrade", "finalise", "--yes", "--force"]);
+    const moved = await arrive(world, beat);
+    await until(
+        "the lock is moved over",
+        async () =>
+            (await accountData(world.server, moved, beat, "io.alphorn.keyring.password")).encrypted.password.version ===
+            2,
+    );
+    const next = await computer(world);
+    const login = next.waitForRequest((request) => request.url().endsWith("/login") && request.method() === "POST");
+    await signIn(next, beat);
+    assert.ok(!(await login).postData().includes(beat.password));
+    await openWard(next);
+    await reads(next, "Before the upgrade");
+    await next.goto(`${world.server.url}/settings/account`);
+    await next.getByRole("button", { name: "Protect my account" }).waitFor();
 }
 
 function from(program, name, scene) {

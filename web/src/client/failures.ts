@@ -33,6 +33,8 @@ export type FailureKind =
     | "name-taken"
     | "bad-name"
     | "weak-password"
+    | "same-password"
+    | "history-incomplete"
     | "signed-out"
     | "wrong-key"
     | "wrong-token"

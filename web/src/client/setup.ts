@@ -1,4 +1,5 @@
 /** The requests of the first start. Each contains the code from the server's terminal. */
+import { deriveNewPassword } from "./session/passwordProof.ts";
 import { networkFetch } from "./network.ts";
 
 /** Where an address leads. */
@@ -87,7 +88,10 @@ export async function finishSetup(code: string, answers: Answers, language: stri
             public_base_url: answers.address,
             ...(answers.certificate ? { certificate: answers.certificate } : {}),
             acme: answers.acme,
-            administrator: answers.administrator,
+            administrator: {
+                name: answers.administrator.name,
+                password: (await deriveNewPassword(answers.administrator.password)).sent,
+            },
             no_alert_roles: !answers.sendsAlerts,
             language,
         },

@@ -6,6 +6,9 @@
  */
 export const WRITTEN_AFTER = "io.alphorn.after";
 
+/** The event that tells a room who has received the keys of earlier messages. */
+export const HISTORY_SHARED = "io.alphorn.keyring.shared";
+
 /** A key that nobody has passed on for this long is called lost. It is still asked for. */
 const WAITING_MAX_MS = 7 * 86_400_000;
 /** Most gaps in a request and in the account data: both must fit into 64 kB. */
@@ -69,6 +72,9 @@ export interface Case {
     predecessor: Entitlement;
     /** This user has invited the requester, and has shared the room's history with that. */
     isInviter: boolean;
+    /** This user has shared the room's history with its members since the requester joined. */
+    isWelcomed?: boolean;
+    hasClass?: boolean;
     isAuthor: boolean;
     /** The requester is on this server, and has never had another identity. */
     hasFirstIdentity: boolean;
@@ -76,11 +82,14 @@ export interface Case {
     consent: boolean | undefined;
 }
 
-export function decide(facts: Case): "pass" | "ask" | "decline" {
-    const isEntitled = facts.message === "recipient" || (facts.message === "shared_history" && facts.isInviter);
-    if (!isEntitled || facts.consent === false) return "decline";
+/** `ask`: whether it is really that person. `welcome`: whether newcomers get the room's history. */
+export function decide(facts: Case): "pass" | "ask" | "welcome" | "decline" {
+    if (facts.consent === false || !(facts.message === "recipient" || facts.message === "shared_history"))
+        return "decline";
+    const hasShared = facts.isInviter || facts.isWelcomed;
+    if (!facts.consent && !facts.hasFirstIdentity) return "ask";
+    if (facts.message === "shared_history" && !hasShared) return "welcome";
     if (facts.consent) return "pass";
-    if (!facts.hasFirstIdentity) return "ask";
-    if (facts.predecessor === "recipient" || facts.isInviter) return "pass";
+    if (facts.predecessor === "recipient" || hasShared) return facts.hasClass ? "welcome" : "pass";
     return facts.isAuthor ? "ask" : "decline";
 }

@@ -155,7 +155,7 @@ export type StateChange =
       }
     /** The duration is known once everybody has left. */
     | { kind: "called"; durationMs?: number }
-    | { kind: "invited" | "removed" | "banned" | "unbanned"; target: Person }
+    | { kind: "invited" | "removed" | "banned" | "unbanned" | "shared"; target: Person }
     | { kind: "renamed"; name: string }
     | { kind: "called-themselves"; before: string; after: string };
 
@@ -191,6 +191,7 @@ const SHOWN_IN_DIRECT_CHATS: readonly StateChange["kind"][] = [
     "banned",
     "upgraded",
     "called",
+    "shared",
 ];
 
 /**

@@ -3,6 +3,7 @@ import { Eye, EyeOff } from "lucide-react";
 import { useState } from "react";
 import { IconButton } from "../design/Button.tsx";
 import { Field, type FieldProps } from "../design/Field.tsx";
+import { SendingNotice } from "./SendingNotice.tsx";
 import { useTranslation } from "./useTranslation.ts";
 
 export function PasswordField(props: Omit<FieldProps, "type" | "button">) {
@@ -10,21 +11,24 @@ export function PasswordField(props: Omit<FieldProps, "type" | "button">) {
     const [shown, setShown] = useState(false);
     const Icon = shown ? EyeOff : Eye;
     return (
-        <Field
-            {...props}
-            type={shown ? "text" : "password"}
-            // Some browsers send visible text to a spelling service.
-            spellCheck={false}
-            autoCapitalize="none"
-            autoCorrect="off"
-            button={
-                <IconButton
-                    label={t(shown ? "signin.hidePassword" : "signin.showPassword")}
-                    onClick={() => setShown(!shown)}
-                >
-                    <Icon className="i" aria-hidden="true" />
-                </IconButton>
-            }
-        />
+        <>
+            <Field
+                {...props}
+                type={shown ? "text" : "password"}
+                // Some browsers send visible text to a spelling service.
+                spellCheck={false}
+                autoCapitalize="none"
+                autoCorrect="off"
+                button={
+                    <IconButton
+                        label={t(shown ? "signin.hidePassword" : "signin.showPassword")}
+                        onClick={() => setShown(!shown)}
+                    >
+                        <Icon className="i" aria-hidden="true" />
+                    </IconButton>
+                }
+            />
+            {!props.name?.endsWith("again") && <SendingNotice />}
+        </>
     );
 }

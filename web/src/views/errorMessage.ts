@@ -34,6 +34,8 @@ export const ERROR_MESSAGES: Record<FailureKind, TranslationKey> = {
     "not-picture": "errors.notPicture",
     "name-taken": "errors.nameTaken",
     "bad-name": "errors.badName",
+    "same-password": "errors.samePassword",
+    "history-incomplete": "errors.historyIncomplete",
     "weak-password": "errors.weakPassword",
     "signed-out": "errors.signedOut",
     "wrong-key": "errors.wrongKey",

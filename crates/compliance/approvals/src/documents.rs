@@ -13,7 +13,7 @@ use crate::{
     context::{Context, Facts, conflict},
     everyday::is_everyday,
     jws::{Purpose, decode, ensure, only_signature, signer},
-    keys::check_current,
+    keys::{check_current, check_unexposed},
     notices::Notice,
     policy::{Identity, OFFICERS, OfficerList, Policy, check_officer, check_two_officers, key_of},
 };
@@ -36,6 +36,7 @@ fn check_payload(context: &Context<'_>, id: &str, payload: &str) -> Result<(u32,
         (policy.version, policy.check(&officers)?)
     };
     people.iter().try_for_each(|person| check_current(context.reader, person))?;
+    people.iter().try_for_each(|person| check_unexposed(context.reader, id, &person.user_id))?;
     // The first officers sign their own list.
     Ok((version, if id == OFFICERS && officers.is_empty() { people } else { officers }))
 }
@@ -62,6 +63,10 @@ pub(crate) fn sign(context: &Context<'_>, id: &str, jws: &Jws) -> Facts {
     let mut document =
         proposal.clone().unwrap_or_else(|| Jws { payload: jws.payload.clone(), signatures: Vec::new() });
     if !(is_first_list && jws.signatures.is_empty()) {
+        // Officers whose keys are exposed have to be able to hand over to renewed ones.
+        if id != OFFICERS {
+            check_unexposed(context.reader, id, &access.caller)?;
+        }
         let signature = only_signature(jws)?;
         require(check_officer(&jws.payload, signature, purpose, &officers)? == access.caller)?;
         // The earlier signature does not count if it is the caller's own, or that of a former officer.

@@ -1,6 +1,7 @@
 //! The public keys that clients have uploaded, and their confirmation by officers.
 
-use alphorn_engine::{ReadError, key_chain, master_key};
+use alphorn_engine::{ReadError, check_identity_unexposed, key_chain, master_key};
+use alphorn_model::feature_level::FOURTH;
 use alphorn_model::{Fact, approval::Jws, fact::ApprovalFact};
 use alphorn_store::Reader;
 
@@ -8,6 +9,7 @@ use crate::queries::Queries as _;
 use crate::{
     access::{is_active, require},
     context::{Context, Facts, conflict},
+    everyday::is_everyday,
     jws::{decode, ensure, only_signature, signer},
     policy::{Identity, OFFICERS, OfficerList, Policy, check_confirmation},
 };
@@ -32,16 +34,8 @@ pub(crate) fn check_current(
 
 /// Returns the people of a policy or list of officers who no longer have the key that it names.
 pub(crate) fn changed_keys(reader: &Reader<'_>, id: &str, document: &Jws) -> Result<Vec<String>, ReadError> {
-    let named: Vec<Identity> = match id {
-        OFFICERS => decode::<OfficerList>(&document.payload)?.officers,
-        _ => decode::<Policy>(&document.payload)?
-            .keys
-            .iter()
-            .map(|key| decode(&key.payload))
-            .collect::<Result<_, _>>()?,
-    };
     let mut changed = Vec::new();
-    for Identity { user_id, key } in named {
+    for Identity { user_id, key } in identities(id, document)? {
         if identity_key(reader, &user_id)? != Some(key) {
             changed.push(user_id);
         }
@@ -76,4 +70,30 @@ pub(crate) fn with_chain(context: &Context<'_>, jws: &Jws) -> Result<Jws, ReadEr
     let mut signature = only_signature(jws)?.clone();
     signature.header = Some(chain.ok_or_else(|| conflict("this device is not verified"))?);
     Ok(Jws { payload: jws.payload.clone(), signatures: vec![signature] })
+}
+
+fn identities(id: &str, document: &Jws) -> Result<Vec<Identity>, ReadError> {
+    Ok(match id {
+        OFFICERS => decode::<OfficerList>(&document.payload)?.officers,
+        _ => decode::<Policy>(&document.payload)?
+            .keys
+            .iter()
+            .map(|key| decode(&key.payload))
+            .collect::<Result<_, _>>()?,
+    })
+}
+
+/// Returns the people of a document for whom a password that the server has seen could sign.
+pub(crate) fn exposed_keys(reader: &Reader<'_>, id: &str, document: &Jws) -> Result<Vec<String>, ReadError> {
+    let mut exposed = Vec::new();
+    for Identity { user_id, .. } in identities(id, document)? {
+        exposed.extend(reader.is_identity_exposed(&user_id)?.then_some(user_id));
+    }
+    Ok(exposed)
+}
+
+/// Refuses an exposed identity for a formal document, unless that is older than this rule.
+pub(crate) fn check_unexposed(reader: &Reader<'_>, id: &str, user: &str) -> Result<(), ReadError> {
+    let is_exempt = is_everyday(id) || reader.first_level_of(id)?.is_some_and(|level| level < FOURTH);
+    if is_exempt { Ok(()) } else { check_identity_unexposed(reader, user) }
 }

@@ -33,6 +33,15 @@ pub(crate) struct StoredApproval {
 
 #[easy_ext::ext(Queries)]
 pub(crate) impl Reader<'_> {
+    /// Returns the feature level at which a document first took effect.
+    fn first_level_of(&self, id: &str) -> Result<Option<u32>> {
+        self.one(
+            "SELECT feature_level FROM approval_versions WHERE id = ?1 ORDER BY version LIMIT 1",
+            [id],
+            |row| row.get(0),
+        )
+    }
+
     /// Returns a document, which is empty if the id is unknown.
     fn approval_document(&self, id: &str) -> Result<StoredDocument> {
         let sql = "SELECT version, coalesce(document, 'null'), suspended, proposal FROM approval_documents \

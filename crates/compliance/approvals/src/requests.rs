@@ -16,7 +16,7 @@ use crate::{
     context::{Context, Facts, conflict},
     everyday::{self, is_everyday},
     jws::{Flaw, decode, encode, ensure, only_signature, sha256, withhold_signatures},
-    keys::with_chain,
+    keys::{check_unexposed, with_chain},
     notices::Notice,
     policy::{OFFICERS, Policy, TrustedPolicy},
     proof::{FORMAT, Proof},
@@ -85,6 +85,7 @@ pub(crate) fn ask_under(
     let request = with_chain(context, request)?;
     let tally = Tally::new(policy, &request, &[])?;
     ensure(tally.request.id == id, "the request has another id")?;
+    check_unexposed(reader, &policy.rules.id, user)?;
     if let Some(stored) = reader.approval(id, context.now)? {
         return repetition(stored.submission.request.payload == request.payload);
     }
@@ -199,6 +200,7 @@ pub(crate) fn decide(context: &Context<'_>, id: &str, decision: &Jws) -> Facts {
         return Err(conflict("the request is no longer open"));
     }
     let policy = current_policy(context, id)?;
+    check_unexposed(context.reader, &policy.rules.id, &context.access.caller)?;
     let mut tally = Tally::new(&policy, &stored.submission.request, &earlier)?;
     let notified = tally.turn();
     tally.add(&decision)?;

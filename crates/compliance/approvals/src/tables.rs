@@ -25,8 +25,8 @@ fn apply(write: &Write<'_>, fact: &ApprovalFact) -> Result<()> {
                 "INSERT OR REPLACE INTO approval_documents VALUES (?1, ?2, 0, 'null')",
                 (subject, version),
             )?;
-            let sql = "INSERT OR REPLACE INTO approval_versions VALUES (?1, ?2, ?3)";
-            write.run(sql, (subject, version, to_json(document)?))?;
+            let sql = "INSERT OR REPLACE INTO approval_versions VALUES (?1, ?2, ?3, ?4)";
+            write.run(sql, (subject, version, to_json(document)?, write.reader().feature_level()?))?;
             cancel_open(write)?;
         }
         ApprovalFact::Suspended {} => {

@@ -10,6 +10,7 @@ use alphorn_model::{
 use alphorn_store::{Account, Reader};
 use serde::Deserialize;
 
+use crate::sign_in_secret::SaltedValue;
 use crate::{
     Engine, ReadError,
     sessions::{ACCESS_TOKEN_LIFETIME_MS, Session, new_access_token, new_refresh_token},
@@ -20,6 +21,8 @@ use crate::{
 pub struct NewAccount {
     /// The password; `None` for an account without one.
     pub password: Option<String>,
+    /// Whether a client registers it that keeps sending the password itself. A derivation would slow each of its sign-ins.
+    pub is_for_other_client: bool,
     /// Whether the user administers the server.
     pub admin: bool,
     /// Whether the account is a guest's.
@@ -84,7 +87,10 @@ impl<'a> AccountHandle<'a> {
     /// The facts that create the account.
     pub(crate) async fn registration_facts(self, account: NewAccount) -> Result<Vec<Fact>, Refusal> {
         let password_hash = match account.password {
-            Some(password) => Some(self.engine.passwords().hash(password).await?),
+            Some(password) if account.is_for_other_client && SaltedValue::parse(&password).is_none() => {
+                Some(self.engine.passwords().hash(password).await?)
+            }
+            Some(password) => Some(self.engine.hash_password(password).await?),
             None => None,
         };
         let mut facts = vec![Fact::Account(AccountFact::Registered {
@@ -109,7 +115,7 @@ impl<'a> AccountHandle<'a> {
     /// # Errors
     /// `M_USER_IN_USE` if the account is not a guest's, or that nothing can be written now.
     pub async fn upgrade_guest(self, password: String) -> Result<(), Refusal> {
-        let password_hash = self.engine.passwords().hash(password).await?;
+        let password_hash = self.engine.hash_password(password).await?;
         let user = self.user.to_string();
         self.decide(move |reader| {
             if !reader.account(&user)?.is_some_and(|account| account.guest && !account.deactivated) {

@@ -2,12 +2,11 @@
 
 use alphorn_domain::ServerSecrets;
 use alphorn_log::Outcome;
-use alphorn_model::{Aggregate, Fact, Record, Refusal, Seq, TimestampMs, fact::AccountFact};
-use alphorn_store::Account;
+use alphorn_model::{Aggregate, Fact, Record, Refusal, Seq, TimestampMs};
 
 use crate::{Engine, writes::refusal_for};
 
-const BCRYPT_PREFIX: &str = "$2";
+pub(crate) const BCRYPT_PREFIX: &str = "$2";
 const PEPPER_PURPOSE: &str = "password pepper";
 
 /// A password hash of Synapse: bcrypt of the password and the server's pepper.
@@ -65,24 +64,6 @@ impl Engine {
             Outcome::Committed(seq) => Ok(Some(seq)),
             Outcome::Conflict => Ok(None),
             other => Err(refusal_for(&other)),
-        }
-    }
-
-    /// Replaces an imported hash by one of this server, after the password has matched it. If that fails, the imported
-    /// hash stays valid until the next sign-in.
-    pub async fn replace_imported_hash(&self, account: &Account, password: String) {
-        if !account.password_hash.as_ref().is_some_and(|hash| hash.starts_with(BCRYPT_PREFIX)) {
-            return;
-        }
-        let Ok(new) = self.passwords().hash(password).await else { return };
-        let (user, old) = (account.user.clone(), account.password_hash.clone());
-        let replaced = self.decide(Aggregate::User(user.clone()), move |reader| {
-            let is_unchanged = reader.account(&user)?.is_some_and(|account| account.password_hash == old);
-            let fact = Fact::Account(AccountFact::PasswordChanged { password_hash: Some(new.clone()) });
-            Ok((Vec::from_iter(is_unchanged.then_some(fact)), ()))
-        });
-        if let Err(error) = replaced.await {
-            tracing::debug!(%error, "could not replace an imported password hash");
         }
     }
 }

@@ -17,6 +17,7 @@ use crate::{
     BcryptHash,
     budget::Subject,
     fair_queue::{FairQueue, Turn},
+    sign_in_secret::{SaltedValue, derive},
 };
 
 /// The cost of hashing a password.
@@ -38,7 +39,7 @@ impl Default for PasswordCost {
 }
 
 /// Longest password in bytes.
-const PASSWORD_BYTES_MAX: usize = 1_024;
+pub(crate) const PASSWORD_BYTES_MAX: usize = 1_024;
 
 /// Hashes that are computed at the same time: each needs a core and much memory.
 const PARALLEL_HASHES_MAX: usize = 2;
@@ -51,12 +52,21 @@ pub struct Passwords {
     signer: Arc<Signer>,
     hash_permits: Semaphore,
     verification_queue: FairQueue,
+    /// When the accounts were last counted, and the share of those whose password a browser has to send.
+    pub(crate) sent_share: parking_lot::Mutex<Option<(u64, f64)>>,
 }
 
 impl Passwords {
     pub(crate) fn new(cost: PasswordCost, entropy: Arc<dyn Entropy>, signer: Arc<Signer>) -> Self {
         let hash_permits = Semaphore::new(PARALLEL_HASHES_MAX);
-        Self { cost, entropy, signer, hash_permits, verification_queue: FairQueue::default() }
+        Self {
+            cost,
+            entropy,
+            signer,
+            hash_permits,
+            verification_queue: FairQueue::default(),
+            sent_share: parking_lot::Mutex::default(),
+        }
     }
 
     /// Hashes a new password.
@@ -94,6 +104,14 @@ impl Passwords {
         if password.len() > PASSWORD_BYTES_MAX {
             return Ok(false);
         }
+        let secret = SaltedValue::parse(&password).map(|secret| secret.value.to_owned());
+        let (password, hash) = match (hash.as_deref().and_then(SaltedValue::parse), secret) {
+            (Some(stored), Some(secret)) => (secret, Some(stored.value.to_owned())),
+            (Some(stored), None) => {
+                (self.derive(&password, stored.salt).await?, Some(stored.value.to_owned()))
+            }
+            (None, _) => (password, hash),
+        };
         let encodings = possible_encodings(&password);
         let Some(hash) = hash else {
             for encoding in encodings {
@@ -121,6 +139,11 @@ impl Passwords {
     /// `M_LIMIT_EXCEEDED` if too many verifications for the same network are waiting.
     pub async fn wait_for_turn(&self, network: Subject) -> Result<Turn, Refusal> {
         self.verification_queue.wait_for_turn(network).await
+    }
+
+    pub(crate) async fn derive(&self, password: &str, salt: &str) -> Result<String, Refusal> {
+        let (password, salt) = (password.to_owned(), salt.to_owned());
+        self.compute(move || derive(&password, &salt)).await?.ok_or_else(|| Refusal::internal())
     }
 
     async fn compute<T: Send + 'static>(

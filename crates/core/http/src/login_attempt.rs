@@ -9,11 +9,13 @@
 use std::net::IpAddr;
 
 use alphorn_engine::budget::{PoolShare, Subject, network};
-use alphorn_model::OwnedUserId;
+use alphorn_engine::sign_in_secret::{SaltedValue, parse_move};
+use alphorn_engine::token_hash;
 use alphorn_model::Refusal;
+use alphorn_model::{OwnedUserId, fact::AccessKeyKind, feature_level::FOURTH};
 use alphorn_store::Account;
 
-use crate::{ApiError, App, limit::rate_limited};
+use crate::{ApiError, App, limit::rate_limited, settings::PLAIN_PASSWORDS};
 
 /// When to retry a check that could not be queued.
 const RETRY_MS: u64 = 1_000;
@@ -67,18 +69,69 @@ impl LoginAttempt {
         password: String,
         account: Option<&Account>,
     ) -> Result<bool, ApiError> {
+        let (salt, password) = parse_move(&password)
+            .map_or((None, password.as_str()), |(salt, password)| (Some(salt), password));
+        // It is checked even if it is forbidden, because a right one has to be marked as seen.
+        let is_correct = self.verify_locally_or_in_directory(password.to_owned(), salt, account).await?;
+        if SaltedValue::parse(password).is_some()
+            || self.app.settings().boolean(PLAIN_PASSWORDS).unwrap_or(true)
+        {
+            return Ok(is_correct);
+        }
+        if salt.is_some() || self.app.engine().feature_level().await? < FOURTH {
+            return Ok(is_correct && self.app.engine().password_method("", account).await?.1);
+        }
+        let message = "this organisation does not accept passwords from other programs: choose single sign-on, or create an app password \
+                       under Settings > Account in the web client";
+        Err(Refusal::forbidden(message).with("io.alphorn.reason", "password_not_allowed").into())
+    }
+
+    /// Verifies a password that was accepted, after the account's hash has changed.
+    ///
+    /// # Errors
+    /// Those of [`LoginAttempt::verify_password`].
+    pub async fn verify_again(&mut self, text: &str, account: &Account) -> Result<bool, ApiError> {
+        let password = parse_move(text).map_or(text, |(_, password)| password).to_owned();
+        self.verify_locally_or_in_directory(password, None, Some(account)).await
+    }
+
+    /// Returns true if a text is an app password of the account. They are random, so a fast hash suffices.
+    ///
+    /// # Errors
+    /// If the store fails.
+    pub async fn verify_app_password(&self, text: &str, account: Option<&Account>) -> Result<bool, ApiError> {
+        let hash = token_hash(text.trim());
+        let key = self
+            .app
+            .engine()
+            .read(move |reader| Ok(reader.access_key(AccessKeyKind::AppPassword, &hash)?))
+            .await?;
+        Ok(key.zip(account).is_some_and(|(key, account)| key.user == account.user))
+    }
+
+    async fn verify_locally_or_in_directory(
+        &mut self,
+        password: String,
+        salt: Option<&str>,
+        account: Option<&Account>,
+    ) -> Result<bool, ApiError> {
         let hash = account.and_then(|account| account.password_hash.clone());
+        let is_plain = SaltedValue::parse(&password).is_none();
         let directory = account.and_then(|account| self.app.password_directory(account));
         let (Some(account), Some(directory)) = (account, directory) else {
             let is_correct = self.verify_password(password.clone(), hash).await?;
-            if let Some(account) = account.filter(|_| is_correct) {
-                self.app.engine().replace_imported_hash(account, password).await;
+            if let Some(account) = account.filter(|_| is_correct && is_plain) {
+                self.app.engine().note_password(account, &password, salt).await?;
             }
             return Ok(is_correct);
         };
+        // Administrators keep a local password for the day on which the directory fails.
         if account.admin && hash.is_some() {
             // Administrators can have a second password, with which they get in whatever the directory says.
             if self.verify_password(password.clone(), hash).await? {
+                if is_plain {
+                    self.app.engine().note_password(account, &password, None).await?;
+                }
                 return Ok(true);
             }
         } else {
@@ -104,6 +157,9 @@ impl LoginAttempt {
         let engine = self.app.engine().clone();
         let _turn = engine.passwords().wait_for_turn(Subject::address(self.address)).await?;
         self.take(NETWORK_LIMIT, Subject::address(self.address))?;
+        if hash.is_none() && SaltedValue::parse(&password).is_none() {
+            engine.imitate_derivation(self.user.as_deref().unwrap_or_default()).await?;
+        }
         Ok(engine.passwords().verify(password, hash).await?)
     }
 

@@ -8,6 +8,12 @@ use alphorn_store::StoreError;
 use parking_lot::RwLock;
 use serde_json::{Map, Value};
 
+/// Whether other programs can sign in with a person's own password.
+pub const PLAIN_PASSWORDS: &str = "plain_passwords";
+
+/// Whether the password of a directory unlocks encrypted history.
+pub const DIRECTORY_UNLOCKS: &str = "unlock_with_directory_password";
+
 /// The settings that administrators have changed, as of the last applied record. Cheap to clone.
 #[derive(Clone, Default)]
 pub struct Settings(Arc<RwLock<Map<String, Value>>>);

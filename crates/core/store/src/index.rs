@@ -20,6 +20,7 @@ pub mod entered_rooms;
 pub mod epochs;
 mod event_sequence;
 mod events;
+pub(crate) mod exposure;
 pub mod file_references;
 mod filters;
 pub mod follow_ups;

@@ -28,6 +28,7 @@ mod write;
 mod writer;
 
 pub use index::access_keys::AccessKey;
+pub use index::exposure::{PRIVATE_PREFIX, SEEN_PREFIX};
 pub use index::{
     account_data::AccountDataRow,
     accounts::{Account, AccountKind},

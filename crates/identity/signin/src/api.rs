@@ -1,15 +1,16 @@
 //! The API under `/_alphorn/v1/sign-in`, for the web client and for administrators.
 
+mod passwords;
 mod people;
 
 use std::sync::Arc;
 
 use alphorn_engine::{budget::Caller, grant_of_device};
-use alphorn_http::Client;
 use alphorn_http::{
     App, Json, JsonBody, MaybeClient, NonGuestClient, Path, Result,
     openapi::{Document, Empty, OperationInfo, OperationTypes},
 };
+use alphorn_http::{Client, settings::DIRECTORY_UNLOCKS};
 use alphorn_model::{OwnedUserId, Refusal};
 use axum::{
     Extension, Router,
@@ -42,13 +43,38 @@ struct Api {
 }
 
 impl Api {
+    fn add_passwords(&mut self) {
+        let info = (
+            "passwords.getMethod",
+            "Returns how the password for a name is proved. Unknown names get the same kinds of answers.",
+        );
+        self.on::<passwords::TypedName, passwords::PasswordMethod, _>(
+            (Method::POST, "/password-method"),
+            info,
+            passwords::method,
+        );
+        let info = ("passwords.listAppPasswords", "Returns your app passwords.");
+        self.on::<Empty, passwords::AppPasswords, _>((Method::GET, "/app-passwords"), info, passwords::list);
+        let info = (
+            "passwords.createAppPassword",
+            "Creates a password for `m.login.password` that unlocks no messages.",
+        );
+        self.on::<passwords::NewAppPassword, passwords::IssuedAppPassword, _>(
+            (Method::POST, "/app-passwords"),
+            info,
+            passwords::create,
+        );
+        let info = ("passwords.removeAppPassword", "Removes an app password. Its devices stay signed in.");
+        self.on::<Empty, Empty, _>((Method::DELETE, "/app-passwords/{id}"), info, passwords::remove);
+    }
+
     fn on<B: JsonSchema + 'static, A: JsonSchema, T: 'static>(
         &mut self,
         (method, path): (Method, &str),
         (id, summary): (&'static str, &'static str),
         handler: impl Handler<T, App>,
     ) {
-        let needs_token = !["/options", "/sign-out"].contains(&path);
+        let needs_token = !["/options", "/password-method", "/sign-out"].contains(&path);
         let (path, types) = (format!("{BASE}{path}"), OperationTypes::of::<Empty, B, A>(needs_token));
         self.document.add(&method, &path, OperationInfo { id, summary }, &types);
         let filter = MethodFilter::try_from(method).unwrap_or(MethodFilter::GET);
@@ -58,6 +84,7 @@ impl Api {
 
 pub(crate) fn routes() -> Router<App> {
     let mut api = Api::default();
+    api.add_passwords();
     let info =
         ("ways.getOptions", "Returns the ways to sign in and, with an access token, what the user can do.");
     api.on::<Empty, Options, _>((Method::GET, "/options"), info, options);
@@ -153,6 +180,12 @@ struct Options {
     may_set_password: bool,
     /// Whether an administrator has ever set the caller's password, or made a link that does.
     password_was_reset: bool,
+    /// Whether the server or an administrator has seen the user's current password.
+    password_seen: bool,
+    /// Whether a password that the server has seen opens the user's current identity.
+    keys_exposed: bool,
+    /// Null unless a directory checks the user's password: whether that may unlock their history.
+    directory_unlocks: Option<bool>,
     /// Whether the caller confirms sensitive actions with their password, and not on a page.
     confirms_with_password: bool,
     /// Whether the caller has just allowed a reset of their cross-signing keys.
@@ -186,6 +219,12 @@ async fn options(
         let (key, now) = (reset_key(&service, client.user.as_str()), service.engine.now_ms());
         options.has_password = passwords && person.has_password();
         options.password_was_reset = password_was_reset(&service, client.user.to_string()).await?;
+        let (account, user) = (&person.account, client.user.to_string());
+        options.password_seen = account.is_password_seen();
+        options.keys_exposed =
+            service.engine.read(move |reader| Ok(reader.is_identity_exposed(&user)?)).await?;
+        options.directory_unlocks =
+            account.has_directory_password.then(|| app.settings().boolean(DIRECTORY_UNLOCKS).unwrap_or(true));
         options.confirms_with_password = service.password_confirms(&person);
         options.reset_confirmed =
             service.engine.read(move |reader| Ok(reader.request_decision(&key, now)?.is_some())).await?;

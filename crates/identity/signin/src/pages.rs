@@ -62,6 +62,7 @@ impl From<Refusal> for Failure {
     fn from(refusal: Refusal) -> Self {
         let reason = refusal.extra.get(crate::policy::REASON).and_then(|reason| reason.as_str());
         Self(match refusal.code {
+            _ if reason == Some("password_not_allowed") => Text::PasswordNotAllowed,
             _ if reason == Some("no_name") => Text::NoName,
             _ if reason == Some("password_expired") => Text::PasswordExpired,
             _ if reason == Some("logon_restricted") => Text::LogonRestricted,

@@ -73,7 +73,7 @@ pub(crate) async fn reset(
             return Err(denied().into());
         }
     }
-    let hash = engine.passwords().hash(password).await?;
+    let hash = engine.hash_password(password).await?;
     let action = AuditAction::new(Actor::person(user.clone(), ""), "people.reset_password_by_mail")
         .on_target(user.as_str());
     let decision = engine.decide(Aggregate::User(user.to_string()), move |reader| {

@@ -111,6 +111,10 @@ struct Settings {
     recovery_required: bool,
     /// Whether a person's password unlocks their encrypted history in the web client.
     unlock_with_password: bool,
+    /// Whether a directory's password does that too, although the server sees it. Null: nobody has chosen, and it does.
+    unlock_with_directory_password: Option<bool>,
+    /// Whether other programs can sign in with a person's own password, which the server then sees.
+    plain_passwords: bool,
     /// The idle time after which the web client locks on a shared computer, in minutes.
     shared_lock_minutes: u64,
     /// The names of settings that override the configuration file.
@@ -137,6 +141,8 @@ fn settings_of(app: &App) -> Settings {
         recovery_officers: app.settings().strings(RECOVERY_OFFICERS),
         recovery_required: app.settings().boolean(RECOVERY_REQUIRED).unwrap_or(false),
         unlock_with_password: unlock_with_password(app),
+        unlock_with_directory_password: app.settings().boolean(settings::DIRECTORY_UNLOCKS),
+        plain_passwords: app.settings().boolean(settings::PLAIN_PASSWORDS).unwrap_or(true),
         shared_lock_minutes: shared_lock_minutes(app),
         changed: app.settings().names(),
     }
@@ -208,6 +214,12 @@ struct SettingsChange {
     /// another device, a passphrase or the recovery key.
     #[serde(default, deserialize_with = "deserialize_nullable")]
     unlock_with_password: Option<Option<bool>>,
+    /// Whether a directory's password unlocks the history too, although the server sees it.
+    #[serde(default, deserialize_with = "deserialize_nullable")]
+    unlock_with_directory_password: Option<Option<bool>>,
+    /// Whether other programs can sign in with a person's own password. If not, they need an app password or single sign-on.
+    #[serde(default, deserialize_with = "deserialize_nullable")]
+    plain_passwords: Option<Option<bool>>,
     /// The idle time after which the web client locks on a shared computer: 1 to 1440 minutes.
     #[serde(default, deserialize_with = "deserialize_nullable")]
     shared_lock_minutes: Option<Option<u64>>,
@@ -284,8 +296,12 @@ impl SettingsChange {
     /// Returns changes of how the web client locks and unlocks.
     fn unlocking(&self) -> Result<Map<String, Value>> {
         let mut changes = Map::new();
-        if let Some(allowed) = self.unlock_with_password {
-            changes.insert("unlock_with_password".to_owned(), allowed.into());
+        for (name, value) in [
+            ("unlock_with_password", self.unlock_with_password),
+            (settings::DIRECTORY_UNLOCKS, self.unlock_with_directory_password),
+            (settings::PLAIN_PASSWORDS, self.plain_passwords),
+        ] {
+            changes.extend(value.map(|value| (name.to_owned(), value.into())));
         }
         if let Some(minutes) = self.shared_lock_minutes {
             if minutes.is_some_and(|minutes| !(1..=SHARED_LOCK_MINUTES_MAX).contains(&minutes)) {

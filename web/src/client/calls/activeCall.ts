@@ -98,6 +98,8 @@ export class ActiveCall extends Store<ActiveCallState> {
     readonly #token: CallToken;
     readonly #keys: CallKeys | null;
     readonly #exchange: KeyExchange | null;
+    /** Undefined if the call is not encrypted. */
+    readonly trust: KeyExchange["trust"] | undefined;
     readonly #failover: CallFailover;
     readonly #otherSites: OtherSites;
     readonly #participants: ParticipantList;
@@ -132,6 +134,7 @@ export class ActiveCall extends Store<ActiveCallState> {
         this.#exchange =
             this.#keys &&
             new KeyExchange(sdk, this.#room, this.#session, sends, (...key) => void this.#keys?.use(...key));
+        this.trust = this.#exchange?.trust;
         this.#token = new CallToken(sdk, roomId);
         this.gestures = new Gestures(sdk, roomId, this.#session, this.#update);
         this.talk = new PushToTalk(sdk, this.#room, this.media, (message) => {

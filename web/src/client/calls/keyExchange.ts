@@ -2,7 +2,6 @@
  * Exchanges the keys of a call between devices, in the format of Element Call. The SDK's exchange silently skips a device
  * that it does not know yet, which then never hears this one. This one repeats until every device has the key.
  */
-import { DeviceId, UserId } from "@matrix-org/matrix-sdk-crypto-wasm";
 import {
     ClientEvent,
     decodeBase64,
@@ -14,6 +13,7 @@ import {
 import type { MatrixRTCSession } from "matrix-js-sdk/lib/matrixrtc/MatrixRTCSession";
 import { rotationDueIn } from "../../model/keyRotation.ts";
 import { cryptoOf, sleep } from "../keyring/internals.ts";
+import { CallTrust, type Device } from "./callTrust.ts";
 
 const KEYS = "io.element.call.encryption_keys";
 /** Asks a participant to send their key again. The key goes only to devices in the call, so this needs no encryption. */
@@ -28,11 +28,6 @@ const REQUEST_INTERVAL_MS = 3_000;
 const DEVICES_PER_REQUEST = 50;
 /** Keys can arrive before the membership of their sender. */
 const EARLY_KEYS_MAX = 500;
-
-interface Device {
-    userId: string;
-    deviceId: string;
-}
 
 /** A device that joins again has another id, because it has forgotten the keys. */
 interface Member extends Device {
@@ -53,6 +48,7 @@ interface OwnKey extends Key {
 }
 
 export class KeyExchange {
+    readonly trust: CallTrust;
     #own: OwnKey;
     #early: (Key & Device)[] = [];
     readonly #lastRequests = new Map<string, number>();
@@ -73,6 +69,7 @@ export class KeyExchange {
         private readonly sends: () => boolean,
         private readonly onKey: (key: Key, identity: string) => void,
     ) {
+        this.trust = new CallTrust(sdk, room);
         this.#own = { ...newKey(0), isUsed: true };
         onKey(this.#own, this.#identity());
         sdk.on(ClientEvent.ReceivedToDeviceMessage, this.#receive);
@@ -147,7 +144,10 @@ export class KeyExchange {
     async #run(): Promise<void> {
         clearTimeout(this.#timer);
         this.#state = "busy";
-        const nextMs = await this.#distribute();
+        const nextMs = await this.#distribute().catch((error: unknown) => {
+            console.warn("cannot check the devices of a call", error);
+            return REQUEST_INTERVAL_MS;
+        });
         const state = this.#state as string;
         if (state === "stopped") return;
         this.#state = "idle";
@@ -159,10 +159,13 @@ export class KeyExchange {
     async #distribute(): Promise<number | null> {
         // The others only listen for keys once this device is a member.
         const isMember = this.session.memberships.some((one) => one.rtcBackendIdentity === this.#identity());
-        if (!this.sends() || !isMember) return null;
+        if (!isMember) return null;
         const members = this.#members();
         const dueMs = this.#rotationDueIn(members);
-        if (dueMs === 0) this.#own = newKey((this.#own.index + 1) % INDEXES);
+        if (dueMs === 0 && this.sends()) this.#own = newKey((this.#own.index + 1) % INDEXES);
+        const me = { userId: this.sdk.getSafeUserId(), deviceId: this.sdk.getDeviceId()! };
+        await this.trust.check([me, ...members], [...this.#own.holders.values()]);
+        if (!this.sends()) return this.trust.getSnapshot().code ? null : RETRY_MAX_MS;
         const lacking = members.filter(({ id }) => !this.#own.delivered.has(id));
         let isAccepted = true;
         for (let at = 0; at < lacking.length; at += DEVICES_PER_REQUEST)
@@ -199,14 +202,6 @@ export class KeyExchange {
 
     async #send(members: Member[]): Promise<void> {
         const own = this.#own;
-        const { olmMachine, outgoingRequestProcessor } = cryptoOf(this.sdk);
-        const unknown = new Set<string>();
-        for (const { userId, deviceId } of members)
-            if (!(await olmMachine.getDevice(new UserId(userId), new DeviceId(deviceId)))) unknown.add(userId);
-        if (unknown.size > 0) {
-            const query = olmMachine.queryKeysForUsers([...unknown].map((id) => new UserId(id)));
-            await outgoingRequestProcessor.makeOutgoingRequest(query).catch(() => undefined);
-        }
         const content = {
             keys: { index: own.index, key: encodeBase64(own.bytes) },
             room_id: this.room.roomId,

@@ -1,4 +1,5 @@
 /** Whether this device is verified, and whether lost messages could be recovered. */
+import type { PasswordProof } from "../session/passwordProof.ts";
 import { ClientEvent, ClientPrefix, Method, type MatrixClient } from "matrix-js-sdk";
 import {
     CryptoEvent,
@@ -184,9 +185,9 @@ export class Security extends Store<SecurityView> {
     }
 
     /** Creates a new identity. Everything that only the old keys can decrypt is lost. */
-    async resetIdentity(): Promise<void> {
+    async resetIdentity(known?: PasswordProof): Promise<void> {
         // Asked in advance: the user can still cancel without losing anything.
-        const password = await this.reauthentication.askInAdvance(true);
+        const password = await this.reauthentication.askInAdvance(true, known);
         // No updates run in the meantime: a response with the old keys would undo the new ones on this device.
         const reset = this.#updates.then(async () => {
             await this.#deleteKeyBackups();

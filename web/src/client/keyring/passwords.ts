@@ -1,28 +1,52 @@
 /** What has to happen to the keys when the person enters or changes their password while they are signed in. */
 import type { AlphornClient } from "../client.ts";
-import { extendScreenLock, ofPassword } from "../session/credentials.ts";
+import { Failure } from "../failures.ts";
+import { extendScreenLock } from "../session/credentials.ts";
+import { proveNewPassword, type PasswordProof } from "../session/passwordProof.ts";
 import { CancelledError } from "../session/reauthentication.ts";
 import { openVault } from "../session/session.ts";
+import * as storage from "./storage.ts";
 
 /** `current`: the person has entered the current password already. */
 export async function changePassword(
     client: AlphornClient,
     password: string,
     signOutOthers: boolean,
-    current?: string,
-): Promise<void> {
-    const credentials = await ofPassword(password, true);
-    await client.account.changePassword(password, signOutOthers, current);
-    if (client.session.shared) await extendScreenLock(await openVault(), credentials);
-    await client.keyring.addCredentials(credentials);
+    current?: PasswordProof,
+): Promise<PasswordProof> {
+    const proof = await proveNewPassword(password, [client.session.userId, client.me.getSnapshot().name]);
+    await client.account.changePassword(proof, signOutOthers, current);
+    if (client.session.shared) await extendScreenLock(await openVault(), proof.credentials);
+    await client.keyring.addCredentials(proof.credentials);
+    return proof;
 }
 
-/** Asks for the password, so that it unlocks other devices. The server checks it, because a typo would lock the keys. */
+/** Asks for the password. The server checks it, because a typo would lock the keys. */
+function confirmPassword(client: AlphornClient): Promise<PasswordProof | undefined> {
+    return client.reauthentication.run((auth, proof) =>
+        client.sdk.deleteMultipleDevices([], (auth ?? undefined) as never).then(() => proof),
+    );
+}
+
 export async function unlockWithPasswordFromNowOn(client: AlphornClient): Promise<void> {
-    const password = await client.reauthentication.run(async (auth) => {
-        await client.sdk.deleteMultipleDevices([], (auth ?? undefined) as never);
-        return auth?.password;
-    });
-    if (typeof password !== "string") throw new CancelledError();
-    await client.keyring.addCredentials(await ofPassword(password, false));
+    const proof = await confirmPassword(client);
+    if (!proof) throw new CancelledError();
+    await client.keyring.addCredentials(proof.credentials);
+}
+
+/**
+ * Replaces the identity and the key backup, and keeps all messages. Meanwhile their keys are only on this device, so it
+ * must not be a shared one. Without a new password, no password unlocks from now on.
+ */
+export async function renewKeys(client: AlphornClient, password: string | null): Promise<void> {
+    const { keyring, security } = client;
+    await keyring.flush();
+    const restored = await security.restoreKeyBackup();
+    if (security.getSnapshot().backup && (typeof restored === "string" || restored.done < restored.total))
+        throw new Failure("history-incomplete");
+    const proof = password === null ? await confirmPassword(client) : await changePassword(client, password, true);
+    if (password === null) await storage.write(client.sdk, "password", { declined: true });
+    await security.resetIdentity(proof);
+    if (proof) await keyring.addCredentials(proof.credentials);
+    await keyring.flush();
 }

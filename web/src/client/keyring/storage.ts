@@ -1,5 +1,5 @@
 /**
- * The keyring's account data, encrypted like Matrix's secret storage: docs/decisions/0110. A *lock* holds the private
+ * The keyring's account data, encrypted like Matrix's secret storage: docs/decisions/0131. A *lock* holds the private
  * master key under a password or passkey. The master key opens everything else.
  */
 import type { MatrixClient } from "matrix-js-sdk";
@@ -11,18 +11,23 @@ import { fromBase64, randomBytes, toBase64 } from "../encryption/bytes.ts";
 import { toFailure } from "../failures.ts";
 import { apiPath, request } from "../request.ts";
 import { KEYRING } from "../session/credentials.ts";
+import { deriveSecret, STRETCH_ITERATIONS } from "../session/derivation.ts";
 
 export type Sealed = AESEncryptedSecretStoragePayload;
 
 export interface PasswordLock extends Sealed {
     salt: string;
     iterations: number;
+    /** Its key is derived like the secret that signs in. Locks of version 1.0 lack this. */
+    version?: 2;
 }
 
 /** The server leaves account data with the field `encrypted` out of person files. */
 export interface Locks<Lock> {
     /** The public key of the identity that they open. */
     master_key?: string;
+    /** The person does not want such a lock. */
+    declined?: boolean;
     encrypted?: Record<string, Lock>;
 }
 
@@ -71,13 +76,22 @@ export async function writeSealed(client: MatrixClient, name: Name, masterKey: s
     await write(client, name, { encrypted: { master: await seal(JSON.stringify(value), masterKey, name) } });
 }
 
-export async function createPasswordLock(masterKey: string, digest: string): Promise<PasswordLock> {
+export async function createPasswordLock(
+    masterKey: string,
+    digest: string,
+    accountSalt?: string,
+): Promise<PasswordLock> {
+    if (accountSalt) {
+        const sealed = await seal(masterKey, await deriveSecret(digest, accountSalt, "lock"), "password");
+        return { ...sealed, salt: accountSalt, iterations: STRETCH_ITERATIONS, version: 2 };
+    }
     const salt = toBase64(randomBytes(24));
     const key = toBase64(await deriveRecoveryKeyFromPassphrase(digest, salt, ITERATIONS));
     return { ...(await seal(masterKey, key, "password")), salt, iterations: ITERATIONS };
 }
 
 export async function openPasswordLock(lock: PasswordLock | undefined, digest: string): Promise<string | null> {
+    if (lock?.version === 2) return unseal(lock, await deriveSecret(digest, String(lock.salt), "lock"), "password");
     if (typeof lock?.salt !== "string" || !(lock.iterations >= 1 && lock.iterations <= ITERATIONS_MAX)) return null;
     return unseal(
         lock,

@@ -7,6 +7,8 @@ import { fromBase64 } from "../encryption/bytes.ts";
 import { Failure, toFailure } from "../failures.ts";
 import { request } from "../request.ts";
 import { loadCredentials, storeCredentials, type Passkey, type UnlockCredentials } from "../session/credentials.ts";
+import { signInSecret } from "../session/derivation.ts";
+import type { PasswordProof } from "../session/passwordProof.ts";
 import { openVault } from "../session/session.ts";
 import { SIGN_IN_API, type SignInOptions } from "../session/signInOptions.ts";
 import { cryptoOf, privateMasterKey } from "./internals.ts";
@@ -65,6 +67,14 @@ export class Unlocking extends Store<LockView> {
             () => true,
             (error: unknown) => (toFailure(error).kind === "wrong-key" ? false : Promise.reject(error)),
         );
+    }
+
+    /** Proves a password that the person has just chosen, so that they need not type it again. */
+    async proofOfChosenPassword(): Promise<PasswordProof | undefined> {
+        const { password } = this.#credentials;
+        return password?.chosen && password.salt
+            ? { sent: await signInSecret(password.digest, password.salt), credentials: { password } }
+            : undefined;
     }
 
     /** The next update uses these credentials. */
@@ -126,7 +136,8 @@ export class Unlocking extends Store<LockView> {
             request<SignInOptions>(client, "GET", "/options", undefined, undefined, SIGN_IN_API),
             this.identities.find(client.getSafeUserId()),
         ]);
-        const allowsPassword = organisation.unlock_with_password !== false;
+        const allowsPassword =
+            organisation.unlock_with_password !== false && options.directory_unlocks !== false && !passwords.declined;
         return { passwords, passkeys, allowsPassword, options, identity: own?.masterKey };
     }
 
@@ -181,10 +192,11 @@ export class Unlocking extends Store<LockView> {
         if (!found.allowsPassword && hasLock) await storage.write(this.client, "password", {});
         if (!found.allowsPassword || !password) return true;
         const opened = await this.#open(found, password.digest);
-        if (opened === masterKey) return true;
+        const { salt } = found.passwords.encrypted?.password ?? {};
+        if (opened === masterKey && (password.salt ?? salt) === salt) return true;
         const isOwn = opened !== null || (!hasLock && !found.options.password_was_reset);
         if (!password.chosen && !isFirstIdentity && !isOwn) return false;
-        const lock = await storage.createPasswordLock(masterKey, password.digest);
+        const lock = await storage.createPasswordLock(masterKey, password.digest, password.salt);
         found.passwords = { master_key: found.identity, encrypted: { password: lock } };
         await storage.write(this.client, "password", found.passwords);
         return true;
@@ -204,6 +216,7 @@ export class Unlocking extends Store<LockView> {
             canAddPassword: allowsPassword && options.confirms_with_password,
             password: hasLock,
             passwordChanged: isChanged,
+            wasForgotten: isChanged && typeof options.directory_unlocks !== "boolean",
             passkeys: Object.keys(ofIdentity(passkeys, identity)),
             passkeyDomain: options.passkey_domain ?? null,
         });

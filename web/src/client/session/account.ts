@@ -1,4 +1,6 @@
 /** Profile, password, e-mail addresses and deactivation of the account. */
+import { Failure } from "../failures.ts";
+import type { PasswordProof } from "./passwordProof.ts";
 import type { MatrixClient } from "matrix-js-sdk";
 import { toFailure } from "../failures.ts";
 import { apiPath, request } from "../request.ts";
@@ -35,11 +37,13 @@ export class Account {
     }
 
     /** `current`: the user has entered the current password already. */
-    async changePassword(password: string, signOutOthers: boolean, current?: string): Promise<void> {
-        await this.reauthentication.run(
-            (auth) => this.client.setPassword(auth as never, password, signOutOthers),
-            current,
-        );
+    async changePassword(password: PasswordProof, signOutOthers: boolean, current?: PasswordProof): Promise<void> {
+        await this.reauthentication.run((auth, old) => {
+            // With a new salt, a password that the server has seen would pass for a private one.
+            if (old?.credentials.password?.digest === password.credentials.password?.digest)
+                throw new Failure("same-password");
+            return this.client.setPassword(auth as never, password.sent, signOutOthers);
+        }, current);
     }
 
     async fetchAddresses(): Promise<string[]> {

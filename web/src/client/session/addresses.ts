@@ -1,5 +1,6 @@
 /** The validation of e-mail addresses, and resetting a password with one. Does not load the SDK. */
 import { Failure, failureOf } from "../failures.ts";
+import { proveNewPassword } from "./passwordProof.ts";
 import { requestJson } from "./session.ts";
 
 /** Names a validation whose link was sent by e-mail. */
@@ -27,7 +28,7 @@ export async function requestPasswordReset(email: string): Promise<Validation> {
 /** Other devices stay signed in unless `signOut` is set, because they may have the only keys of encrypted messages. */
 export async function resetPassword(validation: Validation, password: string, signOut: boolean): Promise<void> {
     const { status, answer } = await requestJson("/_matrix/client/v3/account/password", {
-        new_password: password,
+        new_password: (await proveNewPassword(password, [])).sent,
         logout_devices: signOut,
         auth: { type: "m.login.email.identity", threepid_creds: validation },
     });

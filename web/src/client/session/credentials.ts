@@ -1,5 +1,5 @@
 /**
- * What a person has entered to sign in, in the form that unlocks their keys (docs/decisions/0110). It waits in the vault
+ * What a person has entered to sign in, in the form that unlocks their keys (docs/decisions/0131). It waits in the vault
  * until it was used, because the page may be reloaded first. Does not load the SDK.
  */
 import { encode, fromBase64, randomBytes, toBase64, toBase64Url } from "../encryption/bytes.ts";
@@ -12,8 +12,8 @@ export interface Passkey {
 }
 
 export interface UnlockCredentials {
-    /** `chosen`: the person has made it up on this page, so nobody else knows it. */
-    password?: { digest: string; chosen: boolean };
+    /** `chosen`: the person has made it up on this page, so nobody else knows it. `salt`: that of the account. */
+    password?: { digest: string; chosen: boolean; salt?: string };
     passkey?: Passkey;
     /** The secret of the QR code that the person's phone has scanned. */
     pairing?: string;

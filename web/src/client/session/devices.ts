@@ -1,4 +1,5 @@
 /** The devices of this user. */
+import type { PasswordProof } from "./passwordProof.ts";
 import type { MatrixClient } from "matrix-js-sdk";
 import { CryptoEvent } from "matrix-js-sdk/lib/crypto-api/index.js";
 import { cleanName } from "../../model/names.ts";
@@ -75,7 +76,7 @@ export class Devices extends Store<readonly Device[] | null> {
     }
 
     /** `password`: the user has entered it already. */
-    async signOut(ids: string[], password?: string): Promise<void> {
+    async signOut(ids: string[], password?: PasswordProof): Promise<void> {
         await this.reauthentication.run(
             (auth) => this.client.deleteMultipleDevices(ids, (auth ?? undefined) as never),
             password,

@@ -4,6 +4,7 @@
  */
 import { Store } from "../../model/store.ts";
 import { Failure, toFailure } from "../failures.ts";
+import { announce, fetchPasswordMethod, proveAnnounced, type PasswordProof } from "./passwordProof.ts";
 import { pageUrl, type SignInOptions } from "./signInOptions.ts";
 
 const POLL_MS = 1_500;
@@ -42,32 +43,33 @@ export class Reauthentication extends Store<PasswordRequest | null> {
     }
 
     /** Asks in advance, for actions that cannot wait halfway. Pass the result to `run`. */
-    async askInAdvance(forKeyReset = false): Promise<string | undefined> {
+    async askInAdvance(forKeyReset = false, known?: PasswordProof): Promise<PasswordProof | undefined> {
         const options = await this.fetchOptions();
-        if (options?.confirms_with_password !== false) return this.#askPassword(false);
+        if (options?.confirms_with_password !== false) return known ?? this.#askPassword(false);
         if (!forKeyReset || options.reset_confirmed) return undefined;
         const url = pageUrl(options, "/account?action=org.matrix.cross_signing_reset");
         return this.#waitForPage(url, async () => ((await this.fetchOptions())?.reset_confirmed ? [undefined] : null));
     }
 
     /** Runs `act`, and asks for the password as often as the server requires it. `first` comes from `askInAdvance`. */
-    async run<T>(act: (auth: AuthData) => Promise<T>, first?: string): Promise<T> {
+    async run<T>(act: (auth: AuthData, proof?: PasswordProof) => Promise<T>, first?: PasswordProof): Promise<T> {
         let auth: AuthData = null;
         let ready = first;
+        let proof: PasswordProof | undefined;
         for (;;) {
             try {
-                return await act(auth);
+                return await act(auth, proof);
             } catch (error) {
                 const inBrowser = challengeOf(error, "m.login.sso");
                 const challenge = challengeOf(error);
                 if (inBrowser && !challenge) return this.#confirmInBrowser(act, String(inBrowser.session));
                 if (!challenge) throw toFailure(error);
-                const password: string = ready ?? (await this.#askPassword(auth !== null));
+                proof = ready ?? (await this.#askPassword(auth !== null));
                 ready = undefined;
                 auth = {
                     type: "m.login.password",
                     identifier: { type: "m.id.user", user: this.userId },
-                    password,
+                    password: proof.sent,
                     session: challenge.session,
                 };
             }
@@ -102,7 +104,13 @@ export class Reauthentication extends Store<PasswordRequest | null> {
         }
     }
 
-    #askPassword(wasWrong: boolean): Promise<string> {
+    async #askPassword(wasWrong: boolean): Promise<PasswordProof> {
+        const method = await fetchPasswordMethod(this.userId);
+        announce(method.reason);
+        return proveAnnounced(await this.#prompt(wasWrong), method);
+    }
+
+    #prompt(wasWrong: boolean): Promise<string> {
         return new Promise((resolve, reject) => {
             const end = (): void => this.set(null);
             this.set({

@@ -1,6 +1,6 @@
 /** Creating an account with an administrator's invitation or a registration token. Does not load the SDK. */
 import { Failure, failureOf } from "../failures.ts";
-import { ofPassword } from "./credentials.ts";
+import { proveNewPassword } from "./passwordProof.ts";
 import { requestJson, saveSession, ensureFreeSpace, followPolicy, type Session } from "./session.ts";
 
 export interface Invitee {
@@ -33,12 +33,12 @@ export async function acceptInvitation(
     shared: boolean,
 ): Promise<Session> {
     await ensureFreeSpace();
+    const { sent, credentials } = await proveNewPassword(password, [userId]);
     const { status, answer } = await requestJson("/_alphorn/v1/invitation/accept", {
         code,
-        password,
+        password: sent,
         initial_device_display_name: deviceName,
     });
-    const credentials = await ofPassword(password, true);
     await followPolicy(answer, { shared, deviceName, user: userId, credentials });
     if (status !== 200) throw tokenFailure(status, answer);
     return saveSession(answer, { shared, credentials });
@@ -70,12 +70,13 @@ const SUPPORTED_STAGES = ["m.login.registration_token", "m.login.dummy"];
 
 /** Registers an account, with all stages that the server requires. */
 export async function register({ user, password, token, deviceName, shared }: NewAccount): Promise<Session> {
-    const body = { username: user, password, initial_device_display_name: deviceName };
+    const { sent, credentials } = await proveNewPassword(password, [user]);
+    const body = { username: user, password: sent, initial_device_display_name: deviceName };
     let auth: Record<string, unknown> | undefined;
     await ensureFreeSpace();
     for (let tries = 0; tries < 4; tries++) {
         const { status, answer } = await requestJson("/_matrix/client/v3/register", auth ? { ...body, auth } : body);
-        if (status === 200) return saveSession(answer, { shared, credentials: await ofPassword(password, true) });
+        if (status === 200) return saveSession(answer, { shared, credentials });
         const { flows, completed = [], session } = answer as AuthFlows;
         if (status !== 401 || !Array.isArray(flows)) throw failureOf(answer.errcode, answer.retry_after_ms);
         // The only stage that can fail is the token.

@@ -1,9 +1,10 @@
 /** Signing in, and the stored session. Does not load the SDK, so that the sign-in page stays small. */
+import { provePassword } from "./passwordProof.ts";
 import { parseNewHome } from "../../model/moves.ts";
 import { Failure, failureOf, toFailure, MovedFailure } from "../failures.ts";
 import { baseUrl, networkFetch } from "../network.ts";
 import { goToSignInPage, returnFromSignInPage, type BrowserSignIn, type Granted, type Tokens } from "./oauth.ts";
-import { endDetour, extendScreenLock, ofPassword, storeCredentials, type UnlockCredentials } from "./credentials.ts";
+import { endDetour, extendScreenLock, storeCredentials, type UnlockCredentials } from "./credentials.ts";
 import { rememberShared } from "./sharedComputer.ts";
 import { Vault } from "./vault.ts";
 import { createWindowKey, deleteWindowKey, windowKey } from "./windowKey.ts";
@@ -113,16 +114,15 @@ export async function signIn({ user, password, shared, deviceName, previousSessi
     // An existing session continues even on a full device.
     if (!previousSession) await ensureFreeSpace();
     const deviceId = previousSession?.deviceId;
-    const digesting = ofPassword(password, false);
+    const { sent, credentials } = await provePassword(user, password);
     const { status, answer } = await requestJson("/_matrix/client/v3/login", {
         type: "m.login.password",
         identifier: /^[^@]+@/.test(user.trim())
             ? { type: "m.id.thirdparty", medium: "email", address: user.trim() }
             : { type: "m.id.user", user: user.trim() },
-        password,
+        password: sent,
         ...(deviceId ? { device_id: deviceId } : { initial_device_display_name: deviceName }),
     });
-    const credentials = await digesting;
     if (status === 200) return saveSession(answer, { shared, credentials, again: previousSession });
     const home = parseNewHome(answer);
     if (home) throw new MovedFailure(home);

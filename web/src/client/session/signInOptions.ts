@@ -22,6 +22,12 @@ export interface SignInOptions {
     host?: string | null;
     /** The user could not sign in while their provider or directory fails. */
     lacks_second_way?: boolean;
+    /** The server or an administrator has seen the current password. */
+    password_seen?: boolean;
+    /** A password that the server has seen opens the current identity. */
+    keys_exposed?: boolean;
+    /** Null unless a directory checks the password. */
+    directory_unlocks?: boolean | null;
     may_set_password?: boolean;
     passkey_domain?: string | null;
     sign_out_ticket?: string | null;

@@ -1,6 +1,7 @@
 /** Converts events of the SDK to timeline items. Every field is validated, because other users control it. */
 import { Direction, type MatrixClient, type MatrixEvent, type Room, type RoomMember } from "matrix-js-sdk";
 import { CALL_NOTIFICATION } from "../../model/callDuration.ts";
+import { HISTORY_SHARED } from "../../model/keyRepair.ts";
 import { parseLinkPreviews, type LinkPreview } from "../../model/linkPreview.ts";
 import { cleanName, isGuest, localpart } from "../../model/names.ts";
 import { RESIDENCY } from "../../model/sites.ts";
@@ -59,6 +60,11 @@ function toItem(client: MatrixClient, room: Room, event: MatrixEvent): TimelineI
     const type = event.getType();
     if (event.isState()) return stateEventItem(room, event, sender, eventId);
     if (type === CALL_NOTIFICATION) return lineOf(room, event, sender, eventId, { kind: "called" });
+    if (type === HISTORY_SHARED && typeof event.getContent().user_id === "string")
+        return lineOf(room, event, sender, eventId, {
+            kind: "shared",
+            target: personOf(room, event.getContent().user_id),
+        });
     const relation = event.getRelation()?.rel_type;
     if (relation === "m.replace" || relation === "m.annotation" || relation === "m.reference") return null;
     // Messages of ignored users are hidden; state events remain.

@@ -19,6 +19,7 @@ export interface StoredSettings {
     meeting_guests?: boolean;
     /** Both are missing on nodes of an older version. */
     unlock_with_password?: boolean;
+    plain_passwords?: boolean;
     shared_lock_minutes?: number;
 }
 
@@ -37,6 +38,7 @@ export interface SettingsForm {
     previews: boolean;
     guests: boolean;
     passwordUnlocks: boolean;
+    plainPasswords: boolean;
     lockMinutes: string;
 }
 
@@ -64,6 +66,7 @@ export function toSettingsForm(stored: StoredSettings): SettingsForm {
                 : "",
         previews: stored.link_previews === true,
         guests: stored.meeting_guests !== false,
+        plainPasswords: stored.plain_passwords !== false,
         passwordUnlocks: stored.unlock_with_password !== false,
         lockMinutes: String(stored.shared_lock_minutes ?? ""),
     };
@@ -110,6 +113,7 @@ export function settingsChange(stored: StoredSettings, form: SettingsForm): Sett
     if (days !== before.lifetimeDays) change.message_lifetime_default_ms = days === "" ? null : Number(days) * DAY_MS;
     if (form.previews !== before.previews) change.link_previews = form.previews;
     if (form.guests !== before.guests) change.meeting_guests = form.guests;
+    if (form.plainPasswords !== before.plainPasswords) change.plain_passwords = form.plainPasswords;
     if (form.passwordUnlocks !== before.passwordUnlocks) change.unlock_with_password = form.passwordUnlocks;
     const minutes = form.lockMinutes.trim();
     if (minutes !== before.lockMinutes) change.shared_lock_minutes = minutes === "" ? null : Number(minutes);

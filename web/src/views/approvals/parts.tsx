@@ -68,8 +68,18 @@ export function Requester({ request: { system, requester } }: { request: Approva
 
 export function ChangedKeys({ document }: { document?: Schemas["SignedDocument"] }) {
     const t = useTranslation();
-    if (!document?.changed_keys?.length) return null;
-    return <p className="al-note urgent">{t("approvals.keysChanged", { people: document.changed_keys.join(", ") })}</p>;
+    const notes = [
+        ["approvals.keysChanged", document?.changed_keys],
+        ["approvals.keysExposed", document?.exposed_keys],
+    ] as const;
+    return notes.map(
+        ([text, people]) =>
+            people?.[0] && (
+                <p key={text} className="al-note urgent">
+                    {t(text, { people: people.join(", ") })}
+                </p>
+            ),
+    );
 }
 
 /** `id` is that of a request. */

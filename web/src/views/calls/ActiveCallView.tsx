@@ -82,6 +82,7 @@ export function ActiveCallView({ call, room, chat, hostActions }: Props) {
                 >
                     <CallHeader
                         room={room}
+                        trust={call.trust}
                         state={state}
                         layout={layout}
                         onLayout={setLayout}

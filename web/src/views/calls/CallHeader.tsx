@@ -1,4 +1,6 @@
 /** The room of the call, who is there, how long it lasts, and the layout. */
+import type { CallTrust } from "../../client/calls/callTrust.ts";
+import { SecurityButton, UnverifiedLine } from "./CallSecurity.tsx";
 import { Hand, LayoutGrid, Lock, Maximize, Minimize2, UserRound, Users } from "lucide-react";
 import { useEffect, useState } from "react";
 import type { ActiveCallState } from "../../client/calls/activeCall.ts";
@@ -16,6 +18,7 @@ export type CallRoom = Pick<RoomSummary, "id" | "name" | "avatar" | "kind" | "en
 
 interface CallHeaderProps {
     room: CallRoom | undefined;
+    trust: CallTrust | undefined;
     hasPeople: boolean;
     canMinimise: boolean;
     state: ActiveCallState;
@@ -24,7 +27,16 @@ interface CallHeaderProps {
     onFullScreen: () => void;
 }
 
-export function CallHeader({ room, state, layout, onLayout, onFullScreen, hasPeople, canMinimise }: CallHeaderProps) {
+export function CallHeader({
+    room,
+    trust,
+    state,
+    layout,
+    onLayout,
+    onFullScreen,
+    hasPeople,
+    canMinimise,
+}: CallHeaderProps) {
     const t = useTranslation();
     const everybody = [...state.participants, ...state.listeners];
     const count = new Set(everybody.map((one) => one.person.id)).size;
@@ -41,7 +53,9 @@ export function CallHeader({ room, state, layout, onLayout, onFullScreen, hasPeo
                     {room?.encrypted && <Lock className="i s" aria-hidden="true" />}{" "}
                     {t(room?.encrypted ? "calls.encryptedPeople" : "calls.people", { count })}
                 </p>
+                {trust && <UnverifiedLine trust={trust} />}
             </div>
+            {trust && <SecurityButton trust={trust} />}
             {state.since && <Duration since={state.since} />}
             {hasPeople && (
                 <IconButton

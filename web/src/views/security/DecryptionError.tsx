@@ -56,6 +56,8 @@ function useExplanation({ content, sender, own, eventId }: MessageItem): Explana
     const list = useStore(sites);
     useStore(keyring.missing);
     const reason = content.type === "locked" ? content.reason : "decrypting";
+    const isAsked = reason === "before-joining" && keyring.missing.isAwaited(eventId ?? "");
+    if (isAsked) return { text: t("security.lockedNewcomer"), waits: true };
     const final = FINAL[reason];
     if (final) return { text: t(final) };
     if (state === "unknown" || reason === "decrypting") return { text: t("security.lockedOpening"), waits: true };

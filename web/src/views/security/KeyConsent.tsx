@@ -14,6 +14,7 @@ import { useAsyncAction } from "../useAsyncAction.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 
 const REASONS: Record<ConsentQuestion["reason"], TranslationKey> = {
+    newcomer: "security.consentUnproven",
     reset: "security.consentReset",
     remote: "security.consentRemote",
     unproven: "security.consentUnproven",
@@ -25,8 +26,14 @@ export function KeyConsent() {
     const questions = useStore(useClient().keyring.requests.questions);
     const [postponed, setPostponed] = useState<readonly string[]>([]);
     const [opened, setOpened] = useState<string | null>(null);
-    const question = questions.find(({ masterKey }) => !postponed.includes(masterKey));
-    if (!question) return null;
+    const open = questions.filter(({ masterKey }) => !postponed.includes(masterKey));
+    const question = open.find(({ reason }) => reason !== "newcomer");
+    if (!question)
+        return (
+            open.length > 0 && (
+                <Newcomers questions={open} onLater={() => setPostponed(questions.map(({ masterKey }) => masterKey))} />
+            )
+        );
     return (
         <>
             <section className="bar calm" aria-label={t("security.consentTitle")}>
@@ -43,6 +50,38 @@ export function KeyConsent() {
             </section>
             {opened === question.masterKey && <ConsentDialog question={question} onClose={() => setOpened(null)} />}
         </>
+    );
+}
+
+function Newcomers({ questions, onLater }: { questions: readonly ConsentQuestion[]; onLater: () => void }) {
+    const t = useTranslation();
+    const format = new Intl.ListFormat(useLanguage());
+    const { requests } = useClient().keyring;
+    const action = useAsyncAction({ toast: true });
+    const list = (names: string[]) => <Name of={format.format(new Set(names))} className="b" />;
+    return (
+        <section className="bar calm" aria-label={t("security.consentTitle")}>
+            <KeyRound className="i" aria-hidden="true" />
+            <span className="grow">
+                <Trans
+                    of="security.newcomers"
+                    names={list(questions.map(({ name }) => name))}
+                    rooms={list(questions.flatMap(({ rooms }) => rooms))}
+                />
+                <ErrorLine error={action.error} />
+            </span>
+            <span className="row">
+                <Button variant="plain" onClick={onLater}>
+                    {t("security.notNow")}
+                </Button>
+                <Button
+                    disabled={action.busy}
+                    onClick={() => void action.run(() => requests.welcome(questions), t("security.consentDone"))}
+                >
+                    {t("security.welcome")}
+                </Button>
+            </span>
+        </section>
     );
 }
 

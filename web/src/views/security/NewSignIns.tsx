@@ -1,4 +1,5 @@
 /** Announces that somebody has signed in to the account on another device or asks for keys, until the user has answered. */
+import type { PasswordProof } from "../../client/session/passwordProof.ts";
 import { MonitorSmartphone } from "lucide-react";
 import { useState } from "react";
 import type { Device } from "../../client/session/devices.ts";
@@ -23,7 +24,7 @@ export default function NewSignIns() {
     const client = useClient();
     const signIns = newSignInsOf(client);
     const [first] = useStore(signIns);
-    const [ended, setEnded] = useState<{ device: Device; password?: string } | null>(null);
+    const [ended, setEnded] = useState<{ device: Device; password?: PasswordProof } | null>(null);
     const action = useAsyncAction();
     const end = async (device: Device): Promise<void> => {
         await action.run(async () => {

@@ -1,5 +1,5 @@
 /** Unlocks a device that its sign-in has not unlocked. If nothing helps, the identity can be reset. */
-import { KeyRound, MonitorSmartphone, RectangleEllipsis, UserRoundKey } from "lucide-react";
+import { KeyRound, MonitorSmartphone, RectangleEllipsis, UserRoundKey, Users } from "lucide-react";
 import { useId, useState, type FormEvent } from "react";
 import { askPasskey, ofPassword } from "../../client/session/credentials.ts";
 import { Button } from "../../design/Button.tsx";
@@ -45,7 +45,14 @@ function VerificationMethods({ onDone, onLater, onPage }: Props & { onPage: (pag
         if (!passkey) return action.fail("security.passkeyFailed");
         if (await action.run(() => keyring.unlockWith({ passkey }), t("security.deviceDone"))) onDone();
     };
-    const offersPassword = locks.password && !confirmed;
+    const isForgotten = locks.wasForgotten && !confirmed;
+    const offersPassword = locks.password && !confirmed && !isForgotten;
+    const byPassword = locks.password && !confirmed && (
+        <Button variant={isForgotten ? "default" : "primary"} onClick={() => onPage("password")}>
+            <RectangleEllipsis className="i l" aria-hidden="true" />
+            <span>{t(locks.passwordChanged ? "security.withOldPassword" : "security.withPassword")}</span>
+        </Button>
+    );
     return (
         <Dialog
             title={t(confirmed ? "security.openKept" : "security.deviceTitle")}
@@ -67,12 +74,7 @@ function VerificationMethods({ onDone, onLater, onPage }: Props & { onPage: (pag
                 )}
             </p>
             <div className="ways">
-                {offersPassword && (
-                    <Button variant="primary" onClick={() => onPage("password")}>
-                        <RectangleEllipsis className="i l" aria-hidden="true" />
-                        <span>{t(locks.passwordChanged ? "security.withOldPassword" : "security.withPassword")}</span>
-                    </Button>
-                )}
+                {!isForgotten && byPassword}
                 {locks.passkeys.length > 0 && !confirmed && (
                     <Button onClick={() => void unlockWithPasskey()} disabled={action.busy}>
                         <UserRoundKey className="i l" aria-hidden="true" />
@@ -104,10 +106,20 @@ function VerificationMethods({ onDone, onLater, onPage }: Props & { onPage: (pag
                         </span>
                     </Button>
                 )}
+                {isForgotten && (
+                    <Button
+                        variant={otherDevices > 0 || recovery ? "default" : "primary"}
+                        onClick={() => onPage("lost")}
+                    >
+                        <Users className="i l" aria-hidden="true" />
+                        <span>{t("security.askColleagues")}</span>
+                    </Button>
+                )}
                 <AskOfficersButton onOpen={onLater} />
+                {isForgotten && byPassword}
             </div>
             <ErrorLine error={action.error} />
-            {!confirmed && (
+            {!confirmed && !isForgotten && (
                 <p>
                     <Button variant="plain" size="small" className="flush" onClick={() => onPage("lost")}>
                         {t("security.lost")}
@@ -232,10 +244,11 @@ function UnlockWithKey({ onDone, onBack }: Props & { onBack: () => void }) {
 
 function ResetIdentity({ onDone, onLater, onBack }: Props & { onBack: () => void }) {
     const t = useTranslation();
-    const { security } = useClient();
+    const { security, keyring } = useClient();
     const action = useAsyncAction();
     const start = async (): Promise<void> => {
-        if (await action.run(() => security.resetIdentity())) onDone();
+        if (await action.run(async () => security.resetIdentity(await keyring.unlocking.proofOfChosenPassword())))
+            onDone();
     };
     return (
         <Dialog

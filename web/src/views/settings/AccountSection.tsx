@@ -14,7 +14,8 @@ import { useAsyncAction } from "../useAsyncAction.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { EmailAddresses } from "./EmailAddresses.tsx";
 import { IgnoredUsers } from "./IgnoredUsers.tsx";
-import { PasswordForm } from "./PasswordForm.tsx";
+import { AppPasswords } from "./AppPasswords.tsx";
+import { PasswordSection } from "./PasswordSection.tsx";
 import { SignInSection } from "./SignInSection.tsx";
 
 export function AccountSection() {
@@ -33,12 +34,8 @@ export function AccountSection() {
                     <Button onClick={() => setLeaving(true)}>{t("shell.signOut")}</Button>
                 </div>
             </section>
-            {options?.has_password !== false && (
-                <section className="stack">
-                    <h3>{t("settings.password")}</h3>
-                    <PasswordForm />
-                </section>
-            )}
+            {options?.has_password !== false && <PasswordSection />}
+            {options?.has_password && options.confirms_with_password && <AppPasswords />}
             {options?.validates_addresses && <EmailAddresses />}
             {options && <SignInSection options={options} />}
             <IgnoredUsers />

@@ -1,6 +1,7 @@
 /** Changes the password. */
+import type { PasswordProof } from "../../client/session/passwordProof.ts";
 import { useState, type FormEvent } from "react";
-import { changePassword } from "../../client/keyring/passwords.ts";
+import { changePassword, renewKeys } from "../../client/keyring/passwords.ts";
 import { Button } from "../../design/Button.tsx";
 import { Switch } from "../../design/Switch.tsx";
 import { toasts } from "../../design/Toasts.tsx";
@@ -9,10 +10,16 @@ import { PasswordField } from "../PasswordField.tsx";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useTranslation } from "../useTranslation.ts";
 
-const PASSWORD_MIN = 8;
-
-/** `current`: the current password, if the user has just entered it. */
-export function PasswordForm({ current, onDone }: { current?: string; onDone?: () => void }) {
+/** `current`: the current password, if the user has just entered it. `renews`: the keys are replaced too. */
+export function PasswordForm({
+    current,
+    renews,
+    onDone,
+}: {
+    current?: PasswordProof;
+    renews?: boolean;
+    onDone?: () => void;
+}) {
     const t = useTranslation();
     const client = useClient();
     const [one, setOne] = useState("");
@@ -21,12 +28,18 @@ export function PasswordForm({ current, onDone }: { current?: string; onDone?: (
     const action = useAsyncAction();
     const submit = async (event: FormEvent): Promise<void> => {
         event.preventDefault();
-        if (one.length < PASSWORD_MIN) return action.fail("errors.weakPassword");
+
         if (one !== two) return action.fail("settings.passwordsDiffer");
-        if (!(await action.run(() => changePassword(client, one, others, current)))) return;
+        if (
+            !(await action.run(
+                async () =>
+                    void (await (renews ? renewKeys(client, one) : changePassword(client, one, others, current))),
+            ))
+        )
+            return;
         setOne("");
         setTwo("");
-        toasts.show({ title: t("settings.passwordChanged") });
+        toasts.show({ title: t(renews ? "settings.keysRenewed" : "settings.passwordChanged") });
         onDone?.();
     };
     return (
@@ -46,12 +59,14 @@ export function PasswordForm({ current, onDone }: { current?: string; onDone?: (
                 onChange={(event) => setTwo(event.target.value)}
                 error={action.error && t(action.error)}
             />
-            <Switch
-                label={t("settings.signOutOthers")}
-                hint={t("settings.signOutOthersHint")}
-                checked={others}
-                onChange={setOthers}
-            />
+            {!renews && (
+                <Switch
+                    label={t("settings.signOutOthers")}
+                    hint={t("settings.signOutOthersHint")}
+                    checked={others}
+                    onChange={setOthers}
+                />
+            )}
             <div>
                 <Button
                     variant={onDone ? "primary" : undefined}
@@ -59,7 +74,7 @@ export function PasswordForm({ current, onDone }: { current?: string; onDone?: (
                     disabled={action.busy || one === "" || two === ""}
                     busy={action.busy}
                 >
-                    {t("settings.changePassword")}
+                    {t(renews ? "settings.renewKeys" : "settings.changePassword")}
                 </Button>
             </div>
         </form>

@@ -1,4 +1,5 @@
 /** Creates the first administrator, and asks whether they send alerts. */
+import { isWeakPassword } from "../../client/session/passwordProof.ts";
 import { useState } from "react";
 import { Field } from "../../design/Field.tsx";
 import type { TranslationKey } from "../../i18n/i18n.ts";
@@ -16,12 +17,13 @@ export function AdministratorStep({ suggestions, answers, error, onDone, ...fram
     const [sendsAlerts, setSendsAlerts] = useState(answers.sendsAlerts);
     const [fault, setFault] = useState<TranslationKey | null>(error);
     const shown = fault ?? error;
-    const next = (): void => {
+    const next = async (): Promise<void> => {
         const user = usernameOf(name);
         const found =
             user === null
                 ? "errors.badName"
-                : password.length < suggestions.passwordMin
+                : password.length < suggestions.passwordMin ||
+                    (await isWeakPassword(password, [name, answers.organisation]))
                   ? "errors.weakPassword"
                   : password !== again
                     ? "signin.passwordsDiffer"

@@ -1,4 +1,5 @@
 /** Signs in with a password, or leads to an identity provider or the sign-in page of the server. */
+import { announce, fetchPasswordMethod } from "../../client/session/passwordProof.ts";
 import { useEffect, useState, type FormEvent } from "react";
 import { MovedFailure } from "../../client/failures.ts";
 import { goToSignInPage } from "../../client/session/oauth.ts";
@@ -68,6 +69,15 @@ export default function SignIn({ ended, again }: { ended: boolean; again?: Sessi
             onInvite={go}
         />
     );
+}
+
+/** Then the sign-in need not wait for the notice to be read. It asks again, and reports a failure. */
+function warnEarly(user: string): void {
+    if (user)
+        fetchPasswordMethod(user).then(
+            ({ reason }) => announce(reason),
+            () => undefined,
+        );
 }
 
 function PasswordForm({ ended, again, onPage }: { ended: boolean; again?: Session; onPage: (page: Page) => void }) {
@@ -141,6 +151,9 @@ function PasswordForm({ ended, again, onPage }: { ended: boolean; again?: Sessio
                     name="password"
                     autoComplete="current-password"
                     autoFocus={again !== undefined}
+                    onFocus={({ target }) =>
+                        warnEarly(again?.userId ?? String(new FormData(target.form ?? undefined).get("user")))
+                    }
                     error={action.error && t(action.error)}
                 />
             )}

@@ -23,6 +23,7 @@ const WORDS: Record<StateEventItem["change"]["kind"], TranslationKey> = {
     pinned: "timeline.pinnedChanged",
     powers: "timeline.powersChanged",
     residency: "sites.residencyChanged",
+    shared: "timeline.shared",
     called: "timeline.called",
     invited: "timeline.invitedOne",
     removed: "timeline.removed",
@@ -63,7 +64,13 @@ function Line({ item }: { item: StateEventItem }) {
 export function StateEvents({ items }: { items: readonly StateEventItem[] }) {
     const t = useTranslation();
     const [open, setOpen] = useState(false);
-    const calls = items.filter(({ change }) => change.kind === "called");
+    // Several members can pass keys on to the same person at once.
+    const shared = new Map(items.map((item) => [item.change.kind === "shared" && item.change.target.id, item]));
+    const calls = items.filter(
+        (item) =>
+            item.change.kind === "called" ||
+            (item.change.kind === "shared" && shared.get(item.change.target.id) === item),
+    );
     const count = items.length - calls.length;
     const isFolded = count > SHOWN_MAX && !open;
     return (

@@ -45,7 +45,7 @@ pub(super) async fn post(
         return Err(Refusal::forbidden("change this password in your organisation's directory").into());
     }
     let completed_auth = app.require_user_auth(&client, "POST /account/password", &body, peer).await?;
-    let hash = app.engine().passwords().hash(password).await?;
+    let hash = app.engine().hash_password(password).await?;
     let (name, kept) = (client.user.to_string(), client.device.clone());
     app.engine()
         .decide(Aggregate::User(name.clone()), move |reader| {

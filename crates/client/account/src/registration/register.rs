@@ -108,7 +108,8 @@ async fn register_person(
     if guest.is_some() {
         app.engine().account(&user).upgrade_guest(password).await?;
     } else {
-        let account = NewAccount { password: Some(password), ..NewAccount::default() };
+        let account =
+            NewAccount { password: Some(password), is_for_other_client: true, ..NewAccount::default() };
         app.engine().account(&user).register(account).await?;
     }
     app.store_auth_result(&completed_auth, user.as_str());

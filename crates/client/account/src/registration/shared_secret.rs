@@ -77,6 +77,7 @@ pub(super) async fn post(
     usernames::check_available(&app, &user).await?;
     let account = NewAccount {
         password: Some(body.password),
+        is_for_other_client: true,
         admin: body.admin,
         display_name: body.displayname,
         ..NewAccount::default()

@@ -103,7 +103,8 @@ async fn by_password(app: &App, peer: PeerAddr, body: &Body, new: NewSession) ->
     if let Some(account) = &account {
         attempt = attempt.for_account(&account.user);
     }
-    let is_correct = attempt.verify_account_password(password.clone(), account.as_ref()).await?;
+    let is_correct = attempt.verify_app_password(&password, account.as_ref()).await?
+        || attempt.verify_account_password(password.clone(), account.as_ref()).await?;
     let Some(account) = account.filter(|_| is_correct) else {
         return Err(app.password_refusal().await.into());
     };
@@ -119,7 +120,7 @@ async fn by_password(app: &App, peer: PeerAddr, body: &Body, new: NewSession) ->
     // In the meantime the owner may have changed the password, or the check may have replaced an imported hash.
     if current.password_hash != account.password_hash {
         let mut attempt = app.start_login_attempt(peer.ip(), Some(user.as_str()))?;
-        if !attempt.verify_account_password(password, Some(&current)).await? {
+        if !attempt.verify_again(&password, &current).await? {
             return Err(incorrect_password().into());
         }
         attempt.record_success(user.as_str());

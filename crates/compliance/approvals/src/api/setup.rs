@@ -60,6 +60,8 @@ struct SignedDocument {
     proposal: Option<Jws>,
     /// The people in `current` who cannot sign any more, because their key has changed or their account is not active.
     changed_keys: Vec<String>,
+    /// The people in `current` for whom a password that the server has seen could sign.
+    exposed_keys: Vec<String>,
 }
 
 /// The documents and roles of a person.
@@ -86,6 +88,9 @@ async fn setup(Admitted(principal, ()): Person<()>, _: Empty, _: Empty) -> Resul
                 let changed_keys =
                     current.as_ref().map(|current| keys::changed_keys(reader, &id, current)).transpose()?;
                 documents.push(SignedDocument {
+                    exposed_keys: current
+                        .as_ref()
+                        .map_or(Ok(Vec::new()), |current| keys::exposed_keys(reader, &id, current))?,
                     changed_keys: changed_keys.unwrap_or_default(),
                     id,
                     version: stored.version,

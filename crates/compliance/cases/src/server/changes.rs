@@ -2,7 +2,7 @@
 
 use alphorn_archive_tables::prelude::*;
 use alphorn_domain::jws::{ensure, only_signature, signer};
-use alphorn_engine::{ReadError, key_chain, master_key};
+use alphorn_engine::{ReadError, check_identity_unexposed, key_chain, master_key};
 use alphorn_model::{
     Fact, Refusal, TimestampMs,
     approval::{Jws, State},
@@ -43,6 +43,7 @@ fn check_role_of_signer(reader: &Reader<'_>, jws: &Jws) -> Result<(), ReadError>
 impl Principal {
     /// Adds the keys of the calling device to its signature. Returns that, and the identity that it must match.
     fn with_chain(&self, reader: &Reader<'_>, jws: &Jws) -> Result<(Jws, [Identity; 1]), ReadError> {
+        check_identity_unexposed(reader, &self.user)?;
         let chain = key_chain(reader, &self.user, self.actor.device.as_deref().unwrap_or_default())?;
         let (chain, key) = chain
             .zip(master_key(reader, &self.user)?)

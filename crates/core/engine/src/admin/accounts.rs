@@ -53,7 +53,7 @@ impl Admin {
         sign_out: DeviceSignOut,
     ) -> Result<(), Refusal> {
         let action = with_sign_out(self.action("people.password").on_target(user.as_str()), sign_out);
-        let password_hash = Some(self.engine.passwords().hash(password).await?);
+        let password_hash = Some(self.engine.hash_password(password).await?);
         let name = user.to_string();
         self.execute(Aggregate::User(name.clone()), action, move |reader| {
             find_active_account(reader, &name)?;

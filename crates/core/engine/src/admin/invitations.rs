@@ -127,7 +127,7 @@ impl<'a> InvitationHandle<'a> {
     /// `M_FORBIDDEN` if the code is not valid, `M_USER_LOCKED`, or that nothing can be written now.
     pub async fn accept(self, password: String) -> Result<OwnedUserId, Refusal> {
         let user = self.account().await?.0.user;
-        let password_hash = Some(self.engine.passwords().hash(password).await?);
+        let password_hash = Some(self.engine.hash_password(password).await?);
         let (hash, now) = (token_hash(self.code), self.engine.now_ms());
         let user_id = OwnedUserId::try_from(user.as_str()).map_err(|error| Refusal::caused_by(&error))?;
         self.engine

@@ -75,7 +75,14 @@ impl App {
         let mut login_attempt = self.start_login_attempt(client_address.ip(), Some(user.as_str()))?;
         let name = user.to_string();
         let account = self.engine().read(move |reader| Ok(reader.account(&name)?)).await?;
-        let is_correct = login_attempt.verify_account_password(password.to_owned(), account.as_ref()).await?;
+        // An app password manages devices, but neither the account nor its identity.
+        let is_correct = (requirement
+            .operation
+            .split(' ')
+            .nth(1)
+            .is_some_and(|path| path.starts_with("/devices") || path == "/delete_devices")
+            && login_attempt.verify_app_password(password, account.as_ref()).await?)
+            || login_attempt.verify_account_password(password.to_owned(), account.as_ref()).await?;
         if is_correct {
             login_attempt.record_success(user.as_str());
         }

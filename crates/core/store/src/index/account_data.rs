@@ -98,6 +98,9 @@ impl Reader<'_> {
 }
 
 pub(super) fn set(write: &Write<'_>, room: Option<&str>, kind: &str, content: &RawJson) -> Result<()> {
+    if room.is_none() && kind == super::exposure::PASSWORD_LOCK {
+        super::exposure::note_lock(write, content.get())?;
+    }
     let before = write.reader().account_datum(write.subject, room.unwrap_or(""), kind)?;
     let size = |content: &RawJson| i64::try_from(content.get().len()).unwrap_or(i64::MAX);
     write.run(

@@ -244,6 +244,7 @@ pub(super) fn apply(write: &Write<'_>, fact: &AccountFact) -> Result<()> {
             user_directory::refresh(write)?;
         }
         AccountFact::PasswordChanged { password_hash } => {
+            super::exposure::note_hash(write, password_hash.as_deref())?;
             write.run(
                 "UPDATE accounts SET password_hash = ?2 WHERE user = ?1",
                 (write.subject, password_hash),

@@ -131,6 +131,10 @@ pub(super) const DERIVED: &[(&str, &str)] = &[
     ("search_pending", "pos INTEGER PRIMARY KEY, room INTEGER NOT NULL, tokens TEXT NOT NULL"),
     // --- accounts
     (
+        "locked_identities",
+        "user TEXT NOT NULL, key TEXT NOT NULL, exposed INTEGER NOT NULL, PRIMARY KEY (user, key)",
+    ),
+    (
         "access_keys",
         "hash TEXT PRIMARY KEY, user TEXT NOT NULL, kind TEXT NOT NULL, name TEXT NOT NULL, created_at INTEGER NOT NULL",
     ),
@@ -532,6 +536,7 @@ pub(super) const WITH_ROW_ID: &[&str] = &[
 pub(super) const PERSONAL: &[&str] = &[
     "profiles",
     "access_keys",
+    "locked_identities",
     "pushers",
     "threepids",
     "cross_signing",

@@ -164,7 +164,7 @@ async fn change_password(context: &Context, form: &Fields, proof: &Proof) -> Res
         .app
         .limits()
         .check("sign-in code", alphorn_engine::budget::Subject::User(proof.user.to_string()))?;
-    let password_hash = context.engine().passwords().hash(password.to_owned()).await?;
+    let password_hash = context.engine().hash_password(password.to_owned()).await?;
     let (user, stamp, signs_out) =
         (proof.user.to_string(), proof.stamp.clone(), form.get("sign_out").is_some());
     let changed = context.engine().decide(Aggregate::User(user.clone()), move |reader| {

@@ -20,13 +20,14 @@ use crate::{
 pub(super) const PATH: &str = "/sign-in";
 
 const STYLE: &str = include_str!("style.css");
-const SCRIPT: &str = include_str!("script.js");
+const SCRIPT: &str = concat!(include_str!("passwords.js"), include_str!("script.js"));
 
 /// There is no `form-action`, because browsers also apply it to the redirect to a client or provider.
 static POLICY: LazyLock<String> = LazyLock::new(|| {
     let [style, script] = [STYLE, SCRIPT].map(|text| STANDARD.encode(Sha256::digest(text)));
     format!(
         "default-src 'none'; style-src 'sha256-{style}'; script-src 'sha256-{script}'; img-src 'self'; \
+         connect-src 'self'; worker-src 'self'; \
          frame-ancestors 'none'; base-uri 'none'"
     )
 });
@@ -185,12 +186,23 @@ impl Page<'_> {
         }
     }
 
+    /// What the script can have to say about a password.
+    pub(super) fn password_notices(self) -> Markup {
+        html! {
+            noscript { p { (self.text(Text::PasswordIsSent)) } }
+            @for (name, text) in [("sent", Text::PasswordIsSent), ("weak", Text::WeakPassword), ("differ", Text::PasswordsDiffer), ("failed", Text::Unavailable)] {
+                p data-notice=(name) data-text=(self.text(text)) hidden {}
+            }
+        }
+    }
+
     pub(super) fn new_password_field(self) -> Markup {
         let length_min = self.context.app.config().password_length_min;
         html! {
             label { span { (self.with(Text::NewPassword, &length_min.to_string())) }
                 input type="password" name="password" autocomplete="new-password" minlength=(length_min) required;
             }
+            (self.password_notices())
         }
     }
 

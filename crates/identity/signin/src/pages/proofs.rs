@@ -1,13 +1,12 @@
 //! The forms with which people prove who they are.
 
+use crate::account_names::find_account;
 use alphorn_engine::{Grant, NewAccount};
 use alphorn_http::{Registration, usernames};
 use alphorn_model::{
     OwnedUserId, UserId,
     fact::{Authentication, FactorKind, ProviderSession},
-    text::normalize_user_name,
 };
-use alphorn_store::Account;
 
 use super::{Failure, Outcome, layout::redirect};
 use crate::settings::PasswordMode;
@@ -79,27 +78,9 @@ pub(super) async fn identify(context: &Context, flow: &mut Flow, form: &Fields) 
     Ok(Outcome::Next)
 }
 
-/// Finds an account by its username, user id or e-mail address. Also returns the name by which the legacy API counts
-/// attempts, so that both share one limit.
-async fn find_account(context: &Context, name: &str) -> Result<(String, Option<Account>), Failure> {
-    let name = normalize_user_name(name);
-    let is_address = name.contains('@') && !name.starts_with('@');
-    let counted = match (is_address, name.starts_with('@')) {
-        (true, _) => format!("email {name}"),
-        (_, true) => name.clone(),
-        _ => format!("@{name}:{}", context.engine().server_name()),
-    };
-    let id = counted.clone();
-    let account = context.engine().read(move |reader| {
-        let user = if is_address { reader.threepid_owner("email", &name)? } else { Some(id) };
-        Ok(user.map(|user| reader.account(&user)).transpose()?.flatten())
-    });
-    Ok((counted, account.await?.filter(|account| !account.deactivated)))
-}
-
 /// Failed attempts look the same, whether or not the account exists.
 async fn by_password(context: &Context, flow: &mut Flow, form: &Fields) -> Result<(), Failure> {
-    let (counted, account) = find_account(context, &flow.name).await?;
+    let (counted, account) = find_account(context.engine(), &flow.name).await?;
     let mut attempt = context.app.start_login_attempt(context.address, Some(&counted))?;
     if let Some(account) = &account {
         attempt = attempt.for_account(&account.user);
@@ -112,9 +93,9 @@ async fn by_password(context: &Context, flow: &mut Flow, form: &Fields) -> Resul
     };
     let user = UserId::parse(&account.user).map_err(|_| Failure(Text::WrongPassword))?;
     let person = context.service.person(user.as_str()).await?;
-    // In the meantime the owner may have changed the password, or the check may have replaced an imported hash.
+    // In the meantime the owner may have changed the password, or the check may have replaced its hash.
     if person.account.password_hash != account.password_hash
-        && !attempt.verify_account_password(form.text("password").to_owned(), Some(&person.account)).await?
+        && !attempt.verify_again(form.text("password"), &person.account).await?
     {
         return Err(Failure(Text::WrongPassword));
     }
@@ -130,7 +111,7 @@ async fn by_passkey(context: &Context, flow: &mut Flow, form: &Fields) -> Result
 }
 
 async fn by_officer_code(context: &Context, flow: &mut Flow, form: &Fields) -> Result<(), Failure> {
-    let (counted, account) = find_account(context, &flow.name).await?;
+    let (counted, account) = find_account(context.engine(), &flow.name).await?;
     // Codes cannot be guessed. With a limit for the account, a stranger could block the last way in.
     let attempt = context.app.start_login_attempt(context.address, None)?;
     let user =

@@ -1,4 +1,4 @@
-// Passkeys, and the end of a confirmation. Everything else on the pages works without scripts.
+// Passkeys, and the end of a confirmation.
 const decode = (text) => Uint8Array.from(atob(text.replace(/-/g, "+").replace(/_/g, "/")), (c) => c.charCodeAt(0));
 const encode = (bytes) =>
     btoa(String.fromCharCode(...new Uint8Array(bytes))).replace(/\+/g, "-").replace(/\//g, "_").replace(/=/g, "");

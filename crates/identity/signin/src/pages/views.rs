@@ -61,6 +61,7 @@ fn sign_in(page: Page<'_>) -> Response {
     let password = html! {
         (username_field(page))
         label { (page.text(Text::Password)) input type="password" name="password" autocomplete="current-password" required; }
+        (page.password_notices())
         button.primary[!has_providers] { (page.text(Text::SignIn)) }
     };
     let body = html! {

@@ -11,6 +11,8 @@ export interface Consents {
     identities: Record<string, boolean>;
     /** The invites with which the user has shared a room's history, by room id and user id: whether its keys were sent. */
     invites: Record<string, boolean>;
+    /** When the user has last shared a room's history with all of its members. */
+    rooms?: Record<string, number>;
 }
 
 export const entryOf = (...ids: [string, string]): string => ids.join(" ");
@@ -27,7 +29,7 @@ export class ConsentStore {
     }
 
     /** Does nothing on a locked device. */
-    put(kind: keyof Consents, added: Record<string, boolean>): Promise<void> {
+    put<Kind extends keyof Consents>(kind: Kind, added: Consents[Kind]): Promise<void> {
         const put = this.#writing.then(async () => {
             const [consents, masterKey] = await Promise.all([this.read(), privateMasterKey(this.client)]);
             const entries = Object.entries({ ...consents[kind], ...added }).slice(-ENTRIES_MAX);

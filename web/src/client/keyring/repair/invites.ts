@@ -7,6 +7,7 @@ import { CryptoEvent } from "matrix-js-sdk/lib/crypto-api/index.js";
 import type { Identities } from "../../encryption/identities.ts";
 import { cryptoOf, signedDevices } from "../internals.ts";
 import { Job } from "../job.ts";
+import { announceSharing, hasClass } from "./announcements.ts";
 import { entryOf, type ConsentStore } from "./consents.ts";
 
 const SHARING: readonly unknown[] = [HistoryVisibility.Shared, HistoryVisibility.WorldReadable];
@@ -77,7 +78,12 @@ export class Invites {
             const members = this.#sharesHistory(roomId)
                 ? await this.client.getRoom(roomId)!.getEncryptionTargetMembers()
                 : [];
-            if (members.some((member) => member.userId === userId) && (await this.identities.isFirst(userId, identity)))
+            if (
+                members.some((member) => member.userId === userId) &&
+                !hasClass(this.client.getRoom(roomId)) &&
+                (await this.identities.isFirst(userId, identity)) &&
+                (await announceSharing(this.client, roomId, userId, identity.masterKey))
+            )
                 await cryptoOf(this.client).shareRoomHistoryWithUser(roomId, userId);
             await this.consents.put("invites", { [entryOf(roomId, userId)]: true });
         }

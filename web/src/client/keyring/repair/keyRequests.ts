@@ -1,5 +1,11 @@
 /** Answers the requests of other members for message keys, and knows who cannot read which message. */
-import { MatrixEventEvent, type IMegolmSessionData, type MatrixClient, type MatrixEvent } from "matrix-js-sdk";
+import {
+    MatrixEventEvent,
+    type IMegolmSessionData,
+    type MatrixClient,
+    type MatrixEvent,
+    type Room,
+} from "matrix-js-sdk";
 import { decide, GAPS_MAX, isGap, WRITTEN_AFTER, type Gap } from "../../../model/keyRepair.ts";
 import { advanceSessionKey, messageIndex } from "../../../model/megolm.ts";
 import { cleanName, localpart } from "../../../model/names.ts";
@@ -9,6 +15,7 @@ import type { Identities } from "../../encryption/identities.ts";
 import { serverNow } from "../../serverTime.ts";
 import { backupSearched, cryptoOf, privateMasterKey, sendToDevices, signedDevices } from "../internals.ts";
 import { Job } from "../job.ts";
+import { announceSharing, hasClass } from "./announcements.ts";
 import { entryOf, type ConsentStore } from "./consents.ts";
 import * as protocol from "./protocol.ts";
 import type { KeyAnswer, KeyRequest } from "./protocol.ts";
@@ -25,8 +32,9 @@ export interface ConsentQuestion {
     userId: string;
     name: string;
     masterKey: string;
-    /** The person has reset their identity, is on another server, or the messages do not prove their age. */
-    reason: "reset" | "remote" | "unproven";
+    /** The person has reset their identity, is on another server, or the messages do not prove their age. Newcomers are confirmed together. */
+    reason: "reset" | "remote" | "unproven" | "newcomer";
+    roomIds: readonly string[];
     rooms: readonly string[];
 }
 
@@ -103,6 +111,20 @@ export class KeyRequests extends Store<number> {
         this.reconsider(userId);
     }
 
+    /** Shares the history of these people's rooms with all who are members now, also those who have not signed in yet. */
+    async welcome(questions: readonly ConsentQuestion[]): Promise<void> {
+        await this.consents.put(
+            "rooms",
+            Object.fromEntries(questions.flatMap(({ roomIds }) => roomIds.map((id) => [id, serverNow()]))),
+        );
+        await this.consents.put(
+            "identities",
+            Object.fromEntries(questions.map(({ userId, masterKey }) => [entryOf(userId, masterKey), true])),
+        );
+        for (const { userId } of questions) this.#setQuestion(userId, null);
+        this.reconsider();
+    }
+
     /** Something has changed on which the answers depend. */
     reconsider(userId?: string): void {
         for (const [entry, received] of this.#received)
@@ -152,16 +174,21 @@ export class KeyRequests extends Store<number> {
         const refusals: KeyAnswer["refusals"] = Object.fromEntries(
             request.gaps.map((gap) => [gap.event, "unknown-key"]),
         );
-        const [passed, rooms] = [[] as MatrixEvent[], new Set<string>()];
+        const [passed, rooms] = [[] as MatrixEvent[], { ask: new Set<string>(), welcome: new Set<string>() }];
         for (const [roomId, inRoom] of byRoom(messages)) {
             const ids = inRoom.flatMap((event) => [event.getId()!, predecessorOf(event)]);
             const { events } = await protocol.fetchEntitlements(this.client, roomId, userId, ids);
+            const room = this.client.getRoom(roomId);
+            const isWelcomed = await wasMemberAt(room, userId, consents.rooms?.[roomId]);
+            let announced: Promise<boolean> | undefined;
             for (const event of inRoom) {
                 if (event.isDecryptionFailure()) {
                     this.#undecrypted.set(event, (this.#undecrypted.get(event) ?? new Set()).add(received));
                     continue;
                 }
-                const verdict = decide({
+                let verdict = decide({
+                    isWelcomed,
+                    hasClass: hasClass(room),
                     message: events[event.getId()!],
                     predecessor: events[predecessorOf(event)],
                     isInviter: entryOf(roomId, userId) in consents.invites,
@@ -169,15 +196,17 @@ export class KeyRequests extends Store<number> {
                     hasFirstIdentity,
                     consent,
                 });
+                if (verdict === "pass") announced ??= announceSharing(this.client, roomId, userId, identity.masterKey);
+                if (verdict === "pass" && !(await announced) && !consent) verdict = "ask";
                 if (verdict === "pass") passed.push(event);
-                if (verdict === "ask") rooms.add(roomId);
-                refusals[event.getId()!] = verdict === "ask" ? "needs-consent" : "declined";
+                else if (verdict !== "decline") rooms[verdict].add(roomId);
+                refusals[event.getId()!] = verdict === "decline" ? "declined" : "needs-consent";
             }
         }
         // The request may have been settled in the meantime.
         if (!this.#received.get(userId)?.request.gaps.length) return;
         for (const event of passed) delete refusals[event.getId()!];
-        this.#setQuestion(userId, this.#question(userId, identity.masterKey, hasFirstIdentity, [...rooms]));
+        this.#setQuestion(userId, this.#question(userId, identity.masterKey, hasFirstIdentity, rooms));
         await this.#send(received, await this.#exportKeys(passed), refusals);
     }
 
@@ -193,12 +222,25 @@ export class KeyRequests extends Store<number> {
         return messages;
     }
 
-    #question(userId: string, masterKey: string, isFirst: boolean, roomIds: string[]): ConsentQuestion | null {
+    #question(
+        userId: string,
+        masterKey: string,
+        isFirst: boolean,
+        { ask, welcome }: Record<"ask" | "welcome", Set<string>>,
+    ): ConsentQuestion | null {
+        const roomIds = [...(welcome.size > 0 ? welcome : ask)];
         const rooms = roomIds.flatMap((id) => this.client.getRoom(id) ?? []);
         if (roomIds.length === 0) return null;
         const name = cleanName(rooms[0]?.getMember(userId)?.name, localpart(userId));
-        const reason = isFirst ? "unproven" : serverOf(userId) === this.client.getDomain() ? "reset" : "remote";
-        return { userId, name, masterKey, reason, rooms: rooms.map((room) => cleanName(room.name, room.roomId)) };
+        const doubt = isFirst ? "unproven" : serverOf(userId) === this.client.getDomain() ? "reset" : "remote";
+        return {
+            userId,
+            name,
+            masterKey,
+            reason: welcome.size > 0 ? "newcomer" : doubt,
+            roomIds,
+            rooms: rooms.map((room) => cleanName(room.name, room.roomId)),
+        };
     }
 
     /** The key of each message, advanced so that it opens no earlier one. */
@@ -230,6 +272,12 @@ export class KeyRequests extends Store<number> {
             await sendToDevices(this.client, protocol.ANSWER, [[userId, devices, answer]]);
         }
     }
+}
+
+async function wasMemberAt(room: Room | null, userId: string, time: number | undefined): Promise<boolean> {
+    if (!time || !room) return false;
+    await room.loadMembersIfNeeded();
+    return (room.getMember(userId)?.events.member?.getTs() ?? Infinity) <= time;
 }
 
 /** Read from the encrypted content as it was sent: an edit of the message proves nothing. */

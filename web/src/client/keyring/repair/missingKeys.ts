@@ -81,6 +81,13 @@ export class MissingKeys extends Store<number> {
         return this.#masterKey === null || serverNow() - gap.since < RECEIPT_HOLD_MS;
     }
 
+    /** Returns true if a colleague who was asked for the key of a message may still pass it on. */
+    isAwaited(eventId: string): boolean {
+        return Object.values(this.#gapOf(eventId)?.helpers ?? {}).some(
+            (answer) => answer === null || answer === "needs-consent",
+        );
+    }
+
     #gapOf(eventId: string): OwnGap | undefined {
         for (const { gap, events } of this.#tracked.values()) if (events.has(eventId)) return gap;
         return undefined;

@@ -1,4 +1,6 @@
 /** Chooses the members who are asked for a key. */
+import { HISTORY_SHARED } from "../../../model/keyRepair.ts";
+import { serverNow } from "../../serverTime.ts";
 import type { MatrixClient, Room } from "matrix-js-sdk";
 import type { OwnGap } from "../../../model/keyRepair.ts";
 import { isHook } from "../../../model/names.ts";
@@ -9,6 +11,12 @@ const OTHERS_MAX = 4;
 /** In larger rooms only members who are already known are considered. */
 const LOADED_MEMBERS_MAX = 500;
 
+/** Colleagues work in shifts, so a newcomer asks more of them. */
+const AUTHORS_MAX = 10;
+
+/** Nobody else is bothered while an inviter's keys may be on their way. */
+const INVITER_WAIT_MS = 20_000;
+
 export class Helpers {
     readonly #others = new Map<string, string[]>();
     readonly #inviters = new Map<string, string[]>();
@@ -18,9 +26,27 @@ export class Helpers {
     async of(gap: OwnGap): Promise<string[]> {
         const room = this.client.getRoom(gap.room);
         if (!room) return [];
-        if (gap.beforeJoining) return this.#inviter(room);
+        // An inviter passes them on by themselves. An import or a directory is none, so colleagues are asked too.
+        if (gap.beforeJoining)
+            return [...new Set([...(await this.#inviter(room)), ...(await this.#welcomers(room, gap))])];
         const asksAuthor = gap.sender !== room.myUserId && room.getMember(gap.sender)?.membership !== "ban";
         return [...new Set([...(asksAuthor ? [gap.sender] : []), ...(await this.#otherMembers(room))])];
+    }
+
+    /** The same people for all gaps, so that the answer of one suffices. */
+    async #welcomers(room: Room, gap: OwnGap): Promise<string[]> {
+        if (!["shared", "world_readable"].includes(room.getHistoryVisibility())) return [];
+        if ((await this.#inviter(room)).length > 0 && serverNow() - gap.since < INVITER_WAIT_MS) return [];
+        const events = [...room.getLiveTimeline().getEvents()].reverse();
+        const senders = (type: string, count: number): string[] =>
+            [...new Set(events.filter((event) => event.getWireType() === type).map((event) => event.getSender()!))]
+                .filter((id) => id !== room.myUserId)
+                .slice(0, count);
+        return [
+            ...senders(HISTORY_SHARED, OTHERS_MAX),
+            ...senders("m.room.encrypted", AUTHORS_MAX),
+            ...(await this.#otherMembers(room)),
+        ];
     }
 
     async #inviter(room: Room): Promise<string[]> {

@@ -10,6 +10,7 @@ import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { ActionDialog } from "../parts/ActionDialog.tsx";
 import { StatusSummary } from "../parts/StatusSummary.tsx";
 import { useAdminApi } from "../parts/useAdminApi.ts";
+import { UnlockChoice } from "./UnlockChoice.tsx";
 import { ChangeList } from "./ChangeList.tsx";
 import { Problems } from "./Problems.tsx";
 
@@ -51,6 +52,7 @@ export function LdapSection({ ldap, onChange }: { ldap: LdapState | null; onChan
             ) : (
                 <p className="sm muted adm-about">{t("adminDirectory.ldapOff")}</p>
             )}
+            {ldap && <UnlockChoice />}
             {tests && (
                 <Dialog title={t("adminDirectory.test")} closeLabel={t("shell.close")} onClose={() => setTests(null)}>
                     <div className="stack dir-text">

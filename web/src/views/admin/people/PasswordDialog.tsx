@@ -1,6 +1,7 @@
 /**
  * Resets a password: with a link to choose a new one, or with a generated password that can be read out on the phone.
  */
+import { proveTemporaryPassword } from "../../../client/session/passwordProof.ts";
 import { useId, useState, type FormEvent } from "react";
 import type { Invitation } from "../../../client/admin/admin.ts";
 import { generatePassword } from "../../../model/admin/accounts.ts";
@@ -47,7 +48,10 @@ export function PasswordDialog({ details: { person, history }, onReload, onClose
                     }),
                 );
             else {
-                await admin.call("put", "/people/{user_id}/password", { path, body: { password, ...signOut } });
+                await admin.call("put", "/people/{user_id}/password", {
+                    path,
+                    body: { password: await proveTemporaryPassword(password), ...signOut },
+                });
                 setMade("password");
             }
         });

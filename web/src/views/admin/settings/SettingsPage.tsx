@@ -186,6 +186,12 @@ function SettingsForm({ stored, onSaved }: { stored: Settings; onSaved: (setting
                         checked={form.passwordUnlocks}
                         onChange={(passwordUnlocks) => put({ passwordUnlocks })}
                     />
+                    <Switch
+                        label={t("adminSettings.plainPasswords")}
+                        hint={t("adminSettings.plainPasswordsHint")}
+                        checked={form.plainPasswords}
+                        onChange={(plainPasswords) => put({ plainPasswords })}
+                    />
                     <Field
                         label={t("adminSettings.lockMinutes")}
                         name="lock-minutes"

@@ -1,0 +1,85 @@
+/** Whether the server has seen the password, and the one step that ends what follows from that. */
+import { useCallback, useEffect, useState } from "react";
+import { renewKeys } from "../../client/keyring/passwords.ts";
+import { fetchSignInOptions, type SignInOptions } from "../../client/session/signInOptions.ts";
+import { Button } from "../../design/Button.tsx";
+import { Dialog } from "../../design/Dialog.tsx";
+import { useStore } from "../../design/useStore.ts";
+import { useClient } from "../ClientContext.ts";
+import { ErrorLine } from "../ErrorLine.tsx";
+import { securityDialog } from "../security/securityStore.ts";
+import { useAsyncAction } from "../useAsyncAction.ts";
+import { useTranslation } from "../useTranslation.ts";
+import { PasswordForm } from "./PasswordForm.tsx";
+
+export function PasswordSection() {
+    const t = useTranslation();
+    const { sdk, session, security } = useClient();
+    const isUnlocked = useStore(security).state !== "unverified";
+    const [options, setOptions] = useState<SignInOptions | null>(null);
+    const [isRenewing, setRenewing] = useState(false);
+    const load = useCallback(() => void fetchSignInOptions(sdk.getAccessToken()).then(setOptions), [sdk]);
+    useEffect(load, [load]);
+    const inDirectory = typeof options?.directory_unlocks === "boolean";
+    const close = (): void => {
+        setRenewing(false);
+        load();
+    };
+    return (
+        <section className="stack">
+            <h3>{t("settings.password")}</h3>
+            {options?.password_seen !== undefined && (
+                <p>
+                    {t(
+                        inDirectory
+                            ? "settings.inDirectory"
+                            : options.password_seen
+                              ? "settings.seen"
+                              : "settings.unseen",
+                    )}
+                </p>
+            )}
+            {options?.keys_exposed && (
+                <>
+                    <p className="notice urgent">{t("settings.exposed")}</p>
+                    {isUnlocked && !session.shared ? (
+                        <div>
+                            <Button variant="primary" onClick={() => setRenewing(true)}>
+                                {t("settings.protect")}
+                            </Button>
+                        </div>
+                    ) : (
+                        <p>{t("settings.renewElsewhere")}</p>
+                    )}
+                </>
+            )}
+            {!inDirectory && !isRenewing && <PasswordForm onDone={load} />}
+            {isRenewing && (
+                <Dialog title={t("settings.protect")} closeLabel={t("shell.close")} onClose={close}>
+                    <p>{t(inDirectory ? "settings.renewWithoutPassword" : "settings.renewWithPassword")}</p>
+                    <p>{t("settings.renewEffects")}</p>
+                    {inDirectory ? <RenewButton onDone={close} /> : <PasswordForm renews onDone={close} />}
+                </Dialog>
+            )}
+        </section>
+    );
+}
+
+function RenewButton({ onDone }: { onDone: () => void }) {
+    const t = useTranslation();
+    const client = useClient();
+    const action = useAsyncAction({ toast: true });
+    const renew = async (): Promise<void> => {
+        if (!(await action.run(() => renewKeys(client, null), t("settings.keysRenewed")))) return;
+        onDone();
+        securityDialog.set("key");
+    };
+    return (
+        <div>
+            <ErrorLine error={action.error} />
+            <Button variant="primary" busy={action.busy} disabled={action.busy} onClick={() => void renew()}>
+                {t("settings.renewKeys")}
+            </Button>
+        </div>
+    );
+}
