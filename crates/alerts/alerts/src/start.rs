@@ -65,10 +65,8 @@ const SMS_TIMEOUT: Duration = Duration::from_secs(10);
 const ASTERISK_TIMEOUT: Duration = Duration::from_secs(10);
 /// The timeout of requests to webhooks.
 const WEBHOOK_TIMEOUT: Duration = Duration::from_secs(15);
-/// The hosts at which mailboxes of Exchange Online send, and the limits of such a mailbox.
-const EXCHANGE_HOSTS: [&str; 2] = ["smtp.office365.com", "smtp-mail.outlook.com"];
-const EXCHANGE_PACE: Pace =
-    Pace { parallel_max: Some(3), per_minute_max: Some(30), part_time: Duration::ZERO };
+/// What a mailbox of Exchange Online allows.
+const EXCHANGE_CONNECTIONS_MAX: u16 = 3;
 
 /// Creates the alert service, and starts its followers.
 pub fn start(
@@ -286,6 +284,9 @@ impl Provider for MailProvider {
     fn send<'a>(&'a self, envelope: &'a Envelope) -> BoxFuture<'a, Result<(), ProviderError>> {
         async move {
             let Envelope { id, to, subject, text, .. } = envelope;
+            if envelope.is_urgent {
+                alphorn_mail::quota::make_way_for_alert();
+            }
             let result = self.mailer.send(to, None, subject.clone(), text.clone(), Some(id)).await;
             // A refused connection looks like the refusal of one e-mail, but means that the provider fails. A mail server that
             // asks to wait gets no further connection.
@@ -322,13 +323,11 @@ fn provider_error(error: MailError) -> ProviderError {
 
 /// Returns how fast a mail server takes e-mail.
 pub(crate) fn pace(email: &Email) -> Pace {
-    let is_exchange = EXCHANGE_HOSTS
-        .iter()
-        .any(|host| email.server.as_ref().is_some_and(|own| own.eq_ignore_ascii_case(host)));
-    let usual = if is_exchange { EXCHANGE_PACE } else { Pace::default() };
     Pace {
-        parallel_max: email.max_connections.or(usual.parallel_max),
-        per_minute_max: email.max_per_minute.or(usual.per_minute_max),
-        ..usual
+        parallel_max: email
+            .max_connections
+            .or(email.is_exchange_online().then_some(EXCHANGE_CONNECTIONS_MAX)),
+        per_minute_max: email.per_minute_max(),
+        ..Pace::default()
     }
 }

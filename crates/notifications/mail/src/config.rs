@@ -71,6 +71,22 @@ pub enum EmailEncryption {
     None,
 }
 
+impl Email {
+    /// Returns true for a mailbox of Exchange Online, whose limits are known.
+    #[must_use]
+    pub fn is_exchange_online(&self) -> bool {
+        ["smtp.office365.com", "smtp-mail.outlook.com"]
+            .iter()
+            .any(|host| self.server.as_ref().is_some_and(|own| own.eq_ignore_ascii_case(host)))
+    }
+
+    /// Most e-mails within a minute, if that is known.
+    #[must_use]
+    pub fn per_minute_max(&self) -> Option<u32> {
+        self.max_per_minute.or(self.is_exchange_online().then_some(30))
+    }
+}
+
 impl Section for Email {
     const NAME: &'static str = "email";
 

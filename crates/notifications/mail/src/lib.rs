@@ -5,6 +5,7 @@ pub mod config;
 mod helo;
 mod mailer;
 mod oauth;
+pub mod quota;
 mod replies;
 pub mod start;
 mod texts;
@@ -110,6 +111,7 @@ async fn send_one(engine: &Engine, mailer: &Mailer, mail: &InvitationMail) -> Re
         .await?;
     let text = InvitationText::new(&mail.language, name.as_deref(), organisation.as_deref());
     let link = format!("{}/#/invitation/{}", mailer.base_url(), invitation.code);
+    quota::wait_for_turn().await;
     let failure = match mailer.send(&address, name.as_deref(), text.subject(), text.body(&link), None).await {
         Ok(()) => None,
         Err(MailError::Deferred(reason)) => {

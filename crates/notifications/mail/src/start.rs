@@ -87,6 +87,7 @@ fn oauth_client(
 
 /// Starts to send invitations, if a mail server is configured.
 pub fn start(node: &Node) -> anyhow::Result<()> {
+    crate::quota::limit(node.config.section::<Email>().per_minute_max());
     if let Some(mailer) = mailer(&node.config)?.map(Arc::new) {
         node.start_on_one_node("mail", move |engine| crate::send_invitations(engine, Arc::clone(&mailer)));
     }
