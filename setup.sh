@@ -34,7 +34,7 @@ if [ "${for_tests:-}" = true ]; then
     need sipp || packages+=(sip-tester)
     need baresip || packages+=(baresip-core)
     need espeak-ng || packages+=(espeak-ng)
-    pkg-config --exists gtk4 openssl 2>/dev/null || packages+=(libgtk-4-dev libssl-dev pkg-config)
+    pkg-config --exists gtk4 2>/dev/null || packages+=(libgtk-4-dev pkg-config)
   fi
   # The outage drill of the fuller tiers runs as root, with a name server and a directory.
   if [[ " $* " =~ \ --(full|all)\  ]] && [ "$(id -u)" -eq 0 ]; then

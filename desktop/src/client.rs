@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 use ureq::{
     Agent, Proxy,
-    tls::{Certificate, PemItem, RootCerts, TlsConfig, TlsProvider},
+    tls::{Certificate, PemItem, RootCerts, TlsConfig},
 };
 
 use crate::{
@@ -31,7 +31,19 @@ const NODES_MAX: usize = 20;
 
 /// Returns the direct way, and the one through the proxy if there is one.
 pub fn agents(machine: &Machine) -> Result<Vec<Agent>, String> {
-    let roots = machine.authority.as_deref().map_or(Ok(RootCerts::PlatformVerifier), authorities)?;
+    let mut roots = machine.authority.as_deref().map_or(Ok(Vec::new()), authorities)?;
+    roots.extend(
+        rustls_native_certs::load_native_certs()
+            .certs
+            .iter()
+            .map(|root| Certificate::from_der(root).to_owned()),
+    );
+    let roots = RootCerts::from(roots);
+    #[expect(
+        deprecated,
+        reason = "the server uses ring too, and the other provider needs more tools to build"
+    )]
+    let _it_may_be_installed = rustls::crypto::ring::default_provider().install_default();
     let proxy = machine
         .proxy
         .as_deref()
@@ -39,7 +51,7 @@ pub fn agents(machine: &Machine) -> Result<Vec<Agent>, String> {
         .transpose()
         .map_err(|_| "PROXY is not a URL such as http://proxy:3128")?;
     let agent = |proxy| {
-        let tls = TlsConfig::builder().provider(TlsProvider::NativeTls).root_certs(roots.clone()).build();
+        let tls = TlsConfig::builder().root_certs(roots.clone()).build();
         let config =
             Agent::config_builder().tls_config(tls).proxy(proxy).http_status_as_error(false).max_redirects(0);
         config
@@ -51,7 +63,7 @@ pub fn agents(machine: &Machine) -> Result<Vec<Agent>, String> {
     Ok([None].into_iter().chain(proxy.or_else(Proxy::try_from_env).map(Some)).map(agent).collect())
 }
 
-fn authorities(file: &str) -> Result<RootCerts, String> {
+fn authorities(file: &str) -> Result<Vec<Certificate<'static>>, String> {
     let bytes = std::fs::read(file).map_err(|error| format!("cannot read {file}: {error}"))?;
     let items = ureq::tls::parse_pem(bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes))
         .map_while(Result::ok);
@@ -61,7 +73,7 @@ fn authorities(file: &str) -> Result<RootCerts, String> {
     if all.is_empty() {
         all.push(Certificate::from_der(&bytes).to_owned());
     }
-    Ok(RootCerts::new_with_certs(&all))
+    Ok(all)
 }
 
 pub struct Client {

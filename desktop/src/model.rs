@@ -232,7 +232,7 @@ impl Model {
         let mut view =
             View { colour, is_unasked: !self.is_window_open, heading: status.to_owned(), ..View::default() };
         if let Some(Failure::Unreachable(cause) | Failure::Refused(cause)) = &self.failure {
-            let is_untrusted = ["ertifi", "tls"].iter().any(|word| cause.contains(word));
+            let is_untrusted = cause.contains("UnknownIssuer");
             view.note = if is_untrusted { format!("{} {cause}", texts.untrusted) } else { cause.clone() };
         }
         let mut add = |label: &str, action| view.buttons.push((label.to_owned(), action));

@@ -13,7 +13,7 @@ pub struct Machine {
     pub server: Option<String>,
     pub place_key: Option<String>,
     pub proxy: Option<String>,
-    /// A file with certificate authorities, which are trusted instead of those of the system.
+    /// A file with certificate authorities, which are trusted in addition to those of the system.
     pub authority: Option<String>,
 }
 

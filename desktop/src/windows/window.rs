@@ -265,6 +265,8 @@ impl Window {
         }
         let spare = space.cy - 2 * margin - rows.iter().map(|row| row.3).sum::<i32>();
         rows[1].3 += if view.covers_screen { spare } else { spare.min(0) };
+        let style = self.text.hwnd().style() & !co::WS::VSCROLL;
+        self.text.hwnd().set_style(if spare < 0 { style | co::WS::VSCROLL } else { style });
         let mut top = margin;
         for (control, text, font, height) in rows {
             // SAFETY: the font lives until the next call has replaced it in all controls.
@@ -273,7 +275,8 @@ impl Window {
                 control.SendMessage(w::msg::WmSetFont { hfont: font.raw_copy(), redraw: true });
             }
             control.SetWindowText(text.as_deref().unwrap_or_default())?;
-            let flags = co::SWP::NOZORDER
+            let flags = co::SWP::FRAMECHANGED
+                | co::SWP::NOZORDER
                 | co::SWP::NOACTIVATE
                 | if text.is_some() { co::SWP::SHOWWINDOW } else { co::SWP::HIDEWINDOW };
             control.SetWindowPos(
@@ -284,7 +287,6 @@ impl Window {
             )?;
             top += height;
         }
-        self.text.hwnd().SetScrollRange(co::SBB::VERT, 0, if spare < 0 { 100 } else { 0 }, true)?;
         self.fonts.replace(fonts);
         Ok(top + margin - gap)
     }
