@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import { isWeak } from "./passwordStrength.ts";
+import { isWeak } from "../src/model/passwordStrength.ts";
 
 test("common, patterned and personal passwords are weak, and a few unrelated words are not", () => {
     const weak = [

@@ -118,10 +118,11 @@ describe("the status of the keys", () => {
 });
 
 describe("reauthentication", () => {
+    const method = async () => ({ salt: null, reason: null, lengthMin: 8 });
     const refusal = { httpStatus: 401, data: { session: "s1", flows: [{ stages: ["m.login.password"] }] } };
 
     it("only asks when the server requires it, and again after a wrong password", async () => {
-        const proof = new Reauthentication("@anna:localhost");
+        const proof = new Reauthentication("@anna:localhost", undefined, method);
         const tried: unknown[] = [];
         const answers = ["wrong", "right"];
         const seen: boolean[] = [];
@@ -142,7 +143,7 @@ describe("reauthentication", () => {
         expect(tried[2]).toMatchObject({ session: "s1", identifier: { user: "@anna:localhost" } });
     });
     it("can be cancelled", async () => {
-        const proof = new Reauthentication("@anna:localhost");
+        const proof = new Reauthentication("@anna:localhost", undefined, method);
         proof.subscribe(() => proof.getSnapshot()?.cancel());
         await expect(proof.run(() => Promise.reject(refusal))).rejects.toBeInstanceOf(CancelledError);
     });

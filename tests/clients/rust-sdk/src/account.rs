@@ -78,6 +78,35 @@ pub async fn register_with_secret(
     Ok(Account { name: name.to_owned(), password: password.to_owned(), user_id: UserId::parse(user_id)? })
 }
 
+/// Signs in to an account of the web client, with its password and with an app password.
+///
+/// # Errors
+/// If one of them is refused.
+pub async fn both_passwords(environment: &Environment, name: &str) -> Result<()> {
+    // What a browser derives from "zwölf Tannen".
+    const SECRET: &str =
+        "$alphorn1$00000000000000000000000000000000$Q8ssTePGL7AW7j4RaMgv+HdseAKHXhRuOuOqyYqbFVI=";
+    let post = async |path: &str, token: &Value, body: Value| {
+        let mut request =
+            reqwest::Client::new().post(format!("{}{path}", environment.url)).body(body.to_string());
+        if let Some(token) = token.as_str() {
+            request = request.bearer_auth(token);
+        }
+        anyhow::Ok(serde_json::from_str::<Value>(&request.send().await?.error_for_status()?.text().await?)?)
+    };
+    let body = json!({"username": name, "password": SECRET, "auth": {"type": "m.login.dummy"}});
+    let session = post("/_matrix/client/v3/register", &Value::Null, body).await?;
+    let body = json!({"name": "SDK", "auth": {"type": "m.login.password", "user": name, "password": SECRET}});
+    let created = post("/_alphorn/v1/sign-in/app-passwords", &session["access_token"], body).await?;
+    for (store, password) in
+        [("app", created["password"].as_str().context("no app password")?), ("own", "zwölf Tannen")]
+    {
+        let client = build_client(environment, &environment.stores.join(store)).await?;
+        client.matrix_auth().login_username(name, password).send().await?;
+    }
+    Ok(())
+}
+
 /// Checks that a login with a wrong password is refused with `M_FORBIDDEN`.
 ///
 /// # Errors

@@ -52,6 +52,13 @@ pub async fn run(
         .await;
     report
         .check(
+            "a password and an app password sign in",
+            STEP_TIMEOUT,
+            account::both_passwords(environment, &format!("{}-web", alice.account.name)),
+        )
+        .await;
+    report
+        .check(
             "replacing cross-signing keys requires the password",
             STEP_TIMEOUT,
             keys::check_replacing_requires_password(&bob.device),

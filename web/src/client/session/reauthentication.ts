@@ -38,6 +38,7 @@ export class Reauthentication extends Store<PasswordRequest | null> {
     constructor(
         private readonly userId: string,
         private readonly fetchOptions: () => Promise<SignInOptions | null> = () => Promise.resolve(null),
+        private readonly fetchMethod = fetchPasswordMethod,
     ) {
         super(null);
     }
@@ -105,7 +106,7 @@ export class Reauthentication extends Store<PasswordRequest | null> {
     }
 
     async #askPassword(wasWrong: boolean): Promise<PasswordProof> {
-        const method = await fetchPasswordMethod(this.userId);
+        const method = await this.fetchMethod(this.userId);
         announce(method.reason);
         return proveAnnounced(await this.#prompt(wasWrong), method);
     }

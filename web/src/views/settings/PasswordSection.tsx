@@ -41,7 +41,7 @@ export function PasswordSection() {
             )}
             {options?.keys_exposed && (
                 <>
-                    <p className="notice urgent">{t("settings.exposed")}</p>
+                    <p className="b urgent ct">{t("settings.exposed")}</p>
                     {isUnlocked && !session.shared ? (
                         <div>
                             <Button variant="primary" onClick={() => setRenewing(true)}>

@@ -29,7 +29,7 @@ export function UnlockChoice() {
     return (
         <div className="stack dir-text" role="radiogroup" aria-label={t("adminDirectory.unlockTitle")}>
             <h3>{t("adminDirectory.unlockTitle")}</h3>
-            {saved === null && <p className="notice urgent">{t("adminDirectory.unlockUndecided")}</p>}
+            {saved === null && <p className="b urgent ct">{t("adminDirectory.unlockUndecided")}</p>}
             {CHOICES.map(([value, label]) => (
                 <label key={label} className="row">
                     <input
