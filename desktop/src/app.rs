@@ -232,6 +232,10 @@ impl App {
     }
 
     pub fn close_window(&mut self) {
+        // A view that covers the screen has no frame: this is Escape or Alt+F4, meant for another window.
+        if self.view().is_some_and(|view| view.covers_screen) {
+            return;
+        }
         self.press(self.view().map_or(0, |view| view.buttons.len().saturating_sub(1)), "");
     }
 

@@ -57,7 +57,7 @@ pub struct View {
     pub note: String,
     /// The initial text of a field.
     pub field: Option<String>,
-    /// Closing the window presses the last one.
+    /// Closing a small window presses the last one.
     pub buttons: Vec<(String, Action)>,
 }
 

@@ -41,6 +41,8 @@ struct Window {
     background: RefCell<(w::COLORREF, DeleteObjectGuard<HBRUSH>)>,
     fonts: RefCell<Vec<DeleteObjectGuard<HFONT>>>,
     has_hot_keys: Cell<bool>,
+    /// The button on which the mouse or a finger has last gone down.
+    touched: Cell<Option<usize>>,
     /// What the tray icon says, and for how many ticks it has done so.
     tray: Cell<(&'static str, u32)>,
 }
@@ -71,6 +73,7 @@ pub fn run(app: App) -> AnyResult<()> {
         background: RefCell::new((black, HBRUSH::CreateSolidBrush(black)?)),
         fonts: RefCell::default(),
         has_hot_keys: Cell::new(false),
+        touched: Cell::default(),
         tray: Cell::default(),
         main: main.clone(),
     });
@@ -147,17 +150,24 @@ impl Window {
         });
         for (index, button) in self.buttons.iter().enumerate() {
             let this = Rc::clone(self);
-            button.on().bn_clicked(move || this.press(index));
+            button.on().bn_clicked(move || this.click(index));
         }
+        self.on(co::WM::PARENTNOTIFY, |this, _| {
+            let control = HWND::WindowFromPoint(w::GetCursorPos()?);
+            this.touched.set(this.buttons.iter().position(|button| Some(button.hwnd()) == control.as_ref()));
+            Ok(())
+        });
+    }
+
+    /// Windows reports the space bar and Enter as clicks too, and arrow keys move the focus to any button.
+    fn click(&self, index: usize) -> AnyResult<()> {
+        let is_unasked = self.app.try_borrow()?.view().is_some_and(|view| view.is_unasked);
+        if self.touched.take() == Some(index) || !is_unasked { self.press(index) } else { Ok(()) }
     }
 
     fn press(&self, index: usize) -> AnyResult<()> {
         let field = self.field.text().unwrap_or_default();
         self.app.try_borrow_mut()?.press(index, &field);
-        // A click that came too early has left the focus on its button, where the space bar would press it.
-        if self.app.borrow().view().is_some_and(|view| view.is_unasked) {
-            self.text.hwnd().SetFocus();
-        }
         Ok(())
     }
 
@@ -224,7 +234,11 @@ impl Window {
         )?;
         if view.covers_screen || !view.is_unasked || HWND::GetForegroundWindow().as_ref() == Some(window) {
             window.SetForegroundWindow();
-            if view.field.is_some() { &self.field } else { &self.text }.hwnd().SetFocus();
+            // The text keeps the Tab key to itself.
+            let close =
+                self.buttons[..view.buttons.len().min(BUTTONS_MAX)].last().filter(|_| !view.is_unasked);
+            let control = close.map_or(self.text.hwnd(), |button| button.hwnd());
+            if view.field.is_some() { self.field.hwnd() } else { control }.SetFocus();
         }
         Ok(window.InvalidateRect(None, true)?)
     }

@@ -22,9 +22,14 @@ def ring_everything(title, meanwhile=None):
     for desk in (linux, windows):
         until(f"{desk.name} sounds and is covered", lambda desk=desk: desk.plays(700, 960) and "1366x768" in desk.shows(title), 60)
         time.sleep(1)
-        desk.press("2", "Return", "Tab", "Tab", "space", "Down", "Return", "Escape", "ctrl+alt+2", "ctrl+2", "alt+c")
+        desk.press("2", "Return", "Tab", "Tab", "space", "Down", "Return", "Escape", "ctrl+alt+2", "ctrl+2", "alt+c", "alt+F4")
+        time.sleep(1)
+        assert desk.shows(title), "a stray key has closed the alert"
         desk.look("alert")
-        desk.press("ctrl+shift+1")
+        if meanwhile:
+            desk.run("xdotool", "mousemove", "300", "595", "click", "1")
+        else:
+            desk.press("ctrl+shift+1")
     until("the board is right", lambda: answers(admin, board) == {"nina": 2, "lars": 1, PLACE: 1}, 60)
     until("all are quiet", lambda: linux.is_quiet() and windows.is_quiet() and phone.is_idle(), 60)
 
@@ -88,7 +93,8 @@ with building() as folder:
     windows.start(*windows.command)
     until("a second start opens the window", lambda: windows.shows("Alerts ring"), 30)
     windows.press("Tab", "space")
-    until("the button calls for help, silently", lambda: linux.shows(f"Help in {PLACE}") and windows.shows("Help has been") and windows.is_quiet(), 30)
+    until("the button calls for help", lambda: linux.shows(f"Help in {PLACE}"), 30)
+    until("it does so silently", lambda: windows.shows("Help has been") and windows.is_quiet(), 30)
     time.sleep(1.5)
     linux.press("ctrl+shift+1")
 
