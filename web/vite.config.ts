@@ -61,7 +61,7 @@ const common = (): UserConfig & { test: unknown } => ({
             treeshake,
         },
     },
-    test: { include: ["tests/**/*.test.ts", "src/**/*.test.ts"], environment: "node" },
+    test: { include: ["tests/**/*.test.{ts,tsx}", "src/**/*.test.ts"], environment: "node" },
 });
 
 /** The server's sign-in pages need it at a fixed address. */

@@ -13,7 +13,7 @@ const PARTS = {
     signin: "src/views/signin/SignIn.tsx",
     session: "src/client/client.ts",
     list: "src/views/shell/Shell.tsx",
-    room: "src/views/timeline/RoomPane.tsx",
+    room: "src/views/room/RoomPane.tsx",
 };
 
 export async function firstLoadChunks(root: string, config: InlineConfig): Promise<Rolldown.CodeSplittingOptions> {

@@ -15,7 +15,7 @@ const STARTS = [
     "src/client/client.ts",
     "src/views/shell/Shell.tsx",
     "src/i18n/languages/en.ts",
-    "src/views/timeline/RoomPane.tsx",
+    "src/views/room/RoomPane.tsx",
 ];
 const files = new Set();
 const walk = (key) => {

@@ -2,10 +2,11 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { root } from "./checks/sources.mjs";
+import { checkStructure } from "./checks/structure.mjs";
 import { checkTexts } from "./checks/texts.mjs";
 import { checkWords } from "./checks/words.mjs";
 
-const found = [...checkTexts(), ...checkWords()];
+const found = [...checkStructure(), ...checkTexts(), ...checkWords()];
 // `npm ci` has to work with any registry: see .npmrc.
 if (/"resolved"\s*:\s*"[^"]*:/.test(readFileSync(join(root, "package-lock.json"), "utf8"))) {
     found.push("package-lock.json contains download addresses");

@@ -3,7 +3,7 @@ import { setFetch } from "./client/network.ts";
 import { setClock } from "./client/serverTime.ts";
 import { browserContinuity, type Continuity } from "./continuity/continuity.ts";
 import { browserRuntime } from "./continuity/runtime.ts";
-import { currentContinuity } from "./views/shell/connection.ts";
+import { currentContinuity } from "./views/state/connection.ts";
 
 export function connect(): Continuity {
     const continuity = browserContinuity(browserRuntime());

@@ -11,7 +11,10 @@ import { reloadReason } from "./views/shell/updateStore.ts";
 import { refreshStoredPage, registerWorker } from "./worker/register.ts";
 import { Root, Shell } from "./views/Root.tsx";
 import { startSpeakerAtGestures } from "./views/notifications/speaker.ts";
+import { logFailure } from "./model/failureLog.ts";
 
+addEventListener("error", ({ error }) => logFailure("uncaught", error));
+addEventListener("unhandledrejection", ({ reason }) => logFailure("uncaught", reason));
 startSpeakerAtGestures();
 
 const place = document.getElementById("root");

@@ -1,7 +1,7 @@
 /** Restoring the key backup on the server. */
 import type { CryptoApi } from "matrix-js-sdk/lib/crypto-api/index.js";
 import { expect, test } from "vitest";
-import { reuploadLostKeys } from "../src/client/encryption/keyBackupRepair.ts";
+import { reuploadLostKeys } from "../src/client/sdk/keyBackupRepair.ts";
 
 function device(backedUp: number, active: string | null = "1") {
     const done: string[] = [];

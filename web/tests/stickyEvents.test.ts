@@ -1,6 +1,6 @@
 import { type ISyncResponse, SyncAccumulator } from "matrix-js-sdk/lib/sync-accumulator";
 import { expect, it } from "vitest";
-import { keepStickyEvents } from "../src/client/sync/stickyEvents.ts";
+import { keepStickyEvents } from "../src/client/sdk/stickyEvents.ts";
 
 it("a sticky event is still stored when messages have displaced it from the timeline", () => {
     const message = { event_id: "$message", type: "m.room.message", origin_server_ts: Date.now(), content: {} };

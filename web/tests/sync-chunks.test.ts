@@ -2,9 +2,9 @@
 import type { MatrixClient, MatrixEvent, Room } from "matrix-js-sdk";
 import { SyncApi } from "matrix-js-sdk/lib/sync.js";
 import { expect, test, vi } from "vitest";
-import { DeferredRoomEncryption } from "../src/client/encryption/deferredRoomEncryption.ts";
+import { DeferredRoomEncryption } from "../src/client/sdk/deferredRoomEncryption.ts";
 import { cacheableRooms } from "../src/client/rooms/roomListCache.ts";
-import { prioritiseRoom, processSyncInChunks } from "../src/client/sync/syncChunks.ts";
+import { prioritiseRoom, processSyncInChunks } from "../src/client/sdk/syncChunks.ts";
 import type { RoomSummary } from "../src/model/roomSummary.ts";
 import { nextChunkSize, byLastActivity, takeChunk } from "../src/model/syncChunks.ts";
 

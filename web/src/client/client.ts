@@ -1,19 +1,18 @@
 /** The client of the signed-in user: the SDK, and everything that views need in addition. */
 import * as sdk from "matrix-js-sdk";
-import { logger } from "matrix-js-sdk/lib/logger";
 import { loadWithRetry } from "../model/loadWithRetry.ts";
 import { WritableStore } from "../model/store.ts";
 import { Account } from "./session/account.ts";
 import { IncomingMessages } from "./notifications/incomingMessages.ts";
-import { uploadDeviceKeys } from "./encryption/deviceKeyUpload.ts";
+import { uploadDeviceKeys } from "./sdk/deviceKeyUpload.ts";
 import { Devices } from "./session/devices.ts";
 import { Drafts } from "./messages/drafts.ts";
 import { eventSender } from "./messages/sendEvent.ts";
-import { fetchServerLifetimes } from "./rooms/messageLifetime.ts";
+import { fetchServerLifetimes } from "./timeline/messageLifetime.ts";
 import { Messages } from "./messages/messages.ts";
 import { Polls } from "./messages/polls.ts";
 import { MessageFiles } from "./media/messageFiles.ts";
-import { stopSyncOnKeyStoreFailure } from "./encryption/keyPersistence.ts";
+import { stopSyncOnKeyStoreFailure } from "./sdk/keyPersistence.ts";
 import { deleteRoomListCache, RoomListCache, readRoomListCache } from "./rooms/roomListCache.ts";
 import type { Keyring } from "./keyring/keyring.ts";
 import { Media } from "./media/media.ts";
@@ -30,15 +29,16 @@ import { Security } from "./encryption/security.ts";
 import { deleteSession, openVault, type Session } from "./session/session.ts";
 import { fetchSignInOptions } from "./session/signInOptions.ts";
 import { TokenRefresher } from "./session/tokenRefresher.ts";
-import { prioritiseRoom, processSyncInChunks } from "./sync/syncChunks.ts";
+import { prioritiseRoom, processSyncInChunks } from "./sdk/syncChunks.ts";
 import { Sites } from "./sites.ts";
 import { SpacesStore } from "./rooms/spaces.ts";
 import { Timeline } from "./timeline/timeline.ts";
 import { Trust } from "./encryption/trust.ts";
 import { Verifications } from "./encryption/verifications.ts";
+import { logErrorsOnly } from "./sdk/internals.ts";
+import { logged, logFailure } from "../model/failureLog.ts";
 
-// The SDK logs room and user ids.
-(logger as unknown as { setLevel?(level: string): void }).setLevel?.("error");
+logErrorsOnly();
 
 const HOUR_MS = 3_600_000;
 const CRYPTO_PREFIX = "alphorn-crypto";
@@ -61,7 +61,7 @@ export interface OwnProfile {
 /** The SDK's store of rooms and recent messages. Events of unencrypted rooms are not encrypted in it. */
 function createSyncStore(): sdk.IndexedDBStore {
     const workerFactory = (): Worker =>
-        new Worker(new URL("./sync/syncStore.worker.ts", import.meta.url), { type: "module" });
+        new Worker(new URL("./sdk/syncStore.worker.ts", import.meta.url), { type: "module" });
     return new sdk.IndexedDBStore({ indexedDB: globalThis.indexedDB, dbName: SYNC_STORE, workerFactory });
 }
 
@@ -163,7 +163,7 @@ export class AlphornClient {
 
     /** Deletes what an earlier session left on this device. */
     async clearStores(): Promise<void> {
-        const cleared = this.sdk.clearStores({ cryptoDatabasePrefix: CRYPTO_PREFIX }).catch(() => undefined);
+        const cleared = this.sdk.clearStores({ cryptoDatabasePrefix: CRYPTO_PREFIX }).catch(logged("client"));
         // Another window may keep a store open: that must not prevent signing in.
         await Promise.race([cleared, new Promise((resolve) => setTimeout(resolve, CLEAR_TIMEOUT_MS))]);
         await deleteRoomListCache(await openVault());
@@ -193,7 +193,7 @@ export class AlphornClient {
     /** On a new device, lists the most recent rooms until the first sync. Returns false if it has listed none. */
     async showRecentRooms(): Promise<boolean> {
         const rooms = await fetchRecentRooms(this.sdk).catch((error: unknown) => {
-            console.warn("cannot list the rooms before the first sync", error);
+            logFailure("cannot list the rooms before the first sync", error);
             return [];
         });
         if (rooms.length === 0 || this.synced.getSnapshot()) return false;
@@ -285,7 +285,7 @@ export class AlphornClient {
     #inspectResponse(answer: Response): Response {
         if (answer.ok && /\/_matrix\/client\/v3\/rooms\//.test(answer.url)) this.locked.set(false);
         const looked = answer.status === 401 ? (answer.clone().json() as Promise<{ errcode?: unknown }>) : null;
-        looked?.then(({ errcode }) => errcode === "M_USER_LOCKED" && this.locked.set(true)).catch(() => undefined);
+        looked?.then(({ errcode }) => errcode === "M_USER_LOCKED" && this.locked.set(true)).catch(logged("client"));
         return answer;
     }
 
@@ -317,7 +317,7 @@ export class AlphornClient {
     async stop(): Promise<void> {
         this.#stopped = true;
         clearInterval(this.#hourlyTimer);
-        await this.#starting?.catch(() => undefined);
+        await this.#starting?.catch(logged("client"));
         this.keyring?.stop();
         this.outbox?.stop();
         await this.drafts?.flush();
@@ -329,22 +329,22 @@ export class AlphornClient {
         this.media.close();
         this.files.close();
         for (const timeline of this.#timelines.values()) timeline.close();
-        await this.sdk.store.save(true).catch(() => undefined);
-        await this.sdk.store.destroy().catch(() => undefined);
+        await this.sdk.store.save(true).catch(logged("client"));
+        await this.sdk.store.destroy().catch(logged("client"));
     }
 
     /** Stores the keys that only this device has. Returns false if the server does not take them in time. */
     async saveKeys(): Promise<boolean> {
         const saved = this.keyring?.flush().then(() => true);
         const late = new Promise<boolean>((resolve) => setTimeout(resolve, SAVE_KEYS_TIMEOUT_MS, false));
-        return Promise.race([saved ?? true, late]).catch(() => false);
+        return Promise.race([saved ?? true, late]).catch(logged("client", false));
     }
 
     /** Signs this device out, if the server answers, and deletes all data on this device. Call `saveKeys` first. */
     async signOut(): Promise<void> {
         this.keyring?.stop();
         await Promise.race([
-            this.sdk.logout(true).catch(() => undefined),
+            this.sdk.logout(true).catch(logged("client")),
             new Promise((resolve) => setTimeout(resolve, 5000)),
         ]);
         await this.deleteLocalData();
@@ -353,14 +353,14 @@ export class AlphornClient {
     async deleteLocalData(): Promise<void> {
         this.#stopped = true;
         clearInterval(this.#hourlyTimer);
-        await this.#starting?.catch(() => undefined);
+        await this.#starting?.catch(logged("client"));
         this.keyring?.stop();
         this.#roomListCache?.stop();
         this.outbox?.stop();
         this.sdk.stopClient();
         this.media.close();
         this.files.close();
-        await this.outbox?.deleteStorage().catch(() => undefined);
+        await this.outbox?.deleteStorage().catch(logged("client"));
         // The search index is encrypted with a key that is deleted as well.
         indexedDB.deleteDatabase("alphorn-index");
         await this.clearStores();
@@ -386,11 +386,11 @@ export class AlphornClient {
     async #recoverStorage(): Promise<void> {
         if (this.storageFull.getSnapshot()) return;
         this.storageFull.set(true);
-        while (!this.#stopped && !(await this.outbox.recoverStorage().catch(() => false))) {
+        while (!this.#stopped && !(await this.outbox.recoverStorage().catch(logged("client", false)))) {
             await new Promise((resolve) => setTimeout(resolve, STORAGE_RETRY_MS));
         }
         if (this.#stopped) return;
-        await this.drafts.flush().catch(() => undefined);
+        await this.drafts.flush().catch(logged("client"));
         await this.onStorageRecovered();
     }
 
@@ -407,7 +407,8 @@ export class AlphornClient {
             const { displayname, avatar_url } = await this.sdk.getProfileInfo(this.session.userId);
             const before = this.me.getSnapshot();
             this.me.set({ id: before.id, name: displayname || before.name, avatar: avatar_url ?? before.avatar });
-        } catch {
+        } catch (error) {
+            logFailure("client", error);
             // The known profile remains.
         }
     }

@@ -2,6 +2,7 @@
  * All requests to the server use this fetch function. `src/continuity` sets one that switches to another node after a
  * failure.
  */
+import { logged } from "../model/failureLog.ts";
 
 type Fetch = typeof globalThis.fetch;
 
@@ -54,7 +55,7 @@ async function fetchWithToken(tokens: Authorizer, input: RequestInfo | URL, init
     const response = await send(token);
     if (response.status !== 401) return response;
     const body = response.clone().json() as Promise<{ errcode?: unknown }>;
-    if ((await body.catch(() => null))?.errcode !== "M_UNKNOWN_TOKEN") return response;
+    if ((await body.catch(logged("network", null)))?.errcode !== "M_UNKNOWN_TOKEN") return response;
     const next = await tokens.replaceToken(token).catch(() => {
         throw new TypeError("cannot refresh the access token");
     });

@@ -2,6 +2,7 @@
 import { NO_ORGANISATION, parseOrganisation, type Organisation } from "../model/organisation.ts";
 import { Store } from "../model/store.ts";
 import { baseUrl, networkFetch } from "./network.ts";
+import { logFailure } from "../model/failureLog.ts";
 
 const STORAGE_KEY = "alphorn.organisation";
 
@@ -11,7 +12,8 @@ export class OrganisationStore extends Store<Organisation> {
         try {
             const stored = localStorage.getItem(STORAGE_KEY);
             if (stored) this.set(parseOrganisation(JSON.parse(stored)));
-        } catch {
+        } catch (error) {
+            logFailure("organisation", error);
             // Without storage it is loaded from the server.
         }
     }
@@ -23,7 +25,8 @@ export class OrganisationStore extends Store<Organisation> {
             const body: unknown = await response.json();
             this.set(parseOrganisation(body));
             localStorage.setItem(STORAGE_KEY, JSON.stringify(body));
-        } catch {
+        } catch (error) {
+            logFailure("organisation", error);
             // The stored copy remains: it is needed when no server answers.
         }
     }

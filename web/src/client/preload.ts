@@ -1,6 +1,6 @@
 /** Loads what the SDK would only ask for after the sign-in: the worker of its store, and the cryptography. */
 import { initAsync } from "@matrix-org/matrix-sdk-crypto-wasm";
-import syncStoreWorker from "./sync/syncStore.worker.ts?worker&url";
+import syncStoreWorker from "./sdk/syncStore.worker.ts?worker&url";
 
 export async function preloadSdk(): Promise<void> {
     // The room list waits for the worker, so it comes before the much larger WebAssembly.

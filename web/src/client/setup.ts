@@ -1,6 +1,7 @@
 /** The requests of the first start. Each contains the code from the server's terminal. */
 import { deriveNewPassword } from "./session/passwordProof.ts";
 import { networkFetch } from "./network.ts";
+import { logged, logFailure } from "../model/failureLog.ts";
 
 /** Where an address leads. */
 export type Reach = "here" | "elsewhere" | "no_answer" | "unknown_host" | "invalid";
@@ -55,7 +56,8 @@ async function post(request: string, body: object): Promise<Record<string, unkno
             headers: { "content-type": "application/json" },
             body: JSON.stringify(body),
         });
-    } catch {
+    } catch (error) {
+        logFailure("setup", error);
         throw new WrongAnswer("connection", "no answer");
     }
     const answer = (await response.json().catch(() => ({}))) as Record<string, unknown>;
@@ -109,7 +111,7 @@ export async function finishSetup(code: string, answers: Answers, language: stri
 export async function serverStarted(patienceMs: number): Promise<boolean> {
     const end = Date.now() + patienceMs;
     while (Date.now() < end) {
-        const response = await networkFetch("/ready", { cache: "no-store" }).catch(() => null);
+        const response = await networkFetch("/ready", { cache: "no-store" }).catch(logged("setup", null));
         if (response?.ok) return true;
         await new Promise((resolve) => setTimeout(resolve, 500));
     }

@@ -4,6 +4,7 @@ import type { SiteList } from "../model/sites.ts";
 import { Store } from "../model/store.ts";
 import { reuseIfEqual } from "../model/timeline.ts";
 import { request } from "./request.ts";
+import { logged } from "../model/failureLog.ts";
 
 export const FEDERATION_API = "/_alphorn/v1/federation";
 const REFRESH_MS = 5000;
@@ -33,7 +34,7 @@ export class Sites extends Store<SiteList | null> {
         this.#isLoading = true;
         this.#loadedAt = performance.now();
         // The SDK loads the versions once, at its start.
-        const versions = await this.client.getVersions().catch(() => null);
+        const versions = await this.client.getVersions().catch(logged("sites", null));
         if (versions?.unstable_features?.["io.alphorn.federation"]) {
             const server = this.client.getDomain() ?? "";
             const before = this.getSnapshot() ?? { own: { server, name: server, labels: [] }, sites: null };

@@ -2,6 +2,7 @@
 
 import type { NodeSelector } from "./nodeSelector.ts";
 import { pause, type Runtime } from "./runtime.ts";
+import { logged } from "../model/failureLog.ts";
 
 /** A call that cannot be connected again within this time is over. */
 const RECONNECT_TIMEOUT_MS = 120_000;
@@ -60,7 +61,9 @@ export class CallFailover {
         this.#deadline = this.runtime.elapsed() + CONNECT_TIMEOUT_MS;
         try {
             while (!signal.aborted && this.#remainingMs() > 0) {
-                const node = await this.nodes.waitForNode(this.#remainingMs(), signal).catch(() => null);
+                const node = await this.nodes
+                    .waitForNode(this.#remainingMs(), signal)
+                    .catch(logged("callFailover", null));
                 if (node === null || signal.aborted) break;
                 const end = await this.#useNode(node);
                 if (signal.aborted || this.#isFinal(end)) return end;
@@ -85,7 +88,7 @@ export class CallFailover {
     async #backOff(): Promise<void> {
         if (this.#failures++ === 0) return;
         const ms = Math.min(RETRY_PAUSE_MS * 2 ** (this.#failures - 2), RETRY_PAUSE_MAX_MS);
-        await pause(this.runtime, ms, this.#stop.signal).catch(() => undefined);
+        await pause(this.runtime, ms, this.#stop.signal).catch(logged("callFailover"));
     }
 
     /** A node that was suspended can still handle an abandoned attempt to join, which replaces the device once. */
@@ -126,7 +129,7 @@ export class CallFailover {
         while (!signal.aborted && this.#current?.connection === connection) {
             const hasMoved = (this.nodes.current ?? node) !== node;
             if (hasMoved && (!connection.isAudible() || this.hooks.isAnybodyMissing())) break;
-            await pause(this.runtime, CHECK_INTERVAL_MS, signal).catch(() => undefined);
+            await pause(this.runtime, CHECK_INTERVAL_MS, signal).catch(logged("callFailover"));
         }
         return "lost";
     }

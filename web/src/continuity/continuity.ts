@@ -20,6 +20,7 @@ import { NodeSelector } from "./nodeSelector.ts";
 import { type DeviceStorage, DeviceSpace } from "./deviceSpace.ts";
 import type { Runtime } from "./runtime.ts";
 import { type Readable, WritableStore } from "../model/store.ts";
+import { logged, logFailure } from "../model/failureLog.ts";
 
 export interface Platform {
     runtime: Runtime;
@@ -90,8 +91,10 @@ export class Continuity {
      */
     async openSession(user: string, device: string, key: CryptoKey | null = null): Promise<SessionContinuity> {
         const { indexedDB } = this.#platform;
-        const database = indexedDB ? await openSessionDatabase(indexedDB, user, device).catch(() => null) : null;
-        const vault = database ? await OutboxCipher.open(database, key).catch(() => null) : null;
+        const database = indexedDB
+            ? await openSessionDatabase(indexedDB, user, device).catch(logged("continuity", null))
+            : null;
+        const vault = database ? await OutboxCipher.open(database, key).catch(logged("continuity", null)) : null;
         this.#session.getSnapshot()?.close();
         const session = new SessionContinuity(
             this,
@@ -112,9 +115,9 @@ export class Continuity {
     async deleteSession(user: string, device: string): Promise<void> {
         this.#session.getSnapshot()?.close();
         this.#session.set(null);
-        await this.#platform.files?.delete(fileCacheName(`${user}:${device}`)).catch(() => {});
+        await this.#platform.files?.delete(fileCacheName(`${user}:${device}`)).catch(logged("continuity"));
         if (this.#platform.indexedDB)
-            await deleteSessionDatabase(this.#platform.indexedDB, user, device).catch(() => {});
+            await deleteSessionDatabase(this.#platform.indexedDB, user, device).catch(logged("continuity"));
     }
 }
 
@@ -205,7 +208,7 @@ export class SessionContinuity {
             void deviceSpace
                 .refresh()
                 .then(() => deviceSpace.getSnapshot().tight && deviceSpace.freeSpace(this.history, this.#files))
-                .catch(() => {})
+                .catch(logged("continuity"))
                 .then(() => this.#closed || this.#scheduleStorageCheck());
         }, STORAGE_CHECK_INTERVAL_MS);
     }
@@ -269,14 +272,16 @@ function createLastContactStorage(): LastContactStorage {
         read: () => {
             try {
                 return Number(localStorage.getItem(CONTACT_KEY)) || null;
-            } catch {
+            } catch (error) {
+                logFailure("continuity", error);
                 return null;
             }
         },
         write: (at) => {
             try {
                 localStorage.setItem(CONTACT_KEY, String(at));
-            } catch {
+            } catch (error) {
+                logFailure("continuity", error);
                 // Without storage, only the time since this page was opened is known.
             }
         },

@@ -1,6 +1,7 @@
 /** IndexedDB databases of the platform, opened with `idb`. */
 
 import { type DBSchema, type IDBPDatabase, type IDBPTransaction, type StoreNames, wrap } from "idb";
+import { logged } from "../model/failureLog.ts";
 
 export async function openDatabase<S extends DBSchema>(
     factory: IDBFactory,
@@ -40,7 +41,7 @@ export async function runTransaction<
 ): Promise<T> {
     const transaction = database.transaction(stores, mode, { durability });
     // The error of `work` is thrown in its place.
-    const done = transaction.done.catch(() => undefined);
+    const done = transaction.done.catch(logged("database"));
     try {
         const result = await work(transaction);
         await transaction.done;

@@ -1,6 +1,7 @@
 /** Requests persistent storage, observes the free space, and makes room when the device is full. */
 
 import { Store } from "../model/store.ts";
+import { logged, logFailure } from "../model/failureLog.ts";
 
 /** A cache that can be reduced. */
 export interface Evictable {
@@ -36,7 +37,8 @@ export class DeviceSpace extends Store<DeviceSpaceView> {
     async requestPersistence(): Promise<void> {
         try {
             if (!(await this.#device?.persisted())) await this.#device?.persist();
-        } catch {
+        } catch (error) {
+            logFailure("deviceSpace", error);
             // Some browsers refuse in private windows.
         }
         await this.refresh();
@@ -50,7 +52,8 @@ export class DeviceSpace extends Store<DeviceSpaceView> {
             const old = this.getSnapshot();
             const same = old.persisted === persisted && old.usedBytes === usage && old.quotaBytes === quota;
             if (!same) this.set({ persisted, usedBytes: usage, quotaBytes: quota, tight });
-        } catch {
+        } catch (error) {
+            logFailure("deviceSpace", error);
             // Then the free space is unknown.
         }
     }
@@ -63,7 +66,10 @@ export class DeviceSpace extends Store<DeviceSpaceView> {
         this.set({ ...this.getSnapshot(), tight: true });
         let gone = false;
         for (const spare of spares) {
-            if (spare) gone = (await spare.shrink(Math.floor((await spare.size()) / 2)).catch(() => false)) || gone;
+            if (spare)
+                gone =
+                    (await spare.shrink(Math.floor((await spare.size()) / 2)).catch(logged("deviceSpace", false))) ||
+                    gone;
         }
         await this.refresh();
         return gone;

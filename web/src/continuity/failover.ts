@@ -4,6 +4,7 @@ import type { NodeAddresses } from "./nodeAddresses.ts";
 import { NodeSwitchedError, type NodeSelector } from "./nodeSelector.ts";
 import { type RequestPolicy, policyFor } from "./requestPolicy.ts";
 import { pause, type Runtime } from "./runtime.ts";
+import { logFailure } from "../model/failureLog.ts";
 
 /** Requests that do not wait for a node fail after this time. */
 const NODE_WAIT_TIMEOUT_MS = 4_000;
@@ -124,7 +125,8 @@ class FailoverRequest {
                     signal: control.signal,
                 });
                 return answer.ok;
-            } catch {
+            } catch (error) {
+                logFailure("failover", error);
                 return false;
             } finally {
                 this.#runtime.clearTimeout(timer);
@@ -180,7 +182,8 @@ async function errcodeOf(response: Response): Promise<string | null> {
         // The token endpoint of the OAuth 2.0 API has errors of its own.
         if (body.error === "temporarily_unavailable") return body.error;
         return typeof body.errcode === "string" ? body.errcode : null;
-    } catch {
+    } catch (error) {
+        logFailure("failover", error);
         return null;
     }
 }

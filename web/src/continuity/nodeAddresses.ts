@@ -7,6 +7,7 @@ import type { DBSchema, IDBPDatabase } from "idb";
 import { Store } from "../model/store.ts";
 import { openDatabase, runTransaction } from "./database.ts";
 import type { Runtime } from "./runtime.ts";
+import { logged } from "../model/failureLog.ts";
 
 export interface KnownNode {
     /** Without a slash at the end. */
@@ -93,7 +94,7 @@ export class NodeAddresses extends Store<readonly KnownNode[]> {
     async load(): Promise<void> {
         const database = await this.#open();
         if (!database) return;
-        this.#merge(await database.getAll("nodes").catch(() => []));
+        this.#merge(await database.getAll("nodes").catch(logged("nodeAddresses", [])));
     }
 
     get urls(): string[] {
@@ -187,14 +188,14 @@ export class NodeAddresses extends Store<readonly KnownNode[]> {
             const table = transaction.objectStore("nodes");
             await table.clear();
             for (const node of nodes) await table.put(node);
-        }).catch(() => {});
+        }).catch(logged("nodeAddresses"));
     }
 
     #open(): Promise<IDBPDatabase<NodesSchema> | null> {
         this.#database ??= this.#factory
             ? openDatabase<NodesSchema>(this.#factory, "alphorn-nodes", (database) => {
                   database.createObjectStore("nodes", { keyPath: "url" });
-              }).catch(() => null)
+              }).catch(logged("nodeAddresses", null))
             : Promise.resolve(null);
         return this.#database;
     }

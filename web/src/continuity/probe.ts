@@ -3,6 +3,7 @@
 import { type ListedNode, parseNodes } from "./nodeAddresses.ts";
 import type { ServerClock } from "./serverClock.ts";
 import type { Runtime } from "./runtime.ts";
+import { logFailure } from "../model/failureLog.ts";
 
 export interface NodeHealth {
     alive: boolean;
@@ -60,7 +61,8 @@ export class Prober {
             const here = listed.find((one) => one.here);
             if (!here) return UNREACHABLE;
             return { alive: true, ready: here.ready, number: here.node, listed, tookMs, standby: here.standby ?? null };
-        } catch {
+        } catch (error) {
+            logFailure("probe", error);
             return UNREACHABLE;
         } finally {
             runtime.clearTimeout(timer);

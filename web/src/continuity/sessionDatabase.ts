@@ -2,6 +2,7 @@
 
 import type { DBSchema, IDBPDatabase } from "idb";
 import { deleteDatabase, openDatabase, runTransaction } from "./database.ts";
+import { logFailure } from "../model/failureLog.ts";
 
 /** Encrypted with the key of the session. */
 export interface SealedData {
@@ -124,7 +125,8 @@ export async function hasFreeSpace(database: SessionDatabase): Promise<boolean> 
         );
         await database.delete("answers", key);
         return true;
-    } catch {
+    } catch (error) {
+        logFailure("sessionDatabase", error);
         return false;
     }
 }

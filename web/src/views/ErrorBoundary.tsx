@@ -5,6 +5,7 @@ import { EmptyState } from "../design/Empty.tsx";
 import { retryFailedViews } from "./lazy.tsx";
 import { reloadOnce } from "./reload.ts";
 import { useTranslation } from "./useTranslation.ts";
+import { logFailure } from "../model/failureLog.ts";
 
 interface Props {
     children: ReactNode;
@@ -21,6 +22,7 @@ export class ErrorBoundary extends Component<Props, { failed: boolean }> {
 
     override componentDidCatch(error: unknown): void {
         console.error("a view failed", error);
+        logFailure("a view failed", error);
         if (this.props.of === "page") void reloadOnce();
     }
 

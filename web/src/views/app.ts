@@ -18,6 +18,7 @@ import { clearBrowserData } from "../client/session/clearBrowserData.ts";
 import { loadWithRetry } from "../model/loadWithRetry.ts";
 import { Store } from "../model/store.ts";
 import { reloadOnce, reloadAfterRecovery } from "./reload.ts";
+import { logged, logFailure } from "../model/failureLog.ts";
 
 export type AppState =
     | { status: "starting" }
@@ -60,7 +61,7 @@ class App extends Store<AppState> {
             .then(() => import("../client/preload.ts"))
             .then((file) => file.preloadSdk())
             // What is missing is loaded again after the sign-in, which also reports a failure.
-            .catch(() => undefined);
+            .catch(logged("app"));
     }
 
     /** Resolves when the first session of this page has received its rooms. */
@@ -83,6 +84,7 @@ class App extends Store<AppState> {
             else this.set({ status: "signed-out", ended: false });
         } catch (error) {
             console.error("cannot start", error);
+            logFailure("cannot start", error);
             this.set({ status: "failed", why: toFailure(error).kind === "storage" ? "full" : "unkept" });
         }
     }
@@ -138,7 +140,7 @@ class App extends Store<AppState> {
         let client: AlphornClient | null = null;
         try {
             // Loaded at the same time as the client.
-            const shell = this.#loadShell().catch(() => null);
+            const shell = this.#loadShell().catch(logged("app", null));
             const { AlphornClient } = await loadWithRetry(() => import("../client/client.ts"));
             client = new AlphornClient(session, this.#continuity, (forNow) => void this.#onSessionEnded(forNow));
             this.#client = client;
@@ -163,10 +165,11 @@ class App extends Store<AppState> {
             // The user has signed out or switched to another tab in the meantime.
             if (client && this.#client !== client) return;
             console.error("cannot open the session", error);
+            logFailure("cannot open the session", error);
             if (toFailure(error).kind === "signed-out") return void (await this.#onSessionEnded());
             const full = await storageFailure();
             // A new user has no data yet that could be lost, so the incomplete device is signed out.
-            if (full && session.fresh) await client?.signOut().catch(() => undefined);
+            if (full && session.fresh) await client?.signOut().catch(logged("app"));
             this.#tabLock?.release();
             this.#tabLock = null;
             if (full && session.fresh && this.getSnapshot().status === "ready") {
@@ -212,7 +215,7 @@ class App extends Store<AppState> {
         const state = this.getSnapshot();
         if (state.status === "signed-out") return;
         this.#client = null;
-        const again = forNow ? ((await loadSession().catch(() => null)) ?? undefined) : undefined;
+        const again = forNow ? ((await loadSession().catch(logged("app", null))) ?? undefined) : undefined;
         this.set({ status: "signed-out", ended: true, again });
         if (state.status === "ready") await (again ? state.client.stop() : state.client.deleteLocalData());
         this.#tabLock?.release();
@@ -221,7 +224,7 @@ class App extends Store<AppState> {
     /** Deletes the data of a session that the server has ended temporarily. */
     async deleteLocalData(): Promise<void> {
         const { AlphornClient } = await loadWithRetry(() => import("../client/client.ts"));
-        const session = await loadSession().catch(() => null);
+        const session = await loadSession().catch(logged("app", null));
         if (session) await new AlphornClient(session, this.#continuity, () => undefined).deleteLocalData();
         this.set({ status: "signed-out", ended: false });
     }

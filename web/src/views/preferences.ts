@@ -1,5 +1,6 @@
 /** Preferences of this device. */
 import { Store } from "../model/store.ts";
+import { logFailure } from "../model/failureLog.ts";
 
 export interface Preferences {
     /** The key that sends; the other one starts a new line. */
@@ -18,7 +19,8 @@ const DEFAULT: Preferences = { sendKey: "enter", singleKeys: true, openDetails: 
 function read(): Preferences {
     try {
         return { ...DEFAULT, ...(JSON.parse(localStorage.getItem(STORAGE_KEY) ?? "{}") as Partial<Preferences>) };
-    } catch {
+    } catch (error) {
+        logFailure("preferences", error);
         return DEFAULT;
     }
 }
@@ -32,7 +34,8 @@ class PreferenceStore extends Store<Preferences> {
         this.set({ ...this.getSnapshot(), ...part });
         try {
             localStorage.setItem(STORAGE_KEY, JSON.stringify(this.getSnapshot()));
-        } catch {
+        } catch (error) {
+            logFailure("preferences", error);
             // Without storage they last until the page is closed.
         }
     }

@@ -1,4 +1,5 @@
 /** Reloads the page after an error, but not repeatedly, and only if it can be loaded. */
+import { logFailure } from "../model/failureLog.ts";
 
 const STORAGE_KEY = "alphorn.reloaded";
 const RELOAD_INTERVAL_MS = 5 * 60 * 1000;
@@ -12,7 +13,8 @@ export async function reloadOnce(withinMs = RELOAD_INTERVAL_MS): Promise<boolean
         if (!navigator.serviceWorker?.controller && !(await fetch("/", { method: "HEAD", cache: "no-store" })).ok)
             return false;
         sessionStorage.setItem(STORAGE_KEY, String(Date.now()));
-    } catch {
+    } catch (error) {
+        logFailure("reload", error);
         // Without storage, it is unknown whether the page was reloaded recently.
         return false;
     }

@@ -4,6 +4,7 @@ import { toFailure } from "../client/failures.ts";
 import { toasts } from "../design/Toasts.tsx";
 import type { TranslationKey } from "../i18n/i18n.ts";
 import { errorMessage } from "./errorMessage.ts";
+import { logFailure } from "../model/failureLog.ts";
 
 export interface AsyncAction {
     busy: boolean;
@@ -31,6 +32,7 @@ export function useAsyncAction({ toast = false } = {}): AsyncAction {
         try {
             await work();
         } catch (thrown) {
+            logFailure("useAsyncAction", thrown);
             const { kind } = toFailure(thrown);
             if (kind === "unknown") console.error(thrown);
             if (kind !== "given-up") setError(errorMessage(kind));

@@ -5,6 +5,7 @@ import { baseUrl, networkFetch } from "../network.ts";
 import { withSites, type ServerNode } from "../../model/admin/serverHealth.ts";
 import type { paths as DirectoryPaths } from "../directory/api.gen.ts";
 import type { components, paths as AdminPaths } from "./api.gen.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const BASE = "/_alphorn/admin/v1";
 
@@ -74,7 +75,7 @@ export class AdminApi {
             // A server without a cluster has no such list.
             networkFetch(`${baseUrl()}/_alphorn/v1/nodes`)
                 .then((response) => response.json() as Promise<unknown>)
-                .catch(() => null),
+                .catch(logged("admin", null)),
         ]);
         return withSites(nodes, list);
     }

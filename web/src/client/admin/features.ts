@@ -3,6 +3,7 @@ import { BridgesApi } from "../appservices/api.ts";
 import type { AlphornClient } from "../client.ts";
 import { IntegrationsApi } from "../integrations/api.ts";
 import { adminApiOf } from "./admin.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const IS_USED = {
     bridges: async (client) => (await new BridgesApi(client).list()).length > 0,
@@ -30,6 +31,6 @@ export type Feature = keyof typeof IS_USED;
 
 /** A feature whose state cannot be loaded counts as used, so that a failure hides nothing. */
 export async function featuresInUse(client: AlphornClient, features: readonly Feature[]): Promise<Feature[]> {
-    const used = await Promise.all(features.map((feature) => IS_USED[feature](client).catch(() => true)));
+    const used = await Promise.all(features.map((feature) => IS_USED[feature](client).catch(logged("features", true))));
     return features.filter((_, index) => used[index]);
 }

@@ -1,6 +1,6 @@
 /** Which devices of a user are signed by that user's identity. */
 import type { AlphornClient } from "../client.ts";
-import { Identities } from "../encryption/identities.ts";
+import { Identities } from "../sdk/identities.ts";
 
 export async function verifiedDevices(client: AlphornClient, userId: string): Promise<ReadonlySet<string>> {
     const crypto = client.sdk.getCrypto();

@@ -1,8 +1,8 @@
 /** The alerts API, typed by its OpenAPI document. */
 import { Failure, failureOf, toFailure } from "../failures.ts";
 import { baseUrl, networkFetch } from "../network.ts";
-import { apiPath } from "../request.ts";
-import type { components } from "./api.gen.ts";
+import type { components, paths } from "./api.gen.ts";
+import { segment, type ResponseOf } from "../openapi.ts";
 
 export type Schemas = components["schemas"];
 export type Board = Schemas["Board"];
@@ -22,126 +22,126 @@ export class Rejection extends Error {}
 export const isFromSource = (alert: Summary): boolean => alert.sender.user_id.startsWith("source:");
 
 const pageQuery = (from: number | null): string => (from ? `from=${from}` : "");
-const daysQuery = (from: string, days = 7): string => `?days=${days}${from && `&from=${from}`}`;
+const daysQuery = (from: string, days = 7): string => `days=${days}${from && `&from=${from}`}`;
 
 export class AlertsApi {
     constructor(private readonly token: () => string | null) {}
 
-    inbox = () => this.#call<"Inbox">("GET", "/inbox");
-    answer = (id: string, choice: number) => this.#call("PUT", apiPath`/${id}/answer`, { choice });
-    confirmReceipt = (id: string, seen: boolean) => this.#call("PUT", apiPath`/${id}/receipt`, { seen });
+    inbox = () => this.#call("GET", "/inbox");
+    answer = (id: string, choice: number) => this.#call("PUT", `/${segment(id)}/answer`, { choice });
+    confirmReceipt = (id: string, seen: boolean) => this.#call("PUT", `/${segment(id)}/receipt`, { seen });
     reportSound = (id: string, isBlocked: boolean) =>
-        this.#call("PUT", apiPath`/${id}/receipt`, { seen: false, sound_blocked: isBlocked });
-    contact = () => this.#call<"Addresses">("GET", "/contact");
+        this.#call("PUT", `/${segment(id)}/receipt`, { seen: false, sound_blocked: isBlocked });
+    contact = () => this.#call("GET", "/contact");
     setContact = (contact: Schemas["Contact"]) => this.#call("PUT", "/contact", contact);
 
-    raise = (alert: Schemas["NewAlert"]) => this.#call<"AlertId">("POST", "", alert);
-    escalate = (id: string, taken: number) => this.#call("POST", apiPath`/${id}/escalate`, { steps_taken: taken });
-    close = (id: string, how: "end" | "withdraw", note: string) => this.#call("POST", apiPath`/${id}/${how}`, { note });
-    openMeeting = (id: string) => this.#call<"MeetingLink">("POST", apiPath`/${id}/meeting`, {});
-    openIncidentMeeting = (id: string) => this.#call<"MeetingLink">("POST", apiPath`/incidents/${id}/meeting`, {});
+    raise = (alert: Schemas["NewAlert"]) => this.#call("POST", "", alert);
+    escalate = (id: string, taken: number) => this.#call("POST", `/${segment(id)}/escalate`, { steps_taken: taken });
+    close = (id: string, how: "end" | "withdraw", note: string) =>
+        this.#call("POST", `/${segment(id)}/${segment(how)}`, { note });
+    openMeeting = (id: string) => this.#call("POST", `/${segment(id)}/meeting`, {});
+    openIncidentMeeting = (id: string) => this.#call("POST", `/incidents/${segment(id)}/meeting`, {});
     answerFor = (id: string, user: string, answer: Schemas["RelayedAnswer"]) =>
-        this.#call("PUT", apiPath`/${id}/answers/${user}`, answer);
+        this.#call("PUT", `/${segment(id)}/answers/${segment(user)}`, answer);
 
-    list = (closed: boolean, from?: number) =>
-        this.#call<"AlertList">("GET", `?closed=${closed}${from ? `&from=${from}` : ""}`);
-    board = (id: string) => this.#call<"Board">("GET", apiPath`/${id}`);
+    list = (closed: boolean, from?: number) => this.#call("GET", `?closed=${closed}${from ? `&from=${from}` : ""}`);
+    board = (id: string) => this.#call("GET", `/${segment(id)}`);
     recipients = (id: string, query: Record<string, string>) =>
-        this.#call<"RecipientList">("GET", `${apiPath`/${id}/recipients`}?${new URLSearchParams(query)}`);
-    report = async (id: string) => (await this.#send("GET", apiPath`/${id}/report`)).text();
+        this.#call("GET", `/${segment(id)}/recipients?${new URLSearchParams(query)}`);
+    report = async (id: string) => (await this.#send("GET", `/${segment(id)}/report`)).text();
 
-    templates = () => this.#call<"TemplateList">("GET", "/templates");
-    saveTemplate = (id: string, plan: Plan) => this.#call("PUT", apiPath`/templates/${id}`, plan);
-    deleteTemplate = (id: string) => this.#call("DELETE", apiPath`/templates/${id}`);
-    choices = () => this.#call<"Choices">("GET", "/audiences");
-    remoteChoices = () => this.#call<"RemoteChoices">("GET", "/audiences/remote");
-    preview = (audience: Schemas["Audience"]) => this.#call<"Preview">("POST", "/audiences/preview", audience);
+    templates = () => this.#call("GET", "/templates");
+    saveTemplate = (id: string, plan: Plan) => this.#call("PUT", `/templates/${segment(id)}`, plan);
+    deleteTemplate = (id: string) => this.#call("DELETE", `/templates/${segment(id)}`);
+    choices = () => this.#call("GET", "/audiences");
+    remoteChoices = () => this.#call("GET", "/audiences/remote");
+    preview = (audience: Schemas["Audience"]) => this.#call("POST", "/audiences/preview", audience);
 
-    setRoles = (user: string, roles: Roles) => this.#call("PUT", apiPath`/roles/${user}`, roles);
-    confirmRoles = (user: string, roles: Roles) => this.#call("POST", apiPath`/roles/${user}/confirm`, roles);
-    channels = () => this.#call<"ChannelList">("GET", "/channels");
-    testChannel = (channel: string) => this.#call<"ChannelStatus">("POST", apiPath`/channels/${channel}/test`);
+    setRoles = (user: string, roles: Roles) => this.#call("PUT", `/roles/${segment(user)}`, roles);
+    confirmRoles = (user: string, roles: Roles) => this.#call("POST", `/roles/${segment(user)}/confirm`, roles);
+    channels = () => this.#call("GET", "/channels");
+    testChannel = (channel: string) => this.#call("POST", `/channels/${segment(channel)}/test`);
 
-    phoneSystem = () => this.#call<"PhoneSystemState">("GET", "/phone_system");
-    savePhoneSystem = (settings: Schemas["SipSettings"]) =>
-        this.#call<"PhoneSystemState">("PUT", "/phone_system", settings);
+    phoneSystem = () => this.#call("GET", "/phone_system");
+    savePhoneSystem = (settings: Schemas["SipSettings"]) => this.#call("PUT", "/phone_system", settings);
     removePhoneSystem = () => this.#call("DELETE", "/phone_system");
-    makeTestCall = (number: string) => this.#call<"TestCallResult">("POST", "/phone_system/test", { number });
+    makeTestCall = (number: string) => this.#call("POST", "/phone_system/test", { number });
 
-    desktops = () => this.#call<"DesktopList">("GET", "/desktops");
-    pairDesktop = (id: string, name: string) => this.#call("PUT", apiPath`/desktops/${id}`, { name });
-    removeDesktop = (id: string) => this.#call("DELETE", apiPath`/desktops/${id}`);
-    places = () => this.#call<"PlaceList">("GET", "/places");
-    savePlace = (id: string, place: Schemas["Place"]) => this.#call("PUT", apiPath`/places/${id}`, place);
-    deletePlace = (id: string) => this.#call("DELETE", apiPath`/places/${id}`);
-    linkPlace = (id: string) => this.#call<"PlaceKey">("POST", apiPath`/places/${id}/link`, {});
+    desktops = () => this.#call("GET", "/desktops");
+    pairDesktop = (id: string, name: string) => this.#call("PUT", `/desktops/${segment(id)}`, { name });
+    removeDesktop = (id: string) => this.#call("DELETE", `/desktops/${segment(id)}`);
+    places = () => this.#call("GET", "/places");
+    savePlace = (id: string, place: Schemas["Place"]) => this.#call("PUT", `/places/${segment(id)}`, place);
+    deletePlace = (id: string) => this.#call("DELETE", `/places/${segment(id)}`);
+    linkPlace = (id: string) => this.#call("POST", `/places/${segment(id)}/link`, {});
 
-    readiness = () => this.#call<"Readiness">("GET", "/readiness");
-    sendTest = () => this.#call<"SentTest">("POST", "/readiness/test");
+    readiness = () => this.#call("GET", "/readiness");
+    sendTest = () => this.#call("POST", "/readiness/test");
     scheduleTests = (firstAt: number | null, isRehearsal = false) =>
         this.#call("PUT", "/readiness/schedule", { first_at: firstAt, without_internet: isRehearsal });
-    rehearseOutage = () => this.#call<"SentTest">("POST", "/readiness/rehearsal");
-    lastRehearsal = () => this.#call<"Rehearsal">("GET", "/readiness/rehearsal");
-    reachWithoutInternet = () => this.#call<"OutageReach">("GET", "/readiness/without-internet");
+    rehearseOutage = () => this.#call("POST", "/readiness/rehearsal");
+    lastRehearsal = () => this.#call("GET", "/readiness/rehearsal");
+    reachWithoutInternet = () => this.#call("GET", "/readiness/without-internet");
     addStandardTemplates = (language: string) => this.#call("POST", "/readiness/templates", { language });
 
-    rotas = () => this.#call<"RotaList">("GET", "/rotas");
+    rotas = () => this.#call("GET", "/rotas");
     rota = (id: string, from: string, days?: number) =>
-        this.#call<"Schedule">("GET", apiPath`/rotas/${id}` + daysQuery(from, days));
+        this.#call("GET", `/rotas/${segment(id)}?${daysQuery(from, days)}`);
     previewRota = (id: string, rota: Schemas["Rota"], from: string) =>
-        this.#call<"Schedule">("POST", apiPath`/rotas/${id}/preview` + daysQuery(from), rota);
-    saveRota = (id: string, rota: Schemas["Rota"]) => this.#call("PUT", apiPath`/rotas/${id}`, rota);
-    deleteRota = (id: string) => this.#call("DELETE", apiPath`/rotas/${id}`);
-    setNote = (id: string, text: string) => this.#call("PUT", apiPath`/rotas/${id}/note`, { text });
+        this.#call("POST", `/rotas/${segment(id)}/preview?${daysQuery(from)}`, rota);
+    saveRota = (id: string, rota: Schemas["Rota"]) => this.#call("PUT", `/rotas/${segment(id)}`, rota);
+    deleteRota = (id: string) => this.#call("DELETE", `/rotas/${segment(id)}`);
+    setNote = (id: string, text: string) => this.#call("PUT", `/rotas/${segment(id)}/note`, { text });
     addOverride = (rota: string, id: string, change: Schemas["NewOverride"]) =>
-        this.#call("PUT", apiPath`/rotas/${rota}/overrides/${id}`, change);
-    removeOverride = (rota: string, id: string) => this.#call("DELETE", apiPath`/rotas/${rota}/overrides/${id}`);
+        this.#call("PUT", `/rotas/${segment(rota)}/overrides/${segment(id)}`, change);
+    removeOverride = (rota: string, id: string) =>
+        this.#call("DELETE", `/rotas/${segment(rota)}/overrides/${segment(id)}`);
     askSwap = (rota: string, id: string, swap: Schemas["NewSwap"]) =>
-        this.#call("PUT", apiPath`/rotas/${rota}/swaps/${id}`, swap);
-    acceptSwap = (rota: string, id: string) => this.#call("POST", apiPath`/rotas/${rota}/swaps/${id}/accept`);
-    cancelSwap = (rota: string, id: string) => this.#call("DELETE", apiPath`/rotas/${rota}/swaps/${id}`);
-    createCalendar = () => this.#call<"CalendarFeed">("POST", "/calendar");
+        this.#call("PUT", `/rotas/${segment(rota)}/swaps/${segment(id)}`, swap);
+    acceptSwap = (rota: string, id: string) =>
+        this.#call("POST", `/rotas/${segment(rota)}/swaps/${segment(id)}/accept`);
+    cancelSwap = (rota: string, id: string) => this.#call("DELETE", `/rotas/${segment(rota)}/swaps/${segment(id)}`);
+    createCalendar = () => this.#call("POST", "/calendar");
     revokeCalendar = () => this.#call("DELETE", "/calendar");
 
-    sources = () => this.#call<"SourceList">("GET", "/sources");
-    signals = (id: string) => this.#call<"SignalList">("GET", apiPath`/sources/${id}/history`);
-    signalsOfAlert = (id: string) => this.#call<"SignalList">("GET", apiPath`/${id}/signals`);
+    sources = () => this.#call("GET", "/sources");
+    signals = (id: string) => this.#call("GET", `/sources/${segment(id)}/history`);
+    signalsOfAlert = (id: string) => this.#call("GET", `/${segment(id)}/signals`);
     saveSource = (id: string, source: Schemas["Source"], renew: boolean) =>
-        this.#call<"SourceToken">("PUT", apiPath`/sources/${id}?renew=${String(renew)}`, source);
-    deleteSource = (id: string) => this.#call("DELETE", apiPath`/sources/${id}`);
-    webhooks = () => this.#call<"WebhookList">("GET", "/webhooks");
+        this.#call("PUT", `/sources/${segment(id)}?renew=${renew}`, source);
+    deleteSource = (id: string) => this.#call("DELETE", `/sources/${segment(id)}`);
+    webhooks = () => this.#call("GET", "/webhooks");
     saveWebhook = (id: string, webhook: Schemas["Webhook"], renew: boolean) =>
-        this.#call<"WebhookSecret">("PUT", apiPath`/webhooks/${id}?renew=${String(renew)}`, webhook);
-    testWebhook = (id: string) => this.#call("POST", apiPath`/webhooks/${id}/test`);
-    deleteWebhook = (id: string) => this.#call("DELETE", apiPath`/webhooks/${id}`);
+        this.#call("PUT", `/webhooks/${segment(id)}?renew=${renew}`, webhook);
+    testWebhook = (id: string) => this.#call("POST", `/webhooks/${segment(id)}/test`);
+    deleteWebhook = (id: string) => this.#call("DELETE", `/webhooks/${segment(id)}`);
 
     incidents = (closed: boolean, from: number | null) =>
-        this.#call<"IncidentList">("GET", `/incidents?closed=${closed}&${pageQuery(from)}`);
-    incident = (id: string, from: number | null) =>
-        this.#call<"IncidentDetails">("GET", `${apiPath`/incidents/${id}`}?${pageQuery(from)}`);
+        this.#call("GET", `/incidents?closed=${closed}&${pageQuery(from)}`);
+    incident = (id: string, from: number | null) => this.#call("GET", `/incidents/${segment(id)}?${pageQuery(from)}`);
     openIncident = (id: string, incident: Schemas["NewIncident"]) =>
-        this.#call("PUT", apiPath`/incidents/${id}`, incident);
+        this.#call("PUT", `/incidents/${segment(id)}`, incident);
     changeIncident = (id: string, transaction: string, change: Schemas["IncidentChange"]) =>
-        this.#call("PUT", apiPath`/incidents/${id}/entries/${transaction}`, change);
-    incidentTemplates = () => this.#call<"IncidentTemplateList">("GET", "/incident_templates");
+        this.#call("PUT", `/incidents/${segment(id)}/entries/${segment(transaction)}`, change);
+    incidentTemplates = () => this.#call("GET", "/incident_templates");
     saveIncidentTemplate = (id: string, template: Schemas["IncidentTemplate"]) =>
-        this.#call("PUT", apiPath`/incident_templates/${id}`, template);
-    deleteIncidentTemplate = (id: string) => this.#call("DELETE", apiPath`/incident_templates/${id}`);
-    reportKey = () => this.#call<"PublicReportKey">("GET", "/report_key");
+        this.#call("PUT", `/incident_templates/${segment(id)}`, template);
+    deleteIncidentTemplate = (id: string) => this.#call("DELETE", `/incident_templates/${segment(id)}`);
+    reportKey = () => this.#call("GET", "/report_key");
 
-    capSources = () => this.#call<"CapSourceList">("GET", "/cap/sources");
+    capSources = () => this.#call("GET", "/cap/sources");
     saveCapSource = (id: string, source: Schemas["CapSource"], renew: boolean) =>
-        this.#call<"CapToken">("PUT", apiPath`/cap/sources/${id}?renew=${String(renew)}`, source);
-    deleteCapSource = (id: string) => this.#call("DELETE", apiPath`/cap/sources/${id}`);
-    warnings = (from: number | null) => this.#call<"WarningList">("GET", `/cap/warnings?${pageQuery(from)}`);
+        this.#call("PUT", `/cap/sources/${segment(id)}?renew=${renew}`, source);
+    deleteCapSource = (id: string) => this.#call("DELETE", `/cap/sources/${segment(id)}`);
+    warnings = (from: number | null) => this.#call("GET", `/cap/warnings?${pageQuery(from)}`);
     decideWarning = (id: string, release: boolean) =>
-        this.#call("PUT", apiPath`/cap/warnings/${id}/decision`, { release });
+        this.#call("PUT", `/cap/warnings/${segment(id)}/decision`, { release });
     capFile = async (id: string, cancel: boolean) =>
-        (await this.#send("GET", apiPath`/${id}/cap?cancel=${String(cancel)}`)).text();
+        (await this.#send("GET", `/${segment(id)}/cap?cancel=${cancel}`)).text();
 
     /** The signature covers the byte order mark, which `Response.text` would remove. */
     async incidentReport(id: string, format: string): Promise<string> {
-        const response = await this.#send("GET", apiPath`/incidents/${id}/report?format=${format}`);
+        const response = await this.#send("GET", `/incidents/${segment(id)}/report?format=${segment(format)}`);
         return new TextDecoder("utf-8", { ignoreBOM: true }).decode(await response.arrayBuffer());
     }
 
@@ -151,15 +151,15 @@ export class AlertsApi {
     }
 
     async allRoleHolders(from = ""): Promise<Schemas["RoleHolder"][]> {
-        const { holders, next } = await this.#call<"RoleList">("GET", apiPath`/roles?from=${from}`);
+        const { holders, next } = await this.#call("GET", `/roles?from=${segment(from)}`);
         return next ? [...holders, ...(await this.allRoleHolders(next))] : holders;
     }
 
-    async #call<Name extends keyof Schemas = "Empty">(
-        method: string,
-        path: string,
+    async #call<Method extends string, Path extends string>(
+        method: Method,
+        path: Path,
         body?: unknown,
-    ): Promise<Schemas[Name]> {
+    ): Promise<ResponseOf<paths, Method, `/_alphorn/v1/alerts${Path}`>> {
         return (await this.#send(method, path, body)).json();
     }
 

@@ -6,6 +6,7 @@ import { RoomEvent, type MatrixClient, type MatrixEvent, type Room } from "matri
 import { Store, throttle } from "../../model/store.ts";
 import { markAnsweredRead, subjectOf } from "./answeredMessages.ts";
 import { AlertsApi, type InboxEntry, type Schemas } from "./api.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const REFRESH_PAUSE_MS = 300;
 const POLL_INTERVAL_MS = 2_000;
@@ -53,7 +54,7 @@ export class Inbox extends Store<Schemas["Inbox"] | null> {
         this.#refreshSoon();
         const { id, notice } = subjectOf(event);
         if (room && notice === "confirmation" && this.#answered.delete(id))
-            markAnsweredRead(room).catch(() => undefined);
+            markAnsweredRead(room).catch(logged("inbox"));
     };
 
     /** For times in which the alert service cannot send messages. */
@@ -64,7 +65,7 @@ export class Inbox extends Store<Schemas["Inbox"] | null> {
 
     async refresh(): Promise<void> {
         const request = ++this.#requested;
-        const inbox = await this.api.inbox().catch(() => null);
+        const inbox = await this.api.inbox().catch(logged("inbox", null));
         if (request === this.#requested) {
             clearTimeout(this.#timer);
             const intervalMs = this.#polling ? POLL_INTERVAL_MS : REFRESH_INTERVAL_MS;

@@ -1,11 +1,11 @@
 /** Approvals: the API, signatures with the keys of this device, and the encrypted messages that contain the texts. */
+import type { paths } from "./api.gen.ts";
 import { MatrixEvent, RoomEvent, type MatrixClient, type Method } from "matrix-js-sdk";
 import { APPROVAL_FIELD } from "../../model/timeline.ts";
 import { Rejection } from "../alerts/api.ts";
-import { Identities } from "../encryption/identities.ts";
+import { Identities } from "../sdk/identities.ts";
 import { Failure, toFailure } from "../failures.ts";
 import { eventSender } from "../messages/sendEvent.ts";
-import { apiPath } from "../request.ts";
 import { serverNow } from "../serverTime.ts";
 import {
     OFFICERS,
@@ -30,6 +30,8 @@ import {
     type Policy,
     type Schemas,
 } from "./statements.ts";
+import { logged } from "../../model/failureLog.ts";
+import { segment, type ResponseOf } from "../openapi.ts";
 
 /** The text of a request. `unreadable`: this device lacks the message or its key. `mismatch`: it is another text. */
 export type RequestText = Content | "unreadable" | "mismatch";
@@ -74,13 +76,13 @@ export class Approvals {
         this.#identities = new Identities(sdk);
     }
 
-    inbox = () => this.#call<"Inbox">("GET", "/inbox");
-    list = (from?: number) => this.#call<"RequestList">("GET", "/requests", undefined, from);
-    withdraw = (id: string) => this.#call("DELETE", apiPath`/requests/${id}`);
-    setup = () => this.#call<"Setup">("GET", "/documents");
-    discard = (id: string) => this.#call("DELETE", apiPath`/documents/${id}/proposal`);
-    suspend = (id: string) => this.#call("PUT", apiPath`/documents/${id}/suspension`, {});
-    key = (user: string) => this.#call<"KeyStatus">("GET", apiPath`/keys/${user}`);
+    inbox = () => this.#call("GET", "/inbox");
+    list = (from?: number) => this.#call("GET", "/requests", undefined, from);
+    withdraw = (id: string) => this.#call("DELETE", `/requests/${segment(id)}`);
+    setup = () => this.#call("GET", "/documents");
+    discard = (id: string) => this.#call("DELETE", `/documents/${segment(id)}/proposal`);
+    suspend = (id: string) => this.#call("PUT", `/documents/${segment(id)}/suspension`, {});
+    key = (user: string) => this.#call("GET", `/keys/${segment(user)}`);
     /** From this device, not from the server. */
     ownKey = () => this.#identities.ownMasterKey();
 
@@ -95,18 +97,18 @@ export class Approvals {
     }
 
     async keys(from?: string): Promise<Schemas["KeyStatus"][]> {
-        const { keys, next } = await this.#call<"KeyList">("GET", "/keys", undefined, from);
+        const { keys, next } = await this.#call("GET", "/keys", undefined, from);
         return next ? [...keys, ...(await this.keys(next))] : keys;
     }
 
     async confirmKey(identity: Identity): Promise<void> {
-        await this.#call("PUT", apiPath`/keys/${identity.user_id}`, await this.#sign("key", encode(identity)));
+        await this.#call("PUT", `/keys/${segment(identity.user_id)}`, await this.#sign("key", encode(identity)));
     }
 
     /** An administrator who proposes the first officers signs only if they are one of them. */
     async propose(id: string, payload: string, signs: boolean): Promise<void> {
         const jws = signs ? await this.#sign(id === OFFICERS ? id : "policy", payload) : { payload, signatures: [] };
-        await this.#call("PUT", apiPath`/documents/${id}/proposal`, jws);
+        await this.#call("PUT", `/documents/${segment(id)}/proposal`, jws);
     }
 
     async membersOf(roomId: string): Promise<string[]> {
@@ -139,9 +141,9 @@ export class Approvals {
             message: { room_id: roomId, event_id: eventId },
             policy: isEveryday(id) ? { payload: policy, signatures: [] } : undefined,
         };
-        await this.#call("PUT", apiPath`/requests/${id}`, body).catch(async (error) => {
+        await this.#call("PUT", `/requests/${segment(id)}`, body).catch(async (error) => {
             // An earlier attempt may have succeeded without a response.
-            const stored = await this.view(id).catch(() => null);
+            const stored = await this.view(id).catch(logged("approvals", null));
             if (stored?.request.text_sha256 !== request.text_sha256 || stored.request.requester !== request.requester)
                 throw error;
         });
@@ -154,7 +156,7 @@ export class Approvals {
         const untrusted =
             this.#texts.get(request.text_sha256) ??
             content ??
-            (message && (await this.#read(message).catch(() => null)));
+            (message && (await this.#read(message).catch(logged("approvals", null))));
         if (!untrusted) return "unreadable";
         const checked = await checkedContent(untrusted, request.text_sha256);
         if (this.#texts.size >= TEXTS_MAX) this.#texts.clear();
@@ -163,7 +165,7 @@ export class Approvals {
     }
 
     async view(id: string): Promise<RequestView> {
-        const details = await this.#call<"Details">("GET", apiPath`/requests/${id}`);
+        const details = await this.#call("GET", `/requests/${segment(id)}`);
         const { proof, message, state } = details;
         const request = decode<ApprovalRequest>(proof.request.payload);
         const policy = decode<Policy>(proof.policy.payload);
@@ -171,7 +173,9 @@ export class Approvals {
         const content = matches ? await this.textOf(request, { message, content: proof.content }) : "mismatch";
         const readable = async (reason: string): Promise<string> => {
             if (request.system || !reason) return reason;
-            return typeof content === "string" ? "" : decryptReason(reason, content.salt).catch(() => "");
+            return typeof content === "string"
+                ? ""
+                : decryptReason(reason, content.salt).catch(logged("approvals", ""));
         };
         const decisions = await Promise.all(
             proof.decisions.map(async (jws) => {
@@ -201,7 +205,7 @@ export class Approvals {
         };
         await this.#call(
             "PUT",
-            apiPath`/requests/${request.id}/decision`,
+            `/requests/${segment(request.id)}/decision`,
             await this.#sign("decision", encode(decision)),
         );
     }
@@ -226,20 +230,16 @@ export class Approvals {
         return { payload, signatures: [{ protected: header, signature }] };
     }
 
-    async #call<Name extends keyof Schemas = "Empty">(
-        method: string,
-        path: string,
+    async #call<Verb extends string, Path extends string>(
+        method: Verb,
+        path: Path,
         body?: object,
         from?: string | number,
-    ): Promise<Schemas[Name]> {
+    ): Promise<ResponseOf<paths, Verb, `/_alphorn/v1/approvals${Path}`>> {
         try {
-            return await this.sdk.http.authedRequest<Schemas[Name]>(
-                method as Method,
-                path,
-                from ? { from } : undefined,
-                body,
-                { prefix: "/_alphorn/v1/approvals" },
-            );
+            return await this.sdk.http.authedRequest(method as Method, path, from ? { from } : undefined, body, {
+                prefix: "/_alphorn/v1/approvals",
+            });
         } catch (error) {
             const { httpStatus, data } = error as { httpStatus?: number; data?: { error?: string } };
             throw httpStatus === 400 || httpStatus === 409 ? new Rejection(data?.error) : toFailure(error);

@@ -2,8 +2,8 @@
 import type { AlphornClient } from "../client.ts";
 import { failureOf, toFailure } from "../failures.ts";
 import { baseUrl, networkFetch } from "../network.ts";
-import { apiPath } from "../request.ts";
-import type { components } from "./api.gen.ts";
+import type { components, paths } from "./api.gen.ts";
+import { segment, type ResponseOf } from "../openapi.ts";
 
 type Schemas = components["schemas"];
 export type Bridge = Schemas["ServiceStatus"];
@@ -15,16 +15,20 @@ export class InvalidRegistration extends Error {}
 export class BridgesApi {
     constructor(private readonly client: AlphornClient) {}
 
-    list = async () => (await this.#call<"ServiceList">("GET", "/services")).services;
+    list = async () => (await this.#call("GET", "/services")).services;
     add = (registration: string, name: string) => this.#call("POST", "/services", { registration, name });
-    create = (service: Schemas["NewService"]) => this.#call<"NewRegistration">("POST", "/registrations", service);
-    remove = (id: string) => this.#call("DELETE", apiPath`/services/${id}`);
-    setPaused = (id: string, paused: boolean) => this.#call("PUT", apiPath`/services/${id}/paused`, { paused });
-    discardBacklog = (id: string) => this.#call("DELETE", apiPath`/services/${id}/backlog`);
-    ping = async (id: string) => (await this.#call<"TestResult">("POST", apiPath`/services/${id}/ping`)).failure;
-    namesIn = async (roomId: string) => (await this.#call<"RoomBridges">("GET", apiPath`/rooms/${roomId}`)).names;
+    create = (service: Schemas["NewService"]) => this.#call("POST", "/registrations", service);
+    remove = (id: string) => this.#call("DELETE", `/services/${segment(id)}`);
+    setPaused = (id: string, paused: boolean) => this.#call("PUT", `/services/${segment(id)}/paused`, { paused });
+    discardBacklog = (id: string) => this.#call("DELETE", `/services/${segment(id)}/backlog`);
+    ping = async (id: string) => (await this.#call("POST", `/services/${segment(id)}/ping`)).failure;
+    namesIn = async (roomId: string) => (await this.#call("GET", `/rooms/${segment(roomId)}`)).names;
 
-    async #call<Name extends keyof Schemas>(method: string, path: string, body?: unknown): Promise<Schemas[Name]> {
+    async #call<Verb extends string, Path extends string>(
+        method: Verb,
+        path: Path,
+        body?: unknown,
+    ): Promise<ResponseOf<paths, Verb, `/_alphorn/v1/appservices${Path}`>> {
         const response = await networkFetch(`${baseUrl()}/_alphorn/v1/appservices${path}`, {
             method,
             headers: { Authorization: `Bearer ${this.client.sdk.getAccessToken()}` },

@@ -2,16 +2,13 @@
 import type { MatrixClient } from "matrix-js-sdk";
 import { apiPath, request } from "../request.ts";
 import type { ArchiveSchemas } from "./api.ts";
+import { cryptoOf } from "../sdk/internals.ts";
 
 /** The account data of a room that says when the person last answered. */
 const ANSWER = "io.alphorn.archive.earlier";
 
 /** If keys are still missing after this time, the person is asked again. */
 const PAUSE_MS = 30 * 86_400_000;
-
-interface HistorySharer {
-    shareRoomHistoryWithUser(roomId: string, userId: string): Promise<void>;
-}
 
 export function fetchEarlierMessages(
     client: MatrixClient,
@@ -31,8 +28,8 @@ export async function recordAnswer(client: MatrixClient, roomId: string): Promis
 
 /** Returns false if this device is not verified. The library then sends nothing. */
 export async function passOnKeys(client: MatrixClient, roomId: string, archive: string): Promise<boolean> {
-    const crypto = client.getCrypto();
-    if (!(await crypto?.getUserVerificationStatus(client.getSafeUserId()))?.isCrossSigningVerified()) return false;
-    await (crypto as unknown as HistorySharer).shareRoomHistoryWithUser(roomId, archive);
+    const crypto = cryptoOf(client);
+    if (!(await crypto.getUserVerificationStatus(client.getSafeUserId()))?.isCrossSigningVerified()) return false;
+    await crypto.shareRoomHistoryWithUser(roomId, archive);
     return true;
 }

@@ -1,7 +1,7 @@
 /** The review queue: its API, and the keys with which this device reads it. */
 import type { MatrixClient } from "matrix-js-sdk";
 import { sendToRecords } from "../compliance/api.ts";
-import { Identities } from "../encryption/identities.ts";
+import { Identities } from "../sdk/identities.ts";
 import type { ArchiveSchemas } from "./api.ts";
 import { deriveReviewerKey, encryptNote, openMessage, type OpenedMessage, type Reader } from "./excerpts.ts";
 

@@ -14,7 +14,7 @@ import { CALL_MEMBER, declinedInvitation, type JoinOptions } from "../../model/c
 import { serverOf, type SiteList } from "../../model/sites.ts";
 import { Store, throttle, type Readable } from "../../model/store.ts";
 import { toFailure, type FailureKind } from "../failures.ts";
-import { sleep } from "../keyring/internals.ts";
+import { sleep } from "../sdk/crypto.ts";
 import { CallToken, callTransport, type CallTransport } from "./callAccess.ts";
 import { callMembers, isCallEvent, toCallEvent } from "./callEvents.ts";
 import { CallKeys } from "./callKeys.ts";
@@ -29,6 +29,7 @@ import { MissingSound } from "./missingSound.ts";
 import { OtherSites } from "./otherSites.ts";
 import { ParticipantList, type CallParticipant, type Listener } from "./participants.ts";
 import { PUSH_TO_TALK, PushToTalk } from "./pushToTalk.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const SLOT = { application: "m.call", id: "ROOM" };
 /** How long the others ring. */
@@ -288,7 +289,7 @@ export class ActiveCall extends Store<ActiveCallState> {
         if (rules.ended && !before.rules.ended) return this.#end("ended");
         if (role !== "speaker") void this.setMicrophone(false);
         else if (before.role !== "speaker" && this.gestures.of(null).hand)
-            this.gestures.toggleHand().catch(() => undefined);
+            this.gestures.toggleHand().catch(logged("activeCall"));
         if (role === "listener") void Promise.all([this.setCamera(false), this.setScreen(false)]);
         this.#exchange?.update();
         this.#otherSites.update();
@@ -296,7 +297,7 @@ export class ActiveCall extends Store<ActiveCallState> {
 
     readonly #startSound = (): void => {
         if (!this.getSnapshot().soundBlocked) return;
-        for (const room of this.#rooms()) room.startAudio().catch(() => undefined);
+        for (const room of this.#rooms()) room.startAudio().catch(logged("activeCall"));
     };
 
     #rooms(): LiveKitRoom[] {
@@ -311,7 +312,7 @@ export class ActiveCall extends Store<ActiveCallState> {
 
     readonly #onEvent = async (event: MatrixEvent, _room: unknown, isHistory?: boolean): Promise<void> => {
         if (isHistory) return;
-        if (event.isEncrypted()) await this.sdk.decryptEventIfNeeded(event).catch(() => undefined);
+        if (event.isEncrypted()) await this.sdk.decryptEventIfNeeded(event).catch(logged("activeCall"));
         this.gestures.receive(event);
         if (!this.direct || !isCallEvent(event) || event.getSender() === this.#room.myUserId) return;
         const declined = declinedInvitation(toCallEvent(event));
@@ -328,7 +329,7 @@ export class ActiveCall extends Store<ActiveCallState> {
     #useSpeaker(): void {
         const speaker = deviceChoice.getSnapshot().speaker ?? "";
         // Browsers that cannot change the speaker list none.
-        for (const room of this.#rooms()) room.switchActiveDevice("audiooutput", speaker).catch(() => undefined);
+        for (const room of this.#rooms()) room.switchActiveDevice("audiooutput", speaker).catch(logged("activeCall"));
     }
 
     #onMembers(): void {
@@ -402,7 +403,7 @@ export class ActiveCall extends Store<ActiveCallState> {
         this.talk.stop();
         this.media.stop();
         this.#token.stop();
-        await this.#session.leaveRoomSession(LEAVE_TIMEOUT_MS).catch(() => false);
+        await this.#session.leaveRoomSession(LEAVE_TIMEOUT_MS).catch(logged("activeCall", false));
         await this.#session.stop();
         this.#keys?.stop();
     }

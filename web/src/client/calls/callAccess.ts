@@ -3,6 +3,7 @@ import type { MatrixClient } from "matrix-js-sdk";
 import { Failure, failureOf } from "../failures.ts";
 import { networkFetch } from "../network.ts";
 import { apiPath, request } from "../request.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const SERVICE = "/_alphorn/v1/calls";
 /** Tokens are valid for six hours. */
@@ -43,7 +44,7 @@ export const socketUrl = (node: string): string => node.replace(/^http/, "ws") +
  */
 export class CallToken {
     #token: string | null = null;
-    readonly #timer = setInterval(() => this.#renew().catch(() => undefined), RENEW_INTERVAL_MS);
+    readonly #timer = setInterval(() => this.#renew().catch(logged("callAccess")), RENEW_INTERVAL_MS);
 
     constructor(
         private readonly client: MatrixClient,

@@ -13,6 +13,7 @@ import {
     type CallMember,
 } from "../../model/calls.ts";
 import { serverNow } from "../serverTime.ts";
+import { logged } from "../../model/failureLog.ts";
 
 /** Invitations are searched for in the sticky events, and in this many recent events. */
 const EVENTS_MAX = 100;
@@ -65,7 +66,7 @@ export async function readInvitations(
     let latest: CallInvitation | null = null;
     const events = [...room._unstable_getStickyEvents(), ...room.getLiveTimeline().getEvents().slice(-EVENTS_MAX)];
     for (const event of events.sort((a, b) => a.getTs() - b.getTs())) {
-        if (event.isEncrypted()) await client.decryptEventIfNeeded(event).catch(() => undefined);
+        if (event.isEncrypted()) await client.decryptEventIfNeeded(event).catch(logged("callEvents"));
         if (event.isRedacted()) continue;
         const one = toCallEvent(event);
         latest = parseInvitation(one) ?? latest;

@@ -13,7 +13,7 @@ import {
 import { MEETING_EVENT } from "../../model/meetings.ts";
 import { Store } from "../../model/store.ts";
 import type { Person } from "../../model/timeline.ts";
-import { MeetingsApi } from "../meetings/api.ts";
+import { MeetingsApi } from "./meetingsApi.ts";
 import { apiPath, request } from "../request.ts";
 import { personOf } from "../timeline/eventToItem.ts";
 

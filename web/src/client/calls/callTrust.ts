@@ -3,10 +3,10 @@ import { DeviceId, UserId } from "@matrix-org/matrix-sdk-crypto-wasm";
 import type { MatrixClient, Room } from "matrix-js-sdk";
 import { Store } from "../../model/store.ts";
 import type { Person } from "../../model/timeline.ts";
-import { encode } from "../encryption/bytes.ts";
-import { Identities } from "../encryption/identities.ts";
-import { cryptoOf } from "../keyring/internals.ts";
+import { encode } from "../bytes.ts";
+import { Identities } from "../sdk/identities.ts";
 import { personOf } from "../timeline/eventToItem.ts";
+import { cryptoOf } from "../sdk/internals.ts";
 
 export interface Device {
     userId: string;

@@ -32,6 +32,7 @@ import { personOf } from "../timeline/eventToItem.ts";
 import { callsAvailable, saveAvailability } from "./availability.ts";
 import { callMembers, isCallEvent, ownChangeAt, readInvitations, toCallEvent } from "./callEvents.ts";
 import type { ActiveCall } from "./activeCall.ts";
+import { logged } from "../../model/failureLog.ts";
 
 /** Memberships expire without an event. */
 const REFRESH_MS = 60_000;
@@ -89,7 +90,9 @@ export class Calls {
 
     /** The list of transports does not tell: it is also empty if the server only lacks a public address. */
     async #checkAvailability(): Promise<void> {
-        const turn = await request<{ uris?: string[] }>(this.sdk, "GET", "/voip/turnServer").catch(() => null);
+        const turn = await request<{ uris?: string[] }>(this.sdk, "GET", "/voip/turnServer").catch(
+            logged("calls", null),
+        );
         if (turn) saveAvailability(turn.uris !== undefined);
     }
 
@@ -154,7 +157,7 @@ export class Calls {
     }
 
     async #onEvent(event: MatrixEvent, room: Room): Promise<void> {
-        if (event.isEncrypted()) await this.sdk.decryptEventIfNeeded(event).catch(() => undefined);
+        if (event.isEncrypted()) await this.sdk.decryptEventIfNeeded(event).catch(logged("calls"));
         if (isCallEvent(event)) this.#update(room);
     }
 

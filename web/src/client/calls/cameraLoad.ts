@@ -1,6 +1,7 @@
 /** Watches whether this computer keeps up with the call, and makes the camera's picture smaller if it does not. */
 import { CameraSteps } from "../../model/cameraSteps.ts";
 import type { LocalMedia } from "./localMedia.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const SAMPLE_INTERVAL_MS = 1_000;
 /** A page whose timers are this late also delays keys. */
@@ -17,9 +18,7 @@ export function watchCameraLoad(media: LocalMedia, sender: () => RTCRtpSender | 
         if (!media.getSnapshot().camera) return;
         // Browsers delay the timers of hidden pages on purpose.
         let isOverloaded = lagMs > LAG_MAX_MS && !document.hidden;
-        const report = await sender()
-            ?.getStats()
-            .catch(() => null);
+        const report = await sender()?.getStats().catch(logged("cameraLoad", null));
         report?.forEach((entry) => {
             isOverloaded ||= entry.qualityLimitationReason === "cpu";
         });

@@ -1,13 +1,15 @@
 /** The devices and effects that the user has chosen for calls. */
 import { NO_CHOICE, parseDeviceChoice, type DeviceChoice } from "../../model/callDevices.ts";
 import { WritableStore } from "../../model/store.ts";
+import { logFailure } from "../../model/failureLog.ts";
 
 const STORAGE_KEY = "alphorn.calls";
 
 function readChoice(): DeviceChoice {
     try {
         return parseDeviceChoice(localStorage.getItem(STORAGE_KEY));
-    } catch {
+    } catch (error) {
+        logFailure("deviceChoice", error);
         return NO_CHOICE;
     }
 }
@@ -19,7 +21,8 @@ export function saveDeviceChoice(change: Partial<DeviceChoice>): void {
     deviceChoice.set(choice);
     try {
         localStorage.setItem(STORAGE_KEY, JSON.stringify(choice));
-    } catch {
+    } catch (error) {
+        logFailure("deviceChoice", error);
         // It is valid for this page.
     }
 }

@@ -5,6 +5,7 @@ import { deviceChoice } from "./deviceChoice.ts";
 import { BackgroundBlur } from "./effects/backgroundBlur.ts";
 import type { Effect } from "./effects/effect.ts";
 import { NoiseSuppression } from "./effects/noiseSuppression.ts";
+import { logFailure } from "../../model/failureLog.ts";
 
 export type InputKind = "microphone" | "camera";
 /** `effect`: noise suppression or blur has failed. */
@@ -95,7 +96,8 @@ export class InputDevice extends Store<InputState> {
             const track = await this.#effect.apply(source, signal, onFailure);
             if (signal.aborted) track.stop();
             else this.#show({ ...CLOSED, track });
-        } catch {
+        } catch (error) {
+            logFailure("inputDevice", error);
             onFailure();
         }
     }

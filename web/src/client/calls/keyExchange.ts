@@ -12,8 +12,10 @@ import {
 } from "matrix-js-sdk";
 import type { MatrixRTCSession } from "matrix-js-sdk/lib/matrixrtc/MatrixRTCSession";
 import { rotationDueIn } from "../../model/keyRotation.ts";
-import { cryptoOf, sleep } from "../keyring/internals.ts";
+import { sleep } from "../sdk/crypto.ts";
 import { CallTrust, type Device } from "./callTrust.ts";
+import { cryptoOf } from "../sdk/internals.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 const KEYS = "io.element.call.encryption_keys";
 /** Asks a participant to send their key again. The key goes only to devices in the call, so this needs no encryption. */
@@ -88,7 +90,7 @@ export class KeyExchange {
         if (!member || !this.#mayRequest(`to ${identity}`)) return;
         const messages = new Map([[member.userId, new Map([[member.deviceId, { room_id: this.room.roomId }]])]]);
         // It is repeated as long as the key is missing.
-        this.sdk.sendToDevice(KEY_REQUEST, messages).catch(() => undefined);
+        this.sdk.sendToDevice(KEY_REQUEST, messages).catch(logged("keyExchange"));
     }
 
     stop(): void {
@@ -145,7 +147,7 @@ export class KeyExchange {
         clearTimeout(this.#timer);
         this.#state = "busy";
         const nextMs = await this.#distribute().catch((error: unknown) => {
-            console.warn("cannot check the devices of a call", error);
+            logFailure("cannot check the devices of a call", error);
             return REQUEST_INTERVAL_MS;
         });
         const state = this.#state as string;
@@ -223,7 +225,8 @@ export class KeyExchange {
     async #encrypt(devices: Device[], content: object): Promise<(Device & { payload: object })[]> {
         try {
             return (await cryptoOf(this.sdk).encryptToDeviceMessages(KEYS, devices, { ...content })).batch;
-        } catch {
+        } catch (error) {
+            logFailure("keyExchange", error);
             const half = Math.floor(devices.length / 2);
             if (half === 0) return [];
             const first = await this.#encrypt(devices.slice(0, half), content);

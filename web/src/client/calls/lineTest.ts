@@ -2,6 +2,7 @@
 import type { MatrixClient } from "matrix-js-sdk";
 import type { LineQuality, LineResult } from "../../model/lineTest.ts";
 import { request } from "../request.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const CONNECT_TIMEOUT_MS = 12_000;
 /** Two seconds of packets, as frequent as those of a voice. */
@@ -46,7 +47,7 @@ async function connect(one: RTCPeerConnection, other: RTCPeerConnection): Promis
         [other, one],
     ] as const) {
         from.addEventListener("icecandidate", ({ candidate }) => {
-            if (candidate) to.addIceCandidate(candidate).catch(() => undefined);
+            if (candidate) to.addIceCandidate(candidate).catch(logged("lineTest"));
         });
         await from.setLocalDescription();
         await to.setRemoteDescription(from.localDescription!);

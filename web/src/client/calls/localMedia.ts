@@ -4,6 +4,7 @@
  */
 import { Store } from "../../model/store.ts";
 import { InputDevice, type DeviceProblem, type InputKind } from "./inputDevice.ts";
+import { logged } from "../../model/failureLog.ts";
 
 export type MediaSourceName = InputKind | "screen" | "screenSound";
 
@@ -67,7 +68,9 @@ export class LocalMedia extends Store<LocalMediaState> {
     async setScreen(on: boolean): Promise<void> {
         const request = ++this.#screenRequest;
         // The user can close the browser's dialog without a choice.
-        const stream = on ? await navigator.mediaDevices.getDisplayMedia(SCREEN).catch(() => null) : null;
+        const stream = on
+            ? await navigator.mediaDevices.getDisplayMedia(SCREEN).catch(logged("localMedia", null))
+            : null;
         if (this.#stopped || request !== this.#screenRequest) return stopAll(stream);
         const picture = stream?.getVideoTracks()[0] ?? null;
         if (picture) picture.contentHint = "detail";

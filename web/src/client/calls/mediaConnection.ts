@@ -15,6 +15,7 @@ import type { KeyWorker } from "./callKeys.ts";
 import { deviceChoice } from "./deviceChoice.ts";
 import type { LocalMedia, MediaSourceName } from "./localMedia.ts";
 import { TrackPublisher } from "./trackPublisher.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const ENDS: Partial<Record<DisconnectReason, ConnectionEnd>> = {
     [DisconnectReason.DUPLICATE_IDENTITY]: "replaced",
@@ -116,7 +117,7 @@ export class MediaConnection implements CallConnection {
     /** Sends a message to all participants. It is lost if the connection fails. */
     send(topic: string, message: string): void {
         const bytes = new TextEncoder().encode(message);
-        this.room.localParticipant.publishData(bytes, { topic, reliable: true }).catch(() => undefined);
+        this.room.localParticipant.publishData(bytes, { topic, reliable: true }).catch(logged("mediaConnection"));
     }
 
     /** Call this when `accepts` may return another result. */
@@ -138,7 +139,7 @@ export class MediaConnection implements CallConnection {
         this.room.removeAllListeners();
         for (const publisher of this.#publishers) publisher.stop();
         for (const voice of this.#voices) voice.detach();
-        this.room.disconnect().catch(() => undefined);
+        this.room.disconnect().catch(logged("mediaConnection"));
     }
 
     /** When the network changes, LiveKit's client would wait ten more seconds for the old path to recover. */
@@ -146,7 +147,7 @@ export class MediaConnection implements CallConnection {
         const { state, engine } = this.room;
         if (state !== ConnectionState.Connected) return;
         if (engine.pcManager?.publisher.getICEConnectionState() === "disconnected") this.#end("lost");
-        else this.#checkTraffic().catch(() => undefined);
+        else this.#checkTraffic().catch(logged("mediaConnection"));
     }
 
     /** Browsers need more than five seconds to notice a broken path. */

@@ -13,6 +13,7 @@ import type { CallKeys } from "./callKeys.ts";
 import type { CallOrder } from "./callOrder.ts";
 import { MediaConnection, type CallResources } from "./mediaConnection.ts";
 import { publishesAt, userIdOf } from "./participants.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 const RETRY_PAUSE_MS = 250;
 const RETRY_PAUSE_MAX_MS = 5_000;
@@ -61,7 +62,7 @@ class SiteListener {
             const connectedMs = await this.#listen({ token, keys, media: null, accepts, onChange, onMessage });
             failures = connectedMs >= STABLE_AFTER_MS ? 0 : failures + 1;
             const ms = Math.min(RETRY_PAUSE_MS * 2 ** failures, RETRY_PAUSE_MAX_MS);
-            await pause(browserRuntime(), ms, signal).catch(() => undefined);
+            await pause(browserRuntime(), ms, signal).catch(logged("otherSites"));
         }
         token.stop();
         keys?.stop();
@@ -82,7 +83,8 @@ class SiteListener {
             this.call.onChange();
             await Promise.race([connection.ended, stopped]);
             return performance.now() - since;
-        } catch {
+        } catch (error) {
+            logFailure("otherSites", error);
             // Even a refusal can end: the site may not have received the user's membership yet.
             return 0;
         } finally {

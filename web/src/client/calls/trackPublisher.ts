@@ -2,6 +2,7 @@
 import { AudioPresets, LocalAudioTrack, LocalVideoTrack, Track, type LocalParticipant } from "livekit-client";
 import { CAMERA_STEPS } from "../../model/cameraSteps.ts";
 import type { LocalMedia, MediaSourceName } from "./localMedia.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const SOURCES: Record<MediaSourceName, Track.Source> = {
     microphone: Track.Source.Microphone,
@@ -65,7 +66,7 @@ export class TrackPublisher {
         // The longer side is limited, because phones are held upright.
         const limits = { width: { max: width }, height: { max: width }, frameRate: { max: frameRate } };
         // A picture that the browser cannot scale is sent as it is.
-        await this.#copy?.applyConstraints(limits).catch(() => undefined);
+        await this.#copy?.applyConstraints(limits).catch(logged("trackPublisher"));
     }
 
     async #replace(original: MediaStreamTrack | null): Promise<void> {

@@ -2,7 +2,7 @@
 import type { MatrixClient } from "matrix-js-sdk";
 import { decode, encode, sha256, signingTime, urlSafe, visibleText, type Jws } from "../approvals/statements.ts";
 import { sendToRecords } from "../compliance/api.ts";
-import { Identities } from "../encryption/identities.ts";
+import { Identities } from "../sdk/identities.ts";
 import { apiPath } from "../request.ts";
 import { serverNow } from "../serverTime.ts";
 import type { components } from "./api.gen.ts";

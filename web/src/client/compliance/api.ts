@@ -1,44 +1,46 @@
 /** The API for legal holds, classes of rooms, and the roles that manage them. */
+import type { paths } from "./api.gen.ts";
 import type { MatrixClient } from "matrix-js-sdk";
 import { Rejection } from "../alerts/api.ts";
 import { Failure, failureOf, toFailure } from "../failures.ts";
 import { networkFetch } from "../network.ts";
 import { apiPath } from "../request.ts";
 import { PREFIX, type Schemas } from "./status.ts";
+import { segment, type ResponseOf } from "../openapi.ts";
 
 export type Change = Schemas["ComplianceChange"];
 
 export class ComplianceApi {
     constructor(private readonly client: MatrixClient) {}
 
-    roles = () => this.#call<"RoleList">("GET", "/roles");
-    setRoles = (user: string, roles: Schemas["ComplianceRoles"]) => this.#call("PUT", apiPath`/roles/${user}`, roles);
+    roles = () => this.#call("GET", "/roles");
+    setRoles = (user: string, roles: Schemas["ComplianceRoles"]) => this.#call("PUT", `/roles/${segment(user)}`, roles);
 
-    holds = (released: boolean) => this.#call<"HoldList">("GET", `/holds?released=${released}`);
-    placeHold = (id: string, hold: Schemas["Hold"]) => this.#call<"HoldStatus">("PUT", apiPath`/holds/${id}`, hold);
+    holds = (released: boolean) => this.#call("GET", `/holds?released=${released}`);
+    placeHold = (id: string, hold: Schemas["Hold"]) => this.#call("PUT", `/holds/${segment(id)}`, hold);
     exportHold = async (id: string) => (await this.#send("GET", apiPath`/holds/${id}/export`)).blob();
     heldFile = async (id: string, file: string) =>
         (await this.#send("GET", apiPath`/holds/${id}/files/${file}`)).blob();
 
-    classes = () => this.#call<"ClassList">("GET", "/classes");
-    disposal = () => this.#call<"DisposalStatus">("GET", "/disposal");
+    classes = () => this.#call("GET", "/classes");
+    disposal = () => this.#call("GET", "/disposal");
     resumeDisposal = () => this.#call("POST", "/disposal/resume");
 
-    contentRules = () => this.#call<"ContentRuleSet">("GET", "/content-rules");
+    contentRules = () => this.#call("GET", "/content-rules");
     contentChecks = (before?: number) =>
-        this.#call<"ContentCheckPage">("GET", before ? `/content-checks?before=${before}` : "/content-checks");
+        this.#call("GET", before ? `/content-checks?before=${before}` : "/content-checks");
 
-    preview = (change: Change) => this.#call<"Preview">("POST", "/changes/preview", change);
-    change = (change: Change) => this.#call<"ChangeResult">("POST", "/changes", change);
-    proposals = () => this.#call<"ProposalList">("GET", "/proposals");
-    confirm = (id: string) => this.#call("POST", apiPath`/proposals/${id}/confirm`);
-    reject = (id: string) => this.#call("DELETE", apiPath`/proposals/${id}`);
+    preview = (change: Change) => this.#call("POST", "/changes/preview", change);
+    change = (change: Change) => this.#call("POST", "/changes", change);
+    proposals = () => this.#call("GET", "/proposals");
+    confirm = (id: string) => this.#call("POST", `/proposals/${segment(id)}/confirm`);
+    reject = (id: string) => this.#call("DELETE", `/proposals/${segment(id)}`);
 
-    async #call<Name extends keyof Schemas = "Empty">(
-        method: string,
-        path: string,
+    async #call<Verb extends string, Path extends string>(
+        method: Verb,
+        path: Path,
         body?: unknown,
-    ): Promise<Schemas[Name]> {
+    ): Promise<ResponseOf<paths, Verb, `/_alphorn/v1/compliance${Path}`>> {
         return (await this.#send(method, path, body)).json();
     }
 

@@ -10,6 +10,7 @@ import { Failure } from "../failures.ts";
 import { serverNow } from "../serverTime.ts";
 import { openVault } from "../session/session.ts";
 import { PREFIX, type Schemas } from "./status.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 type Check = Schemas["ContentCheck"];
 
@@ -42,7 +43,7 @@ export class ContentChecks extends Store<RuleSet | null> {
 
     constructor(private readonly client: AlphornClient) {
         super(null);
-        this.#restored = this.#restore().catch(() => undefined);
+        this.#restored = this.#restore().catch(logged("contentChecks"));
         const { status } = client.continuity;
         let before = status.getSnapshot().state;
         status.subscribe(() => {
@@ -151,7 +152,8 @@ export class ContentChecks extends Store<RuleSet | null> {
     async #store(name: "rules" | "reports", value: unknown): Promise<void> {
         try {
             await (await this.#vault).put(this.#entry(name), value);
-        } catch {
+        } catch (error) {
+            logFailure("contentChecks", error);
             // On a full device the value stays in memory.
         }
     }

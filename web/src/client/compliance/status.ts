@@ -2,8 +2,9 @@
 import type { MatrixClient } from "matrix-js-sdk";
 import { WritableStore } from "../../model/store.ts";
 import { apiPath, request } from "../request.ts";
-import { fetchServerLifetimes, serverLifetimes } from "../rooms/messageLifetime.ts";
+import { fetchServerLifetimes, serverLifetimes } from "../timeline/messageLifetime.ts";
 import type { components } from "./api.gen.ts";
+import { logged } from "../../model/failureLog.ts";
 
 export type Schemas = components["schemas"];
 
@@ -27,7 +28,7 @@ export const isArchiveAccount = (summary: Schemas["ArchiveSummary"] | null, user
 
 /** Returns null if the server does not answer. */
 function get<T>(client: MatrixClient, path: string): Promise<T | null> {
-    return request<T>(client, "GET", path, undefined, undefined, PREFIX).catch(() => null);
+    return request<T>(client, "GET", path, undefined, undefined, PREFIX).catch(logged("status", null));
 }
 
 function update<T>(store: WritableStore<T>, value: T | null | undefined): void {

@@ -16,6 +16,7 @@ import type { SecretStorageKeyDescription } from "matrix-js-sdk/lib/secret-stora
 import decryptSecret from "matrix-js-sdk/lib/utils/decryptAESSecretStorageItem.js";
 import { Failure } from "../failures.ts";
 import { apiPath, request, withFailure } from "../request.ts";
+import { logFailure } from "../../model/failureLog.ts";
 
 const VERSION = "0";
 const KEYS_AT_ONCE = 200;
@@ -46,7 +47,8 @@ async function openStorage(client: MatrixClient, text: string): Promise<Uint8Arr
     const key = await decodeKey(text, description);
     try {
         return decodeBase64(await decryptSecret(secret, key, "m.megolm_backup.v1"));
-    } catch {
+    } catch (error) {
+        logFailure("copiedBackup", error);
         throw new Failure("wrong-key");
     } finally {
         key.fill(0);

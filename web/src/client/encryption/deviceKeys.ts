@@ -3,6 +3,7 @@
  * only once, and without them nobody encrypts for this device.
  */
 import type { CryptoApi } from "matrix-js-sdk/lib/crypto-api/index.js";
+import { internalsOf } from "../sdk/internals.ts";
 
 /** `device_keys` of `POST /keys/upload` and `/keys/query` (Client-Server API, "Key management API"). */
 export interface DeviceKeys {
@@ -11,11 +12,6 @@ export interface DeviceKeys {
     algorithms: string[];
     keys: Record<string, string>;
     signatures: Record<string, Record<string, string>>;
-}
-
-/** Internals of the SDK: signs the canonical JSON of an object with the keys of this device. */
-interface Signer {
-    signObject(object: object): Promise<void>;
 }
 
 const ALGORITHMS = ["m.olm.v1.curve25519-aes-sha2", "m.megolm.v1.aes-sha2"];
@@ -49,7 +45,7 @@ export async function restoreDeviceKeys(
     };
     if (serverHasKeys(listed, own)) return false;
     const signed: DeviceKeys = { ...own, signatures: {} };
-    await (crypto as unknown as Signer).signObject(signed);
+    await internalsOf(crypto).signObject(signed);
     // The SDK also signs with the master key, which is not valid for devices.
     const signature = `ed25519:${deviceId}`;
     await upload({ ...own, signatures: { [userId]: { [signature]: signed.signatures[userId]![signature]! } } });

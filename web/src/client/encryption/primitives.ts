@@ -5,7 +5,8 @@
 import { Aes256Gcm, CipherSuite, DhkemP256HkdfSha256, HkdfSha256 } from "@hpke/core";
 import { ed25519 } from "@noble/curves/ed25519.js";
 import { p256 } from "@noble/curves/nist.js";
-import { encode, fromBase64, hkdf, toBase64, toBase64Url, type Bytes } from "./bytes.ts";
+import { encode, fromBase64, hkdf, toBase64, toBase64Url, type Bytes } from "../bytes.ts";
+import { logFailure } from "../../model/failureLog.ts";
 
 /** Half more than a private key has, so that no value is more likely than another. */
 const SEED_BITS = 384;
@@ -49,7 +50,8 @@ export async function open(params: OpenParams, sealed: string): Promise<Bytes | 
     const [enc = "", encrypted = ""] = sealed.split(".");
     try {
         return new Uint8Array(await suite.open({ ...params, enc: fromBase64(enc) }, fromBase64(encrypted)));
-    } catch {
+    } catch (error) {
+        logFailure("primitives", error);
         return null;
     }
 }

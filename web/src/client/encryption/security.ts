@@ -13,11 +13,12 @@ import {
 import { debounceOnce, Store } from "../../model/store.ts";
 import { restoreDeviceKeys, type DeviceKeys } from "./deviceKeys.ts";
 import { Failure, toFailure } from "../failures.ts";
-import { uploadPendingIdentity } from "./pendingIdentityUpload.ts";
-import { protectKeyBackups } from "./keyBackupProtection.ts";
-import { reuploadLostKeys, type BackupVersion } from "./keyBackupRepair.ts";
+import { uploadPendingIdentity } from "../sdk/pendingIdentityUpload.ts";
+import { protectKeyBackups } from "../sdk/keyBackupProtection.ts";
+import { reuploadLostKeys, type BackupVersion } from "../sdk/keyBackupRepair.ts";
 import type { Reauthentication } from "../session/reauthentication.ts";
 import type { SecretStorageKeys } from "./secretStorageKeys.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 export type SecurityState =
     /** The server has not answered yet. */
@@ -170,7 +171,7 @@ export class Security extends Store<SecurityView> {
             await crypto.bootstrapCrossSigning({});
             await crypto.loadSessionBackupPrivateKeyFromSecretStorage().catch((error: unknown) => {
                 // The device is verified even if there is no key backup.
-                console.warn("no keys to fetch", error);
+                logFailure("no keys to fetch", error);
             });
             await crypto.checkKeyBackupAndEnable();
             await this.#keyring.writeSecretStorage();
@@ -195,7 +196,7 @@ export class Security extends Store<SecurityView> {
                 this.reauthentication.run((auth) => make(auth as never), password),
             );
         });
-        this.#updates = reset.catch(() => undefined);
+        this.#updates = reset.catch(logged("security"));
         try {
             await reset;
         } catch (error) {
@@ -215,9 +216,7 @@ export class Security extends Store<SecurityView> {
     async onVerifiedByOtherDevice(): Promise<void> {
         await this.#update();
         await new Promise((resolve) => setTimeout(resolve, KEY_GOSSIP_MS));
-        await this.#crypto()
-            .checkKeyBackupAndEnable()
-            .catch(() => null);
+        await this.#crypto().checkKeyBackupAndEnable().catch(logged("security", null));
         await this.restoreKeyBackup();
     }
 
@@ -235,7 +234,7 @@ export class Security extends Store<SecurityView> {
                 fetched = { done: imported, total };
             }
         } catch (error) {
-            console.warn("keys were not fetched", error);
+            logFailure("keys were not fetched", error);
         }
         this.set({ ...this.getSnapshot(), restoring: null });
         await this.#update();
@@ -344,7 +343,7 @@ export class Security extends Store<SecurityView> {
                 recoveryKeyOpensBackup: backup !== null && storage !== null && sealed !== null && storage[0] in sealed,
             });
         } catch (error) {
-            if (toFailure(error).kind !== "offline") console.warn("the state of the keys is not known", error);
+            if (toFailure(error).kind !== "offline") logFailure("the state of the keys is not known", error);
             // Without keys the user's messages are not safe, and nothing else triggers another update.
             if (this.client.clientRunning) setTimeout(() => this.#scheduleUpdate(), RETRY_MS);
         }

@@ -4,6 +4,7 @@ import { CryptoEvent, EventShieldColour, EventShieldReason } from "matrix-js-sdk
 import { isGuest, isHook } from "../../model/names.ts";
 import { WritableStore, Store, type Readable } from "../../model/store.ts";
 import { toFailure } from "../failures.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 export type PersonTrust =
     | "unknown"
@@ -53,7 +54,8 @@ class PersonTrustStore extends Store<PersonTrust> {
             const changed = status.wasCrossSigningVerified() ? "changed-after" : "changed";
             if (status.isVerified()) this.set("compared");
             else this.set(status.needsUserApproval || status.wasCrossSigningVerified() ? changed : "not-compared");
-        } catch {
+        } catch (error) {
+            logFailure("trust", error);
             // The last known state remains.
         }
     }
@@ -145,10 +147,7 @@ export class Trust {
         const [roomId, eventId] = key.split(" ") as [string, string];
         const event = this.client.getRoom(roomId)?.findEventById(eventId);
         if (!event?.isEncrypted() || event.isDecryptionFailure()) return;
-        const info = await this.client
-            .getCrypto()
-            ?.getEncryptionInfoForEvent(event)
-            .catch(() => null);
+        const info = await this.client.getCrypto()?.getEncryptionInfoForEvent(event).catch(logged("trust", null));
         const red = info?.shieldColour === EventShieldColour.RED && info.shieldReason !== null;
         const shield = red ? (SHIELDS[info.shieldReason!] ?? null) : null;
         const isExpected =

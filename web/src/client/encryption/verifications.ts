@@ -15,6 +15,7 @@ import { cleanName, localpart } from "../../model/names.ts";
 import { Store } from "../../model/store.ts";
 import { verificationEnd, type VerificationStep, type VerificationView } from "../../model/verification.ts";
 import { Failure, toFailure } from "../failures.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 const SAS = "m.sas.v1";
 const SHOWS_CODE = "m.qr_code.show.v1";
@@ -45,7 +46,7 @@ export class Verifications extends Store<VerificationView | null> {
         this.client.on(CryptoEvent.VerificationRequestReceived, (request) => {
             if (this.#request?.pending) return void this.#queue.push(request);
             this.#setRequest(request);
-            if (request.isSelfVerification) this.#acceptIfLocked(request).catch(() => undefined);
+            if (request.isSelfVerification) this.#acceptIfLocked(request).catch(logged("verifications"));
         });
     }
 
@@ -87,7 +88,7 @@ export class Verifications extends Store<VerificationView | null> {
             await this.#request?.scanQRCode(new Uint8ClampedArray(bytes));
             return true;
         } catch (error) {
-            console.warn("not the code of this verification", error);
+            logFailure("not the code of this verification", error);
             return false;
         }
     }
@@ -109,7 +110,7 @@ export class Verifications extends Store<VerificationView | null> {
     close(): void {
         const request = this.#request;
         this.#clearRequest();
-        if (request?.pending) void request.cancel().catch(() => undefined);
+        if (request?.pending) void request.cancel().catch(logged("verifications"));
         const next = this.#queue.shift();
         if (next?.pending) this.#setRequest(next);
     }
@@ -155,7 +156,7 @@ export class Verifications extends Store<VerificationView | null> {
         if (request.phase === VerificationPhase.Ready && this.#startsSas) {
             this.#startsSas = false;
             this.#code = { for: request.transactionId ?? "", bytes: null };
-            this.startSas().catch(() => undefined);
+            this.startSas().catch(logged("verifications"));
         }
         if (request.phase === VerificationPhase.Ready && !this.#code) void this.#generateCode(request);
         const { verifier } = request;
@@ -193,7 +194,7 @@ export class Verifications extends Store<VerificationView | null> {
             this.#code = { for: request.transactionId ?? "", bytes: Uint8Array.from(bytes) };
             this.#update();
         } catch (error) {
-            console.warn("no code to show", error);
+            logFailure("no code to show", error);
         }
     }
 
@@ -251,9 +252,7 @@ export class Verifications extends Store<VerificationView | null> {
     async #loadDeviceName(id: string): Promise<void> {
         if (this.#deviceNames.has(id)) return;
         const me = this.client.getSafeUserId();
-        const devices = await this.#crypto()
-            .getUserDeviceInfo([me])
-            .catch(() => null);
+        const devices = await this.#crypto().getUserDeviceInfo([me]).catch(logged("verifications", null));
         this.#deviceNames.set(id, cleanName(devices?.get(me)?.get(id)?.displayName, id));
         this.#update();
     }
@@ -262,7 +261,7 @@ export class Verifications extends Store<VerificationView | null> {
         try {
             await act();
         } catch (error) {
-            console.warn("the verification did not go on", error);
+            logFailure("the verification did not go on", error);
             if (toFailure(error).kind === "offline") throw toFailure(error);
             this.#update();
         }

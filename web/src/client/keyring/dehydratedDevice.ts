@@ -8,12 +8,14 @@
 import { DehydratedDeviceKey, DeviceId, OlmMachine, UserId } from "@matrix-org/matrix-sdk-crypto-wasm";
 import type { RehydratedDevice } from "@matrix-org/matrix-sdk-crypto-wasm";
 import type { IToDeviceEvent, MatrixClient } from "matrix-js-sdk";
-import { fromBase64, hkdf, toBase64, type Bytes } from "../encryption/bytes.ts";
+import { fromBase64, hkdf, toBase64, type Bytes } from "../bytes.ts";
 import { toFailure } from "../failures.ts";
 import { apiPath, request } from "../request.ts";
 import { KEYRING } from "../session/credentials.ts";
-import { cryptoOf, flushKeyBackup, privateMasterKey } from "./internals.ts";
+import { flushKeyBackup, privateMasterKey } from "../sdk/crypto.ts";
 import { Job } from "./job.ts";
+import { cryptoOf } from "../sdk/internals.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 const API = "/_matrix/client/unstable/org.matrix.msc3814.v1";
 /** Where Element looks for the key. */
@@ -57,7 +59,7 @@ export class DehydratedDevice {
         stopped: AbortSignal,
     ) {
         this.collect = new Job("read the dehydrated device", stopped, () => this.#collect());
-        const timer = setTimeout(() => void this.settle().catch(() => undefined), SETTLED_MS);
+        const timer = setTimeout(() => void this.settle().catch(logged("dehydratedDevice")), SETTLED_MS);
         stopped.addEventListener("abort", () => clearTimeout(timer));
     }
 
@@ -69,7 +71,7 @@ export class DehydratedDevice {
 
     /** Call this while the recovery key is at hand, before it unlocks this device. */
     async readSecretStorage(): Promise<void> {
-        const stored = await this.client.secretStorage.get(SECRET_NAME).catch(() => undefined);
+        const stored = await this.client.secretStorage.get(SECRET_NAME).catch(logged("dehydratedDevice"));
         this.#foreignKey = stored ? fromBase64(stored) : null;
     }
 
@@ -115,7 +117,8 @@ export class DehydratedDevice {
             const secret = DehydratedDeviceKey.createKeyFromArray(key);
             const device = await machine.dehydratedDevices().rehydrate(secret, new DeviceId(id), JSON.stringify(data));
             return { id, masterKey, device, machine, messages: 0 };
-        } catch {
+        } catch (error) {
+            logFailure("dehydratedDevice", error);
             machine.close();
             return null;
         }

@@ -1,5 +1,6 @@
 /** Background work that must not run twice at the same time, and is repeated until it has succeeded. */
 import { toFailure } from "../failures.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const RETRY_MIN_MS = 2_000;
 const RETRY_MAX_MS = 5 * 60_000;
@@ -40,7 +41,7 @@ export class Job {
         this.#dueAt = Date.now() + delayMs;
         this.#timer = setTimeout(() => {
             this.#dueAt = Infinity;
-            this.run().catch(() => undefined);
+            this.run().catch(logged("job"));
         }, delayMs);
     }
 

@@ -3,11 +3,11 @@ import { ClientEvent, type IToDeviceEvent, type MatrixClient } from "matrix-js-s
 import { CryptoEvent } from "matrix-js-sdk/lib/crypto-api/index.js";
 import { localpart } from "../../model/names.ts";
 import type { Readable } from "../../model/store.ts";
-import { Identities } from "../encryption/identities.ts";
+import { Identities } from "../sdk/identities.ts";
 import type { KeyringHooks, Security } from "../encryption/security.ts";
 import { KEYRING, PASSKEY_CHANNEL, type Passkey, type UnlockCredentials } from "../session/credentials.ts";
 import { DehydratedDevice } from "./dehydratedDevice.ts";
-import { flushKeyBackup, privateMasterKey, sendToDevices, sleep } from "./internals.ts";
+import { flushKeyBackup, privateMasterKey, sendToDevices, sleep } from "../sdk/crypto.ts";
 import { Job } from "./job.ts";
 import { Pairing } from "./pairing.ts";
 import { ConsentStore } from "./repair/consents.ts";
@@ -17,6 +17,7 @@ import { MissingKeys } from "./repair/missingKeys.ts";
 import { ANSWER, REQUEST, type KeyAnswer, type KeyRequest } from "./repair/protocol.ts";
 import { Unlocking } from "./unlocking.ts";
 import { countUnreadMessagesOnce } from "./unreadCounts.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 /** A request of another user that this user has sent on to a new dehydrated device. */
 const CARRIED = `${KEYRING}.carried_request`;
@@ -63,7 +64,7 @@ export class Keyring implements KeyringHooks {
         this.#pairingSecret = (await this.unlocking.load()).pairing;
         this.client.on(ClientEvent.ReceivedToDeviceMessage, ({ message }) => {
             this.#receive(message);
-            this.pairing.receive(message).catch((error: unknown) => console.warn("cannot pass on the keys", error));
+            this.pairing.receive(message).catch((error: unknown) => logFailure("cannot pass on the keys", error));
         });
         this.client.on(CryptoEvent.UserTrustStatusChanged, (userId) => this.requests.reconsider(userId));
         this.client.on(ClientEvent.AccountData, (event) => {
@@ -88,7 +89,7 @@ export class Keyring implements KeyringHooks {
     /** From now on these credentials unlock other devices, too. Without a server, they are stored later. */
     async addCredentials(credentials: UnlockCredentials): Promise<void> {
         await this.unlocking.add(credentials);
-        await this.#secure.run().catch(() => undefined);
+        await this.#secure.run().catch(logged("keyring"));
     }
 
     /** Tries a previous password, or a passkey that the sign-in did not need. */
@@ -105,9 +106,9 @@ export class Keyring implements KeyringHooks {
         const paired = this.pairing.ask(secret).then((masterKey) => this.unlocking.importMasterKey(masterKey));
         paired.then(
             () => this.security.refresh(),
-            (error: unknown) => console.warn("the phone has not unlocked this device", error),
+            (error: unknown) => logFailure("the phone has not unlocked this device", error),
         );
-        return Promise.race([paired.catch(() => false), sleep(PAIRING_WAIT_MS).then(() => false)]);
+        return Promise.race([paired.catch(logged("keyring", false)), sleep(PAIRING_WAIT_MS).then(() => false)]);
     }
 
     beforeFirstIdentity(): Promise<void> {
@@ -132,7 +133,7 @@ export class Keyring implements KeyringHooks {
             if (now !== before) this.#secure.schedule();
             before = now;
         };
-        this.security.subscribe(() => void follow().catch(() => undefined));
+        this.security.subscribe(() => void follow().catch(logged("keyring")));
     }
 
     /** The account page announces a new passkey to the other tabs of its browser. */

@@ -2,7 +2,8 @@
 import type { PairingLink } from "../../model/pairing.ts";
 import type { AlphornClient } from "../client.ts";
 import { decideWaitingDevice } from "../session/signInApi.ts";
-import { sleep } from "./internals.ts";
+import { sleep } from "../sdk/crypto.ts";
+import { logFailure } from "../../model/failureLog.ts";
 
 /** How long the user is kept here. The keys are also passed on later, while this page is open. */
 const WAIT_MS = 20_000;
@@ -16,7 +17,7 @@ export async function letDeviceIn(client: AlphornClient, { code, secret }: Pairi
     if (client.security.getSnapshot().state === "unverified") return;
     if (paired) await Promise.race([paired, sleep(WAIT_MS)]);
     // A typed code has no secret, so both devices show emoji.
-    else compareEmoji(client, known).catch((error: unknown) => console.warn("cannot unlock the new device", error));
+    else compareEmoji(client, known).catch((error: unknown) => logFailure("cannot unlock the new device", error));
 }
 
 async function compareEmoji({ devices, verifications }: AlphornClient, known: ReadonlySet<string>): Promise<void> {

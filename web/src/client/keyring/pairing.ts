@@ -4,8 +4,9 @@
  */
 import type { IToDeviceEvent, MatrixClient } from "matrix-js-sdk";
 import { KEYRING } from "../session/credentials.ts";
-import { cryptoOf, privateMasterKey, sendToDevices } from "./internals.ts";
+import { privateMasterKey, sendToDevices } from "../sdk/crypto.ts";
 import { seal, unseal, type Sealed } from "./storage.ts";
+import { cryptoOf } from "../sdk/internals.ts";
 
 const REQUEST = `${KEYRING}.pairing_request`;
 const ANSWER = `${KEYRING}.pairing_answer`;

@@ -7,11 +7,12 @@ import type { AESEncryptedSecretStoragePayload } from "matrix-js-sdk/lib/@types/
 import { deriveRecoveryKeyFromPassphrase } from "matrix-js-sdk/lib/crypto-api/index.js";
 import decryptItem from "matrix-js-sdk/lib/utils/decryptAESSecretStorageItem.js";
 import encryptItem from "matrix-js-sdk/lib/utils/encryptAESSecretStorageItem.js";
-import { fromBase64, randomBytes, toBase64 } from "../encryption/bytes.ts";
+import { fromBase64, randomBytes, toBase64 } from "../bytes.ts";
 import { toFailure } from "../failures.ts";
 import { apiPath, request } from "../request.ts";
 import { KEYRING } from "../session/credentials.ts";
 import { deriveSecret, STRETCH_ITERATIONS } from "../session/derivation.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 export type Sealed = AESEncryptedSecretStoragePayload;
 
@@ -59,7 +60,7 @@ export function seal(text: string, key: string, purpose: string): Promise<Sealed
 
 /** Null if it was sealed with another key, or changed. */
 export async function unseal(sealed: Sealed | undefined, key: string, purpose: string): Promise<string | null> {
-    return sealed ? decryptItem(sealed, fromBase64(key), `${KEYRING}.${purpose}`).catch(() => null) : null;
+    return sealed ? decryptItem(sealed, fromBase64(key), `${KEYRING}.${purpose}`).catch(logged("storage", null)) : null;
 }
 
 /** Reads account data that only unlocked devices can read and write. */
@@ -67,7 +68,8 @@ export async function readSealed<T>(client: MatrixClient, name: Name, masterKey:
     const { encrypted } = await read<Locks<Sealed>>(client, name);
     try {
         return JSON.parse((await unseal(encrypted?.master, masterKey, name)) ?? "null") as T | null;
-    } catch {
+    } catch (error) {
+        logFailure("storage", error);
         return null;
     }
 }

@@ -2,8 +2,8 @@
 import type { MatrixClient } from "matrix-js-sdk";
 import { NO_LOCKS, type LockView } from "../../model/keyStatus.ts";
 import { Store } from "../../model/store.ts";
-import type { Identities, Secrets } from "../encryption/identities.ts";
-import { fromBase64 } from "../encryption/bytes.ts";
+import type { Identities, Secrets } from "../sdk/identities.ts";
+import { fromBase64 } from "../bytes.ts";
 import { Failure, toFailure } from "../failures.ts";
 import { request } from "../request.ts";
 import { loadCredentials, storeCredentials, type Passkey, type UnlockCredentials } from "../session/credentials.ts";
@@ -11,9 +11,11 @@ import { signInSecret } from "../session/derivation.ts";
 import type { PasswordProof } from "../session/passwordProof.ts";
 import { openVault } from "../session/session.ts";
 import { SIGN_IN_API, type SignInOptions } from "../session/signInOptions.ts";
-import { cryptoOf, privateMasterKey } from "./internals.ts";
+import { privateMasterKey } from "../sdk/crypto.ts";
 import * as storage from "./storage.ts";
 import type { Locks, PasswordLock, Sealed } from "./storage.ts";
+import { cryptoOf } from "../sdk/internals.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const PASSKEYS_MAX = 20;
 
@@ -92,7 +94,7 @@ export class Unlocking extends Store<LockView> {
     /** Writes what is missing. `isFirstIdentity`: the user is new, and has no history yet. */
     update(isFirstIdentity = false): Promise<void> {
         const update = this.#writing.then(() => this.#update(isFirstIdentity));
-        this.#writing = update.catch(() => undefined);
+        this.#writing = update.catch(logged("unlocking"));
         return update;
     }
 

@@ -3,6 +3,7 @@ import { getHttpUriForMxc, type MatrixClient } from "matrix-js-sdk";
 import { WritableStore, type Readable } from "../../model/store.ts";
 import { Failure } from "../failures.ts";
 import { networkFetch } from "../network.ts";
+import { logFailure } from "../../model/failureLog.ts";
 
 const THUMBNAILS_MAX = 300;
 
@@ -62,7 +63,8 @@ export class Media {
             // Only image formats that cannot contain scripts.
             if (!/^image\/(png|jpeg|gif|webp|avif)$/.test(blob.type)) return;
             cell.set(URL.createObjectURL(blob));
-        } catch {
+        } catch (error) {
+            logFailure("media", error);
             // The view shows initials instead.
         }
     }

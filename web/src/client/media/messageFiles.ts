@@ -3,6 +3,7 @@ import type { FileInfo } from "../../model/timeline.ts";
 import { safeMimeType } from "../../model/files.ts";
 import { Failure } from "../failures.ts";
 import type { Media } from "./media.ts";
+import { logFailure } from "../../model/failureLog.ts";
 
 const CACHE_BYTES_MAX = 120 * 1024 * 1024;
 
@@ -38,7 +39,8 @@ export async function decryptFile(sealed: ArrayBuffer, secret: Record<string, un
             key,
             sealed,
         );
-    } catch {
+    } catch (error) {
+        logFailure("messageFiles", error);
         throw new Failure("unknown");
     }
 }

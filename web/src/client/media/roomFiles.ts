@@ -4,6 +4,7 @@ import type { FileInfo, Person } from "../../model/timeline.ts";
 import { Store } from "../../model/store.ts";
 import { messageContent, personOf } from "../timeline/eventToItem.ts";
 import { fetchHistoryPage } from "../timeline/historyPages.ts";
+import { logFailure } from "../../model/failureLog.ts";
 
 export interface RoomFile {
     eventId: string;
@@ -83,7 +84,8 @@ export class RoomFiles extends Store<RoomFilesView> {
                 hasOlder = page.next !== null;
                 this.#addFrom(room, page.events);
             }
-        } catch {
+        } catch (error) {
+            logFailure("roomFiles", error);
             // The user can try again.
         }
         this.set({ ...this.getSnapshot(), loading: false, hasOlder });

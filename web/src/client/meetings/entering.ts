@@ -1,9 +1,9 @@
 /** The way from the waiting room into the room of a meeting. */
 import { ClientEvent, type MatrixClient, type Room } from "matrix-js-sdk";
 import { Failure, isRefusal } from "../failures.ts";
-import { sleep } from "../keyring/internals.ts";
+import { sleep } from "../sdk/crypto.ts";
 import { apiPath, request } from "../request.ts";
-import { InvalidMeeting } from "./api.ts";
+import { InvalidMeeting } from "../calls/meetingsApi.ts";
 
 const RETRY_MS = 1_000;
 

@@ -6,14 +6,15 @@ import type { Person } from "../../model/timeline.ts";
 import { ActiveCall, type EndReason } from "../calls/activeCall.ts";
 import { preloadKeyWorker } from "../calls/callKeys.ts";
 import type { LocalMedia } from "../calls/localMedia.ts";
-import { uploadDeviceKeys } from "../encryption/deviceKeyUpload.ts";
+import { uploadDeviceKeys } from "../sdk/deviceKeyUpload.ts";
 import { toFailure, type FailureKind } from "../failures.ts";
 import { baseUrl, networkFetch } from "../network.ts";
 import { preloadCrypto } from "../preload.ts";
 import { withFailure } from "../request.ts";
 import { personOf } from "../timeline/eventToItem.ts";
-import { registerGuest } from "./api.ts";
+import { registerGuest } from "../calls/meetingsApi.ts";
 import { admission, persistently } from "./entering.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const MESSAGES_MAX = 200;
 
@@ -138,6 +139,6 @@ export class GuestVisit extends Store<VisitState> {
         sdk.stopClient();
         const headers = { Authorization: `Bearer ${sdk.getAccessToken()}` };
         const init = { method: "POST", headers, keepalive: true };
-        fetch(`${this.nodes.current ?? baseUrl()}/_matrix/client/v3/logout`, init).catch(() => undefined);
+        fetch(`${this.nodes.current ?? baseUrl()}/_matrix/client/v3/logout`, init).catch(logged("guestVisit"));
     }
 }

@@ -4,7 +4,8 @@ import { MEETING_EVENT } from "../../model/meetings.ts";
 import { debounceOnce, WritableStore } from "../../model/store.ts";
 import { orderOf, type CallOrder } from "../calls/callOrder.ts";
 import { serverNow } from "../serverTime.ts";
-import { MeetingsApi, type Schemas } from "./api.ts";
+import { MeetingsApi, type Schemas } from "../calls/meetingsApi.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const CHECK_INTERVAL_MS = 60_000;
 const RELOAD_DELAY_MS = 200;
@@ -50,7 +51,7 @@ export class Meetings {
     }
 
     async #load(): Promise<void> {
-        const list = await this.api.list().catch(() => null);
+        const list = await this.api.list().catch(logged("meetings", null));
         if (!list) return;
         this.#loadedAt = serverNow();
         this.list.set(list);

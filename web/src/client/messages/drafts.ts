@@ -1,6 +1,7 @@
 /** Unsent text of each room, stored encrypted on this device. */
 import { Store } from "../../model/store.ts";
 import type { Vault } from "../session/vault.ts";
+import { logFailure } from "../../model/failureLog.ts";
 
 const PREFIX = "draft/";
 const SAVE_DELAY_MS = 400;
@@ -54,7 +55,8 @@ export class Drafts extends Store<ReadonlyMap<string, string>> {
         try {
             if (text === "") await this.vault.remove(PREFIX + roomId);
             else await this.vault.put(PREFIX + roomId, text);
-        } catch {
+        } catch (error) {
+            logFailure("drafts", error);
             // On a full device the draft stays in memory.
         }
     }

@@ -4,6 +4,7 @@ import { Store } from "../../model/store.ts";
 import type { AlphornClient } from "../client.ts";
 import { encryptFile } from "../media/uploads.ts";
 import { request } from "../request.ts";
+import { logFailure } from "../../model/failureLog.ts";
 
 type Content = Record<string, unknown>;
 
@@ -51,7 +52,8 @@ export class LinkPreviews extends Store<boolean> {
             const { blob, info } = await encryptFile(await this.client.media.thumbnailFile(image, IMAGE_PX));
             const { content_uri: url } = await this.client.sdk.uploadContent(blob, { type: blob.type });
             return { ...words, [ENCRYPTED_IMAGE]: { ...info, url } };
-        } catch {
+        } catch (error) {
+            logFailure("linkPreviews", error);
             return words;
         }
     }

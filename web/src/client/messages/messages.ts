@@ -22,10 +22,11 @@ import type { MessageFiles } from "../media/messageFiles.ts";
 import { serverNow } from "../serverTime.ts";
 import type { AttachedFile } from "../../continuity/outbox/item.ts";
 import type { SessionOutbox } from "./outbox.ts";
-import { roomLifetime } from "../rooms/messageLifetime.ts";
+import { roomLifetime } from "../timeline/messageLifetime.ts";
 import type { Keyring } from "../keyring/keyring.ts";
 import { readerships, sendReceipts } from "../timeline/readReceipts.ts";
 import type { Timeline } from "../timeline/timeline.ts";
+import { logged } from "../../model/failureLog.ts";
 
 export interface MessageDraft {
     text: string;
@@ -300,9 +301,9 @@ export class Messages {
         const newest = events.at(-1)?.getId();
         if (!room || !source || !newest) return;
         const isUnreadable = (event: MatrixEvent): boolean => this.keyring.missing.holdsReceipt(event);
-        await sendReceipts(this.client, source, events, isUnreadable).catch(() => undefined);
+        await sendReceipts(this.client, source, events, isUnreadable).catch(logged("messages"));
         if (!threadId && room.getAccountData("m.fully_read")?.getContent().event_id !== newest)
-            await this.client.setRoomReadMarkers(roomId, newest).catch(() => undefined);
+            await this.client.setRoomReadMarkers(roomId, newest).catch(logged("messages"));
     }
 
     get #me(): string {
@@ -325,7 +326,7 @@ export class Messages {
     }
 
     async #decryptedItem(room: Room, event: MatrixEvent): Promise<MessageItem | null> {
-        await this.client.decryptEventIfNeeded(event).catch(() => undefined);
+        await this.client.decryptEventIfNeeded(event).catch(logged("messages"));
         const life = roomLifetime(room);
         if (life !== null && event.getTs() < serverNow() - life) return null;
         const item = eventToItem(this.client, room, event);

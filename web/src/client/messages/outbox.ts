@@ -16,6 +16,7 @@ import { Store } from "../../model/store.ts";
 import { failureOf, isRefusal, toFailure } from "../failures.ts";
 import type { Session } from "../session/session.ts";
 import { windowKey } from "../session/windowKey.ts";
+import { replaceUploads } from "../sdk/internals.ts";
 
 export interface PendingEvent extends Omit<OutboxItem, "state" | "refusal"> {
     /** "waiting": no node accepts it now, or sending takes long. */
@@ -79,11 +80,9 @@ export class SessionOutbox extends Store<readonly PendingEvent[]> {
 
     start(send: Transport["send"], client: MatrixClient): void {
         const uploads = () => import("../media/uploads.ts");
-        // The SDK uploads avatars, and message keys for invited users, to a single node.
-        client.http.uploadContent = async (file, { type, roomId }: { type?: string; roomId?: string } = {}) => {
-            const blob = file instanceof Blob && !type ? file : new Blob([file as BlobPart], type ? { type } : {});
-            return { content_uri: await (await uploads()).fileUploader(client, this.#continuity, roomId)(blob) };
-        };
+        replaceUploads(client, async (blob, roomId) =>
+            (await uploads()).fileUploader(client, this.#continuity, roomId)(blob),
+        );
         this.#stored.startSending({
             send: (item) => withOutboxError(() => send(item)),
             upload: (...given) =>

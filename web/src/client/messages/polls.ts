@@ -4,6 +4,7 @@ import { debounceOnce, Store } from "../../model/store.ts";
 import { endEvent, pollOf, tally, voteEvent, voteAnswers, type Poll, type Tally, type Vote } from "../../model/poll.ts";
 import type { SessionOutbox } from "./outbox.ts";
 import { relationOf } from "../timeline/pendingChanges.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 export interface PollView extends Tally {
     mayEnd: boolean;
@@ -88,14 +89,15 @@ export class PollVotes extends Store<PollView> {
                     this.client.getEventMapper()({ ...raw, room_id: this.roomId }),
                 );
                 await Promise.all(
-                    events.map((event) => this.client.decryptEventIfNeeded(event).catch(() => undefined)),
+                    events.map((event) => this.client.decryptEventIfNeeded(event).catch(logged("polls"))),
                 );
                 for (const event of events) this.#addEvent(event);
                 this.#update();
                 from = answer.next_batch ?? undefined;
                 if (!from) return;
             }
-        } catch {
+        } catch (error) {
+            logFailure("polls", error);
             this.#fetched = false;
         }
     }

@@ -4,6 +4,7 @@ import { toFailure } from "../failures.ts";
 import { apiPath, request } from "../request.ts";
 import { serverNow } from "../serverTime.ts";
 import { lostMessages } from "./lostMessages.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 const STORAGE_KEY = "alphorn.lostMessages";
 const LOST_MAX = 500;
@@ -22,7 +23,8 @@ function read(): Known | null {
     try {
         const known = JSON.parse(localStorage.getItem(STORAGE_KEY) ?? "null") as Known | null;
         return Array.isArray(known?.lost) ? known : null;
-    } catch {
+    } catch (error) {
+        logFailure("restoreCheck", error);
         return null;
     }
 }
@@ -30,7 +32,8 @@ function read(): Known | null {
 function write(known: Known): void {
     try {
         localStorage.setItem(STORAGE_KEY, JSON.stringify(known));
-    } catch {
+    } catch (error) {
+        logFailure("restoreCheck", error);
         // It is valid for this page.
     }
 }
@@ -89,7 +92,7 @@ export function watchForRestores(sdk: MatrixClient, onLost: (roomId: string) => 
         isChecking = true;
         // After a failure, the next sync tries again.
         void check(epoch)
-            .catch(() => undefined)
+            .catch(logged("restoreCheck"))
             .finally(() => {
                 isChecking = false;
             });

@@ -11,6 +11,7 @@ import { Failure, toFailure } from "../failures.ts";
 import { apiPath, request } from "../request.ts";
 import { serverNow } from "../serverTime.ts";
 import { encryptedIfRequired } from "./sendEvent.ts";
+import { logged } from "../../model/failureLog.ts";
 
 export interface ScheduledMessage {
     id: string;
@@ -97,7 +98,7 @@ export class ScheduledMessages extends Store<readonly ScheduledMessage[] | null>
             sender: this.client.getSafeUserId(),
             origin_server_ts: sendAt,
         });
-        await this.client.decryptEventIfNeeded(event).catch(() => undefined);
+        await this.client.decryptEventIfNeeded(event).catch(logged("scheduledMessages"));
         const { body } = event.getContent();
         const text = typeof body === "string" && !event.isDecryptionFailure() ? body : null;
         return { id, roomId, sendAt, text };

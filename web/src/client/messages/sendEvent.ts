@@ -5,14 +5,11 @@ import { WRITTEN_AFTER } from "../../model/keyRepair.ts";
 import { Failure } from "../failures.ts";
 import { isSharedComputer } from "../session/sharedComputer.ts";
 import type { Transport } from "../../continuity/outbox/item.ts";
+import { cryptoOf } from "../sdk/internals.ts";
+import { logged } from "../../model/failureLog.ts";
 
 /** A slow key backup must not hold a message up for longer. */
 const BACKUP_WAIT_MS = 2_000;
-
-/** Internals of the SDK's crypto layer: encrypts an event. */
-interface EventEncryptor {
-    encryptEvent(event: MatrixEvent, room: unknown): Promise<void>;
-}
 
 export function eventSender(client: MatrixClient): Transport["send"] {
     return async ({ roomId, txnId, type, content }) => {
@@ -55,10 +52,7 @@ export async function encryptedIfRequired(
     });
     event.setStatus(EventStatus.SENDING);
     if (encrypts) {
-        const crypto = client.getCrypto() as unknown as EventEncryptor | undefined;
-        // Never send unencrypted where encryption is expected.
-        if (!crypto) throw new Failure("offline");
-        await crypto.encryptEvent(event, room);
+        await cryptoOf(client).encryptEvent(event, room);
         if (isSharedComputer()) await backUpKeys(client);
         // The server decides whether closed apps ring during quiet hours. It learns that a message is urgent, not what it says.
         const mentionsRoom = (content["m.mentions"] as { room?: unknown } | undefined)?.room === true;
@@ -70,9 +64,9 @@ export async function encryptedIfRequired(
 
 /** The window may be closed as soon as the message is sent, and may have the only copy of its key. */
 async function backUpKeys(client: MatrixClient): Promise<void> {
-    const { flushKeyBackup, sleep } = await import("../keyring/internals.ts");
+    const { flushKeyBackup, sleep } = await import("../sdk/crypto.ts");
     // After a failure, the SDK repeats the upload.
-    await Promise.race([flushKeyBackup(client).catch(() => undefined), sleep(BACKUP_WAIT_MS)]);
+    await Promise.race([flushKeyBackup(client).catch(logged("sendEvent")), sleep(BACKUP_WAIT_MS)]);
 }
 
 async function redact(

@@ -7,6 +7,7 @@ import { serverNow } from "../serverTime.ts";
 import { lateArrivalOf } from "../timeline/eventToItem.ts";
 import { previewOf } from "../timeline/preview.ts";
 import { hasPriorityMark, priorityOf } from "../timeline/priority.ts";
+import { logged } from "../../model/failureLog.ts";
 
 /** Older messages were missed while this device was offline: they do not notify. */
 const RECENT_MS = 10 * 60 * 1000;
@@ -54,7 +55,7 @@ export class IncomingMessages {
             return;
         this.#seenIds.add(eventId);
         if (this.#seenIds.size > SEEN_IDS_MAX) this.#seenIds.delete(this.#seenIds.values().next().value!);
-        await this.client.decryptEventIfNeeded(event).catch(() => undefined);
+        await this.client.decryptEventIfNeeded(event).catch(logged("incomingMessages"));
         const preview = previewOf(event, me, room);
         if (!preview) return;
         // Evaluated again, because mentions are only known after decryption.

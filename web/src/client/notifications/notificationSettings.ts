@@ -3,6 +3,7 @@ import { ClientEvent, PushRuleKind, type IPushRule, type MatrixClient } from "ma
 import { parseQuietHours, QUIET_DEFAULT, type QuietHours } from "../../model/notifications.ts";
 import { Store } from "../../model/store.ts";
 import { withFailure } from "../request.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const QUIET_HOURS_TYPE = "io.alphorn.quiet_hours";
 
@@ -46,7 +47,7 @@ export class NotificationSettings extends Store<NotificationSettingsView> {
             // Earlier versions stored no time zone.
             const { on, zone } = event.getContent<Partial<QuietHours>>();
             if (event.getType() === QUIET_HOURS_TYPE && on === true && !zone)
-                this.setQuietHours({}).catch(() => undefined);
+                this.setQuietHours({}).catch(logged("notificationSettings"));
         });
         this.#update();
     }

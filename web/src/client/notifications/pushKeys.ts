@@ -2,16 +2,13 @@
 import { type MatrixClient, type MatrixEvent, MatrixEventEvent } from "matrix-js-sdk";
 import { PUSH_KEYS_ENTRY, type PushKey } from "../../model/push.ts";
 import { openVault } from "../session/session.ts";
+import { cryptoOf } from "../sdk/internals.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const KEYS_MAX = 1_000;
 const FIRST_EXPORT_MS = 500;
 /** An export reads all keys of the store. The next one waits this many times as long as the last one took. */
 const PAUSE_FACTOR = 50;
-
-/** Internals of the SDK's crypto layer. */
-interface KeyExporter {
-    olmMachine: { exportRoomKeys(predicate: (session: { sessionId: string }) => boolean): Promise<string> };
-}
 
 type Sighting = Omit<PushKey, "exported"> & { at: number };
 type StoredKey = PushKey & { at: number };
@@ -40,7 +37,7 @@ export function keepPushKeys(client: MatrixClient): () => void {
             const started = performance.now();
             const sightings = [...pending.values()];
             pending.clear();
-            await save(client, sightings, () => stopped).catch(() => undefined);
+            await save(client, sightings, () => stopped).catch(logged("pushKeys"));
             pauseMs = Math.max(FIRST_EXPORT_MS, (performance.now() - started) * PAUSE_FACTOR);
             timer = undefined;
             schedule();
@@ -71,7 +68,7 @@ async function save(client: MatrixClient, sightings: Sighting[], isStopped: () =
     });
     if (fresh.length === 0) return;
     const wanted = new Set(fresh.map((seen) => seen.sessionId));
-    const { olmMachine } = client.getCrypto() as unknown as KeyExporter;
+    const { olmMachine } = cryptoOf(client);
     const text = await olmMachine.exportRoomKeys((session) => wanted.has(session.sessionId));
     const all = JSON.parse(text) as { room_id: string; session_id: string }[];
     for (const seen of fresh) {

@@ -10,6 +10,7 @@ import {
 import { pushApi } from "./pushDevices.ts";
 import { request } from "../request.ts";
 import { openVault } from "../session/session.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const APP_ID = "io.alphorn.web";
 /** Without internet, browsers wait for their push service for a very long time. */
@@ -48,14 +49,14 @@ export async function enablePush({ sdk, session }: AlphornClient, language: stri
     type Capabilities = { capabilities: Record<string, { vapid?: string } | undefined> };
     const vapid = (await request<Capabilities>(sdk, "GET", "/capabilities")).capabilities[WEB_PUSH]?.vapid;
     const timeout = new Promise<null>((resolve) => setTimeout(() => resolve(null), SUBSCRIBE_MS));
-    const subscription = vapid ? await Promise.race([subscribe(vapid).catch(() => null), timeout]) : null;
+    const subscription = vapid ? await Promise.race([subscribe(vapid).catch(logged("webPush", null)), timeout]) : null;
     const { endpoint, keys } = subscription?.toJSON() ?? {};
     if (!keys) return false;
     const { token } = await pushApi(sdk).createReceiptToken();
     await (await openVault()).put(PUSH_RECEIPT_ENTRY, token);
     const { pushers } = await request<{ pushers: Pusher[] }>(sdk, "GET", "/pushers");
     if (pushers.some((one) => one.app_id === APP_ID && one.pushkey === keys.p256dh && one.activated)) return true;
-    const device = await sdk.getDevice(session.deviceId).catch(() => null);
+    const device = await sdk.getDevice(session.deviceId).catch(logged("webPush", null));
     await request(sdk, "POST", "/pushers/set", {
         kind: WEB_PUSH,
         app_id: APP_ID,

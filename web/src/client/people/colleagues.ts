@@ -5,6 +5,7 @@ import { Store } from "../../model/store.ts";
 import type { AlphornClient } from "../client.ts";
 import { request } from "../request.ts";
 import { serverNow } from "../serverTime.ts";
+import { logFailure } from "../../model/failureLog.ts";
 
 export interface ColleagueList {
     /** By name, without this user. */
@@ -62,7 +63,8 @@ export class Colleagues extends Store<ColleagueList> {
                 .filter((one) => one.id !== me)
                 .sort((a, b) => a.name.localeCompare(b.name) || (a.id < b.id ? -1 : 1));
             this.set({ people: sorted, loaded: true });
-        } catch {
+        } catch (error) {
+            logFailure("colleagues", error);
             // The known list remains. Other servers have none.
             this.set({ ...this.getSnapshot(), loaded: true });
         }

@@ -4,6 +4,7 @@ import { Store } from "../../model/store.ts";
 import { parseUserStatus, statusContent, STATUS_FIELD, type UserStatus } from "../../model/userStatus.ts";
 import type { AlphornClient } from "../client.ts";
 import { serverNow } from "../serverTime.ts";
+import { logged } from "../../model/failureLog.ts";
 
 /** Timers cannot wait longer. */
 const TIMER_MAX_MS = 2 ** 31 - 1;
@@ -25,7 +26,9 @@ export class OwnStatus extends Store<UserStatus | null> {
         this.#show(status);
         // Colleagues who share a room with this user are notified by their presence.
         const text = [status?.emoji, status?.text].filter(Boolean).join(" ");
-        await sdk.setPresence({ presence: SetPresence.Online, status_msg: text || undefined }).catch(() => undefined);
+        await sdk
+            .setPresence({ presence: SetPresence.Online, status_msg: text || undefined })
+            .catch(logged("ownStatus"));
     }
 
     async #load(): Promise<void> {

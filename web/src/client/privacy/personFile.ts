@@ -9,6 +9,7 @@ import { decryptFile } from "../media/messageFiles.ts";
 import { serverNow } from "../serverTime.ts";
 import { messageContent } from "../timeline/eventToItem.ts";
 import { fetchFilePage, fetchSummary, type FileEntry, type FilePage } from "./privacy.ts";
+import { logged } from "../../model/failureLog.ts";
 
 /** Files are left out after this size or number, so that the archive stays within the limits of its format. */
 const BYTES_MAX = 2_000_000_000;
@@ -109,7 +110,7 @@ class PersonFileBuilder {
         // The message has expired.
         if (Object.keys(event.getWireContent()).length === 0) return undefined;
         if (event.isEncrypted() && this.userId === this.client.session.userId)
-            await this.client.sdk.decryptEventIfNeeded(event).catch(() => undefined);
+            await this.client.sdk.decryptEventIfNeeded(event).catch(logged("personFile"));
         const message = { id: event.getId() ?? "", at: entry.time_ms, sender: this.userId, senderName: "" };
         const add = (fields: Pick<ExportedMessage, "text" | "file" | "edited" | "note">): void => {
             if (!this.#rooms.has(roomId)) this.#rooms.set(roomId, []);

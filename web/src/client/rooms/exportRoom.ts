@@ -9,6 +9,7 @@ import {
 } from "../../model/roomExport.ts";
 import { messageContent, personOf } from "../timeline/eventToItem.ts";
 import { fetchHistoryPage } from "../timeline/historyPages.ts";
+import { logged } from "../../model/failureLog.ts";
 
 export interface ExportOptions {
     format: "html" | "json";
@@ -33,7 +34,7 @@ export interface ExportResult {
 export async function exportRoom(client: MatrixClient, roomId: string, order: ExportOptions): Promise<ExportResult> {
     const room = client.getRoom(roomId);
     if (!room) throw new TypeError("not in this room");
-    await room.loadMembersIfNeeded().catch(() => false);
+    await room.loadMembersIfNeeded().catch(logged("exportRoom", false));
     const { events, complete } = await readAll(client, roomId, order);
     const meta: ExportMeta = {
         roomId,

@@ -1,6 +1,7 @@
 /** Leaves rooms and deletes the data that refers to them. */
 import type { MatrixClient } from "matrix-js-sdk";
 import { withFailure } from "../request.ts";
+import { logged } from "../../model/failureLog.ts";
 
 export class RoomLeaver {
     constructor(private readonly client: MatrixClient) {}
@@ -17,6 +18,6 @@ export class RoomLeaver {
             rest[userId] = remaining;
         }
         // Failures are ignored: the room has been left already.
-        if (changed) await this.client.setAccountData("m.direct" as never, rest as never).catch(() => undefined);
+        if (changed) await this.client.setAccountData("m.direct" as never, rest as never).catch(logged("leaveRoom"));
     }
 }

@@ -3,12 +3,11 @@
  * number of rooms. One request of sliding sync (MSC4186) returns these rooms, and acknowledges nothing.
  */
 import { createClient, type MatrixClient } from "matrix-js-sdk";
-import { logger } from "matrix-js-sdk/lib/logger";
-import { SyncApi } from "matrix-js-sdk/lib/sync.js";
 import { RETENTION_TYPES } from "../../model/messageLifetime.ts";
 import type { RoomSummary } from "../../model/roomSummary.ts";
 import { request } from "../request.ts";
 import { RoomList } from "./roomList.ts";
+import { applySyncResponse } from "../sdk/internals.ts";
 
 const RECENT_MAX = 20;
 const FAVOURITES_MAX = 10;
@@ -61,10 +60,7 @@ async function summariesOf(answer: SlidingResponse, userId: string): Promise<rea
         if (room.membership === "invite") rooms.invite[id] = { invite_state: { events: room.invite_state } };
         if (room.membership === "join") rooms.join[id] = joinedRoom(room, accountData?.rooms?.[id]);
     }
-    const sync = new SyncApi(reader, { lazyLoadMembers: true }, { logger }) as unknown as {
-        processSyncResponse(about: object, answer: object): Promise<void>;
-    };
-    await sync.processSyncResponse({ fromCache: true }, { rooms, account_data: { events: accountData?.global } });
+    await applySyncResponse(reader, { rooms, account_data: { events: accountData?.global } });
     return RoomList.summariesOf(reader);
 }
 

@@ -7,6 +7,7 @@ import { Failure, isRemoteFailure, toFailure } from "../failures.ts";
 import { request } from "../request.ts";
 import { siteOf } from "../../model/sites.ts";
 import type { Sites } from "../sites.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const ENCRYPTION = { type: "m.room.encryption", state_key: "", content: { algorithm: "m.megolm.v1.aes-sha2" } };
 
@@ -60,7 +61,7 @@ export class RoomActions {
         const room = this.client.getRoom(roomId);
         const inviter = room?.getDMInviter();
         await this.#withFailure(() => this.client.joinRoom(roomId));
-        if (inviter) await this.#markDirect(inviter, roomId).catch(() => undefined);
+        if (inviter) await this.#markDirect(inviter, roomId).catch(logged("roomActions"));
     }
 
     async leave(roomId: string): Promise<void> {
@@ -108,19 +109,19 @@ export class RoomActions {
     async members(roomId: string): Promise<Person[]> {
         const room = this.client.getRoom(roomId);
         if (!room) return [];
-        await room.loadMembersIfNeeded().catch(() => false);
+        await room.loadMembersIfNeeded().catch(logged("roomActions", false));
         const people = room.getJoinedMembers().map((member) => personOf(room, member.userId));
         return people.sort((a, b) => a.name.localeCompare(b.name));
     }
 
     setTyping(roomId: string, is: boolean): void {
-        this.client.sendTyping(roomId, is, is ? 20_000 : 0).catch(() => undefined);
+        this.client.sendTyping(roomId, is, is ? 20_000 : 0).catch(logged("roomActions"));
     }
 
     /** This only controls whether the entry is shown: the server checks every request. */
     async checkAdministrator(): Promise<void> {
         type Answer = { capabilities?: Record<string, unknown> };
-        const answer = await request<Answer>(this.client, "GET", "/capabilities").catch(() => null);
+        const answer = await request<Answer>(this.client, "GET", "/capabilities").catch(logged("roomActions", null));
         // Only administrators have this capability. A failed connection says nothing.
         if (answer?.capabilities) this.isAdministrator.set("m.account_moderation" in answer.capabilities);
     }

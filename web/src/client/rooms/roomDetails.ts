@@ -20,8 +20,9 @@ import {
 import { cleanName, localpart } from "../../model/names.ts";
 import { levelOf, parsePowerLevels, roleOf, type PowerLevels } from "../../model/powerLevels.ts";
 import { debounceOnce, Store } from "../../model/store.ts";
-import { ownLifetime } from "./messageLifetime.ts";
+import { ownLifetime } from "../timeline/messageLifetime.ts";
 import { RESIDENCY, residencyLabels } from "../../model/sites.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const TOPIC_MAX = 4000;
 const text = (value: unknown): string => (typeof value === "string" ? value : "");
@@ -178,10 +179,7 @@ export class MembersStore extends Store<{ loaded: boolean; members: readonly Mem
     }
 
     async #load(): Promise<void> {
-        await this.client
-            .getRoom(this.roomId)
-            ?.loadMembersIfNeeded()
-            .catch(() => false);
+        await this.client.getRoom(this.roomId)?.loadMembersIfNeeded().catch(logged("roomDetails", false));
         this.#loaded = true;
         this.#update();
     }

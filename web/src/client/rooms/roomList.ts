@@ -16,7 +16,7 @@ import { cleanName, localpart } from "../../model/names.ts";
 import { compareRooms, isSameSummary, type Preview, type RoomSummary } from "../../model/roomSummary.ts";
 import type { Priority } from "../../model/timeline.ts";
 import { debounceOnce, Store } from "../../model/store.ts";
-import { classLifetime, roomLifetime, serverLifetimes } from "./messageLifetime.ts";
+import { classLifetime, roomLifetime, serverLifetimes } from "../timeline/messageLifetime.ts";
 import { notificationLevel } from "../notifications/notificationLevel.ts";
 import { priorityOf, unconfirmedCritical } from "../timeline/priority.ts";
 import { previewOf } from "../timeline/preview.ts";

@@ -6,6 +6,7 @@ import type { RoomSummary } from "../../model/roomSummary.ts";
 import type { Readable } from "../../model/store.ts";
 import type { SpaceInfo } from "./spaces.ts";
 import type { Vault } from "../session/vault.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const ENTRY = "last-visit";
 /**
@@ -33,7 +34,7 @@ export interface CachedRoomList {
 
 /** Returns an empty list if nothing is stored. */
 export async function readRoomListCache(vault: Vault, user: string): Promise<CachedRoomList> {
-    const stored = await vault.get<StoredRoomList>(ENTRY).catch(() => null);
+    const stored = await vault.get<StoredRoomList>(ENTRY).catch(logged("roomListCache", null));
     if (stored?.form !== VERSION || stored.user !== user) return { rooms: [], spaces: [] };
     return {
         rooms: stored.rooms,
@@ -88,7 +89,7 @@ export class RoomListCache {
             spaces,
         };
         // On a full device there is no cached list.
-        await this.vault.put(ENTRY, stored).catch(() => undefined);
+        await this.vault.put(ENTRY, stored).catch(logged("roomListCache"));
     }
 
     stop(): void {

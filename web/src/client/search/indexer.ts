@@ -10,6 +10,7 @@ import { debounceOnce, Store } from "../../model/store.ts";
 import { messageContent } from "../timeline/eventToItem.ts";
 import { fetchHistoryPage } from "../timeline/historyPages.ts";
 import type { LocalIndex } from "./localIndex.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 export interface IndexStatus {
     /** Older messages are being added. */
@@ -109,7 +110,7 @@ export class Indexer extends Store<IndexStatus> {
         for (const room of this.#encryptedRooms()) {
             if (this.#stopped) break;
             // After a failure the room is read again next time.
-            await this.#readRoom(room, until).catch(() => undefined);
+            await this.#readRoom(room, until).catch(logged("indexer"));
         }
         await this.#flush();
         this.#busy = false;
@@ -216,7 +217,7 @@ export class Indexer extends Store<IndexStatus> {
     readonly #onMembership = (room: Room, membership: string): void => {
         if (membership !== "leave" && membership !== "ban") return;
         delete this.#rooms[room.roomId];
-        void this.index.forgetRoom(room.roomId).catch(() => undefined);
+        void this.index.forgetRoom(room.roomId).catch(logged("indexer"));
     };
 
     #indexEvent(event: MatrixEvent): void {
@@ -241,7 +242,8 @@ export class Indexer extends Store<IndexStatus> {
         try {
             const { size } = await this.index.add(docs, gone);
             this.set({ ...this.getSnapshot(), size });
-        } catch {
+        } catch (error) {
+            logFailure("indexer", error);
             // The messages are indexed again with the room.
         }
     }

@@ -9,6 +9,7 @@ import { messageContent, personOf } from "../timeline/eventToItem.ts";
 import { openVault } from "../session/session.ts";
 import { Indexer } from "./indexer.ts";
 import { LocalIndex } from "./localIndex.ts";
+import { logFailure } from "../../model/failureLog.ts";
 
 export interface SearchHit {
     id: string;
@@ -128,7 +129,8 @@ export class MessageSearch {
             const hits = (found?.results ?? []).flatMap((one) => this.#toHit(one) ?? []);
             const wanted = hits.filter((one) => one.at >= since && !this.client.isUserIgnored(one.sender.id));
             return { hits: wanted, total: since > 0 ? wanted.length : Math.max(wanted.length, found?.count ?? 0) };
-        } catch {
+        } catch (error) {
+            logFailure("messageSearch", error);
             return null;
         }
     }
@@ -169,7 +171,7 @@ export function messageSearchOf(client: AlphornClient): MessageSearch {
     if (!search) {
         search = new MessageSearch(client.sdk);
         instances.set(client, search);
-        search.start().catch((error: unknown) => console.warn("the index does not start", error));
+        search.start().catch((error: unknown) => logFailure("the index does not start", error));
     }
     return search;
 }

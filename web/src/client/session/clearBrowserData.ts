@@ -2,6 +2,7 @@
 import { baseUrl } from "../network.ts";
 import { SHARED_KEY } from "./sharedComputer.ts";
 import { deleteWindowKey } from "./windowKey.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 /** These belong to the device, not to the user. */
 const RETAINED_KEYS = ["alphorn.appearance", "alphorn.language", SHARED_KEY];
@@ -13,7 +14,8 @@ export function clearLocalStorage(): void {
     try {
         for (const key of Object.keys(localStorage))
             if (key.startsWith("alphorn.") && !RETAINED_KEYS.includes(key)) localStorage.removeItem(key);
-    } catch {
+    } catch (error) {
+        logFailure("clearBrowserData", error);
         // Without storage there is nothing to delete.
     }
 }
@@ -26,11 +28,13 @@ export function clearLocalStorage(): void {
 export async function clearBrowserData(): Promise<void> {
     const stays = RETAINED_KEYS.map((key) => [key, localStorage.getItem(key)] as const);
     clearLocalStorage();
-    for (const name of (await globalThis.caches?.keys().catch(() => [])) ?? [])
+    for (const name of (await globalThis.caches?.keys().catch(logged("clearBrowserData", []))) ?? [])
         if (name.startsWith("alphorn-files:")) await caches.delete(name);
-    for (const { name } of (await indexedDB.databases?.().catch(() => [])) ?? [])
+    for (const { name } of (await indexedDB.databases?.().catch(logged("clearBrowserData", []))) ?? [])
         if (name) indexedDB.deleteDatabase(name);
     const signal = AbortSignal.timeout(TIMEOUT_MS);
-    await fetch(`${baseUrl()}/_alphorn/v1/clear-browser-data`, { method: "POST", signal }).catch(() => undefined);
+    await fetch(`${baseUrl()}/_alphorn/v1/clear-browser-data`, { method: "POST", signal }).catch(
+        logged("clearBrowserData"),
+    );
     for (const [key, value] of stays) if (value !== null) localStorage.setItem(key, value);
 }

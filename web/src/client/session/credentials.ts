@@ -2,8 +2,9 @@
  * What a person has entered to sign in, in the form that unlocks their keys (docs/decisions/0131). It waits in the vault
  * until it was used, because the page may be reloaded first. Does not load the SDK.
  */
-import { encode, fromBase64, randomBytes, toBase64, toBase64Url } from "../encryption/bytes.ts";
+import { encode, fromBase64, randomBytes, toBase64, toBase64Url } from "../bytes.ts";
 import type { Vault } from "./vault.ts";
+import { logged } from "../../model/failureLog.ts";
 
 export interface Passkey {
     id: string;
@@ -53,7 +54,9 @@ export async function askPasskey(
         userVerification: "required",
         extensions: { prf: { eval: { first: encode(KEYRING) } } },
     };
-    const used = (await navigator.credentials.get({ publicKey }).catch(() => null)) as PublicKeyCredential | null;
+    const used = (await navigator.credentials
+        .get({ publicKey })
+        .catch(logged("credentials", null))) as PublicKeyCredential | null;
     const secret = used?.getClientExtensionResults().prf?.results?.first;
     return used && secret ? { id: used.id, secret: toBase64Url(new Uint8Array(secret as ArrayBuffer)) } : null;
 }

@@ -2,7 +2,7 @@
  * Derives two unrelated secrets from a password: one signs in, and one opens the lock (docs/decisions/0131). The cost is
  * fixed here, so the server cannot lower it. Does not load the SDK.
  */
-import { encode, randomBytes, toBase64 } from "../encryption/bytes.ts";
+import { encode, randomBytes, toBase64 } from "../bytes.ts";
 
 export const STRETCH_ITERATIONS = 600_000;
 

@@ -6,6 +6,7 @@ import { cleanName } from "../../model/names.ts";
 import { debounceOnce, Store } from "../../model/store.ts";
 import { toFailure } from "../failures.ts";
 import type { Reauthentication } from "./reauthentication.ts";
+import { logged } from "../../model/failureLog.ts";
 
 export interface Device {
     id: string;
@@ -21,7 +22,7 @@ export interface Device {
 
 /** Null until the server has answered. */
 export class Devices extends Store<readonly Device[] | null> {
-    readonly #scheduleUpdate = debounceOnce(() => void this.load().catch(() => undefined), 300);
+    readonly #scheduleUpdate = debounceOnce(() => void this.load().catch(logged("devices")), 300);
     #subscribed = false;
 
     constructor(

@@ -5,9 +5,10 @@
 import { newSignIns, signInKey } from "../../model/newSignIns.ts";
 import { Store } from "../../model/store.ts";
 import type { AlphornClient } from "../client.ts";
-import { watchOwnDevices } from "../sync/ownDevices.ts";
+import { watchOwnDevices } from "../sdk/ownDevices.ts";
 import type { Device } from "./devices.ts";
 import { openVault } from "./session.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const CONFIRMED_ENTRY = "confirmed-devices";
 /** Without this entry, the stored list lacks the devices that were verified, because these were not announced. */
@@ -25,7 +26,7 @@ export class NewSignIns extends Store<readonly Device[]> {
         if (this.#confirmed) return;
         this.#confirmed = new Set();
         const { devices, synced } = this.client;
-        const load = (): void => void devices.load().catch(() => undefined);
+        const load = (): void => void devices.load().catch(logged("newSignIns"));
         watchOwnDevices(this.client.sdk, load);
         // The list could not be loaded while the server did not answer.
         synced.subscribe(() => devices.getSnapshot() === null && load());
@@ -62,7 +63,8 @@ export class NewSignIns extends Store<readonly Device[]> {
             signedInAt === createdAt &&
             (id === this.client.recognisedDevice.getSnapshot() || (!this.#isComplete && verified === true));
         const recognised = found.filter(isRecognised);
-        if (recognised.length > 0 || (devices && !this.#isComplete)) this.confirm(...recognised).catch(() => undefined);
+        if (recognised.length > 0 || (devices && !this.#isComplete))
+            this.confirm(...recognised).catch(logged("newSignIns"));
         else this.set(found);
     }
 }

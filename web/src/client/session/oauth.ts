@@ -1,5 +1,5 @@
 /** Signing in on the server's own pages, with the OAuth 2.0 API. The server knows this client and asks for no consent. */
-import { randomBytes, toBase64Url } from "../encryption/bytes.ts";
+import { randomBytes, toBase64Url } from "../bytes.ts";
 import { Failure, toFailure } from "../failures.ts";
 import { baseUrl, networkFetch } from "../network.ts";
 import { serverNow } from "../serverTime.ts";

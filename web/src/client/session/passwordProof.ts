@@ -9,6 +9,7 @@ import { baseUrl, networkFetch } from "../network.ts";
 import { digestOf, type UnlockCredentials } from "./credentials.ts";
 import { newSalt, signInSecret } from "./derivation.ts";
 import { SIGN_IN_API } from "./signInOptions.ts";
+import { logged } from "../../model/failureLog.ts";
 
 /** The time to read the notice, and to object. */
 const NOTICE_MS = 2_000;
@@ -39,10 +40,13 @@ export async function fetchPasswordMethod(user: string): Promise<PasswordMethod>
     const response = await networkFetch(`${baseUrl()}${SIGN_IN_API}/password-method`, {
         method: "POST",
         body: JSON.stringify({ user }),
-    }).catch(() => null);
+    }).catch(logged("passwordProof", null));
     // During an upgrade, a node of version 1.0 can respond.
     if (response?.status === 404) return { salt: null, reason: "older-account", lengthMin: LENGTH_MIN };
-    const answer = (await response?.json().catch(() => null)) as Record<string, unknown> | null | undefined;
+    const answer = (await response?.json().catch(logged("passwordProof", null))) as
+        | Record<string, unknown>
+        | null
+        | undefined;
     if (!answer) throw new Failure("offline");
     if (!response?.ok) throw failureOf(answer.errcode, answer.retry_after_ms);
     const salt = /^[0-9a-f]{32}$/.exec(String(answer.salt))?.[0] ?? null;

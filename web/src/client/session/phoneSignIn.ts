@@ -3,10 +3,11 @@
  * server never sees, with which the phone then passes on the person's keys.
  */
 import { pairingUrl } from "../../model/pairing.ts";
-import { randomBytes, toBase64Url } from "../encryption/bytes.ts";
+import { randomBytes, toBase64Url } from "../bytes.ts";
 import { Failure } from "../failures.ts";
 import { newDeviceId, postForm, readTokens, scopeOf } from "./oauth.ts";
 import { ensureFreeSpace, storeSession, type Session } from "./session.ts";
+import { logged } from "../../model/failureLog.ts";
 
 export interface PhoneSignIn {
     /** For people who cannot scan. */
@@ -53,7 +54,7 @@ async function poll(
         await new Promise((resolve) => setTimeout(resolve, request.interval * 1000));
         if (signal.aborted) return null;
         // The code stays valid while a node fails.
-        const response = await postForm("token", fields).catch(() => null);
+        const response = await postForm("token", fields).catch(logged("phoneSignIn", null));
         if (response?.ok) return readTokens(response);
         if (response?.status !== 400) continue;
         const { error } = (await response.json()) as { error?: string };

@@ -9,6 +9,7 @@ import { rememberShared } from "./sharedComputer.ts";
 import { Vault } from "./vault.ts";
 import { createWindowKey, deleteWindowKey, windowKey } from "./windowKey.ts";
 import { clearLocalStorage } from "./clearBrowserData.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 export interface Session extends Tokens {
     userId: string;
@@ -187,9 +188,9 @@ export async function storeSession(
         await open.put(SESSION_ENTRY, session);
         rememberShared(shared);
     });
-    await (same ? stored.catch((error: unknown) => console.warn("the session is not kept", error)) : stored);
+    await (same ? stored.catch((error: unknown) => logFailure("the session is not kept", error)) : stored);
     // Asks the browser not to delete the data when space runs low. Firefox asks the user, who may never answer.
-    if (!shared) void navigator.storage?.persist?.().catch(() => false);
+    if (!shared) void navigator.storage?.persist?.().catch(logged("session", false));
     return session;
 }
 

@@ -1,6 +1,7 @@
 /** What a shared computer remembers about itself between its users. Does not load the SDK. */
 import { baseUrl, networkFetch } from "../network.ts";
 import { SIGN_IN_API } from "./signInOptions.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 export const SHARED_KEY = "alphorn.shared";
 const TICKET_KEY = "alphorn.sign-out-ticket";
@@ -9,7 +10,8 @@ const TIMEOUT_MS = 3_000;
 export function isSharedComputer(): boolean {
     try {
         return localStorage.getItem(SHARED_KEY) !== null;
-    } catch {
+    } catch (error) {
+        logFailure("sharedComputer", error);
         return false;
     }
 }
@@ -29,5 +31,5 @@ export async function signOutAbandonedDevice(): Promise<void> {
     const ticket = localStorage.getItem(TICKET_KEY);
     if (!ticket) return;
     const init = { method: "POST", body: JSON.stringify({ ticket }), signal: AbortSignal.timeout(TIMEOUT_MS) };
-    await networkFetch(`${baseUrl()}${SIGN_IN_API}/sign-out`, init).catch(() => undefined);
+    await networkFetch(`${baseUrl()}${SIGN_IN_API}/sign-out`, init).catch(logged("sharedComputer"));
 }

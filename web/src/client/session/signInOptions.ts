@@ -1,5 +1,6 @@
 /** The ways to sign in that the server offers, and what follows from them for the signed-in user. */
 import { baseUrl, networkFetch } from "../network.ts";
+import { logFailure } from "../../model/failureLog.ts";
 
 export const SIGN_IN_API = "/_alphorn/v1/sign-in";
 
@@ -39,7 +40,8 @@ export async function fetchSignInOptions(accessToken?: string | null): Promise<S
         const headers: HeadersInit = accessToken ? { Authorization: `Bearer ${accessToken}` } : {};
         const response = await networkFetch(`${baseUrl()}${SIGN_IN_API}/options`, { headers });
         return response.ok ? ((await response.json()) as SignInOptions) : null;
-    } catch {
+    } catch (error) {
+        logFailure("signInOptions", error);
         return null;
     }
 }

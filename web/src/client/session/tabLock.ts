@@ -2,6 +2,7 @@
  * Only one tab at a time uses the session, because the crypto store does not support two writers. Other tabs offer to
  * take over.
  */
+import { logged } from "../../model/failureLog.ts";
 
 const LOCK = "alphorn-session";
 const CHANNEL = "alphorn-tabs";
@@ -44,5 +45,5 @@ export async function acquireTabLock(force: boolean, onAsked: () => void): Promi
 /** Resolves when no tab has the lock any more. Never resolves in browsers without this API. */
 export async function waitForTabLock(signal: AbortSignal): Promise<boolean> {
     if (!navigator.locks) return false;
-    return navigator.locks.request(LOCK, { signal }, () => true).catch(() => false);
+    return navigator.locks.request(LOCK, { signal }, () => true).catch(logged("tabLock", false));
 }

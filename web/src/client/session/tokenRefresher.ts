@@ -6,6 +6,7 @@ import type { Authorizer } from "../network.ts";
 import { serverNow } from "../serverTime.ts";
 import { refreshTokens, type Tokens } from "./oauth.ts";
 import { loadSession, storeTokens, type Session } from "./session.ts";
+import { logged } from "../../model/failureLog.ts";
 
 /** After a failure, requests use the old token for this long. The server accepts it while it cannot issue a new one. */
 const RETRY_MS = 30_000;
@@ -23,9 +24,9 @@ export class TokenRefresher implements Authorizer {
         const now = serverNow();
         if (now >= Math.max(this.session.refreshAt ?? 0, this.#notBefore)) {
             this.#notBefore = now + RETRY_MS;
-            void this.#refresh().catch(() => undefined);
+            void this.#refresh().catch(logged("tokenRefresher"));
         }
-        await this.#running?.catch(() => undefined);
+        await this.#running?.catch(logged("tokenRefresher"));
         return this.session.accessToken;
     }
 

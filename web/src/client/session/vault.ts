@@ -4,6 +4,7 @@
  */
 import { type DBSchema, type IDBPDatabase, openDB } from "idb";
 import { windowKey } from "./windowKey.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 const KEY_NAME = "device-key";
 /** Written and deleted again to find out whether the device has free space. */
@@ -36,7 +37,7 @@ export class Vault {
         const other = await transaction.store.get(KEY_NAME);
         if (other instanceof CryptoKey) return new Vault(database, other);
         // A full device cannot store the key, but it still has to show the sign-in page, which says so.
-        transaction.done.catch(() => undefined);
+        transaction.done.catch(logged("vault"));
         await transaction.store.put(key, KEY_NAME);
         return new Vault(database, key);
     }
@@ -53,7 +54,8 @@ export class Vault {
         try {
             const plain = await crypto.subtle.decrypt({ name: "AES-GCM", iv: sealed.iv }, this.key, sealed.bytes);
             return JSON.parse(new TextDecoder().decode(plain)) as T;
-        } catch {
+        } catch (error) {
+            logFailure("vault", error);
             return null;
         }
     }

@@ -2,6 +2,7 @@
  * On a shared workstation, the key of all stored data belongs to the window: it is in the session storage. If somebody
  * closes the window without signing out, the remaining data cannot be decrypted.
  */
+import { logFailure } from "../../model/failureLog.ts";
 
 const KEY = "alphorn.window-key";
 const LEFT_AT = "alphorn.window-left";
@@ -13,7 +14,8 @@ const KEY_BYTES = 32;
 function storage(): Storage | null {
     try {
         return globalThis.sessionStorage ?? null;
-    } catch {
+    } catch (error) {
+        logFailure("windowKey", error);
         return null;
     }
 }

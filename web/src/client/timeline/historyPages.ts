@@ -1,6 +1,7 @@
 /** The history of a room, page by page, newest first, decrypted. */
 import { Direction, type MatrixClient, type MatrixEvent } from "matrix-js-sdk";
 import { withFailure } from "../request.ts";
+import { logged } from "../../model/failureLog.ts";
 
 export interface HistoryPage {
     events: MatrixEvent[];
@@ -20,7 +21,7 @@ export async function fetchHistoryPage(
     const events = answer.chunk.map((raw) => map(raw));
     for (const event of events) {
         // Messages that cannot be decrypted remain in the page.
-        if (event.isEncrypted()) await client.decryptEventIfNeeded(event).catch(() => undefined);
+        if (event.isEncrypted()) await client.decryptEventIfNeeded(event).catch(logged("historyPages"));
     }
     // An empty page is not the last one if the server has only fetched events that this user may not see.
     const next = answer.end && answer.end !== from ? answer.end : null;

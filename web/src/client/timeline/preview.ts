@@ -1,6 +1,6 @@
 /** A one-line preview of an event for the room list. */
 import type { MatrixEvent, Room } from "matrix-js-sdk";
-import { roomLifetime } from "../rooms/messageLifetime.ts";
+import { roomLifetime } from "./messageLifetime.ts";
 import { cleanName, localpart } from "../../model/names.ts";
 import type { Preview } from "../../model/roomSummary.ts";
 import { singleLine } from "../../model/timeline.ts";

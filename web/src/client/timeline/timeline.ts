@@ -6,13 +6,14 @@ import { throttle, type Readable, Store } from "../../model/store.ts";
 import { reuseIfEqual, type MessageItem, type TimelineItem } from "../../model/timeline.ts";
 import { contentOfType, eventToItem, messageContent, personOf } from "./eventToItem.ts";
 import { subscribeToRoom } from "./roomEvents.ts";
-import { roomLifetime, serverLifetimes } from "../rooms/messageLifetime.ts";
+import { roomLifetime, serverLifetimes } from "./messageLifetime.ts";
 import { serverNow } from "../serverTime.ts";
 import type { PendingEvent, SessionOutbox } from "../messages/outbox.ts";
 import { pendingChangesIn, relationOf, type PendingChanges } from "./pendingChanges.ts";
 import { readerships, type MissingKeyReports, type Readership } from "./readReceipts.ts";
 import { ReactionIndex } from "./reactionIndex.ts";
 import { type TimelineSource, RoomWindow, ThreadWindow } from "./timelineWindow.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 export interface TimelineView {
     items: readonly TimelineItem[];
@@ -124,7 +125,7 @@ export class Timeline extends Store<TimelineView> {
             ?.loadMembersIfNeeded()
             .then((fetched) => fetched && this.#invalidateAll())
             // Without a server, members are loaded when the room is opened again.
-            .catch(() => undefined);
+            .catch(logged("timeline"));
     }
 
     /** Loads older messages, and further pages if one contains nothing to show. */
@@ -148,7 +149,7 @@ export class Timeline extends Store<TimelineView> {
     async jumpTo(eventId: string): Promise<boolean> {
         const here = this.getSnapshot().items.some((item) => item.eventId === eventId);
         if (!here && this.#source instanceof RoomWindow) {
-            if (!(await this.#source.jumpTo(eventId).catch(() => false))) return false;
+            if (!(await this.#source.jumpTo(eventId).catch(logged("timeline", false)))) return false;
             this.#atEnd = false;
         }
         this.#scrollTarget = { eventId, turn: (this.#scrollTarget?.turn ?? 0) + 1 };
@@ -214,7 +215,8 @@ export class Timeline extends Store<TimelineView> {
                 this.#update();
                 if (this.getSnapshot().items.length > before) break;
             }
-        } catch {
+        } catch (error) {
+            logFailure("timeline", error);
             // Avoids a loop of failing requests; the next scroll tries again.
             this.#retryAt = Date.now() + RETRY_MS;
         } finally {

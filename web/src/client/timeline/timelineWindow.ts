@@ -1,6 +1,7 @@
 /** The loaded part of a room's history: pages from the server, and the live timeline of the SDK. */
 import { Direction, Method, type IEvent, type MatrixClient, type MatrixEvent, type Room } from "matrix-js-sdk";
 import { networkFetch } from "../network.ts";
+import { logged } from "../../model/failureLog.ts";
 
 /** Consecutive events without gaps. The tokens continue at both ends. */
 interface Page {
@@ -228,7 +229,9 @@ export class ThreadWindow implements TimelineSource {
         if (!room) return;
         this.#root = room.findEventById(this.rootId);
         if (!this.#root) {
-            const raw = await this.client.fetchRoomEvent(this.roomId, this.rootId).catch(() => null);
+            const raw = await this.client
+                .fetchRoomEvent(this.roomId, this.rootId)
+                .catch(logged("timelineWindow", null));
             if (raw) this.#root = this.client.getEventMapper()({ ...raw, room_id: this.roomId });
         }
         if (!room.getThread(this.rootId) && this.#root) room.createThread(this.rootId, this.#root, [], false);

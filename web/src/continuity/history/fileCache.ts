@@ -2,6 +2,7 @@
  * Downloaded files, for reading without a server. They are stored as the server sent them: those of encrypted rooms
  * remain encrypted. While a node answers, files are always requested from it, so that deleted files disappear.
  */
+import { logged } from "../../model/failureLog.ts";
 
 const FILE_BYTES_MAX = 20 * 1024 * 1024;
 const BYTES_MAX = 200 * 1024 * 1024;
@@ -34,7 +35,7 @@ export class FileCache {
         if (!response.ok || !(size > 0) || size > FILE_BYTES_MAX) return Promise.resolve();
         const copy = response.clone();
         const keeping = this.#queue.then(() => this.#write(path, copy, size));
-        this.#queue = keeping.catch(() => {});
+        this.#queue = keeping.catch(logged("fileCache"));
         return keeping;
     }
 
@@ -57,7 +58,7 @@ export class FileCache {
             const cache = await this.#open();
             return this.#evict(cache, await this.#loadSizes(cache), bytes);
         });
-        this.#queue = shrinking.catch(() => {});
+        this.#queue = shrinking.catch(logged("fileCache"));
         return shrinking;
     }
 

@@ -10,6 +10,7 @@
 import type { IDBPTransaction } from "idb";
 import { runTransaction } from "../database.ts";
 import type { Event, EventRow, SegmentRow, SessionDatabase, SessionSchema, TokenRow } from "../sessionDatabase.ts";
+import { logged } from "../../model/failureLog.ts";
 
 export interface Page {
     chunk: Event[];
@@ -63,7 +64,7 @@ export class History {
     async writeNextDeferred(): Promise<boolean> {
         const [room] = this.#deferred.keys();
         if (room === undefined) return false;
-        await this.#writeDeferred(room).catch(() => {});
+        await this.#writeDeferred(room).catch(logged("history"));
         return true;
     }
 
@@ -251,7 +252,7 @@ export class History {
             this.#bytes ??= await this.size();
             if (this.#bytes > this.#bytesMax) await this.shrink(this.#bytesMax * 0.8);
         });
-        this.#queue = turn.catch(() => {});
+        this.#queue = turn.catch(logged("history"));
         return turn;
     }
 }

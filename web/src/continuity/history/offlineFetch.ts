@@ -8,6 +8,7 @@ import type { ResponseCache } from "./responseCache.ts";
 import { type FileCache, isFileRequest } from "./fileCache.ts";
 import type { History, Page } from "./history.ts";
 import type { SyncJournal } from "./syncJournal.ts";
+import { logged } from "../../model/failureLog.ts";
 
 /** How long a starting client waits for a node before it uses stored responses. */
 const NODE_WAIT_MS = 1_200;
@@ -55,14 +56,15 @@ async function cachedRequest(
     key: string,
 ): Promise<Response> {
     const { runtime, responses } = parts;
-    const stored = (): Promise<string | null> => responses.get(key).catch(() => null);
+    const stored = (): Promise<string | null> => responses.get(key).catch(logged("offlineFetch", null));
     return networkFirst(
         parts,
         asked,
         next,
         async () => jsonResponse(await stored()),
         async (response) => {
-            if (response.ok) void responses.put(key, await response.clone().text(), runtime.now()).catch(() => {});
+            if (response.ok)
+                void responses.put(key, await response.clone().text(), runtime.now()).catch(logged("offlineFetch"));
         },
     );
 }
@@ -73,10 +75,10 @@ async function syncRequest(parts: OfflineDependencies, next: Fetch, asked: ApiRe
     const before = previousSince.get(journal);
     if (since !== null) {
         previousSince.set(journal, since);
-        if (before !== undefined && before !== since) await journal.markProcessed(before).catch(() => {});
+        if (before !== undefined && before !== since) await journal.markProcessed(before).catch(logged("offlineFetch"));
     }
     const stored = async (): Promise<Response | null> =>
-        since === null ? null : jsonResponse(await journal.get(since).catch(() => null));
+        since === null ? null : jsonResponse(await journal.get(since).catch(logged("offlineFetch", null)));
     return networkFirst(parts, asked, next, stored, async (response) => {
         if (!response.ok) return;
         const text = await response.clone().text();
@@ -87,13 +89,14 @@ async function syncRequest(parts: OfflineDependencies, next: Fetch, asked: ApiRe
             if (!part.timeline) continue;
             // Stored in order. The SDK does not have to wait for it.
             if (many) history.deferLive(room, part.timeline);
-            else void history.addLive(room, part.timeline).catch(() => {});
+            else void history.addLive(room, part.timeline).catch(logged("offlineFetch"));
         }
         if (many) void writeInBackground(runtime, history);
-        for (const room of Object.keys(body.rooms?.leave ?? {})) void history.deleteRoom(room).catch(() => {});
+        for (const room of Object.keys(body.rooms?.leave ?? {}))
+            void history.deleteRoom(room).catch(logged("offlineFetch"));
         // The SDK stores the first sync response itself.
         if (since !== null && body.next_batch) {
-            await journal.add(since, body.next_batch, text, runtime.now()).catch(() => {});
+            await journal.add(since, body.next_batch, text, runtime.now()).catch(logged("offlineFetch"));
         }
     });
 }
@@ -145,24 +148,24 @@ async function messagesRequest(
     if (narrow) return next(asked.input, asked.init);
     const limit = Number(asked.query.get("limit")) || 10;
     const stored = async (): Promise<Response | null> => {
-        const page = await history.readOlder(room, from, limit).catch(() => null);
+        const page = await history.readOlder(room, from, limit).catch(logged("offlineFetch", null));
         return page ? Response.json(page) : null;
     };
     return networkFirst(parts, asked, next, stored, async (response) => {
         if (!response.ok) return;
         const page = (await response.clone().json()) as Page;
-        void history.addOlder(room, from, page).catch(() => {});
+        void history.addOlder(room, from, page).catch(logged("offlineFetch"));
     });
 }
 
 function fileRequest(parts: OfflineDependencies, files: FileCache, next: Fetch, asked: ApiRequest): Promise<Response> {
-    const stored = (): Promise<Response | null> => files.get(asked.path).catch(() => null);
+    const stored = (): Promise<Response | null> => files.get(asked.path).catch(logged("offlineFetch", null));
     return networkFirst(
         parts,
         asked,
         next,
         stored,
-        async (response) => void files.put(asked.path, response).catch(() => {}),
+        async (response) => void files.put(asked.path, response).catch(logged("offlineFetch")),
         false,
     );
 }
@@ -187,7 +190,7 @@ async function networkFirst(
     const pass = (): void => own.abort(signal?.reason);
     signal?.addEventListener("abort", pass, { once: true });
     const server = next(asked.input, { ...asked.init, signal: own.signal });
-    server.catch(() => {});
+    server.catch(logged("offlineFetch"));
     const silent = (async () => {
         // No node has answered for a while: do not wait again for each request.
         if (nodeSelector.downForMs() > NODE_WAIT_MS / 2) return true;
@@ -196,7 +199,7 @@ async function networkFirst(
             if (nodeSelector.current === null) return true;
         }
     })();
-    silent.catch(() => {});
+    silent.catch(logged("offlineFetch"));
     try {
         const first = await Promise.race([server, silent]).catch((error: unknown) => {
             if (signal?.aborted) throw error;
@@ -210,7 +213,7 @@ async function networkFirst(
             }
         }
         const response = await server;
-        await heed(response).catch(() => {});
+        await heed(response).catch(logged("offlineFetch"));
         return response;
     } finally {
         watch.abort();

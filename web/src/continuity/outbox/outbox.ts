@@ -9,6 +9,7 @@ import { isQuotaError } from "../database.ts";
 import type { AttachedFile, Content, Draft, OutboxItem } from "./item.ts";
 import type { OutboxRecord } from "../sessionDatabase.ts";
 import type { OutboxRecords } from "./records.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 /** Notifies other tabs. `BroadcastChannel` has this interface. */
 export interface Channel {
@@ -61,7 +62,7 @@ export class Outbox extends Store<OutboxView> {
     async load(): Promise<void> {
         const { records } = this.#dependencies;
         if (!records) return;
-        const all = await records.all().catch(() => null);
+        const all = await records.all().catch(logged("outbox", null));
         if (!all) return;
         const found = new Set(all.map((item) => item.txnId));
         for (const item of this.#items.values()) {
@@ -82,7 +83,7 @@ export class Outbox extends Store<OutboxView> {
     add(draft: Draft): Promise<OutboxItem> {
         // One after the other, because encrypting takes longer for long messages, and the order has to remain.
         const adding = this.#additions.then(() => this.#add(draft));
-        this.#additions = adding.catch(() => {});
+        this.#additions = adding.catch(logged("outbox"));
         return adding;
     }
 
@@ -123,7 +124,8 @@ export class Outbox extends Store<OutboxView> {
                 return await records.add(item, files);
             } catch (error) {
                 // A new message is worth more than old history.
-                if (attempt === 2 || !isQuotaError(error) || !(await freeSpace?.().catch(() => false))) return null;
+                if (attempt === 2 || !isQuotaError(error) || !(await freeSpace?.().catch(logged("outbox", false))))
+                    return null;
             }
         }
         return null;
@@ -136,13 +138,14 @@ export class Outbox extends Store<OutboxView> {
             const files = this.#unsavedFiles.get(item.txnId) ?? [];
             try {
                 await this.#dependencies.records?.add(item, files, item.order);
-            } catch {
+            } catch (error) {
+                logFailure("outbox", error);
                 return false;
             }
             const now = this.#items.get(item.txnId);
             if (now?.state === "waiting" || now?.state === "sending") this.#setItem({ ...now, persisted: true });
             // It was sent in the meantime.
-            else await this.#dependencies.records?.change(item.txnId, () => null).catch(() => {});
+            else await this.#dependencies.records?.change(item.txnId, () => null).catch(logged("outbox"));
             this.#unsavedFiles.delete(item.txnId);
         }
         return this.#dependencies.records !== null;
@@ -249,7 +252,7 @@ export class Outbox extends Store<OutboxView> {
             const { eventId, refusal } = changed;
             await this.#dependencies.records
                 ?.change(txnId, (record) => ({ ...record, state, eventId, refusal }))
-                .catch(() => {});
+                .catch(logged("outbox"));
         }
         if (!this.#items.has(txnId)) return;
         this.#setItem(changed);
@@ -261,7 +264,9 @@ export class Outbox extends Store<OutboxView> {
         const changed = { ...item, content, attachments: [], progress: null };
         const sealed = item.persisted ? await this.#dependencies.records?.reseal(changed) : undefined;
         if (sealed)
-            await this.#dependencies.records?.change(item.txnId, (record) => ({ ...record, sealed })).catch(() => {});
+            await this.#dependencies.records
+                ?.change(item.txnId, (record) => ({ ...record, sealed }))
+                .catch(logged("outbox"));
         return this.#items.has(item.txnId) ? this.#setItem(changed) : changed;
     }
 
@@ -287,7 +292,7 @@ export class Outbox extends Store<OutboxView> {
         const before = this.#dependencies.clock.now() - olderThanMs;
         for (const item of [...this.#items.values()]) {
             if ((item.state !== "sent" && item.state !== "withdrawn") || item.createdAt > before) continue;
-            await this.#dependencies.records?.change(item.txnId, () => null).catch(() => {});
+            await this.#dependencies.records?.change(item.txnId, () => null).catch(logged("outbox"));
             this.#deleteItem(item.txnId);
         }
     }

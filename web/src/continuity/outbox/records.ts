@@ -4,6 +4,7 @@ import { runTransaction } from "../database.ts";
 import type { OutboxRecord, SealedData, SessionDatabase } from "../sessionDatabase.ts";
 import type { AttachedFile, Attachment, Content, OutboxItem } from "./item.ts";
 import type { OutboxCipher } from "./cipher.ts";
+import { logged } from "../../model/failureLog.ts";
 
 interface SealedFields {
     type: string;
@@ -58,7 +59,7 @@ export class OutboxRecords {
     /** All events in order. Records that cannot be decrypted are ignored, but not deleted. */
     async all(): Promise<OutboxItem[]> {
         const records = await this.#database.getAll("outbox");
-        const items = await Promise.all(records.map((record) => this.#item(record).catch(() => null)));
+        const items = await Promise.all(records.map((record) => this.#item(record).catch(logged("records", null))));
         return items.filter((item) => item !== null);
     }
 

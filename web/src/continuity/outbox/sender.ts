@@ -3,6 +3,7 @@
 import { pause, type Runtime } from "../runtime.ts";
 import { resolvePendingIds, RetryLaterError, type OutboxItem, RejectedError, type Transport } from "./item.ts";
 import type { Outbox } from "./outbox.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 /** A lock that all tabs share. `navigator.locks` has this interface. */
 export interface Locks {
@@ -42,7 +43,7 @@ export class Sender {
             this.#isLeader = false;
         };
         if (!locks) void lead();
-        else void locks.request(name, { signal: this.#stop.signal }, lead).catch(() => {});
+        else void locks.request(name, { signal: this.#stop.signal }, lead).catch(logged("sender"));
     }
 
     stop(): void {
@@ -96,7 +97,8 @@ export class Sender {
         let claimed: OutboxItem | null;
         try {
             claimed = await this.#outbox.claim(due.txnId);
-        } catch {
+        } catch (error) {
+            logFailure("sender", error);
             // The storage failed, which may be temporary.
             return RETRY_MIN_MS;
         }
@@ -129,6 +131,6 @@ export class Sender {
     }
 
     async #redactWithdrawn(item: OutboxItem, eventId: string): Promise<void> {
-        await this.#transport.redact(item.roomId, eventId, `${item.txnId}.back`).catch(() => {});
+        await this.#transport.redact(item.roomId, eventId, `${item.txnId}.back`).catch(logged("sender"));
     }
 }

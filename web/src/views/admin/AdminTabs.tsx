@@ -9,13 +9,14 @@ import { Link } from "../Link.tsx";
 import { router } from "../router.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { hasSection, routeOf, type Entry, type Tab } from "./entries.ts";
-import { useAdminResource } from "./parts/useAdminApi.ts";
+import { useServerData } from "../data/useServerData.ts";
+import { adminApiOf } from "../../client/admin/admin.ts";
 
 export function AdminTabs({ entry, section }: { entry: Entry; section: string }) {
     const t = useTranslation();
     const client = useClient();
     const features = entry.tabs.flatMap((tab) => tab.feature ?? []);
-    const used = useAdminResource(features.join(), () => featuresInUse(client, features)).value;
+    const used = useServerData(adminApiOf, features.join(), () => featuresInUse(client, features)).value;
     // A page that was opened keeps its tab: its feature may have been turned on there.
     const [opened, setOpened] = useState([section]);
     if (!opened.includes(section)) setOpened([...opened, section]);

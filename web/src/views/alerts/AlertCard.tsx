@@ -6,7 +6,7 @@ import { Name } from "../../design/Name.tsx";
 import { dateAndTime } from "../../model/time.ts";
 import { Trans } from "../Trans.tsx";
 import { useTranslation, useLanguage } from "../useTranslation.ts";
-import { SEVERITY_LABELS, ENDING_LABELS } from "./labels.ts";
+import { SEVERITY_LABELS, ENDING_LABELS } from "../parts/alertLabels.ts";
 
 type Kind = Pick<Summary, "severity" | "drill">;
 

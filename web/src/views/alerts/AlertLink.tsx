@@ -5,7 +5,7 @@ import { Link } from "../Link.tsx";
 import { useNow } from "../rooms/useNow.ts";
 import { useTranslation, useLanguage } from "../useTranslation.ts";
 import { SeverityIcon, AlertTitle } from "./AlertCard.tsx";
-import { ENDING_LABELS } from "./labels.ts";
+import { ENDING_LABELS } from "../parts/alertLabels.ts";
 
 export function AlertLink({ alert, current }: { alert: Summary; current?: boolean }) {
     const t = useTranslation();

@@ -4,10 +4,10 @@ import { EmptyState } from "../../design/Empty.tsx";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
 import { useStore } from "../../design/useStore.ts";
 import { language } from "../../i18n/i18n.ts";
-import { LazyDrills } from "../drills/LazyDrills.ts";
+import { LazyDrills } from "../parts/LazyDrills.ts";
 import { lazy } from "../lazy.tsx";
 import { useTranslation } from "../useTranslation.ts";
-import { AlertPage } from "./AlertPage.tsx";
+import { Page } from "../parts/Page.tsx";
 import { AlertsNav } from "./AlertsNav.tsx";
 import { HistoryPage } from "./HistoryPage.tsx";
 import { InboxPage } from "./InboxPage.tsx";
@@ -18,7 +18,7 @@ import { ChannelsPage } from "./setup/ChannelsPage.tsx";
 import { ContactPage } from "./setup/ContactPage.tsx";
 import { RolesPage } from "./setup/RolesPage.tsx";
 import { TemplatesPage } from "./setup/TemplatesPage.tsx";
-import { useInboxStore } from "./useAlerts.ts";
+import { useInboxStore } from "../data/useAlerts.ts";
 import "./alertCard.css";
 import "./alerts.css";
 
@@ -65,9 +65,9 @@ export default function Alerts({ section, item }: { section?: string; item?: str
 function DrillsPage() {
     const t = useTranslation();
     return (
-        <AlertPage title={t("alerts.failoverDrills")}>
+        <Page title={t("alerts.failoverDrills")}>
             <LazyDrills />
-        </AlertPage>
+        </Page>
     );
 }
 

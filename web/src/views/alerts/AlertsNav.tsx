@@ -24,10 +24,11 @@ import { fetchDrillStatus } from "../../client/drills/drills.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { useClient } from "../ClientContext.ts";
 import { Link } from "../Link.tsx";
-import { useConnectionStatus } from "../shell/connection.ts";
+import { useConnectionStatus } from "../state/connection.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { AlertLink } from "./AlertLink.tsx";
-import { useResource } from "./useAlerts.ts";
+import { useServerData } from "../data/useServerData.ts";
+import { alertsApiOf } from "../data/useAlerts.ts";
 
 const REFRESH_MS = 3_000;
 
@@ -83,10 +84,10 @@ export function AlertsNav({ inbox, section, item }: { inbox: Schemas["Inbox"]; s
 function useHasDrillPlan(shouldAsk: boolean): boolean {
     const client = useClient();
     const load = async () => shouldAsk && (await fetchDrillStatus(client)).plan.slot !== null;
-    return useResource(`drill plan ${shouldAsk}`, load).value === true;
+    return useServerData(alertsApiOf, `drill plan ${shouldAsk}`, load).value === true;
 }
 
 function OpenAlerts({ current }: { current?: string }) {
-    const { value } = useResource("open", (api) => api.list(false), REFRESH_MS);
+    const { value } = useServerData(alertsApiOf, "open", (api) => api.list(false), REFRESH_MS);
     return value?.alerts.map((alert) => <AlertLink key={alert.id} alert={alert} current={alert.id === current} />);
 }

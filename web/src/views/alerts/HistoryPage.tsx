@@ -5,24 +5,25 @@ import { EmptyState } from "../../design/Empty.tsx";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { AlertLink } from "./AlertLink.tsx";
-import { AlertPage } from "./AlertPage.tsx";
-import { useResource } from "./useAlerts.ts";
+import { Page } from "../parts/Page.tsx";
+import { useServerData } from "../data/useServerData.ts";
+import { alertsApiOf } from "../data/useAlerts.ts";
 
 export function HistoryPage() {
     const t = useTranslation();
     return (
-        <AlertPage title={t("alerts.history")}>
+        <Page title={t("alerts.history")}>
             <div className="stack al-narrow">
                 <HistoryFrom />
             </div>
-        </AlertPage>
+        </Page>
     );
 }
 
 function HistoryFrom({ from }: { from?: number }) {
     const t = useTranslation();
     const [expanded, setExpanded] = useState(false);
-    const { value, error } = useResource(`closed ${from}`, (api) => api.list(true, from));
+    const { value, error } = useServerData(alertsApiOf, `closed ${from}`, (api) => api.list(true, from));
     if (!value) return <ErrorLine error={error} />;
     if (!from && value.alerts.length === 0) return <EmptyState title={t("alerts.none")} />;
     return (

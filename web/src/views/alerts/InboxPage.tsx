@@ -6,9 +6,9 @@ import { ErrorText } from "../ErrorLine.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { enterMeeting } from "../meetings/meetingView.ts";
 import { AlertHead, SentBy, AlertState } from "./AlertCard.tsx";
-import { AlertPage } from "./AlertPage.tsx";
+import { Page } from "../parts/Page.tsx";
 import { SignalsButton } from "./integrations/SignalsButton.tsx";
-import { useInboxStore, useInbox, useAlertAction, useSeen } from "./useAlerts.ts";
+import { useInboxStore, useInbox, useAlertAction, useSeen } from "../data/useAlerts.ts";
 
 export function InboxPage() {
     const t = useTranslation();
@@ -18,12 +18,12 @@ export function InboxPage() {
             Number(!!one.closure) - Number(!!other.closure) || other.raised_at - one.raised_at,
     );
     return (
-        <AlertPage title={t("alerts.inbox")}>
+        <Page title={t("alerts.inbox")}>
             {entries.length === 0 && <EmptyState title={t("alerts.none")}>{t("alerts.noneText")}</EmptyState>}
             {entries.map((entry) => (
                 <Entry key={entry.alert.id} entry={entry} />
             ))}
-        </AlertPage>
+        </Page>
     );
 }
 

@@ -9,7 +9,7 @@ import { useTranslation } from "../useTranslation.ts";
 import { AlertHead, SentBy } from "./AlertCard.tsx";
 import { useMayTakeOver } from "./ownAlerts.ts";
 import { startSiren } from "./siren.ts";
-import { useInbox } from "./useAlerts.ts";
+import { useInbox } from "../data/useAlerts.ts";
 import { usePollingInOutage } from "./useOutage.ts";
 import "./alertCard.css";
 

@@ -5,7 +5,7 @@ import { Button } from "../../design/Button.tsx";
 import { ErrorText } from "../ErrorLine.tsx";
 import { enterMeeting } from "../meetings/meetingView.ts";
 import { useTranslation } from "../useTranslation.ts";
-import { useAlertAction } from "./useAlerts.ts";
+import { useAlertAction } from "../data/useAlerts.ts";
 
 export function MeetingButton({
     isOpen = false,

@@ -5,7 +5,7 @@ import { Name } from "../../design/Name.tsx";
 import { clockTime } from "../../model/time.ts";
 import { Trans } from "../Trans.tsx";
 import { useTranslation, useLanguage } from "../useTranslation.ts";
-import { durationText } from "./labels.ts";
+import { durationText } from "../parts/alertLabels.ts";
 
 export function StepList({
     steps,

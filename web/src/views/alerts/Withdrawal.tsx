@@ -5,7 +5,7 @@ import { Button } from "../../design/Button.tsx";
 import { useClient } from "../ClientContext.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { AlertTitle } from "./AlertCard.tsx";
-import { useInbox } from "./useAlerts.ts";
+import { useInbox } from "../data/useAlerts.ts";
 
 interface Props {
     alert: Summary;

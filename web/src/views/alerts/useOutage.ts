@@ -1,7 +1,7 @@
 /** While the cluster accepts no writes, alerts use the emergency journal of a node, and no chat message announces them. */
 import { useEffect } from "react";
-import { useConnectionStatus } from "../shell/connection.ts";
-import { useInboxStore } from "./useAlerts.ts";
+import { useConnectionStatus } from "../state/connection.ts";
+import { useInboxStore } from "../data/useAlerts.ts";
 
 export function useIsOutage(): boolean {
     const { state } = useConnectionStatus();

@@ -2,7 +2,7 @@
 import { useEffect } from "react";
 import { useStore } from "../../design/useStore.ts";
 import { throttle } from "../../model/store.ts";
-import { approvalBadge } from "./approvalBadge.ts";
+import { approvalBadge } from "../state/approvalBadge.ts";
 import { useApprovals } from "./useApprovals.ts";
 
 /** Requests stop waiting without a message, when others decide. */

@@ -5,11 +5,11 @@ import type { Schemas } from "../../client/approvals/statements.ts";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
 import { useStore } from "../../design/useStore.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
-import { useLatest, useResource } from "../alerts/useAlerts.ts";
+import { useLatest, alertsApiOf } from "../data/useAlerts.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { Link } from "../Link.tsx";
 import { useTranslation } from "../useTranslation.ts";
-import { approvalBadge } from "./approvalBadge.ts";
+import { approvalBadge } from "../state/approvalBadge.ts";
 import { AskPage } from "./AskPage.tsx";
 import { Page } from "./forms.tsx";
 import { KeysPage } from "./KeysPage.tsx";
@@ -19,6 +19,7 @@ import { PoliciesPage } from "./PoliciesPage.tsx";
 import { PolicyEditor } from "./PolicyEditor.tsx";
 import { RequestPage } from "./RequestPage.tsx";
 import { REFRESH_MS, useApprovals } from "./useApprovals.ts";
+import { useServerData } from "../data/useServerData.ts";
 import "../alerts/alertCard.css";
 import "../alerts/alerts.css";
 
@@ -32,7 +33,12 @@ const SETUP_REFRESH_MS = 15_000;
 export default function Approvals({ section, item }: Place) {
     const t = useTranslation();
     const phone = useMedia(PHONE);
-    const { value, error } = useResource(`inbox ${useStore(approvalBadge)}`, useApprovals().inbox, REFRESH_MS);
+    const { value, error } = useServerData(
+        alertsApiOf,
+        `inbox ${useStore(approvalBadge)}`,
+        useApprovals().inbox,
+        REFRESH_MS,
+    );
     const inbox = useLatest(value);
     useEffect(() => {
         if (inbox?.in_use) approvalBadge.set(inbox.requests.length);
@@ -87,7 +93,7 @@ function Section({
 
 function SetupSection({ section, item }: Place) {
     const t = useTranslation();
-    const { value: setup, error } = useResource("setup", useApprovals().setup, SETUP_REFRESH_MS);
+    const { value: setup, error } = useServerData(alertsApiOf, "setup", useApprovals().setup, SETUP_REFRESH_MS);
     if (!setup)
         return (
             error && (

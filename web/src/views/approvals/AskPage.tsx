@@ -14,8 +14,7 @@ import { Button } from "../../design/Button.tsx";
 import { Field } from "../../design/Field.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { formatRoute, type Route } from "../../model/route.ts";
-import { Select } from "../alerts/controls.tsx";
-import { useResource } from "../alerts/useAlerts.ts";
+import { Select } from "../parts/controls.tsx";
 import { useClient } from "../ClientContext.ts";
 import { checkContent } from "../contentChecks/gate.ts";
 import { LoadedHint } from "../contentChecks/LoadedHint.tsx";
@@ -26,6 +25,8 @@ import { EverydayForm } from "./EverydayForm.tsx";
 import { Page, SignDialog } from "./forms.tsx";
 import { ChangedKeys, SignedText, Signer } from "./parts.tsx";
 import { useApprovals } from "./useApprovals.ts";
+import { useServerData } from "../data/useServerData.ts";
+import { alertsApiOf } from "../data/useAlerts.ts";
 
 const TITLE_CHARS_MAX = 120;
 /** No formal policy has this id. */
@@ -126,7 +127,7 @@ function AskDialog({ draft, onClose }: { draft: Draft; onClose: () => void }) {
     const approvals = useApprovals();
     const me = useClient().session.userId;
     const policy = decode<Policy>(draft.policy);
-    const { value: present, error } = useResource(draft.roomId, () => approvals.membersOf(draft.roomId));
+    const { value: present, error } = useServerData(alertsApiOf, draft.roomId, () => approvals.membersOf(draft.roomId));
     const absent = approversOf(policy).filter((user) => present && !present.includes(user));
     const enough = policy.groups.every(
         ({ members, needed }) => members.filter((user) => user !== me && !absent.includes(user)).length >= needed,

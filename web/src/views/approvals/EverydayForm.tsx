@@ -5,7 +5,7 @@ import { chatWith, partnerIn, publishedKeys } from "../../client/approvals/every
 import { EVERYDAY_APPROVERS_MAX, encode, everydayPolicy, visibleText } from "../../client/approvals/statements.ts";
 import { Button } from "../../design/Button.tsx";
 import { formatRoute, type Route } from "../../model/route.ts";
-import { useAlertAction } from "../alerts/useAlerts.ts";
+import { useAlertAction } from "../data/useAlerts.ts";
 import { useClient } from "../ClientContext.ts";
 import { checkContent } from "../contentChecks/gate.ts";
 import { ErrorLine, ErrorText } from "../ErrorLine.tsx";

@@ -1,8 +1,8 @@
 /** The user's own key, and the keys that officers have confirmed. */
 import { useState } from "react";
 import { signersOf, type Schemas } from "../../client/approvals/statements.ts";
-import { Checkbox, PersonButton, PersonName } from "../alerts/controls.tsx";
-import { useAlertAction, useResource } from "../alerts/useAlerts.ts";
+import { Checkbox, PersonButton, PersonName } from "../parts/controls.tsx";
+import { useAlertAction, alertsApiOf } from "../data/useAlerts.ts";
 import { useClient } from "../ClientContext.ts";
 import { ErrorLine, ErrorText } from "../ErrorLine.tsx";
 import { Trans } from "../Trans.tsx";
@@ -11,6 +11,7 @@ import { Page, SignDialog } from "./forms.tsx";
 import { Fingerprint, Signer } from "./parts.tsx";
 import { SetupSteps } from "./SetupSteps.tsx";
 import { REFRESH_MS, useApprovals, useOwnKey } from "./useApprovals.ts";
+import { useServerData } from "../data/useServerData.ts";
 
 type KeyStatus = Schemas["KeyStatus"];
 
@@ -20,8 +21,10 @@ export function KeysPage({ setup }: { setup: Schemas["Setup"] }) {
     const me = useClient().session.userId;
     const action = useAlertAction();
     const ownKey = useOwnKey();
-    const own = useResource(me, () => approvals.key(me), REFRESH_MS).value;
-    const { value: keys, error } = useResource("keys", async () => (setup.can_see_keys ? approvals.keys() : []));
+    const own = useServerData(alertsApiOf, me, () => approvals.key(me), REFRESH_MS).value;
+    const { value: keys, error } = useServerData(alertsApiOf, "keys", async () =>
+        setup.can_see_keys ? approvals.keys() : [],
+    );
     const [chosen, setChosen] = useState<KeyStatus | null>(null);
     const choose = (user: string): void => action.run(() => approvals.key(user).then(setChosen));
     return (

@@ -9,7 +9,7 @@ import {
     type Schemas,
 } from "../../client/approvals/statements.ts";
 import { Button } from "../../design/Button.tsx";
-import { useAlertAction } from "../alerts/useAlerts.ts";
+import { useAlertAction } from "../data/useAlerts.ts";
 import { ErrorText } from "../ErrorLine.tsx";
 import { saveFile } from "../timeline/saveFile.ts";
 import { useTranslation } from "../useTranslation.ts";

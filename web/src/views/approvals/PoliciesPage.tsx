@@ -9,7 +9,7 @@ import {
 } from "../../client/approvals/statements.ts";
 import { EmptyState } from "../../design/Empty.tsx";
 import { Name } from "../../design/Name.tsx";
-import { ConfirmButton } from "../alerts/controls.tsx";
+import { ConfirmButton } from "../parts/controls.tsx";
 import { Link } from "../Link.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { DocumentFacts, Proposal } from "./documents.tsx";

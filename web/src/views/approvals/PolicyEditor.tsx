@@ -5,8 +5,8 @@ import { OFFICERS, approversOf, decode, encode, type Policy, type Schemas } from
 import { Button } from "../../design/Button.tsx";
 import { Field } from "../../design/Field.tsx";
 import type { TranslationKey } from "../../i18n/i18n.ts";
-import { DurationSelect, Select } from "../alerts/controls.tsx";
-import { useAlertAction } from "../alerts/useAlerts.ts";
+import { DurationSelect, Select } from "../parts/controls.tsx";
+import { useAlertAction } from "../data/useAlerts.ts";
 import { ErrorText } from "../ErrorLine.tsx";
 import { router } from "../router.ts";
 import { useTranslation } from "../useTranslation.ts";

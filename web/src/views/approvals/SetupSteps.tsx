@@ -1,16 +1,18 @@
 /** The steps to the first formal policy, for those who can take them. */
 import { currentDocuments, type Schemas } from "../../client/approvals/statements.ts";
-import { useResource } from "../alerts/useAlerts.ts";
 import { Link } from "../Link.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { useApprovals } from "./useApprovals.ts";
+import { useServerData } from "../data/useServerData.ts";
+import { alertsApiOf } from "../data/useAlerts.ts";
 
 export function SetupSteps({ setup }: { setup: Schemas["Setup"] }) {
     const t = useTranslation();
     const approvals = useApprovals();
     const { list, policies } = currentDocuments(setup);
     const isShown = setup.can_propose_officers && policies.length === 0;
-    const keys = useResource(`keys ${isShown}`, async () => (isShown ? approvals.keys() : [])).value ?? [];
+    const keys =
+        useServerData(alertsApiOf, `keys ${isShown}`, async () => (isShown ? approvals.keys() : [])).value ?? [];
     if (!isShown) return null;
     // A policy needs a requester and an approver.
     const hasKeys = keys.filter(({ confirmation }) => confirmation).length >= 2;

@@ -12,8 +12,8 @@ import {
 } from "../../client/approvals/statements.ts";
 import { Button } from "../../design/Button.tsx";
 import { Name } from "../../design/Name.tsx";
-import { Checkbox, ConfirmButton } from "../alerts/controls.tsx";
-import { durationText } from "../alerts/labels.ts";
+import { Checkbox, ConfirmButton } from "../parts/controls.tsx";
+import { durationText } from "../parts/alertLabels.ts";
 import { useClient } from "../ClientContext.ts";
 import { Trans } from "../Trans.tsx";
 import { useLanguage, useTranslation } from "../useTranslation.ts";

@@ -2,15 +2,15 @@
 import { X } from "lucide-react";
 import type { ComponentProps } from "react";
 import { IconButton } from "../../design/Button.tsx";
-import { AlertPage } from "../alerts/AlertPage.tsx";
-import { FormDialog, PersonButton } from "../alerts/controls.tsx";
+import { Page as Frame } from "../parts/Page.tsx";
+import { FormDialog, PersonButton } from "../parts/controls.tsx";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { Signer } from "./parts.tsx";
 import { useOwnKey } from "./useApprovals.ts";
 
-export function Page(props: ComponentProps<typeof AlertPage>) {
-    return <AlertPage back="approvals" {...props} />;
+export function Page(props: ComponentProps<typeof Frame>) {
+    return <Frame back="approvals" {...props} />;
 }
 
 /** A dialog that signs, which only a verified device can do. */

@@ -5,7 +5,6 @@ import { Button } from "../../design/Button.tsx";
 import { EmptyState } from "../../design/Empty.tsx";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { listTime } from "../../model/time.ts";
-import { useResource } from "../alerts/useAlerts.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { Link } from "../Link.tsx";
 import { useNow } from "../rooms/useNow.ts";
@@ -13,6 +12,8 @@ import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { Page } from "./forms.tsx";
 import { PolicyName, Requester, StateTag } from "./parts.tsx";
 import { useApprovals } from "./useApprovals.ts";
+import { useServerData } from "../data/useServerData.ts";
+import { alertsApiOf } from "../data/useAlerts.ts";
 
 type Summary = Schemas["Summary"];
 
@@ -42,7 +43,7 @@ function History({ from, waiting }: { from?: number; waiting: Summary[] }) {
     const t = useTranslation();
     const approvals = useApprovals();
     const [more, setMore] = useState(false);
-    const { value, error } = useResource(`history ${from}`, () => approvals.list(from));
+    const { value, error } = useServerData(alertsApiOf, `history ${from}`, () => approvals.list(from));
     if (!value) return <ErrorLine error={error} />;
     return (
         <>
@@ -66,7 +67,7 @@ function RequestLink({ summary, myTurn }: { summary: Summary; myTurn: boolean })
     const t = useTranslation();
     const approvals = useApprovals();
     const request = decode<ApprovalRequest>(summary.payload);
-    const content = useResource(summary.id, () => approvals.textOf(request, summary)).value;
+    const content = useServerData(alertsApiOf, summary.id, () => approvals.textOf(request, summary)).value;
     const time = listTime(request.created_at, useNow(), useLanguage());
     return (
         <Link

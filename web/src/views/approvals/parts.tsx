@@ -3,7 +3,7 @@ import type { RequestText } from "../../client/approvals/approvals.ts";
 import { isEveryday, type ApprovalRequest, type Schemas } from "../../client/approvals/statements.ts";
 import { Name } from "../../design/Name.tsx";
 import type { TranslationKey } from "../../i18n/i18n.ts";
-import { PersonName } from "../alerts/controls.tsx";
+import { PersonName } from "../parts/controls.tsx";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import "./approvals.css";

@@ -3,8 +3,9 @@ import { useState } from "react";
 import { Approvals, type RequestView } from "../../client/approvals/approvals.ts";
 import type { AlphornClient } from "../../client/client.ts";
 import { toFailure } from "../../client/failures.ts";
-import { useResource, type Resource } from "../alerts/useAlerts.ts";
+import { alertsApiOf } from "../data/useAlerts.ts";
 import { useClient } from "../ClientContext.ts";
+import { useServerData, type ServerData } from "../data/useServerData.ts";
 
 export const REFRESH_MS = 5_000;
 const OWN_KEY_REFRESH_MS = 1_000;
@@ -19,14 +20,14 @@ export function useApprovals(): Approvals {
 }
 
 /** Follows a request until it cannot change any more. `expected`: it may not have reached the server yet. */
-export function useRequest(id: string, expected: boolean): Resource<RequestView | "unknown"> {
+export function useRequest(id: string, expected: boolean): ServerData<RequestView | "unknown"> {
     const approvals = useApprovals();
     const [follows, setFollows] = useState(true);
     const load = () =>
         approvals
             .view(id)
             .catch((error) => (toFailure(error).kind === "not-found" ? ("unknown" as const) : Promise.reject(error)));
-    const resource = useResource<RequestView | "unknown">(id, load, follows ? REFRESH_MS : undefined);
+    const resource = useServerData(alertsApiOf, id, load, follows ? REFRESH_MS : undefined);
     const view = resource.value;
     const canChange =
         view === "unknown" ? expected : !view || view.details.state === "open" || view.content === "unreadable";
@@ -37,5 +38,10 @@ export function useRequest(id: string, expected: boolean): Resource<RequestView 
 /** The identity key that this device holds: false if it is not verified, null while that is unknown. */
 export function useOwnKey(): string | false | null {
     const approvals = useApprovals();
-    return useResource("own key", async () => (await approvals.ownKey()) ?? (false as const), OWN_KEY_REFRESH_MS).value;
+    return useServerData(
+        alertsApiOf,
+        "own key",
+        async () => (await approvals.ownKey()) ?? (false as const),
+        OWN_KEY_REFRESH_MS,
+    ).value;
 }

@@ -18,6 +18,7 @@ import { floatingWindow } from "./floatingWindow.ts";
 import { MiniCall } from "./MiniCall.tsx";
 import { PeoplePanel } from "./PeoplePanel.tsx";
 import { useCallKeys } from "./useCallKeys.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const REASONS: Record<EndReason, TranslationKey> = {
     declined: "calls.declined",
@@ -145,11 +146,11 @@ function disableCoveredPage(): () => void {
 /** The whole page fills the screen, because menus are outside the element of the call. */
 function toggleFullScreen(): void {
     if (document.fullscreenElement) leaveFullScreen();
-    else document.documentElement.requestFullscreen().catch(() => undefined);
+    else document.documentElement.requestFullscreen().catch(logged("ActiveCallView"));
 }
 
 function leaveFullScreen(): void {
-    if (document.fullscreenElement) document.exitFullscreen().catch(() => undefined);
+    if (document.fullscreenElement) document.exitFullscreen().catch(logged("ActiveCallView"));
 }
 
 /** One sentence about the call, or nothing while all is well. */

@@ -5,6 +5,7 @@ import { useClient } from "../ClientContext.ts";
 import { router } from "../router.ts";
 import { useCalls } from "./callsOf.ts";
 import { missedBadge } from "./missedBadge.ts";
+import { logFailure } from "../../model/failureLog.ts";
 
 /** An invitation is in the timeline a moment before it rings. */
 const SETTLE_MS = 500;
@@ -12,7 +13,8 @@ const SETTLE_MS = 500;
 function loadSeen(key: string): number {
     try {
         return Number(localStorage.getItem(key)) || 0;
-    } catch {
+    } catch (error) {
+        logFailure("useMissedCalls", error);
         return 0;
     }
 }
@@ -20,7 +22,8 @@ function loadSeen(key: string): number {
 function saveSeen(key: string, at: number): void {
     try {
         localStorage.setItem(key, String(at));
-    } catch {
+    } catch (error) {
+        logFailure("useMissedCalls", error);
         // It is valid for this page.
     }
 }

@@ -13,7 +13,7 @@ import { useClient } from "../ClientContext.ts";
 import { checker } from "../contentChecks/gate.ts";
 import { ErrorBoundary } from "../ErrorBoundary.tsx";
 import { preferences } from "../preferences.ts";
-import { useConnectionStatus } from "../shell/connection.ts";
+import { useConnectionStatus } from "../state/connection.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { addAttachments, attachmentsOf } from "./attachments.ts";
 import { ReplyPreview, LongTextHint, UrgencyBanner } from "./ReplyPreview.tsx";

@@ -12,6 +12,7 @@ import { composerPreview } from "../timeline/composerState.ts";
 import { LinkPreviewCard } from "../timeline/LinkPreviewCard.tsx";
 import { matrixLinkIn } from "../timeline/links.ts";
 import { useTranslation } from "../useTranslation.ts";
+import { logged } from "../../model/failureLog.ts";
 
 /** While the user types an address, its beginning is not requested. */
 const TYPING_MS = 900;
@@ -44,7 +45,7 @@ export default function LinkPreviewDraft({
             const content = await loadChecker()
                 .then((loaded) => loaded.mayPreview(client, url))
                 .then((isAllowed) => (isAllowed ? previews.create(url, encrypted) : null))
-                .catch(() => null);
+                .catch(logged("LinkPreviewDraft", null));
             if (here) cell.set(content && { url, content });
         };
         const timer = setTimeout(() => void load(), pasted ? 0 : TYPING_MS);

@@ -1,5 +1,5 @@
 /** Shows which message is being answered or edited, and the priority of the new one. */
-import { Info, OctagonAlert, Pencil, Reply, TriangleAlert, X } from "lucide-react";
+import { Info, Pencil, Reply, X } from "lucide-react";
 import { useDeferredValue, useMemo } from "react";
 import { IconButton } from "../../design/Button.tsx";
 import type { Urgency } from "../../model/compose.ts";
@@ -10,6 +10,7 @@ import { useClient } from "../ClientContext.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { messageCount } from "./longText.ts";
 import { Trans } from "../Trans.tsx";
+import { UrgencyMark } from "../timeline/UrgencyMark.tsx";
 
 export function ReplyPreview({ about, onCancel }: { about: NonNullable<ComposerRelation>; onCancel: () => void }) {
     const t = useTranslation();
@@ -40,18 +41,6 @@ export function ReplyPreview({ about, onCancel }: { about: NonNullable<ComposerR
                 <X className="i s" aria-hidden="true" />
             </IconButton>
         </div>
-    );
-}
-
-/** The priority of a message as a symbol and a word. */
-export function UrgencyMark({ urgency }: { urgency: Urgency }) {
-    const t = useTranslation();
-    const Icon = urgency === "critical" ? OctagonAlert : TriangleAlert;
-    return (
-        <b className={`row ${urgency} ct`}>
-            <Icon className="i s" aria-hidden="true" />
-            {t(urgency === "critical" ? "timeline.critical" : "timeline.urgent")}
-        </b>
     );
 }
 

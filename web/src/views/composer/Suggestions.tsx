@@ -8,7 +8,7 @@ import type { Command } from "../../client/integrations/commands.ts";
 import type { Mention } from "../../model/compose.ts";
 import { Name } from "../../design/Name.tsx";
 import { useClient } from "../ClientContext.ts";
-import type { Emoji } from "../emoji/emoji.ts";
+import type { Emoji } from "../data/emoji.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { PersonLine } from "../people/PersonLine.tsx";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
@@ -38,7 +38,7 @@ export function useSuggestions(
     useEffect(() => {
         if (wanted === null) return setEmoji([]);
         let gone = false;
-        void import("../emoji/emoji.ts")
+        void import("../data/emoji.ts")
             .then(async ({ findEmoji, loadEmoji }) => findEmoji(await loadEmoji(language), wanted, EMOJI_MAX))
             .then((found) => !gone && setEmoji(found.map((one) => ({ kind: "emoji", emoji: one }))));
         return () => {

@@ -3,6 +3,7 @@ import { encode } from "blurhash";
 import { stripImageMetadata } from "../../model/stripImageMetadata.ts";
 import type { PreparedFile } from "../../model/files.ts";
 import { hasRemovableMetadata } from "./attachments.ts";
+import { logged, logFailure } from "../../model/failureLog.ts";
 
 const THUMB = { width: 800, height: 600 };
 const THUMB_NEEDED_BYTES = 150_000;
@@ -144,7 +145,7 @@ async function audio(file: File): Promise<UploadableFile> {
 
 /** Never fails: unknown formats are sent as plain files. Originals are sent unchanged. */
 export async function prepareFile(file: File, original = false): Promise<UploadableFile> {
-    const understood = original ? file : await withoutMetadata(file).catch(() => null);
+    const understood = original ? file : await withoutMetadata(file).catch(logged("prepareFile", null));
     const blob = understood ?? file;
     const plain: UploadableFile = {
         msgtype: "m.file",
@@ -157,7 +158,8 @@ export async function prepareFile(file: File, original = false): Promise<Uploada
         if (/^image\/(png|jpeg|gif|webp|avif|bmp)$/.test(file.type)) return await image(file, understood);
         if (file.type.startsWith("video/")) return await video(file);
         if (file.type.startsWith("audio/")) return await audio(file);
-    } catch {
+    } catch (error) {
+        logFailure("prepareFile", error);
         return plain;
     }
     return plain;

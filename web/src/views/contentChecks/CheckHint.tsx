@@ -10,6 +10,7 @@ import { useTranslation } from "../useTranslation.ts";
 import { FINDING_TEXTS } from "./findingTexts.ts";
 import type { Outgoing } from "./outgoing.ts";
 import { partsOf } from "./parts.ts";
+import { logged } from "../../model/failureLog.ts";
 import "./contentChecks.css";
 
 const TYPING_MS = 250;
@@ -33,7 +34,7 @@ export function CheckHint({ to, texts, files, forwarded }: Outgoing) {
             if (isCurrent) setFinding(first && first.rule.action !== "warn" ? first : null);
         };
         // Sending checks again, and reports a failure.
-        const timer = setTimeout(() => void find().catch(() => undefined), TYPING_MS);
+        const timer = setTimeout(() => void find().catch(logged("CheckHint")), TYPING_MS);
         return () => {
             isCurrent = false;
             clearTimeout(timer);

@@ -10,6 +10,7 @@ import { useClient } from "../ClientContext.ts";
 import { CheckDialog, type Question } from "./CheckDialog.tsx";
 import type { Outgoing } from "./outgoing.ts";
 import { partsOf } from "./parts.ts";
+import { logged } from "../../model/failureLog.ts";
 
 export { CheckHint } from "./CheckHint.tsx";
 
@@ -75,6 +76,6 @@ export function CheckLayer() {
     const open = useStore(question);
     const hasRules = !!useStore(contentChecksOf(useClient()))?.rules.length;
     // The texts must be there when the server is not. A check loads them again after a failure.
-    useEffect(() => void (hasRules && language.loadNamespace("contentChecks").catch(() => undefined)), [hasRules]);
+    useEffect(() => void (hasRules && language.loadNamespace("contentChecks").catch(logged("checker"))), [hasRules]);
     return open && <CheckDialog key={open.id} question={open} />;
 }

@@ -16,7 +16,6 @@ import { Button } from "../../design/Button.tsx";
 import { formatDate, formatDateTime, formatSeconds } from "../../model/admin/format.ts";
 import { localeOf } from "../../model/time.ts";
 import { ActionDialog } from "../admin/parts/ActionDialog.tsx";
-import { useAdminResource } from "../admin/parts/useAdminApi.ts";
 import { useClient } from "../ClientContext.ts";
 import { errorMessage } from "../errorMessage.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
@@ -24,6 +23,8 @@ import { useAsyncAction } from "../useAsyncAction.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { CONDITIONS, formatPause, KINDS, STAGES } from "./labels.ts";
 import { Results } from "./Results.tsx";
+import { useServerData } from "../data/useServerData.ts";
+import { adminApiOf } from "../../client/admin/admin.ts";
 import "./drills.css";
 
 const REFRESH_MS = 2_000;
@@ -33,8 +34,8 @@ const APPROVALS_NEEDED = 2;
 export default function Drills() {
     const t = useTranslation();
     const client = useClient();
-    const { value, failure, load } = useAdminResource("", () => fetchDrillStatus(client), REFRESH_MS);
-    const readiness = useAdminResource("", () => fetchReadiness(client), READINESS_REFRESH_MS).value;
+    const { value, failure, load } = useServerData(adminApiOf, "", () => fetchDrillStatus(client), REFRESH_MS);
+    const readiness = useServerData(adminApiOf, "", () => fetchReadiness(client), READINESS_REFRESH_MS).value;
     if (!value) return failure && <ErrorLine error={errorMessage(failure)} />;
     // Each kind shows its own approvals, and only one kind needs a standby site.
     const unmet = new Map(readiness?.kinds.flatMap((kind) => kind.unmet).map((one) => [one.condition, one]));

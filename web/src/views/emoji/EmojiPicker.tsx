@@ -2,7 +2,7 @@
 import { useEffect, useMemo, useState } from "react";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
-import { findEmoji, loadEmoji, recentEmoji, recordEmoji, type Emoji } from "./emoji.ts";
+import { findEmoji, loadEmoji, recentEmoji, recordEmoji, type Emoji } from "../data/emoji.ts";
 import { SearchGrid } from "./SearchGrid.tsx";
 
 const GROUPS: readonly [number, TranslationKey, string][] = [

@@ -4,7 +4,7 @@ import { useEffect, useRef, useState, type FormEvent, type ReactNode } from "rea
 import type { ActiveCall } from "../../client/calls/activeCall.ts";
 import { LocalMedia } from "../../client/calls/localMedia.ts";
 import { toFailure } from "../../client/failures.ts";
-import { describeLink, type Schemas } from "../../client/meetings/api.ts";
+import { describeLink, type Schemas } from "../../client/calls/meetingsApi.ts";
 import { GuestVisit, type VisitState } from "../../client/meetings/guestVisit.ts";
 import { Button } from "../../design/Button.tsx";
 import { Field } from "../../design/Field.tsx";
@@ -20,7 +20,7 @@ import { ActiveCallView } from "../calls/ActiveCallView.tsx";
 import { callPanel } from "../calls/callView.ts";
 import { DeviceSettings } from "../calls/DeviceSettings.tsx";
 import { errorMessage } from "../errorMessage.ts";
-import { useContinuity } from "../shell/connection.ts";
+import { useContinuity } from "../state/connection.ts";
 import { LanguageChoice } from "../signin/LanguageChoice.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { CLOSED_DOORS } from "./doors.ts";

@@ -1,6 +1,6 @@
 /** A meeting with its link, and what hosts can change. Without an id, it begins with the form for a new one. */
 import { useEffect, useState } from "react";
-import type { MeetingDetails } from "../../client/meetings/api.ts";
+import type { MeetingDetails } from "../../client/calls/meetingsApi.ts";
 import { serverNow } from "../../client/serverTime.ts";
 import { Button } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";

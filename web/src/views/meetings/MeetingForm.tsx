@@ -1,6 +1,6 @@
 /** Creates or changes a meeting. Every field is optional, so a link takes one more press. */
 import { useId, useState, type FormEvent } from "react";
-import { InvalidMeeting, type MeetingDetails, type Schemas } from "../../client/meetings/api.ts";
+import { InvalidMeeting, type MeetingDetails, type Schemas } from "../../client/calls/meetingsApi.ts";
 import type { DirectoryUser } from "../../client/rooms/roomActions.ts";
 import { Dialog } from "../../design/Dialog.tsx";
 import { Field } from "../../design/Field.tsx";

@@ -2,7 +2,7 @@
 import { useEffect, useState } from "react";
 import { orderOf, type CallOrder } from "../../client/calls/callOrder.ts";
 import { toFailure } from "../../client/failures.ts";
-import { describeLink, type Meeting } from "../../client/meetings/api.ts";
+import { describeLink, type Meeting } from "../../client/calls/meetingsApi.ts";
 import { admission } from "../../client/meetings/entering.ts";
 import { serverNow } from "../../client/serverTime.ts";
 import { Button } from "../../design/Button.tsx";
@@ -27,6 +27,7 @@ import { CLOSED_DOORS } from "./doors.ts";
 import { MeetingTime } from "./MeetingTime.tsx";
 import { entering, enterMeeting } from "./meetingView.ts";
 import { copyLink, useMeetings } from "./useMeetings.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const REMINDER_CHECK_MS = 15_000;
 
@@ -63,7 +64,7 @@ async function whyRefused(code: string, error: unknown, hasWaited: boolean): Pro
     if (kind === "not-found") return "meetings.unknownLink";
     if (kind !== "forbidden") return errorMessage(kind);
     if (hasWaited) return "meetings.denied";
-    const door = (await describeLink(code).catch(() => null))?.door ?? "open";
+    const door = (await describeLink(code).catch(logged("MeetingLayer", null)))?.door ?? "open";
     return door === "open" || door === "no_guests" ? "meetings.removed" : CLOSED_DOORS[door];
 }
 

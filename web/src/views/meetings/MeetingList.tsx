@@ -1,6 +1,6 @@
 /** The meetings on the page "Calls". */
 import { useState } from "react";
-import type { Meeting } from "../../client/meetings/api.ts";
+import type { Meeting } from "../../client/calls/meetingsApi.ts";
 import { serverNow } from "../../client/serverTime.ts";
 import { Avatar } from "../../design/Avatar.tsx";
 import { Button } from "../../design/Button.tsx";

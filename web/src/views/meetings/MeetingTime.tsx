@@ -1,5 +1,5 @@
 /** When a meeting takes place next, in the time zone of this device. */
-import type { Meeting } from "../../client/meetings/api.ts";
+import type { Meeting } from "../../client/calls/meetingsApi.ts";
 import { serverNow } from "../../client/serverTime.ts";
 import { clockTime, longDate, sameDay } from "../../model/time.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";

@@ -1,5 +1,5 @@
 /** Why somebody cannot ask to join. */
-import type { Schemas } from "../../client/meetings/api.ts";
+import type { Schemas } from "../../client/calls/meetingsApi.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 
 export const CLOSED_DOORS: Record<Exclude<Schemas["Door"], "open">, TranslationKey> = {

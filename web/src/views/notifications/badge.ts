@@ -1,4 +1,5 @@
 /** The number of unread conversations, on the icons of the tab and of the installed app. */
+import { logged } from "../../model/failureLog.ts";
 
 const SIDE = 64;
 const PLAIN = "/icon.svg";
@@ -9,12 +10,12 @@ let address: string | null = null;
 export async function setBadge(count: number, urgent: boolean): Promise<void> {
     // Large numbers look the same.
     const wanted = `${numberOf(count)} ${urgent}`;
-    void (count > 0 ? navigator.setAppBadge?.(count) : navigator.clearAppBadge?.())?.catch(() => undefined);
+    void (count > 0 ? navigator.setAppBadge?.(count) : navigator.clearAppBadge?.())?.catch(logged("badge"));
     if (wanted === shown) return;
     shown = wanted;
     const link = document.querySelector<HTMLLinkElement>('link[rel~="icon"]');
     if (!link) return;
-    const drawn = count > 0 ? await draw(count, urgent).catch(() => null) : null;
+    const drawn = count > 0 ? await draw(count, urgent).catch(logged("badge", null)) : null;
     if (wanted !== shown) return;
     const before = address;
     address = drawn ? URL.createObjectURL(drawn) : null;

@@ -1,4 +1,5 @@
 import { WritableStore } from "../../model/store.ts";
+import { logged } from "../../model/failureLog.ts";
 
 export type Permission = NotificationPermission | "none";
 
@@ -8,6 +9,6 @@ export const permission = new WritableStore<Permission>(currentPermission());
 
 export async function requestPermission(): Promise<void> {
     if (!("Notification" in window)) return;
-    await Notification.requestPermission().catch(() => undefined);
+    await Notification.requestPermission().catch(logged("permission"));
     permission.set(currentPermission());
 }

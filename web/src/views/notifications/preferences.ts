@@ -1,6 +1,7 @@
 /** Notification preferences of this device. */
 import { NOTIFICATION_DEFAULTS, type NotificationPreferences } from "../../model/notifications.ts";
 import { Store } from "../../model/store.ts";
+import { logFailure } from "../../model/failureLog.ts";
 
 const STORAGE_KEY = "alphorn.telling";
 
@@ -10,7 +11,8 @@ function read(): NotificationPreferences {
             ...NOTIFICATION_DEFAULTS,
             ...(JSON.parse(localStorage.getItem(STORAGE_KEY) ?? "{}") as Partial<NotificationPreferences>),
         };
-    } catch {
+    } catch (error) {
+        logFailure("preferences", error);
         return NOTIFICATION_DEFAULTS;
     }
 }
@@ -24,7 +26,8 @@ class NotificationPreferencesStore extends Store<NotificationPreferences> {
         this.set({ ...this.getSnapshot(), ...part });
         try {
             localStorage.setItem(STORAGE_KEY, JSON.stringify(this.getSnapshot()));
-        } catch {
+        } catch (error) {
+            logFailure("preferences", error);
             // Without storage they last until the page is closed.
         }
     }

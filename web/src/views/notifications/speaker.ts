@@ -3,6 +3,7 @@
  * is started at the first chance, and kept running for the alert that comes hours later.
  */
 import { WritableStore } from "../../model/store.ts";
+import { logged } from "../../model/failureLog.ts";
 
 /** A context that is allowed to start needs less than this. */
 const START_MS = 3_000;
@@ -27,7 +28,7 @@ export function speaker(): AudioContext | null {
         return null;
     }
     context ??= create();
-    if (context.state !== "running") void context.resume().catch(() => undefined);
+    if (context.state !== "running") void context.resume().catch(logged("speaker"));
     return context;
 }
 

@@ -8,6 +8,7 @@ import { useClient } from "../ClientContext.ts";
 import { useLanguage } from "../useTranslation.ts";
 import { permission } from "./permission.ts";
 import { notificationPreferences } from "./preferences.ts";
+import { logged } from "../../model/failureLog.ts";
 
 /** Stores the preferences and translations of this page for the service worker. */
 export function sharePushSettings(): Promise<void> {
@@ -36,12 +37,12 @@ export function usePush(): void {
         // The browser may have replaced the subscription. A failure is repaired at the next start.
         sharePushSettings()
             .then(() => enablePush(client, language))
-            .catch(() => undefined);
+            .catch(logged("usePush"));
     }, [client, isOn, language, text, sounds]);
     useEffect(() => {
         if (!isOn) return undefined;
         if (text) return keepPushKeys(client.sdk);
-        removePushKeys().catch(() => undefined);
+        removePushKeys().catch(logged("usePush"));
         return undefined;
     }, [client, isOn, text]);
 }

@@ -21,7 +21,7 @@ import { openReport, type OpenCard } from "./personStore.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { StatusText } from "./PersonSummary.tsx";
 import { RoomMembership } from "./RoomMembership.tsx";
-import { useProfile } from "./useProfile.ts";
+import { useProfile } from "../data/useProfile.ts";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import MovedNotice from "../sites/MovedNotice.tsx";
 import { SiteTag } from "../sites/SiteTag.tsx";

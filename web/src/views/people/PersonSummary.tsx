@@ -7,7 +7,7 @@ import type { UserStatus } from "../../model/userStatus.ts";
 import { Name } from "../../design/Name.tsx";
 import { useClient } from "../ClientContext.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
-import { useConnectionStatus } from "../shell/connection.ts";
+import { useConnectionStatus } from "../state/connection.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { SiteTag } from "../sites/SiteTag.tsx";
 import { siteOf } from "../../model/sites.ts";

@@ -7,6 +7,7 @@ import type { DirectoryUser } from "../../client/rooms/roomActions.ts";
 import { findColleagues, workLine, type Colleague } from "../../model/colleagues.ts";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
+import { logged } from "../../model/failureLog.ts";
 
 const SEARCH_DELAY_MS = 250;
 /** Presence changes often, but only matters while the list is visible. */
@@ -91,7 +92,7 @@ async function searchUsers(client: AlphornClient, words: string): Promise<readon
     const address = client.actions.toUserId(words.toLowerCase());
     const [found, exact] = await Promise.all([
         client.actions.searchUsers(words),
-        address ? new People(client.sdk).fetchProfile(address).catch(() => null) : null,
+        address ? new People(client.sdk).fetchProfile(address).catch(logged("usePeople", null)) : null,
     ]);
     const others = found.filter((one) => one.id !== address);
     return exact && exact.id !== client.session.userId

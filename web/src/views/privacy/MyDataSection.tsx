@@ -6,12 +6,12 @@ import { useTranslation } from "../useTranslation.ts";
 import { CategoryList } from "./CategoryList.tsx";
 import type { CategoryTexts } from "./categoryTexts.ts";
 import { DownloadFile } from "./DownloadFile.tsx";
-import { useLoaded } from "./useLoaded.ts";
+import { useServerData, wholeClient } from "../data/useServerData.ts";
 
 export default function MyDataSection() {
     const t = useTranslation();
     const { userId } = useClient().session;
-    const { value: summary, error } = useLoaded(userId, (client) => fetchSummary(client, userId));
+    const { value: summary, error } = useServerData(wholeClient, userId, (client) => fetchSummary(client, userId));
     const details = (texts: CategoryTexts) => (
         <dl className="data-details sm">
             <dt>{t("privacy.who")}</dt>

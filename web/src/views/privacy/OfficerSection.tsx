@@ -8,7 +8,7 @@ import { useClient } from "../ClientContext.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { ErasureState, PersonFilePage } from "./PersonFilePage.tsx";
-import { useLoaded } from "./useLoaded.ts";
+import { useServerData, wholeClient } from "../data/useServerData.ts";
 
 export default function OfficerSection() {
     const [userId, setUserId] = useState<string | null>(null);
@@ -19,9 +19,11 @@ function Overview({ onOpen }: { onOpen: (userId: string) => void }) {
     const t = useTranslation();
     const ownId = useClient().session.userId;
     const [search, setSearch] = useState("");
-    const found = useLoaded(search, async (client) => (search.trim() ? await findPeople(client, search) : null));
+    const found = useServerData(wholeClient, search, async (client) =>
+        search.trim() ? await findPeople(client, search) : null,
+    );
     const people = found.value?.filter((person) => person.user_id !== ownId);
-    const erasures = useLoaded("", fetchErasures);
+    const erasures = useServerData(wholeClient, "", fetchErasures);
     return (
         <>
             <section>

@@ -14,7 +14,7 @@ import { useAsyncAction } from "../useAsyncAction.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { CategoryList } from "./CategoryList.tsx";
 import { DownloadFile } from "./DownloadFile.tsx";
-import { useLoaded } from "./useLoaded.ts";
+import { useServerData, wholeClient } from "../data/useServerData.ts";
 
 const DAY_MS = 24 * 3600 * 1000;
 const POLL_MS = 1000;
@@ -32,11 +32,11 @@ export function ErasureState({ erasure }: { erasure: Erasure }) {
 
 export function PersonFilePage({ userId, onBack }: { userId: string; onBack: () => void }) {
     const t = useTranslation();
-    const loaded = useLoaded(userId, (client) => fetchPreview(client, userId));
+    const loaded = useServerData(wholeClient, userId, (client) => fetchPreview(client, userId));
     const [isConfirming, setConfirming] = useState(false);
     const preview = loaded.value;
     useEffect(() => {
-        const timer = loaded.value?.erasure?.state === "running" ? setTimeout(loaded.reload, POLL_MS) : undefined;
+        const timer = loaded.value?.erasure?.state === "running" ? setTimeout(loaded.load, POLL_MS) : undefined;
         return () => clearTimeout(timer);
     }, [loaded]);
     return (
@@ -77,9 +77,7 @@ export function PersonFilePage({ userId, onBack }: { userId: string; onBack: () 
                     </div>
                 </section>
             )}
-            {isConfirming && (
-                <EraseDialog userId={userId} onDone={loaded.reload} onClose={() => setConfirming(false)} />
-            )}
+            {isConfirming && <EraseDialog userId={userId} onDone={loaded.load} onClose={() => setConfirming(false)} />}
         </>
     );
 }

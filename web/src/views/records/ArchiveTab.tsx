@@ -7,9 +7,8 @@ import { Field } from "../../design/Field.tsx";
 import { Name } from "../../design/Name.tsx";
 import { completeness } from "../../model/archive.ts";
 import { dateAndTime } from "../../model/time.ts";
-import { AlertPage } from "../alerts/AlertPage.tsx";
-import { FormDialog, PersonName } from "../alerts/controls.tsx";
-import { useResource } from "../alerts/useAlerts.ts";
+import { Page } from "../parts/Page.tsx";
+import { FormDialog, PersonName } from "../parts/controls.tsx";
 import { useClient } from "../ClientContext.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { useRoom } from "../rooms/useRoom.ts";
@@ -17,15 +16,17 @@ import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { JournalSection } from "./JournalSection.tsx";
 import { SupervisionFacts } from "./review/SupervisionFacts.tsx";
 import { REFRESH_MS } from "./useRecords.ts";
+import { useServerData } from "../data/useServerData.ts";
+import { alertsApiOf } from "../data/useAlerts.ts";
 
 type Installed = ArchiveSchemas["InstalledArchive"];
 
 export function ArchiveTab({ isManager }: { isManager: boolean }) {
     const t = useTranslation();
     const { sdk } = useClient();
-    const { value, error } = useResource("sealed archive", () => fetchArchiveStatus(sdk), REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, "sealed archive", () => fetchArchiveStatus(sdk), REFRESH_MS);
     return (
-        <AlertPage back="records" title={t("records.archive")}>
+        <Page back="records" title={t("records.archive")}>
             <p className="muted al-narrow">{t("records.archiveHint")}</p>
             <ErrorLine error={error} />
             {value && !value.archive && (
@@ -63,7 +64,7 @@ export function ArchiveTab({ isManager }: { isManager: boolean }) {
                     <Shares archive={value.archive} isManager={isManager} />
                 </>
             )}
-        </AlertPage>
+        </Page>
     );
 }
 

@@ -8,15 +8,16 @@ import { EmptyState } from "../../design/Empty.tsx";
 import { useStore } from "../../design/useStore.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { dateAndTime } from "../../model/time.ts";
-import { AlertPage } from "../alerts/AlertPage.tsx";
-import { ConfirmButton } from "../alerts/controls.tsx";
-import { useResource } from "../alerts/useAlerts.ts";
+import { Page } from "../parts/Page.tsx";
+import { ConfirmButton } from "../parts/controls.tsx";
 import { Signer } from "../approvals/parts.tsx";
 import { useClient } from "../ClientContext.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { BundleDialog, DecisionDialog, RequestDialog, ScopeFacts, TrustDialog, useCases } from "./caseDialogs.tsx";
 import { REFRESH_MS } from "./useRecords.ts";
+import { useServerData } from "../data/useServerData.ts";
+import { alertsApiOf } from "../data/useAlerts.ts";
 
 const STATE_LABELS: Record<Schemas["State"], TranslationKey> = {
     open: "records.caseOpen",
@@ -33,7 +34,7 @@ export function CasesPage() {
     const [dialog, setDialog] = useState<"request" | "trust" | null>(null);
     const close = (): void => setDialog(null);
     return (
-        <AlertPage
+        <Page
             back="records"
             title={t("records.cases")}
             actions={
@@ -47,7 +48,7 @@ export function CasesPage() {
             <CaseList />
             {dialog === "request" && <RequestDialog onClose={close} />}
             {dialog === "trust" && <TrustDialog onClose={close} />}
-        </AlertPage>
+        </Page>
     );
 }
 
@@ -55,7 +56,7 @@ function CaseList({ from }: { from?: number }) {
     const t = useTranslation();
     const api = useCases();
     const [showsOlder, setShowsOlder] = useState(false);
-    const { value, error } = useResource(`cases ${from}`, () => api.list(from), REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, `cases ${from}`, () => api.list(from), REFRESH_MS);
     return (
         <>
             <ErrorLine error={error} />

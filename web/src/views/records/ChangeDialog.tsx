@@ -1,13 +1,14 @@
 /** Shows what a change would hide or destroy, before it is made, proposed or confirmed. */
 import type { Change } from "../../client/compliance/api.ts";
 import type { Schemas } from "../../client/compliance/status.ts";
-import { FormDialog } from "../alerts/controls.tsx";
-import { useResource } from "../alerts/useAlerts.ts";
+import { FormDialog } from "../parts/controls.tsx";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { Consequences } from "./Consequences.tsx";
 import { ContentRuleComparison } from "./ContentRuleFacts.tsx";
 import { useRecords } from "./useRecords.ts";
+import { useServerData } from "../data/useServerData.ts";
+import { alertsApiOf } from "../data/useAlerts.ts";
 
 interface Props {
     title: string;
@@ -20,7 +21,7 @@ interface Props {
 export function ChangeDialog({ title, change, proposal, onClose }: Props) {
     const t = useTranslation();
     const api = useRecords();
-    const { value: preview, error } = useResource(JSON.stringify(change), () => api.preview(change));
+    const { value: preview, error } = useServerData(alertsApiOf, JSON.stringify(change), () => api.preview(change));
     const proposes = !proposal && preview?.needs_second_person !== false;
     return (
         <FormDialog

@@ -8,14 +8,15 @@ import { Field } from "../../design/Field.tsx";
 import { Name } from "../../design/Name.tsx";
 import { CLASS_LIFETIMES_MS, formatClassLifetime } from "../../model/messageLifetime.ts";
 import { dateAndTime } from "../../model/time.ts";
-import { AlertPage } from "../alerts/AlertPage.tsx";
-import { Checkbox, ConfirmButton, FormDialog, Select } from "../alerts/controls.tsx";
-import { useResource } from "../alerts/useAlerts.ts";
+import { Page } from "../parts/Page.tsx";
+import { Checkbox, ConfirmButton, FormDialog, Select } from "../parts/controls.tsx";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { ChangeDialog } from "./ChangeDialog.tsx";
-import { useClassRules } from "./classRules.ts";
+import { useClassRules } from "../rooms/classRules.ts";
 import { REFRESH_MS, useRecords } from "./useRecords.ts";
+import { useServerData } from "../data/useServerData.ts";
+import { alertsApiOf } from "../data/useAlerts.ts";
 
 type Listed = Schemas["ListedClass"];
 
@@ -23,13 +24,13 @@ export function ClassesPage({ proposals }: { proposals: readonly Schemas["Propos
     const t = useTranslation();
     const language = useLanguage();
     const api = useRecords();
-    const { value, error } = useResource("classes", api.classes, REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, "classes", api.classes, REFRESH_MS);
     const [editing, setEditing] = useState<Listed | "new" | null>(null);
     const [change, setChange] = useState<Change | null>(null);
     const isWaiting = (id: string) =>
         proposals.some((one) => "save_class" in one.change && one.change.save_class.class_id === id);
     return (
-        <AlertPage
+        <Page
             back="records"
             title={t("records.classes")}
             actions={<Button onClick={() => setEditing("new")}>{t("records.newClass")}</Button>}
@@ -67,7 +68,7 @@ export function ClassesPage({ proposals }: { proposals: readonly Schemas["Propos
                 />
             )}
             {change && <ChangeDialog title={t("records.review")} change={change} onClose={() => setChange(null)} />}
-        </AlertPage>
+        </Page>
     );
 }
 
@@ -87,7 +88,7 @@ export function ClassFacts({ rules }: { rules: Schemas["Class"] }) {
 function StoppedDisposal() {
     const t = useTranslation();
     const api = useRecords();
-    const { value } = useResource("disposal", api.disposal, REFRESH_MS);
+    const { value } = useServerData(alertsApiOf, "disposal", api.disposal, REFRESH_MS);
     if (!value?.stopped_of) return null;
     return (
         <div className="al-note urgent stack al-narrow" role="status">

@@ -5,12 +5,13 @@ import { Button } from "../../design/Button.tsx";
 import { EmptyState } from "../../design/Empty.tsx";
 import { Name } from "../../design/Name.tsx";
 import { dateAndTime } from "../../model/time.ts";
-import { AlertPage } from "../alerts/AlertPage.tsx";
-import { PersonName } from "../alerts/controls.tsx";
-import { useResource } from "../alerts/useAlerts.ts";
+import { Page } from "../parts/Page.tsx";
+import { PersonName } from "../parts/controls.tsx";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { REFRESH_MS, useRecords } from "./useRecords.ts";
+import { useServerData } from "../data/useServerData.ts";
+import { alertsApiOf } from "../data/useAlerts.ts";
 
 /** A report that arrives later than this also shows the time of its arrival. */
 const LATE_MS = 300_000;
@@ -20,10 +21,15 @@ export function ContentChecksPage() {
     const api = useRecords();
     const [pages, setPages] = useState<readonly number[]>([]);
     const before = pages.at(-1);
-    const { value, error } = useResource(`content checks ${before}`, () => api.contentChecks(before), REFRESH_MS);
+    const { value, error } = useServerData(
+        alertsApiOf,
+        `content checks ${before}`,
+        () => api.contentChecks(before),
+        REFRESH_MS,
+    );
     const next = value?.next;
     return (
-        <AlertPage back="records" title={t("contentRules.checks")}>
+        <Page back="records" title={t("contentRules.checks")}>
             <p className="muted al-narrow">{t("contentRules.checksHint")}</p>
             <ErrorLine error={error} />
             {value?.checks.length === 0 && <EmptyState title={t("contentRules.noChecks")} />}
@@ -34,7 +40,7 @@ export function ContentChecksPage() {
                 {before && <Button onClick={() => setPages(pages.slice(0, -1))}>{t("contentRules.newer")}</Button>}
                 {next && <Button onClick={() => setPages([...pages, next])}>{t("contentRules.older")}</Button>}
             </div>
-        </AlertPage>
+        </Page>
     );
 }
 

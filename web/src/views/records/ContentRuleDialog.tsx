@@ -5,12 +5,13 @@ import { Field } from "../../design/Field.tsx";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { isValidFormat } from "../../model/contentDetectors.ts";
 import { matchOf, partOf } from "../../model/contentRules.ts";
-import { Checkbox, FormDialog, Select } from "../alerts/controls.tsx";
-import { useLatest, useResource } from "../alerts/useAlerts.ts";
+import { Checkbox, FormDialog, Select } from "../parts/controls.tsx";
+import { useLatest, alertsApiOf } from "../data/useAlerts.ts";
 import { useTranslation } from "../useTranslation.ts";
-import { useClasses } from "./classRules.ts";
+import { useClasses } from "../rooms/classRules.ts";
 import { ACTION_NAMES, DETECTOR_NAMES } from "./contentRuleTexts.ts";
 import { useRecords } from "./useRecords.ts";
+import { useServerData } from "../data/useServerData.ts";
 
 type Rule = Schemas["ContentRule"];
 
@@ -102,7 +103,7 @@ function useWeakening(listed: Schemas["ListedContentRule"] | undefined, rule: Ru
         isValid && {
             save_content_rule: { rule_id: listed.rule_id, rule: { ...rule, name: listed.rule.name, advice: "" } },
         };
-    const { value } = useResource(JSON.stringify(change ?? null), async () => {
+    const { value } = useServerData(alertsApiOf, JSON.stringify(change ?? null), async () => {
         return change ? (await api.preview(change)).needs_second_person : false;
     });
     return useLatest(value) ?? false;

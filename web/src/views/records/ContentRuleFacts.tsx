@@ -1,11 +1,12 @@
 /** What a content rule does, in words. */
 import type { Schemas } from "../../client/compliance/status.ts";
 import type { Rule } from "../../model/contentRules.ts";
-import { useResource } from "../alerts/useAlerts.ts";
 import { useTranslation } from "../useTranslation.ts";
-import { useClasses } from "./classRules.ts";
+import { useClasses } from "../rooms/classRules.ts";
 import { ACTION_NAMES, DETECTOR_NAMES } from "./contentRuleTexts.ts";
 import { useRecords } from "./useRecords.ts";
+import { useServerData } from "../data/useServerData.ts";
+import { alertsApiOf } from "../data/useAlerts.ts";
 
 export function ContentRuleFacts({ rule }: { rule: Rule }) {
     const t = useTranslation();
@@ -32,7 +33,7 @@ type RuleChange = Extract<Schemas["ComplianceChange"], { save_content_rule: unkn
 /** A rule before and after a proposal. */
 export function ContentRuleComparison({ change: { rule_id, rule } }: { change: RuleChange }) {
     const t = useTranslation();
-    const { value } = useResource("content rules", useRecords().contentRules);
+    const { value } = useServerData(alertsApiOf, "content rules", useRecords().contentRules);
     const before = value?.rules.find((listed) => listed.rule_id === rule_id)?.rule;
     const lost = rule ? (before?.terms?.filter((term) => !rule.terms?.includes(term)) ?? []) : [];
     return (

@@ -4,24 +4,25 @@ import type { Schemas } from "../../client/compliance/status.ts";
 import { Button } from "../../design/Button.tsx";
 import { EmptyState } from "../../design/Empty.tsx";
 import { Name } from "../../design/Name.tsx";
-import { AlertPage } from "../alerts/AlertPage.tsx";
-import { ConfirmButton } from "../alerts/controls.tsx";
-import { useResource } from "../alerts/useAlerts.ts";
+import { Page } from "../parts/Page.tsx";
+import { ConfirmButton } from "../parts/controls.tsx";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { ContentRuleDialog } from "./ContentRuleDialog.tsx";
 import { ContentRuleFacts } from "./ContentRuleFacts.tsx";
 import { REFRESH_MS, useRecords } from "./useRecords.ts";
+import { useServerData } from "../data/useServerData.ts";
+import { alertsApiOf } from "../data/useAlerts.ts";
 
 export function ContentRulesPage({ proposals }: { proposals: readonly Schemas["Proposal"][] }) {
     const t = useTranslation();
     const api = useRecords();
-    const { value, error } = useResource("content rules", api.contentRules, REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, "content rules", api.contentRules, REFRESH_MS);
     const [editing, setEditing] = useState<Schemas["ListedContentRule"] | "new" | null>(null);
     const isWaiting = (id: string) =>
         proposals.some(({ change }) => "save_content_rule" in change && change.save_content_rule.rule_id === id);
     return (
-        <AlertPage
+        <Page
             back="records"
             title={t("contentRules.title")}
             actions={<Button onClick={() => setEditing("new")}>{t("contentRules.new")}</Button>}
@@ -53,6 +54,6 @@ export function ContentRulesPage({ proposals }: { proposals: readonly Schemas["P
             {editing && (
                 <ContentRuleDialog listed={editing === "new" ? undefined : editing} onClose={() => setEditing(null)} />
             )}
-        </AlertPage>
+        </Page>
     );
 }

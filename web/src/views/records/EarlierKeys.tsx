@@ -11,6 +11,7 @@ import { useClient } from "../ClientContext.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useTranslation } from "../useTranslation.ts";
+import { logged } from "../../model/failureLog.ts";
 
 /** How often the client asks while the server is still counting. */
 const POLL_MS = 5_000;
@@ -35,7 +36,7 @@ export function EarlierKeys({ roomId, members, archive, officers }: Props) {
         let current = true;
         let timer: ReturnType<typeof setTimeout> | undefined;
         const load = async (): Promise<void> => {
-            const found = await fetchEarlierMessages(sdk, roomId).catch(() => null);
+            const found = await fetchEarlierMessages(sdk, roomId).catch(logged("EarlierKeys", null));
             if (!current || !found) return;
             setMissing(found.is_asked ? found.earlier.missing : 0);
             if (!found.earlier.is_counted) timer = setTimeout(load, POLL_MS);

@@ -6,7 +6,7 @@ import { Field } from "../../design/Field.tsx";
 import { Name } from "../../design/Name.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { fromLocalInput } from "../../model/time.ts";
-import { FormDialog, PersonButton, PersonName, Select } from "../alerts/controls.tsx";
+import { FormDialog, PersonButton, PersonName, Select } from "../parts/controls.tsx";
 import { useClient } from "../ClientContext.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { useRecords } from "./useRecords.ts";

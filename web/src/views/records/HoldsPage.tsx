@@ -8,26 +8,32 @@ import { Name } from "../../design/Name.tsx";
 import { Segmented } from "../../design/Segmented.tsx";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { dateAndTime } from "../../model/time.ts";
-import { AlertPage } from "../alerts/AlertPage.tsx";
-import { FormDialog } from "../alerts/controls.tsx";
-import { useResource } from "../alerts/useAlerts.ts";
+import { Page } from "../parts/Page.tsx";
+import { FormDialog } from "../parts/controls.tsx";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { saveFile } from "../timeline/saveFile.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { ChangeDialog } from "./ChangeDialog.tsx";
 import { HoldDialog, Subjects } from "./HoldDialog.tsx";
 import { REFRESH_MS, useRecords } from "./useRecords.ts";
+import { useServerData } from "../data/useServerData.ts";
+import { alertsApiOf } from "../data/useAlerts.ts";
 
 export function HoldsPage({ proposals }: { proposals: readonly Schemas["Proposal"][] }) {
     const t = useTranslation();
     const api = useRecords();
     const [list, setList] = useState<"active" | "released">("active");
     const [placing, setPlacing] = useState(false);
-    const { value, error } = useResource(`holds ${list}`, () => api.holds(list === "released"), REFRESH_MS);
+    const { value, error } = useServerData(
+        alertsApiOf,
+        `holds ${list}`,
+        () => api.holds(list === "released"),
+        REFRESH_MS,
+    );
     const isWaiting = (id: string) =>
         proposals.some(({ change }) => "release_hold" in change && change.release_hold.hold_id === id);
     return (
-        <AlertPage
+        <Page
             back="records"
             title={t("records.holds")}
             actions={<Button onClick={() => setPlacing(true)}>{t("records.placeHold")}</Button>}
@@ -50,7 +56,7 @@ export function HoldsPage({ proposals }: { proposals: readonly Schemas["Proposal
                 <HoldCard key={status.hold_id} status={status} isWaiting={isWaiting(status.hold_id)} />
             ))}
             {placing && <HoldDialog onClose={() => setPlacing(false)} />}
-        </AlertPage>
+        </Page>
     );
 }
 

@@ -1,11 +1,12 @@
 /** The state of the journal, which copies archived rooms to storage that is written once. */
 import { fetchJournalStatus, type JournalStatus } from "../../client/journal/api.ts";
 import { dateAndTime } from "../../model/time.ts";
-import { useResource } from "../alerts/useAlerts.ts";
 import { useClient } from "../ClientContext.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { REFRESH_MS } from "./useRecords.ts";
+import { useServerData } from "../data/useServerData.ts";
+import { alertsApiOf } from "../data/useAlerts.ts";
 
 const ALARMS = {
     stalled: "records.journalStalled",
@@ -16,7 +17,7 @@ const ALARMS = {
 export function JournalSection() {
     const t = useTranslation();
     const { sdk } = useClient();
-    const { value, error } = useResource("journal", () => fetchJournalStatus(sdk), REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, "journal", () => fetchJournalStatus(sdk), REFRESH_MS);
     return (
         <section className="card al-box al-narrow">
             <h2>{t("records.journal")}</h2>

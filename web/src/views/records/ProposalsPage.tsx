@@ -5,16 +5,16 @@ import { Button } from "../../design/Button.tsx";
 import { EmptyState } from "../../design/Empty.tsx";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { dateAndTime } from "../../model/time.ts";
-import { AlertPage } from "../alerts/AlertPage.tsx";
-import { PersonName } from "../alerts/controls.tsx";
-import { useAlertAction } from "../alerts/useAlerts.ts";
+import { Page } from "../parts/Page.tsx";
+import { PersonName } from "../parts/controls.tsx";
+import { useAlertAction } from "../data/useAlerts.ts";
 import { useClient } from "../ClientContext.ts";
 import { ErrorLine, ErrorText } from "../ErrorLine.tsx";
 import { Trans } from "../Trans.tsx";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { ChangeDialog } from "./ChangeDialog.tsx";
 import { ClassFacts } from "./ClassesPage.tsx";
-import { useClasses } from "./classRules.ts";
+import { useClasses } from "../rooms/classRules.ts";
 import { ContentRuleComparison } from "./ContentRuleFacts.tsx";
 import { useRecords } from "./useRecords.ts";
 
@@ -31,7 +31,7 @@ export function ProposalsPage({
     const classes = useClasses();
     const rulesOf = (id?: string | null) => classes.find(({ class_id }) => class_id === id)?.class;
     return (
-        <AlertPage back="records" title={t("records.proposals")}>
+        <Page back="records" title={t("records.proposals")}>
             <ErrorLine error={error} />
             {proposals?.length === 0 && (
                 <EmptyState title={t("records.noProposals")}>{t("records.proposalsHint")}</EmptyState>
@@ -39,7 +39,7 @@ export function ProposalsPage({
             {proposals?.map((proposal) => (
                 <ProposalCard key={proposal.proposal_id} proposal={proposal} rulesOf={rulesOf} />
             ))}
-        </AlertPage>
+        </Page>
     );
 }
 

@@ -22,7 +22,6 @@ import { EmptyState } from "../../design/Empty.tsx";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
 import { useStore } from "../../design/useStore.ts";
 import { language, type TranslationKey } from "../../i18n/i18n.ts";
-import { useResource } from "../alerts/useAlerts.ts";
 import { useClient } from "../ClientContext.ts";
 import { lazy } from "../lazy.tsx";
 import { Link } from "../Link.tsx";
@@ -40,6 +39,8 @@ import { HoldsPage } from "./HoldsPage.tsx";
 import { ProposalsPage } from "./ProposalsPage.tsx";
 import { RolesPage } from "./RolesPage.tsx";
 import { REFRESH_MS, useRecords } from "./useRecords.ts";
+import { useServerData } from "../data/useServerData.ts";
+import { alertsApiOf } from "../data/useAlerts.ts";
 import "../alerts/alertCard.css";
 import "../alerts/alerts.css";
 
@@ -76,7 +77,7 @@ function Sections({ section, roles, isAdministrator }: SectionsProps) {
     const phone = useMedia(PHONE);
     const api = useRecords();
     const load = async () => (isManager ? (await api.proposals()).proposals : []);
-    const { value: proposals, error } = useResource(`proposals ${isManager}`, load, REFRESH_MS);
+    const { value: proposals, error } = useServerData(alertsApiOf, `proposals ${isManager}`, load, REFRESH_MS);
     const first = isManager ? "holds" : roles.auditor ? "evidence" : isAdministrator ? "roles" : "cases";
     const current = section ?? (phone ? "" : first);
     const link = (to: string, label: TranslationKey, Icon: LucideIcon, badge = 0) => (

@@ -3,14 +3,15 @@ import { useState } from "react";
 import { fetchComplianceRoles, type Schemas } from "../../client/compliance/status.ts";
 import { Button } from "../../design/Button.tsx";
 import { EmptyState } from "../../design/Empty.tsx";
-import { AlertPage } from "../alerts/AlertPage.tsx";
-import { Checkbox, FormDialog, PersonButton, PersonName } from "../alerts/controls.tsx";
-import { useResource } from "../alerts/useAlerts.ts";
+import { Page } from "../parts/Page.tsx";
+import { Checkbox, FormDialog, PersonButton, PersonName } from "../parts/controls.tsx";
 import { useClient } from "../ClientContext.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { useAdministrator } from "../shell/useAdministrator.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { useRecords } from "./useRecords.ts";
+import { useServerData } from "../data/useServerData.ts";
+import { alertsApiOf } from "../data/useAlerts.ts";
 
 type Holder = Schemas["RoleHolder"];
 
@@ -25,7 +26,7 @@ const ROLES = [
 export function RolesPage() {
     const t = useTranslation();
     const canAssign = useAdministrator();
-    const { value, error } = useResource("compliance roles", useRecords().roles);
+    const { value, error } = useServerData(alertsApiOf, "compliance roles", useRecords().roles);
     const [editing, setEditing] = useState<Holder | null>(null);
     const edit = ({ user_id }: { user_id: string }): void =>
         setEditing(
@@ -41,7 +42,7 @@ export function RolesPage() {
             },
         );
     return (
-        <AlertPage
+        <Page
             back="records"
             title={t("alerts.roles")}
             actions={canAssign && value && <PersonButton label={t("alerts.assignRoles")} onChoose={edit} />}
@@ -73,7 +74,7 @@ export function RolesPage() {
                 </section>
             ))}
             {editing && <RolesDialog holder={editing} onClose={() => setEditing(null)} />}
-        </AlertPage>
+        </Page>
     );
 }
 

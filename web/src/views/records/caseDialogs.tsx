@@ -7,14 +7,15 @@ import { IconButton } from "../../design/Button.tsx";
 import { Field } from "../../design/Field.tsx";
 import { Name } from "../../design/Name.tsx";
 import { dateAndTime, fromLocalInput, toLocalInput } from "../../model/time.ts";
-import { FormDialog, Select } from "../alerts/controls.tsx";
-import { useResource } from "../alerts/useAlerts.ts";
+import { FormDialog, Select } from "../parts/controls.tsx";
 import { Fingerprint, Signer } from "../approvals/parts.tsx";
 import { useClient } from "../ClientContext.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { saveFile } from "../timeline/saveFile.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { useOwnKey } from "../approvals/useApprovals.ts";
+import { useServerData } from "../data/useServerData.ts";
+import { alertsApiOf } from "../data/useAlerts.ts";
 
 const REASON_CHARS_MAX = 1_000;
 
@@ -65,7 +66,7 @@ export function RequestDialog({ onClose }: { onClose: () => void }) {
     const t = useTranslation();
     const api = useCases();
     const ownKey = useOwnKey();
-    const { value: list, error } = useResource("case rooms", api.rooms);
+    const { value: list, error } = useServerData(alertsApiOf, "case rooms", api.rooms);
     // Administrators see the id in the audit log, so it says nothing about the case.
     const [id] = useState(() => randomHex(6));
     const [chosen, setChosen] = useState<readonly Schemas["Room"][]>([]);
@@ -177,7 +178,7 @@ export function TrustDialog({ onClose }: { onClose: () => void }) {
     const t = useTranslation();
     const api = useCases();
     const ownKey = useOwnKey();
-    const { value: trust, error } = useResource("case trust", api.trust);
+    const { value: trust, error } = useServerData(alertsApiOf, "case trust", api.trust);
     const download = async (): Promise<void> => saveFile(new Blob([JSON.stringify(trust, null, 2)]), "trust.json");
     return (
         <FormDialog

@@ -10,7 +10,7 @@ import { ErrorLine } from "../ErrorLine.tsx";
 import { router } from "../router.ts";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
-import { recoveryDialog } from "./recoveryStore.ts";
+import { recoveryDialog } from "../state/recoveryStore.ts";
 
 /** `onClose`: the person answers later. */
 export function OtherRequestDialog({ request, onClose }: { request: OtherRequest; onClose: () => void }) {

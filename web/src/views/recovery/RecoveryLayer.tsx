@@ -10,12 +10,12 @@ import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { permission } from "../notifications/permission.ts";
 import { postponeReminder, postponedUntil, securityDialog } from "../security/securityStore.ts";
-import { banner, type Banner } from "../shell/bannerStore.ts";
+import { banner, type Banner } from "../state/bannerStore.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { AgreementDialog } from "./AgreementDialog.tsx";
 import { OfficerDialog } from "./OfficerDialog.tsx";
 import { OtherRequestDialog, RequestStoppedDialog } from "./OtherRequestDialog.tsx";
-import { recoveryDialog } from "./recoveryStore.ts";
+import { recoveryDialog } from "../state/recoveryStore.ts";
 import { RequestDialog } from "./RequestDialog.tsx";
 import "./recovery.css";
 

@@ -10,7 +10,7 @@ import { ErrorLine } from "../ErrorLine.tsx";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { OfficerList } from "./OfficerList.tsx";
-import { recoveryDialog } from "./recoveryStore.ts";
+import { recoveryDialog } from "../state/recoveryStore.ts";
 import "./recovery.css";
 
 const STATES: Record<Exclude<SealingState, "off">, TranslationKey> = {

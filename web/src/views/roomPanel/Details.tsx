@@ -18,12 +18,12 @@ import { useTranslation } from "../useTranslation.ts";
 import { FilesPage, FilesPreview } from "./Files.tsx";
 import { InviteDialog } from "./InviteDialog.tsx";
 import { KnockList } from "./KnockList.tsx";
-import { LeaveDialog } from "./LeaveDialog.tsx";
+import { LeaveDialog } from "../rooms/LeaveDialog.tsx";
 import { MembersPage, MemberRow } from "./Members.tsx";
 import { MoreMenu } from "./MoreMenu.tsx";
-import { NotificationMenu } from "./NotificationMenu.tsx";
+import { NotificationMenu } from "../rooms/NotificationMenu.tsx";
 import { PanelFrame } from "./PanelFrame.tsx";
-import { togglePanel } from "./panelState.ts";
+import { togglePanel } from "../state/panelState.ts";
 
 const PEOPLE_SHOWN = 5;
 

@@ -14,7 +14,7 @@ import { usePersonLine } from "../people/usePeople.ts";
 import { roleLabel, isSpecialRole } from "../people/roles.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { useRoom } from "../rooms/useRoom.ts";
-import { useConnectionStatus } from "../shell/connection.ts";
+import { useConnectionStatus } from "../state/connection.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { KnockList } from "./KnockList.tsx";
 import { SiteTag } from "../sites/SiteTag.tsx";

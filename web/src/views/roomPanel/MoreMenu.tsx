@@ -7,7 +7,7 @@ import { useStore } from "../../design/useStore.ts";
 import { RoomTags } from "../../client/rooms/roomTags.ts";
 import { useClient } from "../ClientContext.ts";
 import { openReport } from "../people/personStore.ts";
-import { openRoomSettings } from "../roomSettings/roomSettingsStore.ts";
+import { openRoomSettings } from "../state/roomSettingsStore.ts";
 import { showError } from "../showError.ts";
 import { useTranslation } from "../useTranslation.ts";
 

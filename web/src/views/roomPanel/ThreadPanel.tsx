@@ -3,7 +3,7 @@ import { useEffect } from "react";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { Composer } from "../composer/Composer.tsx";
-import { RoomIdContext } from "../timeline/RoomIdContext.ts";
+import { RoomIdContext } from "../state/RoomIdContext.ts";
 import { TimelineScroll } from "../timeline/TimelineScroll.tsx";
 
 export function ThreadPanel({ roomId, root }: { roomId: string; root: string }) {

@@ -4,7 +4,7 @@ import { fetchRoomClass, roomClasses, type Schemas } from "../../client/complian
 import { Button } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
-import { useClasses, useClassRules } from "../records/classRules.ts";
+import { useClasses, useClassRules } from "../rooms/classRules.ts";
 import { Consequences } from "../records/Consequences.tsx";
 import { useRecords } from "../records/useRecords.ts";
 import { useTranslation } from "../useTranslation.ts";

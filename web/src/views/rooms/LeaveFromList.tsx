@@ -3,7 +3,7 @@ import { useMemo } from "react";
 import { RoomDetailsStore } from "../../client/rooms/roomDetails.ts";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
-import { LeaveDialog } from "../roomPanel/LeaveDialog.tsx";
+import { LeaveDialog } from "./LeaveDialog.tsx";
 
 export default function LeaveFromList({ roomId, onClose }: { roomId: string; onClose: () => void }) {
     const client = useClient();

@@ -6,8 +6,8 @@ import { RoomTags } from "../../client/rooms/roomTags.ts";
 import { useCloseOnBack } from "../../design/closeOnBack.ts";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
-import { openRoomSettings } from "../roomSettings/roomSettingsStore.ts";
-import { LEVELS } from "../roomPanel/NotificationMenu.tsx";
+import { openRoomSettings } from "../state/roomSettingsStore.ts";
+import { LEVELS } from "./NotificationMenu.tsx";
 import { showError } from "../showError.ts";
 import { useTranslation } from "../useTranslation.ts";
 

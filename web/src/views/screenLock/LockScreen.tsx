@@ -13,7 +13,7 @@ import { SignInFrame } from "../signin/SignInFrame.tsx";
 import { Trans } from "../Trans.tsx";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useTranslation } from "../useTranslation.ts";
-import { unlockScreen } from "./screenLockStore.ts";
+import { unlockScreen } from "../state/screenLockStore.ts";
 
 /** The server does not see these attempts, so it cannot limit them. After the last one, the session ends. */
 const ATTEMPTS_MAX = 10;

@@ -9,7 +9,7 @@ import { ErrorBoundary } from "../ErrorBoundary.tsx";
 import { lazy } from "../lazy.tsx";
 import { organisation } from "../shell/organisationStore.ts";
 import { LockScreen } from "./LockScreen.tsx";
-import { activeAt, inCall, lockScreen, recordActivity, screenLocked, unlockScreen } from "./screenLockStore.ts";
+import { activeAt, inCall, lockScreen, recordActivity, screenLocked, unlockScreen } from "../state/screenLockStore.ts";
 
 const LockedAlerts = lazy(() => language.loadNamespace("alerts").then(() => import("../alerts/LockedAlerts.tsx")));
 

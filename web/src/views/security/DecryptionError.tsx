@@ -6,7 +6,7 @@ import { Button } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { useClient } from "../ClientContext.ts";
-import { useRoomId } from "../timeline/RoomIdContext.ts";
+import { useRoomId } from "../state/RoomIdContext.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { securityDialog } from "./securityStore.ts";
 

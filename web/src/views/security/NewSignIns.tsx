@@ -11,7 +11,7 @@ import { Name } from "../../design/Name.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { listTime } from "../../model/time.ts";
 import { useClient } from "../ClientContext.ts";
-import { PasswordForm } from "../settings/PasswordForm.tsx";
+import { PasswordForm } from "./PasswordForm.tsx";
 import { showError } from "../showError.ts";
 import { Trans } from "../Trans.tsx";
 import { useAsyncAction } from "../useAsyncAction.ts";

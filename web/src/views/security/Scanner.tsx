@@ -3,6 +3,7 @@ import decodeQR from "qr/decode.js";
 import { useEffect, useRef, useState } from "react";
 import { bytesToText, textToBytes } from "../../model/qr.ts";
 import { useTranslation } from "../useTranslation.ts";
+import { logFailure } from "../../model/failureLog.ts";
 
 const SCAN_INTERVAL_MS = 200;
 const SIDE_MAX = 720;
@@ -10,7 +11,8 @@ const SIDE_MAX = 720;
 export async function hasCamera(): Promise<boolean> {
     try {
         return (await navigator.mediaDevices.enumerateDevices()).some((one) => one.kind === "videoinput");
-    } catch {
+    } catch (error) {
+        logFailure("Scanner", error);
         return false;
     }
 }

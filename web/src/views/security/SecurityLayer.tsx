@@ -7,7 +7,7 @@ import { signInUnlocks, type LockView } from "../../model/keyStatus.ts";
 import { Button } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
-import { banner } from "../shell/bannerStore.ts";
+import { banner } from "../state/bannerStore.ts";
 import { showError } from "../showError.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { PasswordPrompt } from "./PasswordPrompt.tsx";

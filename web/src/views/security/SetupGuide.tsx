@@ -5,7 +5,7 @@ import { Button } from "../../design/Button.tsx";
 import { Dialog } from "../../design/Dialog.tsx";
 import { useClient } from "../ClientContext.ts";
 import { NotificationPrompt } from "../notifications/NotificationPrompt.tsx";
-import { ProfileForm } from "../settings/ProfileForm.tsx";
+import { ProfileForm } from "../people/ProfileForm.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { RecoveryKeyDialog } from "./RecoveryKeyDialog.tsx";
 import { postponeReminder } from "./securityStore.ts";

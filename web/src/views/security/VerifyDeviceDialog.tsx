@@ -10,7 +10,7 @@ import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { PasswordField } from "../PasswordField.tsx";
-import { AskOfficersButton } from "../recovery/AskOfficersButton.tsx";
+import { AskOfficersButton } from "./AskOfficersButton.tsx";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useTranslation } from "../useTranslation.ts";
 

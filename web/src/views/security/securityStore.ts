@@ -1,5 +1,6 @@
 /** Which security dialog is open, and when to remind the user again. */
 import { WritableStore } from "../../model/store.ts";
+import { logFailure } from "../../model/failureLog.ts";
 
 export type SecurityDialog = "key" | "this-device" | "guide" | null;
 
@@ -17,7 +18,8 @@ export const postponedUntil = new WritableStore(read());
 function read(): number {
     try {
         return Number(localStorage.getItem(STORAGE_KEY) ?? 0) || 0;
-    } catch {
+    } catch (error) {
+        logFailure("securityStore", error);
         return 0;
     }
 }
@@ -27,7 +29,8 @@ export function postponeReminder(): void {
     postponedUntil.set(until);
     try {
         localStorage.setItem(STORAGE_KEY, String(until));
-    } catch {
+    } catch (error) {
+        logFailure("securityStore", error);
         // Without storage it lasts until the page is closed.
     }
 }
@@ -36,7 +39,8 @@ export function postponeReminder(): void {
 export function clearPostponed(): void {
     try {
         localStorage.removeItem(STORAGE_KEY);
-    } catch {
+    } catch (error) {
+        logFailure("securityStore", error);
         // There was nothing to delete.
     }
     postponedUntil.set(0);

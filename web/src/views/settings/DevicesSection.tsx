@@ -15,6 +15,7 @@ import { ErrorLine } from "../ErrorLine.tsx";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { LetDeviceIn } from "./LetDeviceIn.tsx";
+import { SupportLog } from "./SupportLog.tsx";
 
 export function DevicesSection() {
     const t = useTranslation();
@@ -55,6 +56,7 @@ export function DevicesSection() {
                 </div>
             )}
             <LetDeviceIn />
+            <SupportLog />
             {renamed && <RenameDialog device={renamed} onClose={() => setRenamed(null)} />}
         </section>
     );

@@ -10,7 +10,7 @@ import { ErrorLine } from "../ErrorLine.tsx";
 import { securityDialog } from "../security/securityStore.ts";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useTranslation } from "../useTranslation.ts";
-import { PasswordForm } from "./PasswordForm.tsx";
+import { PasswordForm } from "../security/PasswordForm.tsx";
 
 export function PasswordSection() {
     const t = useTranslation();

@@ -1,6 +1,6 @@
 import { toasts } from "../../design/Toasts.tsx";
 import { useTranslation } from "../useTranslation.ts";
-import { ProfileForm } from "./ProfileForm.tsx";
+import { ProfileForm } from "../people/ProfileForm.tsx";
 
 export function ProfileSection() {
     const t = useTranslation();

@@ -11,7 +11,7 @@ import { language as texts } from "../../i18n/i18n.ts";
 import { clockTime } from "../../model/time.ts";
 import { useClient } from "../ClientContext.ts";
 import { lazy } from "../lazy.tsx";
-import { lockScreen } from "../screenLock/screenLockStore.ts";
+import { lockScreen } from "../state/screenLockStore.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { StatusText } from "../people/PersonSummary.tsx";
 import { router } from "../router.ts";

@@ -5,6 +5,7 @@ import { Button, IconButton } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { organisation } from "./organisationStore.ts";
+import { logFailure } from "../../model/failureLog.ts";
 import "./announcement.css";
 
 const STORAGE_KEY = "alphorn.announcement";
@@ -59,7 +60,8 @@ export function Announcement({ closable = false }: { closable?: boolean }) {
 function readHidden(): string | null {
     try {
         return localStorage.getItem(STORAGE_KEY);
-    } catch {
+    } catch (error) {
+        logFailure("Announcement", error);
         return null;
     }
 }
@@ -67,7 +69,8 @@ function readHidden(): string | null {
 function saveHidden(text: string): void {
     try {
         localStorage.setItem(STORAGE_KEY, text);
-    } catch {
+    } catch (error) {
+        logFailure("Announcement", error);
         // Without storage it stays hidden until the page is closed.
     }
 }

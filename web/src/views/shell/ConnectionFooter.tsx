@@ -6,7 +6,7 @@ import { IconButton } from "../../design/Button.tsx";
 import { Popover } from "../../design/Popover.tsx";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { EmergencyContacts } from "./EmergencyContacts.tsx";
-import { useConnectionStatus, useDeviceNearlyFull, useOutbox } from "./connection.ts";
+import { useConnectionStatus, useDeviceNearlyFull, useOutbox } from "../state/connection.ts";
 import { NodeIndicator } from "./NodeIndicator.tsx";
 
 export function ConnectionFooter({ compact = false }: { compact?: boolean }) {

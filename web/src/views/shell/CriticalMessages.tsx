@@ -9,7 +9,7 @@ import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { Link } from "../Link.tsx";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
-import { useOutbox } from "./connection.ts";
+import { useOutbox } from "../state/connection.ts";
 
 const SHOWN_MAX = 3;
 

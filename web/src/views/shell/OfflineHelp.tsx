@@ -6,7 +6,7 @@ import { useMedia } from "../../design/useMedia.ts";
 import type { TranslationKey } from "../../i18n/i18n.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { EmergencyContacts } from "./EmergencyContacts.tsx";
-import { useConnectionStatus, useContinuity } from "./connection.ts";
+import { useConnectionStatus, useContinuity } from "../state/connection.ts";
 import { organisation } from "./organisationStore.ts";
 
 const AVAILABLE_OFFLINE: readonly TranslationKey[] = [

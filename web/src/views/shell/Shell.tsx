@@ -12,8 +12,8 @@ import { checker } from "../contentChecks/gate.ts";
 import { ErrorBoundary } from "../ErrorBoundary.tsx";
 import { RoomListPane } from "../rooms/RoomListPane.tsx";
 import { useRoom } from "../rooms/useRoom.ts";
-import { useOpenPanels } from "../roomPanel/panelState.ts";
-import { RoomSettingsDialogs } from "../roomSettings/RoomSettingsDialogs.tsx";
+import { useOpenPanels } from "../state/panelState.ts";
+import { RoomSettingsDialogs } from "./RoomSettingsDialogs.tsx";
 import { quickSwitcherOpen, shortcutsOpen } from "../quickSwitcher/quickSwitcherStore.ts";
 import { PeopleDialogs } from "../people/PeopleDialogs.tsx";
 import { router } from "../router.ts";
@@ -28,6 +28,7 @@ import { Title } from "./Title.tsx";
 import { OfflineHelp, useOfflineHelp } from "./OfflineHelp.tsx";
 import { Welcome } from "./Welcome.tsx";
 import { lazy } from "../lazy.tsx";
+import { logged } from "../../model/failureLog.ts";
 import "./shell.css";
 import "./connection.css";
 
@@ -37,9 +38,9 @@ const QuickSwitcher = lazy(() =>
 const KeyboardShortcuts = lazy(() =>
     import("./KeyboardShortcuts.tsx").then((file) => ({ default: file.KeyboardShortcuts })),
 );
-const RoomPane = lazy(() => import("../timeline/RoomPane.tsx").then((file) => ({ default: file.RoomPane })));
+const RoomPane = lazy(() => import("../room/RoomPane.tsx").then((file) => ({ default: file.RoomPane })));
 // Loaded while the room list is read.
-RoomPane.preload().catch(() => undefined);
+RoomPane.preload().catch(logged("Shell"));
 const RoomPanel = lazy(() => import("../roomPanel/RoomPanel.tsx"));
 const Explore = lazy(() => import("../spaces/Explore.tsx"));
 const SearchPage = lazy(() => import("../search/SearchPage.tsx"));
@@ -66,8 +67,8 @@ const Records = lazy(() =>
         .then(() => import("../records/Records.tsx")),
 );
 const ApprovalLayer = lazy(() => import("../approvals/ApprovalLayer.tsx"));
-const CallsPage = lazy(() => language.loadNamespace("calls").then(() => import("../calls/CallsPage.tsx")));
-const CallLayer = lazy(() => language.loadNamespace("calls").then(() => import("../calls/CallLayer.tsx")));
+const CallsPage = lazy(() => language.loadNamespace("calls").then(() => import("../meetings/CallsPage.tsx")));
+const CallLayer = lazy(() => language.loadNamespace("calls").then(() => import("../meetings/CallLayer.tsx")));
 const NotificationLayer = lazy(() =>
     language.loadNamespace("keys").then(() => import("../notifications/NotificationLayer.tsx")),
 );

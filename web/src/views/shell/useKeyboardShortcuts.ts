@@ -3,9 +3,9 @@ import { useEffect } from "react";
 import { isUnread } from "../../model/roomSummary.ts";
 import type { Route } from "../../model/route.ts";
 import { useClient } from "../ClientContext.ts";
-import { redirectTyping } from "../composer/composerFocus.ts";
+import { redirectTyping } from "../state/composerFocus.ts";
 import { quickSwitcherOpen, shortcutsOpen } from "../quickSwitcher/quickSwitcherStore.ts";
-import { togglePanel } from "../roomPanel/panelState.ts";
+import { togglePanel } from "../state/panelState.ts";
 import { router } from "../router.ts";
 import type { AlphornClient } from "../../client/client.ts";
 

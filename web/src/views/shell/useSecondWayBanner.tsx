@@ -5,7 +5,7 @@ import { fetchSignInOptions, pageUrl, type SignInOptions } from "../../client/se
 import { Button } from "../../design/Button.tsx";
 import { useClient } from "../ClientContext.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
-import type { Banner } from "./bannerStore.ts";
+import type { Banner } from "../state/bannerStore.ts";
 
 export function useSecondWayBanner(): Banner | null {
     const t = useTranslation();

@@ -5,7 +5,7 @@ import { Button } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { soundBlocked, speaker } from "../notifications/speaker.ts";
 import { useTranslation } from "../useTranslation.ts";
-import type { Banner } from "./bannerStore.ts";
+import type { Banner } from "../state/bannerStore.ts";
 
 export function useSoundBanner(): Banner | null {
     const t = useTranslation();

@@ -4,7 +4,7 @@ import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { ErrorBoundary } from "../ErrorBoundary.tsx";
 import { lazy } from "../lazy.tsx";
-import { useConnectionStatus } from "../shell/connection.ts";
+import { useConnectionStatus } from "../state/connection.ts";
 
 const CutText = lazy(() => import("./CutText.tsx"));
 

@@ -5,7 +5,7 @@ import { Name } from "../../design/Name.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { siteOf } from "../../model/sites.ts";
 import { useClient } from "../ClientContext.ts";
-import { useProfile } from "../people/useProfile.ts";
+import { useProfile } from "../data/useProfile.ts";
 import { router } from "../router.ts";
 import { showError } from "../showError.ts";
 import { Trans } from "../Trans.tsx";

@@ -20,6 +20,7 @@ import { useTranslation } from "../useTranslation.ts";
 import { openRoomOrSpace, RoomPreviewRow } from "./RoomPreviewRow.tsx";
 import { matrixLinkRoute, parseMatrixLink } from "../../model/permalink.ts";
 import { router } from "../router.ts";
+import { logged } from "../../model/failureLog.ts";
 import "../people/people.css";
 import "./spaces.css";
 import "../roomPanel/roomPanel.css";
@@ -61,7 +62,7 @@ export default function Explore() {
     }, [directory, words, kind]);
     const more = async (): Promise<void> => {
         if (!found.next) return;
-        const page = await directory.search(words.trim(), kind === "spaces", found.next).catch(() => null);
+        const page = await directory.search(words.trim(), kind === "spaces", found.next).catch(logged("Explore", null));
         if (page)
             setFound({
                 ...found,

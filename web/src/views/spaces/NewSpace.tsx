@@ -8,8 +8,8 @@ import { ErrorLine } from "../ErrorLine.tsx";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { router } from "../router.ts";
 import { useTranslation } from "../useTranslation.ts";
-import { spaceFilter } from "./spaceFilter.ts";
-import { JoinAccessChoice } from "./JoinAccessChoice.tsx";
+import { spaceFilter } from "../state/spaceFilter.ts";
+import { JoinAccessChoice } from "../rooms/JoinAccessChoice.tsx";
 
 export function NewSpace({ onClose }: { onClose: () => void }) {
     const t = useTranslation();

@@ -7,8 +7,8 @@ import { useStore } from "../../design/useStore.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { router } from "../router.ts";
 import { useTranslation } from "../useTranslation.ts";
-import { spaceFilter } from "./spaceFilter.ts";
-import { useSpaces } from "./useSpaces.ts";
+import { spaceFilter } from "../state/spaceFilter.ts";
+import { useSpaces } from "../data/useSpaces.ts";
 import { lazy } from "../lazy.tsx";
 import "./spaces.css";
 

@@ -4,6 +4,7 @@ import { useEffect, useState } from "react";
 import { BridgesApi } from "../../client/appservices/api.ts";
 import { useClient } from "../ClientContext.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
+import { logged } from "../../model/failureLog.ts";
 
 /** The server is asked again when the number of members changes, because a bridge enters a room as a member. */
 export default function BridgeNotice({ roomId, members }: { roomId: string; members: number }) {
@@ -15,7 +16,7 @@ export default function BridgeNotice({ roomId, members }: { roomId: string; memb
         let isCurrent = true;
         let timer: ReturnType<typeof setTimeout> | undefined;
         const load = async (): Promise<void> => {
-            const found = await new BridgesApi(client).namesIn(roomId).catch(() => null);
+            const found = await new BridgesApi(client).namesIn(roomId).catch(logged("BridgeNotice", null));
             if (!isCurrent) return;
             if (found) setNames(found);
             else timer = setTimeout(() => void load(), 30_000);

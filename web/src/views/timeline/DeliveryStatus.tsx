@@ -8,7 +8,7 @@ import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { errorMessage } from "../errorMessage.ts";
 import { useRoom } from "../rooms/useRoom.ts";
-import { useRoomId } from "./RoomIdContext.ts";
+import { useRoomId } from "../state/RoomIdContext.ts";
 import { useTranslation } from "../useTranslation.ts";
 
 const SENDING_SHOWN_AFTER_MS = 1000;

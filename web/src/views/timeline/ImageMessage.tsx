@@ -5,7 +5,7 @@ import { useEffect, useRef, useState } from "react";
 import type { FileInfo, MessageItem } from "../../model/timeline.ts";
 import { displaySize, formatDuration, canShowAs } from "../../model/files.ts";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
-import { useRoomId } from "./RoomIdContext.ts";
+import { useRoomId } from "../state/RoomIdContext.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { FileCard, UploadProgress } from "./FileCard.tsx";
 import { overlay } from "./overlays.ts";

@@ -9,7 +9,6 @@ import { Name } from "../../design/Name.tsx";
 import { PHONE, useMedia } from "../../design/useMedia.ts";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
-import { UrgencyMark } from "../composer/ReplyPreview.tsx";
 import { showPerson } from "../people/personStore.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { preferences } from "../preferences.ts";
@@ -27,6 +26,7 @@ import { Reactions } from "./Reactions.tsx";
 import { ThreadLine } from "./ThreadLine.tsx";
 import { useSwipeToReply } from "./useSwipeToReply.ts";
 import { SiteTag } from "../sites/SiteTag.tsx";
+import { UrgencyMark } from "./UrgencyMark.tsx";
 
 interface Props {
     item: MessageItem;

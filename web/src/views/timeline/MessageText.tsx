@@ -4,7 +4,7 @@ import { Button } from "../../design/Button.tsx";
 import { useClient } from "../ClientContext.ts";
 import { linksIn } from "../../model/permalink.ts";
 import { useTranslation } from "../useTranslation.ts";
-import { useRoomId } from "./RoomIdContext.ts";
+import { useRoomId } from "../state/RoomIdContext.ts";
 import { linkAttributes, followLink, revealSpoiler } from "./links.ts";
 import { sanitise } from "./sanitise.ts";
 

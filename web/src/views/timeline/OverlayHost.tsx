@@ -1,7 +1,7 @@
 /** Shows menus and dialogs of the timeline. They are loaded on first use. */
 import { Suspense, useEffect } from "react";
 import { useStore } from "../../design/useStore.ts";
-import { focusComposer } from "../composer/composerFocus.ts";
+import { focusComposer } from "../state/composerFocus.ts";
 import { overlay } from "./overlays.ts";
 import { lazy } from "../lazy.tsx";
 

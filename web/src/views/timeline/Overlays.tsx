@@ -6,7 +6,7 @@ import { Suspense, type ReactNode } from "react";
 import { useCloseOnBack } from "../../design/closeOnBack.ts";
 import { useStore } from "../../design/useStore.ts";
 import { useTranslation } from "../useTranslation.ts";
-import { recentEmoji, recordEmoji } from "../emoji/emoji.ts";
+import { recentEmoji, recordEmoji } from "../data/emoji.ts";
 import { overlay, anchorAt, type Action, type Anchor, type Overlay } from "./overlays.ts";
 import { language } from "../../i18n/i18n.ts";
 import { lazy } from "../lazy.tsx";

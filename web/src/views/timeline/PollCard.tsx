@@ -6,7 +6,7 @@ import type { MessageItem } from "../../model/timeline.ts";
 import { Button } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
-import { useRoomId } from "./RoomIdContext.ts";
+import { useRoomId } from "../state/RoomIdContext.ts";
 import { useTranslation } from "../useTranslation.ts";
 import "./poll.css";
 

@@ -32,6 +32,7 @@ import { showError } from "../showError.ts";
 import { router } from "../router.ts";
 import { composerRelation } from "./composerState.ts";
 import { type Action, overlay } from "./overlays.ts";
+import { logFailure } from "../../model/failureLog.ts";
 
 const UNDO_MS = 6000;
 
@@ -39,7 +40,8 @@ export async function copy(text: string): Promise<void> {
     try {
         await navigator.clipboard.writeText(text);
         toasts.show({ title: t("timeline.copied") });
-    } catch {
+    } catch (error) {
+        logFailure("actions", error);
         toasts.show({ title: t("errors.unknown") });
     }
 }

@@ -5,7 +5,7 @@ import { formatRoute, parseRoute } from "../../model/route.ts";
 import type { RoomList } from "../../client/rooms/roomList.ts";
 import { showPerson } from "../people/personStore.ts";
 import { router } from "../router.ts";
-import { currentContinuity } from "../shell/connection.ts";
+import { currentContinuity } from "../state/connection.ts";
 
 /** The origins of this client: every node delivers it. */
 function origins(): string[] {

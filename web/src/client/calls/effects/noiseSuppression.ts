@@ -2,6 +2,7 @@
 import networkUrl from "@sapphi-red/web-noise-suppressor/gtcrn.wasm?url";
 import workletUrl from "@sapphi-red/web-noise-suppressor/gtcrnWorklet.js?url";
 import { LOAD_TIMEOUT_MS, within, type Effect } from "./effect.ts";
+import { logged } from "../../../model/failureLog.ts";
 
 const START_TIMEOUT_MS = 15_000;
 const MONO = { channelCount: 1, channelCountMode: "explicit" } as const;
@@ -31,7 +32,7 @@ export class NoiseSuppression implements Effect {
     }
 
     unload(): void {
-        this.#audio?.close().catch(() => undefined);
+        this.#audio?.close().catch(logged("noiseSuppression"));
         this.#audio = null;
         this.#filter = null;
     }

@@ -4,7 +4,7 @@ import { cleanName, localpart } from "../../../model/names.ts";
 import { CONSENTS_NEEDED, officersToAgree, type AgreedOfficers, type OfficerKeys } from "../../../model/recovery.ts";
 import { Store } from "../../../model/store.ts";
 import type { PolicyResponse, RecoveryApi } from "./api.ts";
-import type { Identities } from "../identities.ts";
+import type { Identities } from "../../sdk/identities.ts";
 
 /** The account data with the person's decision. */
 export const DECISION = "io.alphorn.recovery";

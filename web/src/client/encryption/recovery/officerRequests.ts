@@ -5,7 +5,7 @@ import type { RecoveryOfficer } from "../../../model/recovery.ts";
 import { Store } from "../../../model/store.ts";
 import { Failure } from "../../failures.ts";
 import type { OpenRequestResponse, PolicyResponse, RecoveryApi } from "./api.ts";
-import type { Identities } from "../identities.ts";
+import type { Identities } from "../../sdk/identities.ts";
 import type { ShareProblem } from "./sealing.ts";
 
 export interface OfficerRequest {

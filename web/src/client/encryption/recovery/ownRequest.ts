@@ -7,8 +7,9 @@ import { Failure, toFailure } from "../../failures.ts";
 import { serverNow } from "../../serverTime.ts";
 import { openVault } from "../../session/session.ts";
 import type { OwnRequestResponse, PolicyResponse, RecoveryApi } from "./api.ts";
-import type { Identities, Secrets } from "../identities.ts";
+import type { Identities, Secrets } from "../../sdk/identities.ts";
 import type { PendingRequest } from "./sealing.ts";
+import { logFailure } from "../../../model/failureLog.ts";
 
 export interface OfficerCode extends RecoveryOfficer {
     code: string;
@@ -147,7 +148,7 @@ export class OwnRequest extends Store<OwnRequestView> {
         await (await openVault()).remove(PENDING_ENTRY);
         this.set({ ...this.getSnapshot(), restored: true });
         // The officers' shares are removed from the server when the keys are sealed again.
-        await this.onRestored().catch((error: unknown) => console.warn("the keys were not sealed again", error));
+        await this.onRestored().catch((error: unknown) => logFailure("the keys were not sealed again", error));
         return null;
     }
 }

@@ -4,10 +4,11 @@ import { debounceOnce } from "../../../model/store.ts";
 import type { AlphornClient } from "../../client.ts";
 import { toFailure } from "../../failures.ts";
 import { RecoveryApi, REQUEST_CHANGED } from "./api.ts";
-import { Identities } from "../identities.ts";
+import { Identities } from "../../sdk/identities.ts";
 import { DECISION, KeySealing } from "./keySealing.ts";
 import { OfficerRequests } from "./officerRequests.ts";
 import { OwnRequest } from "./ownRequest.ts";
+import { logged, logFailure } from "../../../model/failureLog.ts";
 
 const UPDATE_INTERVAL_MS = 3_600_000;
 const RETRY_MS = 20_000;
@@ -68,14 +69,14 @@ export class Recovery {
             await this.officerRequests.update(policy);
             await this.sealing.update(policy);
         });
-        this.#updates = update.catch(() => undefined);
+        this.#updates = update.catch(logged("recovery"));
         return update;
     }
 
     readonly #updateSoon = debounceOnce(() => {
         if (!this.#running || !this.client.synced.getSnapshot()) return;
         this.update().catch((error: unknown) => {
-            if (toFailure(error).kind !== "offline") console.warn("history recovery is not up to date", error);
+            if (toFailure(error).kind !== "offline") logFailure("history recovery is not up to date", error);
             setTimeout(this.#updateSoon, RETRY_MS);
         });
     }, DEBOUNCE_MS);

@@ -4,9 +4,10 @@
  */
 import { combine, split } from "shamir-secret-sharing";
 import { CONSENTS_NEEDED, generateCode } from "../../../model/recovery.ts";
-import { encode, fromBase64, hkdf, randomBytes, toBase64, toBase64Url, type Bytes } from "../bytes.ts";
+import { encode, fromBase64, hkdf, randomBytes, toBase64, toBase64Url, type Bytes } from "../../bytes.ts";
 import { deriveKeyPair, isSigned, open, P256, seal, suite } from "../primitives.ts";
 import type { OpenRequestResponse, RequestBody, SealedKeysBody } from "./api.ts";
+import { logFailure } from "../../../model/failureLog.ts";
 
 export { isSigned };
 
@@ -223,7 +224,8 @@ export async function openKeys(
             fromBase64(encrypted),
         );
         return JSON.parse(new TextDecoder().decode(opened));
-    } catch {
+    } catch (error) {
+        logFailure("sealing", error);
         return null;
     }
 }

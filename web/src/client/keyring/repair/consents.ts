@@ -1,7 +1,8 @@
 /** What this user has agreed to pass on. It is encrypted in the account data, so that all devices know and nobody forges it. */
 import type { MatrixClient } from "matrix-js-sdk";
-import { privateMasterKey } from "../internals.ts";
+import { privateMasterKey } from "../../sdk/crypto.ts";
 import * as storage from "../storage.ts";
+import { logged } from "../../../model/failureLog.ts";
 
 /** The oldest entries are forgotten, and the user is asked again. */
 const ENTRIES_MAX = 200;
@@ -36,7 +37,7 @@ export class ConsentStore {
             const changed = { ...consents, [kind]: Object.fromEntries(entries) };
             if (masterKey) await storage.writeSealed(this.client, "consents", masterKey, changed);
         });
-        this.#writing = put.catch(() => undefined);
+        this.#writing = put.catch(logged("consents"));
         return put;
     }
 }

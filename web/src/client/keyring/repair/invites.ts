@@ -4,11 +4,13 @@
  */
 import { HistoryVisibility, type MatrixClient } from "matrix-js-sdk";
 import { CryptoEvent } from "matrix-js-sdk/lib/crypto-api/index.js";
-import type { Identities } from "../../encryption/identities.ts";
-import { cryptoOf, signedDevices } from "../internals.ts";
+import type { Identities } from "../../sdk/identities.ts";
+import { signedDevices } from "../../sdk/crypto.ts";
 import { Job } from "../job.ts";
 import { announceSharing, hasClass } from "./announcements.ts";
 import { entryOf, type ConsentStore } from "./consents.ts";
+import { cryptoOf, watchInvites } from "../../sdk/internals.ts";
+import { logged } from "../../../model/failureLog.ts";
 
 const SHARING: readonly unknown[] = [HistoryVisibility.Shared, HistoryVisibility.WorldReadable];
 
@@ -27,24 +29,11 @@ export class Invites {
         client.on(CryptoEvent.DevicesUpdated, (users) => {
             if (users.some((userId) => this.#waiting.has(userId))) this.deliver.schedule();
         });
-        this.#watchInvites();
-    }
-
-    /** Only invites that were made on the user's own devices count: the server could forge their events. */
-    #watchInvites(): void {
-        const { client } = this;
-        const [invite, createRoom] = [client.invite.bind(client), client.createRoom.bind(client)];
-        const warn = (error: unknown): void => console.warn("cannot remember an invite", error);
-        client.invite = async (roomId, userId, options) => {
-            const response = await invite(roomId, userId, options);
-            if (this.#sharesHistory(roomId)) this.#record(roomId, [userId], false).catch(warn);
-            return response;
-        };
-        client.createRoom = async (options) => {
-            const response = await createRoom(options);
-            if (options.invite?.length) this.#record(response.room_id, options.invite, true).catch(warn);
-            return response;
-        };
+        // Only invites that were made on the user's own devices count: the server could forge their events.
+        watchInvites(this.client, (roomId, userIds, isNewRoom) => {
+            if (isNewRoom || this.#sharesHistory(roomId))
+                this.#record(roomId, userIds, isNewRoom).catch(logged("invites"));
+        });
     }
 
     async #record(roomId: string, userIds: readonly string[], isNewRoom: boolean): Promise<void> {

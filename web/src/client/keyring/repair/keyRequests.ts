@@ -11,14 +11,15 @@ import { advanceSessionKey, messageIndex } from "../../../model/megolm.ts";
 import { cleanName, localpart } from "../../../model/names.ts";
 import { serverOf } from "../../../model/sites.ts";
 import { Store, WritableStore } from "../../../model/store.ts";
-import type { Identities } from "../../encryption/identities.ts";
+import type { Identities } from "../../sdk/identities.ts";
 import { serverNow } from "../../serverTime.ts";
-import { backupSearched, cryptoOf, privateMasterKey, sendToDevices, signedDevices } from "../internals.ts";
+import { backupSearched, privateMasterKey, sendToDevices, signedDevices } from "../../sdk/crypto.ts";
 import { Job } from "../job.ts";
 import { announceSharing, hasClass } from "./announcements.ts";
 import { entryOf, type ConsentStore } from "./consents.ts";
 import * as protocol from "./protocol.ts";
 import type { KeyAnswer, KeyRequest } from "./protocol.ts";
+import { cryptoOf } from "../../sdk/internals.ts";
 
 const REQUESTERS_MAX = 500;
 const LIFETIME_MS = 30 * 86_400_000;

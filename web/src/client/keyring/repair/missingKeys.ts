@@ -6,13 +6,15 @@ import { MatrixEventEvent, type IMegolmSessionData, type MatrixClient, type Matr
 import { GAPS_MAX, gapState, isGap, type Gap, type GapState, type OwnGap } from "../../../model/keyRepair.ts";
 import { messageIndex } from "../../../model/megolm.ts";
 import { Store } from "../../../model/store.ts";
-import type { Identities } from "../../encryption/identities.ts";
+import type { Identities } from "../../sdk/identities.ts";
 import { serverNow } from "../../serverTime.ts";
-import { backupSearched, cryptoOf, flushKeyBackup, privateMasterKey, sendToDevices } from "../internals.ts";
+import { backupSearched, flushKeyBackup, privateMasterKey, sendToDevices } from "../../sdk/crypto.ts";
 import { Job } from "../job.ts";
 import * as storage from "../storage.ts";
 import { Helpers } from "./whomToAsk.ts";
 import { answerKey, loadMessage, openKeys, REQUEST, type KeyAnswer, type KeyRequest } from "./protocol.ts";
+import { cryptoOf } from "../../sdk/internals.ts";
+import { logged } from "../../../model/failureLog.ts";
 
 /** A key often arrives just after its message. */
 const GRACE_MS = 1_000;
@@ -187,7 +189,9 @@ export class MissingKeys extends Store<number> {
         for (const helper of this.#asked.keys()) this.#asked.set(helper, "");
         for (const gap of this.#mostUrgent()) {
             const event = this.#tracked.get(keyOf(gap))?.events.get(gap.event);
-            await event?.attemptDecryption(cryptoOf(this.client) as never, { isRetry: true }).catch(() => undefined);
+            await event
+                ?.attemptDecryption(cryptoOf(this.client) as never, { isRetry: true })
+                .catch(logged("missingKeys"));
         }
         await this.keyring.collected();
     }

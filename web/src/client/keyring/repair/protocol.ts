@@ -1,8 +1,8 @@
 /** The to-device messages with which members repair missing keys: docs/decisions/0111. */
 import type { IMegolmSessionData, MatrixClient, MatrixEvent } from "matrix-js-sdk";
 import type { Entitlement, Gap, Refusal } from "../../../model/keyRepair.ts";
-import { encode, fromBase64, toBase64 } from "../../encryption/bytes.ts";
-import type { Identities } from "../../encryption/identities.ts";
+import { encode, fromBase64, toBase64 } from "../../bytes.ts";
+import type { Identities } from "../../sdk/identities.ts";
 import { toFailure } from "../../failures.ts";
 import { apiPath, request } from "../../request.ts";
 import { KEYRING } from "../../session/credentials.ts";

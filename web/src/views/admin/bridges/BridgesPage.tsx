@@ -14,8 +14,9 @@ import { ActionDialog } from "../parts/ActionDialog.tsx";
 import { Skeleton } from "../parts/List.tsx";
 import { Page } from "../parts/PageLayout.tsx";
 import { Table } from "../parts/Table.tsx";
-import { useAdminResource } from "../parts/useAdminApi.ts";
 import { AddBridgeDialog } from "./AddBridgeDialog.tsx";
+import { useServerData } from "../../data/useServerData.ts";
+import { adminApiOf } from "../../../client/admin/admin.ts";
 import "./bridges.css";
 
 const REFRESH_MS = 5000;
@@ -24,7 +25,7 @@ export function BridgesPage() {
     const t = useTranslation();
     const language = useLanguage();
     const api = new BridgesApi(useClient());
-    const { value: bridges, failure, load } = useAdminResource("", () => api.list(), REFRESH_MS);
+    const { value: bridges, failure, load } = useServerData(adminApiOf, "", () => api.list(), REFRESH_MS);
     const [adding, setAdding] = useState(false);
     const [open, setOpen] = useState<string | null>(null);
     const columns = [

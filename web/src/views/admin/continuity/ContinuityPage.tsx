@@ -11,7 +11,7 @@ import { Button } from "../../../design/Button.tsx";
 import { formatCount, formatDateTime } from "../../../model/admin/format.ts";
 import { localeOf } from "../../../model/time.ts";
 import { useClient } from "../../ClientContext.ts";
-import { LazyDrills } from "../../drills/LazyDrills.ts";
+import { LazyDrills } from "../../parts/LazyDrills.ts";
 import { errorMessage } from "../../errorMessage.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
@@ -20,9 +20,10 @@ import { Skeleton } from "../parts/List.tsx";
 import { Page } from "../parts/PageLayout.tsx";
 import { StatusSummary } from "../parts/StatusSummary.tsx";
 import { Table } from "../parts/Table.tsx";
-import { useAdminResource } from "../parts/useAdminApi.ts";
 import { RehearsalCalendar } from "./RehearsalCalendar.tsx";
 import { StartBackups } from "./StartBackups.tsx";
+import { useServerData } from "../../data/useServerData.ts";
+import { adminApiOf } from "../../../client/admin/admin.ts";
 import "./continuityPage.css";
 
 const REFRESH_MS = 3000;
@@ -44,7 +45,7 @@ export function ContinuityPage() {
     const t = useTranslation();
     const client = useClient();
     const language = useLanguage();
-    const { value, failure, load } = useAdminResource("", () => fetchBackupStatus(client), REFRESH_MS);
+    const { value, failure, load } = useServerData(adminApiOf, "", () => fetchBackupStatus(client), REFRESH_MS);
     const [isUnmuting, setUnmuting] = useState(false);
     return (
         <Page title={t("adminContinuity.title")} state={t("adminContinuity.about")}>

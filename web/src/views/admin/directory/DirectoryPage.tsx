@@ -4,11 +4,12 @@ import { ErrorLine } from "../../ErrorLine.tsx";
 import { useTranslation } from "../../useTranslation.ts";
 import { Skeleton } from "../parts/List.tsx";
 import { Page } from "../parts/PageLayout.tsx";
-import { useAdminResource } from "../parts/useAdminApi.ts";
 import { Assignments } from "./Assignments.tsx";
 import { GroupRules } from "./GroupRules.tsx";
 import { LdapSection } from "./LdapSection.tsx";
 import { ScimSection } from "./ScimSection.tsx";
+import { useServerData } from "../../data/useServerData.ts";
+import { adminApiOf } from "../../../client/admin/admin.ts";
 import "./directory.css";
 
 /** Runs and requests of directories happen in the background. */
@@ -17,9 +18,14 @@ const LISTS_INTERVAL_MS = 10_000;
 
 export function DirectoryPage() {
     const t = useTranslation();
-    const overview = useAdminResource("", (admin) => admin.call("get", "/directory"), INTERVAL_MS);
-    const groups = useAdminResource("", (admin) => admin.call("get", "/directory/groups"), LISTS_INTERVAL_MS);
-    const assignments = useAdminResource("", (admin) => admin.call("get", "/directory/assignments"), INTERVAL_MS);
+    const overview = useServerData(adminApiOf, "", (admin) => admin.call("get", "/directory"), INTERVAL_MS);
+    const groups = useServerData(adminApiOf, "", (admin) => admin.call("get", "/directory/groups"), LISTS_INTERVAL_MS);
+    const assignments = useServerData(
+        adminApiOf,
+        "",
+        (admin) => admin.call("get", "/directory/assignments"),
+        INTERVAL_MS,
+    );
     const reload = (): void => void Promise.all([overview.load(), groups.load(), assignments.load()]);
     const { value, failure } = overview;
     return (

@@ -14,8 +14,10 @@ import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { List } from "../parts/List.tsx";
 import { SidePanel } from "../parts/PageLayout.tsx";
 import { PersonCell } from "../parts/PersonCell.tsx";
-import { useAdminResource, usePagedList } from "../parts/useAdminApi.ts";
+import { usePagedList } from "../parts/useAdminApi.ts";
 import { GroupActions, type GroupAction } from "./GroupActions.tsx";
+import { useServerData } from "../../data/useServerData.ts";
+import { adminApiOf } from "../../../client/admin/admin.ts";
 
 /** People join the rooms in the background. */
 const INTERVAL_MS = 3000;
@@ -29,7 +31,8 @@ interface Props {
 export function GroupPanel({ groupId, onChange, onReload }: Props) {
     const t = useTranslation();
     const language = useLanguage();
-    const { value, failure, set } = useAdminResource<GroupDetails>(
+    const { value, failure, set } = useServerData(
+        adminApiOf,
         groupId,
         (admin) => admin.call("get", "/groups/{group_id}", { path: { group_id: groupId } }),
         INTERVAL_MS,

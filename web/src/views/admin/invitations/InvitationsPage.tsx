@@ -26,10 +26,12 @@ import { Progress } from "../import/Progress.tsx";
 import { saveFile } from "../import/saveFile.ts";
 import { Skeleton } from "../parts/List.tsx";
 import { Page } from "../parts/PageLayout.tsx";
-import { useAdminApi, useAdminResource } from "../parts/useAdminApi.ts";
+import { useAdminApi } from "../parts/useAdminApi.ts";
 import { EXPIRY_MS, ExpiryChoice, type Expiry } from "../people/ExpiryChoice.tsx";
 import { InvitationCodes } from "./InvitationCodes.tsx";
 import { CardPreview, PrintedCards } from "./PrintedCards.tsx";
+import { useServerData } from "../../data/useServerData.ts";
+import { adminApiOf } from "../../../client/admin/admin.ts";
 import "./cards.css";
 
 const LANGUAGE_NAMES: Record<Language, string> = { en: "English", de: "Deutsch", fr: "Français", it: "Italiano" };
@@ -43,7 +45,7 @@ export function InvitationsPage() {
     const current = useLanguage();
     const admin = useAdminApi();
     const imported = useStore(importedPeople);
-    const { value: waiting, failure, load } = useAdminResource<Person[]>("to invite", peopleToInvite);
+    const { value: waiting, failure, load } = useServerData(adminApiOf, "to invite", peopleToInvite);
     const [scope, setScope] = useState<Scope>("imported");
     const [life, setLife] = useState<Expiry>("month");
     const [language, setLanguage] = useState<Language>(current);
@@ -52,7 +54,8 @@ export function InvitationsPage() {
     const action = useAsyncAction();
     const fromImport = waiting?.filter((person) => imported?.has(person.user_id)) ?? [];
     const people = scope === "imported" && fromImport.length > 0 ? fromImport : (waiting ?? []);
-    const mails = useAdminResource<InvitationMails>(
+    const mails = useServerData(
+        adminApiOf,
         "mails",
         (admin) => admin.call("get", "/people/invitation_mails"),
         MAIL_INTERVAL_MS,

@@ -11,13 +11,14 @@ import { Skeleton } from "../parts/List.tsx";
 import { Page } from "../parts/PageLayout.tsx";
 import { StatusSummary } from "../parts/StatusSummary.tsx";
 import { Table } from "../parts/Table.tsx";
-import { useAdminResource } from "../parts/useAdminApi.ts";
+import { useServerData } from "../../data/useServerData.ts";
+import { adminApiOf } from "../../../client/admin/admin.ts";
 
 const REFRESH_MS = 3000;
 
 export function CallsPage() {
     const t = useTranslation();
-    const { value, failure } = useAdminResource("", (admin) => admin.call("get", "/calls"), REFRESH_MS);
+    const { value, failure } = useServerData(adminApiOf, "", (admin) => admin.call("get", "/calls"), REFRESH_MS);
     return (
         <Page title={t("shell.calls")} state={t("adminCalls.about")}>
             {failure && <ErrorLine error={errorMessage(failure)} />}

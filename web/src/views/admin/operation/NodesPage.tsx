@@ -14,9 +14,10 @@ import { Page } from "../parts/PageLayout.tsx";
 import { Skeleton } from "../parts/List.tsx";
 import { StatusSummary } from "../parts/StatusSummary.tsx";
 import { Table } from "../parts/Table.tsx";
-import { useAdminResource } from "../parts/useAdminApi.ts";
 import { nodeNameOf, clusterSummary } from "./clusterSummary.ts";
 import { UpgradeSummary } from "./UpgradeSummary.tsx";
+import { useServerData } from "../../data/useServerData.ts";
+import { adminApiOf } from "../../../client/admin/admin.ts";
 
 /** Nodes announce themselves about this often. */
 export const NODES_EVERY_MS = 3000;
@@ -32,13 +33,9 @@ const HEALTH: Record<NodeHealth, { words: TranslationKey; tone: string; icon: Lu
 export function NodesPage() {
     const t = useTranslation();
     const language = useLanguage();
-    const {
-        value: nodes,
-        failure,
-        load,
-    } = useAdminResource<ServerNode[]>("", (admin) => admin.nodes(), NODES_EVERY_MS);
+    const { value: nodes, failure, load } = useServerData(adminApiOf, "", (admin) => admin.nodes(), NODES_EVERY_MS);
     const client = useClient();
-    const checks = useAdminResource("", () => fetchFindings(client), CHECKS_EVERY_MS);
+    const checks = useServerData(adminApiOf, "", () => fetchFindings(client), CHECKS_EVERY_MS);
     if (!nodes) {
         return (
             <Page title={t("admin.nodes")} state={t("adminNodes.about")}>

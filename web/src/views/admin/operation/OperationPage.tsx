@@ -15,8 +15,9 @@ import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { Skeleton } from "../parts/List.tsx";
 import { Page } from "../parts/PageLayout.tsx";
 import { StatusSummary } from "../parts/StatusSummary.tsx";
-import { useAdminResource } from "../parts/useAdminApi.ts";
 import { FIGURES, figureSentence } from "./figureTexts.ts";
+import { useServerData } from "../../data/useServerData.ts";
+import { adminApiOf } from "../../../client/admin/admin.ts";
 import "./operationPage.css";
 
 const REFRESH_MS = 10_000;
@@ -28,7 +29,7 @@ export function OperationPage() {
     const t = useTranslation();
     const language = useLanguage();
     const client = useClient();
-    const { value: report, failure } = useAdminResource("", () => fetchOperationReport(client), REFRESH_MS);
+    const { value: report, failure } = useServerData(adminApiOf, "", () => fetchOperationReport(client), REFRESH_MS);
     const state = report
         ? t("adminOperation.since", {
               since: formatDateTime(report.since_ms, language),

@@ -1,5 +1,4 @@
 /** The disk usage of the node that answers. */
-import type { Storage } from "../../../client/admin/admin.ts";
 import { formatBytes, formatCount } from "../../../model/admin/format.ts";
 import { isDiskNearlyFull, diskUsage } from "../../../model/admin/serverHealth.ts";
 import { errorMessage } from "../../errorMessage.ts";
@@ -10,13 +9,14 @@ import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { Page } from "../parts/PageLayout.tsx";
 import { Skeleton } from "../parts/List.tsx";
 import { StatusSummary } from "../parts/StatusSummary.tsx";
-import { useAdminResource } from "../parts/useAdminApi.ts";
+import { useServerData } from "../../data/useServerData.ts";
+import { adminApiOf } from "../../../client/admin/admin.ts";
 
 export function StoragePage() {
     const t = useTranslation();
     const language = useLanguage();
     const isAdministrator = useAdministrator();
-    const { value, failure } = useAdminResource<Storage>("", (admin) => admin.call("get", "/storage"), 30_000);
+    const { value, failure } = useServerData(adminApiOf, "", (admin) => admin.call("get", "/storage"), 30_000);
     if (!value) {
         return (
             <Page title={t("admin.storage")} state={t("adminNodes.storageAbout")}>

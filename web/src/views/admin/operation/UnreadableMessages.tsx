@@ -2,14 +2,15 @@
 import { Name } from "../../../design/Name.tsx";
 import { Link } from "../../Link.tsx";
 import { useTranslation } from "../../useTranslation.ts";
-import { useAdminResource } from "../parts/useAdminApi.ts";
+import { useServerData } from "../../data/useServerData.ts";
+import { adminApiOf } from "../../../client/admin/admin.ts";
 
 const REFRESH_MS = 60_000;
 const PEOPLE_SHOWN = 10;
 
 export function UnreadableMessages() {
     const t = useTranslation();
-    const { value } = useAdminResource("", (admin) => admin.call("get", "/unreadable_messages"), REFRESH_MS);
+    const { value } = useServerData(adminApiOf, "", (admin) => admin.call("get", "/unreadable_messages"), REFRESH_MS);
     if (!value) return null;
     return (
         <section className="card recent unreadable">

@@ -1,17 +1,15 @@
 /** How far an upgrade is, and whether the way back is open. Nothing is shown while there is no upgrade. */
-import type { ResponseBody } from "../../../client/admin/admin.ts";
 import { useTranslation } from "../../useTranslation.ts";
 import { StatusSummary } from "../parts/StatusSummary.tsx";
-import { useAdminResource } from "../parts/useAdminApi.ts";
-
-type Upgrade = ResponseBody<"/upgrade", "get">;
+import { useServerData } from "../../data/useServerData.ts";
+import { adminApiOf } from "../../../client/admin/admin.ts";
 
 const EVERY_MS = 5000;
 const DAY_MS = 24 * 60 * 60 * 1000;
 
 export function UpgradeSummary() {
     const t = useTranslation();
-    const { value: upgrade } = useAdminResource<Upgrade>("", (admin) => admin.call("get", "/upgrade"), EVERY_MS);
+    const { value: upgrade } = useServerData(adminApiOf, "", (admin) => admin.call("get", "/upgrade"), EVERY_MS);
     if (!upgrade || upgrade.stage === "settled") return null;
     if (upgrade.stage === "overdue") {
         const late = upgrade.nodes.filter((node) => node.restart?.is_overdue).map((node) => node.node);

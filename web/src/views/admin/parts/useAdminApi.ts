@@ -3,7 +3,6 @@ import { useEffect, useMemo, useState } from "react";
 import type { AdminApi, ResultPage } from "../../../client/admin/admin.ts";
 import { adminApiOf } from "../../../client/admin/admin.ts";
 import { PagedList, type PagedListState } from "../../../client/admin/pagedList.ts";
-import { toFailure, type FailureKind } from "../../../client/failures.ts";
 import { useStore } from "../../../design/useStore.ts";
 import { useClient } from "../../ClientContext.ts";
 
@@ -21,44 +20,6 @@ export function usePagedList<T>(
     const of = useMemo(() => new PagedList<T>((from) => ask(admin, from)), [admin, wanted]);
     useEffect(() => void of.load(), [of]);
     return { of, list: useStore(of) };
-}
-
-export interface AdminResource<T> {
-    value: T | null;
-    failure: FailureKind | null;
-    load: () => Promise<void>;
-    set: (value: T) => void;
-}
-
-/** Loads a value. It is loaded again when `wanted` changes, and every `everyMs`. */
-export function useAdminResource<T>(
-    wanted: string,
-    ask: (admin: AdminApi) => Promise<T>,
-    everyMs?: number,
-): AdminResource<T> {
-    const admin = useAdminApi();
-    const [value, set] = useState<{ of: string; value: T } | null>(null);
-    const [failure, setFailure] = useState<FailureKind | null>(null);
-    const load = async (): Promise<void> => {
-        try {
-            set({ of: wanted, value: await ask(admin) });
-            setFailure(null);
-        } catch (error) {
-            setFailure(toFailure(error).kind);
-        }
-    };
-    // biome-ignore lint/correctness/useExhaustiveDependencies: `load` is a new function each time, `wanted` stands for it
-    useEffect(() => {
-        void load();
-        const timer = everyMs ? setInterval(() => void load(), everyMs) : undefined;
-        return () => clearInterval(timer);
-    }, [admin, wanted]);
-    return {
-        value: value?.of === wanted ? value.value : null,
-        failure,
-        load,
-        set: (value) => set({ of: wanted, value }),
-    };
 }
 
 /** The typed text, after a short pause. */

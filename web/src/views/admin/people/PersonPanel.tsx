@@ -17,13 +17,14 @@ import { MxcAvatar } from "../../MxcAvatar.tsx";
 import { router } from "../../router.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { SidePanel } from "../parts/PageLayout.tsx";
-import { useAdminResource } from "../parts/useAdminApi.ts";
 import { Devices } from "./Devices.tsx";
 import { AccountLabels } from "./AccountLabels.tsx";
 import { HistoryFact } from "./HistoryFact.tsx";
 import type { PersonAction } from "./personAction.ts";
 import { PersonActions } from "./PersonActions.tsx";
 import { SignInWays } from "./SignInWays.tsx";
+import { useServerData } from "../../data/useServerData.ts";
+import { adminApiOf } from "../../../client/admin/admin.ts";
 
 interface Props {
     userId: string;
@@ -33,7 +34,7 @@ interface Props {
 
 export function PersonPanel({ userId, onChange, onReload }: Props) {
     const t = useTranslation();
-    const { value, failure, load, set } = useAdminResource<PersonDetails>(userId, (admin) =>
+    const { value, failure, load, set } = useServerData(adminApiOf, userId, (admin) =>
         admin.call("get", "/people/{user_id}", { path: { user_id: userId } }),
     );
     const [act, setAct] = useState<PersonAction | null>(null);

@@ -10,13 +10,14 @@ import { useSignInOptions } from "../../signin/useSignInOptions.ts";
 import { useAsyncAction } from "../../useAsyncAction.ts";
 import { useTranslation } from "../../useTranslation.ts";
 import { ActionDialog } from "../parts/ActionDialog.tsx";
-import { useAdminResource } from "../parts/useAdminApi.ts";
+import { useServerData } from "../../data/useServerData.ts";
+import { adminApiOf } from "../../../client/admin/admin.ts";
 
 export function SignInWays({ userId }: { userId: string }) {
     const t = useTranslation();
     const { sdk, session } = useClient();
     const hasPages = Boolean(useSignInOptions()?.origins.length);
-    const { value: ways, load } = useAdminResource(userId, () => fetchSignInWays(sdk, userId));
+    const { value: ways, load } = useServerData(adminApiOf, userId, () => fetchSignInWays(sdk, userId));
     const [dialog, setDialog] = useState<"code" | "reset" | number | null>(null);
     const hasFactors = ways !== null && (ways.passkeys > 0 || ways.authenticator_app);
     if (!ways || (!hasPages && !hasFactors)) return null;

@@ -1,6 +1,6 @@
 /** The verdict, and the two columns that it rests on: today, and without the Internet. */
 import type { Finding } from "../../../client/admin/operation.ts";
-import { useInboxStore } from "../../alerts/useAlerts.ts";
+import { useInboxStore } from "../../data/useAlerts.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { StatusSummary } from "../parts/StatusSummary.tsx";
 import { offlineLines, todayLines } from "./findingLines.tsx";

@@ -5,7 +5,7 @@ import { fetchFindings } from "../../../client/admin/operation.ts";
 import { auditName } from "../../../model/admin/audit.ts";
 import { formatBytes, formatCount, formatDateTime } from "../../../model/admin/format.ts";
 import { isDiskNearlyFull } from "../../../model/admin/serverHealth.ts";
-import { useInboxStore } from "../../alerts/useAlerts.ts";
+import { useInboxStore } from "../../data/useAlerts.ts";
 import { useClient } from "../../ClientContext.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { errorMessage } from "../../errorMessage.ts";
@@ -16,12 +16,13 @@ import { UnreadableMessages } from "../operation/UnreadableMessages.tsx";
 import { UpgradeSummary } from "../operation/UpgradeSummary.tsx";
 import { Skeleton } from "../parts/List.tsx";
 import { Page } from "../parts/PageLayout.tsx";
-import { useAdminResource } from "../parts/useAdminApi.ts";
 import { alertLines } from "./alertLines.tsx";
 import { Columns } from "./Columns.tsx";
 import { serverLines } from "./serverLines.tsx";
 import { SignInServices } from "./SignInServices.tsx";
 import { TestAlerts } from "./TestAlerts.tsx";
+import { useServerData } from "../../data/useServerData.ts";
+import { adminApiOf } from "../../../client/admin/admin.ts";
 import "./readiness.css";
 
 const REFRESH_MS = 10_000;
@@ -35,7 +36,8 @@ export function OverviewPage() {
         value: seen,
         failure,
         load,
-    } = useAdminResource(
+    } = useServerData(
+        adminApiOf,
         "",
         async (admin) => {
             const [findings, readiness, backups, nodes, storage, reports, settings, acts] = await Promise.all([

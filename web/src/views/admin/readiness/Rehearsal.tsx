@@ -3,14 +3,15 @@ import { useState } from "react";
 import type { Schemas } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
 import { language } from "../../../i18n/i18n.ts";
-import { obstacleText } from "../../alerts/labels.ts";
-import { useInboxStore } from "../../alerts/useAlerts.ts";
+import { obstacleText } from "../../parts/alertLabels.ts";
+import { useInboxStore } from "../../data/useAlerts.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { errorMessage } from "../../errorMessage.ts";
 import { useTranslation } from "../../useTranslation.ts";
 import { ActionDialog } from "../parts/ActionDialog.tsx";
 import { Skeleton } from "../parts/List.tsx";
-import { useAdminResource } from "../parts/useAdminApi.ts";
+import { useServerData } from "../../data/useServerData.ts";
+import { adminApiOf } from "../../../client/admin/admin.ts";
 
 export function Rehearse({ isPrimary, onDone }: { isPrimary?: boolean; onDone: () => void }) {
     const t = useTranslation();
@@ -56,7 +57,9 @@ export function MissedPeople(props: MissedProps) {
 
 function MissedList({ count, load }: MissedProps) {
     const t = useTranslation();
-    const { value, failure } = useAdminResource(String(count), () => language.loadNamespace("alerts").then(load));
+    const { value, failure } = useServerData(adminApiOf, String(count), () =>
+        language.loadNamespace("alerts").then(load),
+    );
     if (!value) return failure ? <ErrorLine error={errorMessage(failure)} /> : <Skeleton />;
     return (
         <ul className="missed sm">

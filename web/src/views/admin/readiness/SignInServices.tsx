@@ -5,7 +5,8 @@ import { Segmented } from "../../../design/Segmented.tsx";
 import { useClient } from "../../ClientContext.ts";
 import { useTranslation } from "../../useTranslation.ts";
 import { ActionDialog } from "../parts/ActionDialog.tsx";
-import { useAdminResource } from "../parts/useAdminApi.ts";
+import { useServerData } from "../../data/useServerData.ts";
+import { adminApiOf } from "../../../client/admin/admin.ts";
 
 const STATES = {
     working: ["adminReadiness.working", "adminReadiness.workingEffect"],
@@ -17,7 +18,7 @@ const REFRESH_MS = 30_000;
 export function SignInServices({ reload }: { reload: () => void }) {
     const t = useTranslation();
     const { sdk } = useClient();
-    const { value, load } = useAdminResource("", () => fetchSignInServices(sdk), REFRESH_MS);
+    const { value, load } = useServerData(adminApiOf, "", () => fetchSignInServices(sdk), REFRESH_MS);
     const [wanted, setWanted] = useState<SignInService | null>(null);
     if (!value?.services.length) return null;
     const nameOf = ({ id, name }: SignInService): string =>

@@ -5,7 +5,7 @@ import { Button } from "../../../design/Button.tsx";
 import { Field } from "../../../design/Field.tsx";
 import { Switch } from "../../../design/Switch.tsx";
 import { formatCount, formatDateTime } from "../../../model/admin/format.ts";
-import { useInboxStore } from "../../alerts/useAlerts.ts";
+import { useInboxStore } from "../../data/useAlerts.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useAsyncAction } from "../../useAsyncAction.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";

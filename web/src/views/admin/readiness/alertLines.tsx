@@ -3,7 +3,7 @@ import type { AlertsApi, Schemas } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
 import type { Language, Translate, TranslationKey } from "../../../i18n/i18n.ts";
 import { formatCount, formatDateTime } from "../../../model/admin/format.ts";
-import { useInboxStore } from "../../alerts/useAlerts.ts";
+import { useInboxStore } from "../../data/useAlerts.ts";
 import { useClient } from "../../ClientContext.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useAsyncAction } from "../../useAsyncAction.ts";

@@ -12,10 +12,12 @@ import { ErrorLine } from "../../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { SidePanel } from "../parts/PageLayout.tsx";
 import { List } from "../parts/List.tsx";
-import { usePagedList, useAdminResource } from "../parts/useAdminApi.ts";
+import { usePagedList } from "../parts/useAdminApi.ts";
 import { PersonCell } from "../parts/PersonCell.tsx";
 import { RoomActions, type RoomAdminAction } from "./RoomActions.tsx";
 import { roomName, RoomTags } from "./roomLabels.tsx";
+import { useServerData } from "../../data/useServerData.ts";
+import { adminApiOf } from "../../../client/admin/admin.ts";
 
 const JOIN_RULES: Record<string, TranslationKey> = {
     public: "adminRooms.joinPublic",
@@ -30,7 +32,7 @@ const PURGE_POLL_MS = 3_000;
 
 export function RoomPanel({ roomId, onChange }: { roomId: string; onChange: (room: Room) => void }) {
     const t = useTranslation();
-    const { value, failure, load, set } = useAdminResource<RoomDetails>(roomId, (admin) =>
+    const { value, failure, load, set } = useServerData(adminApiOf, roomId, (admin) =>
         admin.call("get", "/rooms/{room_id}", { path: { room_id: roomId } }),
     );
     const [act, setAct] = useState<RoomAdminAction | null>(null);

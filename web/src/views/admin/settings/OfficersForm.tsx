@@ -11,7 +11,10 @@ import { useClient } from "../../ClientContext.ts";
 import { useTranslation } from "../../useTranslation.ts";
 import { ActionDialog } from "../parts/ActionDialog.tsx";
 import { PersonCell } from "../parts/PersonCell.tsx";
-import { useAdminApi, useAdminResource, useDebounced, usePagedList } from "../parts/useAdminApi.ts";
+import { useAdminApi, useDebounced, usePagedList } from "../parts/useAdminApi.ts";
+import { useServerData } from "../../data/useServerData.ts";
+import { adminApiOf } from "../../../client/admin/admin.ts";
+import { logged } from "../../../model/failureLog.ts";
 
 type Officer = Pick<Person, "user_id"> & Partial<Person>;
 
@@ -21,7 +24,7 @@ export function OfficersForm({ stored, onSaved }: { stored: Settings; onSaved: (
     const t = useTranslation();
     const admin = useAdminApi();
     const recovery = recoveryOf(useClient());
-    const known = useAdminResource(stored.recovery_officers.join(" "), (api) =>
+    const known = useServerData(adminApiOf, stored.recovery_officers.join(" "), (api) =>
         Promise.all(
             stored.recovery_officers.map(
                 async (id) => (await api.call("get", "/people/{user_id}", { path: { user_id: id } })).person,
@@ -109,7 +112,7 @@ export function OfficersForm({ stored, onSaved }: { stored: Settings; onSaved: (
                             }),
                         )
                     }
-                    onDone={() => void recovery.update().catch(() => undefined)}
+                    onDone={() => void recovery.update().catch(logged("OfficersForm"))}
                     onClose={() => setSaving(false)}
                 />
             )}

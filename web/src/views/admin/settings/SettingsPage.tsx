@@ -20,13 +20,15 @@ import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { ActionDialog } from "../parts/ActionDialog.tsx";
 import { Page } from "../parts/PageLayout.tsx";
 import { Skeleton } from "../parts/List.tsx";
-import { useAdminApi, useAdminResource } from "../parts/useAdminApi.ts";
+import { useAdminApi } from "../parts/useAdminApi.ts";
 import { EmergencyRoomChoice } from "./EmergencyRoomChoice.tsx";
 import { OfficersForm } from "./OfficersForm.tsx";
+import { useServerData } from "../../data/useServerData.ts";
+import { adminApiOf } from "../../../client/admin/admin.ts";
 
 export function SettingsPage() {
     const t = useTranslation();
-    const { value, failure, set } = useAdminResource<Settings>("", (admin) => admin.call("get", "/settings"));
+    const { value, failure, set } = useServerData(adminApiOf, "", (admin) => admin.call("get", "/settings"));
     return (
         <Page
             title={t("admin.settings")}

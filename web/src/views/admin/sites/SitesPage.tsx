@@ -12,8 +12,9 @@ import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { Skeleton } from "../parts/List.tsx";
 import { Page } from "../parts/PageLayout.tsx";
 import { StatusSummary } from "../parts/StatusSummary.tsx";
-import { useAdminResource } from "../parts/useAdminApi.ts";
 import { Differences, RepairDialog } from "./Differences.tsx";
+import { useServerData } from "../../data/useServerData.ts";
+import { adminApiOf } from "../../../client/admin/admin.ts";
 import "./sitesPage.css";
 
 const REFRESH_MS = 3000;
@@ -26,7 +27,7 @@ const hasWrongClock = (site: SiteStatus): boolean => Math.abs(site.clock_skew_ms
 export function SitesPage() {
     const t = useTranslation();
     const client = useClient();
-    const { value, failure, load } = useAdminResource("", () => fetchFederationStatus(client), REFRESH_MS);
+    const { value, failure, load } = useServerData(adminApiOf, "", () => fetchFederationStatus(client), REFRESH_MS);
     const [repairing, setRepairing] = useState<string | null>(null);
     return (
         <Page

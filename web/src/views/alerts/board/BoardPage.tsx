@@ -10,7 +10,7 @@ import { Link } from "../../Link.tsx";
 import { useTranslation } from "../../useTranslation.ts";
 import { SeverityIcon, AlertTitle, SentBy } from "../AlertCard.tsx";
 import { SignalsButton } from "../integrations/SignalsButton.tsx";
-import { AlertPage } from "../AlertPage.tsx";
+import { Page } from "../../parts/Page.tsx";
 import { MeetingButton } from "../MeetingButton.tsx";
 import { TakenSteps } from "../StepList.tsx";
 import { FailingProviders } from "./FailingProviders.tsx";
@@ -20,8 +20,9 @@ import { OwnAnswer } from "./OwnAnswer.tsx";
 import { Recipients } from "./Recipients.tsx";
 import { ReportButtons } from "./Report.tsx";
 import { Sites } from "./Sites.tsx";
-import { FormDialog } from "../controls.tsx";
-import { useInbox, useResource } from "../useAlerts.ts";
+import { FormDialog } from "../../parts/controls.tsx";
+import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
+import { useServerData } from "../../data/useServerData.ts";
 
 const REFRESH_MS = 1_000;
 
@@ -31,19 +32,19 @@ export function BoardPage({ id }: { id: string }) {
     const roles = inbox?.roles;
     const unanswered = inbox?.entries.find((entry) => entry.alert.id === id && needsAnswer(entry));
     const { session } = useClient();
-    const { value: board, at, error } = useResource(id, (api) => api.board(id), REFRESH_MS);
+    const { value: board, at, error } = useServerData(alertsApiOf, id, (api) => api.board(id), REFRESH_MS);
     if (!board)
         return (
-            <AlertPage title={t("shell.alerts")}>
+            <Page title={t("shell.alerts")}>
                 <ErrorLine error={error} />
-            </AlertPage>
+            </Page>
         );
     const { alert } = board;
     const responsible =
         isFromSource(alert) || /^(@_alerts|site):/.test(alert.sender.user_id) ? board.duty_officer : alert.sender;
     const canManage = !!roles && (roles.officer || (roles.sender !== null && responsible.user_id === session.userId));
     return (
-        <AlertPage
+        <Page
             title={<AlertTitle of={alert} />}
             icon={<SeverityIcon of={alert} />}
             subtitle={<SentBy alert={alert} />}
@@ -79,7 +80,7 @@ export function BoardPage({ id }: { id: string }) {
                     {t("alerts.wall")}
                 </Link>
             </div>
-        </AlertPage>
+        </Page>
     );
 }
 

@@ -1,14 +1,15 @@
 /** Says on a board that messages are held up by a provider. */
 import { Name } from "../../../design/Name.tsx";
 import { useTranslation } from "../../useTranslation.ts";
-import { CHANNEL_LABELS } from "../labels.ts";
-import { useResource } from "../useAlerts.ts";
+import { CHANNEL_LABELS } from "../../parts/alertLabels.ts";
+import { useServerData } from "../../data/useServerData.ts";
+import { alertsApiOf } from "../../data/useAlerts.ts";
 
 const REFRESH_MS = 10_000;
 
 export function FailingProviders() {
     const t = useTranslation();
-    const { value } = useResource("channels", (api) => api.channels(), REFRESH_MS);
+    const { value } = useServerData(alertsApiOf, "channels", (api) => api.channels(), REFRESH_MS);
     return value?.channels.flatMap(({ channel, providers, waiting }) =>
         providers
             .filter(({ error }) => error && waiting > 0)

@@ -8,7 +8,7 @@ import { Trans } from "../../Trans.tsx";
 import { useTranslation, useLanguage } from "../../useTranslation.ts";
 import { useIsOutage } from "../useOutage.ts";
 import { AlertState } from "../AlertCard.tsx";
-import { stopwatch } from "../labels.ts";
+import { stopwatch } from "../../parts/alertLabels.ts";
 
 /** Older figures are marked as outdated. */
 const STALE_MS = 10_000;

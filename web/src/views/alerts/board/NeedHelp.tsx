@@ -4,15 +4,17 @@ import type { Summary } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useTranslation } from "../../useTranslation.ts";
-import { useResource } from "../useAlerts.ts";
 import { RecipientTable } from "./Recipients.tsx";
+import { useServerData } from "../../data/useServerData.ts";
+import { alertsApiOf } from "../../data/useAlerts.ts";
 
 const REFRESH_MS = 2_000;
 
 export function NeedHelp({ alert }: { alert: Summary }) {
     const t = useTranslation();
     const [from, setFrom] = useState("");
-    const { value, error } = useResource(
+    const { value, error } = useServerData(
+        alertsApiOf,
         from,
         (api) => api.recipients(alert.id, { need_help: "true", from, limit: "100" }),
         REFRESH_MS,

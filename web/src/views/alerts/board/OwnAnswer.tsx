@@ -3,7 +3,7 @@ import type { InboxEntry } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
 import { ErrorText } from "../../ErrorLine.tsx";
 import { useTranslation } from "../../useTranslation.ts";
-import { useAlertAction, useInboxStore, useSeen } from "../useAlerts.ts";
+import { useAlertAction, useInboxStore, useSeen } from "../../data/useAlerts.ts";
 
 export function OwnAnswer({ entry }: { entry: InboxEntry }) {
     const t = useTranslation();

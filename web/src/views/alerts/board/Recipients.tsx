@@ -11,9 +11,10 @@ import { ErrorLine } from "../../ErrorLine.tsx";
 import { Trans } from "../../Trans.tsx";
 import { useTranslation, useLanguage } from "../../useTranslation.ts";
 import { STATUS_LABELS, byStatus } from "./Figures.tsx";
-import { Select, FormDialog, PersonButton } from "../controls.tsx";
-import { CAUSE_LABELS, CHANNEL_LABELS, STAGE_LABELS, WAY_LABELS, OUTCOME_LABELS } from "../labels.ts";
-import { useResource } from "../useAlerts.ts";
+import { Select, FormDialog, PersonButton } from "../../parts/controls.tsx";
+import { CAUSE_LABELS, CHANNEL_LABELS, STAGE_LABELS, WAY_LABELS, OUTCOME_LABELS } from "../../parts/alertLabels.ts";
+import { useServerData } from "../../data/useServerData.ts";
+import { alertsApiOf } from "../../data/useAlerts.ts";
 
 const REFRESH_MS = 2_000;
 
@@ -35,7 +36,8 @@ export function Recipients({ board, canAnswer }: { board: Board; canAnswer: bool
     const [sought, setSought] = useState<Schemas["Person"] | null>(null);
     const [answering, setAnswering] = useState<Recipient | null>(null);
     const start = starts.at(-1) ?? { statuses: FILTERS[filter], from: "" };
-    const { value, error } = useResource(
+    const { value, error } = useServerData(
+        alertsApiOf,
         JSON.stringify(sought ?? start),
         async (api) =>
             sought

@@ -11,8 +11,8 @@ import { AlertTitle, SentBy } from "../AlertCard.tsx";
 import { TakenSteps } from "../StepList.tsx";
 import { Figures, Departments } from "./Figures.tsx";
 import { RecipientTable } from "./Recipients.tsx";
-import { SEVERITY_LABELS } from "../labels.ts";
-import { useAlertAction } from "../useAlerts.ts";
+import { SEVERITY_LABELS } from "../../parts/alertLabels.ts";
+import { useAlertAction } from "../../data/useAlerts.ts";
 
 interface Report {
     board: Board;

@@ -3,7 +3,7 @@ import type { Board } from "../../../client/alerts/api.ts";
 import { Name } from "../../../design/Name.tsx";
 import { clockTime } from "../../../model/time.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
-import { SITE_PROBLEM_LABELS } from "../labels.ts";
+import { SITE_PROBLEM_LABELS } from "../../parts/alertLabels.ts";
 
 export function Sites({ sites }: { sites: Board["sites"] }) {
     const t = useTranslation();

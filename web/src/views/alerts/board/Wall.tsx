@@ -10,7 +10,9 @@ import { useTranslation } from "../../useTranslation.ts";
 import { toneOf, AlertTitle, AlertHead } from "../AlertCard.tsx";
 import { Freshness, Figures, Departments, Curve, Notices } from "./Figures.tsx";
 import { Sites } from "./Sites.tsx";
-import { useResource } from "../useAlerts.ts";
+import { useServerData } from "../../data/useServerData.ts";
+import { alertsApiOf } from "../../data/useAlerts.ts";
+import { logged } from "../../../model/failureLog.ts";
 
 const REFRESH_MS = 1_000;
 const DEPARTMENTS_MAX = 6;
@@ -25,9 +27,9 @@ async function loadWall(api: AlertsApi, id?: string): Promise<{ board: Board | n
 
 export function Wall({ id }: { id?: string }) {
     const t = useTranslation();
-    const { value, at, error } = useResource(`wall ${id}`, (api) => loadWall(api, id), REFRESH_MS);
+    const { value, at, error } = useServerData(alertsApiOf, `wall ${id}`, (api) => loadWall(api, id), REFRESH_MS);
     useEffect(() => {
-        const lock = navigator.wakeLock?.request().catch(() => null);
+        const lock = navigator.wakeLock?.request().catch(logged("Wall", null));
         return () => void lock?.then((held) => held?.release());
     }, []);
     const board = value?.board;

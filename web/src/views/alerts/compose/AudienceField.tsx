@@ -11,8 +11,9 @@ import { workLine } from "../../../model/colleagues.ts";
 import { useClient } from "../../ClientContext.ts";
 import { usePeople } from "../../people/usePeople.ts";
 import { useTranslation } from "../../useTranslation.ts";
-import { PersonName } from "../controls.tsx";
-import { useResource } from "../useAlerts.ts";
+import { PersonName } from "../../parts/controls.tsx";
+import { useServerData } from "../../data/useServerData.ts";
+import { alertsApiOf } from "../../data/useAlerts.ts";
 
 const KIND_LABELS: Record<Target["kind"], TranslationKey> = {
     everybody: "alerts.everybody",
@@ -46,7 +47,7 @@ interface Props {
 /** A site whose link is cut can still be chosen as a whole: it receives the alert later. */
 function useRemoteOptions(): Option[] {
     const t = useTranslation();
-    const sites = useResource("remote choices", (api) => api.remoteChoices()).value?.sites ?? [];
+    const sites = useServerData(alertsApiOf, "remote choices", (api) => api.remoteChoices()).value?.sites ?? [];
     return sites
         .filter(({ problem }) => problem !== "not_allowed")
         .flatMap((site) => {

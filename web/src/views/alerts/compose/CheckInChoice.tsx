@@ -1,7 +1,7 @@
 /** Turns an alert into a check-in, whose answers are fixed. */
 import type { Plan } from "../../../client/alerts/api.ts";
 import { useTranslation } from "../../useTranslation.ts";
-import { Checkbox } from "../controls.tsx";
+import { Checkbox } from "../../parts/controls.tsx";
 
 export function CheckInChoice({ plan, onChange }: { plan: Plan; onChange: (plan: Plan) => void }) {
     const t = useTranslation();

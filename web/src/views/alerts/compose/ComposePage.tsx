@@ -9,31 +9,32 @@ import { ErrorLine } from "../../ErrorLine.tsx";
 import { router } from "../../router.ts";
 import { isTextField } from "../../shell/useKeyboardShortcuts.ts";
 import { useTranslation } from "../../useTranslation.ts";
-import { AlertPage } from "../AlertPage.tsx";
+import { Page } from "../../parts/Page.tsx";
 import { StepList } from "../StepList.tsx";
 import { AudienceField } from "./AudienceField.tsx";
 import { useEmptyPlan, Question, PlanFields } from "./PlanFields.tsx";
 import { SendPanel } from "./SendPanel.tsx";
 import { BLANK_ID, TemplateTile } from "./TemplateTile.tsx";
-import { PersonName } from "../controls.tsx";
-import { useInbox, useResource } from "../useAlerts.ts";
+import { PersonName } from "../../parts/controls.tsx";
+import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
+import { useServerData } from "../../data/useServerData.ts";
 
 export function ComposePage({ id }: { id?: string }) {
     const t = useTranslation();
     const roles = useInbox()?.roles;
-    const { value, error } = useResource("templates", (api) => api.templates());
+    const { value, error } = useServerData(alertsApiOf, "templates", (api) => api.templates());
     const templates = value?.templates.filter((template) => template.can_send);
     const template = templates?.find((one) => one.id === id);
     const highest = roles?.templates.length === 0 ? roles.sender : null;
     return (
-        <AlertPage title={t("alerts.new")}>
+        <Page title={t("alerts.new")}>
             {!value && <ErrorLine error={error} />}
             {template || (id === BLANK_ID && highest) ? (
                 <ComposeForm template={template} highest={highest} />
             ) : (
                 templates && <TemplateChoice templates={templates} canWrite={highest !== null} />
             )}
-        </AlertPage>
+        </Page>
     );
 }
 
@@ -65,7 +66,7 @@ function ComposeForm({ template, highest }: { template?: Template; highest: Seve
     const t = useTranslation();
     const form = useRef<HTMLFormElement>(null);
     const empty = useEmptyPlan();
-    const choices = useResource("choices", (api) => api.choices()).value;
+    const choices = useServerData(alertsApiOf, "choices", (api) => api.choices()).value;
     const [edited, setEdited] = useState(template ? null : empty);
     const [values, setValues] = useState<ReadonlyMap<string, string>>(new Map());
     useEffect(() => form.current?.querySelector<HTMLElement>("input[required]")?.focus(), []);

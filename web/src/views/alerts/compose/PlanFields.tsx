@@ -10,9 +10,9 @@ import { useTranslation, useLanguage } from "../../useTranslation.ts";
 import { toneOf } from "../AlertCard.tsx";
 import { AudienceField } from "./AudienceField.tsx";
 import { CheckInChoice } from "./CheckInChoice.tsx";
-import { Select, Checkbox, DurationSelect } from "../controls.tsx";
-import { SEVERITY_LABELS, CHANNEL_LABELS } from "../labels.ts";
-import { useInbox } from "../useAlerts.ts";
+import { Select, Checkbox, DurationSelect } from "../../parts/controls.tsx";
+import { SEVERITY_LABELS, CHANNEL_LABELS } from "../../parts/alertLabels.ts";
+import { useInbox } from "../../data/useAlerts.ts";
 
 const SEVERITY_HINTS: Record<Severity, TranslationKey> = {
     information: "alerts.informationHint",

@@ -4,10 +4,10 @@ import type { Schemas } from "../../../client/alerts/api.ts";
 import { Name } from "../../../design/Name.tsx";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useTranslation } from "../../useTranslation.ts";
-import { obstacleText, SITE_PROBLEM_LABELS } from "../labels.ts";
-import type { Resource } from "../useAlerts.ts";
+import { obstacleText, SITE_PROBLEM_LABELS } from "../../parts/alertLabels.ts";
+import type { ServerData } from "../../data/useServerData.ts";
 
-export function Reach({ preview }: { preview: Resource<Schemas["Preview"]> }) {
+export function Reach({ preview }: { preview: ServerData<Schemas["Preview"]> }) {
     const t = useTranslation();
     const { value, error } = preview;
     if (!value) return <ErrorLine error={error} />;

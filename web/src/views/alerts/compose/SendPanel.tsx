@@ -11,9 +11,10 @@ import { useTranslation } from "../../useTranslation.ts";
 import { AlertHead } from "../AlertCard.tsx";
 import { HoldButton } from "./HoldButton.tsx";
 import { Reach } from "./Reach.tsx";
-import { FormDialog } from "../controls.tsx";
-import { useResource, useAlertAction } from "../useAlerts.ts";
+import { FormDialog } from "../../parts/controls.tsx";
+import { useAlertAction, alertsApiOf } from "../../data/useAlerts.ts";
 import { useIsOutage } from "../useOutage.ts";
+import { useServerData } from "../../data/useServerData.ts";
 
 type Request = Omit<Schemas["NewAlert"], "transaction_id">;
 
@@ -38,7 +39,7 @@ export function SendPanel({ plan, request, validate }: { plan: Plan; request: Re
     const [drill, setDrill] = useState(false);
     const [confirming, setConfirming] = useState(false);
     const audience = firstAudience(plan, request.template);
-    const preview = useResource(JSON.stringify(audience), (api) => api.preview(audience));
+    const preview = useServerData(alertsApiOf, JSON.stringify(audience), (api) => api.preview(audience));
     const count = preview.value?.recipients ?? 0;
     const critical = plan.severity === "critical" && !drill;
     const send = async (api: AlertsApi) =>

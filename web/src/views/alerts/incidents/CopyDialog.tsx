@@ -1,6 +1,6 @@
 /** Copies a message of an incident's room to its timeline, where it is no longer encrypted. */
 import { useTranslation } from "../../useTranslation.ts";
-import { FormDialog } from "../controls.tsx";
+import { FormDialog } from "../../parts/controls.tsx";
 import { useChange } from "./useChange.ts";
 import "../alertCard.css";
 import "../alerts.css";

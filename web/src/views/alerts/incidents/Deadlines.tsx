@@ -8,10 +8,11 @@ import type { TranslationKey } from "../../../i18n/i18n.ts";
 import { dateAndTime, fromLocalInput, toLocalInput } from "../../../model/time.ts";
 import { saveFile } from "../../admin/import/saveFile.ts";
 import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
-import { useEvidence } from "../../records/evidence/useEvidence.ts";
+import { useEvidence } from "../../data/useEvidence.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
-import { Checkbox, FormDialog } from "../controls.tsx";
-import { useAlertAction, useResource } from "../useAlerts.ts";
+import { Checkbox, FormDialog } from "../../parts/controls.tsx";
+import { useAlertAction, alertsApiOf } from "../../data/useAlerts.ts";
+import { useServerData } from "../../data/useServerData.ts";
 
 type Assessment = Schemas["IncidentAssessment"];
 type Deadline = Schemas["Deadline"];
@@ -27,7 +28,7 @@ const STAGES: Record<Schemas["ReportStage"], TranslationKey> = {
 export function Deadlines({ id, openedAt }: { id: string; openedAt: number }) {
     const t = useTranslation();
     const api = useEvidence();
-    const { value, error } = useResource(`deadlines ${id}`, () => api.deadlines(id), REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, `deadlines ${id}`, () => api.deadlines(id), REFRESH_MS);
     const [assessing, setAssessing] = useState(false);
     if (!value) return <ErrorLine error={error} />;
     return (

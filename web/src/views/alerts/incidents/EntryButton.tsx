@@ -4,8 +4,8 @@ import type { Schemas } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
 import { Field } from "../../../design/Field.tsx";
 import { useTranslation } from "../../useTranslation.ts";
-import { DurationSelect, FormDialog } from "../controls.tsx";
-import { TextArea } from "./TextArea.tsx";
+import { DurationSelect, FormDialog } from "../../parts/controls.tsx";
+import { TextArea } from "../../parts/TextArea.tsx";
 import { UPDATE_INTERVALS, useChange } from "./useChange.ts";
 
 const TEXTS = {

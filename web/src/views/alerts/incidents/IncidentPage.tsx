@@ -11,13 +11,14 @@ import { Link } from "../../Link.tsx";
 import { saveFile } from "../../admin/import/saveFile.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { MeetingButton } from "../MeetingButton.tsx";
-import { AlertPage } from "../AlertPage.tsx";
-import { SecretField } from "../SecretField.tsx";
-import { PersonButton } from "../controls.tsx";
-import { useAlertAction, useResource } from "../useAlerts.ts";
+import { Page } from "../../parts/Page.tsx";
+import { SecretField } from "../../parts/SecretField.tsx";
+import { PersonButton } from "../../parts/controls.tsx";
+import { useAlertAction, alertsApiOf } from "../../data/useAlerts.ts";
 import { Deadlines } from "./Deadlines.tsx";
 import { EntryButton } from "./EntryButton.tsx";
 import { useChange } from "./useChange.ts";
+import { useServerData } from "../../data/useServerData.ts";
 
 type Details = Schemas["IncidentDetails"];
 
@@ -40,19 +41,19 @@ export function IncidentPage({ id }: { id: string }) {
     const t = useTranslation();
     const language = useLanguage();
     const [from, setFrom] = useState<number | null>(null);
-    const { value, error } = useResource(`${id} ${from}`, (api) => api.incident(id, from), REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, `${id} ${from}`, (api) => api.incident(id, from), REFRESH_MS);
     if (!value)
         return (
-            <AlertPage title={t("alerts.incidents")}>
+            <Page title={t("alerts.incidents")}>
                 <ErrorLine error={error} />
-            </AlertPage>
+            </Page>
         );
     const { incident } = value;
     const details: Details = incident.closed_at ? { ...value, right: "read" } : value;
     const due = incident.update_due_at;
     const overdue = !!due && due < Date.now();
     return (
-        <AlertPage
+        <Page
             title={incident.drill ? `${t("alerts.drillMark")} · ${incident.title}` : incident.title}
             subtitle={
                 <p className="sm muted">
@@ -102,7 +103,7 @@ export function IncidentPage({ id }: { id: string }) {
                 ))}
                 {value.next && <Button onClick={() => setFrom(value.next ?? null)}>{t("incidents.earlier")}</Button>}
             </div>
-        </AlertPage>
+        </Page>
     );
 }
 
@@ -207,7 +208,7 @@ function Checklist({ incident, checklist, roles, right }: Details) {
 function Report({ id }: { id: string }) {
     const t = useTranslation();
     const action = useAlertAction();
-    const key = useResource("key", (api) => api.reportKey()).value?.key;
+    const key = useServerData(alertsApiOf, "key", (api) => api.reportKey()).value?.key;
     const download = (format: string, type: string) => async (api: AlertsApi) =>
         saveFile(`incident-${id}.${format}`, await api.incidentReport(id, format), type);
     return (

@@ -8,11 +8,12 @@ import { ErrorLine } from "../../ErrorLine.tsx";
 import { Link } from "../../Link.tsx";
 import { router } from "../../router.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
-import { AlertPage } from "../AlertPage.tsx";
-import { Checkbox, ConfirmButton, FormDialog } from "../controls.tsx";
-import { useInbox, useResource } from "../useAlerts.ts";
+import { Page } from "../../parts/Page.tsx";
+import { Checkbox, ConfirmButton, FormDialog } from "../../parts/controls.tsx";
+import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
 import { IncidentPage } from "./IncidentPage.tsx";
 import { TemplateDialog } from "./TemplateDialog.tsx";
+import { useServerData } from "../../data/useServerData.ts";
 
 type Listed = Schemas["ListedIncidentTemplate"];
 
@@ -22,11 +23,11 @@ export default function IncidentsPage({ id }: { id?: string }) {
     const t = useTranslation();
     if (id) return <IncidentPage id={id} />;
     return (
-        <AlertPage title={t("alerts.incidents")}>
+        <Page title={t("alerts.incidents")}>
             <IncidentList closed={false} />
             <Templates />
             <IncidentList closed />
-        </AlertPage>
+        </Page>
     );
 }
 
@@ -34,7 +35,7 @@ function IncidentList({ closed }: { closed: boolean }) {
     const t = useTranslation();
     const language = useLanguage();
     const [from, setFrom] = useState<number | null>(null);
-    const { value, error } = useResource(`${from}`, (api) => api.incidents(closed, from), REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, `${from}`, (api) => api.incidents(closed, from), REFRESH_MS);
     return (
         <div className="card al-box al-narrow">
             <h2>{t(closed ? "incidents.closedOnes" : "incidents.openOnes")}</h2>
@@ -58,7 +59,7 @@ function IncidentList({ closed }: { closed: boolean }) {
 function Templates() {
     const t = useTranslation();
     const planner = useInbox()?.roles.planner;
-    const { value, error } = useResource("templates", (api) => api.incidentTemplates());
+    const { value, error } = useServerData(alertsApiOf, "templates", (api) => api.incidentTemplates());
     const [editing, setEditing] = useState<Partial<Listed> | null>(null);
     const [opening, setOpening] = useState<Listed | null>(null);
     if (!planner && !value?.templates.length) return null;

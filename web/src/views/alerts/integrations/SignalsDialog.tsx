@@ -4,7 +4,8 @@ import { Dialog } from "../../../design/Dialog.tsx";
 import { dateAndTime } from "../../../model/time.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
-import { useResource } from "../useAlerts.ts";
+import { useServerData } from "../../data/useServerData.ts";
+import { alertsApiOf } from "../../data/useAlerts.ts";
 
 const REFRESH_MS = 10_000;
 
@@ -17,7 +18,7 @@ interface Props {
 export function SignalsDialog({ title, load, onClose }: Props) {
     const t = useTranslation();
     const language = useLanguage();
-    const { value, error } = useResource("signals", load, REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, "signals", load, REFRESH_MS);
     return (
         <Dialog title={title} closeLabel={t("shell.close")} onClose={onClose}>
             <ErrorLine error={error} />

@@ -5,8 +5,9 @@ import { unusedId } from "../../../client/alerts/plans.ts";
 import { Field } from "../../../design/Field.tsx";
 import type { TranslationKey } from "../../../i18n/i18n.ts";
 import { useTranslation } from "../../useTranslation.ts";
-import { Checkbox, DurationSelect, FormDialog, Select } from "../controls.tsx";
-import { useInbox, useResource } from "../useAlerts.ts";
+import { Checkbox, DurationSelect, FormDialog, Select } from "../../parts/controls.tsx";
+import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
+import { useServerData } from "../../data/useServerData.ts";
 
 type Source = Schemas["Source"];
 type Format = Source["format"];
@@ -55,7 +56,9 @@ export function SourceDialog({ id, initial = NEW, onToken, onClose }: Props) {
     const isOfficer = useInbox()?.roles.officer;
     const [source, setSource] = useState(initial);
     const [renew, setRenew] = useState(!id);
-    const templates = useResource("templates", (api) => api.templates()).value?.templates.filter((one) => one.can_send);
+    const templates = useServerData(alertsApiOf, "templates", (api) => api.templates()).value?.templates.filter(
+        (one) => one.can_send,
+    );
     const template = source.template || (templates?.[0]?.id ?? "");
     const needsHeartbeat = source.format === "heartbeat" || source.format === "watcher";
     const heartbeat = source.heartbeat_seconds ?? (needsHeartbeat ? HEARTBEAT_SECONDS : null);

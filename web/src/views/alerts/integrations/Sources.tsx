@@ -5,11 +5,12 @@ import { Button } from "../../../design/Button.tsx";
 import { dateAndTime } from "../../../model/time.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
-import { SecretField } from "../SecretField.tsx";
-import { ConfirmButton } from "../controls.tsx";
-import { useInbox, useResource } from "../useAlerts.ts";
+import { SecretField } from "../../parts/SecretField.tsx";
+import { ConfirmButton } from "../../parts/controls.tsx";
+import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
 import { SignalsDialog } from "./SignalsDialog.tsx";
 import { FORMAT_LABELS, SourceDialog, type IssuedToken } from "./SourceDialog.tsx";
+import { useServerData } from "../../data/useServerData.ts";
 
 type Status = Schemas["SourceStatus"];
 
@@ -18,7 +19,7 @@ const REFRESH_MS = 5_000;
 export function Sources() {
     const t = useTranslation();
     const roles = useInbox()?.roles;
-    const { value, error } = useResource("sources", (api) => api.sources(), REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, "sources", (api) => api.sources(), REFRESH_MS);
     const [editing, setEditing] = useState<Partial<Status> | null>(null);
     const [issued, setIssued] = useState<IssuedToken | null>(null);
     return (

@@ -7,9 +7,10 @@ import { Field } from "../../../design/Field.tsx";
 import { dateAndTime } from "../../../model/time.ts";
 import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
-import { SecretField } from "../SecretField.tsx";
-import { Checkbox, ConfirmButton, FormDialog } from "../controls.tsx";
-import { useAlertAction, useResource } from "../useAlerts.ts";
+import { SecretField } from "../../parts/SecretField.tsx";
+import { Checkbox, ConfirmButton, FormDialog } from "../../parts/controls.tsx";
+import { useAlertAction, alertsApiOf } from "../../data/useAlerts.ts";
+import { useServerData } from "../../data/useServerData.ts";
 
 type Status = Schemas["WebhookStatus"];
 
@@ -28,7 +29,7 @@ const NEW: Schemas["Webhook"] = { name: "", url: "", events: ["alert.raised", "a
 
 export function Webhooks() {
     const t = useTranslation();
-    const { value, error } = useResource("webhooks", (api) => api.webhooks(), REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, "webhooks", (api) => api.webhooks(), REFRESH_MS);
     const [editing, setEditing] = useState<Partial<Status> | null>(null);
     const [secret, setSecret] = useState<string | null>();
     return (

@@ -1,11 +1,13 @@
 /** The rotas in which a person is on duty now, for their card. */
 import { useTranslation } from "../../useTranslation.ts";
-import { useResource } from "../useAlerts.ts";
+import { useServerData } from "../../data/useServerData.ts";
+import { alertsApiOf } from "../../data/useAlerts.ts";
+import { logged } from "../../../model/failureLog.ts";
 
 export default function DutyTags({ userId }: { userId: string }) {
     const t = useTranslation();
     // Other servers have no rotas, which is no reason to ask again.
-    const { value } = useResource("rotas", (api) => api.rotas().catch(() => null));
+    const { value } = useServerData(alertsApiOf, "rotas", (api) => api.rotas().catch(logged("DutyTags", null)));
     return value?.rotas
         .filter((duty) => duty.people.some((person) => person.user_id === userId))
         .map((duty) => (

@@ -4,7 +4,7 @@ import { WEEKDAYS, type Layer } from "../../../client/alerts/rotas.ts";
 import { Button, IconButton } from "../../../design/Button.tsx";
 import { Field } from "../../../design/Field.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
-import { Checkbox, PersonButton, PersonName } from "../controls.tsx";
+import { Checkbox, PersonButton, PersonName } from "../../parts/controls.tsx";
 
 /** A year that starts on a Monday. */
 const YEAR = 2024;

@@ -10,12 +10,13 @@ import { Link } from "../../Link.tsx";
 import { MxcAvatar } from "../../MxcAvatar.tsx";
 import { showPerson } from "../../people/personStore.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
-import { AlertPage } from "../AlertPage.tsx";
-import { SecretField } from "../SecretField.tsx";
+import { Page } from "../../parts/Page.tsx";
+import { SecretField } from "../../parts/SecretField.tsx";
 import { BLANK_ID } from "../compose/TemplateTile.tsx";
-import { useAlertAction, useInbox, useResource } from "../useAlerts.ts";
+import { useAlertAction, useInbox, alertsApiOf } from "../../data/useAlerts.ts";
 import { RotaEditor } from "./RotaEditor.tsx";
 import { RotaPage } from "./RotaPage.tsx";
+import { useServerData } from "../../data/useServerData.ts";
 import "./onCall.css";
 
 const REFRESH_MS = 15_000;
@@ -28,9 +29,9 @@ export default function OnCallPage({ id }: { id?: string }) {
 function Overview() {
     const t = useTranslation();
     const isPlanner = useInbox()?.roles.planner;
-    const { value, error } = useResource("rotas", (api) => api.rotas(), REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, "rotas", (api) => api.rotas(), REFRESH_MS);
     return (
-        <AlertPage
+        <Page
             title={t("alerts.onCall")}
             actions={
                 isPlanner && (
@@ -50,7 +51,7 @@ function Overview() {
             {value && (value.has_calendar || value.rotas.some((duty) => duty.can_open)) && (
                 <Calendar exists={value.has_calendar} />
             )}
-        </AlertPage>
+        </Page>
     );
 }
 

@@ -10,10 +10,10 @@ import { useClient } from "../../ClientContext.ts";
 import { ErrorText } from "../../ErrorLine.tsx";
 import { router } from "../../router.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
-import { AlertPage } from "../AlertPage.tsx";
+import { Page } from "../../parts/Page.tsx";
 import { BLANK_ID } from "../compose/TemplateTile.tsx";
-import { Checkbox, ConfirmButton, PersonButton, PersonName, Select } from "../controls.tsx";
-import { useAlertAction } from "../useAlerts.ts";
+import { Checkbox, ConfirmButton, PersonButton, PersonName, Select } from "../../parts/controls.tsx";
+import { useAlertAction } from "../../data/useAlerts.ts";
 import { LayerFields } from "./LayerFields.tsx";
 import { Week, namesOf } from "./Week.tsx";
 
@@ -55,7 +55,7 @@ export function RotaEditor({
     };
     if (preview)
         return (
-            <AlertPage key="preview" title={rota.name} subtitle={<p className="sm muted">{t("onCall.unpublished")}</p>}>
+            <Page key="preview" title={rota.name} subtitle={<p className="sm muted">{t("onCall.unpublished")}</p>}>
                 <p className="al-note info" role="status">
                     {preview.affected.length > 0
                         ? t("onCall.affected", { names: namesOf(preview, preview.affected) })
@@ -71,10 +71,10 @@ export function RotaEditor({
                     </Button>
                 </div>
                 <Week schedule={preview} onMove={review} />
-            </AlertPage>
+            </Page>
         );
     return (
-        <AlertPage
+        <Page
             title={initial?.name ?? t("onCall.newRota")}
             subtitle={id && <p className="sm muted mono">{id}</p>}
             actions={
@@ -107,7 +107,7 @@ export function RotaEditor({
                     <Button onClick={() => onClose()}>{t("shell.cancel")}</Button>
                 </div>
             </form>
-        </AlertPage>
+        </Page>
     );
 }
 

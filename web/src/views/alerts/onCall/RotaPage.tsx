@@ -6,12 +6,13 @@ import { Name } from "../../../design/Name.tsx";
 import { useClient } from "../../ClientContext.ts";
 import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
-import { AlertPage } from "../AlertPage.tsx";
-import { ConfirmButton } from "../controls.tsx";
-import { useAlertAction, useInbox, useLatest, useResource } from "../useAlerts.ts";
+import { Page } from "../../parts/Page.tsx";
+import { ConfirmButton } from "../../parts/controls.tsx";
+import { useAlertAction, useInbox, useLatest, alertsApiOf } from "../../data/useAlerts.ts";
 import { RotaEditor } from "./RotaEditor.tsx";
 import { Week, namesOf } from "./Week.tsx";
 import { NoteDialog, OverrideDialog, SwapDialog } from "./dialogs.tsx";
+import { useServerData } from "../../data/useServerData.ts";
 
 const REFRESH_MS = 15_000;
 /** How far ahead shifts are offered for swaps. */
@@ -23,17 +24,17 @@ export function RotaPage({ id }: { id: string }) {
     const me = useClient().session.userId;
     const [from, setFrom] = useState("");
     const [open, setOpen] = useState<"editor" | "swap" | "note" | Period>();
-    const { value, error } = useResource(from, (api) => api.rota(id, from), REFRESH_MS);
-    const future = useResource(String(open === "swap"), async (api) =>
+    const { value, error } = useServerData(alertsApiOf, from, (api) => api.rota(id, from), REFRESH_MS);
+    const future = useServerData(alertsApiOf, String(open === "swap"), async (api) =>
         open === "swap" ? api.rota(id, "", SWAP_DAYS) : null,
     );
     const schedule = useLatest(value);
     const close = () => setOpen(undefined);
     if (!schedule)
         return (
-            <AlertPage title={t("alerts.onCall")}>
+            <Page title={t("alerts.onCall")}>
                 <ErrorLine error={error} />
-            </AlertPage>
+            </Page>
         );
     const { rota, note, now, inactive } = schedule;
     if (open === "editor") return <RotaEditor id={id} initial={rota} onClose={close} />;
@@ -49,7 +50,7 @@ export function RotaPage({ id }: { id: string }) {
         </>
     );
     return (
-        <AlertPage
+        <Page
             title={<Name of={rota.name} />}
             subtitle={<p className="sm muted">{t("onCall.timesIn", { zone: rota.zone })}</p>}
             actions={actions}
@@ -72,7 +73,7 @@ export function RotaPage({ id }: { id: string }) {
             {typeof open === "object" && <OverrideDialog id={id} schedule={schedule} initial={open} onClose={close} />}
             {future.value && <SwapDialog id={id} schedule={future.value} onClose={close} />}
             {open === "note" && <NoteDialog id={id} schedule={schedule} onClose={close} />}
-        </AlertPage>
+        </Page>
     );
 }
 

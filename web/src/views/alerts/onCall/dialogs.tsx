@@ -12,7 +12,7 @@ import {
 import { Field } from "../../../design/Field.tsx";
 import { useClient } from "../../ClientContext.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
-import { FormDialog, PersonButton, PersonName, Select } from "../controls.tsx";
+import { FormDialog, PersonButton, PersonName, Select } from "../../parts/controls.tsx";
 import { namesOf } from "./Week.tsx";
 
 type LocalPeriod = Schemas["LocalPeriod"];

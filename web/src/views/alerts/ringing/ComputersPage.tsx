@@ -6,10 +6,11 @@ import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { Link } from "../../Link.tsx";
 import { router } from "../../router.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
-import { AlertPage } from "../AlertPage.tsx";
-import { ConfirmButton } from "../controls.tsx";
-import { useAlertAction, useResource } from "../useAlerts.ts";
+import { Page } from "../../parts/Page.tsx";
+import { ConfirmButton } from "../../parts/controls.tsx";
+import { useAlertAction, alertsApiOf } from "../../data/useAlerts.ts";
 import { STATUS_REFRESH_MS, Status } from "./Status.tsx";
+import { useServerData } from "../../data/useServerData.ts";
 
 const HASH_LENGTH = 64;
 const LIST = { page: "alerts", section: "computers" } as const;
@@ -17,9 +18,7 @@ const LIST = { page: "alerts", section: "computers" } as const;
 /** `request` is the hash of the program's secret, followed by the name of its computer. */
 export default function ComputersPage({ request }: { request?: string }) {
     const t = useTranslation();
-    return (
-        <AlertPage title={t("alerts.computers")}>{request ? <Pairing request={request} /> : <Computers />}</AlertPage>
-    );
+    return <Page title={t("alerts.computers")}>{request ? <Pairing request={request} /> : <Computers />}</Page>;
 }
 
 function Pairing({ request }: { request: string }) {
@@ -49,7 +48,7 @@ function Pairing({ request }: { request: string }) {
 function Computers() {
     const t = useTranslation();
     const language = useLanguage();
-    const { value, error } = useResource("desktops", (api) => api.desktops(), STATUS_REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, "desktops", (api) => api.desktops(), STATUS_REFRESH_MS);
     return (
         <div className="card al-box al-narrow">
             <p>{t("ringing.computersHint")}</p>

@@ -6,9 +6,10 @@ import { Field } from "../../../design/Field.tsx";
 import type { TranslationKey } from "../../../i18n/i18n.ts";
 import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { useTranslation } from "../../useTranslation.ts";
-import { AlertPage } from "../AlertPage.tsx";
-import { Checkbox, ConfirmButton, Select } from "../controls.tsx";
-import { useAlertAction, useInboxStore, useResource } from "../useAlerts.ts";
+import { Page } from "../../parts/Page.tsx";
+import { Checkbox, ConfirmButton, Select } from "../../parts/controls.tsx";
+import { useAlertAction, useInboxStore, alertsApiOf } from "../../data/useAlerts.ts";
+import { useServerData } from "../../data/useServerData.ts";
 
 type Settings = Schemas["SipSettings"];
 type State = Schemas["PhoneSystemState"];
@@ -21,12 +22,8 @@ const TRANSPORTS = [
 
 export default function PhoneSystemPage() {
     const t = useTranslation();
-    const { value, error } = useResource("phone system", (api) => api.phoneSystem(), 10_000);
-    return (
-        <AlertPage title={t("alerts.phoneSystem")}>
-            {value ? <Form state={value} /> : <ErrorLine error={error} />}
-        </AlertPage>
-    );
+    const { value, error } = useServerData(alertsApiOf, "phone system", (api) => api.phoneSystem(), 10_000);
+    return <Page title={t("alerts.phoneSystem")}>{value ? <Form state={value} /> : <ErrorLine error={error} />}</Page>;
 }
 
 function readFields(form: FormData, hasPassword: boolean): Omit<Settings, "transport" | "registers"> {

@@ -7,11 +7,12 @@ import { Field } from "../../../design/Field.tsx";
 import { Name } from "../../../design/Name.tsx";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useTranslation } from "../../useTranslation.ts";
-import { AlertPage } from "../AlertPage.tsx";
-import { ConfirmButton, FormDialog, Select } from "../controls.tsx";
-import { SecretField } from "../SecretField.tsx";
-import { useInbox, useResource } from "../useAlerts.ts";
+import { Page } from "../../parts/Page.tsx";
+import { ConfirmButton, FormDialog, Select } from "../../parts/controls.tsx";
+import { SecretField } from "../../parts/SecretField.tsx";
+import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
 import { STATUS_REFRESH_MS, Status } from "./Status.tsx";
+import { useServerData } from "../../data/useServerData.ts";
 
 type Place = Schemas["Place"];
 
@@ -29,7 +30,7 @@ function newDraft(): Draft {
 export default function PlacesPage() {
     const t = useTranslation();
     const canEdit = useInbox()?.can_assign_roles;
-    const { value, error } = useResource("places", (api) => api.places(), STATUS_REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, "places", (api) => api.places(), STATUS_REFRESH_MS);
     const [draft, setDraft] = useState<Draft | null>(null);
     const [key, setKey] = useState<string | null>(null);
     const link = async (api: AlertsApi, id: string): Promise<void> => setKey((await api.linkPlace(id)).key);
@@ -40,7 +41,7 @@ export default function PlacesPage() {
         </Button>
     );
     return (
-        <AlertPage title={t("alerts.places")} actions={canEdit && add}>
+        <Page title={t("alerts.places")} actions={canEdit && add}>
             <p className="al-narrow">{t("ringing.placesHint")}</p>
             <ErrorLine error={error} />
             {places.map(({ id, place, status }) => (
@@ -73,7 +74,7 @@ export default function PlacesPage() {
             ))}
             {draft && <PlaceDialog draft={draft} link={link} onClose={() => setDraft(null)} />}
             {key && !draft && <Installation placeKey={key} onClose={() => setKey(null)} />}
-        </AlertPage>
+        </Page>
     );
 }
 
@@ -88,8 +89,8 @@ function PlaceDialog({
 }) {
     const t = useTranslation();
     const [place, setPlace] = useState(draft.place);
-    const templates = useResource("templates", (api) => api.templates()).value?.templates ?? [];
-    const choices = useResource("choices", (api) => api.choices()).value;
+    const templates = useServerData(alertsApiOf, "templates", (api) => api.templates()).value?.templates ?? [];
+    const choices = useServerData(alertsApiOf, "choices", (api) => api.choices()).value;
     const usable = templates.filter(({ id, can_send }) => can_send || id === draft.place.help_template);
     const save = async (api: AlertsApi): Promise<void> => {
         await api.savePlace(draft.id, place);

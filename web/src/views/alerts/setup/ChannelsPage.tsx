@@ -5,19 +5,22 @@ import { dateAndTime } from "../../../model/time.ts";
 import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { Link } from "../../Link.tsx";
 import { useTranslation, useLanguage } from "../../useTranslation.ts";
-import { AlertPage } from "../AlertPage.tsx";
+import { Page } from "../../parts/Page.tsx";
 import { Reach } from "../compose/Reach.tsx";
-import { CHANNEL_LABELS } from "../labels.ts";
-import { useInbox, useResource, useAlertAction } from "../useAlerts.ts";
+import { CHANNEL_LABELS } from "../../parts/alertLabels.ts";
+import { useInbox, useAlertAction, alertsApiOf } from "../../data/useAlerts.ts";
+import { useServerData } from "../../data/useServerData.ts";
 
 const REFRESH_MS = 5_000;
 
 export function ChannelsPage() {
     const t = useTranslation();
-    const { value, error } = useResource("channels", (api) => api.channels(), REFRESH_MS);
-    const preview = useResource("everybody", (api) => api.preview({ audience: [{ kind: "everybody" }] }));
+    const { value, error } = useServerData(alertsApiOf, "channels", (api) => api.channels(), REFRESH_MS);
+    const preview = useServerData(alertsApiOf, "everybody", (api) =>
+        api.preview({ audience: [{ kind: "everybody" }] }),
+    );
     return (
-        <AlertPage title={t("alerts.channels")}>
+        <Page title={t("alerts.channels")}>
             <ErrorLine error={error} />
             {value && <Gateways failing={value.failing_gateways} />}
             {value?.channels.map((status) => (
@@ -27,7 +30,7 @@ export function ChannelsPage() {
                 <h2>{t("alerts.reach")}</h2>
                 <Reach preview={preview} />
             </div>
-        </AlertPage>
+        </Page>
     );
 }
 

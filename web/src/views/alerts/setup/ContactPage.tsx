@@ -6,11 +6,12 @@ import { Field } from "../../../design/Field.tsx";
 import { toasts } from "../../../design/Toasts.tsx";
 import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { useTranslation } from "../../useTranslation.ts";
-import { AlertPage } from "../AlertPage.tsx";
-import { PersonButton, PersonName } from "../controls.tsx";
-import { CHANNEL_LABELS } from "../labels.ts";
+import { Page } from "../../parts/Page.tsx";
+import { PersonButton, PersonName } from "../../parts/controls.tsx";
+import { CHANNEL_LABELS } from "../../parts/alertLabels.ts";
 import { startSiren } from "../siren.ts";
-import { useInbox, useResource, useAlertAction } from "../useAlerts.ts";
+import { useInbox, useAlertAction, alertsApiOf } from "../../data/useAlerts.ts";
+import { useServerData } from "../../data/useServerData.ts";
 
 const SOUND_TEST_MS = 2_000;
 /** For five seconds after a click, browsers allow sounds that they would block for a real alert. */
@@ -32,9 +33,9 @@ function SoundTest() {
 
 export function ContactPage() {
     const t = useTranslation();
-    const { value, error } = useResource("contact", (api) => api.contact());
+    const { value, error } = useServerData(alertsApiOf, "contact", (api) => api.contact());
     return (
-        <AlertPage title={t("alerts.contact")}>
+        <Page title={t("alerts.contact")}>
             {value ? <ContactForm addresses={value} /> : <ErrorLine error={error} />}
             <div className="card al-box al-narrow">
                 <p>{t("alerts.soundHint")}</p>
@@ -42,7 +43,7 @@ export function ContactPage() {
                     <SoundTest />
                 </div>
             </div>
-        </AlertPage>
+        </Page>
     );
 }
 

@@ -10,10 +10,11 @@ import { useClient } from "../../ClientContext.ts";
 import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { Trans } from "../../Trans.tsx";
 import { useTranslation } from "../../useTranslation.ts";
-import { AlertPage } from "../AlertPage.tsx";
-import { Select, Checkbox, FormDialog, PersonButton, PersonName } from "../controls.tsx";
-import { SEVERITY_LABELS } from "../labels.ts";
-import { useInboxStore, useInbox, useResource, useAlertAction } from "../useAlerts.ts";
+import { Page } from "../../parts/Page.tsx";
+import { Select, Checkbox, FormDialog, PersonButton, PersonName } from "../../parts/controls.tsx";
+import { SEVERITY_LABELS } from "../../parts/alertLabels.ts";
+import { useInboxStore, useInbox, useAlertAction, alertsApiOf } from "../../data/useAlerts.ts";
+import { useServerData } from "../../data/useServerData.ts";
 
 type Holder = Schemas["RoleHolder"];
 
@@ -29,7 +30,7 @@ export function RolesPage() {
     const t = useTranslation();
     const me = useStore(useClient().me);
     const canAssign = useInbox()?.can_assign_roles;
-    const { value, error } = useResource("roles", (api) => api.allRoleHolders());
+    const { value, error } = useServerData(alertsApiOf, "roles", (api) => api.allRoleHolders());
     const [editing, setEditing] = useState<Holder | null>(null);
     const holderOf = (person: Schemas["Person"]): Holder =>
         value?.find((holder) => holder.person.user_id === person.user_id) ?? {
@@ -42,7 +43,7 @@ export function RolesPage() {
         ...value.filter(({ person }) => person.user_id !== me.id),
     ];
     return (
-        <AlertPage
+        <Page
             title={t("alerts.roles")}
             actions={
                 canAssign &&
@@ -73,7 +74,7 @@ export function RolesPage() {
                 ))}
             </ul>
             {editing && <RolesDialog holder={editing} onClose={() => setEditing(null)} />}
-        </AlertPage>
+        </Page>
     );
 }
 
@@ -127,7 +128,7 @@ function RolesDialog({ holder, onClose }: { holder: Holder; onClose: () => void 
     const initial = holder.proposal?.roles ?? holder.roles;
     const [roles, setRoles] = useState(initial);
     const [restricted, setRestricted] = useState(initial.templates.length > 0);
-    const templates = useResource("templates", (api) => api.templates()).value?.templates ?? [];
+    const templates = useServerData(alertsApiOf, "templates", (api) => api.templates()).value?.templates ?? [];
     const titles = new Map([
         ...initial.templates.map((id) => [id, id] as const),
         ...templates.map(({ id, plan }) => [id, plan.title] as const),

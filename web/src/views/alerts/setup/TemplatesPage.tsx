@@ -7,12 +7,13 @@ import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { router } from "../../router.ts";
 import { useTranslation } from "../../useTranslation.ts";
 import { AlertHead } from "../AlertCard.tsx";
-import { AlertPage } from "../AlertPage.tsx";
+import { Page } from "../../parts/Page.tsx";
 import { useEmptyPlan, PlanFields } from "../compose/PlanFields.tsx";
 import { Reach } from "../compose/Reach.tsx";
 import { BLANK_ID, TemplateTile } from "../compose/TemplateTile.tsx";
-import { FormDialog } from "../controls.tsx";
-import { useInbox, useResource, useAlertAction } from "../useAlerts.ts";
+import { FormDialog } from "../../parts/controls.tsx";
+import { useInbox, useAlertAction, alertsApiOf } from "../../data/useAlerts.ts";
+import { useServerData } from "../../data/useServerData.ts";
 
 const EXAMPLES = [
     ["critical", "alerts.exampleCodeTeam", "alerts.exampleCodeTeamText"],
@@ -41,14 +42,14 @@ export function TemplatesPage({ id }: { id?: string }) {
     const t = useTranslation();
     const empty = useEmptyPlan();
     const examples = useExamples(empty);
-    const { value, error } = useResource("templates", (api) => api.templates());
+    const { value, error } = useServerData(alertsApiOf, "templates", (api) => api.templates());
     const stored = value?.templates.find((template) => template.id === id);
     const initial = (stored ?? examples.find((example) => example.id === id))?.plan ?? empty;
     const tile = (of: { id: string; plan: Plan }) => (
         <TemplateTile key={of.id} section="templates" id={of.id} plan={of.plan} />
     );
     return (
-        <AlertPage title={t("alerts.templates")} subtitle={stored && <p className="sm muted mono">{id}</p>}>
+        <Page title={t("alerts.templates")} subtitle={stored && <p className="sm muted mono">{id}</p>}>
             <ErrorLine error={error} />
             {value && id && <TemplateEditor id={stored?.id} initial={initial} />}
             {value && !id && (
@@ -61,7 +62,7 @@ export function TemplatesPage({ id }: { id?: string }) {
                     <div className="al-tiles">{examples.map(tile)}</div>
                 </>
             )}
-        </AlertPage>
+        </Page>
     );
 }
 
@@ -72,9 +73,9 @@ function TemplateEditor({ id, initial }: { id?: string; initial: Plan }) {
     const action = useAlertAction();
     const [plan, setPlan] = useState(initial);
     const [deleting, setDeleting] = useState(false);
-    const choices = useResource("choices", (api) => api.choices()).value;
+    const choices = useServerData(alertsApiOf, "choices", (api) => api.choices()).value;
     const audience = firstAudience(plan, id);
-    const preview = useResource(JSON.stringify(audience), (api) => api.preview(audience));
+    const preview = useServerData(alertsApiOf, JSON.stringify(audience), (api) => api.preview(audience));
     const save = async (api: AlertsApi): Promise<void> => {
         await api.saveTemplate(id ?? unusedId(plan.title, (await api.templates()).templates, "template"), plan);
         showList();

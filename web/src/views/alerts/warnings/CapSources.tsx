@@ -6,11 +6,12 @@ import { Button } from "../../../design/Button.tsx";
 import { Field } from "../../../design/Field.tsx";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useTranslation } from "../../useTranslation.ts";
-import { SecretField } from "../SecretField.tsx";
-import { Checkbox, ConfirmButton, DurationSelect, FormDialog, Select } from "../controls.tsx";
-import { TextArea } from "../incidents/TextArea.tsx";
-import { useInbox, useResource } from "../useAlerts.ts";
+import { SecretField } from "../../parts/SecretField.tsx";
+import { Checkbox, ConfirmButton, DurationSelect, FormDialog, Select } from "../../parts/controls.tsx";
+import { TextArea } from "../../parts/TextArea.tsx";
+import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
 import { CAP_SEVERITY_LABELS } from "./labels.ts";
+import { useServerData } from "../../data/useServerData.ts";
 
 type Source = Schemas["CapSource"];
 
@@ -21,7 +22,7 @@ const SEVERITIES = Object.keys(CAP_SEVERITY_LABELS) as Schemas["CapSeverity"][];
 export function CapSources() {
     const t = useTranslation();
     const roles = useInbox()?.roles;
-    const { value, error } = useResource("sources", (api) => api.capSources(), REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, "sources", (api) => api.capSources(), REFRESH_MS);
     const [editing, setEditing] = useState<{ id?: string; initial: Source } | null>(null);
     const [address, setAddress] = useState("");
     return (
@@ -85,7 +86,9 @@ function SourceDialog({ id, initial, onAddress, onClose }: Props) {
     const t = useTranslation();
     const [source, setSource] = useState(initial);
     const [renew, setRenew] = useState(!id);
-    const templates = useResource("templates", (api) => api.templates()).value?.templates.filter((one) => one.can_send);
+    const templates = useServerData(alertsApiOf, "templates", (api) => api.templates()).value?.templates.filter(
+        (one) => one.can_send,
+    );
     const template = source.template || (templates?.[0]?.id ?? "");
     const set = (part: Partial<Source>) => setSource({ ...source, ...part });
     const save = async (api: AlertsApi): Promise<void> => {

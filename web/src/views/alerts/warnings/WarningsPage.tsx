@@ -8,29 +8,26 @@ import { ErrorLine } from "../../ErrorLine.tsx";
 import { Link } from "../../Link.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { AlertHead } from "../AlertCard.tsx";
-import { AlertPage } from "../AlertPage.tsx";
+import { Page } from "../../parts/Page.tsx";
 import { AudienceField } from "../compose/AudienceField.tsx";
-import { ConfirmButton } from "../controls.tsx";
-import { useInbox, useResource } from "../useAlerts.ts";
+import { ConfirmButton } from "../../parts/controls.tsx";
+import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
 import { CapSources } from "./CapSources.tsx";
 import { CAP_SEVERITY_LABELS, STATE_LABELS } from "./labels.ts";
+import { useServerData } from "../../data/useServerData.ts";
 
 const REFRESH_MS = 3_000;
 
 export default function WarningsPage() {
     const t = useTranslation();
     const roles = useInbox()?.roles;
-    return (
-        <AlertPage title={t("alerts.warnings")}>
-            {roles?.officer || roles?.auditor ? <Warnings /> : <CapSources />}
-        </AlertPage>
-    );
+    return <Page title={t("alerts.warnings")}>{roles?.officer || roles?.auditor ? <Warnings /> : <CapSources />}</Page>;
 }
 
 function Warnings() {
     const t = useTranslation();
     const [from, setFrom] = useState<number | null>(null);
-    const { value, error } = useResource(`${from}`, (api) => api.warnings(from), REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, `${from}`, (api) => api.warnings(from), REFRESH_MS);
     const cards = (warnings?: Schemas["Warning"][]) =>
         warnings?.length === 0 ? (
             <p className="muted">{t("incidents.none")}</p>
@@ -111,8 +108,8 @@ function WarningCard({ warning }: { warning: Schemas["Warning"] }) {
 /** The alert that a warning becomes. The template of its source decides how serious it is, and whom it reaches. */
 function Preview({ warning }: { warning: Schemas["Warning"] }) {
     const t = useTranslation();
-    const choices = useResource("choices", (api) => api.choices()).value;
-    const { value: plan } = useResource(warning.source, async (api) => {
+    const choices = useServerData(alertsApiOf, "choices", (api) => api.choices()).value;
+    const { value: plan } = useServerData(alertsApiOf, warning.source, async (api) => {
         const template = (await api.capSources()).sources.find(({ id }) => id === warning.source)?.source.template;
         return (await api.templates()).templates.find(({ id }) => id === template)?.plan;
     });

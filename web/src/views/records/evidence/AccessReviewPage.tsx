@@ -3,14 +3,15 @@ import { useState } from "react";
 import type { Schemas } from "../../../client/evidence/api.ts";
 import { Button } from "../../../design/Button.tsx";
 import { formatDate } from "../../../model/admin/format.ts";
-import { AlertPage } from "../../alerts/AlertPage.tsx";
-import { Checkbox, FormDialog, PersonName } from "../../alerts/controls.tsx";
-import { useResource } from "../../alerts/useAlerts.ts";
+import { Page } from "../../parts/Page.tsx";
+import { Checkbox, FormDialog, PersonName } from "../../parts/controls.tsx";
 import { useClient } from "../../ClientContext.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { ROLES } from "./labels.ts";
-import { useEvidence } from "./useEvidence.ts";
+import { useEvidence } from "../../data/useEvidence.ts";
+import { useServerData } from "../../data/useServerData.ts";
+import { alertsApiOf } from "../../data/useAlerts.ts";
 import "./evidence.css";
 
 type Role = Schemas["HeldRole"];
@@ -22,7 +23,7 @@ export function AccessReviewPage({ canDecide }: { canDecide: boolean }) {
     const language = useLanguage();
     const api = useEvidence();
     const me = useClient().session.userId;
-    const { value, error } = useResource("access review", api.accessReview);
+    const { value, error } = useServerData(alertsApiOf, "access review", api.accessReview);
     const [removals, setRemovals] = useState<Record<string, boolean>>({});
     const [asking, setAsking] = useState(false);
     const roles = value?.roles ?? [];
@@ -43,7 +44,7 @@ export function AccessReviewPage({ canDecide }: { canDecide: boolean }) {
         return <Checkbox label={t("evidence.removeRole")} checked={isRemoved(role)} onChange={onChange} />;
     };
     return (
-        <AlertPage
+        <Page
             back="records"
             title={t("evidence.review")}
             subtitle={value && <p className="sm muted">{t("evidence.reviewQuarter", { quarter: value.quarter })}</p>}
@@ -102,6 +103,6 @@ export function AccessReviewPage({ canDecide }: { canDecide: boolean }) {
                     ))}
                 </FormDialog>
             )}
-        </AlertPage>
+        </Page>
     );
 }

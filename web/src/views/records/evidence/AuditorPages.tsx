@@ -2,10 +2,11 @@
 import { Fragment } from "react";
 import { AuditPage } from "../../admin/audit/AuditPage.tsx";
 import { useAdminApi } from "../../admin/parts/useAdminApi.ts";
-import { AlertPage } from "../../alerts/AlertPage.tsx";
-import { useResource } from "../../alerts/useAlerts.ts";
+import { Page } from "../../parts/Page.tsx";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useTranslation } from "../../useTranslation.ts";
+import { useServerData } from "../../data/useServerData.ts";
+import { alertsApiOf } from "../../data/useAlerts.ts";
 import "../../people/people.css";
 import "../../admin/admin.css";
 import "./evidence.css";
@@ -22,9 +23,9 @@ export default function AuditorPages({ section }: { section: "audit" | "settings
 function SettingsList() {
     const t = useTranslation();
     const admin = useAdminApi();
-    const { value, error } = useResource("server settings", () => admin.call("get", "/settings"));
+    const { value, error } = useServerData(alertsApiOf, "server settings", () => admin.call("get", "/settings"));
     return (
-        <AlertPage back="records" title={t("evidence.settings")}>
+        <Page back="records" title={t("evidence.settings")}>
             <p className="muted al-narrow">{t("evidence.settingsHint")}</p>
             <ErrorLine error={error} />
             <dl className="kv al-narrow evidence-list" tabIndex={0}>
@@ -35,6 +36,6 @@ function SettingsList() {
                     </Fragment>
                 ))}
             </dl>
-        </AlertPage>
+        </Page>
     );
 }

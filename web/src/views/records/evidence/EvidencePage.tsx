@@ -5,15 +5,16 @@ import { serverNow } from "../../../client/serverTime.ts";
 import { Button } from "../../../design/Button.tsx";
 import { formatCount, formatDateTime, formatSeconds, formatShare } from "../../../model/admin/format.ts";
 import { saveFile } from "../../admin/import/saveFile.ts";
-import { AlertPage } from "../../alerts/AlertPage.tsx";
-import { FormDialog, PersonName, Select } from "../../alerts/controls.tsx";
-import { TextArea } from "../../alerts/incidents/TextArea.tsx";
-import { SecretField } from "../../alerts/SecretField.tsx";
-import { useAlertAction, useResource } from "../../alerts/useAlerts.ts";
+import { Page } from "../../parts/Page.tsx";
+import { FormDialog, PersonName, Select } from "../../parts/controls.tsx";
+import { TextArea } from "../../parts/TextArea.tsx";
+import { SecretField } from "../../parts/SecretField.tsx";
+import { useAlertAction, alertsApiOf } from "../../data/useAlerts.ts";
 import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { BASES, FRAMEWORKS, STATEMENTS, VALUES } from "./labels.ts";
-import { useEvidence } from "./useEvidence.ts";
+import { useEvidence } from "../../data/useEvidence.ts";
+import { useServerData } from "../../data/useServerData.ts";
 import "./evidence.css";
 
 type Line = Schemas["Line"];
@@ -44,14 +45,16 @@ export function EvidencePage({ canDeclare }: { canDeclare: boolean }) {
     const [quarter, setQuarter] = useState(quarters[0]!);
     const [framework, setFramework] = useState<Schemas["Framework"] | null>(null);
     const [command, setCommand] = useState<string | null>(null);
-    const { value, error } = useResource(`evidence ${quarter} ${framework}`, () => api.report(quarter, framework));
+    const { value, error } = useServerData(alertsApiOf, `evidence ${quarter} ${framework}`, () =>
+        api.report(quarter, framework),
+    );
     const download = (format: Schemas["Format"]) => async (): Promise<void> => {
         const [{ file, key }, name] = [await api.export(quarter, framework, format), `evidence-${quarter}.${format}`];
         saveFile(name, file, FORMATS[format]);
         setCommand(`alphorn evidence verify ${name} --key ${key}`);
     };
     return (
-        <AlertPage
+        <Page
             back="records"
             title={t("evidence.title")}
             actions={(["html", "json"] as const).map((format) => (
@@ -89,7 +92,7 @@ export function EvidencePage({ canDeclare }: { canDeclare: boolean }) {
                     />
                 ))}
             </div>
-        </AlertPage>
+        </Page>
     );
 }
 

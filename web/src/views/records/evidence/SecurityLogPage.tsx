@@ -3,14 +3,15 @@ import { useState } from "react";
 import type { Schemas } from "../../../client/evidence/api.ts";
 import { Button } from "../../../design/Button.tsx";
 import { formatDateTime } from "../../../model/admin/format.ts";
-import { AlertPage } from "../../alerts/AlertPage.tsx";
-import { PersonButton, PersonName } from "../../alerts/controls.tsx";
-import { useResource } from "../../alerts/useAlerts.ts";
+import { Page } from "../../parts/Page.tsx";
+import { PersonButton, PersonName } from "../../parts/controls.tsx";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { REFRESH_MS } from "../useRecords.ts";
 import { KINDS } from "./labels.ts";
-import { useEvidence } from "./useEvidence.ts";
+import { useEvidence } from "../../data/useEvidence.ts";
+import { useServerData } from "../../data/useServerData.ts";
+import { alertsApiOf } from "../../data/useAlerts.ts";
 import "./evidence.css";
 
 export function SecurityLogPage() {
@@ -21,10 +22,15 @@ export function SecurityLogPage() {
         user: null,
         before: null,
     });
-    const { value, error } = useResource(`security ${user} ${before}`, () => api.securityLog(user, before), REFRESH_MS);
+    const { value, error } = useServerData(
+        alertsApiOf,
+        `security ${user} ${before}`,
+        () => api.securityLog(user, before),
+        REFRESH_MS,
+    );
     const forwarding = value?.forwarding;
     return (
-        <AlertPage
+        <Page
             back="records"
             title={t("evidence.securityLog")}
             actions={
@@ -65,7 +71,7 @@ export function SecurityLogPage() {
                     )}
                 </div>
             )}
-        </AlertPage>
+        </Page>
     );
 }
 

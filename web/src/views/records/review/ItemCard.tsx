@@ -6,12 +6,13 @@ import { Button } from "../../../design/Button.tsx";
 import { Field } from "../../../design/Field.tsx";
 import { Name } from "../../../design/Name.tsx";
 import { dateAndTime } from "../../../model/time.ts";
-import { FormDialog } from "../../alerts/controls.tsx";
-import { useResource } from "../../alerts/useAlerts.ts";
+import { FormDialog } from "../../parts/controls.tsx";
 import { Signer } from "../../approvals/parts.tsx";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { ReviewedMessage } from "./ReviewedMessage.tsx";
+import { useServerData } from "../../data/useServerData.ts";
+import { alertsApiOf } from "../../data/useAlerts.ts";
 
 const NOTE_CHARS_MAX = 1_000;
 
@@ -96,7 +97,9 @@ function ReasonTags({ reasons }: { reasons: Reasons }) {
 }
 
 function Context({ queue, item }: Props) {
-    const { value, error } = useResource(`review context ${item.item_id}`, () => queue.context(item.item_id));
+    const { value, error } = useServerData(alertsApiOf, `review context ${item.item_id}`, () =>
+        queue.context(item.item_id),
+    );
     const messages = value ?? (item.opened ? [item.opened] : []);
     return (
         <div>

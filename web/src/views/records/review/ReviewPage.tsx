@@ -5,14 +5,15 @@ import { Button } from "../../../design/Button.tsx";
 import { Dialog } from "../../../design/Dialog.tsx";
 import { EmptyState } from "../../../design/Empty.tsx";
 import { Segmented } from "../../../design/Segmented.tsx";
-import { AlertPage } from "../../alerts/AlertPage.tsx";
-import { useLatest, useResource } from "../../alerts/useAlerts.ts";
+import { Page } from "../../parts/Page.tsx";
+import { useLatest, alertsApiOf } from "../../data/useAlerts.ts";
 import { useClient } from "../../ClientContext.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useTranslation } from "../../useTranslation.ts";
 import { REFRESH_MS } from "../useRecords.ts";
 import { ItemCard } from "./ItemCard.tsx";
 import { SupervisionFacts } from "./SupervisionFacts.tsx";
+import { useServerData } from "../../data/useServerData.ts";
 import "./review.css";
 
 type Tab = Outcome | "open";
@@ -24,7 +25,7 @@ export default function ReviewPage() {
     const [{ tab, from }, show] = useState<{ tab: Tab; from?: number }>({ tab: "open" });
     const [showsKey, setShowsKey] = useState(false);
     const load = () => queue.list(tab === "open" ? null : tab, from);
-    const { value, error } = useResource(`review ${tab} ${from}`, load, REFRESH_MS);
+    const { value, error } = useServerData(alertsApiOf, `review ${tab} ${from}`, load, REFRESH_MS);
     const latest = useLatest(value);
     const tabs: { value: Tab; label: string }[] = [
         { value: "open", label: t("review.open") },
@@ -32,7 +33,7 @@ export default function ReviewPage() {
         { value: "cleared", label: t("review.cleared") },
     ];
     return (
-        <AlertPage
+        <Page
             back="records"
             title={t("review.title")}
             actions={latest?.ownKey && <Button onClick={() => setShowsKey(true)}>{t("review.myKey")}</Button>}
@@ -69,7 +70,7 @@ export default function ReviewPage() {
                 </>
             )}
             {showsKey && latest?.ownKey && <KeyDialog ownKey={latest.ownKey} onClose={() => setShowsKey(false)} />}
-        </AlertPage>
+        </Page>
     );
 }
 

@@ -1,0 +1,83 @@
+/** The private parts of the SDK that this folder uses. `tests/sdk.test.ts` checks them against the pinned version. */
+import type { OlmMachine } from "@matrix-org/matrix-sdk-crypto-wasm";
+import type { MatrixClient, MatrixEvent, Room } from "matrix-js-sdk";
+import type { CryptoApi } from "matrix-js-sdk/lib/crypto-api/index.js";
+import { logger } from "matrix-js-sdk/lib/logger.js";
+import { SyncApi } from "matrix-js-sdk/lib/sync.js";
+import type { JoinedRoom } from "../../model/syncChunks.ts";
+import { Failure } from "../failures.ts";
+
+export type AuthCallback = (send: (auth: null) => Promise<unknown>) => Promise<void>;
+
+export interface CryptoInternals extends CryptoApi {
+    olmMachine: OlmMachine;
+    backupManager: { deleteAllKeyBackupVersions(): Promise<void> };
+    outgoingRequestProcessor: { makeOutgoingRequest(request: unknown, prove?: AuthCallback): Promise<void> };
+    outgoingRequestsManager: { doProcessOutgoingRequests(): Promise<void> };
+    perSessionBackupDownloader: { downloadLoopRunning: boolean };
+    encryptEvent(event: MatrixEvent, room: Room): Promise<void>;
+    onCryptoEvent(room: Room, event: MatrixEvent): Promise<void>;
+    processSyncChanges(changes: unknown): Promise<unknown>;
+    shareRoomHistoryWithUser(roomId: string, userId: string): Promise<void>;
+    /** Signs the canonical JSON of an object with the keys of this device. */
+    signObject(object: object): Promise<void>;
+}
+
+export const internalsOf = (crypto: CryptoApi): CryptoInternals => crypto as CryptoInternals;
+
+export function cryptoOf(client: MatrixClient): CryptoInternals {
+    const crypto = client.getCrypto();
+    if (!crypto) throw new Failure("unknown");
+    return internalsOf(crypto);
+}
+
+interface SyncResponse {
+    next_batch?: string;
+    rooms?: { join?: Record<string, JoinedRoom> };
+    device_lists?: { changed?: unknown };
+}
+
+interface SyncInternals {
+    client: MatrixClient;
+    running: boolean;
+    catchingUp: boolean;
+    syncOpts: { cryptoCallbacks?: object };
+    processSyncResponse(this: SyncInternals, about: unknown, answer: SyncResponse): Promise<void>;
+}
+
+export const syncPrototype = SyncApi.prototype as unknown as SyncInternals;
+
+/** Passes a sync response to a client that does not sync. */
+export function applySyncResponse(client: MatrixClient, response: object): Promise<void> {
+    const sync = new SyncApi(client, { lazyLoadMembers: true }, { logger }) as unknown as SyncInternals;
+    return sync.processSyncResponse({ fromCache: true }, response);
+}
+
+/** The SDK logs room and user ids. */
+export const logErrorsOnly = (): void => (logger as unknown as { setLevel(level: string): void }).setLevel("error");
+
+/** The SDK would upload avatars, and message keys for invited users, to a single node. */
+export function replaceUploads(client: MatrixClient, upload: (file: Blob, roomId?: string) => Promise<string>): void {
+    client.http.uploadContent = async (file, { type, roomId }: { type?: string; roomId?: string } = {}) => {
+        const blob = file instanceof Blob && !type ? file : new Blob([file as BlobPart], type ? { type } : {});
+        return { content_uri: await upload(blob, roomId) };
+    };
+}
+
+/** Reports the invites that this client has made. */
+export function watchInvites(
+    client: MatrixClient,
+    onInvite: (roomId: string, userIds: string[], isNewRoom: boolean) => void,
+): void {
+    const [invite, createRoom] = [client.invite.bind(client), client.createRoom.bind(client)];
+    client.invite = async (roomId, userId, options) => {
+        const response = await invite(roomId, userId, options);
+        onInvite(roomId, [userId], false);
+        return response;
+    };
+    client.createRoom = async (options) => {
+        const response = await createRoom(options);
+        if (options.invite?.length) onInvite(response.room_id, options.invite, true);
+        return response;
+    };
+}

@@ -1,0 +1,148 @@
+// What `client/sdk` expects of the private parts of the real SDK.
+import "fake-indexeddb/auto";
+import { createClient, MatrixEvent } from "matrix-js-sdk";
+import { IndexedDBStoreWorker } from "matrix-js-sdk/lib/indexeddb-worker.js";
+import { SyncApi } from "matrix-js-sdk/lib/sync.js";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { backupSearched, privateMasterKey } from "../src/client/sdk/crypto.ts";
+import { deferredEncryptionOf } from "../src/client/sdk/deferredRoomEncryption.ts";
+import { uploadDeviceKeys } from "../src/client/sdk/deviceKeyUpload.ts";
+import * as internals from "../src/client/sdk/internals.ts";
+import { protectKeyBackups } from "../src/client/sdk/keyBackupProtection.ts";
+import { stopSyncOnKeyStoreFailure } from "../src/client/sdk/keyPersistence.ts";
+import { watchOwnDevices } from "../src/client/sdk/ownDevices.ts";
+import { uploadPendingIdentity } from "../src/client/sdk/pendingIdentityUpload.ts";
+import { processSyncInChunks } from "../src/client/sdk/syncChunks.ts";
+
+// Node 20 lacks it.
+Object.assign(Promise, {
+    withResolvers() {
+        const parts = {};
+        return Object.assign(parts, {
+            promise: new Promise((resolve, reject) => Object.assign(parts, { resolve, reject })),
+        });
+    },
+});
+
+const ME = "@anna:test";
+const ENCRYPTION = {
+    type: "m.room.encryption",
+    state_key: "",
+    event_id: "$e",
+    content: { algorithm: "m.megolm.v1.aes-sha2" },
+};
+const joined = (count: number) => ({
+    rooms: {
+        join: Object.fromEntries(
+            Array.from({ length: count }, (_, n) => [
+                `!${n}:test`,
+                { state: { events: [ENCRYPTION] }, timeline: { events: [] } },
+            ]),
+        ),
+    },
+});
+
+async function start() {
+    internals.logErrorsOnly();
+    const requests: string[] = [];
+    const fetchFn: typeof fetch = async (url, options) => {
+        requests.push(`${options?.method} ${new URL(String(url)).pathname.split("/v3")[1]}`);
+        const isGone = requests.includes("DELETE /room_keys/version/1");
+        if (isGone || String(url).includes("account_data"))
+            return Response.json({ errcode: "M_NOT_FOUND" }, { status: 404 });
+        return Response.json({
+            version: "1",
+            algorithm: "unknown",
+            auth_data: {},
+            room_id: "!0:test",
+            chunk: [],
+            one_time_key_counts: { signed_curve25519: 50 },
+        });
+    };
+    const client = createClient({ baseUrl: "http://localhost", userId: ME, deviceId: "A", accessToken: "t", fetchFn });
+    await client.initRustCrypto({ useIndexedDB: false });
+    const crypto = internals.cryptoOf(client);
+    const sync = Object.assign(new SyncApi(client, {}, { cryptoCallbacks: crypto, logger: console } as never), {
+        running: true,
+    });
+    onTestFinished(() => void Object.assign(sync, { running: false }));
+    const receive = (response: object) => internals.syncPrototype.processSyncResponse.call(sync as never, {}, response);
+    return { client, crypto, requests, receive };
+}
+
+test("a device uploads its keys and its pending identity, and signs", async () => {
+    const { client, crypto, requests } = await start();
+    await uploadDeviceKeys(client);
+    expect(requests).toContain("POST /keys/upload");
+    await crypto.olmMachine.bootstrapCrossSigning(true);
+    expect(await uploadPendingIdentity(crypto, async (send) => void (await send(null)))).toBe(true);
+    expect(requests).toContain("POST /keys/device_signing/upload");
+    expect(await privateMasterKey(client)).toHaveLength(43);
+    const object = {};
+    await crypto.signObject(object);
+    expect(object).toHaveProperty(["signatures", ME, "ed25519:A"]);
+    await backupSearched(client);
+    expect(crypto.perSessionBackupDownloader.downloadLoopRunning).toBe(false);
+    expect(crypto.shareRoomHistoryWithUser).toHaveLength(2);
+});
+
+test("a new key backup deletes no other", async () => {
+    const { client, crypto, requests } = await start();
+    // It would wait for a sync response.
+    vi.spyOn(client, "setAccountData").mockResolvedValue({});
+    const deleteAll = protectKeyBackups(crypto);
+    await crypto.resetKeyBackup();
+    expect(requests).toContain("POST /room_keys/version");
+    expect(requests.join()).not.toContain("DELETE");
+    await deleteAll();
+    expect(requests).toContain("DELETE /room_keys/version/1");
+});
+
+test("syncing stops when keys cannot be stored", async () => {
+    const { client, crypto, receive } = await start();
+    vi.spyOn(crypto.olmMachine, "receiveSyncChanges").mockRejectedValue(new Error("QuotaExceededError"));
+    const [onFull, onDone] = [vi.fn(), vi.fn()];
+    stopSyncOnKeyStoreFailure(client, () => false, onFull);
+    void receive({ to_device: { events: [{ type: "m.dummy", sender: ME, content: {} }] } }).finally(onDone);
+    await expect.poll(() => onFull.mock.calls.length).toBe(1);
+    expect(onDone).not.toHaveBeenCalled();
+});
+
+test("a large sync response reaches all rooms, and reports changed devices once", async () => {
+    const { client, receive } = await start();
+    const onChange = vi.fn();
+    processSyncInChunks();
+    watchOwnDevices(client, onChange);
+    await receive({ ...joined(60), device_lists: { changed: [ME] } });
+    expect(client.getRooms()).toHaveLength(60);
+    expect(onChange).toHaveBeenCalledOnce();
+});
+
+test("a room whose set-up was deferred encrypts", async () => {
+    const { client, crypto } = await start();
+    await internals.applySyncResponse(client, joined(1));
+    const [room, event] = [
+        client.getRooms()[0]!,
+        new MatrixEvent({ type: "m.room.message", room_id: "!0:test", content: {} }),
+    ];
+    await expect(crypto.encryptEvent(event, room)).rejects.toThrow();
+    deferredEncryptionOf(crypto).add(room, new MatrixEvent(ENCRYPTION));
+    await crypto.encryptEvent(event, room);
+    expect(event.getWireType()).toBe("m.room.encrypted");
+});
+
+test("uploads and invites pass the client's own code", async () => {
+    const { client } = await start();
+    const onInvite = vi.fn();
+    internals.replaceUploads(client, async (file) => `mxc://test/${file.size}`);
+    internals.watchInvites(client, onInvite);
+    expect(await client.uploadContent("abc")).toEqual({ content_uri: "mxc://test/3" });
+    await client.createRoom({ invite: ["@beat:test"] });
+    expect(onInvite).toHaveBeenCalledWith("!0:test", ["@beat:test"], true);
+});
+
+test("the store's worker has a limit of messages for each room", () => {
+    const worker = new IndexedDBStoreWorker(() => {});
+    worker.onMessage({ data: { command: "setupWorker", args: ["test"] } } as MessageEvent);
+    expect(worker).toHaveProperty("backend.syncAccumulator.opts.maxTimelineEntries", 50);
+});
