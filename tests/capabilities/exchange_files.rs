@@ -256,3 +256,30 @@ async fn uploads_are_rate_limited() {
     let refused = alice.raw(Method::POST, "/_matrix/media/v3/upload", &[], "x".into()).await;
     refused.expect_error(429, "M_LIMIT_EXCEEDED");
 }
+
+#[tokio::test]
+async fn an_upload_in_parts_continues_after_a_kill_for_its_owner_only() {
+    const PART: &str = "/_matrix/media/unstable/io.alphorn/upload/part";
+    const JOIN: &str = "/_matrix/media/unstable/io.alphorn/upload/join";
+    const A: &str = "ca978112ca1bbdcafac231b39a23dc4da786eff8147c4e72b9807785afee48bb";
+    const B: &str = "3e23e8160039594a33894f6564e1b1348bbd7a0088d42c4acb73eeaed59c009d";
+    let list = json!({ "sha256": [A, B, A], "content_type": "text/plain" }).to_string();
+    let post =
+        async |user: &User, path, body: &str| user.raw(Method::POST, path, &[], body.to_owned().into()).await;
+    let mut server = Server::start().await;
+    let (alice, bob) = (server.register("alice").await, server.register("bob").await);
+    for _ in 0..2 {
+        post(&alice, PART, "a").await.expect_ok();
+    }
+    assert_eq!(post(&bob, JOIN, &list).await.expect_ok()["missing"], json!([0, 1, 2]));
+
+    server.kill();
+    server.start_again().await;
+    let alice = alice.with_client(server.client().clone());
+    assert_eq!(post(&alice, JOIN, &list).await.expect_ok()["missing"], json!([1]));
+    post(&alice, PART, "b").await.expect_ok();
+    let uri = post(&alice, JOIN, &list).await.expect_ok()["content_uri"].as_str().unwrap().to_owned();
+    let got = fetch(&alice, &format!("{DOWNLOAD}/{}", media_path(&uri)), &[]).await;
+    assert_eq!(&got.bytes[..], b"aba");
+    assert_eq!(post(&alice, JOIN, &list).await.expect_ok()["missing"], json!([0, 1, 2]), "parts are deleted");
+}

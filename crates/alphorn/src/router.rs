@@ -185,6 +185,7 @@ fn rates(config: &Config, clock: Arc<dyn Clock>) -> RateLimits {
         ("unknown server", Rate { per_second: 1.0 / 60.0, burst: 50.0 }),
         ("upload", rate(limits.upload)),
         ("upload bytes", rate(limits.upload_bytes)),
+        ("unfinished upload parts", Rate { per_second: 1.0 / 600.0, burst: 512.0 }),
         ("hooks of owner", times(limits.message, 1.0, 3.0)),
         ("unknown delay", Rate { per_second: 10.0, burst: 1_000.0 }),
         ("compliance query", Rate { per_second: 10.0, burst: 300.0 }),

@@ -19,6 +19,7 @@ mod store_upload;
 mod thumbnail;
 mod unauthenticated;
 mod upload;
+mod upload_parts;
 mod upload_reserved;
 
 use std::sync::Arc;
@@ -51,6 +52,8 @@ pub fn routes(media: Arc<MediaRepository>) -> Router<App> {
         .route(&format!("{CURRENT}/thumbnail/{{server}}/{{id}}"), get(thumbnail::thumbnail))
         .route("/_matrix/federation/v1/media/download/{id}", get(for_server::download))
         .route("/_matrix/federation/v1/media/thumbnail/{id}", get(for_server::thumbnail))
+        .route("/_matrix/media/unstable/io.alphorn/upload/part", post(upload_parts::store_part))
+        .route("/_matrix/media/unstable/io.alphorn/upload/join", post(upload_parts::join))
         .route("/_matrix/media/v1/create", post(create::create));
     ["/_matrix/media/v3", "/_matrix/media/r0", "/_matrix/media/v1"]
         .into_iter()

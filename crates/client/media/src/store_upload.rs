@@ -186,7 +186,7 @@ fn too_large(bytes_max: u64) -> Refusal {
     Refusal::new(ErrorCode::TooLarge, format!("the upload exceeds {bytes_max} bytes"))
 }
 
-fn refuse(error: PutError<axum::Error>) -> Refusal {
+pub(crate) fn refuse(error: PutError<axum::Error>) -> Refusal {
     match error {
         PutError::TooLarge { size_bytes_max } => too_large(size_bytes_max),
         PutError::Body(_) => Refusal::new(ErrorCode::Unknown, "the upload is incomplete").with_status(400),

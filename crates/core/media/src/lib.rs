@@ -18,5 +18,5 @@ pub use config::MediaConfig;
 pub use image_header::{HeaderError, ImageFormat, ImageHeader, inspect_header};
 pub use media_id::{InvalidMediaId, MediaId};
 pub use repository::{MediaRepository, Thumbnail};
-pub use storage::{BlobRead, ContentHash, ContentInfo, PutError, StorageError, StoredBlob};
+pub use storage::{BlobRead, ContentHash, ContentInfo, PutError, StorageError, StoredBlob, UploadPart};
 pub use thumbnail::{Method, ThumbnailError, ThumbnailRequest, render_thumbnail};

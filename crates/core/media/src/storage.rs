@@ -8,6 +8,7 @@
 mod local;
 #[cfg(feature = "object-store")]
 mod objects;
+mod parts;
 mod replicated;
 
 use std::{io, ops::Range, path::Path, time::SystemTime};
@@ -18,6 +19,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::blob_key::BlobKey;
 
+pub use parts::UploadPart;
 pub use replicated::{SharedStore, SharedStoreReader};
 
 /// Why a storage operation failed.

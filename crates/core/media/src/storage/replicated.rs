@@ -82,6 +82,14 @@ impl ReplicatedFiles {
     /// verified.
     async fn fetch(&self, path: &ObjectPath) -> Result<(), StorageError> {
         let expected = self.shared.expected_sha256(path.as_str()).await.ok_or(StorageError::NotFound)?;
+        self.fetch_with_hash(path, &expected).await
+    }
+
+    pub(super) async fn fetch_with_hash(
+        &self,
+        path: &ObjectPath,
+        expected: &str,
+    ) -> Result<(), StorageError> {
         let mut hasher = Sha256::new();
         let mut shared = self.shared.get(path.as_str().to_owned()).await?;
         let mut local = self.files.begin(path).await?;
