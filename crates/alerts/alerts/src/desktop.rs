@@ -43,7 +43,7 @@ pub(crate) fn start(node: &Node, alerts: &Alerts) {
             match (fact, &record.aggregate) {
                 (Fact::AlertProgress(AlertProgressFact::Answered { user, .. }), _)
                 | (Fact::Account(AccountFact::AccessKeyRemoved { .. }), Aggregate::User(user)) => {
-                    hub.wake(user)
+                    hub.wake(user);
                 }
                 (
                     Fact::AlertSetup(

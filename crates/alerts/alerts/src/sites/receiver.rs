@@ -118,7 +118,7 @@ impl Mirror {
         {
             return Err(conflict("your site has too many open alerts here: end some of them").into());
         }
-        let added = first_recipients(reader, SITE_PREFIX, &plan, self.now)?;
+        let added = first_recipients(reader, SITE_PREFIX, plan, self.now)?;
         let duty_officer = officers(reader)?.into_iter().next().or(reader.administrator()?);
         let plan = Plan {
             duty_officer,

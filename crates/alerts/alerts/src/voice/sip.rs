@@ -130,7 +130,7 @@ impl SipCall {
             match timeout_at(deadline, self.call.next_event()).await {
                 Ok(CallEvent::Key(key)) if !pause.is_zero() => return Ok(Reaction::Key(key)),
                 Ok(CallEvent::Played(number)) if number == playback => {
-                    (deadline, otherwise) = (Instant::now() + pause, Reaction::Silence)
+                    (deadline, otherwise) = (Instant::now() + pause, Reaction::Silence);
                 }
                 Ok(CallEvent::HungUp) => return Ok(Reaction::HungUp),
                 Ok(CallEvent::Failed(error)) => return Err(unavailable(error)),

@@ -95,9 +95,9 @@ fn an_extension_is_read_as_people_and_spreadsheets_write_it() {
     for text in
         ["4711", " 47 11 ", "-4711", "x4711", "DECT 4711", "ext. 4711", "4711.0", "'4711", "4'711", "(4711)"]
     {
-        assert_eq!(extension(text).as_deref(), Some("4711"), "{text}");
+        assert_eq!(super::extension(text).as_deref(), Some("4711"), "{text}");
     }
     for text in ["", "7", "+4711", "4711, 4712", "4711 / 4712", "079 555 01 02", "47#11"] {
-        assert_eq!(extension(text), None, "{text}");
+        assert_eq!(super::extension(text), None, "{text}");
     }
 }
