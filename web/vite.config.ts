@@ -5,6 +5,7 @@ import { firstLoadChunks } from "./build/firstLoadChunks.ts";
 import { leftOut } from "./build/leftOut.ts";
 import { liteRtLoader } from "./build/liteRtLoader.ts";
 import { manual } from "./build/manual.ts";
+import { quietSdk } from "./build/quietSdk.ts";
 import { serviceWorker } from "./build/serviceWorker.ts";
 
 /** The server for `npm run dev` and `npm run preview`. */
@@ -36,7 +37,7 @@ const policy = [
 const treeshake = { moduleSideEffects: [{ test: /node_modules\/matrix-js-sdk\//, sideEffects: false }] };
 
 const common = (): UserConfig & { test: unknown } => ({
-    plugins: [leftOut(), liteRtLoader(), manual(), react()],
+    plugins: [leftOut(), quietSdk(), liteRtLoader(), manual(), react()],
     server: { proxy },
     preview: { proxy, headers: { "Content-Security-Policy": policy, "X-Content-Type-Options": "nosniff" } },
     worker: { format: "es", plugins: () => [liteRtLoader()], rolldownOptions: { treeshake } },

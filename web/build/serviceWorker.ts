@@ -6,8 +6,9 @@ import { build, type Plugin } from "vite";
 
 /** Files that the service worker does not store: source maps, compressed copies, the manifest, and itself. */
 const LEFT_OUT = /(\.map|\.br|\.gz|^\.vite\/.*|^sw\.js)$/;
-/** Blur and noise suppression are only downloaded by those who switch them on. */
-const CALL_EFFECTS = /^assets\/(blur\.worker|litert|selfie_segmentation|gtcrn|workletProcessor)/;
+/** Blur, noise suppression and the PDF viewer are only downloaded by those who use them. */
+const ON_DEMAND =
+    /^assets\/(blur\.worker|litert|selfie_segmentation|gtcrn|workletProcessor|pdf\.worker|PdfViewer|jbig2|openjpeg|Foxit)/;
 /** The loader of the package needs `import.meta`, which a classic service worker does not have. */
 const CRYPTO_BINDINGS = "node_modules/@matrix-org/matrix-sdk-crypto-wasm/pkg/matrix_sdk_crypto_wasm_bg.js";
 
@@ -16,7 +17,7 @@ function filesBelow(folder: string): string[] {
     const files = found
         .filter((entry) => entry.isFile())
         .map((entry) => relative(folder, join(entry.parentPath, entry.name)));
-    return files.filter((file) => !LEFT_OUT.test(file) && !CALL_EFFECTS.test(file)).sort();
+    return files.filter((file) => !LEFT_OUT.test(file) && !ON_DEMAND.test(file)).sort();
 }
 
 export function serviceWorker(): Plugin {

@@ -350,13 +350,14 @@ export class Browser {
      * `shell` selects Chromium without its own user interface, which needs much less CPU time but has no notifications.
      * `overloads`: the test keeps all cores busy on purpose.
      */
-    static async start({ shell = false, serviceWorker = true, flags = [], overloads = false } = {}) {
+    static async start({ shell = false, serviceWorker = true, flags = [], overloads = false, headless = true } = {}) {
         const browser = new Browser();
         browser.serviceWorkers = serviceWorker ? "allow" : "block";
         browser.faults = [];
         const path = process.env.CHROMIUM ?? (shell ? "/usr/bin/chromium-headless-shell" : "/usr/bin/chromium");
         const wrapper = fileURLToPath(new URL("./ordinary-priority", import.meta.url));
         browser.chromium = await chromium.launch({
+            headless,
             executablePath: overloads && process.getuid?.() === 0 ? wrapper : path,
             env: { ...process.env, BROWSER_PROGRAM: path },
             args: [

@@ -47,11 +47,13 @@ async function start() {
     const requests: string[] = [];
     const fetchFn: typeof fetch = async (url, options) => {
         requests.push(`${options?.method} ${new URL(String(url)).pathname.split("/v3")[1]}`);
+        await new Promise((resolve) => setTimeout(resolve, 1));
         const isGone = requests.includes("DELETE /room_keys/version/1");
         if (isGone || String(url).includes("account_data"))
             return Response.json({ errcode: "M_NOT_FOUND" }, { status: 404 });
         return Response.json({
             version: "1",
+            device_keys: { [ME]: {} },
             algorithm: "unknown",
             auth_data: {},
             room_id: "!0:test",

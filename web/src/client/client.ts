@@ -313,6 +313,25 @@ export class AlphornClient {
         return timeline;
     }
 
+    /** What the user has written, and only this device has. `key` is that of the composer. */
+    unsent(): { key: string; text: string; isOnItsWay?: boolean }[] {
+        const waiting = (this.outbox?.getSnapshot() ?? []).filter((item) => item.state !== "sent");
+        return [
+            ...waiting.map(({ roomId, content, state }) => ({
+                key: roomId,
+                text: String(content.body ?? "…"),
+                isOnItsWay: state !== "refused",
+            })),
+            ...(this.drafts?.written() ?? []),
+            ...(this.drafts?.leaving.getSnapshot() ? [{ key: "", text: "…", isOnItsWay: true }] : []),
+        ];
+    }
+
+    /** Closing the page would lose something, or hold it back. A shared computer forgets drafts too. */
+    get needsPage(): boolean {
+        return this.drafts?.isUnsaved || this.unsent().some(({ isOnItsWay }) => isOnItsWay || this.session.shared);
+    }
+
     /** Closes all stores and keeps the data. */
     async stop(): Promise<void> {
         this.#stopped = true;

@@ -29,6 +29,7 @@ export type FailureKind =
     | "move-blocked"
     | "not-found"
     | "too-large"
+    | "no-space"
     | "not-picture"
     | "name-taken"
     | "bad-name"

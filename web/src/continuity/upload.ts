@@ -47,6 +47,7 @@ export async function upload(
 ): Promise<UploadResponse> {
     const { runtime, nodeSelector } = parts;
     for (let failures = 0; ; failures += 1) {
+        signal?.throwIfAborted();
         const node = await nodeSelector.waitForNode(4_000, signal);
         try {
             const answer = await uploadOnce(parts, node + path, token, file, progress, signal);

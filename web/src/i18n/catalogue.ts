@@ -44,6 +44,7 @@ import type jump from "./jump.en.json";
 import type exporting from "./exporting.en.json";
 import type errors from "./errors.en.json";
 import type help from "./help.en.json";
+import type messages from "./messages.en.json";
 import type hooks from "./hooks.en.json";
 import type link from "./link.en.json";
 import type meetings from "./meetings.en.json";
@@ -111,6 +112,7 @@ export interface Catalogue {
     exporting: typeof exporting;
     errors: typeof errors;
     help: typeof help;
+    messages: typeof messages;
     hooks: typeof hooks;
     link: typeof link;
     meetings: typeof meetings;

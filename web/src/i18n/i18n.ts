@@ -62,6 +62,12 @@ const LAZY_LOADERS = {
         fr: () => import("./languages/onCall/fr.ts"),
         it: () => import("./languages/onCall/it.ts"),
     },
+    messages: {
+        en: () => import("./languages/messages/en.ts"),
+        de: () => import("./languages/messages/de.ts"),
+        fr: () => import("./languages/messages/fr.ts"),
+        it: () => import("./languages/messages/it.ts"),
+    },
     hooks: {
         en: () => import("./languages/hooks/en.ts"),
         de: () => import("./languages/hooks/de.ts"),

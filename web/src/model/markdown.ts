@@ -82,7 +82,8 @@ function blocks(source: Source): string {
         plain = [];
     };
     for (let at = 0; at < lines.length; ) {
-        const { html, next } = codeBlock(source, lines, at) ?? markedLines(source, lines, at);
+        const { html, next } =
+            codeBlock(source, lines, at) ?? table(source, lines, at) ?? markedLines(source, lines, at);
         if (html === null) plain.push(...lines.slice(at, next).map(({ from, to }) => inline(source, from, to, "")));
         else {
             close(false);
@@ -93,7 +94,7 @@ function blocks(source: Source): string {
     }
     close(true);
     if (parts.length <= 1) return parts[0] ?? "";
-    return parts.map((part) => (/^<(pre|blockquote|ul)>/.test(part) ? part : `<p>${part}</p>`)).join("");
+    return parts.map((part) => (/^<(pre|blockquote|ul|table)>/.test(part) ? part : `<p>${part}</p>`)).join("");
 }
 
 interface Block {
@@ -117,6 +118,35 @@ function codeBlock({ text }: Source, lines: readonly Line[], at: number): Block 
         html: `<pre><code>${escapeHtml(code.replace(/^[^\S\n]*\n/, "").replace(/\n$/, ""))}</code></pre>`,
         next: next + 1,
     };
+}
+
+/** The second line of a table. */
+export const TABLE_RULE = /^\|(?: ?:?-{3,}:? ?\|)+ *$/m;
+
+/**
+ * Rows between bars, with a rule below the first. In a cell, `\|` is a bar and `↵` a new line. A row with another number
+ * of cells ends the table, because its columns are uncertain.
+ */
+function table(source: Source, lines: readonly Line[], at: number): Block | null {
+    const textOf = (index: number): string =>
+        lines[index] ? source.text.slice(lines[index].from, lines[index].to) : "";
+    if (!TABLE_RULE.test(textOf(at + 1))) return null;
+    const row = (index: number, tag: string): string => {
+        const line = textOf(index).trimEnd();
+        const bars = [...line.matchAll(/\\?\|/g)].filter(([bar]) => bar === "|").map((bar) => bar.index);
+        if (bars[0] !== 0 || bars.at(-1) !== line.length - 1 || bars.length !== textOf(at + 1).split("|").length - 1)
+            return "";
+        const cells = bars.slice(1).map((end, column) => {
+            const cell = line.slice(bars[column]! + 1, end).trimStart();
+            const from = lines[index]!.from + end - cell.length;
+            const html = inline(source, from, from + cell.trimEnd().length, "");
+            return `<${tag}>${html.replaceAll("\\|", "|").replaceAll(" ↵ ", "<br>")}</${tag}>`;
+        });
+        return `<tr>${cells.join("")}</tr>`;
+    };
+    const rows = [row(at, "th")];
+    while (rows.at(-1)) rows.push(row(at + 1 + rows.length, "td"));
+    return rows[0] ? { html: `<table>${rows.join("")}</table>`, next: at + rows.length } : null;
 }
 
 /**
@@ -226,7 +256,7 @@ function isAfter(text: string, at: number): boolean {
     return isBlank(text[at]) || (AFTER.includes(text[at]!) && !(".,:;".includes(text[at]!) && inWord(text[at + 1])));
 }
 
-function escapeHtml(text: string): string {
+export function escapeHtml(text: string): string {
     return text.replace(/&/g, "&amp;").replace(/</g, "&lt;").replace(/>/g, "&gt;").replace(/"/g, "&quot;");
 }
 

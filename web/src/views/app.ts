@@ -17,7 +17,7 @@ import { acquireTabLock, waitForTabLock, type TabLock } from "../client/session/
 import { clearBrowserData } from "../client/session/clearBrowserData.ts";
 import { loadWithRetry } from "../model/loadWithRetry.ts";
 import { Store } from "../model/store.ts";
-import { reloadOnce, reloadAfterRecovery } from "./reload.ts";
+import { reloadOnce, reloadAfterRecovery, isReloading } from "./reload.ts";
 import { logged, logFailure } from "../model/failureLog.ts";
 
 export type AppState =
@@ -30,6 +30,8 @@ export type AppState =
 class App extends Store<AppState> {
     /** Why the return from the server’s sign-in page has failed. */
     signInFailure: Failure | null = null;
+    /** The number of unsent messages that were deleted when the server ended the session. */
+    lostMessages = 0;
     #continuity!: Continuity;
     #loadShell!: () => Promise<unknown>;
     #tabLock: TabLock | null = null;
@@ -46,6 +48,9 @@ class App extends Store<AppState> {
     start(continuity: Continuity, loadShell: () => Promise<unknown>): Promise<void> {
         this.#continuity = continuity;
         this.#loadShell = loadShell;
+        addEventListener("beforeunload", (event) => {
+            if (isReloading ? this.#client?.drafts?.isUnsaved : this.#client?.needsPage) event.preventDefault();
+        });
         return finishBrowserSignIn().then(
             (session) => (session ? this.open(session) : this.#restoreSession()),
             (error: unknown) => {
@@ -135,7 +140,7 @@ class App extends Store<AppState> {
         // The next user must not see what the page holds in memory of the previous one.
         if (session.fresh && this.#hadSession) return location.replace("/");
         this.#hadSession = true;
-        this.#tabLock = await acquireTabLock(force, () => void this.#onTabLockLost());
+        this.#tabLock = await acquireTabLock(force, (isStolen) => void this.#onTabLockLost(isStolen));
         if (!this.#tabLock) return this.#waitForOtherTab();
         let client: AlphornClient | null = null;
         try {
@@ -184,10 +189,16 @@ class App extends Store<AppState> {
     }
 
     /** Another tab has taken the session over. */
-    async #onTabLockLost(): Promise<void> {
+    async #onTabLockLost(isStolen: boolean): Promise<void> {
         const client = this.#client;
         this.#client = null;
         this.set({ status: "other-tab" });
+        if (isStolen) {
+            // What this page remembers is outdated, and must not reach the stores.
+            client?.outbox?.stop();
+            client?.sdk.stopClient();
+            return location.reload();
+        }
         await client?.stop();
         this.#tabLock?.release();
         this.#tabLock = null;
@@ -216,6 +227,7 @@ class App extends Store<AppState> {
         if (state.status === "signed-out") return;
         this.#client = null;
         const again = forNow ? ((await loadSession().catch(logged("app", null))) ?? undefined) : undefined;
+        this.lostMessages = state.status === "ready" && !again ? state.client.unsent().length : 0;
         this.set({ status: "signed-out", ended: true, again });
         if (state.status === "ready") await (again ? state.client.stop() : state.client.deleteLocalData());
         this.#tabLock?.release();

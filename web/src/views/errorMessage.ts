@@ -31,6 +31,7 @@ export const ERROR_MESSAGES: Record<FailureKind, TranslationKey> = {
     "move-blocked": "move.blocked",
     "not-found": "errors.notFound",
     "too-large": "errors.tooLarge",
+    "no-space": "errors.noSpace",
     "not-picture": "errors.notPicture",
     "name-taken": "errors.nameTaken",
     "bad-name": "errors.badName",

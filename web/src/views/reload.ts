@@ -5,6 +5,9 @@ const STORAGE_KEY = "alphorn.reloaded";
 const RELOAD_INTERVAL_MS = 5 * 60 * 1000;
 const RECOVERY_RELOAD_INTERVAL_MS = 30 * 1000;
 
+/** What is stored survives this, so the browser need not ask. */
+export let isReloading = false;
+
 /** Returns false if the page was not reloaded: it was reloaded recently, or no server answers. */
 export async function reloadOnce(withinMs = RELOAD_INTERVAL_MS): Promise<boolean> {
     try {
@@ -18,6 +21,7 @@ export async function reloadOnce(withinMs = RELOAD_INTERVAL_MS): Promise<boolean
         // Without storage, it is unknown whether the page was reloaded recently.
         return false;
     }
+    isReloading = true;
     location.reload();
     return true;
 }

@@ -17,6 +17,11 @@ const SUITES: &[(&str, &str, &str)] = &[
     ("web-slowest", "npm --prefix web run --silent e2e -- --slowest", "chromium"),
     ("web-upgrade", "tests/clients/web-upgrade/run", "chromium"),
     ("webkit", "xvfb-run --auto-servernum node web/e2e/inWebKit.mjs", "chromium WebKitWebDriver xvfb-run"),
+    (
+        "real-files",
+        "xvfb-run --auto-servernum node web/e2e/realFiles.mjs",
+        "chromium xvfb-run openbox xdotool xclip soffice ffmpeg heif-enc exiftool",
+    ),
     ("web-interop", "npm --prefix web run --silent e2e:interop", "chromium"),
     ("web-continuity", "npm --prefix web run --silent e2e:continuity", "chromium"),
     ("element-call", "npm --prefix web run --silent e2e:calls -- element-call", "chromium"),

@@ -6,6 +6,7 @@ import { browserRuntime } from "../../continuity/runtime.ts";
 import type { Transport } from "../../continuity/outbox/item.ts";
 import { Failure, failureOf } from "../failures.ts";
 import { ensureFreshToken } from "../network.ts";
+import { uploadInParts, type Post } from "./uploadInParts.ts";
 
 /** The parts that a message can have. */
 export type AttachmentPart = "file" | "thumbnail";
@@ -18,23 +19,27 @@ function base64(bytes: ArrayBuffer | Uint8Array, url = false): string {
 }
 
 /** AES-CTR with a new key for each file. Recipients verify the hash. */
-export async function encryptFile(file: Blob): Promise<{ blob: Blob; info: Record<string, unknown> }> {
-    const key = await crypto.subtle.generateKey({ name: "AES-CTR", length: 256 }, true, ["encrypt", "decrypt"]);
+export async function encryptFile(
+    file: Blob,
+    secret: Iterable<number> = crypto.getRandomValues(new Uint8Array(40)),
+): Promise<{ blob: Blob; info: Record<string, unknown> }> {
+    const random = Uint8Array.from(secret);
+    const raw = random.subarray(0, 32);
+    const key = await crypto.subtle.importKey("raw", raw, "AES-CTR", false, ["encrypt"]);
     // The lower half is the block counter.
     const counter = new Uint8Array(16);
-    crypto.getRandomValues(counter.subarray(0, 8));
+    counter.set(random.subarray(32));
     const sealed = await crypto.subtle.encrypt({ name: "AES-CTR", counter, length: 64 }, key, await file.arrayBuffer());
     const hash = await crypto.subtle.digest("SHA-256", sealed);
-    const raw = await crypto.subtle.exportKey("raw", key);
     const jwk = { kty: "oct", key_ops: ["encrypt", "decrypt"], alg: "A256CTR", k: base64(raw, true), ext: true };
     const info = { v: "v2", key: jwk, iv: base64(counter), hashes: { sha256: base64(hash) } };
     return { blob: new Blob([sealed], { type: "application/octet-stream" }), info };
 }
 
 /** Uploads a file to the node in use, and returns its URL. The residency of the room decides which sites may fetch it. */
-export function fileUploader(client: MatrixClient, continuity: Continuity, roomId?: string) {
-    const path = `/_matrix/media/v3/upload${roomId ? `?io.alphorn.room_id=${encodeURIComponent(roomId)}` : ""}`;
-    return async (file: Blob, progress: (done: number) => void = () => undefined): Promise<string> => {
+export function fileUploader(client: MatrixClient, continuity: Continuity, roomId?: string, signal?: AbortSignal) {
+    const query = roomId ? `?io.alphorn.room_id=${encodeURIComponent(roomId)}` : "";
+    const post: Post = async (path, file, progress = () => undefined) => {
         await ensureFreshToken();
         const token = client.getAccessToken();
         if (!token) throw new Failure("signed-out");
@@ -43,24 +48,31 @@ export function fileUploader(client: MatrixClient, continuity: Continuity, roomI
             nodeSelector: continuity.nodeSelector,
             request: () => new XMLHttpRequest(),
         };
+        return upload(parts, `/_matrix/media/${path}${query}`, token, file, progress, signal);
+    };
+    return async (file: Blob, progress: (done: number) => void = () => undefined): Promise<string> => {
         // Without the file name, which is in the encrypted message.
-        const { status, body } = await upload(parts, path, token, file, progress);
+        const { status, body } =
+            (await uploadInParts(post, file, progress)) ?? (await post("v3/upload", file, progress));
         if (status === 200 && typeof body.content_uri === "string") return body.content_uri;
         if (status === 413) throw new Failure("too-large");
+        if (body.errcode === "M_RESOURCE_LIMIT_EXCEEDED") throw new Failure("no-space");
         throw status >= 500 ? new Failure("offline") : failureOf(body.errcode, body.retry_after_ms);
     };
 }
 
 /** Uploads the files of a message, and returns its content with their addresses. */
 export function attachmentUploader(client: MatrixClient, continuity: Continuity): Transport["upload"] {
-    return async ({ roomId, content }, files, progress) => {
-        const send = fileUploader(client, continuity, roomId);
+    return async ({ roomId, content, attachments }, files, progress, signal) => {
+        const send = fileUploader(client, continuity, roomId, signal);
         const secret = client.getRoom(roomId)?.hasEncryptionStateEvent() ?? true;
         const filled = structuredClone(content);
         const total = files.reduce((sum, { blob }) => sum + blob.size, 0) || 1;
         let done = 0;
         for (const { part, blob } of files) {
-            const { blob: sealed, info } = secret ? await encryptFile(blob) : { blob, info: null };
+            const { blob: sealed, info } = secret
+                ? await encryptFile(blob, attachments.find((one) => one.part === part)?.secret)
+                : { blob, info: null };
             const url = await send(sealed, (of) => progress((done + of * blob.size) / total));
             done += blob.size;
             const thumbnail = part === "thumbnail";

@@ -109,17 +109,27 @@ export class Messages {
      * Edits a message. Returns the reason if that is impossible: the new text is too long, or the message is not
      * loaded.
      */
-    edit(roomId: string, item: MessageItem, text: string, mentions: readonly Mention[]): "long" | "not-found" | null {
-        const event = this.#find(roomId, item.eventId);
+    edit(
+        roomId: string,
+        item: MessageItem,
+        text: string,
+        mentions: readonly Mention[],
+        original?: Content,
+    ): "long" | "not-found" | Promise<string> {
+        const old = this.contentOf(roomId, item) ?? original ?? {};
         // Without its original content, a file message would become a text message.
-        if (!event && item.content.type !== "text") return "not-found";
-        const old = (event?.getContent() ?? {}) as Content;
+        if (!old.msgtype && item.content.type !== "text") return "not-found";
         const answered = this.#find(roomId, item.replyTo)?.getSender();
         const reply = item.replyTo && answered ? { eventId: item.replyTo, sender: answered } : null;
         const edit = editContent(item.eventId!, { text, mentions, reply, me: this.#me }, item.mentions, old);
         if (jsonBytes(edit) > CONTENT_BYTES_MAX) return "long";
-        void this.send(roomId, "m.room.message", edit);
-        return null;
+        return this.send(roomId, "m.room.message", edit);
+    }
+
+    /** Undefined until the message is loaded and decrypted. */
+    contentOf(roomId: string, item: MessageItem): Content | undefined {
+        const event = this.#find(roomId, item.eventId);
+        return event?.getType() === "m.room.message" && !event.isDecryptionFailure() ? event.getContent() : undefined;
     }
 
     /** Adds a reaction, or removes the user's own. */

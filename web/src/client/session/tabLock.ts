@@ -6,6 +6,10 @@ import { logged } from "../../model/failureLog.ts";
 
 const LOCK = "alphorn-session";
 const CHANNEL = "alphorn-tabs";
+/** Changes with each theft. Unlike the lock, it can be read without waiting. */
+const THIEF = "alphorn.tab-thief";
+const ANSWER_MS = 5_000;
+const RELEASE_MS = 30_000;
 
 export interface TabLock {
     release(): void;
@@ -13,29 +17,55 @@ export interface TabLock {
 
 /**
  * Acquires the lock for this tab. Returns null if another tab has it and `force` is false. With `force`, the other tab
- * is asked to release it, which calls its `onAsked`.
+ * is asked to release it, which calls its `onLost`. A tab that the browser has frozen cannot answer: its lock is stolen,
+ * and it learns that as soon as it wakes up.
  */
-export async function acquireTabLock(force: boolean, onAsked: () => void): Promise<TabLock | null> {
-    if (!navigator.locks) return { release: () => undefined };
-    const channel = new BroadcastChannel(CHANNEL);
-    if (force) channel.postMessage("let go");
-    const held = await new Promise<(() => void) | null>((resolve) => {
-        const options: LockOptions = force ? { mode: "exclusive" } : { mode: "exclusive", ifAvailable: true };
-        void navigator.locks.request(LOCK, options, (lock) => {
-            if (!lock) {
-                resolve(null);
-                return undefined;
-            }
-            return new Promise<void>((done) => resolve(done));
+export async function acquireTabLock(force: boolean, onLost: (isStolen: boolean) => void): Promise<TabLock | null> {
+    const { locks } = navigator;
+    if (!locks) return { release: () => undefined };
+    const [channel, id] = [new BroadcastChannel(CHANNEL), crypto.randomUUID()];
+    const request = (options: LockOptions): Promise<(() => void) | null> =>
+        new Promise((resolve) => {
+            const hold = (lock: Lock | null) => (lock ? new Promise<void>((done) => resolve(done)) : resolve(null));
+            locks.request(LOCK, options, hold).catch(() => resolve(null));
         });
-    });
+    const patience = new AbortController();
+    let timer = setTimeout(() => patience.abort(), ANSWER_MS);
+    channel.onmessage = () => {
+        clearTimeout(timer);
+        timer = setTimeout(() => patience.abort(), RELEASE_MS);
+    };
+    if (force) channel.postMessage("let go");
+    let held = await request(force ? { signal: patience.signal } : { ifAvailable: true });
+    if (!held && force) {
+        localStorage.setItem(THIEF, id);
+        const all = (await locks.query()).held ?? [];
+        held = await request({ steal: true });
+        const frozen = all.find(({ name }) => name === LOCK)?.clientId;
+        for (const { name = LOCK, clientId } of all)
+            if (clientId === frozen && name !== LOCK) await locks.request(name, { steal: true }, () => undefined);
+    }
     if (!held) {
         channel.close();
         return null;
     }
-    channel.onmessage = () => onAsked();
+    const thief = localStorage.getItem(THIEF);
+    const checkTheft = (): boolean => {
+        const isStolen = (localStorage.getItem(THIEF) ?? thief) !== thief;
+        if (isStolen) onLost(true);
+        return isStolen;
+    };
+    document.addEventListener("resume", checkTheft);
+    addEventListener("storage", checkTheft);
+    channel.onmessage = ({ data }) => {
+        if (data !== "let go" || checkTheft()) return;
+        channel.postMessage("letting go");
+        onLost(false);
+    };
     return {
         release: () => {
+            document.removeEventListener("resume", checkTheft);
+            removeEventListener("storage", checkTheft);
             channel.close();
             held();
         },

@@ -49,11 +49,15 @@ export class Vault {
 
     /** Null if there is no such value, or it was encrypted with another key. */
     async get<T>(name: string): Promise<T | null> {
+        const plain = await this.getBytes(name);
+        return plain?.byteLength ? (JSON.parse(new TextDecoder().decode(plain)) as T) : null;
+    }
+
+    async getBytes(name: string): Promise<ArrayBuffer | null> {
         const sealed = (await this.database.get("values", name)) as Sealed | undefined;
         if (!sealed) return null;
         try {
-            const plain = await crypto.subtle.decrypt({ name: "AES-GCM", iv: sealed.iv }, this.key, sealed.bytes);
-            return JSON.parse(new TextDecoder().decode(plain)) as T;
+            return await crypto.subtle.decrypt({ name: "AES-GCM", iv: sealed.iv }, this.key, sealed.bytes);
         } catch (error) {
             logFailure("vault", error);
             return null;
@@ -61,8 +65,11 @@ export class Vault {
     }
 
     async put(name: string, value: unknown): Promise<void> {
+        await this.putBytes(name, new TextEncoder().encode(JSON.stringify(value)));
+    }
+
+    async putBytes(name: string, plain: BufferSource): Promise<void> {
         const iv = crypto.getRandomValues(new Uint8Array(12));
-        const plain = new TextEncoder().encode(JSON.stringify(value));
         const bytes = await crypto.subtle.encrypt({ name: "AES-GCM", iv }, this.key, plain);
         await this.#put(name, { iv, bytes });
     }

@@ -3,7 +3,7 @@ import type { MatrixEvent, Room } from "matrix-js-sdk";
 import { roomLifetime } from "./messageLifetime.ts";
 import { cleanName, localpart } from "../../model/names.ts";
 import type { Preview } from "../../model/roomSummary.ts";
-import { singleLine } from "../../model/timeline.ts";
+import { singleLine, APPROVAL_FIELD } from "../../model/timeline.ts";
 import { serverNow } from "../serverTime.ts";
 
 const TEXT_MAX = 160;
@@ -39,7 +39,9 @@ export function previewOf(event: MatrixEvent, me: string, room: Room): Preview |
         case "m.location":
             return { kind: "location", ...about };
         default: {
-            const body = typeof content.body === "string" ? content.body : "";
+            // A request for approval ends with a link for other clients.
+            const words = content[APPROVAL_FIELD]?.text ?? content.body;
+            const body = typeof words === "string" ? words : "";
             return {
                 kind: "text",
                 ...about,

@@ -31,11 +31,17 @@ export interface OutboxItem {
     progress: number | null;
 }
 
+/** The events of a lane go one after the other. Uploads have their own, so that they hold up no text. */
+export const laneOf = (item: OutboxItem): string => (item.attachments.length > 0 ? UPLOAD_LANE : "") + item.roomId;
+export const UPLOAD_LANE = "upload ";
+
 export interface Attachment {
     part: string;
     name: string;
     type: string;
     size: number;
+    /** The key and counter, so that every attempt encrypts to the same bytes, and can continue the last one. */
+    secret?: number[];
 }
 
 /** A file of a message. `part`: "file" for the file itself, "thumbnail" for its preview. */
@@ -81,9 +87,10 @@ export interface Transport {
     send(item: { roomId: string; type: string; content: Content; txnId: string }): Promise<string>;
     /** Uploads files, encrypted in encrypted rooms, and returns the content with their addresses. */
     upload(
-        item: { roomId: string; content: Content; txnId: string },
+        item: Pick<OutboxItem, "roomId" | "content" | "txnId" | "attachments">,
         files: readonly AttachedFile[],
         progress: (done: number) => void,
+        signal?: AbortSignal,
     ): Promise<Content>;
     redact(roomId: string, eventId: string, txnId: string): Promise<void>;
 }

@@ -6,7 +6,7 @@
 import { Store } from "../../model/store.ts";
 import type { ServerClock } from "../serverClock.ts";
 import { isQuotaError } from "../database.ts";
-import type { AttachedFile, Content, Draft, OutboxItem } from "./item.ts";
+import { laneOf, resolvePendingIds, type AttachedFile, type Content, type Draft, type OutboxItem } from "./item.ts";
 import type { OutboxRecord } from "../sessionDatabase.ts";
 import type { OutboxRecords } from "./records.ts";
 import { logged, logFailure } from "../../model/failureLog.ts";
@@ -95,7 +95,13 @@ export class Outbox extends Store<OutboxView> {
             roomId: draft.roomId,
             type: draft.type,
             content: draft.content,
-            attachments: files.map(({ part, name, blob }) => ({ part, name, type: blob.type, size: blob.size })),
+            attachments: files.map(({ part, name, blob }) => ({
+                part,
+                name,
+                type: blob.type,
+                size: blob.size,
+                secret: [...crypto.getRandomValues(new Uint8Array(40))],
+            })),
             state: "waiting",
             createdAt: this.#dependencies.clock.now(),
             eventId: null,
@@ -175,8 +181,9 @@ export class Outbox extends Store<OutboxView> {
     /** Removes an event. Returns false if it has been sent. */
     async discard(txnId: string): Promise<boolean> {
         const item = this.#items.get(txnId);
-        if (!item || item.state === "sent" || item.state === "sending") return false;
-        const certain = !item.tried || item.state === "refused";
+        const isUploading = !!item?.attachments.length;
+        if (!item || item.state === "sent" || (item.state === "sending" && !isUploading)) return false;
+        const certain = isUploading || !item.tried || item.state === "refused";
         if (!item.persisted || !this.#dependencies.records) {
             if (certain) this.#deleteItem(txnId);
             else this.#setItem({ ...item, state: "withdrawn" });
@@ -184,7 +191,8 @@ export class Outbox extends Store<OutboxView> {
         }
         const after = await this.#dependencies.records.change(txnId, (record) => {
             if (record.state === "sent") return false;
-            if (record.tried && record.state === "waiting") return { ...record, state: "withdrawn" };
+            if (record.tried && record.state === "waiting" && !this.#items.get(txnId)?.attachments.length)
+                return { ...record, state: "withdrawn" };
             return null;
         });
         if (after === false) return false;
@@ -211,12 +219,15 @@ export class Outbox extends Store<OutboxView> {
         return true;
     }
 
-    /** For the sender: the next event of each room, oldest first. */
-    nextPerRoom(): OutboxItem[] {
+    /** For the sender: the next event of each lane, oldest first. An event waits for an upload that it refers to. */
+    nextPerLane(): OutboxItem[] {
         const first = new Map<string, OutboxItem>();
+        const notUploading = (txnId: string) =>
+            this.stateOf(txnId) !== "refused" && this.#items.get(txnId)?.attachments.length ? null : txnId;
         for (const item of this.#sortedItems()) {
             if (item.state !== "waiting" && item.state !== "sending") continue;
-            if (!first.has(item.roomId)) first.set(item.roomId, item);
+            if (!first.has(laneOf(item)) && resolvePendingIds(item.content, notUploading))
+                first.set(laneOf(item), item);
         }
         return [...first.values()].filter((item) => item.state === "waiting");
     }
@@ -235,7 +246,9 @@ export class Outbox extends Store<OutboxView> {
             return null;
         }
         // The event may have arrived in the timeline during the write.
-        return this.#items.has(txnId) ? this.#setItem({ ...after, state: "sending" }) : null;
+        // A full device may not have stored the result of the upload.
+        const known = item.attachments.length < after.attachments.length ? item : after;
+        return this.#items.has(txnId) ? this.#setItem({ ...known, state: "sending" }) : null;
     }
 
     /** For the sender: stores the result of an attempt. */

@@ -1,7 +1,15 @@
-/** Sends the outbox: one tab at a time, the events of each room in order, several rooms in parallel. */
+/** Sends the outbox: one tab at a time, the events of each lane in order, several lanes in parallel. */
 
 import { pause, type Runtime } from "../runtime.ts";
-import { resolvePendingIds, RetryLaterError, type OutboxItem, RejectedError, type Transport } from "./item.ts";
+import {
+    resolvePendingIds,
+    RetryLaterError,
+    type OutboxItem,
+    RejectedError,
+    type Transport,
+    laneOf,
+    UPLOAD_LANE,
+} from "./item.ts";
 import type { Outbox } from "./outbox.ts";
 import { logged, logFailure } from "../../model/failureLog.ts";
 
@@ -11,6 +19,7 @@ export interface Locks {
 }
 
 const ROOMS_AT_ONCE = 4;
+const UPLOADS_AT_ONCE = 2;
 const RETRY_MIN_MS = 500;
 const RETRY_MAX_MS = 10_000;
 
@@ -19,8 +28,8 @@ export class Sender {
     readonly #outbox: Outbox;
     readonly #transport: Transport;
     readonly #stop = new AbortController();
-    /** Rooms that are sending or waiting for a retry. */
-    readonly #activeRooms = new Map<string, AbortController>();
+    /** Lanes that are sending or waiting for a retry. */
+    readonly #activeLanes = new Map<string, AbortController>();
     #isLeader = false;
 
     constructor(runtime: Runtime, outbox: Outbox, transport: Transport) {
@@ -34,11 +43,11 @@ export class Sender {
         const lead = async (): Promise<void> => {
             if (this.#stop.signal.aborted) return;
             this.#isLeader = true;
-            this.#outbox.onWork = () => this.#startRooms();
+            this.#outbox.onWork = () => this.#startLanes();
             this.#outbox.onWithdrawnEcho = (item, eventId) => void this.#redactWithdrawn(item, eventId);
             // The previous tab may have left events that it was sending.
             await this.#outbox.load();
-            this.#startRooms();
+            this.#startLanes();
             await new Promise<void>((resolve) => this.#stop.signal.addEventListener("abort", () => resolve()));
             this.#isLeader = false;
         };
@@ -48,30 +57,31 @@ export class Sender {
 
     stop(): void {
         this.#stop.abort();
-        for (const room of this.#activeRooms.values()) room.abort();
+        for (const room of this.#activeLanes.values()) room.abort();
     }
 
     /** Retries immediately after the connection has recovered. */
     retryNow(): void {
-        for (const waiting of this.#activeRooms.values()) waiting.abort();
-        this.#startRooms();
+        for (const waiting of this.#activeLanes.values()) waiting.abort();
+        this.#startLanes();
     }
 
-    #startRooms(): void {
+    #startLanes(): void {
         if (!this.#isLeader || this.#stop.signal.aborted) return;
-        for (const item of this.#outbox.nextPerRoom()) {
-            if (this.#activeRooms.size >= ROOMS_AT_ONCE) return;
-            if (this.#activeRooms.has(item.roomId)) continue;
-            void this.#sendRoom(item.roomId);
+        for (const item of this.#outbox.nextPerLane()) {
+            const [lane, isUpload] = [laneOf(item), item.attachments.length > 0];
+            const alike = [...this.#activeLanes.keys()].filter((other) => other.startsWith(UPLOAD_LANE) === isUpload);
+            if (alike.length < (isUpload ? UPLOADS_AT_ONCE : ROOMS_AT_ONCE) && !alike.includes(lane))
+                void this.#sendLane(lane);
         }
     }
 
-    async #sendRoom(roomId: string): Promise<void> {
+    async #sendLane(lane: string): Promise<void> {
         let waitMs = RETRY_MIN_MS;
-        this.#activeRooms.set(roomId, new AbortController());
+        this.#activeLanes.set(lane, new AbortController());
         try {
             while (this.#isLeader && !this.#stop.signal.aborted) {
-                const item = this.#outbox.nextPerRoom().find((one) => one.roomId === roomId);
+                const item = this.#outbox.nextPerLane().find((one) => laneOf(one) === lane);
                 if (!item) return;
                 const afterMs = await this.#sendItem(item);
                 if (afterMs === null) {
@@ -79,7 +89,7 @@ export class Sender {
                     continue;
                 }
                 const sleep = new AbortController();
-                this.#activeRooms.set(roomId, sleep);
+                this.#activeLanes.set(lane, sleep);
                 const jitter = 0.75 + this.#runtime.random() / 2;
                 await pause(this.#runtime, Math.max(afterMs, waitMs * jitter), sleep.signal).catch(() => {
                     waitMs = RETRY_MIN_MS;
@@ -87,8 +97,8 @@ export class Sender {
                 waitMs = Math.min(waitMs * 2, RETRY_MAX_MS);
             }
         } finally {
-            this.#activeRooms.delete(roomId);
-            this.#startRooms();
+            this.#activeLanes.delete(lane);
+            this.#startLanes();
         }
     }
 
@@ -103,15 +113,11 @@ export class Sender {
             return RETRY_MIN_MS;
         }
         if (!claimed) return null;
-        let item = claimed;
+        const item = claimed;
         try {
             if (item.attachments.length > 0) {
-                const files = await this.#outbox.files(item);
-                const onProgress = (done: number): void => this.#outbox.setProgress(item.txnId, done);
-                item = await this.#outbox.setUploadedContent(
-                    item,
-                    await this.#transport.upload(item, files, onProgress),
-                );
+                await this.#upload(item);
+                return null;
             }
             const content = resolvePendingIds(item.content, (txnId) => this.#outbox.eventIdOf(txnId));
             if (!content) throw new RejectedError("M_NOT_FOUND", "what it refers to was not sent");
@@ -120,6 +126,7 @@ export class Sender {
             await this.#outbox.recordResult(txnId, { eventId });
             return null;
         } catch (error) {
+            logFailure("send", error);
             if (error instanceof RejectedError) {
                 const { errcode, reason } = error;
                 await this.#outbox.recordResult(item.txnId, { refusal: { errcode, reason } });
@@ -128,6 +135,23 @@ export class Sender {
             await this.#outbox.recordResult(item.txnId, {});
             return error instanceof RetryLaterError ? error.afterMs : 0;
         }
+    }
+
+    /** Afterwards, the event waits in the lane of its room. */
+    async #upload(item: OutboxItem): Promise<void> {
+        const [outbox, cancel] = [this.#outbox, new AbortController()];
+        const unsubscribe = outbox.subscribe(() => {
+            if (outbox.stateOf(item.txnId) !== "sending" || this.#stop.signal.aborted) cancel.abort();
+        });
+        try {
+            const onProgress = (done: number): void => outbox.setProgress(item.txnId, done);
+            const content = await this.#transport.upload(item, await outbox.files(item), onProgress, cancel.signal);
+            await outbox.setUploadedContent(item, content);
+        } finally {
+            unsubscribe();
+        }
+        await outbox.recordResult(item.txnId, {});
+        this.#startLanes();
     }
 
     async #redactWithdrawn(item: OutboxItem, eventId: string): Promise<void> {

@@ -5,7 +5,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../admin*.de.json",
         "!../{governance,exporting,jump,help}.de.json",
         "!../content*.de.json",
-        "!../hooks.de.json",
+        "!../{hooks,messages}.de.json",
         "!../{drills,records,review}.de.json",
         "!../privacy.de.json",
         "!../{move,pictures,recovery,security,settings,notifications}.de.json",

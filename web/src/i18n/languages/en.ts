@@ -5,7 +5,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../admin*.en.json",
         "!../{governance,exporting,jump,help}.en.json",
         "!../content*.en.json",
-        "!../hooks.en.json",
+        "!../{hooks,messages}.en.json",
         "!../{drills,records,review}.en.json",
         "!../privacy.en.json",
         "!../{move,pictures,recovery,security,settings,notifications}.en.json",

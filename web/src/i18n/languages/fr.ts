@@ -5,7 +5,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../admin*.fr.json",
         "!../{governance,exporting,jump,help}.fr.json",
         "!../content*.fr.json",
-        "!../hooks.fr.json",
+        "!../{hooks,messages}.fr.json",
         "!../{drills,records,review}.fr.json",
         "!../privacy.fr.json",
         "!../{move,pictures,recovery,security,settings,notifications}.fr.json",

@@ -5,7 +5,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../admin*.it.json",
         "!../{governance,exporting,jump,help}.it.json",
         "!../content*.it.json",
-        "!../hooks.it.json",
+        "!../{hooks,messages}.it.json",
         "!../{drills,records,review}.it.json",
         "!../privacy.it.json",
         "!../{move,pictures,recovery,security,settings,notifications}.it.json",

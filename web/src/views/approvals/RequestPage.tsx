@@ -79,7 +79,8 @@ function Facts({ view: { request, policy } }: { view: RequestView }) {
             </dd>
             <dt>{t("approvals.request")}</dt>
             <dd>
-                {request.id} · {dateAndTime(request.created_at, language)}
+                {!isEveryday(request.id) && `${request.id} · `}
+                {dateAndTime(request.created_at, language)}
             </dd>
             <dt>{t("approvals.policy")}</dt>
             <dd>
@@ -93,10 +94,14 @@ function Facts({ view: { request, policy } }: { view: RequestView }) {
             </dd>
             <dt>{t("approvals.deadline")}</dt>
             <dd>{dateAndTime(request.expires_at, language)}</dd>
-            <dt>{t("approvals.fingerprint")}</dt>
-            <dd>
-                <Fingerprint of={request.text_sha256} />
-            </dd>
+            {!isEveryday(request.id) && (
+                <>
+                    <dt>{t("approvals.fingerprint")}</dt>
+                    <dd>
+                        <Fingerprint of={request.text_sha256} />
+                    </dd>
+                </>
+            )}
         </dl>
     );
 }

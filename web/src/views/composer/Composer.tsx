@@ -15,7 +15,7 @@ import { ErrorBoundary } from "../ErrorBoundary.tsx";
 import { preferences } from "../preferences.ts";
 import { useConnectionStatus } from "../state/connection.ts";
 import { useTranslation } from "../useTranslation.ts";
-import { addAttachments, attachmentsOf } from "./attachments.ts";
+import { addAttachments } from "./attachments.ts";
 import { ReplyPreview, LongTextHint, UrgencyBanner } from "./ReplyPreview.tsx";
 import { Suggestions, useSuggestions, type Suggestion } from "./Suggestions.tsx";
 import { applyStyle, ComposerTools } from "./ComposerTools.tsx";
@@ -24,11 +24,14 @@ import { useCommands } from "./useCommands.ts";
 import { useComposer } from "./useComposer.ts";
 import { replaceRange } from "./textEditing.ts";
 import { lazy } from "../lazy.tsx";
+import { usePaste } from "./usePaste.ts";
+import { TABLE_RULE } from "../../model/markdown.ts";
 import "./composer.css";
 
 const VoiceRecorder = lazy(() => import("./VoiceRecorder.tsx"));
 const ScheduledList = lazy(() => import("./ScheduledList.tsx"));
-const AttachmentTiles = lazy(() => import("./AttachmentTiles.tsx"));
+const AttachmentTiles = lazy(() => language.loadNamespace("messages").then(() => import("./AttachmentTiles.tsx")));
+const TextPreview = lazy(() => language.loadNamespace("messages").then(() => import("./TextPreview.tsx")));
 const LinkPreviewDraft = lazy(() => import("./LinkPreviewDraft.tsx"));
 const CommandPanel = lazy(() => language.loadNamespace("hooks").then(() => import("./CommandPanel.tsx")));
 const MissingDevicesHint = lazy(() => import("./MissingDevicesHint.tsx"));
@@ -51,7 +54,7 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
     const writing = useComposer(timeline, field);
     const { text, related } = writing;
     const picker = useRef<HTMLInputElement>(null);
-    const tiles = attachmentsOf(room.id, timeline.threadId);
+    const tiles = client.drafts.of(room.id, timeline.threadId).files;
     const attached = useStore(tiles);
     const checks = useStore(checker);
     const [recording, setRecording] = useState(false);
@@ -119,6 +122,8 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
         return true;
     };
     const add = (files: Iterable<File>): void => addAttachments(tiles, files, client.media.uploadBytesMax);
+    const paste = usePaste(text === "", add);
+    const hasTable = TABLE_RULE.test(text);
     const attach = (anchor: Element): void =>
         void loadWithRetry(() => import("./attachMenu.tsx")).then(({ openAttachMenu }) =>
             openAttachMenu(
@@ -202,6 +207,17 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
                     </Suspense>
                 </ErrorBoundary>
             )}
+            {(hasTable || paste.pasted) && (
+                <ErrorBoundary of="layer">
+                    <Suspense fallback={null}>
+                        <TextPreview
+                            text={text}
+                            pasted={paste.pasted}
+                            onText={(plain) => thenWrite(() => writing.change(plain, plain.length))()}
+                        />
+                    </Suspense>
+                </ErrorBoundary>
+            )}
             {checks && <checks.CheckHint to={[room.id]} texts={[text]} files={attached} />}
             {related && <ReplyPreview about={related} onCancel={thenWrite(writing.cancel)} />}
             {!editing && <LongTextHint text={text} />}
@@ -221,7 +237,7 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
             <div className="entry">
                 <textarea
                     ref={field}
-                    className="tx"
+                    className={hasTable ? "tx with-table" : "tx"}
                     rows={1}
                     data-first
                     dir="auto"
@@ -246,13 +262,8 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
                     }}
                     onSelect={(event) => writing.move(event.currentTarget.selectionStart)}
                     onKeyDown={press}
-                    onPaste={(event) => {
-                        // A pasted image becomes an attachment. If the clipboard also contains text, the text is inserted.
-                        if (event.clipboardData.files.length === 0 || event.clipboardData.types.includes("text/plain"))
-                            return;
-                        event.preventDefault();
-                        add(event.clipboardData.files);
-                    }}
+                    onKeyDownCapture={paste.onKey}
+                    onPaste={paste.onPaste}
                 />
                 {phone && (
                     <PhoneTools

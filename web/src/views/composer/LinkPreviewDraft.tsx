@@ -8,7 +8,6 @@ import { IconButton } from "../../design/Button.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { loadChecker } from "../contentChecks/gate.ts";
-import { composerPreview } from "../timeline/composerState.ts";
 import { LinkPreviewCard } from "../timeline/LinkPreviewCard.tsx";
 import { matrixLinkIn } from "../timeline/links.ts";
 import { useTranslation } from "../useTranslation.ts";
@@ -31,7 +30,7 @@ export default function LinkPreviewDraft({
     const client = useClient();
     const previews = linkPreviewsOf(client);
     const enabled = useStore(previews);
-    const cell = composerPreview(roomId, threadId);
+    const cell = client.drafts.of(roomId, threadId).preview;
     const draft = useStore(cell);
     const url = firstWebLink(text, (href) => matrixLinkIn(href) !== null);
     const before = useRef("");

@@ -4,7 +4,7 @@ import { useDeferredValue, useMemo } from "react";
 import { IconButton } from "../../design/Button.tsx";
 import type { Urgency } from "../../model/compose.ts";
 import { Name } from "../../design/Name.tsx";
-import type { ComposerRelation } from "../timeline/composerState.ts";
+import type { ComposerRelation } from "../../client/messages/drafts.ts";
 import { MessageSummary } from "../timeline/MessageSummary.tsx";
 import { useClient } from "../ClientContext.ts";
 import { useTranslation } from "../useTranslation.ts";

@@ -31,7 +31,7 @@ function Row({ one }: { one: ScheduledMessage }) {
     const { roomId, text } = one;
     const edit = async (): Promise<void> => {
         await scheduled.cancel(one.id);
-        client.drafts.put(roomId, text ?? "");
+        client.drafts.append(roomId, text ?? "");
     };
     const actions = (): Action[] => [
         {
@@ -40,7 +40,7 @@ function Row({ one }: { one: ScheduledMessage }) {
             icon: <SendHorizontal className="i" aria-hidden="true" />,
             run: () => void scheduled.sendNow(one.id).catch(showError),
         },
-        // The text would replace what is in the message field.
+        // The text would mix with what is in the message field.
         ...(text !== null && client.drafts.get(roomId) === ""
             ? [
                   {

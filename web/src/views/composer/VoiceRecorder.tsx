@@ -6,13 +6,16 @@ import { waveformBars, formatDuration } from "../../model/files.ts";
 import { IconButton } from "../../design/Button.tsx";
 import { toasts } from "../../design/Toasts.tsx";
 import { useClient } from "../ClientContext.ts";
-import { composerUrgency } from "../timeline/composerState.ts";
 import { AudioPlayer } from "../timeline/AudioMessage.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { RECORDING_MAX_MS, Recorder, type Recording } from "./recorder.ts";
 import { sendFile } from "./sendFiles.ts";
+import { addAttachments } from "./attachments.ts";
 
 const LIVE_BARS = 60;
+
+const fileOf = ({ blob }: Recording, name: string): File =>
+    new File([blob], `${name}.${blob.type === "audio/ogg" ? "ogg" : "m4a"}`, { type: blob.type });
 
 export default function VoiceRecorder({ timeline, onDone }: { timeline: Timeline; onDone: () => void }) {
     const t = useTranslation();
@@ -22,9 +25,24 @@ export default function VoiceRecorder({ timeline, onDone }: { timeline: Timeline
     const [done, setDone] = useState<(Recording & { url: string }) | null>(null);
     const done$ = useRef(onDone);
     done$.current = onDone;
+    const { roomId, threadId } = timeline;
+    const stopped = useRef<Promise<Recording | null> | undefined>(undefined);
+    /** The user has sent or discarded it. */
+    const isSettled = useRef(false);
+    const settle = (): void => {
+        isSettled.current = true;
+        onDone();
+    };
 
     useEffect(() => {
         let gone = false;
+        const warn = (event: Event): void => event.preventDefault();
+        addEventListener("beforeunload", warn);
+        // After a look into another chat, the recording waits as an attachment.
+        const keep = (recording: Recording | null): void => {
+            const files = recording ? [fileOf(recording, t("timeline.voice"))] : [];
+            addAttachments(client.drafts.of(roomId, threadId).files, files, null);
+        };
         Recorder.start((loud, ms) => setLive({ bars: loud.slice(-LIVE_BARS), ms })).then(
             (started) => {
                 if (gone) started.cancel();
@@ -38,14 +56,17 @@ export default function VoiceRecorder({ timeline, onDone }: { timeline: Timeline
         );
         return () => {
             gone = true;
-            recorder.current?.cancel();
+            if (isSettled.current) recorder.current?.cancel();
+            else void (recorder.current?.stop() ?? stopped.current)?.then(keep);
+            removeEventListener("beforeunload", warn);
             recorder.current = null;
         };
-    }, [t]);
+    }, [t, client, roomId, threadId]);
     useEffect(() => () => void (done && URL.revokeObjectURL(done.url)), [done]);
 
     const stop = async (): Promise<Recording | null> => {
-        const recording = (await recorder.current?.stop()) ?? null;
+        stopped.current = recorder.current?.stop();
+        const recording = (await stopped.current) ?? null;
         recorder.current = null;
         if (!recording) done$.current();
         return recording;
@@ -57,17 +78,16 @@ export default function VoiceRecorder({ timeline, onDone }: { timeline: Timeline
     const send = async (): Promise<void> => {
         const recording = done ?? (await stop());
         if (!recording) return;
-        onDone();
+        settle();
         const { blob, durationMs, waveform } = recording;
-        const name = `${t("timeline.voice")}.${blob.type === "audio/ogg" ? "ogg" : "m4a"}`;
+        const { name } = fileOf(recording, t("timeline.voice"));
         const duration = Math.round(durationMs);
         const extra = {
             "org.matrix.msc1767.text": t("timeline.voice"),
             "org.matrix.msc1767.audio": { duration, waveform },
             "org.matrix.msc3245.voice": {},
         };
-        const { roomId, threadId } = timeline;
-        const marked = composerUrgency(roomId, threadId);
+        const marked = client.drafts.of(roomId, threadId).urgency;
         const place = { roomId, threadId, reply: null, urgency: marked.getSnapshot() };
         marked.set(null);
         await sendFile(
@@ -92,10 +112,10 @@ export default function VoiceRecorder({ timeline, onDone }: { timeline: Timeline
             onKeyDown={(event) => {
                 if (event.key !== "Escape") return;
                 event.preventDefault();
-                onDone();
+                settle();
             }}
         >
-            <IconButton label={t("composer.discard")} onClick={onDone}>
+            <IconButton label={t("composer.discard")} onClick={settle}>
                 <Trash2 className="i" aria-hidden="true" />
             </IconButton>
             {done ? (
@@ -121,7 +141,7 @@ export default function VoiceRecorder({ timeline, onDone }: { timeline: Timeline
                     </IconButton>
                 </>
             )}
-            <IconButton label={t("composer.send")} className="send end" onClick={() => void send()}>
+            <IconButton label={t("composer.send")} className="send end" onClick={() => client.drafts.handOver(send())}>
                 <ArrowUp className="i" aria-hidden="true" />
             </IconButton>
         </div>

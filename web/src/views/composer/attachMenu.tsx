@@ -7,13 +7,12 @@ import { toasts } from "../../design/Toasts.tsx";
 import { t } from "../../i18n/i18n.ts";
 import type { Urgency } from "../../model/compose.ts";
 import { router } from "../router.ts";
-import { composerUrgency } from "../timeline/composerState.ts";
 import { type Action, overlay, anchorAt } from "../timeline/overlays.ts";
 
 /** Priority messages require the permission to notify everybody. */
 function urgencyActions(client: AlphornClient, { roomId, threadId }: Timeline): Action[] {
     const mark = (urgency: Urgency): void => {
-        if (client.messages.mayMentionRoom(roomId)) composerUrgency(roomId, threadId).set(urgency);
+        if (client.messages.mayMentionRoom(roomId)) client.drafts.of(roomId, threadId).urgency.set(urgency);
         else toasts.show({ title: t("composer.priorityForbidden") });
     };
     return [

@@ -1,31 +1,19 @@
-/** The attachments of each room and thread, until they are sent. */
+/** Adds files to a draft, and names those that it cannot take. */
+import type { Attachment } from "../../client/messages/drafts.ts";
 import { formatSize } from "../../model/files.ts";
 import { cleanName } from "../../model/names.ts";
-import { WritableStore } from "../../model/store.ts";
+import type { WritableStore } from "../../model/store.ts";
 import { toasts } from "../../design/Toasts.tsx";
 import { language, t } from "../../i18n/i18n.ts";
 
-export interface Attachment {
-    id: number;
-    file: File;
-    /** A blob URL, for images. */
-    preview: string | null;
-    /** Sent without removing location, time and camera. */
-    keepMetadata: boolean;
-}
+const ATTACHMENTS_MAX = 50;
 
-const byComposer = new Map<string, WritableStore<readonly Attachment[]>>();
-const ATTACHMENTS_MAX = 20;
-let nextId = 1;
+export const isPhotoOrVideo = ({ type, name }: File): boolean =>
+    /^(image|video)\//.test(type) ||
+    /\.(hei[cf]|hif|avif|jxl|dng|cr[23]|nef|arw|raf|orf|rw2|mov|m2?ts|mkv)$/i.test(name);
 
-export function attachmentsOf(roomId: string, threadId: string | null): WritableStore<readonly Attachment[]> {
-    const key = `${roomId} ${threadId ?? ""}`;
-    let cell = byComposer.get(key);
-    if (!cell) {
-        cell = new WritableStore<readonly Attachment[]>([]);
-        byComposer.set(key, cell);
-    }
-    return cell;
+function refuse(title: string, files: readonly File[]): void {
+    if (files.length > 0) toasts.show({ title, text: files.map((file) => cleanName(file.name, "file")).join(", ") });
 }
 
 /** `most`: the server's limit. Larger files are refused immediately. */
@@ -34,39 +22,18 @@ export function addAttachments(
     files: Iterable<File>,
     most: number | null,
 ): void {
-    const keepMetadata = cell.getSnapshot().some((attachment) => attachment.keepMetadata);
-    const given = [...files];
+    const [before, given] = [cell.getSnapshot(), [...files]];
     const large = given.filter((file) => most !== null && file.size > most);
-    if (large.length > 0 && most !== null)
-        toasts.show({
-            title: t("composer.tooLarge", { size: formatSize(most, language.getSnapshot()) }),
-            text: large.map((file) => cleanName(file.name, "file")).join(", "),
-        });
-    const added = given
-        .filter((file) => !large.includes(file))
-        .map((file) => ({
-            id: nextId++,
+    const taken = given.filter((file) => !large.includes(file));
+    refuse(t("composer.tooLarge", { size: formatSize(most, language.getSnapshot()) }), large);
+    refuse(t("composer.tooMany", { most: ATTACHMENTS_MAX }), taken.splice(ATTACHMENTS_MAX - before.length));
+    const keepsOriginals = before.some((attachment) => attachment.keepMetadata);
+    cell.set([
+        ...before,
+        ...taken.map((file) => ({
+            id: crypto.randomUUID(),
             file,
-            keepMetadata: keepMetadata && hasRemovableMetadata(file.type),
-            preview: /^image\/(png|jpeg|gif|webp|avif)$/.test(file.type) ? URL.createObjectURL(file) : null,
-        }));
-    cell.set([...cell.getSnapshot(), ...added].slice(0, ATTACHMENTS_MAX));
-}
-
-/** Location, time and camera are removed from these types. */
-export function hasRemovableMetadata(type: string): boolean {
-    return /^image\/(jpeg|png|webp)$/.test(type);
-}
-
-export function setKeepMetadata(cell: WritableStore<readonly Attachment[]>, keepMetadata: boolean): void {
-    cell.set(
-        cell
-            .getSnapshot()
-            .map((tile) => ({ ...tile, keepMetadata: keepMetadata && hasRemovableMetadata(tile.file.type) })),
-    );
-}
-
-export function removeAttachment(cell: WritableStore<readonly Attachment[]>, id: number): void {
-    for (const tile of cell.getSnapshot()) if (tile.id === id && tile.preview) URL.revokeObjectURL(tile.preview);
-    cell.set(cell.getSnapshot().filter((tile) => tile.id !== id));
+            keepMetadata: keepsOriginals && isPhotoOrVideo(file),
+        })),
+    ]);
 }

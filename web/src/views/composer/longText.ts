@@ -1,6 +1,7 @@
 /** What happens to a text that is too long for one message. */
 import type { AlphornClient } from "../../client/client.ts";
 import { PARTS_MAX } from "../../model/splitText.ts";
+import { TABLE_RULE } from "../../model/markdown.ts";
 
 /** Shorter texts always fit. */
 const SHORT_CHARS_MAX = 3_000;
@@ -12,5 +13,6 @@ export function messageCount(client: AlphornClient, text: string): number | "fil
     if (text.length <= SHORT_CHARS_MAX) return 1;
     if (text.length > MESSAGE_CHARS_MAX) return "file";
     const { length } = client.messages.splitText(text);
-    return length > PARTS_MAX ? "file" : length;
+    // The second part of a table would lack its headings.
+    return length > (TABLE_RULE.test(text) ? 1 : PARTS_MAX) ? "file" : length;
 }

@@ -1,10 +1,13 @@
 /** Prepares files for sending: removes metadata, and determines dimensions, duration and thumbnail. */
 import { encode } from "blurhash";
-import { stripImageMetadata } from "../../model/stripImageMetadata.ts";
+import { stripPosition } from "../../model/stripPosition.ts";
 import type { PreparedFile } from "../../model/files.ts";
-import { hasRemovableMetadata } from "./attachments.ts";
+import { isPhotoOrVideo } from "./attachments.ts";
 import { logged, logFailure } from "../../model/failureLog.ts";
 
+/** A photographed page stays legible. */
+const PHOTO = { width: 2560, height: 2560 };
+const PHOTO_BYTES_MAX = 1 << 20;
 const THUMB = { width: 800, height: 600 };
 const THUMB_NEEDED_BYTES = 150_000;
 const HASH_PX = 32;
@@ -25,7 +28,9 @@ function scaledSize(width: number, height: number, most: { width: number; height
 
 function draw(source: Drawable, width: number, height: number): OffscreenCanvas {
     const canvas = new OffscreenCanvas(width, height);
-    canvas.getContext("2d")!.drawImage(source, 0, 0, width, height);
+    const context = canvas.getContext("2d")!;
+    context.imageSmoothingQuality = "high";
+    context.drawImage(source, 0, 0, width, height);
     return canvas;
 }
 
@@ -43,18 +48,20 @@ async function createThumbnail(source: Drawable, width: number, height: number, 
     return { blob, info: { mimetype: blob.type, size: blob.size, w: size.width, h: size.height } };
 }
 
-/** Returns null if the image cannot be parsed completely. */
-async function withoutMetadata(file: File): Promise<Blob | null> {
-    if (!hasRemovableMetadata(file.type)) return file;
-    const bytes = stripImageMetadata(new Uint8Array(await file.arrayBuffer()), file.type);
+/** Returns null if the file may keep its position. */
+export async function withoutMetadata(file: File): Promise<Blob | null> {
+    if (!isPhotoOrVideo(file)) return file;
+    const bytes = stripPosition(new Uint8Array(await file.arrayBuffer()));
     return bytes && new Blob([bytes], { type: file.type });
 }
 
 async function image(file: File, understood: Blob | null): Promise<UploadableFile> {
     const bitmap = await createImageBitmap(file);
-    const { width, height } = bitmap;
-    // Images that cannot be parsed are drawn again, which removes everything else.
-    const blob = understood ?? (await draw(bitmap, width, height).convertToBlob({ type: file.type, quality: 0.92 }));
+    const shrinks = file.type === "image/jpeg" && (understood ?? file).size > PHOTO_BYTES_MAX;
+    const { width, height } = shrinks ? scaledSize(bitmap.width, bitmap.height, PHOTO) : bitmap;
+    // Images that cannot be parsed are drawn again, which removes everything else. That would stop an animation.
+    const source = file.type === "image/gif" ? file : shrinks ? null : understood;
+    const blob = source ?? (await draw(bitmap, width, height).convertToBlob({ type: file.type, quality: 0.82 }));
     const info: Record<string, unknown> = {
         mimetype: blob.type,
         size: blob.size,
@@ -102,7 +109,7 @@ function nextEvent(target: HTMLMediaElement, name: string): Promise<void> {
 const duration = (seconds: number): Record<string, unknown> =>
     Number.isFinite(seconds) ? { duration: Math.round(seconds * 1000) } : {};
 
-async function video(file: File): Promise<UploadableFile> {
+async function video(file: Blob): Promise<UploadableFile> {
     const url = URL.createObjectURL(file);
     try {
         const player = document.createElement("video");
@@ -156,7 +163,7 @@ export async function prepareFile(file: File, original = false): Promise<Uploada
     if (original) return plain;
     try {
         if (/^image\/(png|jpeg|gif|webp|avif|bmp)$/.test(file.type)) return await image(file, understood);
-        if (file.type.startsWith("video/")) return await video(file);
+        if (file.type.startsWith("video/")) return await video(blob);
         if (file.type.startsWith("audio/")) return await audio(file);
     } catch (error) {
         logFailure("prepareFile", error);

@@ -9,41 +9,44 @@ import {
     type Urgency,
 } from "../../model/compose.ts";
 import { fileContent, safeFileName, type PreparedFile } from "../../model/files.ts";
+import type { Attachment } from "../../client/messages/drafts.ts";
+import { prepareFile } from "./prepareFile.ts";
 
 const CAPTION_MAX = 3_000;
 
 export interface FileMessageOptions {
     roomId: string;
     threadId: string | null;
-    text: string;
     mentions: readonly Mention[];
     reply: ReplyTo | null;
     urgency: Urgency | null;
 }
 
+/** Removes from `left` what is in the outbox. */
 export async function sendFiles(
     client: AlphornClient,
-    files: readonly { file: File; keepMetadata: boolean }[],
-    { roomId, threadId, text, mentions, reply, urgency }: FileMessageOptions,
+    left: { text: string; files: Attachment[] },
+    { roomId, threadId, mentions, reply, urgency }: FileMessageOptions,
 ): Promise<void> {
-    const { prepareFile } = await import("./prepareFile.ts");
-    // The file's own data also needs space in the event.
-    const captioned = files.length === 1 && text !== "" && text.length <= CAPTION_MAX;
-    for (const [index, { file, keepMetadata }] of files.entries()) {
-        const ready = await prepareFile(file, keepMetadata);
-        const caption = captioned ? messageContent({ text, mentions, me: client.session.userId }) : null;
-        await sendFile(
-            client,
-            { roomId, threadId, reply: index === 0 ? reply : null, urgency: index === 0 ? urgency : null },
-            ready.blob,
-            file.name,
-            ready,
-            ready.thumbnail,
-            caption,
-        );
+    let first = { reply, urgency };
+    const sent = (): void => {
+        left.text = "";
+        first = { reply: null, urgency: null };
+    };
+    // The file's own data also needs space in the event, and urgent words must not wait for an upload.
+    if (left.text !== "" && (left.files.length > 1 || left.text.length > CAPTION_MAX || urgency)) {
+        await client.messages.sendText(roomId, { text: left.text, mentions, thread: threadId, ...first });
+        sent();
     }
-    if (text !== "" && !captioned)
-        await client.messages.sendText(roomId, { text, mentions, reply: null, thread: threadId });
+    for (const { file, keepMetadata } of [...left.files]) {
+        // Fails for a folder, and for a file that was changed or removed after it was chosen.
+        await file.slice(0, 1).arrayBuffer();
+        const ready = await prepareFile(file, keepMetadata);
+        const caption = left.text ? messageContent({ text: left.text, mentions, me: client.session.userId }) : null;
+        await sendFile(client, { roomId, threadId, ...first }, ready.blob, file.name, ready, ready.thumbnail, caption);
+        left.files.shift();
+        sent();
+    }
 }
 
 export async function sendFile(

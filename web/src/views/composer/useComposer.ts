@@ -9,15 +9,11 @@ import { t } from "../../i18n/i18n.ts";
 import { useClient } from "../ClientContext.ts";
 import { checkContent } from "../contentChecks/gate.ts";
 import { errorMessage } from "../errorMessage.ts";
-import {
-    composerPreview,
-    composerRelation,
-    composerUrgency as urgencyOf,
-    type ComposerRelation,
-} from "../timeline/composerState.ts";
-import { type Attachment, attachmentsOf, removeAttachment } from "./attachments.ts";
 import { messageCount } from "./longText.ts";
 import { useTyping } from "./useTyping.ts";
+import { draftKey, type Attachment, type ComposerRelation } from "../../client/messages/drafts.ts";
+import { loadWithRetry } from "../../model/loadWithRetry.ts";
+import { showError } from "../showError.ts";
 
 export interface ComposerText {
     text: string;
@@ -47,101 +43,111 @@ function editableText({ content }: MessageItem): string {
 export function useComposer(timeline: Timeline, field: RefObject<HTMLTextAreaElement | null>): ComposerText {
     const client = useClient();
     const { roomId, threadId } = timeline;
-    const draftKey = threadId ? `${roomId} ${threadId}` : roomId;
-    const cell = composerRelation(roomId, threadId);
+    const key = draftKey(roomId, threadId);
+    const {
+        relation: cell,
+        urgency: urgencyCell,
+        preview: previewCell,
+        mentions,
+        files: tiles,
+    } = client.drafts.of(key);
     const related = useStore(cell);
-    const urgencyCell = urgencyOf(roomId, threadId);
     const urgency = useStore(urgencyCell);
-    const previewCell = composerPreview(roomId, threadId);
-    const draft = useStore(client.drafts).get(draftKey) ?? "";
-    const [state, setState] = useState({ text: draft, caret: draft.length });
-    const mentions = useRef(new Map<string, Mention>());
+    const draft = useStore(client.drafts).get(key) ?? "";
     const editing = related?.mode === "edit" ? related.item : null;
-    const was = useRef<string | null>(null);
+    const written = editing ? (related?.text ?? editableText(editing)) : draft;
+    const [caret, move] = useState(written.length);
     const isChecking = useRef(false);
     const tell = useTyping(roomId);
 
-    // The draft returns after the edit.
+    const relatedItem = related?.item;
     useEffect(() => {
-        const id = editing?.eventId ?? null;
-        if (id === was.current) return;
-        was.current = id;
-        const text = editing ? editableText(editing) : client.drafts.get(draftKey);
-        for (const one of editing?.mentions ?? [])
-            mentions.current.set(one, { id: one, name: client.messages.nameOf(roomId, one) });
-        setState({ text, caret: text.length });
-    }, [editing, client, draftKey, roomId]);
-    useEffect(() => {
-        if (related) field.current?.focus();
-    }, [related, field]);
-    // A message that was taken out of the outbox becomes the draft.
-    useEffect(() => {
-        if (draft !== "" && state.text === "" && !editing) {
-            setState({ text: draft, caret: draft.length });
-            field.current?.focus();
-        }
-    }, [draft, state.text, editing, field]);
+        if (relatedItem) field.current?.focus();
+    }, [relatedItem, related?.mode, field]);
 
     const change = (text: string, caret: number): void => {
-        setState({ text, caret });
-        if (editing) return;
-        client.drafts.put(draftKey, text);
+        move(caret);
+        if (editing)
+            return cell.set({
+                mode: "edit",
+                item: editing,
+                text,
+                original: related?.original ?? client.messages.contentOf(roomId, editing),
+            });
+        client.drafts.put(key, text);
         tell(text);
     };
     // Indentation of the first line is preserved.
-    const text = state.text.replace(/^\s*\n/, "").trimEnd();
+    const text = written.replace(/^\s*\n/, "").trimEnd();
     const reply = related?.mode === "reply" ? { eventId: related.item.eventId!, sender: related.item.sender.id } : null;
     const clear = (): void => {
-        mentions.current.clear();
         // The user may have continued to type during the check.
-        const now = client.drafts.get(draftKey);
-        const rest = now.startsWith(state.text) ? now.slice(state.text.length) : now;
+        const now = client.drafts.get(key);
+        const rest = now.startsWith(written) ? now.slice(written.length) : now;
         change(rest, rest.length);
-        cell.set(null);
+        if (rest === "") mentions.set([]);
+        if (cell.getSnapshot() === related) cell.set(null);
         urgencyCell.set(null);
         previewCell.set(null);
     };
-    const tiles = attachmentsOf(roomId, threadId);
     const saveEdit = (item: MessageItem): void => {
-        const refused = client.messages.edit(roomId, item, text, [...mentions.current.values()]);
-        if (refused) toasts.show({ title: t(refused === "long" ? "composer.editLong" : errorMessage(refused)) });
-        else cell.set(null);
+        const earlier = item.mentions.map((id) => ({ id, name: client.messages.nameOf(roomId, id) }));
+        const result = client.messages.edit(
+            roomId,
+            item,
+            text,
+            [...earlier, ...mentions.getSnapshot()],
+            related?.original,
+        );
+        if (typeof result === "string")
+            return void toasts.show({ title: t(result === "long" ? "composer.editLong" : errorMessage(result)) });
+        client.drafts.handOver(result);
+        cell.set(null);
     };
-    /** Attachments that were added during the check stay in the field. */
-    const sendMessage = (checked: readonly Attachment[]): void => {
-        const common = { mentions: [...mentions.current.values()], reply, urgency };
-        const file =
-            messageCount(client, text) === "file"
-                ? new File([text], t("composer.textFile"), { type: "text/plain" })
-                : null;
-        if (file || checked.length > 0) {
-            for (const { id } of checked) removeAttachment(tiles, id);
-            const files = [...checked, ...(file ? [{ file, keepMetadata: true }] : [])];
-            void import("./sendFiles.ts").then(({ sendFiles }) =>
-                sendFiles(client, files, { ...common, roomId, threadId, text: file ? "" : text }),
-            );
-        } else {
-            const preview = previewCell.getSnapshot();
-            void client.messages.sendText(roomId, { ...common, text, thread: threadId, preview });
+    /** Attachments that were added during the check stay in the field. What fails returns to it. */
+    const sendMessage = async (checked: readonly Attachment[]): Promise<void> => {
+        const common = { mentions: mentions.getSnapshot(), reply, urgency };
+        const left = { text, files: [...checked] };
+        if (messageCount(client, text) === "file") {
+            const file = new File([text], t("composer.textFile"), { type: "text/plain" });
+            left.files.push({ id: crypto.randomUUID(), file, keepMetadata: false });
+            left.text = "";
         }
+        tiles.set(tiles.getSnapshot().filter((tile) => !checked.some(({ id }) => id === tile.id)));
         timeline.jumpToEnd();
+        try {
+            const preview = previewCell.getSnapshot();
+            if (left.files.length === 0)
+                return await client.messages.sendText(roomId, { ...common, text, thread: threadId, preview });
+            const { sendFiles } = await loadWithRetry(() => import("./sendFiles.ts"));
+            await sendFiles(client, left, { ...common, roomId, threadId });
+        } catch (error) {
+            showError(error);
+            client.drafts.append(key, left.text);
+            tiles.set([...left.files, ...tiles.getSnapshot()]);
+        }
     };
     return {
-        ...state,
+        text: written,
+        caret,
         related,
         urgency,
         setUrgency: (how) => urgencyCell.set(how),
         change,
-        move: (caret) => caret !== state.caret && setState({ text: state.text, caret }),
-        mention: (one) => void mentions.current.set(one.id, one),
+        move,
+        mention: (one) => mentions.set([...mentions.getSnapshot().filter(({ id }) => id !== one.id), one]),
         cancel: () => cell.set(null),
         editLast: () => {
-            const last = timeline
+            const { items, hasNewer } = timeline.getSnapshot();
+            const last = items.findLast(
+                (item) => item.kind === "message" && item.own && item.content.type !== "deleted",
+            );
+            // A newer message is on its way, and may not be in the timeline yet.
+            const isSending = client.outbox
                 .getSnapshot()
-                .items.findLast(
-                    (item) => item.kind === "message" && item.own && client.messages.permissions(roomId, item).edit,
-                );
-            if (last?.kind !== "message") return false;
+                .some((item) => item.roomId === roomId && "body" in item.content && item.eventId !== last?.eventId);
+            if (related || hasNewer || isSending || client.drafts.leaving.getSnapshot() > 0) return false;
+            if (last?.kind !== "message" || !client.messages.permissions(roomId, last).edit) return false;
             cell.set({ mode: "edit", item: last });
             return true;
         },
@@ -153,7 +159,7 @@ export function useComposer(timeline: Timeline, field: RefObject<HTMLTextAreaEle
             const finish = (): void => {
                 if (editing) return saveEdit(editing);
                 if (command) command();
-                else sendMessage(files);
+                else client.drafts.handOver(sendMessage(files));
                 clear();
             };
             const result = checkContent(client, { to: [roomId], texts: [text], files, isExternal: !!command });
@@ -167,7 +173,7 @@ export function useComposer(timeline: Timeline, field: RefObject<HTMLTextAreaEle
         schedule: async (at) => {
             if (!(await checkContent(client, { to: [roomId], texts: [text] }))) return;
             const preview = previewCell.getSnapshot();
-            const draft = { text, mentions: [...mentions.current.values()], reply, thread: threadId, urgency, preview };
+            const draft = { text, mentions: mentions.getSnapshot(), reply, thread: threadId, urgency, preview };
             const { scheduledMessagesOf } = await import("../../client/messages/scheduledMessages.ts");
             await scheduledMessagesOf(client).schedule(roomId, client.messages.textContents(roomId, draft), at);
             clear();

@@ -8,6 +8,6 @@ export interface Outgoing {
     isExternal?: boolean;
     /** The user no longer wants to send it, so nothing is asked or recorded. */
     isCancelled?: () => boolean;
-    /** For a forwarded message: its room, its content, and how to download its file. */
-    forwarded?: { from: string; content: unknown; download?: () => Promise<File> };
+    /** For forwarded messages: their room, their contents, and how to download their files. */
+    forwarded?: { from: string; contents: unknown[]; downloads?: (() => Promise<File>)[] };
 }

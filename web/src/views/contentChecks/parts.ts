@@ -16,8 +16,10 @@ async function partsOfFile(file: File): Promise<Part[]> {
 
 /** Throws if a file cannot be read. */
 export async function partsOf({ texts, files = [], forwarded }: Outgoing): Promise<Part[]> {
-    const parts = [...texts, ...textsOf(forwarded?.content)].map((text) => partOf(text));
+    const parts = [...texts, ...(forwarded?.contents ?? []).flatMap((content) => textsOf(content))].map((text) =>
+        partOf(text),
+    );
     for (const { file } of files) parts.push(...(await partsOfFile(file)));
-    if (forwarded?.download) parts.push(...(await partsOfFile(await forwarded.download())));
+    for (const download of forwarded?.downloads ?? []) parts.push(...(await partsOfFile(await download())));
     return parts;
 }

@@ -6,7 +6,6 @@ import { foldCase } from "../../model/roomSummary.ts";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { showError } from "../showError.ts";
-import { composerRelation } from "../timeline/composerState.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { SearchGrid } from "./SearchGrid.tsx";
 import "./stickers.css";
@@ -37,7 +36,7 @@ export default function StickerPicker({ packs, place, onSent }: Props) {
         })
         .filter((pack) => pack.images.length > 0);
     const send = (image: PackImage): void => {
-        const about = composerRelation(place.roomId, place.threadId);
+        const about = client.drafts.of(place.roomId, place.threadId).relation;
         const answered = about.getSnapshot()?.mode === "reply" ? about.getSnapshot()?.item : null;
         const reply = answered?.eventId ? { eventId: answered.eventId, sender: answered.sender.id } : null;
         void sendSticker(client, place, image, reply).catch(showError);

@@ -13,7 +13,7 @@ import { PHONE, useMedia } from "../../design/useMedia.ts";
 import { useStore } from "../../design/useStore.ts";
 import { language } from "../../i18n/i18n.ts";
 import { useClient } from "../ClientContext.ts";
-import { addAttachments, attachmentsOf } from "../composer/attachments.ts";
+import { addAttachments } from "../composer/attachments.ts";
 import { Composer } from "../composer/Composer.tsx";
 import { ErrorBoundary } from "../ErrorBoundary.tsx";
 import { Link } from "../Link.tsx";
@@ -169,7 +169,7 @@ function fileDropHandlers(roomId: string, client: AlphornClient) {
             mark(event, false);
             if (!has(event)) return;
             event.preventDefault();
-            addAttachments(attachmentsOf(roomId, null), event.dataTransfer.files, client.media.uploadBytesMax);
+            addAttachments(client.drafts.of(roomId, null).files, event.dataTransfer.files, client.media.uploadBytesMax);
         },
     };
 }

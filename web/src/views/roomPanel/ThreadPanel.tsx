@@ -16,7 +16,7 @@ export function ThreadPanel({ roomId, root }: { roomId: string; root: string }) 
     return (
         <RoomIdContext value={roomId}>
             <TimelineScroll timeline={timeline} room={room} thread />
-            <Composer room={room} timeline={timeline} />
+            <Composer key={root} room={room} timeline={timeline} />
         </RoomIdContext>
     );
 }

@@ -71,7 +71,7 @@ export function AccessPage(props: PageProps) {
             {!room.isSpace && <EncryptionSetting {...props} />}
             <DirectorySetting {...props} />
             <SettingSwitch
-                label={t("governance.guests")}
+                label={t(room.joinRule === "public" ? "governance.guests" : "governance.invitedGuests")}
                 on={room.allowsGuests}
                 why={denialHint("guests")}
                 busy={action.busy}

@@ -21,6 +21,7 @@ import { useRowMenu } from "./RowMenu.tsx";
 import { useNow } from "./useNow.ts";
 import { ErrorBoundary } from "../ErrorBoundary.tsx";
 import { lazy } from "../lazy.tsx";
+import { language } from "../../i18n/i18n.ts";
 import "./rooms.css";
 
 // Loaded after the list itself.
@@ -28,7 +29,11 @@ const ConnectionFooter = lazy(() =>
     import("../shell/ConnectionFooter.tsx").then((file) => ({ default: file.ConnectionFooter })),
 );
 const Announcement = lazy(() => import("../shell/Announcement.tsx").then((file) => ({ default: file.Announcement })));
-const SpaceMenu = lazy(() => import("../spaces/SpaceMenu.tsx").then((file) => ({ default: file.SpaceMenu })));
+const SpaceMenu = lazy(() =>
+    Promise.all([import("../spaces/SpaceMenu.tsx"), language.loadNamespace("messages")]).then(([file]) => ({
+        default: file.SpaceMenu,
+    })),
+);
 const DueReminders = lazy(() => import("../saved/DueReminders.tsx"));
 const ListResults = lazy(() => import("../search/ListResults.tsx"));
 const NewConversation = lazy(() => import("./NewConversation.tsx").then((file) => ({ default: file.NewConversation })));

@@ -101,7 +101,7 @@ function Badges({ room }: { room: RoomSummary }) {
 function PreviewLine({ room, current }: { room: RoomSummary; current: boolean }) {
     const t = useTranslation();
     const client = useClient();
-    const draft = useStore(client.drafts).get(room.id);
+    const draft = useStore(client.drafts).get(room.id)?.trim();
     if (room.typing.length > 0) return <>{typingText(t, room.typing)}</>;
     if (draft && !current) {
         return (

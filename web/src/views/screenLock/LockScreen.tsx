@@ -14,6 +14,7 @@ import { Trans } from "../Trans.tsx";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useTranslation } from "../useTranslation.ts";
 import { unlockScreen } from "../state/screenLockStore.ts";
+import { useUnsent } from "../shell/UnsentList.tsx";
 
 /** The server does not see these attempts, so it cannot limit them. After the last one, the session ends. */
 const ATTEMPTS_MAX = 10;
@@ -25,6 +26,7 @@ export function LockScreen() {
     const me = useStore(client.me);
     const [lock, setLock] = useState<credentials.ScreenLock | null>(null);
     const [action, leaving] = [useAsyncAction(), useAsyncAction()];
+    const unsent = useUnsent().length;
     const form = useRef<HTMLFormElement | null>(null);
     useEffect(() => void openVault().then(credentials.loadScreenLock).then(setLock), []);
     const signOut = (): Promise<boolean> => leaving.run(() => client.saveKeys().then(() => app.signOut()));
@@ -74,8 +76,15 @@ export function LockScreen() {
                     {t("security.withPasskey")}
                 </Button>
             )}
+            {unsent > 0 && <p className="notice urgent">{t("security.unsent", { number: unsent })}</p>}
             <Button size="big" wide busy={leaving.busy} disabled={leaving.busy} onClick={() => void signOut()}>
-                {t(lock && !lock.password && !passkeyId ? "security.signInAgain" : "security.switchUser")}
+                {t(
+                    unsent > 0
+                        ? "security.discardUnsent"
+                        : lock && !lock.password && !passkeyId
+                          ? "security.signInAgain"
+                          : "security.switchUser",
+                )}
             </Button>
         </SignInFrame>
     );

@@ -6,7 +6,7 @@ import { Dialog } from "../../design/Dialog.tsx";
 import { Name } from "../../design/Name.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
-import { addAttachments, attachmentsOf } from "../composer/attachments.ts";
+import { addAttachments } from "../composer/attachments.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { router } from "../router.ts";
 import { useTranslation } from "../useTranslation.ts";
@@ -65,11 +65,8 @@ function ShareDialog({ shared, onClose }: { shared: Shared; onClose: () => void 
         .filter((room) => room.membership === "join" && !room.fromCache)
         .slice(0, ROOMS_MAX);
     const choose = (roomId: string): void => {
-        addAttachments(attachmentsOf(roomId, null), shared.files, client.media.uploadBytesMax);
-        if (shared.text !== "") {
-            const before = client.drafts.get(roomId);
-            client.drafts.put(roomId, before ? `${before}\n${shared.text}` : shared.text);
-        }
+        addAttachments(client.drafts.of(roomId, null).files, shared.files, client.media.uploadBytesMax);
+        client.drafts.append(roomId, shared.text);
         onClose();
         router.go({ page: "chats", room: roomId });
     };

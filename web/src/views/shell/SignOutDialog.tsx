@@ -8,6 +8,7 @@ import { app } from "../app.ts";
 import { useClient } from "../ClientContext.ts";
 import { clearPostponed, securityDialog } from "../security/securityStore.ts";
 import { useTranslation } from "../useTranslation.ts";
+import { UnsentList, useUnsent } from "./UnsentList.tsx";
 
 export default function SignOutDialog({ onClose }: { onClose: () => void }) {
     const t = useTranslation();
@@ -15,6 +16,7 @@ export default function SignOutDialog({ onClose }: { onClose: () => void }) {
     const { state, otherDevices, recoveryKeyOpensBackup } = useStore(client.security);
     const locks = useStore(client.keyring.unlocking);
     const [saving, setSaving] = useState<"busy" | "failed" | null>(null);
+    const hasUnsent = useUnsent().length > 0;
     const bySignIn = signInUnlocks(locks);
     // This is the last device, and nothing else can decrypt the messages.
     const last =
@@ -39,7 +41,7 @@ export default function SignOutDialog({ onClose }: { onClose: () => void }) {
             onClose={onClose}
             footer={
                 <>
-                    {!last && <Button onClick={onClose}>{t("shell.cancel")}</Button>}
+                    {!last && !hasUnsent && <Button onClick={onClose}>{t("shell.cancel")}</Button>}
                     <Button
                         variant="outline-critical"
                         className="critical"
@@ -47,9 +49,20 @@ export default function SignOutDialog({ onClose }: { onClose: () => void }) {
                         busy={saving === "busy"}
                         onClick={() => void signOut()}
                     >
-                        {t(saving === "failed" ? "security.signOutAnyway" : "shell.signOut")}
+                        {t(
+                            hasUnsent
+                                ? "security.discardUnsent"
+                                : saving === "failed"
+                                  ? "security.signOutAnyway"
+                                  : "shell.signOut",
+                        )}
                     </Button>
-                    {last && (
+                    {hasUnsent && (
+                        <Button variant="primary" onClick={onClose}>
+                            {t("security.stay")}
+                        </Button>
+                    )}
+                    {last && !hasUnsent && (
                         <Button
                             variant="primary"
                             onClick={() => {
@@ -63,7 +76,8 @@ export default function SignOutDialog({ onClose }: { onClose: () => void }) {
                 </>
             }
         >
-            <p>{t(text)}</p>
+            {hasUnsent && <UnsentList />}
+            {(last || !hasUnsent) && <p>{t(text)}</p>}
             {saving === "failed" && (
                 <p className="notice urgent" role="alert">
                     {t("security.signOutUnsaved")}

@@ -121,6 +121,9 @@ function PasswordForm({ ended, again, onPage }: { ended: boolean; again?: Sessio
                 {!name && <p className="muted lead">{t("signin.lead")}</p>}
             </div>
             {ended && <p className="notice urgent">{t(again ? "signin.endedForNow" : "signin.ended")}</p>}
+            {ended && app.lostMessages > 0 && (
+                <p className="notice urgent">{t("signin.lost", { number: app.lostMessages })}</p>
+            )}
             {home && (
                 <p className="notice urgent" role="alert">
                     <span>

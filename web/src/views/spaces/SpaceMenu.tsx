@@ -1,5 +1,5 @@
 /** The header of the room list: selects a space, and leads to more rooms. */
-import { ChevronDown, Compass, Plus } from "lucide-react";
+import { ChevronDown, Compass, Plus, CheckCheck, MessageSquareText, NotebookPen } from "lucide-react";
 import { Suspense, useState } from "react";
 import { Menu, type MenuItem } from "../../design/Menu.tsx";
 import { Name } from "../../design/Name.tsx";
@@ -10,9 +10,14 @@ import { useTranslation } from "../useTranslation.ts";
 import { spaceFilter } from "../state/spaceFilter.ts";
 import { useSpaces } from "../data/useSpaces.ts";
 import { lazy } from "../lazy.tsx";
+import { markAllRead, openNotes } from "../../client/rooms/allChats.ts";
+import { useClient } from "../ClientContext.ts";
+import { showError } from "../showError.ts";
 import "./spaces.css";
 
 const NewSpace = lazy(() => import("./NewSpace.tsx").then((file) => ({ default: file.NewSpace })));
+
+const ThreadsDialog = lazy(() => import("./ThreadsDialog.tsx"));
 
 const SHOWN_MAX = 30;
 
@@ -21,6 +26,9 @@ export function SpaceMenu() {
     const spaces = useSpaces();
     const chosen = useStore(spaceFilter);
     const [making, setMaking] = useState(false);
+    const [showsThreads, setShowsThreads] = useState(false);
+    const client = useClient();
+    const synced = useStore(client.synced);
     const current = spaces.find((one) => one.id === chosen);
     const items: (MenuItem | "line")[] = [];
     if (spaces.length > 0) {
@@ -47,6 +55,29 @@ export function SpaceMenu() {
             onSelect: () => setMaking(true),
         },
     );
+    if (synced)
+        items.push(
+            "line",
+            {
+                label: t("messages.threads"),
+                icon: <MessageSquareText className="i" aria-hidden="true" />,
+                onSelect: () => setShowsThreads(true),
+            },
+            {
+                label: t("messages.notes"),
+                icon: <NotebookPen className="i" aria-hidden="true" />,
+                onSelect: () =>
+                    void openNotes(client, t("messages.notes")).then(
+                        (room) => router.go({ page: "chats", room }),
+                        showError,
+                    ),
+            },
+            {
+                label: t("messages.readAll"),
+                icon: <CheckCheck className="i" aria-hidden="true" />,
+                onSelect: () => void markAllRead(client).catch(showError),
+            },
+        );
     return (
         <h1 className="space-head">
             <Menu
@@ -59,6 +90,9 @@ export function SpaceMenu() {
                 align="start"
                 items={items}
             />
+            <Suspense fallback={null}>
+                {showsThreads && <ThreadsDialog onClose={() => setShowsThreads(false)} />}
+            </Suspense>
             {making && (
                 <Suspense fallback={null}>
                     <NewSpace onClose={() => setMaking(false)} />

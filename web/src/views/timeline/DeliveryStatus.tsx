@@ -10,6 +10,7 @@ import { errorMessage } from "../errorMessage.ts";
 import { useRoom } from "../rooms/useRoom.ts";
 import { useRoomId } from "../state/RoomIdContext.ts";
 import { useTranslation } from "../useTranslation.ts";
+import { draftKey } from "../../client/messages/drafts.ts";
 
 const SENDING_SHOWN_AFTER_MS = 1000;
 
@@ -84,7 +85,9 @@ export function DeliveryLine({ item, last, phone }: { item: MessageItem; last: b
         const drop = (edit: boolean): void => {
             void client.outbox.discard(item.txnId!).then((dropped) => {
                 const body = dropped?.content.body;
-                if (edit && typeof body === "string") client.drafts.put(roomId, body);
+                if (!edit || typeof body !== "string") return;
+                client.drafts.append(draftKey(roomId, item.threadRoot), body);
+                [...document.querySelectorAll<HTMLElement>(".cmp textarea")].at(item.threadRoot ? -1 : 0)?.focus();
             });
         };
         return (
@@ -101,6 +104,14 @@ export function DeliveryLine({ item, last, phone }: { item: MessageItem; last: b
             </div>
         );
     }
+    if (item.state === "sending" && item.progress !== null)
+        return (
+            <div className="st">
+                <Button variant="plain" size="small" onClick={() => void client.outbox.discard(item.txnId!)}>
+                    {t("timeline.cancelUpload")}
+                </Button>
+            </div>
+        );
     if (item.state === "refused" && item.txnId) {
         return (
             <div className="st critical" role="alert">

@@ -4,11 +4,12 @@ import { useState, type ReactNode } from "react";
 import { toFailure } from "../../client/failures.ts";
 import type { FileInfo, MessageItem } from "../../model/timeline.ts";
 import { fileTypeLabel, safeFileName, formatSize } from "../../model/files.ts";
-import { IconButton } from "../../design/Button.tsx";
+import { IconButton, Button } from "../../design/Button.tsx";
 import { Name } from "../../design/Name.tsx";
 import { useClient } from "../ClientContext.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { saveFile } from "./saveFile.ts";
+import { overlay } from "./overlays.ts";
 import "./files.css";
 
 /** The progress of an upload, in place of the file icon. */
@@ -82,6 +83,11 @@ export function FileCard({
                     )}
                 </span>
             </span>
+            {!uploading && (file.mime === "application/pdf" || /\.pdf$/i.test(file.name)) && (
+                <Button size="small" onClick={() => overlay.set({ kind: "pdf", file, txnId: item.txnId })}>
+                    {t("timeline.open")}
+                </Button>
+            )}
             {!uploading && (
                 <IconButton label={t("timeline.download")} disabled={state === "fetching"} onClick={save}>
                     {state === "fetching" ? (

@@ -1,5 +1,5 @@
 /** Selects the rooms to which a message is forwarded. */
-import { useState } from "react";
+import { useState, useMemo } from "react";
 import type { AlphornClient } from "../../client/client.ts";
 import { filterRooms } from "../../model/roomSummary.ts";
 import type { MessageItem } from "../../model/timeline.ts";
@@ -12,9 +12,21 @@ import { useClient } from "../ClientContext.ts";
 import { LoadedHint } from "../contentChecks/LoadedHint.tsx";
 import { useDialogCheck } from "../contentChecks/useDialogCheck.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
-import { useTranslation } from "../useTranslation.ts";
+import { useTranslation, useLanguage } from "../useTranslation.ts";
+import { localeOf } from "../../model/time.ts";
+import { quoted } from "./forwarding.ts";
+import { MessageSummary } from "./MessageSummary.tsx";
 
 const SHOWN_MAX = 60;
+const NEIGHBOURS_MAX = 20;
+const WITH_ZONE = {
+    day: "numeric",
+    month: "short",
+    year: "numeric",
+    hour: "2-digit",
+    minute: "2-digit",
+    timeZoneName: "short",
+} as const;
 /** Larger files are forwarded without a look at their content. */
 const DOWNLOAD_BYTES_MAX = 1 << 20;
 
@@ -23,12 +35,29 @@ function downloadOf(client: AlphornClient, { content }: MessageItem): (() => Pro
     return async () => new File([await client.files.blob(content.file)], content.file.name);
 }
 
+/** This message and its neighbours, as far as they can be forwarded. */
+function messagesAround(client: AlphornClient, roomId: string, threadId: string | null, item: MessageItem) {
+    const all = client
+        .timeline(roomId, threadId)
+        .getSnapshot()
+        .items.filter((one) => one.kind === "message");
+    const at = all.findIndex(({ key }) => key === item.key);
+    return (at < 0 ? [item] : all.slice(Math.max(0, at - NEIGHBOURS_MAX), at + NEIGHBOURS_MAX + 1)).flatMap(
+        (message) => {
+            const copy = client.messages.copyOf(roomId, message);
+            return copy && !["locked", "deleted", "poll"].includes(message.content.type) ? [{ message, copy }] : [];
+        },
+    );
+}
+
 export default function ForwardDialog({
     roomId,
+    threadId,
     item,
     onClose,
 }: {
     roomId: string;
+    threadId: string | null;
     item: MessageItem;
     onClose: () => void;
 }) {
@@ -46,15 +75,35 @@ export default function ForwardDialog({
         setChosen(next);
     };
     const { isChecking, passes } = useDialogCheck();
-    const [copy] = useState(() => client.messages.copyOf(roomId, item));
-    const [forwarded] = useState(() => ({ from: roomId, content: copy?.content, download: downloadOf(client, item) }));
+    const language = useLanguage();
+    const [nearby] = useState(() => messagesAround(client, roomId, threadId, item));
+    const [picked, setPicked] = useState(() => nearby.filter(({ message }) => message.key === item.key));
+    const [comment, setComment] = useState("");
+    const forwarded = useMemo(
+        () => ({
+            from: roomId,
+            contents: picked.map(({ copy }) => copy.content),
+            downloads: picked.flatMap(({ message }) => downloadOf(client, message) ?? []),
+        }),
+        [client, roomId, picked],
+    );
+    const submit = async (target: string): Promise<void> => {
+        for (const { message, copy } of picked) {
+            const time = new Date(message.at).toLocaleString(localeOf(language), WITH_ZONE);
+            for (const { type, content } of quoted(
+                copy,
+                message.content,
+                t("messages.forwardedFrom", { name: message.sender.name, time }),
+            ))
+                await client.messages.send(target, type, content);
+        }
+        if (comment.trim()) await client.messages.sendText(target, { text: comment.trim(), mentions: [] });
+    };
     const send = async (): Promise<void> => {
-        if (!copy) return onClose();
         const to = [...chosen];
-        if (!(await passes({ to, texts: [], forwarded }))) return;
+        if (!(await passes({ to, texts: [comment], forwarded }))) return;
         onClose();
-        for (const target of to) await client.messages.send(target, copy.type, copy.content);
-        toasts.show({ title: t("timeline.forwarded") });
+        client.drafts.handOver(Promise.all(to.map(submit)).then(() => toasts.show({ title: t("timeline.forwarded") })));
     };
     return (
         <Dialog
@@ -66,7 +115,7 @@ export default function ForwardDialog({
                     <Button onClick={onClose}>{t("composer.cancel")}</Button>
                     <Button
                         variant="primary"
-                        disabled={chosen.size === 0}
+                        disabled={chosen.size === 0 || picked.length === 0}
                         busy={isChecking}
                         onClick={() => void send()}
                     >
@@ -106,7 +155,34 @@ export default function ForwardDialog({
                     </label>
                 ))}
             </div>
-            <LoadedHint to={[...chosen]} texts={[]} forwarded={forwarded} />
+            <details>
+                <summary>{t("messages.forwardMore", { number: picked.length })}</summary>
+                <div className="choice">
+                    {nearby.map((one) => (
+                        <label key={one.message.key}>
+                            <input
+                                type="checkbox"
+                                checked={picked.includes(one)}
+                                onChange={() =>
+                                    setPicked(nearby.filter((other) => picked.includes(other) !== (other === one)))
+                                }
+                            />
+                            <span className="ell">
+                                <Name of={one.message.sender.name} className="b" />{" "}
+                                <MessageSummary item={one.message} />
+                            </span>
+                        </label>
+                    ))}
+                </div>
+            </details>
+            <input
+                className="in"
+                value={comment}
+                placeholder={t("messages.comment")}
+                aria-label={t("messages.comment")}
+                onChange={(event) => setComment(event.target.value)}
+            />
+            <LoadedHint to={[...chosen]} texts={[comment]} forwarded={forwarded} />
         </Dialog>
     );
 }

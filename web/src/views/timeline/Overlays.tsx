@@ -19,7 +19,9 @@ const Viewer = lazy(() => import("./Viewer.tsx"));
 const PollDialog = lazy(() => import("../composer/PollDialog.tsx"));
 const LocationDialog = lazy(() => import("../composer/LocationDialog.tsx"));
 const ScheduleDialog = lazy(() => import("../composer/ScheduleDialog.tsx"));
-const ForwardDialog = lazy(() => import("./ForwardDialog.tsx"));
+const ForwardDialog = lazy(() => language.loadNamespace("messages").then(() => import("./ForwardDialog.tsx")));
+const VersionsDialog = lazy(() => language.loadNamespace("messages").then(() => import("./VersionsDialog.tsx")));
+const PdfViewer = lazy(() => language.loadNamespace("messages").then(() => import("./PdfViewer.tsx")));
 const CopyDialog = lazy(() =>
     Promise.all([language.loadNamespace("alerts"), language.loadNamespace("incidents")]).then(
         () => import("../alerts/incidents/CopyDialog.tsx"),
@@ -70,7 +72,11 @@ function overlayView(now: Overlay): ReactNode {
         case "read":
             return <ReadBy roomId={now.roomId} eventId={now.eventId} onClose={close} />;
         case "forward":
-            return <ForwardDialog roomId={now.roomId} item={now.item} onClose={close} />;
+            return <ForwardDialog {...now} onClose={close} />;
+        case "versions":
+            return <VersionsDialog {...now} onClose={close} />;
+        case "pdf":
+            return <PdfViewer {...now} onClose={close} />;
         case "incident":
             return <CopyDialog {...now} onClose={close} />;
         case "viewer":

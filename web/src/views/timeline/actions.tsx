@@ -30,7 +30,6 @@ import { t } from "../../i18n/i18n.ts";
 import { openReport, showPerson } from "../people/personStore.ts";
 import { showError } from "../showError.ts";
 import { router } from "../router.ts";
-import { composerRelation } from "./composerState.ts";
 import { type Action, overlay } from "./overlays.ts";
 import { logFailure } from "../../model/failureLog.ts";
 
@@ -63,7 +62,11 @@ export function actionsFor(client: AlphornClient, timeline: Timeline, item: Mess
     if (id === null || deleted) return [];
     const pinned = client.messages.pinned(roomId).includes(id);
     const locked = item.content.type === "locked";
-    const about = composerRelation(roomId, threadId);
+    const about = client.drafts.of(roomId, threadId).relation;
+    const relate = (mode: "reply" | "edit"): void => {
+        if (about.getSnapshot()?.text) toasts.show({ title: t("composer.finishEdit") });
+        else about.set({ mode, item });
+    };
     const saved = savedMessagesOf(client);
     const incident = incidentOf(client, roomId);
     const all: (Action | false)[] = [
@@ -81,7 +84,7 @@ export function actionsFor(client: AlphornClient, timeline: Timeline, item: Mess
                 label: "timeline.reply",
                 icon: icon(Reply),
                 key: "r",
-                run: () => about.set({ mode: "reply", item }),
+                run: () => relate("reply"),
             },
         rights.write &&
             !threadId &&
@@ -96,7 +99,7 @@ export function actionsFor(client: AlphornClient, timeline: Timeline, item: Mess
             id: "edit",
             label: "timeline.edit",
             icon: icon(Pencil),
-            run: () => about.set({ mode: "edit", item }),
+            run: () => relate("edit"),
         },
         plainText(item) !== "" && {
             id: "copy",
@@ -111,7 +114,7 @@ export function actionsFor(client: AlphornClient, timeline: Timeline, item: Mess
                 id: "forward",
                 label: "timeline.forward",
                 icon: icon(Forward),
-                run: () => overlay.set({ kind: "forward", roomId, item }),
+                run: () => overlay.set({ kind: "forward", roomId, threadId, item }),
             },
         incident !== null &&
             plainText(item) !== "" && {
@@ -120,6 +123,12 @@ export function actionsFor(client: AlphornClient, timeline: Timeline, item: Mess
                 icon: icon(ClipboardList),
                 run: () => overlay.set({ kind: "incident", incident, eventId: id, text: plainText(item) }),
             },
+        item.edited && {
+            id: "versions",
+            label: "timeline.versions",
+            icon: icon(Pencil),
+            run: () => overlay.set({ kind: "versions", roomId, eventId: id }),
+        },
         {
             id: "save",
             label: saved.find(id) ? "saved.remove" : "saved.save",

@@ -37,8 +37,9 @@ export type Overlay =
           /** Stickers can be sent here as well. */
           stickers?: { roomId: string; threadId: string | null };
       }
-    | { kind: "read"; roomId: string; eventId: string }
-    | { kind: "forward"; roomId: string; item: MessageItem }
+    | { kind: "pdf"; file: FileInfo; txnId: string | null }
+    | { kind: "read" | "versions"; roomId: string; eventId: string }
+    | { kind: "forward"; roomId: string; threadId: string | null; item: MessageItem }
     | { kind: "incident"; incident: string; eventId: string; text: string }
     | { kind: "viewer"; roomId: string; threadId: string | null; eventId: string; file: FileInfo }
     | { kind: "location"; roomId: string; threadId: string | null }

@@ -4,6 +4,7 @@ import { cleanName } from "../../model/names.ts";
 import { linksIn } from "../../model/permalink.ts";
 import { withoutTextTricks } from "../../model/timeline.ts";
 import { linkAttributes } from "./links.ts";
+import { mergeCells } from "./mergedCells.ts";
 
 const TAGS = [
     "del",
@@ -124,7 +125,7 @@ export function sanitise(html: string, names: NameOf = () => null, hiddenWords =
     try {
         const clean = purify.sanitize(html.replace(/<mx-reply>[\s\S]*?<\/mx-reply>/gi, "").replace(PICTURE, "$1"), {
             ALLOWED_TAGS: TAGS,
-            ALLOWED_ATTR: ["href", "start", SPOILER],
+            ALLOWED_ATTR: ["href", "start", "colspan", "rowspan", SPOILER],
             // The value is a text, not a URL.
             ADD_URI_SAFE_ATTR: [SPOILER],
             ALLOW_DATA_ATTR: false,
@@ -133,6 +134,11 @@ export function sanitise(html: string, names: NameOf = () => null, hiddenWords =
         });
         if (depth(clean) > DEPTH_MAX) return null;
         linkPlainUrls(clean);
+        for (const table of clean.querySelectorAll("table")) {
+            mergeCells(table);
+            // A wide one scrolls.
+            table.tabIndex = 0;
+        }
         const box = document.createElement("div");
         box.append(clean);
         // Characters that change the text direction may have been written as entities.

@@ -1,0 +1,5 @@
+/** Texts of attachments, pasting, forwarding and threads. */
+export const words = import.meta.glob<Record<string, unknown>>("../../messages.en.json", {
+    eager: true,
+    import: "default",
+});
