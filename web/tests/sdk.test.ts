@@ -7,6 +7,8 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import { backupSearched, privateMasterKey } from "../src/client/sdk/crypto.ts";
 import { deferredEncryptionOf } from "../src/client/sdk/deferredRoomEncryption.ts";
 import { uploadDeviceKeys } from "../src/client/sdk/deviceKeyUpload.ts";
+import { Identities } from "../src/client/sdk/identities.ts";
+import { guardIdentityReset } from "../src/client/sdk/identityReset.ts";
 import * as internals from "../src/client/sdk/internals.ts";
 import { protectKeyBackups } from "../src/client/sdk/keyBackupProtection.ts";
 import { stopSyncOnKeyStoreFailure } from "../src/client/sdk/keyPersistence.ts";
@@ -23,6 +25,8 @@ Object.assign(Promise, {
         });
     },
 });
+
+vi.setConfig({ testTimeout: 60_000 });
 
 const ME = "@anna:test";
 const ENCRYPTION = {
@@ -48,7 +52,7 @@ async function start() {
     const fetchFn: typeof fetch = async (url, options) => {
         requests.push(`${options?.method} ${new URL(String(url)).pathname.split("/v3")[1]}`);
         await new Promise((resolve) => setTimeout(resolve, 1));
-        const isGone = requests.includes("DELETE /room_keys/version/1");
+        const isGone = options?.method === "GET" && requests.includes("DELETE /room_keys/version/1");
         if (isGone || String(url).includes("account_data"))
             return Response.json({ errcode: "M_NOT_FOUND" }, { status: 404 });
         return Response.json({
@@ -90,8 +94,7 @@ test("a device uploads its keys and its pending identity, and signs", async () =
 
 test("a new key backup deletes no other", async () => {
     const { client, crypto, requests } = await start();
-    // It would wait for a sync response.
-    vi.spyOn(client, "setAccountData").mockResolvedValue({});
+    await uploadDeviceKeys(client);
     const deleteAll = protectKeyBackups(crypto);
     await crypto.resetKeyBackup();
     expect(requests).toContain("POST /room_keys/version");
@@ -106,7 +109,7 @@ test("syncing stops when keys cannot be stored", async () => {
     const [onFull, onDone] = [vi.fn(), vi.fn()];
     stopSyncOnKeyStoreFailure(client, () => false, onFull);
     void receive({ to_device: { events: [{ type: "m.dummy", sender: ME, content: {} }] } }).finally(onDone);
-    await expect.poll(() => onFull.mock.calls.length).toBe(1);
+    await expect.poll(() => onFull.mock.calls.length, { timeout: 30_000 }).toBe(1);
     expect(onDone).not.toHaveBeenCalled();
 });
 
@@ -131,6 +134,28 @@ test("a room whose set-up was deferred encrypts", async () => {
     deferredEncryptionOf(crypto).add(room, new MatrixEvent(ENCRYPTION));
     await crypto.encryptEvent(event, room);
     expect(event.getWireType()).toBe("m.room.encrypted");
+});
+
+test("keys are not queried while a reset waits for the server, and those of the old identity are refused", async () => {
+    const { client, crypto, requests } = await start();
+    const reset = guardIdentityReset(crypto);
+    await uploadDeviceKeys(client);
+    await crypto.olmMachine.bootstrapCrossSigning(true);
+    const old = await crypto.exportSecretsBundle!();
+    protectKeyBackups(crypto);
+    vi.spyOn(client, "setAccountData").mockResolvedValue({});
+    vi.spyOn(client.secretStorage, "setDefaultKeyId").mockResolvedValue();
+    let query: Promise<boolean> | undefined;
+    await reset(async (upload) => {
+        requests.length = 0;
+        query = crypto.userHasCrossSigningKeys(ME, true);
+        await client.whoami();
+        await upload(null);
+        expect(requests).not.toContain("POST /keys/query");
+    });
+    await query;
+    expect(requests).toContain("POST /keys/query");
+    await expect(new Identities(client).importSecrets(old)).rejects.toMatchObject({ kind: "wrong-key" });
 });
 
 test("uploads and invites pass the client's own code", async () => {

@@ -3,7 +3,7 @@ import { parentPort, workerData } from "node:worker_threads";
 import { becomeBrowser } from "./browserGlobals.mjs";
 
 const QUIET_MS = 1_300;
-const PATIENCE_MS = 90_000;
+const PATIENCE_MS = Number(process.env.E2E_PATIENCE_MS ?? 90_000);
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 becomeBrowser(workerData.url);

@@ -35,6 +35,8 @@ export const tests = {
         await look(desk, "keyring-shared-sign-in");
         await signIn(desk, beat);
         await desk.waitForSelector('.rrow:has-text("Night handover")');
+        // Meanwhile this device may pass the key of its earlier message to Anna, which must not mark the room as read.
+        await desk.waitForTimeout(2_000);
         assert.match(await desk.locator(".rrow").ariaSnapshot(), /\b1 unread message/);
         await openWard(desk);
         await reads(desk, HANDOVER);

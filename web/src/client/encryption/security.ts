@@ -19,6 +19,7 @@ import { reuploadLostKeys, type BackupVersion } from "../sdk/keyBackupRepair.ts"
 import type { Reauthentication } from "../session/reauthentication.ts";
 import type { SecretStorageKeys } from "./secretStorageKeys.ts";
 import { logged, logFailure } from "../../model/failureLog.ts";
+import { guardIdentityReset, type IdentityReset } from "../sdk/identityReset.ts";
 
 export type SecurityState =
     /** The server has not answered yet. */
@@ -57,6 +58,8 @@ export interface KeyringHooks {
     unlock(): Promise<boolean>;
     /** Called before the server receives a new user's identity, so that closing the page never loses it. */
     beforeFirstIdentity(): Promise<void>;
+    /** The lock of this password still has the previous identity. */
+    afterReset(password: PasswordProof): Promise<void>;
     /** These two are called while the recovery key is at hand. */
     readSecretStorage(): Promise<void>;
     writeSecretStorage(): Promise<void>;
@@ -79,6 +82,7 @@ const KEY_GOSSIP_MS = 4000;
 const RETRY_MS = 20_000;
 
 export class Security extends Store<SecurityView> {
+    #reset!: IdentityReset;
     readonly #scheduleUpdate = debounceOnce(() => void this.#update(), 100);
     #serverCompared = false;
     #updates: Promise<void> = Promise.resolve();
@@ -104,6 +108,7 @@ export class Security extends Store<SecurityView> {
     /** Call this when the crypto store is open. A shared computer fetches only the keys that it needs. */
     start(keyring: KeyringHooks, { shared, fresh }: { shared: boolean; fresh?: boolean }): void {
         this.#keyring = keyring;
+        this.#reset = guardIdentityReset(this.#crypto());
         this.#deleteKeyBackups = protectKeyBackups(this.#crypto());
         const soon = (): void => this.#scheduleUpdate();
         this.client.on(CryptoEvent.KeysChanged, soon);
@@ -192,9 +197,8 @@ export class Security extends Store<SecurityView> {
         // No updates run in the meantime: a response with the old keys would undo the new ones on this device.
         const reset = this.#updates.then(async () => {
             await this.#deleteKeyBackups();
-            await this.#crypto().resetEncryption((make) =>
-                this.reauthentication.run((auth) => make(auth as never), password),
-            );
+            await this.#reset((make) => this.reauthentication.run((auth) => make(auth as never), password).then());
+            if (password) await this.#keyring.afterReset(password);
         });
         this.#updates = reset.catch(logged("security"));
         try {

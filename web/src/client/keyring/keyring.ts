@@ -18,6 +18,7 @@ import { ANSWER, REQUEST, type KeyAnswer, type KeyRequest } from "./repair/proto
 import { Unlocking } from "./unlocking.ts";
 import { countUnreadMessagesOnce } from "./unreadCounts.ts";
 import { logged, logFailure } from "../../model/failureLog.ts";
+import { Announcements } from "./repair/announcements.ts";
 
 /** A request of another user that this user has sent on to a new dehydrated device. */
 const CARRIED = `${KEYRING}.carried_request`;
@@ -33,6 +34,7 @@ export class Keyring implements KeyringHooks {
     readonly invites: Invites;
     /** Stores the locks and creates the dehydrated device: afterwards the loss of this device loses nothing. */
     readonly #secure: Job;
+    readonly #announcements: Announcements;
     readonly #stopping = new AbortController();
     /** Resolves after the first sync and the first attempt to unlock. */
     readonly #started: Promise<void>;
@@ -46,11 +48,12 @@ export class Keyring implements KeyringHooks {
         const [identities, consents, { signal }] = [new Identities(client), new ConsentStore(client), this.#stopping];
         this.#started = Promise.all([when(synced, Boolean), when(security, ({ state }) => state !== "unknown")]).then();
         const collected = (): Promise<void> => this.#started.then(() => this.dehydrated.collect.run());
+        this.#announcements = new Announcements(client, consents, signal);
         this.unlocking = new Unlocking(client, identities);
         this.pairing = new Pairing(client);
         this.missing = new MissingKeys(client, identities, { started: this.#started, collected }, signal);
-        this.requests = new KeyRequests(client, identities, consents, collected, signal);
-        this.invites = new Invites(client, identities, consents, signal);
+        this.requests = new KeyRequests(client, identities, consents, this.#announcements, collected, signal);
+        this.invites = new Invites(client, identities, consents, this.#announcements, signal);
         const inbox = {
             receive: (events: readonly IToDeviceEvent[]) => this.#receiveAll(events),
             carryOver: (deviceId: string) => this.#carryOver(deviceId),
@@ -115,6 +118,11 @@ export class Keyring implements KeyringHooks {
         return this.unlocking.update(true);
     }
 
+    async afterReset({ credentials }: { credentials: UnlockCredentials }): Promise<void> {
+        await this.unlocking.addIfMissing(credentials);
+        this.#secure.schedule();
+    }
+
     readSecretStorage(): Promise<void> {
         return this.dehydrated.readSecretStorage();
     }
@@ -150,7 +158,13 @@ export class Keyring implements KeyringHooks {
         await Promise.all([this.unlocking.update(), this.dehydrated.collect.run()]);
         await flushKeyBackup(this.client);
         void this.#started.then(() => {
-            for (const job of [this.missing.update, this.requests.answer, this.invites.deliver]) job.schedule();
+            for (const job of [
+                this.missing.update,
+                this.requests.answer,
+                this.invites.deliver,
+                this.#announcements.sendWaiting,
+            ])
+                job.schedule();
         });
     }
 

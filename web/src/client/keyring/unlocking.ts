@@ -84,6 +84,10 @@ export class Unlocking extends Store<LockView> {
         await this.#setCredentials({ ...this.#credentials, ...credentials });
     }
 
+    async addIfMissing(credentials: UnlockCredentials): Promise<void> {
+        await this.#setCredentials({ ...credentials, ...this.#credentials });
+    }
+
     /** The person says that nobody else knows the password with which they have signed in. */
     async confirmPassword(): Promise<void> {
         const { password } = this.#credentials;

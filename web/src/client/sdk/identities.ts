@@ -88,13 +88,12 @@ export class Identities {
         const crypto = this.#crypto();
         await crypto.userHasCrossSigningKeys(this.client.getSafeUserId(), true);
         const { olmMachine } = this.#internals();
-        const imported = await olmMachine.importCrossSigningKeys(
-            keys.master_key,
-            keys.self_signing_key,
-            keys.user_signing_key,
-        );
+        const imported = await olmMachine
+            .importCrossSigningKeys(keys.master_key, keys.self_signing_key, keys.user_signing_key)
+            .catch((error: unknown) => (/doesn't match/.test(String(error)) ? null : Promise.reject(error)));
         // They do not belong to the identity that the server has: it was reset after the keys were sealed.
-        if (!imported.hasMaster || !imported.hasSelfSigning || !imported.hasUserSigning) throw new Failure("wrong-key");
+        if (!imported?.hasMaster || !imported.hasSelfSigning || !imported.hasUserSigning)
+            throw new Failure("wrong-key");
         await crypto.crossSignDevice(this.client.getDeviceId()!);
         const info = await crypto.getKeyBackupInfo();
         if (backup && info?.version === backup.backup_version) {

@@ -58,6 +58,7 @@ function Newcomers({ questions, onLater }: { questions: readonly ConsentQuestion
     const format = new Intl.ListFormat(useLanguage());
     const { requests } = useClient().keyring;
     const action = useAsyncAction({ toast: true });
+    const [reviewed, setReviewed] = useState<ConsentQuestion>();
     const list = (names: string[]) => <Name of={format.format(new Set(names))} className="b" />;
     return (
         <section className="bar calm" aria-label={t("security.consentTitle")}>
@@ -74,6 +75,9 @@ function Newcomers({ questions, onLater }: { questions: readonly ConsentQuestion
                 <Button variant="plain" onClick={onLater}>
                     {t("security.notNow")}
                 </Button>
+                <Button variant="plain" onClick={() => setReviewed(questions[0])}>
+                    {t("security.consentOpen")}
+                </Button>
                 <Button
                     disabled={action.busy}
                     onClick={() => void action.run(() => requests.welcome(questions), t("security.consentDone"))}
@@ -81,6 +85,7 @@ function Newcomers({ questions, onLater }: { questions: readonly ConsentQuestion
                     {t("security.welcome")}
                 </Button>
             </span>
+            {reviewed && <ConsentDialog question={reviewed} onClose={() => setReviewed(undefined)} />}
         </section>
     );
 }

@@ -14,6 +14,8 @@ export interface Consents {
     invites: Record<string, boolean>;
     /** When the user has last shared a room's history with all of its members. */
     rooms?: Record<string, number>;
+    /** Since when an announcement has waited, by room id, user id and master key. */
+    announcements?: Record<string, number | undefined>;
 }
 
 export const entryOf = (...ids: [string, string]): string => ids.join(" ");

@@ -7,7 +7,7 @@ import { CryptoEvent } from "matrix-js-sdk/lib/crypto-api/index.js";
 import type { Identities } from "../../sdk/identities.ts";
 import { signedDevices } from "../../sdk/crypto.ts";
 import { Job } from "../job.ts";
-import { announceSharing, hasClass } from "./announcements.ts";
+import { type Announcements, hasClass } from "./announcements.ts";
 import { entryOf, type ConsentStore } from "./consents.ts";
 import { cryptoOf, watchInvites } from "../../sdk/internals.ts";
 import { logged } from "../../../model/failureLog.ts";
@@ -23,6 +23,7 @@ export class Invites {
         private readonly client: MatrixClient,
         private readonly identities: Identities,
         private readonly consents: ConsentStore,
+        private readonly announcements: Announcements,
         stopped: AbortSignal,
     ) {
         this.deliver = new Job("share the history of a room", stopped, () => this.#deliver());
@@ -71,7 +72,7 @@ export class Invites {
                 members.some((member) => member.userId === userId) &&
                 !hasClass(this.client.getRoom(roomId)) &&
                 (await this.identities.isFirst(userId, identity)) &&
-                (await announceSharing(this.client, roomId, userId, identity.masterKey))
+                (await this.announcements.add(roomId, userId, identity.masterKey))
             )
                 await cryptoOf(this.client).shareRoomHistoryWithUser(roomId, userId);
             await this.consents.put("invites", { [entryOf(roomId, userId)]: true });

@@ -15,7 +15,7 @@ import type { Identities } from "../../sdk/identities.ts";
 import { serverNow } from "../../serverTime.ts";
 import { backupSearched, privateMasterKey, sendToDevices, signedDevices } from "../../sdk/crypto.ts";
 import { Job } from "../job.ts";
-import { announceSharing, hasClass } from "./announcements.ts";
+import { type Announcements, hasClass } from "./announcements.ts";
 import { entryOf, type ConsentStore } from "./consents.ts";
 import * as protocol from "./protocol.ts";
 import type { KeyAnswer, KeyRequest } from "./protocol.ts";
@@ -58,6 +58,7 @@ export class KeyRequests extends Store<number> {
         private readonly client: MatrixClient,
         private readonly identities: Identities,
         private readonly consents: ConsentStore,
+        private readonly announcements: Announcements,
         /** Resolves when the account's own sources of keys were tried. */
         private readonly ready: () => Promise<void>,
         stopped: AbortSignal,
@@ -197,7 +198,7 @@ export class KeyRequests extends Store<number> {
                     hasFirstIdentity,
                     consent,
                 });
-                if (verdict === "pass") announced ??= announceSharing(this.client, roomId, userId, identity.masterKey);
+                if (verdict === "pass") announced ??= this.announcements.add(roomId, userId, identity.masterKey);
                 if (verdict === "pass" && !(await announced) && !consent) verdict = "ask";
                 if (verdict === "pass") passed.push(event);
                 else if (verdict !== "decline") rooms[verdict].add(roomId);
