@@ -114,6 +114,18 @@ fn row(row: &rusqlite::Row<'_>) -> rusqlite::Result<Account> {
     })
 }
 
+impl Account {
+    /// Returns true if the server or an administrator has seen the current password.
+    #[must_use]
+    pub fn is_password_seen(&self) -> bool {
+        self.has_directory_password
+            || self
+                .password_hash
+                .as_ref()
+                .is_some_and(|hash| !hash.starts_with(super::exposure::PRIVATE_PREFIX))
+    }
+}
+
 impl Reader<'_> {
     /// Returns an account by its user id.
     pub fn account(&self, user: &str) -> Result<Option<Account>> {

@@ -1,7 +1,7 @@
 //! Which identities a password that the server has seen can open. Old locks stay in the log and in backups, so only a new identity
 //! ends that (docs/decisions/0131-the-server-receives-a-derived-secret.md).
 
-use crate::{Account, Reader, Result, Write};
+use crate::{Reader, Result, Write};
 
 /// The account data with the master key under the password.
 pub(super) const PASSWORD_LOCK: &str = "io.alphorn.keyring.password";
@@ -10,15 +10,6 @@ pub(super) const PASSWORD_LOCK: &str = "io.alphorn.keyring.password";
 pub const PRIVATE_PREFIX: &str = "$alphorn1$";
 /// See [`PRIVATE_PREFIX`].
 pub const SEEN_PREFIX: &str = "$alphorn1-seen$";
-
-impl Account {
-    /// Returns true if the server or an administrator has seen the current password.
-    #[must_use]
-    pub fn is_password_seen(&self) -> bool {
-        self.has_directory_password
-            || self.password_hash.as_ref().is_some_and(|hash| !hash.starts_with(PRIVATE_PREFIX))
-    }
-}
 
 impl Reader<'_> {
     /// Returns true if the current identity of a person has ever been locked with a password that the server has seen.

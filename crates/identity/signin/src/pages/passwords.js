@@ -27,9 +27,11 @@ for (const field of document.querySelectorAll("input[name=password]")) {
   const { form } = field;
   const [user, isNew] = [form.querySelector("[autocomplete=username]"), field.autocomplete === "new-password"];
   const fields = [...form.querySelectorAll("[type=password]")];
-  // Without names, the typed texts cannot be submitted.
-  const standIns = fields.map((one) => form.appendChild(Object.assign(document.createElement("input"), { type: "hidden", name: one.name })));
-  for (const one of fields) one.removeAttribute("name");
+  // However the form is submitted, the typed texts stay out of it.
+  let sent = "";
+  form.addEventListener("formdata", ({ formData }) => {
+    for (const { name } of fields) formData.set(name, sent);
+  });
   let warnedAt = null;
   const show = (name) => {
     warnedAt = name === "sent" ? (warnedAt ?? performance.now()) : null;
@@ -47,6 +49,7 @@ for (const field of document.querySelectorAll("input[name=password]")) {
     return { salt, isSent };
   };
   const submit = async () => {
+    if (!globalThis.FormDataEvent) return show("failed");
     const password = field.value;
     if (fields.some((one) => one.value !== password)) return show("differ");
     if (isNew && (await isWeak(password, [user?.value ?? "", document.querySelector("header").textContent]))) return show("weak");
@@ -56,7 +59,7 @@ for (const field of document.querySelectorAll("input[name=password]")) {
     const value = isSent ? plain : await deriveSecret(password, isNew ? fresh : salt);
     if (isSent) await new Promise((resolve) => setTimeout(resolve, warnedAt + NOTICE_MS - performance.now()));
     if (isSent && warnedAt === null) return;
-    for (const standIn of standIns) standIn.value = value;
+    sent = value;
     form.submit();
   };
   field.addEventListener("focus", () => user?.value && fetchMethod().catch(() => show("failed")));
