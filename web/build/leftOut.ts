@@ -21,6 +21,10 @@ const INSTEAD: Record<string, string> = {
     "matrixrtc/ToDeviceKeyTransport.js": "export class ToDeviceKeyTransport {}",
     // The client only talks to the server that sent it.
     "autodiscovery.js": "export class AutoDiscovery { static async getRawClientConfig() { return {}; } }",
+    // The client has its own sign-in, and refreshes its tokens itself.
+    "oauth/index.js": "export class OAuth2Error extends Error {} export const isValidAuthMetadata = () => false;",
+    "oauth/tokenRefresher.js": "",
+    "models/invites-ignorer.js": "export class IgnoredInvites {}",
     "sliding-sync.js": "",
     "sliding-sync-sdk.js": "",
     "models/MSC3089TreeSpace.js": "",

@@ -68,7 +68,7 @@ async function interrupted(world, shared, kinds) {
     const draw = (choices) =>
         choices[createHash("sha256").update(`${SEED} ${shared} ${draws++}`).digest()[0] % choices.length];
     let { page, anna } = await atWork(world, { shared });
-    const expected = ["Start"];
+    const [firstTab, expected] = [page, ["Start"]];
     await say(page, "Start");
     let line = "up";
     await page.context().route(SENDING, async (route) => {
@@ -100,7 +100,7 @@ async function interrupted(world, shared, kinds) {
         expected.push(text);
         const part = { file: ".file", reply: ".quote" }[what] ?? ".plain";
         await page.waitForSelector(`.msg[data-event]:has-text("Round ${round}:") ${part}`);
-        await until(about, async () => (await world.server.events(page)).length === round + 2);
+        await until(about, async () => (await world.server.events(firstTab)).length === round + 2);
     }
     await page.reload();
     await page.waitForSelector(`.msg:has-text("Round ${kinds.length - 1}:")`);

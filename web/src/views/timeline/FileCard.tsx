@@ -85,7 +85,7 @@ export function FileCard({
             </span>
             {!uploading && (file.mime === "application/pdf" || /\.pdf$/i.test(file.name)) && (
                 <Button size="small" onClick={() => overlay.set({ kind: "pdf", file, txnId: item.txnId })}>
-                    {t("timeline.open")}
+                    {t("timeline.openFile")}
                 </Button>
             )}
             {!uploading && (

@@ -132,7 +132,7 @@ export function RecipientTable({ alert, recipients, onAnswer }: TableProps) {
                                 {person.user_id.startsWith("place:") && (
                                     <>
                                         {" "}
-                                        <span className="tag">{t("alerts.place")}</span>
+                                        <span className="tag">{t("alerts.placeTag")}</span>
                                     </>
                                 )}
                                 <p className="muted">

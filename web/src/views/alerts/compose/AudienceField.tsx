@@ -24,7 +24,7 @@ const KIND_LABELS: Record<Target["kind"], TranslationKey> = {
     site: "alerts.site",
     room: "alerts.room",
     person: "alerts.person",
-    place: "alerts.place",
+    place: "alerts.placeTag",
     remote: "alerts.otherSite",
 };
 
