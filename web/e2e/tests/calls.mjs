@@ -50,8 +50,11 @@ async function prepared({ server, browser }, { checked = false } = {}) {
             [anna, ANNA],
             [beat, BEAT],
             [beat, BEAT],
-        ].map(async ([person, media]) => {
+        ].map(async ([person, media], index) => {
             const page = await browser.visit(server, withMedia(media, { checked }));
+            // Of two devices that create the identity at once, one would stay unverified.
+            const query = () => asBeat("POST", "/keys/query", { device_keys: { [beat.id]: [] } });
+            if (index === 2) await until("Beat has an identity", async () => (await query()).master_keys[beat.id]);
             await signIn(page, person);
             return page;
         }),

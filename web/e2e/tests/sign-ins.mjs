@@ -26,14 +26,14 @@ export const tests = {
         await page.waitForSelector(ANNOUNCEMENT, { state: "detached" });
         await assert.rejects(thief("GET", "/account/whoami"), /M_UNKNOWN_TOKEN/);
         await look(page, "new-password");
-        await page.keyboard.type("a new password");
-        await page.fill('input[name="new-password-again"]', "a new password");
+        await page.keyboard.type("granite kettle under seven moons");
+        await page.fill('input[name="new-password-again"]', "granite kettle under seven moons");
         await page.keyboard.press("Enter");
         await page.waitForSelector('.toast:has-text("Password changed")');
         await page.waitForSelector(".dlg", { state: "detached" });
         await assert.rejects(server.as(anna), /M_FORBIDDEN/);
         // Her own new device is announced as well, until she has answered.
-        await server.as({ ...anna, password: "a new password" });
+        await server.as({ ...anna, password: "granite kettle under seven moons" });
         await page.waitForSelector(ANNOUNCEMENT);
         await page.reload();
         await page.click(`${ANNOUNCEMENT} button:has-text("That was me")`);

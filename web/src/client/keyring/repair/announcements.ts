@@ -62,8 +62,10 @@ export class Announcements {
         const room = this.client.getRoom(roomId);
         if (isUnread(room) && room?.currentState.maySendEvent(HISTORY_SHARED, room.myUserId)) {
             const [{ announcements = {} }, entry] = [await this.consents.read(), `${roomId} ${userId} ${masterKey}`];
+            // Each change of the consents has the requests considered again.
+            if (entry in announcements) return true;
             if (Object.keys(announcements).length < WAITING_MAX) {
-                await this.consents.put("announcements", { [entry]: announcements[entry] ?? serverNow() });
+                await this.consents.put("announcements", { [entry]: serverNow() });
                 this.sendWaiting.schedule();
                 return true;
             }
