@@ -10,7 +10,6 @@ import { FileCard } from "./FileCard.tsx";
 import { LinkPreviewCard } from "./LinkPreviewCard.tsx";
 import { MessageText } from "./MessageText.tsx";
 import { ImageMessage, Sticker, VideoMessage } from "./ImageMessage.tsx";
-import { AudioMessage } from "./AudioMessage.tsx";
 import { lazy } from "../lazy.tsx";
 
 const DecryptionError = lazy(() =>
@@ -19,6 +18,7 @@ const DecryptionError = lazy(() =>
 const ApprovalCard = lazy(() =>
     language.loadNamespace("approvals").then(() => import("../approvals/ApprovalCard.tsx")),
 );
+const AudioMessage = lazy(() => import("./AudioMessage.tsx").then((file) => ({ default: file.AudioMessage })));
 const PollCard = lazy(() => import("./PollCard.tsx"));
 const LocationCard = lazy(() => import("./LocationCard.tsx"));
 
@@ -112,6 +112,10 @@ function FileContent({
         case "file":
             return <FileCard file={content.file} item={item} />;
         default:
-            return <AudioMessage file={content.file} item={item} voice={content.type === "voice"} />;
+            return (
+                <Suspense fallback={<FileCard file={content.file} item={item} />}>
+                    <AudioMessage file={content.file} item={item} voice={content.type === "voice"} />
+                </Suspense>
+            );
     }
 }
