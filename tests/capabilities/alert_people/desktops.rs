@@ -126,7 +126,10 @@ async fn a_place_is_on_the_board_as_itself_and_calls_for_help_once() {
             .to_owned(),
     );
 
-    let alert = raise(&officer, to_everybody("Fire")).await;
+    let mut evacuation = to_everybody("Evacuate");
+    evacuation["check_in"] = json!(true);
+    evacuation["answers"] = json!(["I am safe", "I need help", "I am not there"]);
+    let alert = raise(&officer, evacuation).await;
     assert_eq!(
         recipient(&officer, &alert, "place:desk").await["obstacles"],
         json!([{ "channel": "chat", "cause": "not_connected" }])

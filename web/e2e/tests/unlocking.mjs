@@ -136,6 +136,8 @@ export const tests = {
         await page.goto(server.url);
         await page.check('input[name="shared"]');
         await page.click('button:has-text("Use a passkey or a code")');
+        await page.waitForSelector('input[name="username"]');
+        await page.waitForLoadState();
         await page.click('button:has-text("Use a passkey")');
         await openWard(page);
         await reads(page, NOTE);

@@ -137,18 +137,18 @@ pub(crate) fn resolve(
     Ok(people)
 }
 
-/// Returns the people and the places of an audience. A check-in asks people about themselves, so it has only the places that it names.
+/// Returns the people and the places of an audience. With `is_only_people`, only the places that it names.
 pub(crate) fn resolve_with_places(
     reader: &Reader<'_>,
     audience: &[Target],
-    is_check_in: bool,
+    is_only_people: bool,
     now: TimestampMs,
 ) -> Result<BTreeSet<String>, ReadError> {
     let mut recipients = resolve(reader, audience, now)?;
     for stored in reader.places()? {
         let includes = |target: &Target| match target {
             Target::Place(id) => *id == stored.id,
-            _ if is_check_in => false,
+            _ if is_only_people => false,
             Target::Department(name) => *name == stored.place.department,
             Target::Site(name) => *name == stored.place.site,
             other => *other == Target::Everybody,
@@ -161,11 +161,11 @@ pub(crate) fn resolve_with_places(
 /// Returns the people and places of a step. A call for help is silent at its own place, and other sites know only people.
 fn resolve_step(
     reader: &Reader<'_>,
-    (sender, plan): (&str, &Plan),
+    sender: &str,
     step: &Step,
     now: TimestampMs,
 ) -> Result<BTreeSet<String>, ReadError> {
-    let mut recipients = resolve_with_places(reader, &step.audience, plan.check_in, now)?;
+    let mut recipients = resolve_with_places(reader, &step.audience, false, now)?;
     recipients.retain(|id| !is_place(id) || (id != sender && !sender.starts_with(SITE_PREFIX)));
     Ok(recipients)
 }
@@ -177,7 +177,7 @@ pub(crate) fn resolve_first(
     plan: &Plan,
     now: TimestampMs,
 ) -> Result<BTreeSet<String>, ReadError> {
-    plan.steps.first().map_or(Ok(BTreeSet::new()), |step| resolve_step(reader, (sender, plan), step, now))
+    plan.steps.first().map_or(Ok(BTreeSet::new()), |step| resolve_step(reader, sender, step, now))
 }
 
 fn everybody(reader: &Reader<'_>) -> Result<BTreeSet<String>, ReadError> {
@@ -230,9 +230,7 @@ pub(crate) fn further_recipients(
     now: TimestampMs,
 ) -> Result<Vec<NewRecipient>, ReadError> {
     let mut people = if step.deputies { deputies(reader, alert)? } else { BTreeMap::new() };
-    people.extend(
-        resolve_step(reader, (&alert.sender, &alert.plan), step, now)?.into_iter().map(|user| (user, None)),
-    );
+    people.extend(resolve_step(reader, &alert.sender, step, now)?.into_iter().map(|user| (user, None)));
     let space = RECIPIENTS_MAX.saturating_sub(alert.recipients as usize);
     let mut added = Vec::new();
     for (user, deputy_of) in people {

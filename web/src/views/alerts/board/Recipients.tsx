@@ -145,9 +145,11 @@ export function RecipientTable({ alert, recipients, onAnswer }: TableProps) {
                                 {answer
                                     ? `${alert.answers[answer.choice - 1]} · ${clockTime(answer.at, language)} · ${t(WAY_LABELS[answer.way])}`
                                     : t(isBlocked(recipient) ? "alerts.cannotBeReached" : STAGE_LABELS[stage])}
-                                {!answer && !recipient.has_device && (
-                                    <p className="critical ct">{t("alerts.noDevice")}</p>
-                                )}
+                                {!recipient.has_device &&
+                                    (stage === "waiting" || stage === "handed_over") &&
+                                    !person.user_id.startsWith("place:") && (
+                                        <p className="critical ct">{t("alerts.noDevice")}</p>
+                                    )}
                                 {!answer && recipient.sound_blocked && (
                                     <p className="critical ct">{t("alerts.soundBlocked")}</p>
                                 )}
