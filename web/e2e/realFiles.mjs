@@ -13,17 +13,34 @@ const TABLE = `<table border=1><tr><td>Drug<td>Morning<td>Noon</tr><tr><td rowsp
 <tr><td colspan=2>5 mg/m<sup>2</sup></tr></table>`;
 const TEXT = '<ol><li>Give O<sub>2</sub><li>Read the <a href="https://wiki.test/plan">plan</a></ol>';
 
-async function pasteFrom(page, filter, type, html) {
-    writeFileSync(`${cwd}/plan.html`, `<html><body>${html}</body></html>`);
-    shell(`soffice ${PROFILE} --headless --infilter="HTML (${filter})" --convert-to ${type} plan.html`);
-    const office = spawn("soffice", [PROFILE, "--norestore", "--nologo", `plan.${type}`], {
-        cwd,
-        detached: true,
-        stdio: "ignore",
-    });
+const ODF = "urn:oasis:names:tc:opendocument:xmlns";
+const cell = (text, more = "") =>
+    `<table:table-cell office:value-type="string" ${more}><text:p>${text}</text:p></table:table-cell>`;
+const COVERED = "<table:covered-table-cell/>";
+// Calc would drop the styles of an HTML file. It copies no styles of parts of a cell.
+const SHEET = `<?xml version="1.0"?><office:document ${["office", "table", "text", "style"].map((name) => `xmlns:${name}="${ODF}:${name}:1.0"`).join(" ")}
+office:version="1.2" office:mimetype="application/vnd.oasis.opendocument.spreadsheet"><office:automatic-styles>
+<style:style style:name="s" style:family="table-cell"><style:text-properties style:text-line-through-style="solid"/></style:style>
+</office:automatic-styles><office:body><office:spreadsheet><table:table><table:table-column table:number-columns-repeated="3"/>
+<table:table-row>${cell("Drug")}${cell("Morning")}${cell("Noon")}</table:table-row>
+<table:table-row>${cell("ASS", 'table:number-rows-spanned="2"')}<table:table-cell/>${cell("20 mg", 'table:style-name="s"')}</table:table-row>
+<table:table-row>${COVERED}${cell("5 mg/m²", 'table:number-columns-spanned="2"')}${COVERED}</table:table-row>
+</table:table></office:spreadsheet></office:body></office:document>`;
+
+async function pasteFrom(page, type, source) {
+    writeFileSync(`${cwd}/plan.${type}`, source);
+    const office = spawn(
+        "soffice",
+        [PROFILE, "--norestore", "--nologo", type === "fods" ? "--calc" : "--writer", `plan.${type}`],
+        {
+            cwd,
+            detached: true,
+            stdio: "ignore",
+        },
+    );
     try {
-        await until("LibreOffice has copied", () => {
-            const select = type === "ods" ? "ctrl+Home ctrl+shift+End" : "ctrl+End ctrl+a";
+        await until("LibreOffice has copied", async () => {
+            const select = type === "fods" ? "ctrl+Home ctrl+shift+End" : "ctrl+End ctrl+a";
             shell(
                 `xdotool search --onlyvisible --name plan.${type} windowactivate sleep 1; xdotool key Escape ${select} ctrl+c sleep 1`,
             );
@@ -33,7 +50,9 @@ async function pasteFrom(page, filter, type, html) {
         await page.waitForSelector(".text-preview table");
         const text = await page.inputValue(FIELD);
         console.log(text);
-        assert.deepEqual(await page.locator(".text-preview td").allTextContents(), ["ASS", "", "20 mg", "5 mg/m²"]);
+        if (process.env.E2E_CONSOLE) console.log(shell("xclip -o -selection clipboard -t text/html"));
+        // Calc selects one more column.
+        assert.match((await page.locator(".text-preview td").allTextContents()).join(), /^ASS,,20 mg,,?5 mg\/m²,?$/);
         assert.equal(await page.locator('.text-preview :is(del, [colspan="2"], [rowspan="2"])').count(), 3);
         await page.fill(FIELD, "");
         return text;
@@ -55,9 +74,9 @@ const windows = spawn("openbox", { stdio: "ignore" });
 const [server, browser] = [await Server.start(), await Browser.start({ headless: false, serviceWorker: false })];
 try {
     const { page, anna } = await atWork({ server, browser });
-    await pasteFrom(page, "StarCalc", "ods", TABLE);
+    await pasteFrom(page, "fods", SHEET);
     assert.match(
-        await pasteFrom(page, "StarWriter", "odt", `<p>Plan</p>${TABLE}${TEXT}`),
+        await pasteFrom(page, "html", `<html><body><p>Plan</p>${TABLE}${TEXT}</body></html>`),
         /1\. Give O₂\n2\. Read the plan \(https:\/\/wiki.test\/plan\)/,
     );
 
