@@ -115,7 +115,7 @@ impl FairQueue {
             // The panic message may contain user data. The panic hook has logged the location.
             tracing::error!("blocking task panicked");
         }
-        result.and_then(Result::ok).ok_or_else(|| Refusal::internal())
+        result.and_then(Result::ok).ok_or_else(|| Refusal::new(ErrorCode::Unknown, "internal server error"))
     }
 
     /// Returns a turn if the subject does not have to wait for it.
