@@ -9,6 +9,7 @@ import socket
 import struct
 import time
 from collections import defaultdict
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from desks import SERVER, Desk, announce
@@ -86,14 +87,18 @@ async def many_programs(secrets):
     say(f"{len(reached)} programs: half after {reached[len(reached) // 2] - start:.1f} s, all after {reached[-1] - start:.1f} s")
 
 
-with building() as folder:
+def equip(number):
+    person = hire(machine, f"p{number}", str(4000 + number) if number < CALLS else None)
+    for secret in [f"{number}-{index}" for index in range(PER_PERSON)]:
+        person.call("PUT", f"{ALERTS}/desktops/{hashlib.sha256(secret.encode()).hexdigest()}", {"name": "Desk"})
+        secrets.append(secret)
+
+
+with building() as folder, ThreadPoolExecutor(16) as pool:
     machine, secrets = Machine(folder, 1), []
     admin = set_up(machine)
     one_desk()
-    for number in range(PROGRAMS // PER_PERSON):
-        person = hire(machine, f"p{number}", str(4000 + number) if number < CALLS else None)
-        for secret in [f"{number}-{index}" for index in range(PER_PERSON)]:
-            person.call("PUT", f"{ALERTS}/desktops/{hashlib.sha256(secret.encode()).hexdigest()}", {"name": "Desk"})
-            secrets.append(secret)
+    list(pool.map(equip, range(CALLS)))
     many_calls()
+    list(pool.map(equip, range(CALLS, PROGRAMS // PER_PERSON)))
     asyncio.run(many_programs(secrets))
