@@ -1,4 +1,4 @@
-//! Places: computers that receive alerts for whoever is near them.
+//! Places: computers that receive alerts for the people near them.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
