@@ -1,9 +1,6 @@
-"""Prints the figures of bench/results/alerts.md. The simulated programs and phones share the machine with the server."""
+"""Prints the figures of bench/results/alerts.md. The simulated phones share the machine with the server."""
 
-import asyncio
-import hashlib
 import itertools
-import json
 import re
 import socket
 import struct
@@ -13,10 +10,10 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from desks import SERVER, Desk, announce
-from machines import ALERTS, HOUSE, UNVERIFIED, Device, Machine, building, say, set_up, until
+from machines import ALERTS, HOUSE, Machine, building, say, set_up, until
 from staff import add_place, alert, connect, hire, spawn
 
-PROGRAMS, PER_PERSON, CALLS, SO_TIMESTAMP = 10_000, 20, 100, 29
+CALLS, SO_TIMESTAMP = 100, 29
 
 
 def one_desk():
@@ -57,48 +54,9 @@ def many_calls():
     admin.call("DELETE", f"{ALERTS}/phone_system")
 
 
-async def program(secret, gate, waiting, reached):
-    """Like the real one, it confirms the alert and asks again."""
-
-    async def post(path, body):
-        text = json.dumps(body)
-        writer.write(f"POST {ALERTS}/desktop/{path} HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer {secret}\r\nContent-Length: {len(text)}\r\n\r\n{text}".encode())
-        head = await reader.readuntil(b"\r\n\r\n")
-        assert head.startswith(b"HTTP/1.1 200"), head
-        return json.loads(await reader.readexactly(int(re.search(rb"content-length: (\d+)", head)[1])))
-
-    async with gate:
-        reader, writer = await asyncio.open_connection(machine.address, 8448, ssl=UNVERIFIED, local_addr=(Device(machine).address, 0))
-        sync = await post("sync", {"can_sound": True})
-    waiting.append(writer)
-    while not sync["state"]["alerts"]:
-        sync = await post("sync", {"can_sound": True, "known": sync["version"]})
-    reached.append(time.monotonic())
-    await post(f"receipts/{sync['state']['alerts'][0]['id']}", {"seen": False})
-
-
-async def many_programs(secrets):
-    gate, waiting, reached = asyncio.Semaphore(20), [], []
-    programs = asyncio.gather(*(program(secret, gate, waiting, reached) for secret in secrets))
-    while len(waiting) < len(secrets) and not programs.done():
-        await asyncio.sleep(3)
-    start = time.monotonic()
-    await asyncio.gather(programs, asyncio.to_thread(alert, admin, "Evacuate"))
-    say(f"{len(reached)} programs: half after {reached[len(reached) // 2] - start:.1f} s, all after {reached[-1] - start:.1f} s")
-
-
-def equip(number):
-    person = hire(machine, f"p{number}", str(4000 + number) if number < CALLS else None)
-    for secret in [f"{number}-{index}" for index in range(PER_PERSON)]:
-        person.call("PUT", f"{ALERTS}/desktops/{hashlib.sha256(secret.encode()).hexdigest()}", {"name": "Desk"})
-        secrets.append(secret)
-
-
 with building() as folder, ThreadPoolExecutor(16) as pool:
-    machine, secrets = Machine(folder, 1), []
+    machine = Machine(folder, 1)
     admin = set_up(machine)
     one_desk()
-    list(pool.map(equip, range(CALLS)))
+    list(pool.map(lambda number: hire(machine, f"p{number}", str(4000 + number)), range(CALLS)))
     many_calls()
-    list(pool.map(equip, range(CALLS, PROGRAMS // PER_PERSON)))
-    asyncio.run(many_programs(secrets))

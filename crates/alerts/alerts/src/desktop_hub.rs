@@ -1,6 +1,10 @@
 //! What a node knows about desktop programs. It is in memory only: the log must not record when people's computers are on.
 
-use std::{collections::HashMap, sync::atomic::AtomicBool};
+use std::{
+    collections::HashMap,
+    sync::{Arc, atomic::AtomicBool},
+    time::Duration,
+};
 
 use alphorn_model::TimestampMs;
 use parking_lot::Mutex;
@@ -11,6 +15,8 @@ use tokio::sync::{Notify, watch};
 /// A program asks at least every 20 seconds.
 const CONNECTED_MS: TimestampMs = 50_000;
 const REMEMBERED_MS: TimestampMs = 7 * 86_400_000;
+const BUSY_READERS: usize = 50;
+const RECEIPT_DELAY_SECONDS_MAX: u32 = 4;
 const CONTACTS_MAX: usize = 200_000;
 
 /// The last request of a program.
@@ -58,6 +64,8 @@ pub(crate) struct Hub {
     /// Whether this node may lack alerts that the others have.
     pub(crate) is_cut_off: AtomicBool,
     pub(crate) used: Notify,
+    /// Each request that is reading its state holds a clone.
+    pub(crate) readers: Arc<()>,
 }
 
 impl Hub {
@@ -69,6 +77,15 @@ impl Hub {
     pub(crate) fn wake(&self, owner: &str) {
         if let Some(sender) = self.waiting.lock().get(owner) {
             sender.send_replace(());
+        }
+    }
+
+    /// Waits while many programs still lack an alert, because the receipts of the others would slow them down.
+    pub(crate) async fn make_way(&self) {
+        for _ in
+            (0..RECEIPT_DELAY_SECONDS_MAX).take_while(|_| Arc::strong_count(&self.readers) > BUSY_READERS)
+        {
+            tokio::time::sleep(Duration::from_secs(1)).await;
         }
     }
 

@@ -51,6 +51,9 @@ impl FromRequestParts<App> for Desktop {
         if alerts.desktops.contact(&hash).is_some() {
             Caller::identify(&subject);
         }
+        if parts.uri.path().contains("/receipts/") {
+            alerts.desktops.make_way().await;
+        }
         let owner = app.engine().read(move |reader| owner_of(reader, &key)).await?;
         Caller::identify(&subject);
         app.limits().check("desktop", Subject::User(subject))?;
@@ -100,7 +103,9 @@ async fn sync(
     let mut changes = hub.subscribe(&owner);
     loop {
         let (hub, hash, now) = (Arc::clone(hub), hash.clone(), engine.now_ms());
+        let reading = Arc::clone(&hub.readers);
         let state = engine.read(move |reader| DesktopState::read(reader, &hub, &hash, now)).await?;
+        drop(reading);
         let version = short_hash(&serde_json::to_string(&state).unwrap_or_default(), 16);
         if version == report.known {
             tokio::select! {
