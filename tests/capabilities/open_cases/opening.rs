@@ -145,8 +145,11 @@ for path in sorted(glob.glob(sys.argv[1])):
     rows += [''.join(chr(int(unicode[code], 16)) for code in re.findall(b'....', row)) for row in re.findall(rb'<(\w+)> Tj', pdf)]
 print(json.dumps('\n'.join(rows)))";
 
+const LITTER: [&str; 3] = ["export/.DS_Store", "export/._index.html", "export/files/Thumbs.db"];
+
 fn check_views(bank: &Bank, records: &Records) {
     let html = String::from_utf8(all_bytes(&bank.file("export/html"))).unwrap();
+    assert!(html.contains("Edit of no.") && !html.contains("(m.room."), "{html}");
     let mails =
         Command::new("python3").args(["-I", "-c", READ_MAILS]).arg(bank.file("export/eml/*.eml")).output();
     let mails = result(&mails.unwrap());
@@ -230,14 +233,31 @@ async fn officers_open_exactly_the_approved_scope_and_anybody_verifies_its_expor
     );
     assert_eq!(search(&["my priv*", "\"phone"]), json!([["Call my private phone", false, true]]));
     assert_eq!(search(&[OUTSIDE[1]]), json!([]));
+    assert_eq!(search(&["*vate"]), search(&["private"]));
+    assert!(
+        ["*", "buy OR sell"]
+            .iter()
+            .all(|term| !bank.offline(&["search", "desk.case", term], "").status.success())
+    );
+    assert!(
+        result(&bank.offline(&["search", "desk.case", "x"], ""))["not_searched"]
+            .to_string()
+            .contains("not be decrypted: 2")
+    );
 
     result(&bank.offline(&["export", "desk.case", "export"], ""));
     check_events(&bank, &records);
     check_views(&bank, &records);
     check_scope(&bank, &records, &bundle);
+    for litter in LITTER {
+        std::fs::write(bank.file(litter), "").unwrap();
+    }
     assert_eq!(result(&bank.offline(&["verify", "export", "--trust", "trust.json"], "")), opened);
     assert_eq!(result(&bank.verify_with_python())["digest"], opened["contents"]["digest"]);
 
+    for litter in LITTER {
+        std::fs::remove_file(bank.file(litter)).unwrap();
+    }
     forgeries::check_exports(&bank);
     forgeries::check_bundles(&bank, &records, &bundle, &wide);
 }

@@ -66,6 +66,7 @@ async function placeHold(page, person) {
     await inspect(page, "new-hold");
     await submit(page, "Place hold");
     await see(page, "In force in 1 room since");
+    await see(page, "encrypted and not archived: 1");
     await inspect(page, "holds");
     await press(page, "Export");
     const [file] = await Promise.all([page.waitForEvent("download"), submit(page, "Download")]);

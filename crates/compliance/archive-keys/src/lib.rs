@@ -14,6 +14,7 @@ pub mod review;
 mod room_key;
 mod sealed;
 mod share;
+pub mod terms;
 #[cfg(test)]
 mod tests;
 

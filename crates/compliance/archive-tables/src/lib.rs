@@ -4,6 +4,7 @@
 mod earlier_messages;
 mod journal;
 mod keys;
+mod names;
 mod review;
 mod schema;
 
@@ -17,6 +18,7 @@ use alphorn_store::{Reader, Result, Schema, TableSet, Write};
 pub use earlier_messages::EarlierCount;
 pub use journal::{JournalChain, JournalItem, JournalTotals, StoredSegment};
 pub use keys::{ARCHIVE_BACKUP_VERSION, ArchiveCount, StoredArchiver};
+pub use names::{ROOM_NAME_CHARS_MAX, room_name};
 pub use review::{ReviewDecision, ReviewTotals, StoredReviewItem, Supervision};
 
 /// The queries, as methods of [`Reader`].

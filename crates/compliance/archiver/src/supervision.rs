@@ -11,7 +11,6 @@ mod keys;
 mod reading;
 mod rules;
 mod selection;
-mod words;
 
 use std::{convert::Infallible, fs::DirBuilder, os::unix::fs::DirBuilderExt as _};
 

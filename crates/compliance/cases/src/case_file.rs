@@ -1,17 +1,18 @@
-//! The case file: an SQLite database with the proofs, the decrypted events, their index for searches, and their files.
+//! The case file: an SQLite database with the proofs, the decrypted events, and their files.
 
 mod writer;
 
 use std::path::Path;
 
+use alphorn_archive_keys::terms::Term;
 use alphorn_domain::jws::ensure;
-use alphorn_model::{TimestampMs, text};
+use alphorn_model::TimestampMs;
 use rusqlite::{Connection, OpenFlags};
 use serde::{Deserialize, Serialize};
 
 pub(crate) use writer::{CaseWriter, PART_BYTES};
 
-use crate::{checker::Coverage, error::Result, message::Message};
+use crate::{checker::Coverage, error::Result, message::Message, text::utc_time};
 
 /// Identifies the layout of the tables.
 const APPLICATION_ID: i32 = 0x416c_4331;
@@ -29,7 +30,6 @@ CREATE INDEX events_by_id ON events (room, event_id);
 CREATE INDEX edits ON events (room, edits, sender) WHERE edits IS NOT NULL;
 CREATE INDEX deletions ON events (room, deletes) WHERE deletes IS NOT NULL;
 CREATE INDEX attachments ON events (media_id) WHERE media_id IS NOT NULL;
-CREATE VIRTUAL TABLE search USING fts5(sender, text, content='');
 CREATE TABLE uploads (media_id TEXT PRIMARY KEY, sha256 TEXT NOT NULL, size_bytes INTEGER NOT NULL, line TEXT NOT NULL);
 CREATE TABLE parts (id INTEGER PRIMARY KEY, media_id TEXT NOT NULL, data BLOB NOT NULL);
 CREATE INDEX parts_by_upload ON parts (media_id);
@@ -116,30 +116,27 @@ impl CaseFile {
         rooms.get(room.wrapping_sub(1)).map_or("", |room| room.room_id.as_str())
     }
 
-    /// Returns the first `limit` events that contain all terms, by room and time. A term is a word or a phrase, and matches
-    /// longer words if it ends with `*`. Case and accents do not matter.
+    /// Returns the first `limit` events that contain all terms, by room and time.
     ///
     /// # Errors
     /// If the case file cannot be read.
-    pub fn search(&self, terms: &[String], limit: u32) -> Result<Vec<Match>> {
-        let quote = |term: &String| {
-            let (words, suffix) = term.strip_suffix('*').map_or((term.as_str(), ""), |start| (start, "*"));
-            format!("\"{}\"{suffix}", text::fold(words).replace('"', " "))
-        };
-        let query = terms.iter().map(quote).collect::<Vec<_>>().join(" ");
+    pub fn search(&self, terms: &[Term], limit: u32) -> Result<Vec<Match>> {
         let mut statement = self.connection.prepare(
             "SELECT room, event_id, time_ms, pdu, plaintext, number, edits IS NOT NULL, \
              EXISTS (SELECT 1 FROM events WHERE room = e.room AND edits = e.event_id AND sender = e.sender), \
-             EXISTS (SELECT 1 FROM events WHERE room = e.room AND deletes = e.event_id) FROM events e WHERE id IN \
-             (SELECT rowid FROM search WHERE search MATCH ?1 ORDER BY rowid LIMIT ?2) ORDER BY id",
+             EXISTS (SELECT 1 FROM events WHERE room = e.room AND deletes = e.event_id) FROM events e ORDER BY id",
         )?;
-        let matches = statement.query_map((query, limit), |row| {
+        let matches = statement.query_map([], |row| {
             let message =
                 Message::new(&row.get::<_, String>(3)?, row.get::<_, Option<String>>(4)?.as_deref());
-            let body = message.visible_content()["body"].as_str();
+            let haystack = message.haystack();
+            if !terms.iter().all(|term| haystack.contains(term)) {
+                return Ok(None);
+            }
+            let body = message.visible_content()["body"].as_str().or(message.reaction.as_deref());
             let place: usize = row.get(0)?;
             let room = self.summary.coverage.approval.request.rooms.get(place.wrapping_sub(1));
-            Ok(Match {
+            Ok(Some(Match {
                 room_id: self.room_id(place).to_owned(),
                 room_name: room.map(|room| room.name.clone()).unwrap_or_default(),
                 number: row.get(5)?,
@@ -150,9 +147,32 @@ impl CaseFile {
                 time_ms: row.get(2)?,
                 text: body.map_or_else(|| message.searchable_text(), str::to_owned),
                 sender: message.sender,
-            })
+            }))
         })?;
-        Ok(matches.collect::<Result<_, _>>()?)
+        Ok(matches.filter_map(Result::transpose).take(limit as usize).collect::<Result<_, _>>()?)
+    }
+
+    /// Says in sentences what a search cannot find.
+    #[must_use]
+    pub fn search_limits(&self) -> Vec<String> {
+        let Summary { coverage, contents } = &self.summary;
+        let request = &coverage.approval.request;
+        let (from, until) = (utc_time(request.from_ms), utc_time(request.until_ms));
+        let mut limits = vec![format!(
+            "Other rooms, what was said in calls, and anything before {from} or after {until}."
+        )];
+        let counts = [
+            ("Messages that could not be decrypted", contents.undecrypted),
+            ("The content of files, pictures and recordings", contents.files + contents.unreadable_files),
+        ];
+        limits.extend(
+            counts.iter().filter(|(_, count)| *count > 0).map(|(what, count)| format!("{what}: {count}.")),
+        );
+        for (room, covered) in request.rooms.iter().zip(&coverage.rooms) {
+            let name = if room.name.is_empty() { &room.room_id } else { &room.name };
+            limits.extend(covered.limits(request.until_ms).iter().map(|limit| format!("{name}: {limit}")));
+        }
+        limits
     }
 }
 

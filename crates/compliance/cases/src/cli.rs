@@ -7,11 +7,11 @@ use std::io;
 use std::io::{BufReader, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
-use alphorn_archive_keys::{ArchiveKey, Manifest, Share};
+use alphorn_archive_keys::{ArchiveKey, Manifest, Share, terms::Term};
 use alphorn_host::output::Output;
 use alphorn_mail::config::EmailEncryption;
 use alphorn_model::{Clock as _, SystemClock};
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, bail, ensure};
 use clap::{Args, Subcommand};
 use rustix::process::{DumpableBehavior, set_dumpable_behavior};
 use serde_json::json;
@@ -33,7 +33,7 @@ pub enum CaseCommand {
     Search {
         /// The case file.
         case: PathBuf,
-        /// Words or phrases. With * at its end, a term also matches longer words.
+        /// Words, phrases, numbers or emoji. A * stands for any part of a word, as in *handel.
         #[arg(required = true)]
         terms: Vec<String>,
         /// Print at most this many events.
@@ -315,14 +315,45 @@ fn describe_match(found: &Match) -> String {
     one_line(&format!("{time} {room}, no. {number}{marks}, {}: {}", found.sender, found.text)) + "\n"
 }
 
-fn search(output: Output, case: &CaseFile, terms: &[String], limit: u32) -> anyhow::Result<()> {
-    let mut matches = case.search(terms, limit + 1)?;
+/// Returns true for the operators and placeholders of other programs.
+fn has_foreign_syntax(term: &str) -> bool {
+    term.split_whitespace().any(|word| ["AND", "OR", "NOT", "NEAR"].contains(&word))
+        || term.contains(['|', '[', '\\', '~', '?'])
+        || (term.contains('%') && !term.contains(char::is_numeric))
+        || ["from:", "to:", "sender:", "room:"].iter().any(|field| term.starts_with(field))
+}
+
+fn search(output: Output, case: &CaseFile, texts: &[String], limit: u32) -> anyhow::Result<()> {
+    let parse = |text: &str| {
+        Term::parse(text)
+            .with_context(|| format!("the term {text:?} has no letter, digit or symbol to look for"))
+    };
+    let terms = texts.iter().map(|text| parse(text)).collect::<Result<Vec<_>, _>>()?;
+    let mut matches = case.search(&terms, limit + 1)?;
     let has_more = matches.len() > limit as usize;
     matches.truncate(limit as usize);
-    output.print(&json!({ "matches": matches, "has_more": has_more }), |_| {
-        let lines = matches.iter().map(describe_match);
-        let end = if has_more { "More events match. Use --limit to see them.\n" } else { "" };
-        if matches.is_empty() { "No event matches.\n".to_owned() } else { lines.collect::<String>() + end }
+    let mut end = if has_more { "More events match. Use --limit to see them.\n" } else { "" }.to_owned();
+    if matches.is_empty() {
+        if let Some(text) = texts.iter().find(|text| has_foreign_syntax(text)) {
+            bail!(
+                "the term {text:?} has an operator or placeholder, but only * is understood: search for each alternative by itself"
+            );
+        }
+        let parts: Vec<_> = texts.iter().filter_map(|text| Term::parse(&format!("*{text}*"))).collect();
+        end += if case.search(&parts, 1)?.is_empty() {
+            "No event matches.\n"
+        } else {
+            "The terms occur only within longer words or numbers. Put * before and after them to see those events.\n"
+        };
+    }
+    let limits = case.search_limits();
+    output.print(&json!({ "matches": matches, "has_more": has_more, "not_searched": limits }), |_| {
+        let limits: Vec<_> = limits.iter().map(|limit| one_line(limit)).collect();
+        format!(
+            "{}{end}\nNot searched:\n- {}\n",
+            matches.iter().map(describe_match).collect::<String>(),
+            limits.join("\n- ")
+        )
     })
 }
 

@@ -5,6 +5,7 @@ mod html;
 mod mail;
 mod pdf;
 mod transcript;
+mod wording;
 
 use std::path::Path;
 
@@ -23,8 +24,8 @@ use crate::{
     message::Message,
     text::utc_day,
 };
-use folder::{EVENTS, OutputFile};
-use transcript::Transcript;
+use folder::{EVENTS, OutputFile, SCRIPT};
+use transcript::{Layout, Transcript};
 
 /// Attachments of one mail have at most this size together. Other files are only named.
 const ATTACHMENT_BYTES_MAX: u64 = 15 << 20;
@@ -131,15 +132,17 @@ impl CaseFile {
         let mut proofs = folder.file(PROOFS)?;
         write_proofs(&self.connection, |part| proofs.write(part))?;
         proofs.finish()?;
-        let transcripts = self.write_events(&mut folder)?;
+        let first_script = folder.first_script();
+        let layout = if first_script.is_some() { Layout::Json } else { Layout::Conversation };
+        let transcripts = self.write_events(&mut folder, layout)?;
         folder.write("index.html", html::index(&self.summary, &transcripts).as_bytes())?;
         folder.write("README.txt", include_bytes!("export/README.txt"))?;
-        folder.write("verify.py", include_bytes!("export/verify.py"))?;
+        folder.write(SCRIPT, first_script.as_deref().unwrap_or(include_bytes!("export/verify.py")))?;
         folder.finish()
     }
 
     /// Returns the room and the name of each transcript.
-    fn write_events(&self, folder: &mut Folder) -> Result<Vec<(usize, String)>> {
+    fn write_events(&self, folder: &mut Folder, layout: Layout) -> Result<Vec<(usize, String)>> {
         let request = &self.summary.coverage.approval.request;
         let (mut events, mut problems) = (folder.file(EVENTS)?, folder.file("problems.jsonl")?);
         let mut statement = self.connection.prepare(
@@ -167,7 +170,7 @@ impl CaseFile {
                 self.add_file(&mut event, &attachment, space, folder)?;
             }
             event.write_lines(self.room_id(event.room), &mut events, &mut problems)?;
-            transcript.add(self.describe(event)?);
+            transcript.add(self.describe(event, layout)?);
         }
         write(transcript, folder)?;
         events.finish()?;

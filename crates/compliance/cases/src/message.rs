@@ -1,5 +1,6 @@
 //! An event as a reader sees it. Senders choose its content freely, so nothing in it is an error.
 
+use alphorn_archive_keys::terms::Haystack;
 use alphorn_model::{TimestampMs, json};
 use serde_json::Value;
 
@@ -30,6 +31,8 @@ pub(crate) struct Message {
     pub(crate) state_key: Option<String>,
     /// With the id of the earlier event.
     pub(crate) change: Option<(Change, String)>,
+    /// The emoji or text of a reaction, which is never encrypted.
+    pub(crate) reaction: Option<String>,
     /// The decrypted content, if there is any.
     pub(crate) content: Value,
 }
@@ -55,6 +58,7 @@ impl Message {
             event_type: text(&event["type"]).unwrap_or_default(),
             state_key: text(&outer["state_key"]),
             change,
+            reaction: text(&relation["key"]),
             content: event["content"].clone(),
         }
     }
@@ -67,6 +71,18 @@ impl Message {
 
     pub(crate) fn attachment(&self, server: &str) -> Option<Attachment> {
         Attachment::of(self.visible_content(), server)
+    }
+
+    /// What supervision examines, and in addition the people and addresses that the event names.
+    pub(crate) fn haystack(&self) -> Haystack {
+        let mut haystack =
+            if self.event_type == ENCRYPTED { Haystack::default() } else { Haystack::of(&self.content) };
+        [&self.sender, &self.searchable_text()]
+            .into_iter()
+            .chain(&self.state_key)
+            .chain(&self.reaction)
+            .for_each(|text| haystack.add(text));
+        haystack
     }
 
     /// All texts of the content, except for keys and other technical fields.

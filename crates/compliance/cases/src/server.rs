@@ -80,8 +80,15 @@ struct Paging {
     from: Option<u64>,
 }
 
-async fn rooms(Admitted(caller, ()): Person, _: Empty, _: Empty) -> Result<RoomList> {
-    Ok(caller.rooms().await?)
+/// Selects rooms.
+#[derive(Deserialize, JsonSchema)]
+struct RoomFilter {
+    /// Only the rooms that this user is or was in.
+    person: Option<String>,
+}
+
+async fn rooms(Admitted(caller, ()): Person, filter: RoomFilter, _: Empty) -> Result<RoomList> {
+    Ok(caller.rooms(filter.person).await?)
 }
 
 async fn trust(Admitted(caller, ()): Person, _: Empty, _: Empty) -> Result<Trust> {

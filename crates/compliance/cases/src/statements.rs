@@ -2,6 +2,7 @@
 
 use std::collections::HashSet;
 
+use alphorn_archive_tables::ROOM_NAME_CHARS_MAX;
 use alphorn_domain::jws::{
     Flaw, Purpose, check_signature, decode, ensure, is_id, is_visible, only_signature, parse, sha256,
 };
@@ -14,7 +15,6 @@ use serde::{Deserialize, Serialize};
 pub(crate) const APPROVALS_NEEDED: usize = 2;
 
 pub(crate) const DAY_MS: TimestampMs = 24 * 3_600_000;
-pub(crate) const ROOM_NAME_CHARS_MAX: usize = 100;
 const REASON_CHARS_MAX: usize = 1_000;
 
 /// A room of a case.

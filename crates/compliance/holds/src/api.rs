@@ -13,6 +13,7 @@ use http::{Method, request::Parts};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use crate::held_rooms::HeldRooms;
 use crate::{
     ChangeResult, ClassList, DisposalStatus, HoldList, HoldStatus, Preview, Principal, ProposalList,
     RoleList, RoomClass,
@@ -90,6 +91,12 @@ fn add_changes(api: ApiBuilder) -> ApiBuilder {
         ),
         place_hold,
     )
+    .on(
+        Method::GET,
+        "/holds/{hold_id}/rooms",
+        ("holds.listRooms", "Says which rooms of a hold can be read."),
+        held_rooms,
+    )
     .on(Method::POST, "/changes", ("changes.makeChange", about_change), change)
     .on(
         Method::POST,
@@ -162,6 +169,10 @@ async fn holds(Admitted(caller, ()): Person, filter: HoldFilter, _: Empty) -> Re
 
 async fn place_hold(Admitted(caller, id): Person<String>, _: Empty, hold: Hold) -> Result<HoldStatus> {
     Ok(caller.place_hold(id, hold).await?)
+}
+
+async fn held_rooms(Admitted(caller, id): Person<String>, _: Empty, _: Empty) -> Result<HeldRooms> {
+    Ok(caller.held_rooms(id).await?)
 }
 
 async fn classes(Admitted(caller, ()): Person, _: Empty, _: Empty) -> Result<ClassList> {

@@ -58,11 +58,11 @@ pub enum HoldRequest {
         /// Id of a room that is kept; can be repeated.
         #[arg(long = "room", value_name = "ROOM_ID")]
         rooms: Vec<String>,
-        /// Keep what was sent at this time or later, for example 2027-01-01T00:00:00Z.
-        #[arg(long, value_name = "TIME", value_parser = time)]
+        /// Keep what was sent at this time or later, for example 2027-01-01T00:00:00Z. A day alone counts in every time zone.
+        #[arg(long, value_name = "TIME", value_parser = start)]
         from: Option<u64>,
         /// Keep what was sent at this time or earlier.
-        #[arg(long, value_name = "TIME", value_parser = time)]
+        #[arg(long, value_name = "TIME", value_parser = end)]
         until: Option<u64>,
     },
     /// Count what the release of a hold would destroy.
@@ -132,4 +132,12 @@ pub enum ClassRequest {
         #[arg(long)]
         resume: bool,
     },
+}
+
+fn start(text: &str) -> Result<u64, &'static str> {
+    time(text).or_else(|_| time(&format!("{text}T00:00+14:00")))
+}
+
+fn end(text: &str) -> Result<u64, &'static str> {
+    time(text).or_else(|_| time(&format!("{text}T23:59:59.999-12:00")))
 }

@@ -45,15 +45,24 @@ pub fn hold(config: &Config, output: Output, request: &HoldRequest) -> anyhow::R
             table(["ID", "NAME", "ROOMS", "PLACED", "RELEASED"], items(result, "holds").map(row).collect())
         }
         HoldRequest::Place { .. } => format!(
-            "The hold {} is in force in {} since {}. Releasing it takes two records managers: see `alphorn role list`.\n",
+            "The hold {} is in force in {} since {}. Releasing it takes two records managers: see `alphorn role list`.\n{}",
             text(result, "hold_id"),
             count(&result["rooms"], "room"),
-            timestamp(result, "placed_at_ms")
+            timestamp(result, "placed_at_ms"),
+            unreadable_rooms(&result["held_rooms"])
         ),
         _ => {
             format!("A release would destroy {}, and {}.\n", amount(result), count(&result["files"], "file"))
         }
     })
+}
+
+fn unreadable_rooms(rooms: &Value) -> String {
+    let lines: Vec<_> = items(rooms, "unreadable")
+        .map(|room| format!("- {} {}\n", text(room, "room_id"), text(room, "name")))
+        .collect();
+    let warning = "These rooms are encrypted and not archived. The hold keeps only ciphertext, which no case can open:\n";
+    if lines.is_empty() { String::new() } else { warning.to_owned() + lines.concat().as_str() }
 }
 
 /// Prints each page when it arrives.

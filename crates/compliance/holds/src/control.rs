@@ -104,7 +104,10 @@ pub(super) async fn hold(engine: &Engine, request: HoldRequest) -> Result<Value,
                 |name: String| if name.starts_with('@') { name } else { format!("@{name}:{server}") };
             let people = people.into_iter().map(complete).collect();
             let hold = Hold { name, people, rooms, from_ms: from, until_ms: until };
-            json!(caller.place_hold(secret::alphanumeric(engine.entropy(), 16), hold).await?)
+            let id = secret::alphanumeric(engine.entropy(), 16);
+            let mut status = json!(caller.place_hold(id.clone(), hold).await?);
+            status["held_rooms"] = json!(caller.held_rooms(id).await?);
+            status
         }
         HoldRequest::Preview { id } => {
             json!(caller.preview(ComplianceChange::ReleaseHold { hold_id: id }).await?)

@@ -11,6 +11,7 @@ mod content_checks;
 mod content_rules;
 pub mod control;
 mod export;
+mod held_rooms;
 mod holds;
 mod preview;
 mod principal;

@@ -69,7 +69,11 @@ pub fn person(config: &Config, output: Output, command: &PersonCommand) -> anyho
         PersonCommand::Export { name, to } => export::export(config, output, &name, &to),
         PersonCommand::Erase { name, yes: true, reason } => {
             let result = ask(config, PersonRequest::Erase { name, reason: reason.unwrap_or_default() })?;
-            let next = "The account is deactivated. The running server erases its data: see `alphorn person erasures`.\n";
+            let next = if is(&result, "is_held") {
+                "The account is deactivated. Nothing is erased until the legal hold is released: see `alphorn person erasures`.\n"
+            } else {
+                "The account is deactivated. The running server erases what is not deferred: see `alphorn person erasures`.\n"
+            };
             output.print(&result, |result| preview(result) + next)
         }
         PersonCommand::Erase { name, .. } => {

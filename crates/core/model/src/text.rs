@@ -51,6 +51,14 @@ pub fn fold(text: &str) -> String {
     NFC.normalize(&folded).into_owned()
 }
 
+/// Returns a text without case and accents, and again with "ue" for "ü" if it has umlauts.
+#[must_use]
+pub fn spellings(text: &str) -> Vec<String> {
+    let mut spellings = vec![fold(text), fold(&decompose(text).replace('\u{308}', "e"))];
+    spellings.dedup();
+    spellings
+}
+
 /// Cuts a text to a number of characters.
 #[must_use]
 pub fn shorten(text: &str, chars_max: usize) -> String {

@@ -38,6 +38,7 @@ export class Cases {
     }
 
     list = (from?: number) => this.#get<"CaseList">(from ? `/requests?from=${from}` : "/requests");
+    roomsOf = (person: string) => this.#get<"RoomList">(`/rooms?${new URLSearchParams({ person })}`);
     rooms = () => this.#get<"RoomList">("/rooms");
     trust = () => this.#get<"Trust">("/trust");
     close = (id: string) => this.#send("DELETE", apiPath`/requests/${id}`);

@@ -18,6 +18,7 @@ export class ComplianceApi {
 
     holds = (released: boolean) => this.#call("GET", `/holds?released=${released}`);
     placeHold = (id: string, hold: Schemas["Hold"]) => this.#call("PUT", `/holds/${segment(id)}`, hold);
+    heldRooms = (id: string) => this.#call("GET", `/holds/${segment(id)}/rooms`);
     exportHold = async (id: string) => (await this.#send("GET", apiPath`/holds/${id}/export`)).blob();
     heldFile = async (id: string, file: string) =>
         (await this.#send("GET", apiPath`/holds/${id}/files/${file}`)).blob();

@@ -102,6 +102,7 @@ export function HoldDialog({ onClose }: { onClose: () => void }) {
                 <Field label={t("records.until")} type="date" min={form.from} {...input("until")} />
             </div>
             <p className="hint">{t("records.periodHint")}</p>
+            <p className="hint">{t("records.ciphertextHint")}</p>
         </FormDialog>
     );
 }

@@ -14,6 +14,7 @@ import { ErrorLine } from "../ErrorLine.tsx";
 import { saveFile } from "../timeline/saveFile.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { ChangeDialog } from "./ChangeDialog.tsx";
+import { HeldRooms } from "./HeldRooms.tsx";
 import { HoldDialog, Subjects } from "./HoldDialog.tsx";
 import { REFRESH_MS, useRecords } from "./useRecords.ts";
 import { useServerData } from "../data/useServerData.ts";
@@ -89,6 +90,7 @@ function HoldCard({ status, isWaiting }: { status: Schemas["HoldStatus"]; isWait
             <p className="sm muted">
                 {t(periodLabel(hold), { from: time(hold.from_ms ?? 0), until: time(hold.until_ms ?? 0) })}
             </p>
+            {!released_at_ms && <HeldRooms id={hold_id} count={rooms} />}
             {isWaiting && <p className="al-note urgent">{t("records.releaseWaiting")}</p>}
             {!released_at_ms && (
                 <div className="row wrap">

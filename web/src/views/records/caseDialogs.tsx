@@ -7,12 +7,13 @@ import { IconButton } from "../../design/Button.tsx";
 import { Field } from "../../design/Field.tsx";
 import { Name } from "../../design/Name.tsx";
 import { dateAndTime, fromLocalInput, toLocalInput } from "../../model/time.ts";
-import { FormDialog, Select } from "../parts/controls.tsx";
+import { FormDialog, PersonButton, Select } from "../parts/controls.tsx";
 import { Fingerprint, Signer } from "../approvals/parts.tsx";
 import { useClient } from "../ClientContext.ts";
 import { ErrorLine } from "../ErrorLine.tsx";
 import { saveFile } from "../timeline/saveFile.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
+import { useAsyncAction } from "../useAsyncAction.ts";
 import { useOwnKey } from "../approvals/useApprovals.ts";
 import { useServerData } from "../data/useServerData.ts";
 import { alertsApiOf } from "../data/useAlerts.ts";
@@ -62,14 +63,35 @@ export function ScopeFacts({ request, children }: { request: CaseRequest; childr
     );
 }
 
-export function RequestDialog({ onClose }: { onClose: () => void }) {
+function PersonRooms({ onFound }: { onFound: (rooms: Schemas["Room"][]) => void }) {
+    const t = useTranslation();
+    const api = useCases();
+    const action = useAsyncAction();
+    const [hasNone, setHasNone] = useState(false);
+    const add = async (person: string): Promise<void> => {
+        const { rooms } = await api.roomsOf(person);
+        setHasNone(rooms.length === 0);
+        onFound(rooms);
+    };
+    return (
+        <div className="row wrap">
+            <PersonButton
+                label={t("records.casePersonRooms")}
+                onChoose={({ user_id }) => void action.run(() => add(user_id))}
+            />
+            <ErrorLine error={hasNone ? "records.caseNoRooms" : action.error} />
+        </div>
+    );
+}
+
+export function RequestDialog({ initial = [], onClose }: { initial?: Schemas["Room"][]; onClose: () => void }) {
     const t = useTranslation();
     const api = useCases();
     const ownKey = useOwnKey();
     const { value: list, error } = useServerData(alertsApiOf, "case rooms", api.rooms);
     // Administrators see the id in the audit log, so it says nothing about the case.
     const [id] = useState(() => randomHex(6));
-    const [chosen, setChosen] = useState<readonly Schemas["Room"][]>([]);
+    const [chosen, setChosen] = useState<readonly Schemas["Room"][]>(initial);
     const [form, setForm] = useState({ reason: "", others: "", from: "", until: "" });
     const input = (name: keyof typeof form) => ({
         value: form[name],
@@ -113,6 +135,7 @@ export function RequestDialog({ onClose }: { onClose: () => void }) {
                 options={[["", ""], ...offered.map((room) => [room.room_id, room.name || room.room_id] as const)]}
                 onChange={(roomId) => setChosen([...chosen, ...offered.filter((room) => room.room_id === roomId)])}
             />
+            <PersonRooms onFound={(found) => setChosen([...chosen, ...found.filter((room) => isNew(room.room_id))])} />
             <Field label={t("records.caseOtherRooms")} hint={t("records.caseOtherRoomsHint")} {...input("others")} />
             <div className="row wrap">
                 <Field label={t("records.from")} type="date" max={today} {...input("from")} />

@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use alphorn_archive_keys::{is_encryption_key, review::ReviewRequest};
+use alphorn_archive_keys::{
+    is_encryption_key,
+    review::ReviewRequest,
+    terms::{Haystack, Term},
+};
 use alphorn_model::OwnedUserId;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-
-use super::words;
 
 const REVIEWERS_MAX: usize = 20;
 const USER_BYTES_MAX: usize = 100;
@@ -37,7 +39,7 @@ pub(super) struct Phrase {
     list: String,
     phrase: String,
     #[serde(skip)]
-    pattern: String,
+    term: Term,
 }
 
 /// Rules that were checked.
@@ -83,9 +85,10 @@ impl RulesFile {
             let expected = || format!("a name and words of 1 to {TEXT_BYTES_MAX} bytes in the list `{list}`");
             ensure(is_short_text(&list), expected)?;
             for phrase in entries {
-                let pattern = words::pattern(&phrase).unwrap_or_default();
-                ensure(!pattern.is_empty() && is_short_text(&phrase), expected)?;
-                phrases.push(Phrase { list: list.clone(), phrase, pattern });
+                let term = Term::parse(&phrase)
+                    .filter(|_| is_short_text(&phrase))
+                    .ok_or_else(|| format!("expected {}", expected()))?;
+                phrases.push(Phrase { list: list.clone(), phrase, term });
             }
         }
         ensure(phrases.len() <= WORDS_MAX, || format!("at most {WORDS_MAX} words and phrases"))?;
@@ -106,8 +109,8 @@ impl Rules {
 
     /// Returns the first phrases that the content of an event contains.
     pub(super) fn matches(&self, content: &Value) -> Vec<Phrase> {
-        let text = words::searchable(content);
-        let found = self.phrases.iter().filter(|phrase| text.contains(phrase.pattern.as_str()));
+        let text = Haystack::of(content);
+        let found = self.phrases.iter().filter(|phrase| text.contains(&phrase.term));
         found.take(MATCHES_MAX).cloned().collect()
     }
 }

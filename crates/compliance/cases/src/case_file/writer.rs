@@ -1,7 +1,6 @@
 //! Fills a case file with lines that were checked.
 
 use alphorn_domain::jws::ensure;
-use alphorn_model::text;
 use alphorn_room_journal_format::FileContent;
 use rusqlite::{Connection, OptionalExtension as _};
 use sha2::{Digest as _, Sha256};
@@ -64,7 +63,7 @@ impl CaseWriter {
         let problem = problem.map(|problem| serde_json::to_string(&problem)).transpose()?;
         let media_id = message.attachment(&self.server).map(|attachment| attachment.media_id);
         let sql = "INSERT INTO events VALUES (NULL, ?1, ?2, ?3, ?4, ?5, ?6, ?7, ?8, ?9, ?10, ?11)";
-        let id = self.connection.prepare_cached(sql)?.insert((
+        self.connection.prepare_cached(sql)?.execute((
             room,
             entry.number,
             &entry.id,
@@ -77,9 +76,7 @@ impl CaseWriter {
             target(Change::Deletion),
             media_id,
         ))?;
-        let row = (id, text::fold(&message.sender), text::fold(&message.searchable_text()));
-        let sql = "INSERT INTO search (rowid, sender, text) VALUES (?1, ?2, ?3)";
-        Ok(self.connection.prepare_cached(sql)?.execute(row).map(drop)?)
+        Ok(())
     }
 
     /// Starts an upload if an event in the scope can read it, and returns the first such event. Otherwise, the upload stays

@@ -1,5 +1,7 @@
 //! The folder of an export. Files are either written, or compared with those that it has.
 
+use sha2::{Digest as _, Sha256};
+
 use std::{
     collections::HashSet,
     fs::{self, DirBuilder, File, OpenOptions},
@@ -18,6 +20,14 @@ pub(super) const EVENTS: &str = "events.jsonl";
 pub(crate) const FILES: &str = "files";
 
 const SUBFOLDERS: [&str; 4] = ["eml", FILES, "html", "pdf"];
+
+pub(super) const SCRIPT: &str = "verify.py";
+
+/// What file managers leave in a folder that they have shown.
+const LITTER: [&str; 4] = [".DS_Store", "Thumbs.db", "desktop.ini", ".directory"];
+
+/// The hash of the script in exports of version 1.0.
+const FIRST_SCRIPT_SHA256: &str = "20a18dfb93c8ce624aca331e5a76cd49a3b7c43904e3e6dc09e2d46bb6202b58";
 
 /// Whether a verification includes the files that only present the records: pages, PDF files, mails, instructions and the script.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -66,6 +76,13 @@ impl Folder {
         Self { path: path.to_owned(), comparison: Some((views, HashSet::new())) }
     }
 
+    /// Returns the script of an export that version 1.0 wrote, and `None` for any other folder.
+    pub(super) fn first_script(&self) -> Option<Vec<u8>> {
+        let mut script = Vec::new();
+        open_regular(&self.path, SCRIPT).ok()?.take(1 << 20).read_to_end(&mut script).ok()?;
+        (hex::encode(Sha256::digest(&script)) == FIRST_SCRIPT_SHA256).then_some(script)
+    }
+
     pub(super) fn file(&mut self, name: &str) -> Result<OutputFile> {
         Ok(match &mut self.comparison {
             None => {
@@ -97,10 +114,13 @@ impl Folder {
                 entries => entries?,
             };
             for entry in entries {
-                let name = format!("{prefix}{}", entry?.file_name().to_string_lossy());
-                let is_ignored = *views == Views::Ignore && !is_record(&name);
+                let found = entry?.file_name().to_string_lossy().into_owned();
+                // On a USB stick, a Mac stores the attributes of a file in a second one with this prefix.
+                let own = found.strip_prefix("._").unwrap_or(&found);
+                let name = format!("{prefix}{own}");
+                let is_ignored = LITTER.contains(&own) || (*views == Views::Ignore && !is_record(&name));
                 if !(is_ignored || names.contains(&name) || SUBFOLDERS.contains(&name.as_str())) {
-                    return Err(CaseError::UnknownFile(one_line(&name)));
+                    return Err(CaseError::UnknownFile(one_line(&format!("{prefix}{found}"))));
                 }
             }
         }

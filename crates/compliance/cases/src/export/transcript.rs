@@ -3,7 +3,7 @@
 use alphorn_model::TimestampMs;
 use serde_json::Value;
 
-use super::{Event, ExportedFile};
+use super::{Event, ExportedFile, wording};
 use crate::{
     case_file::CaseFile,
     error::Result,
@@ -18,6 +18,14 @@ const TEXT_BYTES_MAX: usize = 2 << 20;
 
 /// Most later edits, and most deletions, that an item names. Each of them is an item, too.
 const CHANGES_MAX: usize = 10;
+
+/// How events other than messages are shown.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Layout {
+    /// As in version 1.0, whose exports have to stay valid.
+    Json,
+    Conversation,
+}
 
 /// An event. No text in it has a line break or a control character.
 pub(super) struct Item {
@@ -52,6 +60,14 @@ impl Transcript {
     }
 
     pub(super) fn add(&mut self, item: Item) {
+        // Creating a room is about ten events.
+        if let Some(last) = self.items.last()
+            && [last, &item].iter().all(|item| item.notes == [wording::SETTINGS] && item.file.is_none())
+            && last.sender == item.sender
+            && last.time_ms.abs_diff(item.time_ms) < 2_000
+        {
+            return;
+        }
         // The markup around a line counts, too.
         self.text_bytes += item.lines.iter().map(|line| line.len() + 8).sum::<usize>();
         let content = item.file.as_ref().and_then(|file| file.content.as_ref());
@@ -81,7 +97,7 @@ fn lines_of(text: &str) -> Vec<String> {
 }
 
 /// Returns what a sender wrote. Clients show `formatted_body` instead of `body`, and the two can differ, so both appear.
-fn content_lines(message: &Message) -> Vec<String> {
+fn content_lines(message: &Message, layout: Layout, notes: &mut Vec<String>) -> Vec<String> {
     let content = message.visible_content();
     let is_text =
         message.state_key.is_none() && matches!(message.event_type.as_str(), "m.room.message" | "m.sticker");
@@ -100,6 +116,11 @@ fn content_lines(message: &Message) -> Vec<String> {
         _ if message.event_type == ENCRYPTED => Vec::new(),
         _ if matches!(message.change, Some((Change::Deletion, _))) => {
             content["reason"].as_str().map(lines_of).unwrap_or_default()
+        }
+        _ if layout == Layout::Conversation => {
+            let (note, texts) = wording::describe(message);
+            notes.push(one_line(&note));
+            texts.iter().flat_map(|text| lines_of(text)).collect()
         }
         _ => {
             let name = [Some(message.event_type.as_str()), message.state_key.as_deref()];
@@ -159,7 +180,7 @@ impl CaseFile {
         }))
     }
 
-    pub(super) fn describe(&self, event: Event) -> Result<Item> {
+    pub(super) fn describe(&self, event: Event, layout: Layout) -> Result<Item> {
         let (Event { room, id, message, .. }, mut notes) =
             (&event, Vec::from_iter(self.change_note(&event)?));
         let edits = self.related("room = ?1 AND edits = ?2 AND sender = ?3", (room, id, &message.sender))?;
@@ -181,8 +202,10 @@ impl CaseFile {
                 .map(|sent_ms| format!("Sent at {}, according to the sender's server.", utc_time(sent_ms))),
         );
         notes.extend(event.problem.map(|problem| format!("Not readable. {}", problem.explanation())));
-        let (sender, lines) =
-            (one_line(&message.sender), [content_lines(message), alternative_lines(message)].concat());
+        let (sender, lines) = (
+            one_line(&message.sender),
+            [content_lines(message, layout, &mut notes), alternative_lines(message)].concat(),
+        );
         Ok(Item { number: event.number, time_ms: event.time_ms, sender, notes, lines, file: event.file })
     }
 }

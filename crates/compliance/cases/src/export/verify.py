@@ -251,7 +251,9 @@ try:
     take("end")
     require(not pending and not events.read(1), "data follows the last line")
     present = os.listdir(os.path.join(folder, "files")) if os.path.isdir(os.path.join(folder, "files")) else []
-    require(set(present) == files, "the folder `files` has other files")
+    litter = {".DS_Store", "Thumbs.db", "desktop.ini", ".directory"}
+    litter |= {"._" + name for name in files | litter}
+    require(set(present) - litter == files, "the folder `files` has other files")
 except OSError as error:
     sys.exit(f"The export could not be verified: {error}")
 except Exception as error:

@@ -1,6 +1,7 @@
 //! Requesting, approving, rejecting and closing a case. A repeated command has no facts.
 
 use alphorn_archive_tables::prelude::*;
+use alphorn_archive_tables::room_name;
 use alphorn_domain::jws::{ensure, only_signature, signer};
 use alphorn_engine::{ReadError, check_identity_unexposed, key_chain, master_key};
 use alphorn_model::{
@@ -11,10 +12,7 @@ use alphorn_model::{
 use alphorn_room_journal_format::ChainState;
 use alphorn_store::Reader;
 
-use super::{
-    principal::{Principal, can_approve, conflict, find_case, journal_failed, require_journal},
-    queries::room_name,
-};
+use super::principal::{Principal, can_approve, conflict, find_case, journal_failed, require_journal};
 use crate::statements::{APPROVALS_NEEDED, Decision, Identity, Request};
 use crate::tables::{CaseQueries as _, StoredCase};
 

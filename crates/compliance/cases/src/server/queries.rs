@@ -1,18 +1,15 @@
 //! Lists of cases, of archived rooms, and of keys.
 
-use alphorn_domain::jws::{decode, is_visible, only_signature, signer};
+use alphorn_archive_tables::room_name;
+use alphorn_domain::jws::{decode, only_signature, signer};
 use alphorn_engine::{ReadError, master_key};
 use alphorn_model::{Refusal, TimestampMs, approval::State};
-use alphorn_store::{Membership, Reader};
 use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::principal::{Principal, can_approve, journal_failed, require_journal};
+use crate::statements::{Decision, Identity, Room, Trust};
 use crate::tables::{CaseQueries as _, StoredCase};
-use crate::{
-    message::parse_leniently,
-    statements::{Decision, Identity, ROOM_NAME_CHARS_MAX, Room, Trust},
-};
 
 const CASES_MAX: usize = 20;
 const ROOMS_MAX: usize = 500;
@@ -60,21 +57,6 @@ pub(super) struct RoomList {
     rooms: Vec<Room>,
 }
 
-/// Returns the name of a room as people can sign it, or some of its members if it has none.
-pub(super) fn room_name(reader: &Reader<'_>, nid: i64) -> Result<String, ReadError> {
-    let event = reader.state_event(nid, "m.room.name", "")?.map(|event| parse_leniently(event.pdu.get()));
-    let name = match event.unwrap_or_default()["content"]["name"].as_str().filter(|name| !name.is_empty()) {
-        Some(name) => name.to_owned(),
-        None => {
-            let members = reader.members_with_membership(nid, Membership::Join, 3)?;
-            members.into_iter().map(|member| member.user).collect::<Vec<_>>().join(", ")
-        }
-    };
-    let is_shown = |character: &char| *character == ' ' || is_visible(character.encode_utf8(&mut [0; 4]), 1);
-    let name: String = name.chars().take(ROOM_NAME_CHARS_MAX).filter(is_shown).collect();
-    Ok(name.trim().to_owned())
-}
-
 impl Principal {
     fn describe(&self, stored: StoredCase) -> Result<Case, ReadError> {
         let mut decisions = Vec::new();
@@ -105,12 +87,20 @@ impl Principal {
         .await
     }
 
-    pub(super) async fn rooms(&self) -> Result<RoomList, Refusal> {
-        self.read(|this, reader| {
+    pub(super) async fn rooms(&self, person: Option<String>) -> Result<RoomList, Refusal> {
+        self.read(move |this, reader| {
             this.require_reviewer(reader)?;
             let mut rooms = Vec::new();
             for class in reader.classes()?.iter().filter(|stored| !stored.class.archive.is_none()) {
-                for nid in reader.class_rooms(&class.id, ROOMS_MAX - rooms.len())? {
+                let sql = "SELECT m.room FROM members m INDEXED BY members_by_user CROSS JOIN rooms r \
+                           WHERE m.user = ?1 AND r.nid = m.room AND r.class = ?2 LIMIT ?3";
+                let nids = match &person {
+                    Some(user) => {
+                        reader.all(sql, (user, &class.id, ROOMS_MAX - rooms.len()), |row| row.get(0))?
+                    }
+                    None => reader.class_rooms(&class.id, ROOMS_MAX - rooms.len())?,
+                };
+                for nid in nids {
                     let Some(room) = reader.room_by_nid(nid)? else { continue };
                     rooms.push(Room { room_id: room.room_id, name: room_name(reader, nid)? });
                 }

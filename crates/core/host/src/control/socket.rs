@@ -22,7 +22,7 @@ use crate::data_dir::DataDir;
 const SOCKET: &str = "admin.sock";
 /// The path of all requests.
 pub const PATH: &str = "/_alphorn/local/v1/request";
-pub(crate) const BODY_BYTES_MAX: usize = 64 * 1024;
+pub(crate) const BODY_BYTES_MAX: usize = 24 << 20;
 const HEADER_TIMEOUT: Duration = Duration::from_secs(10);
 /// The address of a socket is limited to 108 bytes.
 const ADDRESS_BYTES_MAX: usize = 100;
