@@ -47,7 +47,7 @@ const HEADINGS: Record<ColumnField, string> = {
     department: `department departmentname dept abteilung abteilungsname abt departement service reparto dipartimento
         ward station unit organisationalunit organizationalunit orgunit organisationseinheit orgeinheit oe unite
         uniteorganisationnelle unitaorganizzativa bereich settore servizio division team office ufficio`,
-    role: `jobtitle role funktion fonction funzione rolle ruolo position positiontitle businesstitle stellenbezeichnung
+    role: `jobtitle role funktion fonction funzione rolle ruolo position positiontitle employeetitle businesstitle stellenbezeichnung
         funktionsbezeichnung berufsbezeichnung intituleduposte poste posizione mansione qualifica function job stelle
         tatigkeit emploi beruf profession professione title titel titre titolo`,
     site: `site standort sede placeofwork worklocation arbeitsort lieudetravail luogodilavoro sededilavoro campus
@@ -102,6 +102,14 @@ const OTHER_PERSON = /manager|supervisor|vorgesetzt|responsab|superi|assist|emer
 const NO_CONTACT =
     /priv|home|personal|personnel|\bperso\b|domicile|casa|abitazione|fax|other|alternat|weitere|autre|altro|type?\b|tipo|display|angezeigt|affich|visualizz|nick|phonetic|company|firma|societ|\bcar\b|auto|voiture|radio|tty|verified|authentic/;
 
+/** Any other word in such a heading could mean a private number, as in "Recovery phone". */
+const WORK_CONTACT = new RegExp(
+    `^(${`\\d|e|mail|courriel|add?ress?e?s?|tel|efono?|ephone|phones?|mobile?|cell|ular|gsm|portable|cellulare|natel|handy|dect|extension|ext
+    |intern[eo]?|number|nummer|numero|nr|no?|work|business|office|desk|direct|direkt|primary|main|staff|employee|user|required|optional
+    |geschaft|geschaeft|gesch|g|dienst|dienstl|beruf|lich|s|arbeit|buro|festnetz|bureau|professionnel|le|pro|prof|travail|fixe|de|di
+    |ufficio|lavoro|aziendale|fisso|indirizzo`.replace(/\s/g, "")})+$`,
+);
+
 function words(heading: string): string {
     return heading
         .normalize("NFD")
@@ -116,6 +124,11 @@ export function headingKey(heading: string): string {
     return words(heading.replace(/\([^()]*\)|\[[^[\]]*\]|\brequired\b/gi, "")).replace(/ |\d+$/g, "");
 }
 
+/** Whether a heading above several others, such as "Emergency contact", makes their columns private. */
+export const isPrivateGroup = (heading: string): boolean =>
+    /^(priv|home)/.test(words(heading)) ||
+    /^(emergency contact|notfallkontakt|next of kin|contact d urgence)/.test(words(heading));
+
 /** No heading is longer. */
 const HEADING_CHARS_MAX = 120;
 
@@ -126,7 +139,8 @@ export function meaningsOf(heading: string): readonly Meaning[] {
     // Entra's template says "Block sign in (Yes/No) [accountEnabled]" and "User name [userPrincipalName]".
     const attribute = key === "blocksignin" ? "" : (/\[(\w+)\]/.exec(heading)?.[1] ?? "");
     const pattern = PATTERNS.find(([, form]) => form.test(text))?.[0];
-    if (pattern && NO_CONTACT.test(text)) return [];
+    const isForWork = (word: string): boolean => MEANINGS.has(word) || (word.length < 30 && WORK_CONTACT.test(word));
+    if (pattern && (NO_CONTACT.test(text) || !text.split(" ").every(isForWork))) return [];
     // The last one is for headings in two languages, such as "Vorname / Prénom".
     const keys = [attribute.toLowerCase(), text.replaceAll(" ", ""), key, headingKey(heading.split(/[/\n]/)[0]!)];
     const known = keys.map((one) => MEANINGS.get(one)).find(Boolean);

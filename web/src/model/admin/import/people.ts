@@ -45,6 +45,9 @@ const NO_VALUE =
 const SUMMARY =
     /^(total[e:]?|summe|gesamt|anzahl)( |:|$)|^(page|seite|pagina|count|nombre|stand|erstellt|exported|generated)\b.*\d/i;
 
+const SUM =
+    /^((grand |sub-?|sous-|zwischen|gesamt)?(total[esi]?|summe|ergebnis)|gesamt|insgesamt|somme|average|durchschnitt)( |:|$)/i;
+
 function clean(cell: string): string {
     return cell
         .normalize("NFC")
@@ -83,6 +86,9 @@ export function readPeople(
         // A separator within a value has shifted the following ones.
         if (row.cells.length > width || row.cells.slice(columns.length).some(Boolean)) problem = "extra_cells";
         else if (filled.length <= 2 && SUMMARY.test(filled.join(" "))) problem = "no_person";
+        else if (SUM.test(filled[0] ?? "") && !filled.slice(1).some((cell) => /\p{L}{4}|@/u.test(cell)))
+            problem = "no_person";
+        else if (SUM.test(name) && !read.person.email) problem = "no_person";
         else if (filled.length === 1 && usuallyFilled > 2 && /^\S*$|[\d:]/.test(name)) problem = "no_person";
         else if (/\ufffd|\?\p{L}|\p{L}\?|\?\?|Ã[\u00a0-\u00bf]/u.test(`${name} ${read.person.department}`))
             problem ??= "damaged_text";

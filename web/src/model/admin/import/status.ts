@@ -4,7 +4,7 @@ import { foldName } from "./names.ts";
 const YES = /^(true|wahr|vrai|vero|yes|ja|oui|si|y|j|x|1)$/;
 const NO = /^(false|falsch|faux|falso|no|nein|non|n|0)$/;
 const INACTIVE =
-    /^(disabled|deactivated|inactive?|not active|blocked|suspended|terminated|left|leaver|former|withdrawn|retired|deleted|deaktiviert|inaktiv|nicht aktiv|gesperrt|ausgetreten|ausgeschieden|ehemalig|pensioniert|desactivee?|inactif|sortie?|partie?|retraitee?|(disabilitat|disattivat|inattiv|non attiv|cessat|uscit|pensionat)[oa])$/;
+    /^(disabled|deactivated|inactive?|not active|blocked|suspended|terminated|left|leaver|former|withdrawn|retired|deleted|archived|archiviert|archivee?|archiviat[oa]|gelo?e?scht|suspendue?|sospes[oa]|deaktiviert|inaktiv|nicht aktiv|gesperrt|ausgetreten|ausgeschieden|ehemalig|pensioniert|desactivee?|inactif|sortie?|partie?|retraitee?|(disabilitat|disattivat|inattiv|non attiv|cessat|uscit|pensionat)[oa])$/;
 const NOT_STAFF = /^(guest|gast|invite|ospite|guestmailuser|(shared|room|equipment|discovery)mailbox)$/;
 
 /** The flags of Active Directory's `userAccountControl`. */
@@ -26,6 +26,11 @@ export function isNotStaff(status: string): boolean {
     return NOT_STAFF.test(foldName(status));
 }
 
+const MONTHS =
+    "jan|gen fe[bv] mar|maer|mrz a[pv]r ma[yig] jun|juin|giu jul|juil|lug aug|aou|ago se[pt] o[ckt]t nov de[cz]|dic"
+        .split(" ")
+        .map((start) => new RegExp(`(^|[^a-z])(${start})`));
+
 const DAY_MS = 86_400_000;
 /** Excel counts days from here. */
 const EXCEL_EPOCH_MS = Date.UTC(1899, 11, 30);
@@ -44,6 +49,9 @@ function readingsOf(date: string): number[] {
         month >= 1 && month <= 12 && day <= 31 ? [Date.UTC(year < 100 ? year + 2000 : year, month - 1, day)] : [];
     const iso = /^(\d{4})[-/.]?(\d\d)[-/.]?(\d\d)(?!\d)/.exec(date);
     if (iso) return on(Number(iso[1]), Number(iso[2]), Number(iso[3]));
+    const month = MONTHS.findIndex((name) => name.test(foldName(date))) + 1;
+    const [one, other] = date.match(/\d+/g)?.map(Number) ?? [];
+    if (month > 0 && one && other) return one > 31 ? on(one, month, other) : on(other, month, one);
     const local = /^(\d\d?)([./-]) ?(\d\d?)[./-] ?(\d{4}|\d\d)(?!\d)/.exec(date);
     if (!local) return [];
     const [first, second, year] = [Number(local[1]), Number(local[3]), Number(local[4])];
