@@ -22,6 +22,7 @@ mod media_thumbnail;
 mod received_event;
 mod record;
 mod room;
+mod roster;
 mod scim;
 mod search_term;
 mod sync_token;
@@ -61,6 +62,7 @@ pub const ALL: &[Target] = &[
     cap::TARGET,
     case_bundle::TARGET,
     alert_source::TARGET,
+    roster::TARGET,
     alert_text::TARGET,
     received_event::TARGET,
     room::TARGET,

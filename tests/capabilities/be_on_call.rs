@@ -1,6 +1,8 @@
 //! Rotas decide whom alerts reach, other systems raise alerts and learn of them, and a watcher notices a dead server. The
 //! tests judge what arrives at clients, gateways and receivers.
 
+mod mails;
+mod rosters;
 mod rotas;
 mod sources;
 mod watcher;

@@ -1,6 +1,7 @@
 //! The bodies that sources of alerts and the senders of incoming hooks send, in all formats.
 
 use alphorn_alerts::sources::{Update, parse_updates};
+use alphorn_model::alert::Language;
 use alphorn_model::integration::{Mapping, SourceFormat};
 use alphorn_payloads::{Body, Payload, parse_request};
 use axum::http::{HeaderMap, HeaderValue};
@@ -33,9 +34,26 @@ pub(super) const TARGET: Target = Target {
 fn run(input: &[u8]) -> String {
     let [title, text, key, status, resolved] = ["/text", "/a/0", "/id", "/status", "ok"].map(str::to_owned);
     let mapping = Mapping { title, text, key, status, resolved };
-    let counts = [SourceFormat::Alertmanager, SourceFormat::Slack, SourceFormat::Json].map(|format| {
-        let updates =
-            parse_updates(format, &mapping, &Body::read(&HeaderMap::new(), input), "Unreadable").ok()?;
+    let systems = [
+        SourceFormat::Zabbix,
+        SourceFormat::UptimeKuma,
+        SourceFormat::Prtg,
+        SourceFormat::Nagios,
+        SourceFormat::Email,
+    ];
+    let counts = [
+        SourceFormat::Alertmanager,
+        SourceFormat::Slack,
+        SourceFormat::Json,
+        systems[input.len() % systems.len()],
+    ]
+    .map(|format| {
+        let body = if format == SourceFormat::Email {
+            Body::of_mail(input)
+        } else {
+            Body::read(&HeaderMap::new(), input)
+        };
+        let updates = parse_updates(format, &mapping, &body, Language::default()).ok()?;
         for Update { signal, .. } in &updates {
             assert_eq!(signal.key.len(), 32);
             assert!(signal.title.chars().count() <= 120 && signal.text.chars().count() <= 600, "{signal:?}");

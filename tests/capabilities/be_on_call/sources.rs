@@ -214,3 +214,33 @@ async fn an_alarm_is_raised_whatever_its_form_and_a_refusal_is_shown() {
     assert_eq!(sources["sources"][0]["refused"].as_array().unwrap().len(), 1, "{sources}");
     wait_for_chat(&officer, "A request of this source was refused").await;
 }
+
+#[tokio::test]
+async fn a_named_system_gets_its_response_and_its_recovery_ends_every_stage() {
+    let (server, _providers, _officer, [anna]) = hospital("").await;
+    let token = add_source(&server, "prtg", "--format PRTG").await;
+    for (status, text) in
+        [("Unknown", "No data: core: Unknown"), ("Down", "core: Down"), ("Down ended (now: Up)", "ENDED")]
+    {
+        report(&server, "prtg", &token, format!("sensorid=7&device=core&status={status}")).await;
+        wait_for_chat(&anna, text).await;
+    }
+    until("both alerts end", async || count(&anna, "ENDED").await == 2).await;
+    let token = add_source(&server, "zabbix", "--format zabbix").await;
+    let card =
+        json!({ "type": "AdaptiveCard", "body": [{ "type": "TextBlock", "text": "Problem: Disk full" }] });
+    call(&server, "zabbix", &token, card).await.expect_status(202);
+    wait_for_chat(&anna, "CRITICAL: IT: Problem: Disk full").await;
+    assert_eq!(
+        call(
+            &server,
+            "zabbix",
+            &token,
+            json!({ "sections": [{ "activityTitle": "Resolved in 5m: Disk full" }] })
+        )
+        .await
+        .bytes,
+        "1"
+    );
+    wait_for_chat(&anna, "ENDED: IT: Problem: Disk full").await;
+}

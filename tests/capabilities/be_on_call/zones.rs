@@ -18,7 +18,8 @@ fn ten_thousand_random_rotas_agree_with_a_second_implementation() {
             serde_json::from_str(case).unwrap();
         for within in [Period::at(at), Period { start: at - 200_000_000, end: at + 200_000_000 }] {
             let mut covered = within.start;
-            for shift in final_shifts::<Refusal>(&rota, &overrides, within, |_| Ok(true)).unwrap() {
+            for shift in final_shifts::<Refusal>(&rota, Vec::new(), &overrides, within, |_| Ok(true)).unwrap()
+            {
                 assert!(shift.period.start == covered && !shift.people.is_empty(), "a gap in {case}");
                 assert!(!shift.period.contains(at) || shift.people == expected, "{shift:?} in {case}");
                 covered = shift.period.end;

@@ -29,15 +29,18 @@ fn weekly(start: &str, invitees: Value) -> Value {
     json!({ "title": "Rapport; Zürich, 3", "schedule": schedule, "invitees": invitees })
 }
 
-#[tokio::test]
-async fn invitees_get_every_change_although_the_mail_server_is_down_at_first() {
-    let address = SmtpServer::free_address().unwrap();
-    let config = format!(
+fn mail_config(address: std::net::SocketAddr) -> String {
+    format!(
         "public_base_url = 'https://chat.example.org'\n[email]\nserver = '127.0.0.1'\nport = {}\n\
          encryption = 'none'\nsender = 'chat@example.org'",
         address.port()
-    );
-    let (mut server, host) = start(&config).await;
+    )
+}
+
+#[tokio::test]
+async fn invitees_get_every_change_although_the_mail_server_is_down_at_first() {
+    let address = SmtpServer::free_address().unwrap();
+    let (mut server, host) = start(&mail_config(address)).await;
     let ben = server.register("ben").await;
     let invitees = json!(["Ada Lovelace <ada@example.com>", "mailto:bo@example.com", ben.user_id]);
     let meeting = Meeting::create(&host, weekly("2098-03-17T09:00", invitees)).await;
@@ -92,4 +95,42 @@ async fn a_bad_time_or_address_is_refused_with_its_cause() {
         assert!(refusal["error"].as_str().unwrap().contains(cause), "{refusal}");
     }
     assert_eq!(host.get("/_matrix/client/v3/joined_rooms").await.expect_ok()["joined_rooms"], json!([]));
+}
+
+#[tokio::test]
+async fn calendars_follow_single_dates_a_postponement_and_a_change_of_name() {
+    let address = SmtpServer::free_address().unwrap();
+    let (smtp, (server, host)) =
+        (SmtpServer::start(address).await.unwrap(), start(&mail_config(address)).await);
+    let ada = server.register("ada").await;
+    alphorn_tests::alerts::set_profile(&ada, "email", "Ada@example.com").await;
+    let meeting = Meeting::create(&host, weekly("2098-03-17T09:00", json!(["ada@example.com"]))).await;
+    let change = async |path: &str, body| {
+        until("all e-mails", async || host.get(&meeting.path).await.expect_ok()["unsent"] == json!([])).await;
+        host.put(&format!("{}{path}", meeting.path), body).await
+    };
+    let moved = [
+        "METHOD:REQUEST",
+        "RECURRENCE-ID;TZID=Europe/Zurich:20980324T090000",
+        "DTSTART;TZID=Europe/Zurich:20980325T140000",
+    ];
+    change("/dates", json!({ "day": "2098-03-24", "start": "2098-03-25T14:00" })).await.expect_ok();
+    assert_lines(&calendar(&smtp, "ada@", 2).await, &moved);
+    change("/dates", json!({ "day": "2098-03-17", "start": null })).await.expect_ok();
+    assert_lines(
+        &calendar(&smtp, "ada@", 3).await,
+        &["METHOD:CANCEL", "RECURRENCE-ID;TZID=Europe/Zurich:20980317T090000"],
+    );
+    change("/dates", json!({ "day": "2098-03-31", "start": "2098-03-25T16:00" })).await.expect_status(400);
+    change("/dates", json!({ "day": "2098-03-18", "start": null })).await.expect_status(400);
+
+    change("", weekly("2098-03-17T09:00", json!([ada.user_id]))).await.expect_ok();
+    assert_lines(
+        &calendar(&smtp, "Ada@", 1).await,
+        &["METHOD:REQUEST", "EXDATE;TZID=Europe/Zurich:20980317T090000"],
+    );
+    assert_lines(&calendar(&smtp, "Ada@", 2).await, &moved);
+    change("", json!({ "title": "Rapport", "invitees": [ada.user_id] })).await.expect_ok();
+    assert_lines(&calendar(&smtp, "Ada@", 3).await, &["METHOD:CANCEL", "SEQUENCE:4"]);
+    assert!(smtp.mails().len() == 6 && smtp.mails()[5].text.contains("Subject: Cancelled: Rapport"));
 }

@@ -1,5 +1,6 @@
 // On call from start to end: a rota, an override, a swap, a source whose alert reaches the person on duty, and a webhook.
 import assert from "node:assert/strict";
+import { writeXlsx } from "hucre";
 import { signIn } from "../harness.mjs";
 import { look } from "../look.mjs";
 
@@ -94,7 +95,7 @@ async function scene({ server, browser }) {
     await open(desk, "Integrations");
     await press(desk, "New source");
     await field(desk, "Name").fill("Monitoring");
-    await field(desk, "Format").selectOption("json");
+    await field(desk, "System").selectOption("json");
     await field(desk, "Path of the title").fill("/what");
     await look(desk, "oncall-source");
     await submit(desk, "Save");
@@ -121,6 +122,60 @@ async function scene({ server, browser }) {
     await look(desk, "oncall-signals");
 }
 
+function monthOfShifts(start, rows) {
+    const days = Array.from({ length: 30 }, (_, day) => new Date(new Date().setUTCHours(24 * (start + day), 0, 0, 0)));
+    const sheet = [["Name", ...days], ...rows.map(([name, code]) => [name, ...days.map(() => code)])];
+    return writeXlsx({ sheets: [{ name: "Plan", rows: sheet }] });
+}
+
+async function roster({ server, browser }) {
+    const { mirjam, anna } = await prepare(server);
+    await server.person("anna2", { shown: "Anna Meier" });
+    const desk = await browser.visit(server, DESKTOP);
+    await signIn(desk, mirjam);
+    await open(desk, "Alerts");
+    await open(desk, "On call");
+    const upload = async (start) => {
+        await press(desk, "Import roster");
+        const buffer = Buffer.from(
+            await monthOfShifts(start, [
+                ["Meier, Anna", "N"],
+                ["Caduff, Ben", "U"],
+            ]),
+        );
+        await desk.setInputFiles('input[name="roster"]', {
+            name: "plan.xlsx",
+            mimeType: "application/octet-stream",
+            buffer,
+        });
+    };
+    await upload(-2);
+    await field(desk, "Name").fill("Cardiology");
+    await field(desk, "N (30×)").fill("22-7");
+    await field(desk, "Meier, Anna").selectOption(anna.id);
+    await desk.getByText("New shifts: 30.").waitFor();
+    await desk.getByText("Uncovered hours").waitFor();
+    await look(desk, "roster-preview");
+    await desk.setViewportSize(PHONE);
+    await look(desk, "roster-phone-preview");
+    await desk.setViewportSize(DESKTOP);
+    await field(desk, "N (30×)").fill("7-7");
+    await desk.getByText("Every hour").waitFor();
+    await press(desk, "Publish");
+    await desk.getByText("Imported shifts until").waitFor();
+    await upload(28);
+    await desk.getByText("New shifts: 30. Removed shifts: 0.").waitFor();
+    await press(desk, "Publish");
+    await desk.getByText("Imported shifts until").waitFor();
+    await look(desk, "roster-rota");
+    await open(desk, "People");
+    await desk.getByRole("searchbox").fill("cardiologist on duty");
+    await desk.getByText("On duty: Cardiology").waitFor();
+}
+
 export const tests = {
+    "a roster from Excel asks once, and says who is on duty": Object.assign(roster, {
+        server: { registration: "closed" },
+    }),
     "a rota decides whom the alert of a source reaches": Object.assign(scene, { server: { registration: "closed" } }),
 };

@@ -35,6 +35,8 @@ import type drills from "./drills.en.json";
 import type deadlines from "./deadlines.en.json";
 import type evidence from "./evidence.en.json";
 import type incidents from "./incidents.en.json";
+import type rosters from "./rosters.en.json";
+import type sources from "./sources.en.json";
 import type ringing from "./ringing.en.json";
 import type onCall from "./onCall.en.json";
 import type people from "./people.en.json";
@@ -105,6 +107,8 @@ export interface Catalogue {
     incidents: typeof incidents;
     onCall: typeof onCall;
     ringing: typeof ringing;
+    rosters: typeof rosters;
+    sources: typeof sources;
     people: typeof people;
     governance: typeof governance;
     spaces: typeof spaces;

@@ -46,6 +46,11 @@ const SUITES: &[(&str, &str, &str)] = &[
         "root baresip espeak-ng kamailio mmdebstrap openbox pulseaudio wine wixl xdotool Xvfb x86_64-w64-mingw32-gcc",
     ),
     ("hooks", "tests/clients/hooks/run", "venv prometheus-alertmanager"),
+    (
+        "sources",
+        "tests/clients/sources/run",
+        "root ip prometheus-alertmanager icinga2 nagios4 postfix mail swaks khal",
+    ),
     ("bridges", "tests/clients/bridges/run", "venv ngircd"),
     ("push", "tests/clients/push/run", "venv ntfy"),
     ("directory", "tests/clients/directory/run", "root venv slapd ldapsearch samba-tool"),

@@ -60,6 +60,12 @@ const LAYERS: &[Layer] = &[
         may_use: &[&[MODEL]],
         never: &[RUNTIME, HTTP, DATABASE, BROKER, RANDOMNESS, CLOCK, CLIENT_API_TYPES, ANY_ERROR],
     },
+    Layer { package: "alphorn-calendar", may_use: &[], never: &[RUNTIME, HTTP, DATABASE, BROKER, ANY_ERROR] },
+    Layer {
+        package: "alphorn-rosters",
+        may_use: &[&[MODEL, "alphorn-calendar"]],
+        never: &[RUNTIME, HTTP, DATABASE, BROKER, ANY_ERROR],
+    },
     Layer { package: "alphorn-log", may_use: &[&[MODEL]], never: &[HTTP, CLIENT_API_TYPES, ANY_ERROR] },
     Layer {
         package: "alphorn-store",
@@ -152,7 +158,7 @@ const LAYERS: &[Layer] = &[
         never: &[DATABASE, BROKER, RANDOMNESS, CLOCK, CLIENT_API_TYPES, ANY_ERROR],
     },
     feature("alphorn-alert-tables", &[&[MODEL, "alphorn-store"]]),
-    feature("alphorn-archive-tables", &[&[MODEL, "alphorn-store"]]),
+    feature("alphorn-archive-tables", &[&[MODEL, "alphorn-domain", "alphorn-store"]]),
     // Its nodes talk to each other through NATS, without the log.
     Layer {
         package: "alphorn-emergency-journal",
@@ -169,6 +175,8 @@ const LAYERS: &[Layer] = &[
                 "alphorn-alert-tables",
                 "alphorn-emergency-journal",
                 "alphorn-mail",
+                "alphorn-calendar",
+                "alphorn-rosters",
                 "alphorn-meetings",
                 "alphorn-payloads",
                 "alphorn-sip",
@@ -217,7 +225,7 @@ const LAYERS: &[Layer] = &[
     ),
     feature("alphorn-mail", &[CORE]),
     feature("alphorn-maintenance", &[CORE]),
-    feature("alphorn-meetings", &[CORE, &["alphorn-client-calls", "alphorn-mail"]]),
+    feature("alphorn-meetings", &[CORE, &["alphorn-calendar", "alphorn-client-calls", "alphorn-mail"]]),
     // It reads the databases of other homeservers.
     Layer {
         package: "alphorn-migration",

@@ -2,7 +2,7 @@
 
 use alphorn_model::{
     fact::RotaFact,
-    rota::{HISTORY_MS, HandoverNote, Override, Rota},
+    rota::{HISTORY_MS, HandoverNote, Override, Period, Rota},
 };
 use alphorn_store::{
     Reader, Result, Write,
@@ -53,6 +53,7 @@ pub(crate) fn apply_rota(write: &Write<'_>, fact: &RotaFact) -> Result<()> {
             (subject, to_json(rota)?),
         )?,
         RotaFact::Deleted {} => {
+            remove_roster(write)?;
             write.run("DELETE FROM rota_overrides WHERE rota = ?1", [subject])?;
             write.run("DELETE FROM rota_swaps WHERE rota = ?1", [subject])?;
             write.run("DELETE FROM rotas WHERE id = ?1", [subject])?
@@ -92,10 +93,41 @@ pub(crate) fn apply_rota(write: &Write<'_>, fact: &RotaFact) -> Result<()> {
             let sql = "DELETE FROM rota_messages WHERE pos = ?1";
             return positions.iter().try_for_each(|position| write.run(sql, [position.0]).map(drop));
         }
+        RotaFact::RosterSaved(roster) => {
+            write.run("INSERT OR REPLACE INTO rosters VALUES (?1, ?2, NULL)", (subject, to_json(roster)?))?
+        }
+        RotaFact::RosterRemoved {} => return remove_roster(write),
+        RotaFact::ShiftsImported { person, added, removed } => {
+            return import_shifts(write, person, added, removed);
+        }
+        RotaFact::SubscriptionChecked(error) => {
+            write.run("UPDATE rosters SET error = ?2 WHERE rota = ?1", (subject, error))?
+        }
         RotaFact::FeedChanged(Some(hash)) => {
             write.run("INSERT OR REPLACE INTO rota_feeds VALUES (?1, ?2)", (subject, hash))?
         }
         RotaFact::FeedChanged(None) => write.run("DELETE FROM rota_feeds WHERE user = ?1", [subject])?,
     };
+    Ok(())
+}
+
+fn remove_roster(write: &Write<'_>) -> Result<()> {
+    write.run("DELETE FROM roster_shifts WHERE rota = ?1", [write.subject])?;
+    write.run("DELETE FROM rosters WHERE rota = ?1", [write.subject]).map(drop)
+}
+
+fn import_shifts(write: &Write<'_>, person: &str, added: &[Period], removed: &[Period]) -> Result<()> {
+    write.run(
+        "DELETE FROM roster_shifts WHERE rota = ?1 AND ends < ?2",
+        (write.subject, write.time.saturating_sub(HISTORY_MS)),
+    )?;
+    for (sql, periods) in [
+        ("DELETE FROM roster_shifts WHERE rota = ?1 AND ends = ?2 AND starts = ?3 AND person = ?4", removed),
+        ("INSERT OR REPLACE INTO roster_shifts VALUES (?1, ?2, ?3, ?4)", added),
+    ] {
+        periods.iter().try_for_each(|period| {
+            write.run(sql, (write.subject, period.end, period.start, person)).map(drop)
+        })?;
+    }
     Ok(())
 }

@@ -84,6 +84,12 @@ const TABLES: &[(&str, &str)] = &[
         "rota_messages",
         "pos INTEGER PRIMARY KEY, time INTEGER NOT NULL, user TEXT NOT NULL, text TEXT NOT NULL",
     ),
+    ("rosters", "rota TEXT PRIMARY KEY, roster TEXT NOT NULL, error TEXT"),
+    (
+        "roster_shifts",
+        "rota TEXT NOT NULL, ends INTEGER NOT NULL, starts INTEGER NOT NULL, person TEXT NOT NULL, \
+         PRIMARY KEY (rota, ends, starts, person)",
+    ),
     ("rota_feeds", "user TEXT PRIMARY KEY, token_hash TEXT NOT NULL"),
     (
         "help_requests",
@@ -111,7 +117,7 @@ const TABLES: &[(&str, &str)] = &[
     (
         "alert_sources",
         "id TEXT PRIMARY KEY, source TEXT NOT NULL, permission TEXT NOT NULL, expected_since INTEGER NOT NULL, \
-         called_at INTEGER, refused TEXT NOT NULL",
+         called_at INTEGER, refused TEXT NOT NULL, last_request TEXT NOT NULL",
     ),
     (
         "alert_signals",
@@ -163,6 +169,7 @@ CREATE INDEX IF NOT EXISTS alert_signals_by_source ON alert_signals (source, pos
 CREATE INDEX IF NOT EXISTS alert_signals_by_alert ON alert_signals (alert, pos);
 CREATE INDEX IF NOT EXISTS alert_signals_by_key ON alert_signals (source, key, active, pos);
 CREATE INDEX IF NOT EXISTS alert_signals_active ON alert_signals (alert, source, pos) WHERE active = 1;
+CREATE INDEX IF NOT EXISTS roster_shifts_by_person ON roster_shifts (rota, person, ends);
 CREATE INDEX IF NOT EXISTS rota_feeds_by_token ON rota_feeds (token_hash);
 CREATE INDEX IF NOT EXISTS webhook_deliveries_due ON webhook_deliveries (webhook, due, pos);
 CREATE INDEX IF NOT EXISTS webhook_deliveries_by_time ON webhook_deliveries (webhook, time);

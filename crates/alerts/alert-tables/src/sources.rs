@@ -3,7 +3,9 @@
 use alphorn_model::{
     Position, TimestampMs,
     fact::SourceFact,
-    integration::{REFUSED_REQUESTS_MAX, RefusedRequest, SOURCE_PREFIX, Signal, Source, SourceGrant},
+    integration::{
+        REFUSED_REQUESTS_MAX, RefusedRequest, RequestReading, SOURCE_PREFIX, Signal, Source, SourceGrant,
+    },
 };
 use alphorn_store::{
     Reader, Result, Write,
@@ -13,7 +15,8 @@ use alphorn_store::{
 /// How long signals are kept. No repetition looks back further.
 const HISTORY_MS: TimestampMs = 32 * 24 * 3_600_000;
 
-const SOURCES: &str = "SELECT id, source, permission, expected_since, called_at, refused FROM alert_sources";
+const SOURCES: &str =
+    "SELECT id, source, permission, expected_since, called_at, refused, last_request FROM alert_sources";
 const SIGNALS: &str = "SELECT pos, time, signal, alert, active FROM alert_signals";
 
 /// A source.
@@ -31,6 +34,8 @@ pub struct StoredSource {
     pub called_at: Option<TimestampMs>,
     /// Its last refused requests, newest first.
     pub refused: Vec<RefusedRequest>,
+    /// How its last recorded request was understood.
+    pub last_request: Option<RequestReading>,
 }
 
 /// A signal.
@@ -56,6 +61,7 @@ fn source(row: &sql::Row<'_>) -> sql::Result<StoredSource> {
         expected_since: row.get(3)?,
         called_at: row.get(4)?,
         refused: from_json(row, 5)?,
+        last_request: from_json(row, 6)?,
     })
 }
 
@@ -142,7 +148,7 @@ pub(crate) fn apply_source(write: &Write<'_>, fact: &SourceFact) -> Result<()> {
                 before.filter(|before| before.source.heartbeat_seconds == source.heartbeat_seconds);
             let since = unchanged.map_or(write.time, |before| before.expected_since);
             write.run(
-                "INSERT INTO alert_sources VALUES (?1, ?2, ?3, ?4, NULL, '[]') \
+                "INSERT INTO alert_sources VALUES (?1, ?2, ?3, ?4, NULL, '[]', 'null') \
                  ON CONFLICT (id) DO UPDATE SET source = ?2, permission = ?3, expected_since = ?4",
                 (subject, to_json(source)?, to_json(grant)?, since),
             )?
@@ -179,6 +185,8 @@ pub(crate) fn apply_source(write: &Write<'_>, fact: &SourceFact) -> Result<()> {
             refused.truncate(REFUSED_REQUESTS_MAX);
             write.run("UPDATE alert_sources SET refused = ?2 WHERE id = ?1", (subject, to_json(&refused)?))?
         }
+        SourceFact::RequestRead(reading) => write
+            .run("UPDATE alert_sources SET last_request = ?2 WHERE id = ?1", (subject, to_json(reading)?))?,
         SourceFact::SignalsAlerted(positions) => {
             let sql = "UPDATE alert_signals SET alert = ?2 WHERE pos = ?1";
             return positions.iter().try_for_each(|position| write.run(sql, (position.0, subject)).map(drop));

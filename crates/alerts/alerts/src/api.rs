@@ -16,6 +16,7 @@ mod places;
 mod readiness;
 mod request;
 mod role_holders;
+mod rosters;
 mod rotas;
 mod source_calls;
 mod templates;
@@ -44,6 +45,7 @@ fn api() -> ApiBuilder {
         places::add,
         readiness::add,
         rotas::add,
+        rosters::add,
         rotas::add_exceptions,
         incidents::add,
         meetings::add,

@@ -30,8 +30,39 @@ pub(crate) fn add_checks(node: &Node, alerts: &Alerts) {
     node.checks.add(urgent, alerts, channels);
     node.checks.add(Check::often("names", "runbooks.md#the-internet-is-gone"), alerts, names);
     node.checks.add(Check::rarely("feeds", "runbooks.md#the-internet-is-gone"), alerts, feeds_and_webhooks);
+    node.checks.add(Check::often("incoming mail", "sources.md#e-mail").local(), alerts, async |alerts| {
+        Ok(incoming_mail(&alerts))
+    });
+    node.checks.add(
+        Check { patience: Duration::ZERO, ..Check::often("rosters", "rosters.md#warnings") },
+        alerts,
+        crate::rosters::check,
+    );
     node.checks.add(Check::rarely("readiness", "outage.md#are-we-ready"), alerts, readiness::check);
     locations::hosts(&alerts.settings).iter().for_each(|host| alphorn_egress::keep_resolved(host));
+}
+
+fn incoming_mail(alerts: &Alerts) -> Vec<Finding> {
+    let Some(settings) = alerts.mail_port.settings() else { return Vec::new() };
+    let status = alerts.mail_port.status.lock().clone();
+    let port = match status.error {
+        Some(error) => {
+            Finding::problem("incoming mail", error, "choose a free port under Alerts > Integrations")
+        }
+        None => Finding::good("incoming mail", format!("listening on {}", settings.listen)),
+    };
+    let refused = status
+        .refused
+        .filter(|last| alerts.engine.now_ms().abs_diff(last.at) < crate::schedule::DAY_MS)
+        .map(|last| {
+            Finding::fault(
+                "incoming mail",
+                format!("an e-mail was refused: {}", last.reason),
+                "correct the settings of that device",
+            )
+            .about("refused")
+        });
+    [port].into_iter().chain(refused).collect()
 }
 
 async fn names(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {

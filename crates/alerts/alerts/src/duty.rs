@@ -20,12 +20,12 @@ use crate::{
 /// Returns the final shifts of rules and overrides that need not be stored.
 pub(crate) fn shifts_with(
     reader: &Reader<'_>,
-    rota: &Rota,
+    (id, rota): (&str, &Rota),
     overrides: &[Override],
     within: Period,
 ) -> Result<Vec<Shift>, ReadError> {
     let mut known = HashMap::<String, bool>::new();
-    final_shifts(rota, overrides, within, |user| match known.get(user) {
+    final_shifts(rota, reader.roster_shifts(id, within)?, overrides, within, |user| match known.get(user) {
         Some(active) => Ok(*active),
         None => Ok(*known.entry(user.to_owned()).or_insert(is_active(reader, user)?)),
     })
@@ -37,7 +37,7 @@ pub(crate) fn shifts(
     stored: &StoredRota,
     within: Period,
 ) -> Result<Vec<Shift>, ReadError> {
-    shifts_with(reader, &stored.rota, &reader.rota_overrides(&stored.id, within)?, within)
+    shifts_with(reader, (&stored.id, &stored.rota), &reader.rota_overrides(&stored.id, within)?, within)
 }
 
 /// Returns the people who are on duty at an instant.

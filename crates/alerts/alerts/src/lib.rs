@@ -30,6 +30,8 @@ pub mod incidents;
 mod link;
 mod link_page;
 mod locations;
+mod mail_intake;
+mod mail_port;
 mod meetings;
 mod message;
 mod metrics;
@@ -50,6 +52,7 @@ mod replies;
 mod report;
 mod roles;
 mod rooms;
+mod rosters;
 pub mod rotas;
 mod schedule;
 mod service;
@@ -148,6 +151,7 @@ pub async fn run(mut alerts: Alerts) {
         ))),
         supervise("CAP warnings", || follow(alerts, Trigger::CapFacts, || cap::progress::process(alerts))),
         supervise("CAP feeds", || follow(alerts, Trigger::CapFacts, || cap::feeds::poll_all(alerts))),
+        supervise("roster subscriptions", || rosters::poll_all(alerts)),
         supervise("rota handovers", || follow(alerts, Trigger::RotaChanges, || handover::announce(alerts))),
         supervise("rota messages", || follow(alerts, Trigger::RotaMessages, || handover::send_messages(
             alerts

@@ -7,7 +7,7 @@ mod rules;
 pub(crate) mod swaps;
 mod views;
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use alphorn_alert_tables::{StoredRota, prelude::*};
 use alphorn_engine::ReadError;
@@ -25,14 +25,15 @@ use crate::{
     commands::conflict,
     people::is_active,
     principal::Context,
-    schedule::{DAY_MS, Shift, Zone, periods_of},
+    schedule::{DAY_MS, Shift, Zone},
     texts::Texts,
 };
 
 pub use overrides::{NewOverride, add_override, remove_override};
+pub(crate) use rules::check;
 pub use rules::{delete, save};
-pub(crate) use views::preview;
 pub use views::{Days, RotaList, Schedule, list, schedule};
+pub(crate) use views::{RosterStatus, preview};
 
 /// How far ahead overrides and swaps can end, and changes are looked for.
 const HORIZON_MS: TimestampMs = 400 * DAY_MS;
@@ -89,6 +90,7 @@ fn takes_part(
     since: TimestampMs,
 ) -> Result<bool, ReadError> {
     Ok(members(&stored.rota).any(|member| member == user)
+        || reader.has_roster_shift(&stored.id, user, since)?
         || reader.has_rota_override(&stored.id, user, since)?)
 }
 
@@ -113,12 +115,23 @@ fn check_person(reader: &Reader<'_>, user: &str) -> Result<(), ReadError> {
 
 /// Returns the people whose duty differs between two schedules.
 fn affected(before: &[Shift], after: &[Shift]) -> Vec<String> {
-    let people: BTreeSet<_> = before.iter().chain(after).flat_map(|shift| &shift.people).collect();
-    people.into_iter().filter(|user| periods_of(before, user) != periods_of(after, user)).cloned().collect()
+    let mut duties = BTreeMap::<_, [Vec<Period>; 2]>::new();
+    for (version, shifts) in [before, after].into_iter().enumerate() {
+        for (user, period) in
+            shifts.iter().flat_map(|shift| shift.people.iter().map(|user| (user, shift.period)))
+        {
+            let own = &mut duties.entry(user).or_default()[version];
+            match own.last_mut() {
+                Some(last) if last.end == period.start => last.end = period.end,
+                _ => own.push(period),
+            }
+        }
+    }
+    duties.into_iter().filter(|(_, [before, after])| before != after).map(|(user, _)| user.clone()).collect()
 }
 
 /// The fact that sends a chat message about a rota.
-fn message(rota: &Rota, user: &str, label: &str, lines: &[String]) -> Fact {
+pub(crate) fn message(rota: &Rota, user: &str, label: &str, lines: &[String]) -> Fact {
     let headline = Texts::of(rota.language).labelled(label, &rota.name);
     let text = lines.iter().fold(headline, |text, line| text + "\n" + line.as_str());
     Fact::Rota(RotaFact::MessageQueued { user: user.to_owned(), text })

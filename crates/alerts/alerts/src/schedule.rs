@@ -62,7 +62,7 @@ pub(crate) fn days_from(first: Date) -> impl Iterator<Item = Date> {
 }
 
 /// A time zone from the database in the program, so that all nodes of one version agree.
-pub struct Zone(TimeZone);
+pub struct Zone(pub(crate) TimeZone);
 
 impl Zone {
     /// Looks a zone up.
@@ -172,16 +172,18 @@ fn slots_in<'s, 'a>(slots: &'s mut [Slot<'a>], period: Period) -> impl Iterator<
 /// If the rota is invalid, or `is_active` fails.
 pub fn final_shifts<E: From<Refusal>>(
     rota: &Rota,
+    imported: Vec<Shift>,
     overrides: &[Override],
     within: Period,
     mut is_active: impl FnMut(&str) -> Result<bool, E>,
 ) -> Result<Vec<Shift>, E> {
-    let (zone, mut planned) = (Zone::named(&rota.zone)?, Vec::new());
+    let (zone, mut planned) = (Zone::named(&rota.zone)?, imported);
     for layer in &rota.layers {
         planned.extend(layer_shifts(&zone, layer, within)?);
     }
     let periods = overrides.iter().filter_map(|change| clip(change.period, within));
-    let periods = periods.chain(planned.iter().map(|shift| shift.period)).chain([within]);
+    let periods =
+        periods.chain(planned.iter().filter_map(|shift| clip(shift.period, within))).chain([within]);
     let mut bounds: Vec<_> = periods.flat_map(|period| [period.start, period.end]).collect();
     bounds.sort_unstable();
     bounds.dedup();
@@ -204,14 +206,15 @@ pub fn final_shifts<E: From<Refusal>>(
         }
     }
     let mut shifts = Vec::new();
-    for slot in slots {
+    for mut slot in slots {
+        slot.people.sort_unstable();
+        slot.people.dedup();
         let mut people: Vec<String> = Vec::new();
         for user in slot.people {
-            if !people.iter().any(|other| other == user) && is_active(user)? {
+            if is_active(user)? {
                 people.push(user.to_owned());
             }
         }
-        people.sort_unstable();
         let gap = people.is_empty();
         for user in [slot.fallback, rota.fallback.as_str()] {
             if people.is_empty() && is_active(user)? {

@@ -19,7 +19,10 @@ use alphorn_model::{
 use alphorn_store::Reader;
 use tokio::sync::{Mutex, watch};
 
-use crate::{desktop_hub::Hub, link::LinkKey, provider::Route, sms_report::SmsCallback, voice::Voice};
+use crate::{
+    desktop_hub::Hub, link::LinkKey, mail_port::MailPort, provider::Route, sms_report::SmsCallback,
+    voice::Voice,
+};
 
 /// The configuration of alerts.
 pub struct Settings {
@@ -84,6 +87,7 @@ pub struct Alerts {
     pub(crate) last_time: Arc<Mutex<(Instant, u64)>>,
     /// The desktop programs that are connected.
     pub(crate) desktops: Arc<Hub>,
+    pub(crate) mail_port: Arc<MailPort>,
     neighbours: Arc<OnceLock<Neighbours>>,
 }
 
@@ -124,7 +128,11 @@ impl Alerts {
                 matches!(
                     fact,
                     Fact::Rota(
-                        RotaFact::Saved(_) | RotaFact::OverrideAdded(_) | RotaFact::OverrideRemoved(_)
+                        RotaFact::Saved(_)
+                            | RotaFact::ShiftsImported { .. }
+                            | RotaFact::RosterRemoved {}
+                            | RotaFact::OverrideAdded(_)
+                            | RotaFact::OverrideRemoved(_)
                     )
                 )
             }),
@@ -135,7 +143,7 @@ impl Alerts {
                 matches!(fact, Fact::Cap(CapFact::Saved(..) | CapFact::Deleted {}))
             }),
             source_facts: on(
-                |fact| matches!(fact, Fact::Source(fact) if !matches!(fact, SourceFact::Called {} | SourceFact::RequestRefused(_))),
+                |fact| matches!(fact, Fact::Source(fact) if !matches!(fact, SourceFact::Called {} | SourceFact::RequestRefused(_) | SourceFact::RequestRead(_))),
             ),
             webhook_changes: on(|fact| {
                 matches!(fact, Fact::Webhook(WebhookFact::Saved { .. } | WebhookFact::Deleted(_)))
@@ -145,6 +153,7 @@ impl Alerts {
             last_time: Arc::new((Instant::now(), engine.now_ms()).into()),
             neighbours: Arc::default(),
             desktops: Arc::default(),
+            mail_port: Arc::new(MailPort::new(&engine)),
             engine,
             sender,
             settings: Arc::new(settings),

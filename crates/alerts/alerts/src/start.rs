@@ -96,6 +96,7 @@ pub fn start(
     observe(node, alerts.clone());
     crate::doctor::add_checks(node, &alerts);
     tokio::spawn(node::after_unmute(crate::run_sender(alerts.clone())));
+    tokio::spawn(node::after_unmute(crate::mail_intake::run(alerts.clone())));
     let running = alerts.clone();
     node.start_on_one_node("alerts", move |_| crate::run(running.clone()));
     Ok(alerts)

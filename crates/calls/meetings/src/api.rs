@@ -3,7 +3,7 @@
 use alphorn_engine::budget::Subject;
 use alphorn_http::openapi::{Empty, OperationInfo, OperationTypes};
 use alphorn_http::{Admit, Admitted, ApiBuilder, App, Client, Result, download_response, service};
-use alphorn_model::meeting::Meeting;
+use alphorn_model::meeting::{DateException, Meeting};
 use alphorn_model::{OwnedUserId, Refusal};
 use alphorn_store::Membership;
 use axum::response::Response;
@@ -15,6 +15,7 @@ use serde::Deserialize;
 
 use crate::changes::{MeetingInput, NewMeeting};
 use crate::entry::{self, GuestSession, Link, LinkInfo, NewGuest};
+use crate::mails::Notice;
 use crate::service::Meetings;
 use crate::views::MeetingDetails;
 
@@ -106,6 +107,12 @@ pub fn routes(meetings: Meetings) -> Router<App> {
             ("meetings.admitPeople", "Admits people who are waiting."),
             admit,
         )
+        .on(
+            Method::PUT,
+            "/{meeting_id}/dates",
+            ("meetings.changeDate", "Moves or cancels one date of a series. Its usual start restores it."),
+            change_date,
+        )
         .on_download(
             "/{meeting_id}/invitation.ics",
             ("meetings.getInvitation", "Returns a meeting that has a time as iCalendar."),
@@ -169,6 +176,12 @@ async fn change(Admitted(me, id): Call, _: Empty, input: MeetingInput) -> Result
     me.finish(id, meeting).await
 }
 
+async fn change_date(Admitted(me, id): Call, _: Empty, date: DateException) -> Result<MeetingDetails> {
+    me.charge(me.meetings.find_hosted(&id, &me.client.user).await?.invitees.len())?;
+    let meeting = me.meetings.change_date(&id, &me.client.user, date).await?;
+    Ok(me.meetings.details(id, meeting, &me.client.user, Vec::new()).await?)
+}
+
 async fn replace_link(Admitted(me, id): Call, _: Empty, _: Empty) -> Result<MeetingDetails> {
     me.charge(me.meetings.find_hosted(&id, &me.client.user).await?.invitees.len())?;
     let meeting = me.meetings.replace_link(&id, &me.client.user).await?;
@@ -195,10 +208,8 @@ async fn admit(Admitted(me, id): Call, _: Empty, Admission { users }: Admission)
 
 async fn invitation(Admitted(me, id): Call) -> Result<Response> {
     let meeting = me.meetings.find(&id, &me.client.user).await?;
-    let mail = me
-        .app
-        .engine()
-        .read(move |reader| me.meetings.compose(reader, &id, &meeting, None, meeting.cancelled));
+    let mail =
+        me.app.engine().read(move |reader| me.meetings.compose(reader, &id, &meeting, Notice::default()));
     let (_, calendar) = mail.await?.calendar.ok_or_else(|| Refusal::not_found("this meeting has no time"))?;
     Ok(download_response("text/calendar; charset=utf-8", calendar.into()))
 }

@@ -1,15 +1,12 @@
 //! A meeting as an event for calendars (RFC 5545, RFC 5546).
 
+use alphorn_calendar::{Component, time_zone, utc};
 use alphorn_model::TimestampMs;
 use alphorn_model::meeting::{Meeting, Recurrence};
-use jiff::Timestamp;
-use jiff::tz::Offset;
+use jiff::civil::{Date, DateTime};
 
-use crate::icalendar::{escape, fold, quote};
 use crate::schedule::{Times, timestamp};
 use crate::texts::Texts;
-
-const LOCAL: &str = "%Y%m%dT%H%M%S";
 
 /// What an event says in addition to the meeting.
 pub(crate) struct Event<'a> {
@@ -23,10 +20,8 @@ pub(crate) struct Event<'a> {
     /// The address of the recipient, who does not learn those of others. A file has none.
     pub(crate) attendee: Option<&'a str>,
     pub(crate) is_cancelled: bool,
-}
-
-fn utc(time: Timestamp) -> String {
-    format!("{}Z", time.strftime(LOCAL))
+    /// The day of a series, if the event is only that date.
+    pub(crate) day: Option<Date>,
 }
 
 impl Event<'_> {
@@ -39,79 +34,78 @@ impl Event<'_> {
     }
 
     pub(crate) fn write(&self, now: TimestampMs) -> String {
-        let Self { meeting, uid, link, organiser_address, .. } = self;
-        let (zone, times) = self.times();
-        let mut lines = format!(
-            "BEGIN:VCALENDAR\nVERSION:2.0\nPRODID:-//Alphorn//Meetings//EN\nMETHOD:{}\n{zone}BEGIN:VEVENT\nUID:{uid}\n\
-             SEQUENCE:{}\nDTSTAMP:{}\n{times}SUMMARY:{}\nORGANIZER;CN={}:mailto:{organiser_address}\n",
-            self.method(),
-            meeting.sequence,
-            utc(timestamp(now)),
-            escape(&meeting.title),
-            quote(self.organiser_name),
-        );
-        lines.extend(self.attendee.map(|address| format!("ATTENDEE;RSVP=FALSE:mailto:{address}\n")));
-        if self.is_cancelled {
-            lines += "STATUS:CANCELLED\n";
-        } else {
-            lines.push_str(&format!(
-                "STATUS:CONFIRMED\nLOCATION:{}\nURL:{link}\nDESCRIPTION:{}\n\
-                 BEGIN:VALARM\nACTION:DISPLAY\nDESCRIPTION:{}\nTRIGGER:-PT5M\nEND:VALARM\n",
-                escape(link),
-                escape(&format!("{}\n{link}", Texts::of(meeting.language).join)),
-                escape(&meeting.title),
-            ));
-        }
-        fold(&(lines + "END:VEVENT\nEND:VCALENDAR"))
+        let Times { first, last, recurrence, exceptions, .. } = &self.times;
+        // An e-mail has one event, as those of Outlook do. Moved dates follow in further ones.
+        let moved = exceptions
+            .iter()
+            .filter(|(_, start)| start.is_some() && self.attendee.is_none())
+            .map(|(day, _)| Some(*day));
+        let events = [self.day].into_iter().chain(moved).map(|day| self.with_times(self.common(now), day));
+        let zone = (*recurrence != Recurrence::Once).then(|| time_zone(first, last));
+        Component::calendar("Meetings")
+            .with("METHOD", self.method())
+            .with_children(zone)
+            .with_children(events)
+            .write()
     }
 
-    /// Returns the time zone and the times. Only a series needs its zone, in order to follow changes of the clocks.
-    fn times(&self) -> (String, String) {
-        let Times { first, last, start, duration, recurrence } = &self.times;
+    fn common(&self, now: TimestampMs) -> Component {
+        let Self { meeting, link, .. } = self;
+        let mut event = Component::new("VEVENT")
+            .with("UID", &self.uid)
+            .with("SEQUENCE", meeting.sequence.to_string())
+            .with("DTSTAMP", utc(timestamp(now)))
+            .with("SUMMARY", &meeting.title)
+            .with_parameters(
+                "ORGANIZER",
+                &[("CN", self.organiser_name)],
+                format!("mailto:{}", self.organiser_address),
+            );
+        if let Some(address) = self.attendee {
+            event = event.with_parameters("ATTENDEE", &[("RSVP", "FALSE")], format!("mailto:{address}"));
+        }
+        if self.is_cancelled {
+            return event.with("STATUS", "CANCELLED");
+        }
+        let alarm = Component::new("VALARM")
+            .with("ACTION", "DISPLAY")
+            .with("DESCRIPTION", &meeting.title)
+            .with("TRIGGER", "-PT5M");
+        event
+            .with("STATUS", "CONFIRMED")
+            .with("LOCATION", link)
+            .with("URL", link)
+            .with("DESCRIPTION", format!("{}\n{link}", Texts::of(meeting.language).join))
+            .with_children([alarm])
+    }
+
+    /// Only a series needs its zone, in order to follow changes of the clocks.
+    fn with_times(&self, event: Component, day: Option<Date>) -> Component {
+        let Times { first, last, start, duration, recurrence, exceptions } = &self.times;
+        let zone = first.time_zone();
+        let at = |event: Component, start: DateTime| {
+            event.with_time("DTSTART", start, zone).with_time("DTEND", start.saturating_add(*duration), zone)
+        };
+        if let Some(day) = day {
+            let usual = self.times.usual_start(day);
+            return at(event, exceptions.get(&day).copied().flatten().unwrap_or(usual)).with_time(
+                "RECURRENCE-ID",
+                usual,
+                zone,
+            );
+        }
         let rule = match recurrence {
             Recurrence::Once => {
-                let (start, end) = (utc(first.timestamp()), utc(self.times.end_of(first).timestamp()));
-                return (String::new(), format!("DTSTART:{start}\nDTEND:{end}\n"));
+                return event
+                    .with("DTSTART", utc(first.timestamp()))
+                    .with("DTEND", utc(self.times.end_of(first).timestamp()));
             }
             Recurrence::Daily => "DAILY".to_owned(),
             Recurrence::Weekdays => "WEEKLY;BYDAY=MO,TU,WE,TH,FR".to_owned(),
             Recurrence::Weekly => format!("WEEKLY;BYDAY={:.2}", start.strftime("%^a").to_string()),
         };
-        let name = first.time_zone().iana_name().unwrap_or("UTC");
-        let times = format!(
-            "DTSTART;TZID={name}:{}\nDTEND;TZID={name}:{}\nRRULE:FREQ={rule};UNTIL={}\n",
-            start.strftime(LOCAL),
-            start.saturating_add(*duration).strftime(LOCAL),
-            utc(last.timestamp()),
-        );
-        (format!("BEGIN:VTIMEZONE\nTZID:{name}\n{}END:VTIMEZONE\n", self.observances()), times)
+        let event = at(event, *start).with("RRULE", format!("FREQ={rule};UNTIL={}", utc(last.timestamp())));
+        let cancelled = exceptions.iter().filter(|(_, start)| start.is_none());
+        cancelled.fold(event, |event, (day, _)| event.with_time("EXDATE", self.times.usual_start(*day), zone))
     }
-
-    /// Lists the offsets from a year before the series to a year after it. Some calendars derive their rules from these.
-    fn observances(&self) -> String {
-        const YEAR: jiff::SignedDuration = jiff::SignedDuration::from_hours(366 * 24);
-        let zone = self.times.first.time_zone();
-        let (from, to) = (self.times.first.saturating_sub(YEAR), self.times.last.saturating_add(YEAR));
-        let changes = zone.following(from.timestamp()).map(|change| change.timestamp());
-        let changes = std::iter::once(from.timestamp()).chain(changes.take_while(|at| *at <= to.timestamp()));
-        let (mut lines, mut before) = (String::new(), from.offset());
-        for at in changes {
-            let info = zone.to_offset_info(at);
-            let kind = if info.dst().is_dst() { "DAYLIGHT" } else { "STANDARD" };
-            lines.push_str(&format!(
-                "BEGIN:{kind}\nDTSTART:{}\nTZOFFSETFROM:{}\nTZOFFSETTO:{}\nTZNAME:{}\nEND:{kind}\n",
-                before.to_datetime(at).strftime(LOCAL),
-                hours_and_minutes(before),
-                hours_and_minutes(info.offset()),
-                escape(info.abbreviation()),
-            ));
-            before = info.offset();
-        }
-        lines
-    }
-}
-
-fn hours_and_minutes(offset: Offset) -> String {
-    let minutes = offset.seconds().abs() / 60;
-    format!("{}{:02}{:02}", if offset.is_negative() { '-' } else { '+' }, minutes / 60, minutes % 60)
 }

@@ -6,8 +6,8 @@ use alphorn_client_calls::rules::RULES_EVENT;
 use alphorn_domain::{MemberDetails, MembershipChange};
 use alphorn_model::alert::Language;
 use alphorn_model::fact::MeetingFact;
-use alphorn_model::feature_level::{Feature, THIRD};
-use alphorn_model::meeting::{Meeting, MeetingSchedule};
+use alphorn_model::feature_level::{FOURTH, Feature, THIRD};
+use alphorn_model::meeting::{DateException, Meeting, MeetingSchedule, Postponement};
 use alphorn_model::text::shorten;
 use alphorn_model::{Aggregate, ErrorCode, Fact, OwnedUserId, Refusal, TimestampMs, UserId};
 use alphorn_store::Membership;
@@ -15,6 +15,7 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::json;
 
+use crate::dates::{exceptions_with, only_day, remaining_exceptions};
 use crate::queries::Queries as _;
 use crate::room::{MEETING_EVENT, membership};
 use crate::schedule::{Times, milliseconds};
@@ -37,6 +38,8 @@ const AFTERWARDS_MS: TimestampMs = 24 * 3_600_000;
 pub(crate) struct MeetingInput {
     /// At most 200 characters. By default, it names the organiser. Everybody with the link can read it.
     title: String,
+    /// Whether the title is the subject of e-mails, after which Exchange names the entry. By default true, or unchanged.
+    title_in_subject: Option<bool>,
     /// The language of invitations.
     language: Language,
     /// When it takes place. Without a time, its link works for 30 days.
@@ -79,9 +82,12 @@ fn parse_invitee(text: &str) -> Result<String, Refusal> {
     alphorn_mail::parse_address(inner).map(|_| inner.to_lowercase()).map_err(invalid)
 }
 
-fn expiry(schedule: Option<&MeetingSchedule>, now: TimestampMs) -> Result<TimestampMs, Refusal> {
-    let Some(times) = schedule.map(Times::of).transpose()? else { return Ok(now + UNSCHEDULED_MS) };
-    let end = milliseconds(&times.end_of(&times.last));
+fn expiry(times: Option<Times>, now: TimestampMs) -> Result<TimestampMs, Refusal> {
+    let Some(times) = times else { return Ok(now + UNSCHEDULED_MS) };
+    let end =
+        milliseconds(&times.end_of(
+            &times.final_start().ok_or_else(|| Refusal::invalid_param("all dates would be cancelled"))?,
+        ));
     if end <= now {
         return Err(Refusal::invalid_param("the meeting would be in the past"));
     }
@@ -128,7 +134,8 @@ impl Meetings {
         new: NewMeeting,
     ) -> Result<Meeting, Refusal> {
         self.engine.check_feature(Feature { level: THIRD, path: "Fact.Meeting" }).await?;
-        let MeetingInput { title, language, schedule, invitees } = self.check(organiser, new.input).await?;
+        let MeetingInput { title, title_in_subject, language, schedule, invitees } =
+            self.check(organiser, new.input).await?;
         let (wanted, user, now) = (id.to_owned(), organiser.to_string(), self.engine.now_ms());
         let read = self.engine.read(move |reader| {
             Ok((reader.meeting(&wanted)?, reader.meetings_of(&user, now, MEETINGS_MAX)?.len()))
@@ -140,7 +147,7 @@ impl Meetings {
                 return Err(Refusal::new(ErrorCode::BadState, message).with_status(409));
             }
             (None, _) => {
-                let expires_at = expiry(schedule.as_ref(), now)?;
+                let expires_at = expiry(schedule.as_ref().map(Times::of).transpose()?, now)?;
                 let room = self.create_room(organiser, &title, new.town_hall, new.class).await?;
                 let organiser = organiser.to_string();
                 let (link_since, sequence, cancelled) = (now, 0, false);
@@ -155,6 +162,9 @@ impl Meetings {
                     expires_at,
                     sequence,
                     cancelled,
+                    title_in_subject: title_in_subject.unwrap_or(true),
+                    exceptions: Vec::new(),
+                    postponement: None,
                 };
                 self.save(id, move |before| Ok(before.cloned().unwrap_or_else(|| meeting.clone()))).await?
             }
@@ -177,8 +187,13 @@ impl Meetings {
         invitees: Vec<String>,
     ) -> Result<(String, String), Refusal> {
         let (id, now) = (self.id_for(occasion), self.engine.now_ms());
-        let input =
-            MeetingInput { title: shorten(title, TITLE_CHARS_MAX), language, schedule: None, invitees };
+        let input = MeetingInput {
+            title: shorten(title, TITLE_CHARS_MAX),
+            language,
+            schedule: None,
+            invitees,
+            title_in_subject: Some(false),
+        };
         let created = self.create(&id, organiser, NewMeeting { input, ..NewMeeting::default() }).await?;
         if created.organiser == organiser.as_str() {
             // The link also works for those who cannot be invited to the room.
@@ -207,13 +222,17 @@ impl Meetings {
         let decision = self.engine.decide(Aggregate::Meeting(id.clone()), move |reader| {
             let before = reader.meeting(&id)?;
             let mut meeting = change(before.as_ref())?;
+            if reader.feature_level()? < FOURTH {
+                (meeting.title_in_subject, meeting.postponement) = (false, None);
+            }
             if before.as_ref() == Some(&meeting) {
                 return Ok((Vec::new(), meeting));
             }
             let notify = if sends_mail { affected(before.as_ref(), &meeting) } else { Vec::new() };
+            let day = before.as_ref().and_then(|before| only_day(before, &meeting));
             meeting.sequence += u32::from(before.is_some());
             Ok((
-                vec![Fact::Meeting(MeetingFact::Saved { meeting: Box::new(meeting.clone()), notify })],
+                vec![Fact::Meeting(MeetingFact::Saved { meeting: Box::new(meeting.clone()), notify, day })],
                 meeting,
             ))
         });
@@ -311,13 +330,33 @@ impl Meetings {
     ) -> Result<Meeting, Refusal> {
         let (input, now) = (self.check(host, input).await?, self.engine.now_ms());
         let change = move |before: Meeting| {
-            if before.cancelled {
-                return Err(Refusal::new(ErrorCode::BadState, "the meeting is cancelled").with_status(409));
+            check_not_cancelled(&before)?;
+            let MeetingInput { title, title_in_subject, language, schedule, invitees } = input.clone();
+            let title_in_subject = title_in_subject.unwrap_or(before.title_in_subject);
+            let mut after =
+                Meeting { title, title_in_subject, language, schedule, invitees, ..before.clone() };
+            after.postponement = postponement(&before, &after);
+            if after.schedule != before.schedule {
+                after.exceptions = remaining_exceptions(&before, &after)?;
+                after.expires_at = expiry(Times::of_meeting(&after)?, now)?;
             }
-            let MeetingInput { title, language, schedule, invitees } = input.clone();
-            let expires_at =
-                if schedule == before.schedule { before.expires_at } else { expiry(schedule.as_ref(), now)? };
-            Ok(Meeting { title, language, schedule, invitees, expires_at, ..before })
+            Ok(after)
+        };
+        self.modify(id, host, change).await
+    }
+
+    pub(crate) async fn change_date(
+        &self,
+        id: &str,
+        host: &OwnedUserId,
+        date: DateException,
+    ) -> Result<Meeting, Refusal> {
+        let now = self.engine.now_ms();
+        let change = move |mut meeting: Meeting| {
+            check_not_cancelled(&meeting)?;
+            meeting.exceptions = exceptions_with(&meeting, &date, now)?;
+            meeting.expires_at = meeting.expires_at.max(expiry(Times::of_meeting(&meeting)?, 0)?);
+            Ok(meeting)
         };
         self.modify(id, host, change).await
     }
@@ -335,9 +374,33 @@ impl Meetings {
     }
 }
 
+fn check_not_cancelled(meeting: &Meeting) -> Result<(), Refusal> {
+    if meeting.cancelled {
+        return Err(Refusal::new(ErrorCode::BadState, "the meeting is cancelled").with_status(409));
+    }
+    Ok(())
+}
+
+fn postponement(before: &Meeting, after: &Meeting) -> Option<Postponement> {
+    let new = before.schedule.clone().map(|schedule| Postponement { schedule, newcomers: Vec::new() });
+    let Postponement { schedule, newcomers } =
+        new.or_else(|| before.postponement.clone()).filter(|_| after.schedule.is_none())?;
+    let is_new = |invitee: &&String| newcomers.contains(invitee) || !before.invitees.contains(invitee);
+    Some(Postponement { schedule, newcomers: after.invitees.iter().filter(is_new).cloned().collect() })
+}
+
 /// Returns who needs an e-mail: everybody after a change of the event, and otherwise those who were added or removed.
 fn affected(before: Option<&Meeting>, after: &Meeting) -> Vec<String> {
-    let event = |it: &Meeting| (it.title.clone(), it.schedule.clone(), it.link_since, it.cancelled);
+    let event = |it: &Meeting| {
+        (
+            it.title.clone(),
+            it.schedule.clone(),
+            it.exceptions.clone(),
+            it.title_in_subject,
+            it.link_since,
+            it.cancelled,
+        )
+    };
     let earlier: BTreeSet<&String> = before.iter().flat_map(|before| &before.invitees).collect();
     let present: BTreeSet<&String> = after.invitees.iter().collect();
     let is_same_event = before.is_some_and(|before| event(before) == event(after));

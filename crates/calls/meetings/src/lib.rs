@@ -4,9 +4,9 @@
 mod api;
 mod calendar;
 mod changes;
+mod dates;
 mod entry;
 mod guests;
-pub mod icalendar;
 mod mails;
 mod queries;
 mod room;

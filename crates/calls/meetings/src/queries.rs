@@ -39,6 +39,12 @@ pub(crate) impl Reader<'_> {
         self.all(sql, (&after.0, &after.1, limit), |row| Ok((row.get(0)?, row.get(1)?)))
     }
 
+    /// Returns the day of a series if the e-mail to an invitee is only about that date.
+    fn day_of_mail(&self, meeting: &str, invitee: &str) -> Result<Option<String>> {
+        let sql = "SELECT day FROM meeting_mails WHERE meeting = ?1 AND invitee = ?2 AND day IS NOT NULL";
+        self.one(sql, (meeting, invitee), |row| row.get(0))
+    }
+
     /// Returns the invitees of a meeting whose e-mail is not sent, with the reason if it was given up.
     fn unsent_mails(&self, meeting: &str, limit: usize) -> Result<Vec<(String, Option<String>)>> {
         let sql = "SELECT invitee, failure FROM meeting_mails WHERE meeting = ?1 LIMIT ?2";

@@ -1,6 +1,8 @@
 //! The times of a meeting. A series keeps its time of day when the clocks change.
 
-use alphorn_model::meeting::{Meeting, MeetingSchedule, Recurrence};
+use std::collections::BTreeMap;
+
+use alphorn_model::meeting::{DateException, Meeting, MeetingSchedule, Recurrence};
 use alphorn_model::{Refusal, TimestampMs};
 use jiff::civil::{Date, DateTime, Weekday};
 use jiff::tz::TimeZone;
@@ -18,9 +20,11 @@ pub(crate) struct Times {
     pub(crate) start: DateTime,
     pub(crate) duration: SignedDuration,
     pub(crate) recurrence: Recurrence,
+    /// The new starts of single dates; `None` for those that are cancelled.
+    pub(crate) exceptions: BTreeMap<Date, Option<DateTime>>,
 }
 
-fn expected(what: &str) -> Refusal {
+pub(crate) fn expected(what: &str) -> Refusal {
     Refusal::invalid_param(format!("expected {what}"))
 }
 
@@ -41,16 +45,19 @@ fn days(first: Date, last: Date, recurrence: Recurrence) -> impl Iterator<Item =
     })
 }
 
+pub(crate) fn parse_start(start: &str) -> Result<DateTime, Refusal> {
+    // An offset would be ignored.
+    let has_offset = start.get(10..).is_some_and(|time| time.contains(['+', '-']));
+    let start = start.trim().parse::<DateTime>().ok().filter(|start| (2000..2200).contains(&start.year()));
+    start
+        .filter(|_| !has_offset)
+        .ok_or_else(|| expected("a start such as 2027-01-04T09:00, without an offset"))
+}
+
 impl Times {
     pub(crate) fn of(schedule: &MeetingSchedule) -> Result<Self, Refusal> {
         let MeetingSchedule { start, zone, minutes, recurrence, until } = schedule;
-        // An offset would be ignored.
-        let has_offset = start.get(10..).is_some_and(|time| time.contains(['+', '-']));
-        let start =
-            start.trim().parse::<DateTime>().ok().filter(|start| (2000..2200).contains(&start.year()));
-        let start = start
-            .filter(|_| !has_offset)
-            .ok_or_else(|| expected("a start such as 2027-01-04T09:00, without an offset"))?;
+        let start = parse_start(start)?;
         let zone =
             TimeZone::get(zone).ok().filter(|zone| zone.iana_name().is_some_and(|name| name != "Factory"));
         let zone = zone.ok_or_else(|| expected("a time zone such as Europe/Zurich"))?;
@@ -79,6 +86,7 @@ impl Times {
             start: first.to_datetime(start.time()),
             duration: SignedDuration::from_mins((*minutes).into()),
             recurrence: *recurrence,
+            exceptions: BTreeMap::new(),
         })
     }
 
@@ -86,14 +94,51 @@ impl Times {
         start.saturating_add(self.duration)
     }
 
+    /// Returns the times of a meeting, with its exceptions.
+    pub(crate) fn of_meeting(meeting: &Meeting) -> Result<Option<Self>, Refusal> {
+        let Some(mut times) = meeting.schedule.as_ref().map(Self::of).transpose()? else { return Ok(None) };
+        for DateException { day, start } in &meeting.exceptions {
+            times.exceptions.insert(
+                day.parse().map_err(|_| expected("a day"))?,
+                start.as_deref().map(parse_start).transpose()?,
+            );
+        }
+        Ok(Some(times))
+    }
+
+    /// The days that the schedule has.
+    pub(crate) fn days(&self) -> impl Iterator<Item = Date> + use<> {
+        days(self.start.date(), self.last.date(), self.recurrence)
+    }
+
+    pub(crate) fn usual_start(&self, day: Date) -> DateTime {
+        day.to_datetime(self.start.time())
+    }
+
+    /// `None` if the date is cancelled.
+    pub(crate) fn start_of(&self, day: Date) -> Option<ZonedDateTime> {
+        let start = self.exceptions.get(&day).copied().unwrap_or(Some(self.usual_start(day)))?;
+        start.to_zoned_datetime(self.first.time_zone().clone()).ok()
+    }
+
+    /// The days whose date is not over, including cancelled ones.
+    pub(crate) fn coming_days(&self, now: TimestampMs) -> impl Iterator<Item = Date> {
+        let today = self.first.time_zone().to_datetime(timestamp(now)).date();
+        let since = today.saturating_sub(9.days());
+        self.days().filter(move |day| {
+            *day >= since
+                && self.start_of(*day).map_or(*day >= today, |start| milliseconds(&self.end_of(&start)) > now)
+        })
+    }
+
     /// Returns the start of the occurrence that is running or comes next.
     pub(crate) fn next(&self, now: TimestampMs) -> Option<ZonedDateTime> {
-        let zone = self.first.time_zone();
-        let since = timestamp(now).to_zoned_datetime(zone.clone()).date().saturating_sub(2.days());
-        let days = days(self.start.date(), self.last.date(), self.recurrence).filter(|day| *day >= since);
-        let mut starts =
-            days.filter_map(|day| day.to_datetime(self.start.time()).to_zoned_datetime(zone.clone()).ok());
-        starts.find(|start| milliseconds(&self.end_of(start)) > now)
+        self.coming_days(now).find_map(|day| self.start_of(day))
+    }
+
+    /// Returns the start of the last occurrence that takes place.
+    pub(crate) fn final_start(&self) -> Option<ZonedDateTime> {
+        self.days().collect::<Vec<_>>().into_iter().rev().find_map(|day| self.start_of(day))
     }
 }
 
@@ -106,9 +151,9 @@ pub(crate) struct Occurrence {
 
 impl Occurrence {
     pub(crate) fn next(meeting: &Meeting, now: TimestampMs) -> Option<Self> {
-        let times = Times::of(meeting.schedule.as_ref()?).ok()?;
+        let times = Times::of_meeting(meeting).ok()??;
         // The last one is returned until the link expires, because meetings overrun.
-        let start = times.next(now).unwrap_or_else(|| times.last.clone());
+        let start = times.next(now).or_else(|| times.final_start())?;
         Some(Self { start: milliseconds(&start), end: milliseconds(&times.end_of(&start)) })
     }
 }

@@ -9,6 +9,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use crate::changes::{INVITEES_MAX, MEETINGS_MAX};
+use crate::dates::{SeriesDate, coming_dates};
 use crate::entry::Door;
 use crate::queries::Queries as _;
 use crate::schedule::Occurrence;
@@ -54,6 +55,9 @@ pub(crate) struct MeetingDetails {
     is_host: bool,
     door: Door,
     language: Language,
+    title_in_subject: bool,
+    /// The coming dates of a series.
+    dates: Vec<SeriesDate>,
     invitees: Vec<String>,
     unsent: Vec<UnsentInvitation>,
 }
@@ -104,6 +108,8 @@ impl Meetings {
                 is_host,
                 door: Door::of(reader, &meeting, service.engine.now_ms())?,
                 language: meeting.language,
+                title_in_subject: meeting.title_in_subject,
+                dates: coming_dates(&meeting, service.engine.now_ms())?,
                 invitees: if is_host { meeting.invitees } else { Vec::new() },
                 unsent: unsent.map(|(invitee, failure)| UnsentInvitation { invitee, failure }).collect(),
             })

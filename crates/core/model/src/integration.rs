@@ -44,6 +44,22 @@ pub enum SourceFormat {
     Heartbeat,
     /// The heartbeat of `alphorn watch`, which can also read the addresses of the people whom it alerts.
     Watcher,
+    /// The standard notifications of Zabbix.
+    Zabbix,
+    /// The standard notifications of Grafana.
+    Grafana,
+    /// The standard notifications of Uptime Kuma.
+    UptimeKuma,
+    /// The standard notifications of PRTG.
+    Prtg,
+    /// The standard notifications of Checkmk.
+    Checkmk,
+    /// The standard notifications of Icinga.
+    Icinga,
+    /// The standard notifications of Nagios.
+    Nagios,
+    /// The e-mails of any device.
+    Email,
 }
 
 /// JSON pointers (RFC 6901) to the parts of a signal, such as `/event/name`. Empty ones are not used.
@@ -71,6 +87,9 @@ pub struct SourceGrant {
     pub severity_max: Severity,
     /// The hash of the token.
     pub token_hash: String,
+    /// The hash of the secret part of its e-mail address.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mailbox_hash: Option<String>,
 }
 
 /// A problem that a source reports.
@@ -82,6 +101,35 @@ pub struct Signal {
     pub title: String,
     /// Details.
     pub text: String,
+}
+
+/// What a request of a source was taken for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum RequestOutcome {
+    /// It does not have the format of the source, and raises an alert with its text.
+    Unreadable,
+    /// A new problem.
+    Problem,
+    /// The end of a problem.
+    Recovery,
+    /// A problem that has an alert already.
+    Repetition,
+    /// The end of a problem, but it is not clear of which open one.
+    UnmatchedRecovery,
+    /// An acknowledgement, a downtime, a test or another remark.
+    Remark,
+}
+
+/// How a request of a source was understood.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct RequestReading {
+    /// Its time in milliseconds since the Unix epoch.
+    pub at: u64,
+    /// What it was taken for.
+    pub outcome: RequestOutcome,
+    /// What it says; of several problems, the one that changes most.
+    pub signal: Signal,
 }
 
 /// A request of a source that was refused.

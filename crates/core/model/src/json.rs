@@ -79,7 +79,13 @@ pub fn parse<T: DeserializeOwned>(text: &[u8]) -> Result<T, Refusal> {
 /// Returns the text, number or boolean at a JSON pointer, or `None` if there is none or the text is blank.
 #[must_use]
 pub fn text_at(value: &Value, pointer: &str) -> Option<String> {
-    match value.pointer(pointer).filter(|_| !pointer.is_empty())? {
+    text_of(value.pointer(pointer).filter(|_| !pointer.is_empty())?)
+}
+
+/// Returns a string that is not blank, a number or a boolean as text.
+#[must_use]
+pub fn text_of(value: &Value) -> Option<String> {
+    match value {
         Value::String(text) if !text.trim().is_empty() => Some(text.clone()),
         scalar @ (Value::Number(_) | Value::Bool(_)) => Some(scalar.to_string()),
         _ => None,

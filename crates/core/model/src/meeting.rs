@@ -37,6 +37,24 @@ pub struct MeetingSchedule {
     pub until: Option<String>,
 }
 
+/// A date of a series that was moved or cancelled.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct DateException {
+    /// The day that the schedule has for it, such as `2027-01-04`.
+    pub day: String,
+    /// Its new start in the time zone, such as `2027-01-05T14:00`. Null if it is cancelled.
+    pub start: Option<String>,
+}
+
+/// A time that was removed from a meeting.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Postponement {
+    /// The time.
+    pub schedule: MeetingSchedule,
+    /// Those who were invited later, and never had it in their calendars.
+    pub newcomers: Vec<String>,
+}
+
 /// A meeting. The code of its link is not stored: it is derived from the server's key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Meeting {
@@ -60,4 +78,13 @@ pub struct Meeting {
     pub sequence: u32,
     /// Whether it was cancelled.
     pub cancelled: bool,
+    /// Whether the title is the subject of e-mails.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub title_in_subject: bool,
+    /// The dates that differ from the schedule, ordered by day.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub exceptions: Vec<DateException>,
+    /// Its last time, if it has none now.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub postponement: Option<Postponement>,
 }

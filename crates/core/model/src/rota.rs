@@ -110,3 +110,35 @@ pub struct HandoverNote {
     /// The text.
     pub text: String,
 }
+
+/// What a code in a roster means.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct ShiftCode {
+    /// As the file has it, such as `N`.
+    pub code: String,
+    /// False for holidays and everything else that is no duty in this rota.
+    pub on_duty: bool,
+    /// Such as `22:00-07:00`, or `07:00-12:00, 16:00-20:00`. Times in the file come first.
+    #[serde(default)]
+    pub hours: String,
+}
+
+/// Whom a name in a roster means.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct RosterName {
+    /// As the preview shows it.
+    pub name: String,
+    /// The user id. Null leaves the shifts out.
+    pub person: Option<String>,
+}
+
+/// How the shifts of a rota are imported from another program.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Roster {
+    /// The codes so far.
+    pub codes: Vec<ShiftCode>,
+    /// The names that a planner has assigned.
+    pub names: Vec<RosterName>,
+    /// The URL that is polled. It is sealed, because it often contains a secret.
+    pub subscription: Option<String>,
+}

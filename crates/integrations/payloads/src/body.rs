@@ -26,7 +26,9 @@ pub struct Body {
     pub json: Value,
     /// Its size without compression.
     pub size_bytes: usize,
-    text: String,
+    /// The sender of an e-mail.
+    pub(crate) sender: String,
+    pub(crate) text: String,
 }
 
 impl Body {
@@ -45,7 +47,7 @@ impl Body {
             None if fields.is_empty() => (text.clone(), parse(&text)),
             None => (text, fields.into_iter().collect()),
         };
-        Self { json, size_bytes: bytes.len(), text }
+        Self { json, size_bytes: bytes.len(), sender: String::new(), text }
     }
 
     /// Returns what a person can read in it: the values of its JSON with their names, or else its text. It is empty if there

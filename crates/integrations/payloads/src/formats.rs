@@ -1,6 +1,6 @@
 //! The formats of incoming requests, and how they are recognised.
 
-pub mod alertmanager;
+pub(crate) mod alertmanager;
 mod github;
 mod gitlab;
 mod jira;
@@ -63,14 +63,35 @@ pub enum Payload {
     Nothing,
 }
 
+/// Cards often begin with a logo, which would become the title.
+fn without_pictures(value: &Value) -> Value {
+    match value {
+        Value::Object(_) if value["type"] == "Image" => Value::Null,
+        Value::Object(fields) => {
+            fields.iter().map(|(name, value)| (name.clone(), without_pictures(value))).collect()
+        }
+        Value::Array(items) => items.iter().map(without_pictures).collect(),
+        other => other.clone(),
+    }
+}
+
 /// Returns what a notification says about a message in the formats of Slack and Teams. It is empty for other JSON.
 #[must_use]
 pub fn notification_text(body: &Value) -> String {
-    card(body).map_or_else(|| slack::notification(body), |(_, text)| text).body()
+    card(&without_pictures(body)).map_or_else(|| slack::notification(body), |(_, text)| text).body()
+}
+
+impl Format {
+    /// Recognises the format of a body.
+    #[must_use]
+    pub fn of(body: &Value) -> Self {
+        card(body).map_or(Self::Other, |(format, _)| format)
+    }
 }
 
 fn card(body: &Value) -> Option<(Format, Text)> {
-    let is_message_card = body["@type"] == "MessageCard" || body["sections"].is_array();
+    let is_message_card =
+        body["@type"] == "MessageCard" || body["type"] == "MessageCard" || body["sections"].is_array();
     let adaptive = teams::adaptive_cards(body).map(|text| (Format::AdaptiveCard, text));
     adaptive.or_else(|| is_message_card.then(|| (Format::MessageCard, teams::message_card(body))))
 }

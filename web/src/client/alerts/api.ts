@@ -91,6 +91,11 @@ export class AlertsApi {
         this.#call("POST", `/rotas/${segment(id)}/preview?${daysQuery(from)}`, rota);
     saveRota = (id: string, rota: Schemas["Rota"]) => this.#call("PUT", `/rotas/${segment(id)}`, rota);
     deleteRota = (id: string) => this.#call("DELETE", `/rotas/${segment(id)}`);
+    previewRoster = (id: string, roster: Partial<Schemas["RosterImport"]>) =>
+        this.#call("POST", `/rotas/${segment(id)}/roster/preview`, roster);
+    importRoster = (id: string, roster: Partial<Schemas["RosterImport"]>) =>
+        this.#call("PUT", `/rotas/${segment(id)}/roster`, roster);
+    removeRoster = (id: string) => this.#call("DELETE", `/rotas/${segment(id)}/roster`);
     setNote = (id: string, text: string) => this.#call("PUT", `/rotas/${segment(id)}/note`, { text });
     addOverride = (rota: string, id: string, change: Schemas["NewOverride"]) =>
         this.#call("PUT", `/rotas/${segment(rota)}/overrides/${segment(id)}`, change);
@@ -109,6 +114,9 @@ export class AlertsApi {
     signalsOfAlert = (id: string) => this.#call("GET", `/${segment(id)}/signals`);
     saveSource = (id: string, source: Schemas["Source"], renew: boolean) =>
         this.#call("PUT", `/sources/${segment(id)}?renew=${renew}`, source);
+    mailIntake = () => this.#call("GET", "/mail_intake");
+    saveMailIntake = (settings: Schemas["MailSettings"]) => this.#call("PUT", "/mail_intake", settings);
+    stopMailIntake = () => this.#call("DELETE", "/mail_intake");
     deleteSource = (id: string) => this.#call("DELETE", `/sources/${segment(id)}`);
     webhooks = () => this.#call("GET", "/webhooks");
     saveWebhook = (id: string, webhook: Schemas["Webhook"], renew: boolean) =>
@@ -172,7 +180,8 @@ export class AlertsApi {
         if (response.ok) return response;
         if (response.status >= 502 && response.status <= 504) throw new Failure("offline");
         const refusal = (await response.json().catch(() => ({}))) as Partial<Schemas["Refusal"]>;
-        if (response.status === 400 || response.status === 409) throw new Rejection(refusal.error);
+        if (response.status === 400 || response.status === 409)
+            throw new Rejection(refusal.error, { cause: refusal.errcode });
         throw failureOf(refusal.errcode, refusal.retry_after_ms);
     }
 }

@@ -44,6 +44,10 @@ export function periodsOf({ shifts, now }: Schedule, user: string): Period[] {
     return periods.filter((period) => period.end > now);
 }
 
-export const membersOf = (rota: Rota): string[] => [
-    ...new Set([...rota.layers.flatMap((layer) => layer.people), rota.fallback]),
+export const membersOf = ({ rota, roster, shifts }: Schedule): string[] => [
+    ...new Set([
+        ...rota.layers.flatMap((layer) => layer.people),
+        ...(roster ? shifts.flatMap((shift) => shift.people) : []),
+        rota.fallback,
+    ]),
 ];

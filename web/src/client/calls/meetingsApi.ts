@@ -48,6 +48,7 @@ export class MeetingsApi {
     get = (id: string) => this.#call("GET", pathOf(id));
     change = (id: string, input: Schemas["MeetingInput"]) => this.#call("PUT", pathOf(id), input);
     cancel = (id: string) => this.#call("DELETE", pathOf(id));
+    changeDate = (id: string, date: Schemas["DateException"]) => this.#call("PUT", `${pathOf(id)}/dates`, date);
     replaceLink = (id: string) => this.#call("POST", `${pathOf(id)}/link`, {});
     admit = (id: string, users: string[]) => this.#call("POST", `${pathOf(id)}/admit`, { users });
     enter = (code: string) => this.#call("POST", "/links/enter", { code });

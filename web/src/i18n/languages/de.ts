@@ -9,7 +9,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{drills,records,review}.de.json",
         "!../privacy.de.json",
         "!../{move,pictures,recovery,security,settings,notifications}.de.json",
-        "!../{alerts,approvals,audit,onCall,ringing}.de.json",
+        "!../{alerts,approvals,audit,onCall,ringing,rosters,sources}.de.json",
         "!../{setup,trust}.de.json",
         "!../{calls,meetings}.de.json",
         "!../{deadlines,evidence,incidents}.de.json",

@@ -9,7 +9,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{drills,records,review}.fr.json",
         "!../privacy.fr.json",
         "!../{move,pictures,recovery,security,settings,notifications}.fr.json",
-        "!../{alerts,approvals,audit,onCall,ringing}.fr.json",
+        "!../{alerts,approvals,audit,onCall,ringing,rosters,sources}.fr.json",
         "!../{setup,trust}.fr.json",
         "!../{calls,meetings}.fr.json",
         "!../{deadlines,evidence,incidents}.fr.json",

@@ -9,7 +9,7 @@ export const words = import.meta.glob<Record<string, unknown>>(
         "!../{drills,records,review}.it.json",
         "!../privacy.it.json",
         "!../{move,pictures,recovery,security,settings,notifications}.it.json",
-        "!../{alerts,approvals,audit,onCall,ringing}.it.json",
+        "!../{alerts,approvals,audit,onCall,ringing,rosters,sources}.it.json",
         "!../{setup,trust}.it.json",
         "!../{calls,meetings}.it.json",
         "!../{deadlines,evidence,incidents}.it.json",

@@ -12,6 +12,7 @@ import { ErrorLine, ErrorText } from "../ErrorLine.tsx";
 import { showError } from "../showError.ts";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
+import { DateDialog } from "./DateDialog.tsx";
 import { CLOSED_DOORS } from "./doors.ts";
 import { MeetingForm, RECURRENCES } from "./MeetingForm.tsx";
 import { MeetingTime } from "./MeetingTime.tsx";
@@ -28,7 +29,7 @@ const QUESTIONS = {
 export function MeetingDialog({ id, onClose }: { id: string | null; onClose: () => void }) {
     const { api, reload } = useMeetings();
     const [details, setDetails] = useState<MeetingDetails | null>(null);
-    const [step, setStep] = useState<"show" | "edit" | keyof typeof QUESTIONS>(id ? "show" : "edit");
+    const [step, setStep] = useState<"show" | "edit" | "date" | keyof typeof QUESTIONS>(id ? "show" : "edit");
     useEffect(() => {
         if (id) api.get(id).then(setDetails, showError).then(reload);
     }, [api, id, reload]);
@@ -46,6 +47,7 @@ export function MeetingDialog({ id, onClose }: { id: string | null; onClose: () 
     };
     if (step === "edit") return <MeetingForm before={details} onSaved={show} onClose={() => show(details)} />;
     if (!details) return null;
+    if (step === "date") return <DateDialog details={details} onDone={show} />;
     if (step === "show") return <Overview details={details} onStep={setStep} onClose={onClose} />;
     const { id: current } = details.meeting;
     const confirm = async (): Promise<void> =>
@@ -55,11 +57,11 @@ export function MeetingDialog({ id, onClose }: { id: string | null; onClose: () 
 
 interface OverviewProps {
     details: MeetingDetails;
-    onStep: (step: "edit" | keyof typeof QUESTIONS) => void;
+    onStep: (step: "edit" | "date" | keyof typeof QUESTIONS) => void;
     onClose: () => void;
 }
 
-function Overview({ details: { meeting, is_host, door, unsent, invitees }, onStep, onClose }: OverviewProps) {
+function Overview({ details: { meeting, is_host, door, unsent, invitees, dates }, onStep, onClose }: OverviewProps) {
     const t = useTranslation();
     const language = useLanguage();
     const meetings = useMeetings();
@@ -118,6 +120,11 @@ function Overview({ details: { meeting, is_host, door, unsent, invitees }, onSte
                             <Button size="small" onClick={() => onStep("edit")}>
                                 {t("meetings.edit")}
                             </Button>
+                            {dates.length > 0 && (
+                                <Button size="small" onClick={() => onStep("date")}>
+                                    {t("meetings.changeDate")}
+                                </Button>
+                            )}
                             <Button size="small" onClick={() => onStep("replace")}>
                                 {t("meetings.replaceLink")}
                             </Button>

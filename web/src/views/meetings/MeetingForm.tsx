@@ -67,6 +67,7 @@ export function MeetingForm({ before, onSaved, onClose }: Props) {
     const [transaction_id] = useState(() => crypto.randomUUID());
     const [title, setTitle] = useState(before?.meeting.title ?? "");
     const [schedule, setSchedule] = useState(before?.meeting.schedule ?? null);
+    const [title_in_subject, setTitleInSubject] = useState(before?.title_in_subject ?? true);
     const [isTownHall, setTownHall] = useState(false);
     const [words, setWords] = useState("");
     const [people, setPeople] = useState<readonly DirectoryUser[]>(() =>
@@ -84,6 +85,7 @@ export function MeetingForm({ before, onSaved, onClose }: Props) {
         setProblem(invalid && t("meetings.badAddress", { address: invalid }));
         if (invalid) return;
         const input = {
+            title_in_subject,
             title,
             schedule,
             language: before?.language ?? language,
@@ -131,6 +133,7 @@ export function MeetingForm({ before, onSaved, onClose }: Props) {
                 {schedule && (
                     <TimeFields schedule={schedule} onChange={(change) => setSchedule({ ...schedule, ...change })} />
                 )}
+                {before?.dates.some((date) => date.is_exception) && <p className="hint">{t("meetings.datesReset")}</p>}
                 <PeoplePicker
                     label={t("meetings.colleagues")}
                     chosen={people}
@@ -144,6 +147,14 @@ export function MeetingForm({ before, onSaved, onClose }: Props) {
                         inputMode="email"
                         value={addressText}
                         onChange={(event) => setAddressText(event.target.value)}
+                    />
+                )}
+                {sendsMail && (
+                    <Switch
+                        label={t("meetings.titleInSubject")}
+                        hint={t("meetings.titleInSubjectHint")}
+                        checked={title_in_subject}
+                        onChange={setTitleInSubject}
                     />
                 )}
                 {!before && (

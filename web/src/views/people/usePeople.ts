@@ -7,11 +7,14 @@ import type { DirectoryUser } from "../../client/rooms/roomActions.ts";
 import { findColleagues, workLine, type Colleague } from "../../model/colleagues.ts";
 import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
+import { useTranslation } from "../useTranslation.ts";
 import { logged } from "../../model/failureLog.ts";
 
 const SEARCH_DELAY_MS = 250;
 /** Presence changes often, but only matters while the list is visible. */
 const REFRESH_INTERVAL_MS = 60_000;
+
+type Found = DirectoryUser & { duty?: string };
 
 export interface FoundPeople {
     people: readonly Colleague[];
@@ -35,10 +38,13 @@ export function usePeople(words: string): FoundPeople {
     const known = useMemo(() => findColleagues(list.people, deferred), [list.people, deferred]);
     const { found, query } = useUserSearch(words);
     const people = useMemo(() => {
-        const others =
-            deferred.trim() === "" ? [] : found.filter((one) => !known.some((person) => person.id === one.id));
-        return others.length > 0 ? [...known, ...others.map(withoutWork)] : known;
-    }, [known, found, deferred]);
+        if (deferred.trim() === "") return known;
+        const onDuty = found.flatMap((one) =>
+            one.duty ? { ...(store.find(one.id) ?? withoutWork(one)), department: one.duty } : [],
+        );
+        const seen = new Set<string>();
+        return [...onDuty, ...known, ...found.map(withoutWork)].filter(({ id }) => !seen.has(id) && seen.add(id));
+    }, [known, found, deferred, store]);
     return { people, searching: !list.loaded || query !== words };
 }
 
@@ -70,31 +76,38 @@ function withoutWork(person: DirectoryUser): Colleague {
     };
 }
 
-function useUserSearch(words: string): { found: readonly DirectoryUser[]; query: string } {
+function useUserSearch(words: string): { found: readonly Found[]; query: string } {
     const client = useClient();
-    const [state, setState] = useState<{ found: readonly DirectoryUser[]; query: string }>({ found: [], query: "" });
+    const label = useTranslation()("people.onDuty");
+    const [state, setState] = useState<{ found: readonly Found[]; query: string }>({ found: [], query: "" });
     useEffect(() => {
         let here = true;
         const timer = setTimeout(
-            () => void searchUsers(client, words).then((found) => here && setState({ found, query: words })),
+            () => void searchUsers(client, words, label).then((found) => here && setState({ found, query: words })),
             SEARCH_DELAY_MS,
         );
         return () => {
             here = false;
             clearTimeout(timer);
         };
-    }, [client, words]);
+    }, [client, words, label]);
     return state;
 }
 
-/** The server's directory, and the user with this user id or username. */
-async function searchUsers(client: AlphornClient, words: string): Promise<readonly DirectoryUser[]> {
+/** Those on duty, the server's directory, and the user with this user id or username. */
+async function searchUsers(client: AlphornClient, words: string, label: string): Promise<readonly Found[]> {
     const address = client.actions.toUserId(words.toLowerCase());
-    const [found, exact] = await Promise.all([
+    const [found, exact, onDuty] = await Promise.all([
         client.actions.searchUsers(words),
         address ? new People(client.sdk).fetchProfile(address).catch(logged("usePeople", null)) : null,
+        words.trim().length > 2
+            ? import("../../client/alerts/duties.ts").then(
+                  ({ findOnDuty }) => findOnDuty(client, words, (rota) => `${label} ${rota}`),
+                  logged("usePeople", []),
+              )
+            : [],
     ]);
-    const others = found.filter((one) => one.id !== address);
+    const others = [...onDuty, ...found.filter((one) => one.id !== address)];
     return exact && exact.id !== client.session.userId
         ? [{ id: exact.id, name: exact.name, avatar: exact.avatar }, ...others]
         : others;

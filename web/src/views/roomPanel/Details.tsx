@@ -1,4 +1,5 @@
 /** Details of a room: members, files, notifications, leaving. */
+import { roomClasses } from "../../client/compliance/status.ts";
 import { Bell, Ellipsis, Link2, Lock, LockOpen, UserPlus } from "lucide-react";
 import { useMemo, useState } from "react";
 import { RoomDetailsStore, MembersStore } from "../../client/rooms/roomDetails.ts";
@@ -187,6 +188,8 @@ function MembersPreview({ room, store, onAll }: { room: RoomDetails; store: Memb
 
 function SecuritySummary({ room }: { room: RoomDetails }) {
     const t = useTranslation();
+    const archive = useStore(roomClasses)[room.id]?.class?.archive ?? "none";
+    const readers = archive === "none" ? t("details.encrypted") : `${t("rooms.encrypted")}. ${t("rooms.archivedHint")}`;
     return (
         <section className="stack">
             <h4>{t("details.safety")}</h4>
@@ -196,7 +199,7 @@ function SecuritySummary({ room }: { room: RoomDetails }) {
                 ) : (
                     <LockOpen className="i s" aria-hidden="true" />
                 )}
-                <span>{room.encrypted ? t("details.encrypted") : t("details.open")}</span>
+                <span>{room.encrypted ? readers : t("details.open")}</span>
             </p>
         </section>
     );

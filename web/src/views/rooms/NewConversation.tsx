@@ -11,6 +11,7 @@ import { useStore } from "../../design/useStore.ts";
 import { useClient } from "../ClientContext.ts";
 import { PeoplePicker } from "../people/PeoplePicker.tsx";
 import { PersonSelect } from "../people/PersonSelect.tsx";
+import { useClasses } from "./classRules.ts";
 import { ClassSelect } from "./ClassSelect.tsx";
 import { router } from "../router.ts";
 import { spaceFilter } from "../state/spaceFilter.ts";
@@ -125,6 +126,7 @@ function NewRoom({ choice, onClose }: FormProps) {
     const [joinAccess, setJoinAccess] = useState<JoinAccess>(space ? "space" : "invited");
     const [encrypted, setEncrypted] = useState(true);
     const [classId, setClassId] = useState("");
+    const archive = useClasses().find((one) => one.class_id === classId)?.class.archive ?? "none";
     const fields = useRef<HTMLDivElement>(null);
     const submit = (): void => {
         if (name.trim() === "") return action.fail("rooms.nameNeeded");
@@ -195,7 +197,8 @@ function NewRoom({ choice, onClose }: FormProps) {
             </label>
             {encrypted && (
                 <p className="hint row">
-                    <Lock className="i s" aria-hidden="true" /> {t("rooms.encrypted")}. {t("rooms.encryptedHint")}
+                    <Lock className="i s" aria-hidden="true" /> {t("rooms.encrypted")}.{" "}
+                    {t(archive === "none" ? "rooms.encryptedHint" : "rooms.archivedHint")}
                 </p>
             )}
         </Dialog>

@@ -6,8 +6,10 @@ use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::request::Request;
+use super::request::{Request, Session};
 use crate::{
+    access::require,
+    mail_port::{self, MailSettings, MailStatus},
     sources::{self, SignalList, SourceList, SourceToken},
     webhooks::{self, WebhookList},
 };
@@ -33,6 +35,24 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
             "/sources/{source_id}/history",
             ("sources.listSignals", "Lists the last 200 signals of a source. For officers and auditors."),
             signals,
+        )
+        .on_request(
+            Method::GET,
+            "/mail_intake",
+            ("sources.getMailIntake", "Returns where sources can send e-mails."),
+            mail_intake,
+        )
+        .on_request(
+            Method::PUT,
+            "/mail_intake",
+            ("sources.saveMailIntake", "Receives e-mails. For administrators."),
+            |request: Request<(), Empty, MailSettings>| save_mail_intake(request.session, Some(request.body)),
+        )
+        .on_request(
+            Method::DELETE,
+            "/mail_intake",
+            ("sources.stopMailIntake", "Stops receiving e-mails."),
+            |request: Request| save_mail_intake(request.session, None),
         )
         .on_request(Method::GET, "/webhooks", ("webhooks.listWebhooks", "Lists the webhooks."), list_webhooks)
         .on_request(
@@ -78,6 +98,19 @@ async fn signals(Request { session, path, .. }: Request<String>) -> Result<Signa
 
 async fn signals_of_alert(Request { session, path, .. }: Request<String>) -> Result<SignalList> {
     Ok(sources::signals_of_alert(&session.principal("alert overview")?, path).await?)
+}
+
+async fn mail_intake(Request { session, .. }: Request) -> Result<MailStatus> {
+    session.read(|_, access| Ok(require(access.can_see_setup() || access.can_set_up_devices())?)).await?;
+    let port = &session.alerts.mail_port;
+    Ok(MailStatus { settings: port.settings(), ..port.status.lock().clone() })
+}
+
+async fn save_mail_intake(session: Session, settings: Option<MailSettings>) -> Result<Empty> {
+    session.limit("alert setup")?;
+    session.read(|_, access| Ok(require(access.can_set_up_devices())?)).await?;
+    mail_port::save(&session.alerts.engine, session.actor(), settings).await?;
+    Ok(Empty {})
 }
 
 async fn list_webhooks(Request { session, .. }: Request) -> Result<WebhookList> {

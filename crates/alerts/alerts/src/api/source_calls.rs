@@ -1,5 +1,7 @@
 //! The endpoints that sources call with their own tokens.
 
+use std::collections::HashMap;
+
 use alphorn_alert_tables::{StoredSource, prelude::*};
 use alphorn_engine::budget::{Caller, Subject};
 use alphorn_http::{
@@ -10,16 +12,18 @@ use alphorn_model::{
     ErrorCode, Refusal, TimestampMs,
     integration::{SOURCE_PREFIX, SourceFormat},
 };
-use alphorn_payloads::{Body, is_compressed};
+use alphorn_payloads::{Body, Format, is_compressed};
 use axum::{
     Extension,
     extract::{FromRequest as _, FromRequestParts, Request, State},
+    response::{IntoResponse as _, Response},
     routing::{get, post},
 };
-use http::{HeaderMap, HeaderValue, Method, header, request::Parts};
+use base64::prelude::{BASE64_STANDARD, Engine as _};
+use http::{HeaderMap, HeaderValue, Method, StatusCode, header, request::Parts};
+use serde_json::json;
 
 use super::request::BASE;
-use crate::queries::Queries as _;
 use crate::queries::sources::SourceQueries as _;
 use crate::{
     access::require,
@@ -27,7 +31,6 @@ use crate::{
     link::token_hash,
     service::Alerts,
     sources::{WINDOW_MS, intake, parse_updates, refusals},
-    texts::{DeliveryTexts, Texts},
 };
 
 /// Larger bodies take so long to parse that other requests would wait for a thread.
@@ -42,6 +45,10 @@ pub(super) fn add(mut api: ApiBuilder) -> ApiBuilder {
     let types = OperationTypes::of::<Empty, Empty, CallList>(true);
     api.document.add(&Method::GET, &path, OperationInfo { id: "sources.getCallList", summary }, &types);
     api.router = api.router.route(&path, get(call_list));
+    api.router = api.router.route(
+        &format!("{BASE}/sources/{{source_id}}/signals/api/{{*method}}"),
+        get(chat_api).post(chat_api).put(chat_api),
+    );
     // Some devices can only open a URL.
     for end in ["signals", "signals/"] {
         api.router = api
@@ -58,11 +65,10 @@ impl FromRequestParts<App> for CallingSource {
     type Rejection = ApiError;
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self> {
-        let Path(id) = Path::<String>::from_request_parts(parts, app).await?;
+        let Path(mut names) = Path::<HashMap<String, String>>::from_request_parts(parts, app).await?;
+        let id = names.remove("source_id").unwrap_or_default();
         let alerts = parts.extensions.get::<Alerts>().cloned().ok_or_else(|| Refusal::internal())?;
-        let without_scheme =
-            || Some(parts.headers.get(header::AUTHORIZATION)?.to_str().ok()?.trim().to_owned());
-        let Some(token) = bearer_token(parts).or_else(without_scheme) else {
+        let Some(token) = bearer_token(parts).or_else(|| other_token(&parts.headers)) else {
             let refusal =
                 Refusal::new(ErrorCode::MissingToken, "missing token: send `Authorization: Bearer TOKEN`");
             return Err(refusals::note(&alerts, id, refusal).await.into());
@@ -91,22 +97,52 @@ impl FromRequestParts<App> for CallingSource {
     }
 }
 
-/// Programs that were written for Slack expect exactly this response.
+/// Returns a token that is sent as a password, without a scheme, or as for Rocket.Chat.
+fn other_token(headers: &HeaderMap) -> Option<String> {
+    let value =
+        headers.get(header::AUTHORIZATION).or_else(|| headers.get("x-auth-token"))?.to_str().ok()?.trim();
+    let Some(encoded) = value.strip_prefix("Basic ") else { return Some(value.to_owned()) };
+    Some(String::from_utf8(BASE64_STANDARD.decode(encoded).ok()?).ok()?.split_once(':')?.1.to_owned())
+}
+
+/// Zabbix calls the APIs of Mattermost, Rocket.Chat and Slack, and needs ids in their responses.
+async fn chat_api(
+    app: State<App>,
+    alerts: Extension<Alerts>,
+    source: CallingSource,
+    request: Request,
+) -> Result<Response> {
+    let (id, link) = (source.0.id.clone(), alerts.settings.base_url.clone());
+    let status = if request.uri().path().ends_with("/posts") { StatusCode::CREATED } else { StatusCode::OK };
+    if request.method() != Method::GET {
+        receive(app, alerts, source, request).await?;
+    }
+    let body = json!({
+        "ok": true, "success": true, "id": id, "name": id, "team_id": id, "channel": id, "ts": "1", "permalink": link,
+        "message": { "_id": id, "rid": id }, "room": { "t": "c", "name": id },
+    });
+    Ok((status, Json(body)).into_response())
+}
+
+/// Programs that were written for Slack or Teams expect exactly their responses.
 async fn receive(
     State(app): State<App>,
     Extension(alerts): Extension<Alerts>,
     CallingSource(stored): CallingSource,
     request: Request,
-) -> Result<&'static str> {
+) -> Result<Response> {
     let (engine, id, format) = (&alerts.engine, stored.id.clone(), stored.source.format);
-    if let Err(refusal) = Box::pin(store_signals(&app, &alerts, stored, request)).await {
+    let form = match Box::pin(store_signals(&app, &alerts, stored, request)).await {
+        Ok(form) => form,
         // The watcher asks all nodes, and reports it itself if none works.
-        let is_failover = matches!(refusal.code, ErrorCode::WritesUnavailable | ErrorCode::NodeBehind);
-        if format == SourceFormat::Watcher && is_failover {
+        Err(refusal)
+            if format == SourceFormat::Watcher
+                && matches!(refusal.code, ErrorCode::WritesUnavailable | ErrorCode::NodeBehind) =>
+        {
             return Err(refusal.into());
         }
-        return Err(refusals::note(&alerts, id, refusal).await.into());
-    }
+        Err(refusal) => return Err(refusals::note(&alerts, id, refusal).await.into()),
+    };
     if format == SourceFormat::Watcher {
         let read = engine.read(|reader| {
             let summary_due = reader.signal_waiting_since()?.map(|since| since + WINDOW_MS);
@@ -116,7 +152,11 @@ async fn receive(
             return Err(Refusal::writes_unavailable("alerts are overdue").into());
         }
     }
-    Ok("ok")
+    Ok(match form {
+        Format::MessageCard => "1".into_response(),
+        Format::AdaptiveCard => (StatusCode::ACCEPTED, "1").into_response(),
+        Format::Other => "ok".into_response(),
+    })
 }
 
 async fn store_signals(
@@ -124,19 +164,20 @@ async fn store_signals(
     alerts: &Alerts,
     stored: StoredSource,
     request: Request,
-) -> Result<(), Refusal> {
+) -> Result<Format, Refusal> {
     let (engine, headers, source) = (&alerts.engine, request.headers().clone(), &stored.source);
     let query = request.uri().query().unwrap_or_default().to_owned();
     let RawBody(body) = RawBody::from_request(request, app).await.map_err(|error| error.0)?;
-    let template = source.template.clone();
-    let template = engine.read(move |reader| Ok(reader.alert_template(&template)?)).await?;
-    let language = template.map_or(alerts.settings.language, |plan| plan.language);
-    let label = Texts::of(language).labelled(DeliveryTexts::of(language).unreadable, "");
+    let language = intake::language_of(alerts, &stored).await?;
     let mapping = source.mapping.clone().unwrap_or_default();
     let read = || if body.is_empty() { read_query(&query) } else { Body::read(&headers, &body) };
-    let parse = || parse_updates(source.format, &mapping, &read(), &label);
-    let updates = if body.is_empty() && source.heartbeat_seconds.is_some() {
-        Vec::new()
+    let parse = || {
+        let body = read();
+        parse_updates(source.format, &mapping, &body, language)
+            .map(|updates| (updates, Format::of(&body.json)))
+    };
+    let (updates, form) = if body.is_empty() && source.heartbeat_seconds.is_some() {
+        (Vec::new(), Format::Other)
     } else if body.len() <= LARGE_BODY_BYTES && !is_compressed(&body) {
         parse()?
     } else {
@@ -144,7 +185,7 @@ async fn store_signals(
         tokio::task::block_in_place(parse)?
     };
     drop(body);
-    intake::receive(engine, stored, updates).await
+    intake::receive(engine, stored, updates).await.map(|()| form)
 }
 
 /// Reads the parameters of a URL as a form, without its token.

@@ -3,8 +3,13 @@
 use alphorn_host::args::key_and_value;
 use alphorn_model::integration::SourceFormat;
 use alphorn_model::rota::Rota;
+use alphorn_payloads::decode_text;
+use alphorn_rosters::RosterFile;
+use anyhow::ensure;
 use clap::{Args, Subcommand};
 use serde::{Deserialize, Serialize};
+
+use crate::rosters::FILE_BYTES_MAX;
 
 /// What is changed, and in whose name.
 #[derive(Clone, Debug, Args, Serialize, Deserialize)]
@@ -14,6 +19,36 @@ pub struct ChangeOptions {
     /// Username of the person who makes the change, and needs permission.
     #[arg(long, value_name = "NAME")]
     pub from: String,
+}
+
+/// The content of a file about a rota.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(untagged)]
+pub enum RotaFile {
+    /// Its rules.
+    Rules(Rota),
+    /// Its shifts.
+    Roster(RosterFile),
+}
+
+/// How a roster is read.
+#[derive(Clone, Debug, Default, Args, Serialize, Deserialize)]
+pub struct ImportOptions {
+    /// Meaning of a code, for example N=22:00-07:00 or U=off; can be repeated, and is remembered.
+    #[arg(long, value_name = "CODE=HOURS", value_parser = key_and_value)]
+    pub code: Vec<(String, String)>,
+    /// Account for a name, or nothing to leave it out; can be repeated, and is remembered.
+    #[arg(long, value_name = "NAME=USERNAME", value_parser = key_and_value)]
+    pub person: Vec<(String, String)>,
+    /// Month of a sheet that does not name it, for example 2027-01.
+    #[arg(long)]
+    pub month: Option<String>,
+    /// Time zone of a new rota, for example Europe/Zurich; by default, that of the calendar.
+    #[arg(long)]
+    pub zone: Option<String>,
+    /// Only show what would change.
+    #[arg(long)]
+    pub dry_run: bool,
 }
 
 /// `alphorn oncall`
@@ -43,9 +78,21 @@ pub enum RotaRequest {
         /// What is changed, and in whose name.
         #[command(flatten)]
         change: ChangeOptions,
-        /// File with the rules as JSON.
+        /// File with the rules as JSON. A roster is imported instead.
         #[arg(value_name = "FILE", value_parser = rota_file)]
-        rota: Rota,
+        rota: RotaFile,
+    },
+    /// Import shifts from another program. They replace those of the same days.
+    Import {
+        /// What is changed, and in whose name.
+        #[command(flatten)]
+        change: ChangeOptions,
+        /// CSV or iCalendar file.
+        #[arg(value_name = "FILE", value_parser = roster_file)]
+        file: RosterFile,
+        /// How it is read.
+        #[command(flatten)]
+        options: ImportOptions,
     },
     /// Delete a rota.
     Delete(ChangeOptions),
@@ -88,7 +135,8 @@ pub enum SourceRequest {
         /// Id of the template of its alerts.
         #[arg(long, value_name = "ID")]
         template: String,
-        /// What it sends: alertmanager, slack, json, heartbeat or watcher.
+        /// What it is or sends: alertmanager, grafana, zabbix, uptime-kuma, prtg, checkmk, icinga, nagios, email,
+        /// slack, json, heartbeat or watcher.
         #[arg(long, value_parser = source_format)]
         format: SourceFormat,
         /// Name that recipients see; by default, the id.
@@ -107,6 +155,18 @@ pub enum SourceRequest {
         #[arg(long)]
         renew: bool,
     },
+    /// Receive the e-mails of sources by SMTP.
+    Mail {
+        /// Address and port on each node.
+        #[arg(long, value_name = "ADDRESS", default_value = "0.0.0.0:2525")]
+        listen: String,
+        /// Address or network that may send, for example 10.1.0.0/16; can be repeated.
+        #[arg(long, value_name = "NETWORK", required_unless_present = "off")]
+        allow: Vec<String>,
+        /// Close the port.
+        #[arg(long, conflicts_with = "allow")]
+        off: bool,
+    },
     /// Delete a source.
     Delete(ChangeOptions),
 }
@@ -123,10 +183,28 @@ pub enum WebhookRequest {
     Delete(ChangeOptions),
 }
 
-fn rota_file(path: &str) -> anyhow::Result<Rota> {
-    Ok(serde_json::from_slice(&std::fs::read(path)?)?)
+fn roster_file(path: &str) -> anyhow::Result<RosterFile> {
+    let bytes = std::fs::read(path)?;
+    ensure!(bytes.len() <= FILE_BYTES_MAX, "the file is larger than {} MiB", FILE_BYTES_MAX >> 20);
+    ensure!(
+        !bytes.starts_with(b"PK\x03\x04") && !bytes.starts_with(b"\xd0\xcf\x11\xe0"),
+        "this is a workbook: import it under Alerts > On call in the web client, or save it as CSV"
+    );
+    Ok(RosterFile {
+        name: path.rsplit('/').next().unwrap_or(path).to_owned(),
+        text: decode_text(&bytes, None).into_owned(),
+    })
+}
+
+fn rota_file(path: &str) -> anyhow::Result<RotaFile> {
+    let file = roster_file(path)?;
+    Ok(if file.text.trim_start().starts_with('{') {
+        RotaFile::Rules(serde_json::from_str(&file.text)?)
+    } else {
+        RotaFile::Roster(file)
+    })
 }
 
 fn source_format(text: &str) -> serde_json::Result<SourceFormat> {
-    serde_json::from_value(text.into())
+    serde_json::from_value(text.to_lowercase().replace(['-', ' '], "_").replace("e_mail", "email").into())
 }

@@ -79,6 +79,7 @@ pub async fn save(
         let action =
             action.with("renewed", kept.is_none()).with("automatic", source.automatic_from.is_some());
         let grant = SourceGrant {
+            mailbox_hash: None,
             by: access.user.clone(),
             severity_max: access.roles.sender.unwrap_or(template.severity),
             token_hash: kept.unwrap_or_else(|| token_hash(&token)),

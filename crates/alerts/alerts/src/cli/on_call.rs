@@ -1,6 +1,6 @@
 //! `alphorn oncall`, `alphorn source` and `alphorn webhook`.
 
-use crate::arguments::on_call::{RotaRequest, SourceRequest, WebhookRequest};
+use crate::arguments::on_call::{RotaFile, RotaRequest, SourceRequest, WebhookRequest};
 use alphorn_config::Config;
 use alphorn_host::control::execute;
 use alphorn_host::output::Output;
@@ -29,11 +29,56 @@ pub fn oncall(config: &Config, output: Output, request: &RotaRequest) -> anyhow:
         }
         RotaRequest::Shifts { .. } => shifts(result),
         RotaRequest::Export { .. } => format!("{result:#}\n"),
+        RotaRequest::Import { options, .. } if options.dry_run => roster(result) + "Nothing was changed.\n",
+        RotaRequest::Import { .. } | RotaRequest::Save { rota: RotaFile::Roster(_), .. } => {
+            format!("Imported the roster.\n{}", roster(result))
+        }
         RotaRequest::Save { .. } => "Saved the rota.\n".to_owned(),
         RotaRequest::Delete(_) => "Deleted the rota.\n".to_owned(),
         RotaRequest::Override { .. } => format!("Added the override {}.\n", text(result, "id")),
         RotaRequest::RemoveOverride { .. } => "Removed the override.\n".to_owned(),
     })
+}
+
+fn roster(result: &Value) -> String {
+    let zone = Zone::named(&text(result, "zone")).ok();
+    let period = |period: &Value| {
+        ["start", "end"].map(|bound| {
+            zone.as_ref().zip(period[bound].as_u64()).map(|(zone, at)| zone.format(at)).unwrap_or_default()
+        })
+    };
+    let codes = items(result, "codes").map(|code| {
+        let meaning = match code["meaning"]["hours"].as_str() {
+            _ if code["answer"] == "missing" => "unknown: use --code",
+            _ if code["meaning"]["on_duty"] == false => "off",
+            hours => hours.filter(|hours| !hours.is_empty()).unwrap_or("as in the file"),
+        };
+        [text(&code["meaning"], "code"), text(code, "count"), meaning.to_owned()]
+    });
+    let names = items(result, "names").map(|name| {
+        let candidates: Vec<_> = items(name, "candidates").map(|person| text(person, "user_id")).collect();
+        [
+            text(name, "name"),
+            if name["answer"] == "missing" {
+                format!("unclear: use --person {}", candidates.join(" or "))
+            } else {
+                text(name, "person")
+            },
+        ]
+    });
+    let skipped: String = items(result, "skipped")
+        .filter_map(Value::as_str)
+        .flat_map(|what| ["Not understood: ", what, "\n"])
+        .collect();
+    format!(
+        "{}: {} shifts added, {} removed\n\n{}\n{}\n{}{skipped}",
+        period(&result["period"]).join(" to "),
+        result["added"],
+        result["removed"],
+        table(["CODE", "ENTRIES", "HOURS"], codes.collect()),
+        table(["NAME", "ACCOUNT"], names.collect()),
+        table(["UNCOVERED FROM", "UNTIL"], items(result, "gaps").map(period).collect()),
+    )
 }
 
 fn shifts(result: &Value) -> String {
@@ -102,11 +147,19 @@ pub fn source(config: &Config, output: Output, request: &SourceRequest) -> anyho
             table(["ID", "FORMAT", "TEMPLATE", "LAST CALL", "SILENT"], rows.collect())
         }
         SourceRequest::Save { change, .. } => format!(
-            "Saved the source.\nURL:   {}/_alphorn/v1/alerts/sources/{}/signals\nToken: {}\n",
+            "Saved the source.\nURL:   {}/_alphorn/v1/alerts/sources/{}/signals\n{}Token: {}\n",
             config.public_base_url.as_deref().unwrap_or_default().trim_end_matches('/'),
             change.id,
+            result["mailbox"]
+                .as_str()
+                .map(|name| format!("E-mail: {name}@alphorn.internal\n"))
+                .unwrap_or_default(),
             result["token"].as_str().unwrap_or("(unchanged)")
         ),
+        SourceRequest::Mail { off: true, .. } => "The server receives no e-mails.\n".to_owned(),
+        SourceRequest::Mail { listen, .. } => {
+            format!("Saved. `alphorn doctor` says whether the server listens on {listen}.\n")
+        }
         SourceRequest::Delete(_) => "Deleted the source.\n".to_owned(),
     })
 }

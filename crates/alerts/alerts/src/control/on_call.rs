@@ -1,13 +1,21 @@
 //! Executes the requests of `alphorn oncall`, `alphorn source` and `alphorn webhook`.
 
+use alphorn_calendar::Calendar;
 use alphorn_engine::Engine;
 use alphorn_host::control::users::user_id;
+use alphorn_model::alert::Language;
 use alphorn_model::fact::Actor;
 use alphorn_model::integration::{Mapping, Source};
+use alphorn_model::rota::{RosterName, Rota, ShiftCode};
 use alphorn_model::{Refusal, secret};
+use alphorn_rosters::RosterFile;
 use serde_json::{Value, json};
 
-use crate::arguments::on_call::{ChangeOptions, RotaRequest, SourceRequest, WebhookRequest};
+use crate::arguments::on_call::{
+    ChangeOptions, ImportOptions, RotaFile, RotaRequest, SourceRequest, WebhookRequest,
+};
+use crate::mail_port::{self, MailSettings};
+use crate::rosters::{self, RosterImport};
 use crate::rotas::{Days, LocalPeriod, NewOverride};
 use crate::{Principal, rotas, sources, webhooks};
 
@@ -34,7 +42,15 @@ pub(super) async fn rota(engine: &Engine, request: RotaRequest) -> Result<Value,
             let schedule = rotas::schedule(&observer(engine), id, Days { from: None, days: None }).await?;
             return Ok(json!(schedule)["rota"].take());
         }
-        RotaRequest::Save { change, rota } => rotas::save(&author(engine, &change)?, change.id, rota).await?,
+        RotaRequest::Import { change, file, options } => {
+            return Box::pin(import(engine, change, file, options)).await;
+        }
+        RotaRequest::Save { change, rota: RotaFile::Roster(file) } => {
+            return Box::pin(import(engine, change, file, ImportOptions::default())).await;
+        }
+        RotaRequest::Save { change, rota: RotaFile::Rules(rota) } => {
+            rotas::save(&author(engine, &change)?, change.id, rota).await?
+        }
         RotaRequest::Delete(change) => rotas::delete(&author(engine, &change)?, change.id).await?,
         RotaRequest::Override { change, person, start, end, replaces } => {
             let replaces = replaces.map(|name| user(engine, &name)).transpose()?;
@@ -49,6 +65,38 @@ pub(super) async fn rota(engine: &Engine, request: RotaRequest) -> Result<Value,
         }
     }
     Ok(json!({}))
+}
+
+async fn import(
+    engine: &Engine,
+    change: ChangeOptions,
+    file: RosterFile,
+    options: ImportOptions,
+) -> Result<Value, Refusal> {
+    let (name, fallback) = (change.id.clone(), user(engine, &change.from)?);
+    let zone = options.zone.or_else(|| Calendar::parse(&file.text).ok()?.zone_name());
+    let rota = zone.map(|zone| Rota {
+        name,
+        zone,
+        layers: Vec::new(),
+        fallback,
+        public: true,
+        language: Language::default(),
+    });
+    let code = |(code, hours): (String, String)| ShiftCode {
+        code,
+        on_duty: hours != "off",
+        hours: hours.replace("off", ""),
+    };
+    let person = |(name, account): (String, String)| {
+        Ok(RosterName { name, person: (!account.is_empty()).then(|| user(engine, &account)).transpose()? })
+    };
+    let (codes, names) = (
+        options.code.into_iter().map(code).collect(),
+        options.person.into_iter().map(person).collect::<Result<_, Refusal>>()?,
+    );
+    let request = RosterImport { files: vec![file], url: None, month: options.month, codes, names, rota };
+    Ok(json!(rosters::import(&author(engine, &change)?, None, change.id, request, !options.dry_run).await?))
 }
 
 fn mapping(parts: Vec<(String, String)>) -> Result<Option<Mapping>, Refusal> {
@@ -82,6 +130,13 @@ pub(super) async fn source(engine: &Engine, request: SourceRequest) -> Result<Va
             };
             Ok(json!(sources::save(&author(engine, &change)?, change.id, source, renew).await?))
         }
+        SourceRequest::Mail { listen, allow, off } => mail_port::save(
+            engine,
+            Actor::command_line(),
+            (!off).then_some(MailSettings { listen, networks: allow }),
+        )
+        .await
+        .map(|()| json!({})),
         SourceRequest::Delete(change) => {
             sources::delete(&author(engine, &change)?, change.id).await.map(|()| json!({}))
         }

@@ -1,9 +1,13 @@
 //! Queries about rotas.
 
-use alphorn_model::rota::{Override, Period, Swap};
+use alphorn_model::rota::{Override, Period, Roster, Swap};
+use alphorn_model::work_profile::{DEPARTMENT, EMAIL};
 use alphorn_model::{Position, TimestampMs};
+use alphorn_rosters::{Colleague, SHIFT_MS_MAX};
 use alphorn_store::sql::from_json;
 use alphorn_store::{Reader, Result};
+
+use crate::schedule::Shift;
 
 /// A chat message about a rota.
 #[derive(Debug, Clone)]
@@ -31,6 +35,59 @@ pub(crate) impl Reader<'_> {
     fn has_rota_override(&self, id: &str, user: &str, now: TimestampMs) -> Result<bool> {
         let sql = "SELECT 1 FROM rota_overrides WHERE rota = ?1 AND ends > ?2 AND person = ?3 LIMIT 1";
         Ok(self.one(sql, (id, now, user), |_| Ok(()))?.is_some())
+    }
+
+    /// Returns the settings of a rota's roster, and why its subscription fails.
+    fn roster(&self, id: &str) -> Result<Option<(Roster, Option<String>)>> {
+        self.one("SELECT roster, error FROM rosters WHERE rota = ?1", [id], |row| {
+            Ok((from_json(row, 0)?, row.get(1)?))
+        })
+    }
+
+    /// Returns the imported shifts that overlap a period.
+    fn roster_shifts(&self, id: &str, period: Period) -> Result<Vec<Shift>> {
+        let sql = "SELECT starts, ends, person FROM roster_shifts WHERE rota = ?1 AND ends > ?2 AND ends < ?3 + ?4 AND starts < ?3";
+        self.all(sql, (id, period.start, period.end, SHIFT_MS_MAX), |row| {
+            Ok(Shift {
+                period: Period { start: row.get(0)?, end: row.get(1)? },
+                people: vec![row.get(2)?],
+                gap: false,
+            })
+        })
+    }
+
+    /// Returns the end of the last imported shift.
+    fn roster_end(&self, id: &str) -> Result<Option<TimestampMs>> {
+        self.one("SELECT ends FROM roster_shifts WHERE rota = ?1 ORDER BY ends DESC LIMIT 1", [id], |row| {
+            row.get(0)
+        })
+    }
+
+    /// Returns true if a person has an imported shift that ends after a time.
+    fn has_roster_shift(&self, id: &str, user: &str, since: TimestampMs) -> Result<bool> {
+        let sql = "SELECT 1 FROM roster_shifts INDEXED BY roster_shifts_by_person WHERE rota = ?1 AND person = ?2 AND ends > ?3";
+        Ok(self.one(sql, (id, user, since), |_| Ok(()))?.is_some())
+    }
+
+    /// Returns the next people whose account is not deactivated.
+    fn colleagues(&self, after: &str, limit: usize) -> Result<Vec<Colleague>> {
+        let field = |key| {
+            format!(
+                "coalesce((SELECT substr(value ->> '$', 1, 100) FROM profiles p WHERE p.user = a.user AND key = '{key}'), '')"
+            )
+        };
+        let sql = format!(
+            "SELECT user, {} FROM accounts a WHERE user > ?1 AND deactivated = 0 AND guest = 0 AND appservice IS NULL ORDER BY user LIMIT ?2",
+            ["displayname", DEPARTMENT, EMAIL].map(field).join(", ")
+        );
+        self.all(&sql, (after, limit), |row| {
+            Ok(Colleague {
+                user_id: row.get(0)?,
+                name: row.get(1)?,
+                department: row.get(2)?,
+                email: row.get(3)?,
+            })
+        })
     }
 
     /// Returns the swaps of a rota that can still be accepted.

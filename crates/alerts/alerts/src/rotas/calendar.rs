@@ -1,8 +1,8 @@
 //! The calendar feed with a person's shifts, in the format iCalendar (RFC 5545).
 
 use alphorn_alert_tables::prelude::*;
+use alphorn_calendar::Component;
 use alphorn_engine::ReadError;
-use alphorn_meetings::icalendar::{escape, fold};
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, fact::RotaFact, rota::Period};
 use alphorn_store::Reader;
 
@@ -40,15 +40,14 @@ pub(crate) fn owner(reader: &Reader<'_>, token: &str) -> Result<String, ReadErro
 pub(crate) fn feed(reader: &Reader<'_>, user: &str, now: TimestampMs) -> Result<String, ReadError> {
     let within = Period { start: recent(now).start, end: now + FUTURE_MS };
     let (since, time) = (now.saturating_sub(PAST_MS), |instant| format_utc(instant, "%Y%m%dT%H%M%SZ"));
-    let mut text =
-        "BEGIN:VCALENDAR\nVERSION:2.0\nPRODID:-//Alphorn//On call//EN\nX-WR-CALNAME:Alphorn\n".to_owned();
+    let mut events = Vec::new();
     for stored in reader.rotas()? {
         if !takes_part(reader, &stored, user, since)? {
             continue;
         }
         let language = stored.rota.language;
         let summary = Texts::of(language).labelled(OnCallTexts::of(language).on_call, &stored.rota.name);
-        let summary = escape(&summary);
+
         for period in
             periods_of(&shifts(reader, &stored, within)?, user).into_iter().filter(|own| own.end > since)
         {
@@ -56,11 +55,13 @@ pub(crate) fn feed(reader: &Reader<'_>, user: &str, now: TimestampMs) -> Result<
             let origin = if period.start == within.start { 0 } else { period.start };
             let id = short_hash(&format!("{} {user} {origin}", stored.id), 32);
             let [stamp, start, end] = [now, period.start, period.end].map(time);
-            text += &format!(
-                "BEGIN:VEVENT\nUID:{id}\nDTSTAMP:{stamp}\nDTSTART:{start}\nDTEND:{end}\nSUMMARY:{summary}\n\
-                 TRANSP:TRANSPARENT\nEND:VEVENT\n"
-            );
+            let event = Component::new("VEVENT")
+                .with("UID", id)
+                .with("DTSTAMP", stamp)
+                .with("DTSTART", start)
+                .with("DTEND", end);
+            events.push(event.with("SUMMARY", &summary).with("TRANSP", "TRANSPARENT"));
         }
     }
-    Ok(fold(&(text + "END:VCALENDAR")))
+    Ok(Component::calendar("On call").with("X-WR-CALNAME", "Alphorn").with_children(events).write())
 }

@@ -43,13 +43,13 @@ pub struct NewOverride {
 /// The messages to those whose duty in a period differs between two sets of overrides.
 fn messages(
     reader: &Reader<'_>,
-    rota: &Rota,
+    (id, rota): (&str, &Rota),
     versions: [&[Override]; 2],
     period: Period,
     now: TimestampMs,
 ) -> Result<Vec<Fact>, ReadError> {
     let Some(period) = clip(period, ahead(now)) else { return Ok(Vec::new()) };
-    let [before, after] = versions.map(|overrides| shifts_with(reader, rota, overrides, period));
+    let [before, after] = versions.map(|overrides| shifts_with(reader, (id, rota), overrides, period));
     let texts = OnCallTexts::of(rota.language);
     let lines = [period_text(rota, period)?, texts.where_to_look.to_owned()];
     Ok(affected(&before?, &after?).iter().map(|user| message(rota, user, texts.changed, &lines)).collect())
@@ -90,7 +90,7 @@ pub async fn add_override(
         let action = action.with("person", added.person.as_str()).with("period", period_text(&rota, period)?);
         let after: Vec<_> = before.iter().chain([&added]).cloned().collect();
         let mut facts = vec![Fact::Rota(RotaFact::OverrideAdded(added)), audit(action)];
-        facts.extend(messages(reader, &rota, [&before, &after], period, context.now)?);
+        facts.extend(messages(reader, (&rota_id, &rota), [&before, &after], period, context.now)?);
         Ok(facts)
     });
     decision.await
@@ -112,7 +112,7 @@ pub async fn remove_override(principal: &Principal, rota_id: String, id: String)
         let action = context.action("alerts.remove_override", &rota_id).with("id", id.as_str());
         let mut facts = vec![Fact::Rota(RotaFact::OverrideRemoved(id.clone())), audit(action)];
         for Override { period, .. } in removed {
-            facts.extend(messages(reader, &rota, [&before, &after], period, context.now)?);
+            facts.extend(messages(reader, (&rota_id, &rota), [&before, &after], period, context.now)?);
         }
         Ok(facts)
     });

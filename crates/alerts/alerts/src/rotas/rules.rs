@@ -24,7 +24,7 @@ use crate::{
 const ROTAS_MAX: usize = 200;
 
 /// Checks new rules. People who are already in the layers can stay there while their account is locked.
-pub(super) fn check(reader: &Reader<'_>, rota: &Rota, before: Option<&Rota>) -> Result<(), ReadError> {
+pub(crate) fn check(reader: &Reader<'_>, rota: &Rota, before: Option<&Rota>) -> Result<(), ReadError> {
     check_line("the name", &rota.name, 1..=80)?;
     Zone::named(&rota.zone)?;
     check_range("the number of layers", rota.layers.len(), 0..=10)?;
@@ -40,6 +40,9 @@ pub(super) fn check(reader: &Reader<'_>, rota: &Rota, before: Option<&Rota>) -> 
             return Err(Refusal::invalid_param("the last day of a layer is before its first day").into());
         }
     }
+    if before.is_none() && reader.rotas()?.len() >= ROTAS_MAX {
+        return Err(conflict("there are too many rotas: delete some of them").into());
+    }
     let known: BTreeSet<_> = before.into_iter().flat_map(members).collect();
     let mut unchecked = members(rota).filter(|user| !known.contains(user) || **user == rota.fallback);
     unchecked.try_for_each(|user| check_person(reader, user))
@@ -54,7 +57,7 @@ pub(super) fn affected_by(
 ) -> Result<Vec<String>, ReadError> {
     let overrides = reader.rota_overrides(id, ahead(now))?;
     let [before, after] = versions.map(|rota| {
-        rota.map_or_else(|| Ok(Vec::new()), |rota| shifts_with(reader, rota, &overrides, ahead(now)))
+        rota.map_or_else(|| Ok(Vec::new()), |rota| shifts_with(reader, (id, rota), &overrides, ahead(now)))
     });
     Ok(affected(&before?, &after?))
 }
@@ -72,9 +75,6 @@ pub async fn save(principal: &Principal, id: String, rota: Rota) -> Result<(), R
             return Ok(Vec::new());
         }
         check(reader, &rota, before.as_ref())?;
-        if before.is_none() && reader.rotas()?.len() >= ROTAS_MAX {
-            return Err(conflict("there are too many rotas: delete some of them").into());
-        }
         let people = affected_by(reader, &id, [before.as_ref(), Some(&rota)], context.now)?;
         let action = context.action("alerts.save_rota", &id).with("affected", people.len());
         let mut facts = vec![Fact::Rota(RotaFact::Saved(Box::new(rota.clone()))), audit(action)];

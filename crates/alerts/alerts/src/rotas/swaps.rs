@@ -69,7 +69,9 @@ fn overrides_for(
         return Err(conflict("there are too many swaps: ask a planner for an override").into());
     }
     let check = |half: Override| -> Result<Override, ReadError> {
-        if !members(&stored.rota).any(|member| *member == half.person) {
+        if !members(&stored.rota).any(|member| *member == half.person)
+            && !reader.has_roster_shift(&stored.id, &half.person, 0)?
+        {
             return Err(Refusal::invalid_param("only members of the rota can take over a shift").into());
         }
         check_person(reader, &half.person)?;

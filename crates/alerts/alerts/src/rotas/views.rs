@@ -30,6 +30,34 @@ const NEXT_HANDOVER_MS: TimestampMs = 8 * DAY_MS;
 /// How far shifts are followed beyond the days that are shown, so that people replace and swap whole shifts.
 const MARGIN_MS: TimestampMs = 35 * DAY_MS;
 
+/// A roster that ends within this time is running out.
+const NOTICE_MS: TimestampMs = 7 * DAY_MS;
+
+/// The imported shifts of a rota.
+#[derive(Debug, Serialize, JsonSchema)]
+pub(crate) struct RosterStatus {
+    /// The end of the last one, in milliseconds since the Unix epoch.
+    pub(crate) until: Option<TimestampMs>,
+    /// Whether that is within seven days, or over.
+    pub(crate) is_running_out: bool,
+    is_subscribed: bool,
+    /// Why the subscription fails.
+    pub(crate) error: Option<String>,
+}
+
+impl RosterStatus {
+    pub(crate) fn read(reader: &Reader<'_>, id: &str, now: TimestampMs) -> Result<Option<Self>, ReadError> {
+        let (until, roster) = (reader.roster_end(id)?, reader.roster(id)?);
+        let is_running_out = until.is_none_or(|end| end < now + NOTICE_MS);
+        Ok(roster.map(|(roster, error)| Self {
+            until,
+            is_running_out,
+            is_subscribed: roster.subscription.is_some(),
+            error,
+        }))
+    }
+}
+
 /// Who is on duty in one rota.
 #[derive(Debug, Serialize, JsonSchema)]
 struct Duty {
@@ -46,6 +74,7 @@ struct Duty {
     can_open: bool,
     /// The number of swaps that wait for your answer.
     requests: usize,
+    roster: Option<RosterStatus>,
 }
 
 /// The rotas that you can see, ordered by id.
@@ -83,6 +112,7 @@ pub async fn list(principal: &Principal) -> Result<RotaList, Refusal> {
                         .iter()
                         .filter(|swap| swap.to == access.user)
                         .count(),
+                    roster: RosterStatus::read(reader, &stored.id, *now)?.filter(|_| can_open),
                     id: stored.id,
                     name: stored.rota.name,
                 });
@@ -117,6 +147,7 @@ pub struct Schedule {
     /// The open requests for swaps.
     swaps: Vec<Swap>,
     note: Option<HandoverNote>,
+    roster: Option<RosterStatus>,
     /// The user ids of those who are on duty now.
     on_duty: Vec<String>,
     /// The names of all people in this response, by user id.
@@ -159,7 +190,9 @@ fn schedule_of(
     let (overrides, swaps) =
         (reader.rota_overrides(&stored.id, ahead(now))?, reader.rota_swaps(&stored.id, now)?);
 
-    let mut people: BTreeSet<_> = members(&stored.rota).collect();
+    let imported = reader.roster_shifts(&stored.id, within)?;
+    let mut people: BTreeSet<_> =
+        members(&stored.rota).chain(imported.iter().flat_map(|shift| &shift.people)).collect();
     people.extend(overrides.iter().map(|change| &change.person));
     let (mut names, mut inactive) = (BTreeMap::new(), Vec::new());
     for user in people.iter().copied() {
@@ -176,8 +209,9 @@ fn schedule_of(
         names.insert(user.clone(), Person::find(reader, user)?.name);
     }
     let on_duty = on_duty(reader, &stored, now)?;
-    let StoredRota { rota, note, .. } = stored;
+    let StoredRota { id, rota, note, .. } = stored;
     Ok(Schedule {
+        roster: RosterStatus::read(reader, &id, now)?,
         rota,
         days,
         shifts,

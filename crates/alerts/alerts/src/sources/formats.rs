@@ -2,48 +2,72 @@
 
 use alphorn_model::{
     Refusal,
+    alert::Language,
     integration::{Mapping, Signal, SourceFormat},
     json::text_at,
 };
-use alphorn_payloads::{Body, alertmanager, notification_text};
+use alphorn_payloads::{
+    Body,
+    monitoring::{self, REPORTS_MAX, Report, State, prtg_state},
+    notification_text,
+};
 use serde_json::Value;
 
 use super::shorten;
 use crate::{
     link::short_hash,
     plan::{TEXT_CHARS_MAX, TITLE_CHARS_MAX},
+    texts::{DeliveryTexts, Texts},
 };
 
-/// Most alerts that are read from one request of Alertmanager. Their facts fit into one record.
-const UPDATES_MAX: usize = 4_000;
+/// The start of a signal's key, which all variants of a problem share.
+pub(super) const PROBLEM_KEY_CHARS: usize = 16;
 
 /// What a request says about one problem.
 #[derive(Debug, Clone)]
 pub struct Update {
     /// The problem.
     pub signal: Signal,
-    /// Whether it is over.
-    pub is_resolved: bool,
+    /// Its state.
+    pub state: State,
+    /// Whether the request has the format of its source.
+    pub is_recognised: bool,
 }
 
 impl Update {
-    fn new(key: &str, title: &str, text: &str, is_resolved: bool) -> Self {
+    fn new(
+        Report { key, variant, mut title, mut text, state }: Report,
+        is_recognised: bool,
+        language: Language,
+    ) -> Self {
+        let texts = DeliveryTexts::of(language);
+        let label = (state == State::NoData)
+            .then_some(texts.no_data)
+            .or((!is_recognised).then_some(texts.unreadable));
+        if let Some(label) = label {
+            title = Texts::of(language).labelled(label, &title);
+        }
+        if title.chars().count() > TITLE_CHARS_MAX {
+            text = format!("{title}\n{text}");
+        }
         let title = shorten(&title.replace(char::is_control, " "), TITLE_CHARS_MAX);
         let text =
             shorten(&text.replace(|letter: char| letter.is_control() && letter != '\n', " "), TEXT_CHARS_MAX);
-        Self { signal: Signal { key: short_hash(key, 32), title, text }, is_resolved }
-    }
-
-    /// A problem that is only a text, whose first line is its title.
-    fn of_text(text: &str) -> Self {
-        let (title, rest) = text.split_once('\n').unwrap_or((text, ""));
-        let is_title_cut = title.chars().count() > TITLE_CHARS_MAX;
-        Self::new(text, title, if is_title_cut { text } else { rest }, false)
+        let mut key = short_hash(&key, 2 * PROBLEM_KEY_CHARS);
+        if !variant.is_empty() {
+            key.replace_range(PROBLEM_KEY_CHARS.., &short_hash(&variant, PROBLEM_KEY_CHARS));
+        }
+        Self { signal: Signal { key, title, text }, state, is_recognised }
     }
 }
 
-/// Returns what the request of a source says. If it does not have the format, its text is a problem whose title starts with
-/// `unreadable_label`.
+/// A problem that is only a text, whose first line is its title.
+fn of_text(text: &str) -> Option<Report> {
+    let (title, rest) = text.split_once('\n').unwrap_or((text, ""));
+    (!text.is_empty()).then(|| Report::new(text, title, rest, State::Problem))
+}
+
+/// Returns what the request of a source says. If it does not have the format, its text is a problem.
 ///
 /// # Errors
 /// If it contains nothing to read.
@@ -51,56 +75,59 @@ pub fn parse_updates(
     format: SourceFormat,
     mapping: &Mapping,
     body: &Body,
-    unreadable_label: &str,
+    language: Language,
 ) -> Result<Vec<Update>, Refusal> {
-    let message = || Some(notification_text(&body.json)).filter(|text| !text.is_empty());
-    let updates = match format {
+    let message = || of_text(&notification_text(&body.json));
+    let reports = match format {
         SourceFormat::Heartbeat | SourceFormat::Watcher => Some(Vec::new()),
-        SourceFormat::Alertmanager => from_alertmanager(&body.json),
         SourceFormat::Json => mapped(mapping, &body.json),
-        SourceFormat::Slack => message().map(|text| vec![Update::of_text(&text)]),
+        SourceFormat::Slack => monitoring::read(format, body).or_else(|| Some(vec![message()?])),
+        SourceFormat::Email => {
+            monitoring::read(format, body).or_else(|| Some(vec![monitoring::read_text(body)?]))
+        }
+        _ => monitoring::read(format, body),
     };
-    if let Some(updates) = updates {
-        return Ok(updates);
+    if let Some(reports) = reports {
+        return Ok(reports.into_iter().map(|report| Update::new(report, true, language)).collect());
     }
-    match message().unwrap_or_else(|| body.readable_text()) {
-        text if text.is_empty() => Err(Refusal::bad_json("the request contains no text")),
-        text => Ok(vec![Update::of_text(&format!("{unreadable_label}{text}"))]),
-    }
+    let report = match format {
+        SourceFormat::Alertmanager | SourceFormat::Slack | SourceFormat::Json => {
+            message().or_else(|| of_text(&body.readable_text()))
+        }
+        // Its administrator may have changed the wording.
+        _ => monitoring::read_text(body),
+    };
+    Ok(vec![Update::new(
+        report.ok_or_else(|| Refusal::bad_json("the request contains no text"))?,
+        false,
+        language,
+    )])
 }
 
-fn from_alertmanager(body: &Value) -> Option<Vec<Update>> {
-    let mut alerts = alertmanager::alerts(body)?;
-    if alerts.len() > UPDATES_MAX {
-        alerts.sort_by_key(|alert| alert.is_resolved());
-    }
-    let omitted = alerts.len().saturating_sub(UPDATES_MAX) as u64;
-    let updates = alerts.into_iter().take(UPDATES_MAX).map(|alert| {
-        let text = format!("{}\n{}", alert.instance(), alert.description());
-        Update::new(&alert.key(), &alert.title(), &text, alert.is_resolved())
-    });
-    // With `max_alerts`, Alertmanager only counts the rest. That comes first, so that it is not refused in a flood.
-    let truncated = body["truncatedAlerts"].as_u64().or((omitted > 0).then_some(0)).map(|count| {
-        let count = count.saturating_add(omitted);
-        Update::new(
-            &format!("truncated {}", body["groupKey"]),
-            &format!("Alertmanager: truncatedAlerts = {count}"),
-            "",
-            count == 0 || body["status"] == "resolved",
-        )
-    });
-    Some(truncated.into_iter().chain(updates).collect())
+/// `resolved` can list alternatives. One of PRTG's wordings stands for all of them.
+fn is_resolved(status: &str, resolved: &str) -> bool {
+    let is_prtg = |text: &str| text.contains(':') && text.ends_with(')');
+    status == resolved
+        || resolved.split('|').any(|value| value.trim().eq_ignore_ascii_case(status))
+        || ((is_prtg(resolved) || is_prtg(status))
+            && [status, resolved].map(prtg_state) == [State::Recovery; 2])
 }
 
 /// A list is several problems, unless the mapping leads into it.
-fn mapped(mapping: &Mapping, body: &Value) -> Option<Vec<Update>> {
-    let update = |body: &Value| {
+fn mapped(mapping: &Mapping, body: &Value) -> Option<Vec<Report>> {
+    let report = |body: &Value| {
         let title = text_at(body, &mapping.title);
         let key = text_at(body, &mapping.key).or_else(|| title.clone())?;
-        let is_resolved = text_at(body, &mapping.status).is_some_and(|status| status == mapping.resolved);
+        let is_over =
+            text_at(body, &mapping.status).is_some_and(|status| is_resolved(&status, &mapping.resolved));
         let text = text_at(body, &mapping.text).unwrap_or_default();
-        Some(Update::new(&key, title.as_ref().unwrap_or(&key), &text, is_resolved))
+        Some(Report::new(
+            &key,
+            title.as_ref().unwrap_or(&key),
+            &text,
+            if is_over { State::Recovery } else { State::Problem },
+        ))
     };
-    let list = body.as_array().filter(|list| (1..=UPDATES_MAX).contains(&list.len()));
-    update(body).map(|update| vec![update]).or_else(|| list?.iter().map(update).collect())
+    let list = body.as_array().filter(|list| (1..=REPORTS_MAX).contains(&list.len()));
+    report(body).map(|report| vec![report]).or_else(|| list?.iter().map(report).collect())
 }

@@ -6,7 +6,8 @@ use alphorn_model::{
     Aggregate, Fact, Refusal, TimestampMs,
     alert::Severity,
     fact::SourceFact,
-    integration::{RefusedRequest, Signal, Source, SourceFormat, SourceGrant},
+    feature_level::FOURTH,
+    integration::{RefusedRequest, RequestReading, Signal, Source, SourceFormat, SourceGrant},
     secret,
 };
 use alphorn_store::Reader;
@@ -63,6 +64,8 @@ fn authorise(reader: &Reader<'_>, access: &Access, source: &Source) -> Result<Se
 pub struct SourceToken {
     /// The token, if it is new. It is returned only once.
     token: Option<String>,
+    /// The secret part before the `@` of its e-mail address. It is new and returned together with the token.
+    mailbox: Option<String>,
 }
 
 /// Creates or changes a source. With `renew`, its token is replaced.
@@ -78,6 +81,8 @@ pub async fn save(
     check_id(&id)?;
     check(&source)?;
     let token = secret::alphanumeric(principal.engine.entropy(), 40);
+    // Devices change the case of addresses, and limit their length.
+    let mailbox = secret::alphanumeric(principal.engine.entropy(), 20).to_ascii_lowercase();
     let decision = principal.decide(Aggregate::Source(id.clone()), move |reader, context| {
         let severity_max = authorise(reader, &context.access, &source)?;
         if reader.alert_template(&source.template)?.is_none() {
@@ -93,12 +98,20 @@ pub async fn save(
         } else if reader.alert_sources()?.len() >= SOURCES_MAX {
             return Err(conflict("there are too many sources: delete some of them").into());
         }
-        let kept = before.filter(|_| !renew).map(|before| before.grant.token_hash);
-        let result = SourceToken { token: kept.is_none().then(|| token.clone()) };
+        let kept = before.filter(|_| !renew).map(|before| before.grant);
+        let has_mailbox =
+            kept.is_none() && source.format != SourceFormat::Watcher && reader.feature_level()? >= FOURTH;
+        let result = SourceToken {
+            token: kept.is_none().then(|| token.clone()),
+            mailbox: has_mailbox.then(|| mailbox.clone()),
+        };
         let action = context.action("alerts.save_source", &id).with("template", source.template.as_str());
         let action = action.with("renewed", kept.is_none());
-        let token_hash = kept.unwrap_or_else(|| token_hash(&token));
-        let grant = SourceGrant { by: context.access.user.clone(), severity_max, token_hash };
+        let (token_hash, mailbox_hash) = match kept {
+            Some(grant) => (grant.token_hash, grant.mailbox_hash),
+            None => (token_hash(&token), result.mailbox.as_deref().map(token_hash)),
+        };
+        let grant = SourceGrant { by: context.access.user.clone(), severity_max, token_hash, mailbox_hash };
         Ok((vec![Fact::Source(SourceFact::Saved(Box::new(source.clone()), grant)), audit(action)], result))
     });
     decision.await
@@ -134,6 +147,8 @@ struct SourceStatus {
     silent: bool,
     /// Its last refused requests, newest first.
     refused: Vec<RefusedRequest>,
+    /// How its last request was understood, if you can change it or see all alerts.
+    last_request: Option<RequestReading>,
     /// Whether you can change it.
     can_edit: bool,
 }
@@ -155,6 +170,7 @@ pub async fn list(principal: &Principal) -> Result<SourceList, Refusal> {
         for stored in reader.alert_sources()? {
             let silent_ms =
                 context.now.saturating_sub(stored.expected_since + call_precision_ms(&stored.source));
+            let can_edit = authorise(reader, &context.access, &stored.source).is_ok();
             sources.push(SourceStatus {
                 saved_by: Person::find(reader, &stored.grant.by)?,
                 called_at: stored.called_at,
@@ -162,7 +178,8 @@ pub async fn list(principal: &Principal) -> Result<SourceList, Refusal> {
                     .source
                     .heartbeat_seconds
                     .is_some_and(|seconds| silent_ms / 1_000 >= u64::from(seconds)),
-                can_edit: authorise(reader, &context.access, &stored.source).is_ok(),
+                can_edit,
+                last_request: stored.last_request.filter(|_| can_edit || context.access.can_see_all_alerts()),
                 refused: stored.refused,
                 id: stored.id,
                 source: stored.source,

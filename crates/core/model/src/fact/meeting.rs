@@ -14,6 +14,9 @@ pub enum MeetingFact {
         meeting: Box<Meeting>,
         /// The present and former invitees who have to get an e-mail.
         notify: Vec<String>,
+        /// The day of a series, if nothing but its date was moved or cancelled.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        day: Option<String>,
     },
     /// An e-mail was sent, or cannot be sent.
     Mailed {

@@ -4,8 +4,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Position,
-    integration::{Signal, Source, SourceGrant, Webhook},
-    rota::{HandoverNote, Override, Rota, Swap},
+    integration::{RequestReading, Signal, Source, SourceGrant, Webhook},
+    rota::{HandoverNote, Override, Period, Roster, Rota, Swap},
 };
 
 /// A change of a rota. The aggregate is the rota, unless stated otherwise.
@@ -39,6 +39,21 @@ pub enum RotaFact {
     MessagesSent(Vec<Position>),
     /// The hash of the token of a calendar feed was set, or the feed was revoked (aggregate: the user).
     FeedChanged(Option<String>),
+    /// A roster was imported with these settings.
+    RosterSaved(Box<Roster>),
+    /// The roster was removed, with its shifts.
+    RosterRemoved {},
+    /// The imported shifts of a person have changed.
+    ShiftsImported {
+        /// The user id.
+        person: String,
+        /// The new shifts.
+        added: Vec<Period>,
+        /// The former ones.
+        removed: Vec<Period>,
+    },
+    /// The subscription fails for this reason, or works again.
+    SubscriptionChecked(Option<String>),
 }
 
 /// What happened to a source. The aggregate is the source, unless stated otherwise.
@@ -59,6 +74,8 @@ pub enum SourceFact {
     SignalsAlerted(Vec<Position>),
     /// A request was refused for this reason. Not every refusal is recorded.
     RequestRefused(String),
+    /// A request was understood like this. Those that change nothing are not all recorded.
+    RequestRead(RequestReading),
 }
 
 /// What happened to an outgoing webhook. The aggregate is the server, unless stated otherwise.

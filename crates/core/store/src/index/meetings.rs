@@ -8,12 +8,14 @@ use crate::{Result, sql::to_json};
 pub(super) fn apply(write: &Write<'_>, fact: &MeetingFact) -> Result<()> {
     let id = write.subject;
     match fact {
-        MeetingFact::Saved { meeting, notify } => {
+        MeetingFact::Saved { meeting, notify, day } => {
             let row = (id, meeting.room.as_str(), meeting.expires_at, to_json(meeting)?);
             write.run("INSERT OR REPLACE INTO meetings VALUES (?1, ?2, ?3, ?4)", row)?;
             for invitee in notify {
-                let row = (id, invitee, meeting.sequence);
-                write.run("INSERT OR REPLACE INTO meeting_mails VALUES (?1, ?2, ?3, NULL)", row)?;
+                // Somebody who has missed an e-mail needs the whole series.
+                let sql = "INSERT INTO meeting_mails VALUES (?1, ?2, ?3, NULL, ?4) \
+                           ON CONFLICT DO UPDATE SET sequence = ?3, failure = NULL, day = NULL";
+                write.run(sql, (id, invitee, meeting.sequence, day))?;
             }
         }
         MeetingFact::Mailed { invitee, sequence, failure: None } => {

@@ -455,7 +455,7 @@ pub(super) const DERIVED: &[(&str, &str)] = &[
     ),
     (
         "meeting_mails",
-        "meeting TEXT NOT NULL, invitee TEXT NOT NULL, sequence INTEGER NOT NULL, failure TEXT, \
+        "meeting TEXT NOT NULL, invitee TEXT NOT NULL, sequence INTEGER NOT NULL, failure TEXT, day TEXT, \
          PRIMARY KEY (meeting, invitee)",
     ),
     // The words of room names, for administrators.

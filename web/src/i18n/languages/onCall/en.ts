@@ -1,5 +1,5 @@
 /** Texts of rotas, integrations, phone systems and computers. */
-export const words = import.meta.glob<Record<string, unknown>>("../../{onCall,ringing}.en.json", {
+export const words = import.meta.glob<Record<string, unknown>>("../../{onCall,ringing,rosters,sources}.en.json", {
     eager: true,
     import: "default",
 });

@@ -3,7 +3,7 @@ import { useState } from "react";
 import type { AlertsApi, Schemas } from "../../../client/alerts/api.ts";
 import { unusedId } from "../../../client/alerts/plans.ts";
 import { Field } from "../../../design/Field.tsx";
-import type { TranslationKey } from "../../../i18n/i18n.ts";
+import { SYSTEMS, systemName, type IssuedToken } from "./SourceSetup.tsx";
 import { useTranslation } from "../../useTranslation.ts";
 import { Checkbox, DurationSelect, FormDialog, Select } from "../../parts/controls.tsx";
 import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
@@ -11,14 +11,6 @@ import { useServerData } from "../../data/useServerData.ts";
 
 type Source = Schemas["Source"];
 type Format = Source["format"];
-
-export const FORMAT_LABELS: Record<Format, TranslationKey> = {
-    alertmanager: "onCall.formatAlertmanager",
-    slack: "onCall.formatSlack",
-    json: "onCall.formatJson",
-    heartbeat: "onCall.formatHeartbeat",
-    watcher: "onCall.formatWatcher",
-};
 
 const MAPPING_FIELDS = [
     ["title", "onCall.mapTitle", "/event/name"],
@@ -39,11 +31,6 @@ const NEW: Source = {
 };
 const HEARTBEAT_SECONDS = 300;
 
-export interface IssuedToken {
-    id: string;
-    token: string;
-}
-
 interface Props {
     id?: string;
     initial?: Source;
@@ -63,16 +50,16 @@ export function SourceDialog({ id, initial = NEW, onToken, onClose }: Props) {
     const needsHeartbeat = source.format === "heartbeat" || source.format === "watcher";
     const heartbeat = source.heartbeat_seconds ?? (needsHeartbeat ? HEARTBEAT_SECONDS : null);
     const mapping = source.format === "json" ? (source.mapping ?? NO_MAPPING) : null;
-    const formats = (Object.keys(FORMAT_LABELS) as Format[]).filter((format) => isOfficer || format !== "watcher");
+    const formats = (Object.keys(SYSTEMS) as Format[]).filter((format) => isOfficer || format !== "watcher");
     const set = (part: Partial<Source>) => setSource({ ...source, ...part });
     const save = async (api: AlertsApi): Promise<void> => {
         const saved = id ?? unusedId(source.name, (await api.sources()).sources, "source");
-        const { token } = await api.saveSource(
+        const { token, mailbox } = await api.saveSource(
             saved,
             { ...source, template, mapping, heartbeat_seconds: heartbeat },
             renew,
         );
-        if (token) onToken({ id: saved, token });
+        if (token) onToken({ id: saved, token, mailbox });
     };
     return (
         <FormDialog
@@ -92,7 +79,7 @@ export function SourceDialog({ id, initial = NEW, onToken, onClose }: Props) {
             <Select
                 label={t("onCall.format")}
                 value={source.format}
-                options={formats.map((format) => [format, t(FORMAT_LABELS[format])] as const)}
+                options={formats.map((format) => [format, systemName(t, format)] as const)}
                 onChange={(format) => set({ format })}
             />
             {mapping && <MappingFields mapping={mapping} onChange={(changed) => set({ mapping: changed })} />}

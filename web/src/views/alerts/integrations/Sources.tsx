@@ -1,22 +1,43 @@
 /** The systems that raise alerts, with their state and their last signals. */
-import { useState } from "react";
+import { useState, type ReactNode } from "react";
 import type { Schemas } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
 import { dateAndTime } from "../../../model/time.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
-import { SecretField } from "../../parts/SecretField.tsx";
 import { ConfirmButton } from "../../parts/controls.tsx";
 import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
 import { SignalsDialog } from "./SignalsDialog.tsx";
-import { FORMAT_LABELS, SourceDialog, type IssuedToken } from "./SourceDialog.tsx";
+import { SourceSetup, systemName, type IssuedToken } from "./SourceSetup.tsx";
+import { SourceDialog } from "./SourceDialog.tsx";
 import { useServerData } from "../../data/useServerData.ts";
 
 type Status = Schemas["SourceStatus"];
 
 const REFRESH_MS = 5_000;
 
-export function Sources() {
+const OUTCOMES = {
+    unreadable: "sources.unreadable",
+    problem: "sources.problem",
+    recovery: "sources.recovery",
+    repetition: "sources.repetition",
+    unmatched_recovery: "sources.unmatchedRecovery",
+    remark: "sources.remark",
+} as const;
+
+function LastRequest({ reading: { at, outcome, signal } }: { reading: Schemas["RequestReading"] }) {
+    const t = useTranslation();
+    return (
+        <details className="sm">
+            <summary>
+                {dateAndTime(at, useLanguage())} · {t(OUTCOMES[outcome])} · <bdi>{signal.title}</bdi>
+            </summary>
+            <p className="al-lines">{signal.text}</p>
+        </details>
+    );
+}
+
+export function Sources({ listen }: { listen?: string }) {
     const t = useTranslation();
     const roles = useInbox()?.roles;
     const { value, error } = useServerData(alertsApiOf, "sources", (api) => api.sources(), REFRESH_MS);
@@ -32,20 +53,16 @@ export function Sources() {
             </div>
             <p className="hint">{t("onCall.sourcesHint")}</p>
             <ErrorLine error={error} />
-            {issued && (
-                <div className="al-note info al-form">
-                    <b role="status">
-                        {issued.id} · {t("onCall.shownOnce")}
-                    </b>
-                    <SecretField label={t("onCall.token")} value={issued.token} />
-                    <SecretField
-                        label={t("onCall.sourceAddress")}
-                        value={`${location.origin}/_alphorn/v1/alerts/sources/${issued.id}/signals?access_token=${issued.token}`}
-                    />
-                </div>
-            )}
             {value?.sources.map((status) => (
-                <SourceCard key={status.id} status={status} onEdit={() => setEditing(status)} />
+                <SourceCard key={status.id} status={status} onEdit={() => setEditing(status)}>
+                    {status.last_request && <LastRequest reading={status.last_request} />}
+                    <SourceSetup
+                        id={status.id}
+                        format={status.source.format}
+                        issued={issued?.id === status.id ? issued : null}
+                        listen={listen}
+                    />
+                </SourceCard>
             ))}
             {editing && (
                 <SourceDialog
@@ -62,9 +79,11 @@ export function Sources() {
 function SourceCard({
     status: { id, source, silent, called_at, can_edit, refused },
     onEdit,
+    children,
 }: {
     status: Status;
     onEdit: () => void;
+    children: ReactNode;
 }) {
     const t = useTranslation();
     const language = useLanguage();
@@ -79,7 +98,7 @@ function SourceCard({
                     {silent && ` · ${t("onCall.silent")}`}
                 </b>
                 <p className="sm">
-                    <span className="mono">{id}</span> · {t(FORMAT_LABELS[source.format])} ·{" "}
+                    <span className="mono">{id}</span> · {systemName(t, source.format)} ·{" "}
                     {called_at
                         ? t("onCall.lastCall", { time: dateAndTime(called_at, language) })
                         : t("onCall.neverCalled")}
@@ -95,6 +114,7 @@ function SourceCard({
                     </details>
                 )}
             </div>
+            {children}
             <div className="row wrap">
                 {(roles?.officer || roles?.auditor) && (
                     <Button size="small" onClick={() => setShowing(true)}>

@@ -9,11 +9,14 @@ import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { Link } from "../../Link.tsx";
 import { MxcAvatar } from "../../MxcAvatar.tsx";
 import { showPerson } from "../../people/personStore.ts";
+import { router } from "../../router.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { Page } from "../../parts/Page.tsx";
 import { SecretField } from "../../parts/SecretField.tsx";
 import { BLANK_ID } from "../compose/TemplateTile.tsx";
 import { useAlertAction, useInbox, alertsApiOf } from "../../data/useAlerts.ts";
+import { RosterImport } from "./RosterImport.tsx";
+import { RosterNotes } from "./RosterNotes.tsx";
 import { RotaEditor } from "./RotaEditor.tsx";
 import { RotaPage } from "./RotaPage.tsx";
 import { useServerData } from "../../data/useServerData.ts";
@@ -30,14 +33,26 @@ function Overview() {
     const t = useTranslation();
     const isPlanner = useInbox()?.roles.planner;
     const { value, error } = useServerData(alertsApiOf, "rotas", (api) => api.rotas(), REFRESH_MS);
+    const [isImporting, setImporting] = useState(false);
+    if (isImporting)
+        return (
+            <RosterImport
+                onClose={(item) =>
+                    item ? router.go({ page: "alerts", section: "oncall", item }) : setImporting(false)
+                }
+            />
+        );
     return (
         <Page
             title={t("alerts.onCall")}
             actions={
                 isPlanner && (
-                    <Link to={{ page: "alerts", section: "oncall", item: BLANK_ID }} className="btn">
-                        {t("onCall.newRota")}
-                    </Link>
+                    <>
+                        <Button onClick={() => setImporting(true)}>{t("rosters.import")}</Button>
+                        <Link to={{ page: "alerts", section: "oncall", item: BLANK_ID }} className="btn">
+                            {t("onCall.newRota")}
+                        </Link>
+                    </>
                 )
             }
         >
@@ -76,6 +91,7 @@ function DutyCard({ duty }: { duty: Schemas["Duty"] }) {
                 {duty.gap && <span className="tag urgent">{t("onCall.fallback")}</span>}
                 {duty.requests > 0 && <span className="tag info">{t("onCall.askedYou")}</span>}
             </div>
+            {duty.roster && <RosterNotes roster={duty.roster} />}
         </div>
     );
 }

@@ -26,7 +26,7 @@ function newLayer(name: string, zone: string): Layer {
     return { name, people: [], ...days, from: "08:00", to: "08:00", shifts_per_turn: 1 };
 }
 
-function useNewRota(): Rota {
+export function useNewRota(): Rota {
     const t = useTranslation();
     const zone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
     const layers = [newLayer(t("onCall.layer", { number: 1 }), zone)];

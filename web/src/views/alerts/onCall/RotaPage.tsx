@@ -9,6 +9,8 @@ import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { Page } from "../../parts/Page.tsx";
 import { ConfirmButton } from "../../parts/controls.tsx";
 import { useAlertAction, useInbox, useLatest, alertsApiOf } from "../../data/useAlerts.ts";
+import { RosterImport } from "./RosterImport.tsx";
+import { RosterNotes } from "./RosterNotes.tsx";
 import { RotaEditor } from "./RotaEditor.tsx";
 import { Week, namesOf } from "./Week.tsx";
 import { NoteDialog, OverrideDialog, SwapDialog } from "./dialogs.tsx";
@@ -23,7 +25,7 @@ export function RotaPage({ id }: { id: string }) {
     const roles = useInbox()?.roles;
     const me = useClient().session.userId;
     const [from, setFrom] = useState("");
-    const [open, setOpen] = useState<"editor" | "swap" | "note" | Period>();
+    const [open, setOpen] = useState<"roster" | "editor" | "swap" | "note" | Period>();
     const { value, error } = useServerData(alertsApiOf, from, (api) => api.rota(id, from), REFRESH_MS);
     const future = useServerData(alertsApiOf, String(open === "swap"), async (api) =>
         open === "swap" ? api.rota(id, "", SWAP_DAYS) : null,
@@ -38,6 +40,7 @@ export function RotaPage({ id }: { id: string }) {
         );
     const { rota, note, now, inactive } = schedule;
     if (open === "editor") return <RotaEditor id={id} initial={rota} onClose={close} />;
+    if (open === "roster") return <RosterImport id={id} schedule={schedule} onClose={close} />;
     const canOverride = !!roles && (roles.planner || roles.officer);
     const actions = (
         <>
@@ -46,6 +49,7 @@ export function RotaPage({ id }: { id: string }) {
             {canOverride && (
                 <Button onClick={() => setOpen({ start: now, end: now + DAY_MS })}>{t("onCall.addOverride")}</Button>
             )}
+            {roles?.planner && <Button onClick={() => setOpen("roster")}>{t("rosters.import")}</Button>}
             {roles?.planner && <Button onClick={() => setOpen("editor")}>{t("onCall.edit")}</Button>}
         </>
     );
@@ -56,6 +60,7 @@ export function RotaPage({ id }: { id: string }) {
             actions={actions}
         >
             <ErrorLine error={error ?? future.error} />
+            {schedule.roster && <RosterNotes roster={schedule.roster} />}
             {inactive.length > 0 && (
                 <p className="al-note urgent">{t("onCall.inactive", { names: namesOf(schedule, inactive) })}</p>
             )}

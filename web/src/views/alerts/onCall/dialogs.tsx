@@ -125,7 +125,7 @@ function ShiftChoice({ label, schedule, user, value, onChange }: ShiftChoiceProp
 export function SwapDialog({ id, schedule, onClose }: Props) {
     const t = useTranslation();
     const me = useClient().session.userId;
-    const others = membersOf(schedule.rota).filter((user) => user !== me && !schedule.inactive.includes(user));
+    const others = membersOf(schedule).filter((user) => user !== me && !schedule.inactive.includes(user));
     const [key] = useState(() => crypto.randomUUID());
     const [to, setTo] = useState(others[0] ?? "");
     const [give, setGive] = useState<LocalPeriod | null>(null);

@@ -1,0 +1,13 @@
+//! Rosters: the shifts of a rota that another program plans. `docs/rosters.md` describes what users see.
+
+mod difference;
+mod import;
+mod subscription;
+mod warnings;
+
+pub(crate) use import::{RosterImport, RosterPreview, import, remove};
+pub(crate) use subscription::poll_all;
+pub(crate) use warnings::check;
+
+/// The largest file.
+pub(crate) const FILE_BYTES_MAX: usize = 12 << 20;

@@ -1,0 +1,54 @@
+//! Reads an e-mail as a text whose first line is its subject.
+
+use std::borrow::Cow;
+
+use alphorn_model::text::shorten;
+use mail_parser::decoders::html::html_to_text;
+use mail_parser::{Message, MessageParser, MimeHeaders as _, PartType};
+use serde_json::Value;
+
+use crate::{body::Body, encoding::decode_text, pattern::Pattern};
+
+fn text_of<'a>(message: &'a Message<'_>) -> Cow<'a, str> {
+    let texts = message.text_bodies().chain(message.html_bodies()).map(|part| match &part.body {
+        // The library keeps neither rows nor cells apart, and misses breaks with attributes.
+        PartType::Html(html) => {
+            static BREAK: Pattern = Pattern::new(r"(?i)<(br|/tr|/div|/li|/p|/h\d)\b[^<>]*>");
+static CELL: Pattern = Pattern::new(r"(?i)</t[dh]>");
+html_to_text(&CELL.replace(&BREAK.replace(html, "<br>"), " ")).into()
+        }
+        _ => Cow::from(part.text_contents().unwrap_or_default()),
+    });
+    texts.into_iter().find(|text| !text.trim().is_empty()).unwrap_or_default()
+}
+
+impl Body {
+    /// Reads an e-mail. Attachments are only named.
+    #[must_use]
+    pub fn of_mail(bytes: &[u8]) -> Self {
+        let (parser, decoded) = (MessageParser::default(), decode_text(bytes, None));
+        let (strict, lenient) = (parser.parse(bytes), parser.parse(decoded.as_bytes()));
+        // Devices send Windows-1252 without saying so.
+        let read = |part: fn(&Message<'_>) -> String| {
+            strict
+                .as_ref()
+                .map(part)
+                .filter(|text| !text.contains('\u{fffd}'))
+                .or_else(|| lenient.as_ref().map(part))
+                .unwrap_or_default()
+        };
+        let text = [
+            read(|message| message.subject().unwrap_or_default().replace('\n', " ")),
+            read(|message| text_of(message).into_owned()),
+            read(|message| {
+                message.attachments().filter_map(|part| part.attachment_name()).collect::<Vec<_>>().join(", ")
+            }),
+        ]
+        .join("\n");
+        let sender = read(|message| {
+            message.from().and_then(|from| from.first()?.address()).unwrap_or_default().to_owned()
+        });
+        let text = if text.contains(char::is_alphanumeric) { text } else { shorten(&decoded, 600) };
+        Self { json: Value::Null, size_bytes: bytes.len(), sender, text }
+    }
+}

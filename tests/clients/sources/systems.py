@@ -1,0 +1,111 @@
+"""Each system raises an alert that says what, where and which value, and ends it."""
+
+import json
+import re
+import subprocess
+
+from harness import send, until
+from host import alphorn, folder, server, shell
+
+ALERTS = "/_alphorn/v1/alerts"
+
+
+def source(name, kind):
+    output = alphorn(f"source save {name} --template t --format {kind} --from anna")
+    url, address, token = (re.search(f"{label}: +(.*)", output)[1] for label in ("URL", "E-mail", "Token"))
+    return f"{url}?access_token={token}", address
+
+
+def open_alerts(name):
+    return [one for one in server.call(ALERTS)["alerts"] if one["sender"]["user_id"] == f"source:{name}"]
+
+
+def expect(name, *words):
+    [alert] = until(f"the alert of {name}", lambda: open_alerts(name))
+    signal = server.call(f"{ALERTS}/{alert['id']}/signals")["signals"][0]["signal"]
+    text = f"{signal['title']}\n{signal['text']}"
+    print(f"{name}: {text!r}")
+    assert all(word in text for word in words) and "Unknown format" not in text and "Labels" not in text
+
+
+def expect_end(name):
+    until(f"the recovery of {name}", lambda: not open_alerts(name))
+    assert len(server.call(f"{ALERTS}/sources/{name}/history")["signals"]) == 1
+
+
+def spawn(command):
+    return subprocess.Popen(command.split(), cwd=folder, stdout=subprocess.DEVNULL)
+
+
+def fridge():
+    _, address = source("fridge", "email")
+    shell(f"swaks -s 127.0.0.1:2525 -f fridge@ward -t {address} --h-Subject 'ALARM: Kühlschrank 3' --body '9.5 °C' --attach @/bin/true")
+    expect("fridge", "Kühlschrank 3", "9.5 °C")
+    shell(f"swaks -s 127.0.0.1:2525 -f fridge@ward -t {address} --h-Subject 'OK: Kühlschrank 3'")
+    expect_end("fridge")
+
+
+def alertmanager():
+    forms = {name: source(name, "alertmanager") for name in ("webhook", "slack", "email")}
+    receiver = {
+        "name": "all",
+        "webhook_configs": [{"url": forms["webhook"][0]}],
+        "slack_configs": [{"api_url": forms["slack"][0], "send_resolved": True}],
+        "email_configs": [{"to": forms["email"][1], "from": "am@clinic.test", "smarthost": "127.0.0.1:2525", "require_tls": False, "send_resolved": True}],
+    }
+    (folder / "am.yml").write_text(json.dumps({"route": {"receiver": "all", "group_wait": "0s", "group_interval": "1s"}, "receivers": [receiver]}))
+    spawn("prometheus-alertmanager --config.file am.yml --storage.path am --cluster.listen-address= --log.level warn")
+    until("Alertmanager", lambda: send("http://127.0.0.1:9093/-/ready"))
+    shell("amtool --alertmanager.url http://127.0.0.1:9093 alert add DiskFull host=db1 --annotation 'summary=Disk at 97%'")
+    for name in forms:
+        expect(name, "Disk", "db1", "" if name == "slack" else "97%")
+    shell("sleep 1; amtool --alertmanager.url http://127.0.0.1:9093 alert add DiskFull host=db1 --end $(date -u +%FT%TZ)")
+    for name in forms:
+        expect_end(name)
+
+
+def check_disk(name, command):
+    (folder / "check").write_text("echo Used: 97%; exit 2")
+    process = spawn(command)
+    expect(name, "Disk", "db1", "97%")
+    (folder / "check").write_text("echo Used: 41%")
+    expect_end(name)
+    process.terminate()
+
+
+def icinga():
+    (folder / "icinga.conf").write_text(f"""include "/etc/icinga2/conf.d/commands.conf"
+object CheckerComponent "checker" {{}}
+object NotificationComponent "notification" {{}}
+object CheckCommand "up" {{ command = "true" }}
+object CheckCommand "disk" {{ command = "sh /mnt/check" }}
+object Host "db1" {{ check_command = "up"; address = "192.0.2.1" }}
+object Service "Disk" {{ host_name = "db1"; check_command = "disk"; check_interval = 1; retry_interval = 1; max_check_attempts = 1 }}
+object User "alphorn" {{ email = "{source("icinga", "icinga")[1]}" }}
+object Notification "mail" {{ host_name = "db1"; service_name = "Disk"; command = "mail-service-notification"; users = [ "alphorn" ] }}
+""")
+    check_disk("icinga", "icinga2 daemon -c /mnt/icinga.conf " + " ".join(f"-D{name}Dir=/mnt" for name in ("Data", "Log", "Cache", "Spool", "InitRun")))
+
+
+def nagios():
+    objects = [
+        ("command", "command_name disk", "command_line /bin/sh /mnt/check"),
+        ("contact", "use generic-contact", "contact_name alphorn", "contactgroups admins", f"email {source('nagios', 'nagios')[1]}"),
+        ("contactgroup", "contactgroup_name admins"),
+        ("host", "use generic-host", "host_name db1", "max_check_attempts 1"),
+        ("service", "use generic-service", "host_name db1", "service_description Disk", "check_command disk", "check_interval 1", "max_check_attempts 1"),
+    ]
+    (folder / "objects.cfg").write_text("".join(f"define {kind} {{\n" + "\n".join(lines) + "\n}\n" for kind, *lines in objects))
+    lines = [f"cfg_file=/etc/nagios4/objects/{name}.cfg" for name in ("commands", "templates", "timeperiods")]
+    lines += [f"{name}=/mnt/nagios.{name}" for name in ("log_file", "status_file", "temp_file", "lock_file", "object_cache_file", "query_socket")]
+    lines += ["cfg_file=/mnt/objects.cfg", "check_result_path=/mnt", "interval_length=1", "check_external_commands=0", "retain_state_information=0"]
+    (folder / "nagios.cfg").write_text("\n".join([*lines, "nagios_user=nagios", "nagios_group=nagios", "use_syslog=0", ""]))
+    check_disk("nagios", "/usr/sbin/nagios4 /mnt/nagios.cfg")
+
+
+alphorn("alert roles anna --sender critical --officer --planner")
+alphorn("source mail --allow 127.0.0.1")
+step = {"audience": [{"kind": "everybody"}], "wait_seconds": 600}
+server.call(f"{ALERTS}/templates/t", {"severity": "critical", "title": "{what}", "answers": ["Seen"], "lifetime_seconds": 3600, "steps": [step]}, "PUT")
+for system in (fridge, alertmanager, icinga, nagios):
+    system()

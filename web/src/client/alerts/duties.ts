@@ -1,0 +1,38 @@
+/** Finds the people who are on duty by the name of their rota. */
+import { logged } from "../../model/failureLog.ts";
+import type { AlphornClient } from "../client.ts";
+import { AlertsApi, type Schemas } from "./api.ts";
+
+/** One search takes several requests, but a handover must show soon. */
+const REUSE_MS = 10_000;
+
+/** So "cardiologist" finds "Cardiology". */
+const STEM_CHARS = 7;
+
+const lists = new WeakMap<AlphornClient, { at: number; list: Promise<Schemas["RotaList"] | null> }>();
+
+const wordsOf = (text: string): string[] =>
+    text
+        .normalize("NFD")
+        .replace(/\p{M}/gu, "")
+        .toLowerCase()
+        .match(/[\p{L}\p{N}]+/gu) ?? [];
+
+/** `label` returns a text such as "On duty: Cardiology". */
+export async function findOnDuty(
+    client: AlphornClient,
+    typed: string,
+    label: (rota: string) => string,
+): Promise<{ id: string; name: string; avatar: null; duty: string }[]> {
+    if (performance.now() - (lists.get(client)?.at ?? -Infinity) > REUSE_MS) {
+        const list = new AlertsApi(() => client.sdk.getAccessToken()).rotas().catch(logged("duties", null));
+        lists.set(client, { at: performance.now(), list });
+    }
+    const stems = wordsOf(typed).map((word) => word.slice(0, STEM_CHARS));
+    const people = ((await lists.get(client)?.list)?.rotas ?? []).flatMap(({ name: rota, people }) => {
+        const words = wordsOf(label(rota));
+        const fits = stems.length > 0 && stems.every((stem) => words.some((word) => word.startsWith(stem)));
+        return fits ? people.map(({ user_id, name }) => ({ id: user_id, name, avatar: null, duty: label(rota) })) : [];
+    });
+    return [...new Map(people.map((one) => [one.id, one])).values()].filter(({ id }) => id !== client.session.userId);
+}
