@@ -97,13 +97,16 @@ async function scene({ server, browser }) {
     await field(desk, "Name").fill("Monitoring");
     await field(desk, "System").selectOption("json");
     await field(desk, "Path of the title").fill("/what");
+    await press(desk, "Add recipients");
+    await desk.getByRole("button", { name: /^On duty/ }).click();
+    await desk.locator(".dlg .chip.on").first().click();
     await look(desk, "oncall-source");
     await submit(desk, "Save");
     await fetch(await field(desk, "Address for POST requests").inputValue(), {
         method: "POST",
         body: '{"what":"Disk full"}',
     });
-    await phone.getByRole("alertdialog").getByText("IT: Disk full").waitFor();
+    await phone.getByRole("alertdialog").getByText("Monitoring: Disk full").waitFor();
 
     await press(desk, "New webhook");
     await field(desk, "Name").fill("Tickets");
@@ -168,6 +171,8 @@ async function roster({ server, browser }) {
     await press(desk, "Publish");
     await desk.getByText("Imported shifts until").waitFor();
     await look(desk, "roster-rota");
+    await press(desk, "Alert those on duty");
+    await desk.getByRole("button", { name: "Alert 1 person" }).waitFor();
     await open(desk, "People");
     await desk.getByRole("searchbox").fill("cardiologist on duty");
     await desk.getByText("On duty: Cardiology").waitFor();

@@ -67,7 +67,7 @@ pub fn read(context: &Context, files: &[RosterFile]) -> Result<Reading, Refusal>
     match (all.entries.is_empty(), is_recognised) {
         (false, _) => Ok(all),
         (true, true) => Err(Refusal::invalid_param(format!(
-            "the roster has no shift from {} to {}",
+            "the roster has no shift from {} to {}: check its dates, and that its rows have names",
             context.days().start(),
             context.days().end()
         ))),

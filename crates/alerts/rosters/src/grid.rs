@@ -27,7 +27,7 @@ fn axis(context: &Context, table: &Table, row: &Row) -> Option<Axis> {
                 if columns.end == at
                     && (day == Some(*last) || (cell.is_empty() && columns.len() < widest)) =>
             {
-                columns.end += 1
+                columns.end += 1;
             }
             (Some(day), _) if at > 0 => days.push((at..at + 1, day)),
             _ => {}

@@ -180,7 +180,13 @@ impl Calendar {
             )
             .ok()
         };
-        TimeZone::get(id).ok().or_else(mapped)
+        // Thunderbird and Evolution put their own path before the name.
+        let suffix = || {
+            id.strip_prefix('/').and_then(|path| {
+                path.match_indices('/').take(4).find_map(|(at, _)| TimeZone::get(path.get(at + 1..)?).ok())
+            })
+        };
+        TimeZone::get(id).ok().or_else(mapped).or_else(suffix)
     }
 
     /// The name of the zone that the calendar is written in, if it says so.
@@ -212,7 +218,7 @@ impl Calendar {
                 let time = value
                     .as_partial_date_time()
                     .and_then(|time| place(time, known.as_ref().unwrap_or(default)));
-                let time = time.ok_or("has an invalid date")?;
+                let time = time.ok_or("has an invalid date, or a PERIOD, which is not supported")?;
                 // Exchange writes "Customized Time Zone".
                 let is_default = |id| {
                     self.zones.get(id).is_some_and(|(_, offsets)| {
@@ -222,7 +228,9 @@ impl Calendar {
                     })
                 };
                 if known.is_none() && !entry.tz_id().is_none_or(is_default) {
-                    return Err("has an unknown time zone");
+                    return Err(
+                        "has an unknown time zone that does not match the chosen one: choose the zone of the calendar",
+                    );
                 }
                 times.push(time);
             }

@@ -75,3 +75,19 @@ export function DateDialog({
         </Dialog>
     );
 }
+
+export function ChangedDates({ dates }: Pick<MeetingDetails, "dates">) {
+    const t = useTranslation();
+    const format = new Intl.DateTimeFormat(localeOf(useLanguage()), { dateStyle: "medium", timeZone: "UTC" });
+    const dayOf = (time: string): string => format.format(Date.parse(time.slice(0, 10)));
+    return dates
+        .filter((date) => date.is_exception)
+        .map(({ day, start }) => (
+            <p key={day} className="sm muted">
+                {dayOf(day)} ·{" "}
+                {start
+                    ? `${t("meetings.dateMoved")} → ${dayOf(start)}, ${start.slice(11, 16)}`
+                    : t("meetings.dateCancelled")}
+            </p>
+        ));
+}

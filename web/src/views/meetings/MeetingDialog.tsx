@@ -12,7 +12,7 @@ import { ErrorLine, ErrorText } from "../ErrorLine.tsx";
 import { showError } from "../showError.ts";
 import { useAsyncAction } from "../useAsyncAction.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
-import { DateDialog } from "./DateDialog.tsx";
+import { ChangedDates, DateDialog } from "./DateDialog.tsx";
 import { CLOSED_DOORS } from "./doors.ts";
 import { MeetingForm, RECURRENCES } from "./MeetingForm.tsx";
 import { MeetingTime } from "./MeetingTime.tsx";
@@ -88,6 +88,7 @@ function Overview({ details: { meeting, is_host, door, unsent, invitees, dates }
                         {recurrence !== "once" && ` · ${t(RECURRENCES[recurrence])}`}
                     </p>
                 )}
+                <ChangedDates dates={dates} />
                 <Field
                     label={t("meetings.link")}
                     readOnly

@@ -49,7 +49,7 @@ pub(super) async fn rota(engine: &Engine, request: RotaRequest) -> Result<Value,
             return Box::pin(import(engine, change, file, ImportOptions::default())).await;
         }
         RotaRequest::Save { change, rota: RotaFile::Rules(rota) } => {
-            rotas::save(&author(engine, &change)?, change.id, rota).await?
+            rotas::save(&author(engine, &change)?, change.id, rota).await?;
         }
         RotaRequest::Delete(change) => rotas::delete(&author(engine, &change)?, change.id).await?,
         RotaRequest::Override { change, person, start, end, replaces } => {

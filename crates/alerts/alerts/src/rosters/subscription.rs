@@ -22,9 +22,9 @@ pub(crate) async fn poll_all(alerts: &Alerts) {
             Ok(rotas) => {
                 stream::iter(rotas)
                     .for_each_concurrent(PARALLEL_DOWNLOADS, |stored| async move {
-                        Box::pin(poll(alerts, stored)).await.unwrap_or_else(warn)
+                        Box::pin(poll(alerts, stored)).await.unwrap_or_else(warn);
                     })
-                    .await
+                    .await;
             }
             Err(error) => warn(error),
         }

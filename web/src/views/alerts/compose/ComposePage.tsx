@@ -14,7 +14,7 @@ import { StepList } from "../StepList.tsx";
 import { AudienceField } from "./AudienceField.tsx";
 import { useEmptyPlan, Question, PlanFields } from "./PlanFields.tsx";
 import { SendPanel } from "./SendPanel.tsx";
-import { BLANK_ID, TemplateTile } from "./TemplateTile.tsx";
+import { BLANK_ID, ON_DUTY_PREFIX, TemplateTile } from "./TemplateTile.tsx";
 import { PersonName } from "../../parts/controls.tsx";
 import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
 import { useServerData } from "../../data/useServerData.ts";
@@ -25,12 +25,13 @@ export function ComposePage({ id }: { id?: string }) {
     const { value, error } = useServerData(alertsApiOf, "templates", (api) => api.templates());
     const templates = value?.templates.filter((template) => template.can_send);
     const template = templates?.find((one) => one.id === id);
+    const rota = id?.startsWith(ON_DUTY_PREFIX) ? id.slice(ON_DUTY_PREFIX.length) : undefined;
     const highest = roles?.templates.length === 0 ? roles.sender : null;
     return (
         <Page title={t("alerts.new")}>
             {!value && <ErrorLine error={error} />}
-            {template || (id === BLANK_ID && highest) ? (
-                <ComposeForm template={template} highest={highest} />
+            {template || ((id === BLANK_ID || rota) && highest) ? (
+                <ComposeForm template={template} rota={rota} highest={highest} />
             ) : (
                 templates && <TemplateChoice templates={templates} canWrite={highest !== null} />
             )}
@@ -62,10 +63,10 @@ function TemplateChoice({ templates, canWrite }: { templates: Template[]; canWri
 }
 
 /** `highest`: the highest severity of alerts that the user can write; null if templates cannot be changed. */
-function ComposeForm({ template, highest }: { template?: Template; highest: Severity | null }) {
+function ComposeForm({ template, rota, highest }: { template?: Template; rota?: string; highest: Severity | null }) {
     const t = useTranslation();
     const form = useRef<HTMLFormElement>(null);
-    const empty = useEmptyPlan();
+    const empty = useEmptyPlan(rota ? [{ kind: "on_call", id: rota }] : []);
     const choices = useServerData(alertsApiOf, "choices", (api) => api.choices()).value;
     const [edited, setEdited] = useState(template ? null : empty);
     const [values, setValues] = useState<ReadonlyMap<string, string>>(new Map());

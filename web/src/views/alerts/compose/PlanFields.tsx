@@ -31,13 +31,13 @@ interface Props {
     onChange: (plan: Plan) => void;
 }
 
-export function useEmptyPlan(): Plan {
+export function useEmptyPlan(audience: Plan["steps"][number]["audience"] = []): Plan {
     const t = useTranslation();
     const language = useLanguage();
     const inbox = useInbox();
     const severity = inbox?.roles.sender === "information" ? "information" : "urgent";
     const answers = [t("alerts.coming"), t("alerts.notComing")];
-    const steps = defaultSteps(severity, [], inbox?.channels ?? []);
+    const steps = defaultSteps(severity, audience, inbox?.channels ?? []);
     return {
         severity,
         title: "",

@@ -6,6 +6,8 @@ import { useTranslation } from "../../useTranslation.ts";
 import { SeverityIcon } from "../AlertCard.tsx";
 
 /** Stands for an empty form in addresses. No template can have this id. */
+/** Followed by the id of a rota: an alert without a template, to those on duty. */
+export const ON_DUTY_PREFIX = "on-duty.";
 export const BLANK_ID = "_blank";
 
 export function TemplateTile({

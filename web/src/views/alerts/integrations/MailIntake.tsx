@@ -24,7 +24,9 @@ export function MailIntake({ status: { settings, error, refused } }: { status: S
                         {t("sources.turnOffHint")}
                     </ConfirmButton>
                 )}
-                {isAdministrator && <Button onClick={() => setForm(saved)}>{t("sources.setUp")}</Button>}
+                {isAdministrator && (
+                    <Button onClick={() => setForm(saved)}>{t(saved?.listen ? "onCall.edit" : "sources.setUp")}</Button>
+                )}
             </div>
             <p className="hint">{t("sources.mailHint")}</p>
             {error ? (

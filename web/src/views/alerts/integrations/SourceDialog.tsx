@@ -1,9 +1,12 @@
 /** The settings of a source. */
 import { useState } from "react";
-import type { AlertsApi, Schemas } from "../../../client/alerts/api.ts";
+import type { AlertsApi, Schemas, Target } from "../../../client/alerts/api.ts";
 import { unusedId } from "../../../client/alerts/plans.ts";
 import { Field } from "../../../design/Field.tsx";
 import { SYSTEMS, systemName, type IssuedToken } from "./SourceSetup.tsx";
+import { useClient } from "../../ClientContext.ts";
+import { AudienceField } from "../compose/AudienceField.tsx";
+import { useEmptyPlan } from "../compose/PlanFields.tsx";
 import { useTranslation } from "../../useTranslation.ts";
 import { Checkbox, DurationSelect, FormDialog, Select } from "../../parts/controls.tsx";
 import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
@@ -40,20 +43,24 @@ interface Props {
 
 export function SourceDialog({ id, initial = NEW, onToken, onClose }: Props) {
     const t = useTranslation();
-    const isOfficer = useInbox()?.roles.officer;
+    const roles = useInbox()?.roles;
+    const [audience, setAudience] = useState<Target[]>([{ kind: "person", id: useClient().session.userId }]);
+    const own = useEmptyPlan(audience);
     const [source, setSource] = useState(initial);
     const [renew, setRenew] = useState(!id);
-    const templates = useServerData(alertsApiOf, "templates", (api) => api.templates()).value?.templates.filter(
-        (one) => one.can_send,
-    );
-    const template = source.template || (templates?.[0]?.id ?? "");
+    const canWrite = roles?.templates.length === 0;
     const needsHeartbeat = source.format === "heartbeat" || source.format === "watcher";
     const heartbeat = source.heartbeat_seconds ?? (needsHeartbeat ? HEARTBEAT_SECONDS : null);
     const mapping = source.format === "json" ? (source.mapping ?? NO_MAPPING) : null;
-    const formats = (Object.keys(SYSTEMS) as Format[]).filter((format) => isOfficer || format !== "watcher");
+    const formats = (Object.keys(SYSTEMS) as Format[]).filter((format) => roles?.officer || format !== "watcher");
     const set = (part: Partial<Source>) => setSource({ ...source, ...part });
     const save = async (api: AlertsApi): Promise<void> => {
         const saved = id ?? unusedId(source.name, (await api.sources()).sources, "source");
+        const template = source.template || unusedId(source.name, (await api.templates()).templates, "template");
+        if (!source.template) {
+            await api.saveTemplate(template, { ...own, title: source.name });
+            set({ template });
+        }
         const { token, mailbox } = await api.saveSource(
             saved,
             { ...source, template, mapping, heartbeat_seconds: heartbeat },
@@ -65,7 +72,7 @@ export function SourceDialog({ id, initial = NEW, onToken, onClose }: Props) {
         <FormDialog
             title={initial.name || t("onCall.newSource")}
             label={t("alerts.save")}
-            disabled={!template}
+            disabled={!source.template && (!canWrite || audience.length === 0)}
             submit={save}
             onClose={onClose}
         >
@@ -83,13 +90,12 @@ export function SourceDialog({ id, initial = NEW, onToken, onClose }: Props) {
                 onChange={(format) => set({ format })}
             />
             {mapping && <MappingFields mapping={mapping} onChange={(changed) => set({ mapping: changed })} />}
-            <Select
-                label={t("onCall.template")}
-                value={template}
-                options={templates?.map((one) => [one.id, one.plan.title] as const) ?? []}
-                onChange={(chosen) => set({ template: chosen })}
+            <TemplateField
+                id={source.template}
+                audience={canWrite ? audience : null}
+                onChange={(template) => set({ template })}
+                onAudience={setAudience}
             />
-            <p className="hint">{t(templates?.length === 0 ? "alerts.noTemplates" : "onCall.templateHint")}</p>
             <DurationSelect
                 label={t("onCall.repeat")}
                 value={source.repeat_seconds}
@@ -113,6 +119,41 @@ export function SourceDialog({ id, initial = NEW, onToken, onClose }: Props) {
             )}
             {id && <Checkbox label={t("onCall.renewToken")} checked={renew} onChange={setRenew} />}
         </FormDialog>
+    );
+}
+
+/** No existing template is chosen in advance: the first one can be that of an evacuation. */
+function TemplateField({
+    id,
+    audience,
+    onChange,
+    onAudience,
+}: {
+    id: string;
+    audience: Target[] | null;
+    onChange: (id: string) => void;
+    onAudience: (audience: Target[]) => void;
+}) {
+    const t = useTranslation();
+    const choices = useServerData(alertsApiOf, "choices", (api) => api.choices()).value;
+    const templates = useServerData(alertsApiOf, "templates", (api) => api.templates()).value?.templates ?? [];
+    const options = templates.filter((one) => one.can_send).map((one) => [one.id, one.plan.title] as const);
+    const plan = templates.find((one) => one.id === id)?.plan;
+    const shown = id ? plan?.steps[0]?.audience : audience;
+    return (
+        <>
+            <Select
+                label={t("onCall.template")}
+                value={id}
+                options={[["", audience ? t("sources.ownTemplate") : ""], ...options]}
+                onChange={onChange}
+            />
+            <p className="hint">{t("onCall.templateHint")}</p>
+            {plan?.text && (
+                <p className={`al-note ${plan.severity === "critical" ? "critical" : "info"}`}>{plan.text}</p>
+            )}
+            {shown && <AudienceField audience={shown} choices={choices} onChange={id ? undefined : onAudience} />}
+        </>
     );
 }
 

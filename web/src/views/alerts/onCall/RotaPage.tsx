@@ -9,6 +9,8 @@ import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { Page } from "../../parts/Page.tsx";
 import { ConfirmButton } from "../../parts/controls.tsx";
 import { useAlertAction, useInbox, useLatest, alertsApiOf } from "../../data/useAlerts.ts";
+import { router } from "../../router.ts";
+import { ON_DUTY_PREFIX } from "../compose/TemplateTile.tsx";
 import { RosterImport } from "./RosterImport.tsx";
 import { RosterNotes } from "./RosterNotes.tsx";
 import { RotaEditor } from "./RotaEditor.tsx";
@@ -44,6 +46,14 @@ export function RotaPage({ id }: { id: string }) {
     const canOverride = !!roles && (roles.planner || roles.officer);
     const actions = (
         <>
+            {roles?.sender && roles.templates.length === 0 && (
+                <Button
+                    variant="primary"
+                    onClick={() => router.go({ page: "alerts", section: "new", item: ON_DUTY_PREFIX + id })}
+                >
+                    {t("rosters.alert")}
+                </Button>
+            )}
             {schedule.on_duty.includes(me) && <Button onClick={() => setOpen("note")}>{t("onCall.note")}</Button>}
             {me in schedule.names && <Button onClick={() => setOpen("swap")}>{t("onCall.askSwap")}</Button>}
             {canOverride && (

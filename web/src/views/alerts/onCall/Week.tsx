@@ -4,7 +4,7 @@ import type { Schemas } from "../../../client/alerts/api.ts";
 import { DAY_MS, addDays, shiftFormat, wallDay, type Period, type Schedule } from "../../../client/alerts/rotas.ts";
 import { Button, IconButton } from "../../../design/Button.tsx";
 import { Name } from "../../../design/Name.tsx";
-import { cleanName } from "../../../model/names.ts";
+import { cleanName, localpart } from "../../../model/names.ts";
 import { useClient } from "../../ClientContext.ts";
 import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { localeOf } from "../../../model/time.ts";
@@ -12,8 +12,15 @@ import { localeOf } from "../../../model/time.ts";
 /** The server cuts shifts that reach this far beyond the week. */
 const MARGIN_MS = 35 * DAY_MS;
 
-export const namesOf = ({ names }: Schedule, people: readonly string[]): string =>
-    people.map((user) => cleanName(names[user] ?? user, "—")).join(", ") || "—";
+export function namesOf({ names }: Schedule, people: readonly string[]): string {
+    const hasNamesake = (user: string): boolean =>
+        Object.values(names).filter((name) => name === names[user]).length > 1;
+    return (
+        people
+            .map((user) => cleanName(names[user] ?? user, "—") + (hasNamesake(user) ? ` (${localpart(user)})` : ""))
+            .join(", ") || "—"
+    );
+}
 
 interface Props {
     schedule: Schedule;
