@@ -219,7 +219,6 @@ export class AlphornClient {
             this.sdk.store.startup(),
             this.sdk.initRustCrypto({ cryptoDatabasePrefix: CRYPTO_PREFIX, storageKey }),
         ]);
-        if (this.session.fresh) await uploadDeviceKeys(this.sdk);
         stopSyncOnKeyStoreFailure(
             this.sdk,
             () => this.#stopped,
@@ -227,6 +226,7 @@ export class AlphornClient {
         );
         this.keyring = new Keyring(this.sdk, this.security, this.synced);
         await this.keyring.start();
+        if (this.session.fresh) await uploadDeviceKeys(this.sdk);
         this.messages = new Messages(this.sdk, this.outbox, this.files, this.keyring);
         this.polls = new Polls(this.sdk, this.outbox);
         this.messages.findInTimelines = (roomId, eventId) => this.#timelines.get(roomId)?.find(eventId);

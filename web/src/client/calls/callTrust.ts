@@ -1,12 +1,11 @@
 /** Who receives the keys of a call. The server names the devices, so each is checked before it gets one. */
-import { DeviceId, UserId } from "@matrix-org/matrix-sdk-crypto-wasm";
 import type { MatrixClient, Room } from "matrix-js-sdk";
 import { Store } from "../../model/store.ts";
 import type { Person } from "../../model/timeline.ts";
 import { encode } from "../bytes.ts";
 import { Identities } from "../sdk/identities.ts";
 import { personOf } from "../timeline/eventToItem.ts";
-import { cryptoOf } from "../sdk/internals.ts";
+import { findDevice } from "../sdk/olmMachine.ts";
 
 export interface Device {
     userId: string;
@@ -74,7 +73,7 @@ export class CallTrust extends Store<CallTrustView> {
     }
 
     async #inspect({ userId, deviceId }: Device): Promise<KeyHolder> {
-        const device = await cryptoOf(this.sdk).olmMachine.getDevice(new UserId(userId), new DeviceId(deviceId));
+        const device = await findDevice(this.sdk, userId, deviceId);
         const isSigned =
             device?.isCrossSignedByOwner() === true && (await new Identities(this.sdk).find(userId))?.changed === false;
         const keys = device ? `${device.ed25519Key?.toBase64()} ${device.curve25519Key?.toBase64()}` : null;

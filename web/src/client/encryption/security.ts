@@ -3,13 +3,12 @@ import type { PasswordProof } from "../session/passwordProof.ts";
 import { ClientEvent, ClientPrefix, Method, type MatrixClient } from "matrix-js-sdk";
 import {
     CryptoEvent,
-    decodeRecoveryKey,
-    deriveRecoveryKeyFromPassphrase,
     type CryptoApi,
     type DeviceVerificationStatus,
     type GeneratedSecretStorageKey,
     type KeyBackupInfo,
 } from "matrix-js-sdk/lib/crypto-api/index.js";
+import { loadWithRetry } from "../../model/loadWithRetry.ts";
 import { debounceOnce, Store } from "../../model/store.ts";
 import { restoreDeviceKeys, type DeviceKeys } from "./deviceKeys.ts";
 import { Failure, toFailure } from "../failures.ts";
@@ -167,7 +166,8 @@ export class Security extends Store<SecurityView> {
         const found = await storage.getKey().catch((error: unknown) => Promise.reject(toFailure(error)));
         if (!found) throw new Failure("not-found");
         const [id, info] = found;
-        const key = await this.#decodeKey(text, info.passphrase);
+        const { decodeKey } = await loadWithRetry(() => import("./typedKey.ts"));
+        const key = await decodeKey(text, info.passphrase);
         if (!key || !(await storage.checkKey(key, info))) throw new Failure("wrong-key");
         try {
             this.keys.add(id, key);
@@ -243,18 +243,6 @@ export class Security extends Store<SecurityView> {
         this.set({ ...this.getSnapshot(), restoring: null });
         await this.#update();
         return fetched;
-    }
-
-    async #decodeKey(
-        text: string,
-        passphrase?: { salt: string; iterations: number; bits?: number },
-    ): Promise<Uint8Array<ArrayBuffer> | null> {
-        try {
-            return decodeRecoveryKey(text.replace(/\s+/g, ""));
-        } catch {
-            if (!passphrase) return null;
-            return deriveRecoveryKeyFromPassphrase(text, passphrase.salt, passphrase.iterations, passphrase.bits);
-        }
     }
 
     /** The first device of a user creates the identity automatically. */

@@ -13,6 +13,7 @@ import { toFailure } from "../failures.ts";
 import { apiPath, request } from "../request.ts";
 import { KEYRING } from "../session/credentials.ts";
 import { flushKeyBackup, privateMasterKey } from "../sdk/crypto.ts";
+import { createDehydratedDevice } from "../sdk/olmMachine.ts";
 import { Job } from "./job.ts";
 import { cryptoOf } from "../sdk/internals.ts";
 import { logged, logFailure } from "../../model/failureLog.ts";
@@ -50,6 +51,7 @@ export class DehydratedDevice {
     readonly collect: Job;
     #open: OpenDevice | null = null;
     #settled = false;
+    #early: Promise<unknown> | undefined;
     /** The key of a device that another client has created. */
     #foreignKey: Bytes | null = null;
 
@@ -61,6 +63,16 @@ export class DehydratedDevice {
         this.collect = new Job("read the dehydrated device", stopped, () => this.#collect());
         const timer = setTimeout(() => void this.settle().catch(logged("dehydratedDevice")), SETTLED_MS);
         stopped.addEventListener("abort", () => clearTimeout(timer));
+    }
+
+    /** Imports the keys that wait while this device is still being verified, which takes longer. Call it before `collect`. */
+    readEarly(opening: Promise<string | null>): void {
+        const read = async (masterKey: string | null): Promise<void> => {
+            const found = masterKey && (await this.#fetch());
+            if (found) this.#open = await this.#rehydrate(found, await keyOf(masterKey), masterKey);
+            if (this.#open) await this.#importKeys(this.#open);
+        };
+        this.#early = opening.then(read).catch(logged("dehydratedDevice"));
     }
 
     /** Senders know this device by now, so it receives the keys that they still send to a replaced dehydrated one. */
@@ -85,9 +97,8 @@ export class DehydratedDevice {
     async #collect(): Promise<void> {
         const masterKey = await privateMasterKey(this.client);
         if (!masterKey) return;
-        const found = await this.#request<{ device_id: string; device_data: object }>("GET", "").catch(
-            (error: unknown) => (toFailure(error).kind === "not-found" ? null : Promise.reject(error)),
-        );
+        await this.#early;
+        const found = await this.#fetch();
         let isForeign = false;
         if (!found || found.device_id !== this.#open?.id || masterKey !== this.#open.masterKey) {
             this.#close();
@@ -101,6 +112,12 @@ export class DehydratedDevice {
         if (!this.#open || isForeign || (this.#open.messages >= limit && (await this.#hasKeyBackup())))
             await this.#replace(masterKey);
         if (this.#settled) this.collect.schedule(INTERVAL_MS);
+    }
+
+    #fetch(): Promise<{ device_id: string; device_data: object } | null> {
+        return this.#request<{ device_id: string; device_data: object }>("GET", "").catch((error: unknown) =>
+            toFailure(error).kind === "not-found" ? null : Promise.reject(error),
+        );
     }
 
     /** Null if the key does not fit. */
@@ -160,15 +177,12 @@ export class DehydratedDevice {
         // Another device may have reset the identity, and its dehydrated device must stay.
         await crypto.userHasCrossSigningKeys(me, true);
         if ((await privateMasterKey(this.client)) !== masterKey) return;
-        const device = await crypto.olmMachine.dehydratedDevices().create();
-        const key = DehydratedDeviceKey.createKeyFromArray(await keyOf(masterKey));
-        const upload = await device.keysForUpload("Dehydrated device", key);
-        const { device_id: id } = JSON.parse(upload.body) as { device_id: string };
+        const { id, upload } = await createDehydratedDevice(this.client, await keyOf(masterKey));
         // The first upload can take long, and more keys may arrive in that time.
         if (this.#open) await flushKeyBackup(this.client);
         if (this.#open) await this.#importKeys(this.#open);
         await flushKeyBackup(this.client);
-        await crypto.outgoingRequestProcessor.makeOutgoingRequest(upload);
+        await upload();
         this.#close();
         // The next message of this device is encrypted for it as well, and then outlasts a closed window.
         await crypto.userHasCrossSigningKeys(me, true);

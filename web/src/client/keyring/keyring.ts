@@ -65,6 +65,7 @@ export class Keyring implements KeyringHooks {
     /** Call this when the crypto store is open, and before the first sync. */
     async start(): Promise<void> {
         this.#pairingSecret = (await this.unlocking.load()).pairing;
+        this.dehydrated.readEarly(this.unlocking.peek());
         this.client.on(ClientEvent.ReceivedToDeviceMessage, ({ message }) => {
             this.#receive(message);
             this.pairing.receive(message).catch((error: unknown) => logFailure("cannot pass on the keys", error));

@@ -48,6 +48,14 @@ export class Unlocking extends Store<LockView> {
         return this.#credentials;
     }
 
+    /** The master key that the password of the sign-in opens. It can be that of an earlier identity. */
+    async peek(): Promise<string | null> {
+        const { password } = this.#credentials;
+        if (!password) return null;
+        const found = await this.#look();
+        return found.allowsPassword ? this.#open(found, password.digest) : null;
+    }
+
     /** Tries the credentials of the sign-in, once. Returns true if they have unlocked this device. */
     async unlockAfterSignIn(): Promise<boolean> {
         if (this.#tried) return false;

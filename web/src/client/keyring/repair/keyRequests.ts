@@ -19,7 +19,7 @@ import { type Announcements, hasClass } from "./announcements.ts";
 import { entryOf, type ConsentStore } from "./consents.ts";
 import * as protocol from "./protocol.ts";
 import type { KeyAnswer, KeyRequest } from "./protocol.ts";
-import { cryptoOf } from "../../sdk/internals.ts";
+import { exportRoomKeys } from "../../sdk/olmMachine.ts";
 
 const REQUESTERS_MAX = 500;
 const LIFETIME_MS = 30 * 86_400_000;
@@ -249,7 +249,7 @@ export class KeyRequests extends Store<number> {
     async #exportKeys(messages: readonly MatrixEvent[]): Promise<IMegolmSessionData[]> {
         if (messages.length === 0) return [];
         const sessions = new Set(messages.map((event) => event.getWireContent().session_id));
-        const exported = await cryptoOf(this.client).olmMachine.exportRoomKeys((one) => sessions.has(one.sessionId));
+        const exported = await exportRoomKeys(this.client, sessions);
         const all = JSON.parse(exported) as IMegolmSessionData[];
         const keys: IMegolmSessionData[] = [];
         for (const event of messages) {
