@@ -127,7 +127,7 @@ impl Ward {
     }
 }
 
-fn database(server: &Server) -> rusqlite::Connection {
+pub(crate) fn database(server: &Server) -> rusqlite::Connection {
     let flags = rusqlite::OpenFlags::SQLITE_OPEN_READ_ONLY;
     rusqlite::Connection::open_with_flags(server.data_dir().join("alphorn.db"), flags).unwrap()
 }

@@ -17,6 +17,7 @@ mod back_up_continuously;
 mod back_up_keys;
 mod be_on_call;
 mod call_through_firewalls;
+mod compact_the_log;
 mod configure_notifications;
 mod connect_bridges;
 mod create_rooms;

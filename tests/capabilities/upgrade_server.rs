@@ -49,13 +49,34 @@ fn body_of(response: &Response) -> Value {
 }
 
 #[tokio::test]
+async fn a_data_folder_of_an_earlier_version_is_compacted_without_loss() {
+    open_earlier_folder(true).await;
+}
+
+#[tokio::test]
 async fn a_data_folder_of_an_earlier_version_opens_without_loss() {
+    let (server, _home) = open_earlier_folder(false).await;
+    // What the earlier version could not read is written only after the finalisation.
+    let rotate = ["federation", "rotate-key"];
+    let (done, printed) = way_back::run(&server, &rotate).await;
+    assert!(!done && printed.contains("needs feature level 2"), "{printed}");
+    for command in [&["upgrade", "finalise", "--yes"][..], &rotate[..]] {
+        let (done, printed) = way_back::run(&server, command).await;
+        assert!(done, "{printed}");
+    }
+}
+
+async fn open_earlier_folder(compacts: bool) -> (Server, tempfile::TempDir) {
     let home = tempfile::tempdir().unwrap();
     let tar = Command::new("tar").arg("-xzf").arg(ARCHIVE).arg("-C").arg(home.path()).status();
     assert!(tar.unwrap().success());
     let saved = std::fs::read_to_string(home.path().join("saved.json")).unwrap();
     let saved: Value = serde_json::from_str(&saved).unwrap();
     let mut server = Server::builder().home(home.path()).start().await;
+    if compacts {
+        crate::back_up_continuously::result_of(&server, "upgrade finalise --yes").await;
+        crate::compact_the_log::compact(&mut server).await;
+    }
     let user = |index: usize| User::from_login(server.client(), &saved["users"][index]).unwrap();
     let (alice, bob) = (user(0), user(1));
 
@@ -85,12 +106,5 @@ async fn a_data_folder_of_an_earlier_version_opens_without_loss() {
     server.start_again().await;
     bob.get(&alphorn_tests::user::room_path(room, &format!("event/{}", segment(&event)))).await.expect_ok();
 
-    // What the earlier version could not read is written only after the finalisation.
-    let rotate = ["federation", "rotate-key"];
-    let (done, printed) = way_back::run(&server, &rotate).await;
-    assert!(!done && printed.contains("needs feature level 2"), "{printed}");
-    for command in [&["upgrade", "finalise", "--yes"][..], &rotate[..]] {
-        let (done, printed) = way_back::run(&server, command).await;
-        assert!(done, "{printed}");
-    }
+    (server, home)
 }

@@ -6,7 +6,7 @@ use alphorn_tests::nats::{self, Cluster};
 use alphorn_tests::server::Server;
 use serde_json::json;
 
-fn cluster(nats: &Cluster, node: u32) -> String {
+pub(crate) fn cluster(nats: &Cluster, node: u32) -> String {
     let nats: Vec<_> = nats.urls().iter().map(|url| format!("{url:?}")).collect();
     format!(
         "[cluster]\nnats = [{}]\nnode = {node}\nuser = {:?}\npassword = {:?}\nleave_seconds = 0\n\
@@ -22,7 +22,7 @@ fn refusal(output: &std::process::Output) -> String {
     String::from_utf8_lossy(&output.stderr).into_owned()
 }
 
-fn success(output: &std::process::Output) -> String {
+pub(crate) fn success(output: &std::process::Output) -> String {
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8_lossy(&output.stdout).into_owned()
 }

@@ -5,6 +5,7 @@ mod calls;
 mod clock;
 mod clones;
 mod cluster_conversion;
+mod compaction;
 mod delayed_events;
 mod disk_full;
 mod forged_messages;

@@ -50,6 +50,7 @@ pub mod sms;
 pub mod smtp;
 pub mod tcp_proxy;
 pub mod user;
+pub mod working_day;
 
 pub use crate::http::{Client, HttpError, Response, segment};
 pub use crate::server::{Server, ServerBuilder};

@@ -132,6 +132,9 @@ fn administer(cli: &Cli, output: Output) -> anyhow::Result<()> {
         Command::Federation(FederationCommand::Status) => federation::print_sites(config, output),
         Command::Federation(FederationCommand::Resume) => federation::resume_writing(config, output),
         Command::Store(StoreCommand::Rebuild) => store::rebuild(config, output),
+        Command::Store(StoreCommand::Compact { keep_hours }) => {
+            alphorn_maintenance::compaction::compact(config, output, *keep_hours)
+        }
         Command::Store(StoreCommand::Check) => store::check(config, output),
         Command::Store(StoreCommand::NewEpoch) => store::new_epoch(config, output),
         Command::Log(command) => alphorn_maintenance::log::log(config, output, command),

@@ -113,6 +113,7 @@ impl Features {
         let alerts = alphorn_alerts::start::start(node, key, sender, meetings.clone())?;
         start_trimming(node, &alerts);
         let backups = alphorn_backup::start::start(node, Arc::new(alerts.clone()));
+        start_compaction(node, backups.clone());
         let room_journal = alphorn_room_journal::start::start(node, Arc::new(alerts.clone()));
         let appservices = Appservices::start(node).await?;
         let calls = alphorn_client_calls::start::start(node, key);
@@ -210,6 +211,13 @@ fn delete_blob(media: &Arc<MediaRepository>) -> DeleteBlob {
         }
         .boxed()
     })
+}
+
+fn start_compaction(node: &Node, backups: Backups) {
+    alphorn_maintenance::compaction::start(node, move || {
+        let backups = backups.clone();
+        async move { Ok(backups.status().await.map(|status| status.plan.map(|_| status.records))?) }
+    });
 }
 
 /// Starts to trim the log of a cluster.

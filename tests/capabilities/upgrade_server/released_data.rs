@@ -185,7 +185,7 @@ async fn the_data_folders_of_two_sites_open_and_the_sites_keep_talking() {
 }
 
 #[tokio::test]
-async fn single_and_continuous_backups_are_restored() {
+async fn single_and_continuous_backups_are_restored_and_compacted() {
     for release in Release::all() {
         let [single, continuous] = ["single-backup", "continuous-backup"].map(|name| release.path(name));
         let (single, continuous) = (single.display(), continuous.display());
@@ -197,6 +197,9 @@ async fn single_and_continuous_backups_are_restored() {
             let mut server = Server::builder().standalone().config(&name).prepare().unwrap();
             result_of(&server, &command).await;
             server.start_again().await;
+            release.assert_is_whole(&server).await;
+            result_of(&server, "upgrade finalise --yes --force").await;
+            crate::compact_the_log::compact(&mut server).await;
             release.assert_is_whole(&server).await;
         }
     }

@@ -22,7 +22,9 @@ const COMPLETIONS: [(&str, &str); 3] = [
 ];
 
 /// Documents that the alert rules link to, directly or through the runbooks.
-const DOCUMENTS: [&str; 8] = [
+const DOCUMENTS: [&str; 10] = [
+    "capacity.md",
+    "untested.md",
     "runbooks.md",
     "outage.md",
     "monitoring.md",

@@ -224,7 +224,7 @@ const LAYERS: &[Layer] = &[
         &[CORE, &["alphorn-cluster", "alphorn-listener", "alphorn-log", "alphorn-maintenance"]],
     ),
     feature("alphorn-mail", &[CORE]),
-    feature("alphorn-maintenance", &[CORE]),
+    feature("alphorn-maintenance", &[CORE, &["alphorn-log"]]),
     feature("alphorn-meetings", &[CORE, &["alphorn-calendar", "alphorn-client-calls", "alphorn-mail"]]),
     // It reads the databases of other homeservers.
     Layer {

@@ -21,8 +21,8 @@ mod sources;
 mod state;
 mod webhooks;
 
-use alphorn_model::{Aggregate, Fact, Position, Record};
-use alphorn_store::{Result, Schema, TableSet, Write};
+use alphorn_model::{Aggregate, Fact, Position, Record, Seq};
+use alphorn_store::{Reader, Result, Schema, TableSet, Write};
 
 pub use cap::StoredCapSource;
 pub use deliveries::Delivery;
@@ -76,6 +76,17 @@ impl TableSet for AlertTables {
             Fact::Webhook(fact) => webhooks::apply_webhook(write, fact),
             _ => Ok(()),
         }
+    }
+
+    fn awaits_record(&self, reader: &Reader<'_>, seq: Seq) -> Result<bool> {
+        let range = (Position::new(seq, 0).0, Position::end_of(seq).0);
+        Ok(reader
+            .one("SELECT 1 FROM alert_replies WHERE pos BETWEEN ?1 AND ?2", range, |_| Ok(()))?
+            .is_some())
+    }
+
+    fn erase_fact(&self, write: &Write<'_>, position: Position, _: &Fact) -> Result<()> {
+        write.run("DELETE FROM alert_replies WHERE pos = ?1", [position.0]).map(drop)
     }
 
     fn note_activity(&self, write: &Write<'_>, room: i64, user: &str, read: Option<Position>) -> Result<()> {

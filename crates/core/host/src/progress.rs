@@ -10,18 +10,25 @@ pub struct Progress {
     what: &'static str,
     visible: bool,
     shown: Option<Instant>,
+    start: Instant,
 }
 
 impl Progress {
     /// Creates a line for an operation, such as `copying files`.
     pub fn of(what: &'static str, quiet: bool) -> Self {
-        Self { what, visible: !quiet && std::io::stderr().is_terminal(), shown: None }
+        Self { what, visible: !quiet && std::io::stderr().is_terminal(), shown: None, start: Instant::now() }
     }
 
-    /// Shows how much of the work is done.
+    /// Shows how much of the work is done, and the time left.
     pub fn show(&mut self, done: u64, all: u64) {
         let percent = (done * 100).checked_div(all).unwrap_or(100);
-        self.write(done >= all, || format!("{done} of {all} ({percent} %)"));
+        let elapsed = self.start.elapsed().as_secs();
+        let left = || match elapsed.saturating_mul(all.saturating_sub(done)).checked_div(done).unwrap_or(0) {
+            0 => String::new(),
+            seconds @ 1..120 => format!(", about {seconds} s left"),
+            seconds => format!(", about {} min left", seconds.div_ceil(60)),
+        };
+        self.write(done >= all, || format!("{done} of {all} ({percent} %){:22}", left()));
     }
 
     /// Shows how much is done if the total is unknown.

@@ -43,6 +43,7 @@ use tokio::sync::{Semaphore, mpsc, watch};
 
 use crate::{Log, LogError, Outcome};
 
+pub use authentication::REPLAY_WINDOW;
 pub use channel::{Channel, Incoming};
 pub use cluster::{Cluster, Description, Replica};
 pub use health::{Standby, State};
@@ -182,9 +183,8 @@ impl JetStreamLog {
         let health = health::Health::new();
         let client = connect::connect(&settings, &health).await?;
         let (tasks, task_queue) = mpsc::channel(UNAPPLIED_MAX);
-        let recent = sink
-            .recent_ids(authentication::REPLAY_WINDOW)
-            .map_err(|error| ClusterError::Store(error.to_string()))?;
+        let recent =
+            sink.recent_ids(REPLAY_WINDOW).map_err(|error| ClusterError::Store(error.to_string()))?;
         let filter = authentication::RecordFilter::new(settings.authenticated, recent);
         let (applied_at, applied) = watch::channel(sink.applied());
         let shared = Arc::new(SharedState {

@@ -129,12 +129,15 @@ impl Declaration {
         if self.kind == "account.profile_changed" && fields["key"] == "avatar_url" {
             return false;
         }
-        let mut changed = false;
+        let (is_receipt, mut changed) = (self.kind == "account.receipt_moved", false);
         for path in self.erased.split_whitespace() {
             let Some(value) = fields.pointer_mut(&format!("/{path}")) else { continue };
             let empty = match value {
                 Value::Null | Value::Bool(_) => continue,
                 Value::Number(_) => 0.into(),
+                // Ids have to stay valid.
+                Value::String(_) if is_receipt && path == "room" => "!erased:invalid".into(),
+                Value::String(_) if is_receipt && path == "event" => "$erased".into(),
                 Value::String(_) => "".into(),
                 Value::Array(_) => Value::Array(Vec::new()),
                 Value::Object(_) => Value::Object(Map::new()),

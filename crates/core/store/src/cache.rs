@@ -30,6 +30,8 @@ pub(crate) struct Caches {
     pub(crate) queries: QueryCache,
     pub(crate) markers: Arc<Markers>,
     pub(crate) transactions: TransactionFilter,
+    /// The writer and compaction take turns. For its own lock, SQLite would wait by sleeping.
+    pub(crate) turn: Arc<Mutex<()>>,
 }
 
 impl Caches {
@@ -40,6 +42,7 @@ impl Caches {
             queries: QueryCache::new(),
             markers: Arc::new(Markers::new(applied)),
             transactions: TransactionFilter::default(),
+            turn: Arc::default(),
         }
     }
 }

@@ -51,6 +51,18 @@ pub(crate) fn open_writer(path: &Path, durability: Durability) -> Result<Connect
     Ok(connection)
 }
 
+/// Opens a further connection that writes. A power failure may undo its latest transactions, but none of the writer's.
+pub(crate) fn open_second_writer(path: &Path) -> Result<Connection> {
+    let connection = Connection::open_with_flags(
+        path,
+        OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX,
+    )?;
+    connection.execute_batch("PRAGMA synchronous = NORMAL; PRAGMA secure_delete = ON; PRAGMA temp_store = MEMORY; PRAGMA wal_autocheckpoint = 0;")?;
+    connection.set_prepared_statement_cache_capacity(50);
+    fix_query_plans(&connection)?;
+    Ok(connection)
+}
+
 /// Opens a connection for reading.
 pub(crate) fn open_reader(path: &Path) -> Result<Connection> {
     let connection = Connection::open_with_flags(

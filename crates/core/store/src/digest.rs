@@ -4,7 +4,11 @@ use alphorn_model::{Digest, Seq};
 use rusqlite::Connection;
 use sha2::{Digest as _, Sha256};
 
-use crate::{Reader, Result};
+use crate::{
+    Reader, Result,
+    body::Body,
+    horizon::{Horizon, chain_hash},
+};
 
 /// The key of the digest in the `meta` table.
 pub(crate) const DIGEST: &str = "digest_of_hashes";
@@ -16,25 +20,35 @@ pub fn chain(before: &Digest, seq: Seq, body: &[u8]) -> Digest {
     chain_hash(before, seq, &Sha256::digest(body))
 }
 
-pub(crate) fn chain_hash(before: &Digest, seq: Seq, hash: &[u8]) -> Digest {
-    Sha256::new().chain_update(before).chain_update(seq.to_be_bytes()).chain_update(hash).finalize().into()
+/// Computes the digest of the log table. It differs from the true one if any record is damaged.
+pub(crate) fn digest_of(connection: &Connection) -> Result<Digest> {
+    let Horizon { mut digest, checksum, .. } = walk(connection)?;
+    digest.iter_mut().zip(checksum).for_each(|(byte, difference)| *byte ^= difference);
+    Ok(digest)
 }
 
-/// Computes the digest of the log table.
-pub(crate) fn digest_of(connection: &Connection) -> Result<Digest> {
-    let mut digest = Digest::default();
+/// Returns true if compaction has left exactly the records that are there.
+pub(crate) fn checksum_matches(connection: &Connection) -> Result<bool> {
+    Ok(Horizon::read(connection)?.seq == 0 || walk(connection)?.checksum == Digest::default())
+}
+
+/// Takes the records up to the horizon out of its checksum, and adds the others to its digest.
+fn walk(connection: &Connection) -> Result<Horizon> {
+    let mut horizon = Horizon::read(connection)?;
     let mut statement = connection.prepare(
         "SELECT l.seq, l.body, s.hash FROM log l LEFT JOIN spent s ON s.seq = l.seq ORDER BY l.seq",
     )?;
     let mut rows = statement.query([])?;
     while let Some(row) = rows.next()? {
-        let seq = row.get(0)?;
-        digest = match row.get_ref(2)?.as_blob_or_null().map_err(rusqlite::Error::from)? {
-            Some(hash) => chain_hash(&digest, seq, hash),
-            None => chain(&digest, seq, row.get_ref(1)?.as_blob().map_err(rusqlite::Error::from)?),
-        };
+        let (seq, body) = (row.get(0)?, row.get::<_, Body>(1)?.0);
+        let hash = row.get::<_, Option<Digest>>(2)?.unwrap_or_else(|| Sha256::digest(body).into());
+        if seq <= horizon.seq {
+            horizon.toggle(seq, &hash);
+        } else {
+            horizon.digest = chain_hash(&horizon.digest, seq, &hash);
+        }
     }
-    Ok(digest)
+    Ok(horizon)
 }
 
 /// Returns the stored digest. It is computed for a store that was the log itself until now.

@@ -2,14 +2,19 @@
 //! `index/`. Features add tables ([`TableSet`]) and queries ([`sql`]) of their own. The database also has a table with the
 //! records of the log: on a single server this table is the log, and in a cluster it is the node's copy.
 //!
-//! Only the [`Writer`] writes, record by record in the order of the log. All other tables can be rebuilt from the `log`
+//! The [`Writer`] writes, record by record in the order of the log, and a [`Compaction`] removes what has no effect any more.
+//! All other tables can be rebuilt from the `log`
 //! table.
 
 mod apply;
+mod body;
 mod cache;
+mod compaction;
 mod connection;
 mod deadline;
 mod digest;
+mod gaps;
+mod horizon;
 pub mod index;
 mod initial_load;
 pub mod maintenance;
@@ -27,6 +32,7 @@ mod transaction_filter;
 mod write;
 mod writer;
 
+pub use compaction::{Compaction, CompactionLimit};
 pub use index::access_keys::AccessKey;
 pub use index::exposure::{PRIVATE_PREFIX, SEEN_PREFIX};
 pub use index::{

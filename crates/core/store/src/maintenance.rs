@@ -11,15 +11,17 @@ use rusqlite::Connection;
 
 pub use self::replay::{RawRecord, append_at, digest_at};
 pub use self::snapshots::{
-    DatabaseProbe, discard, find_snapshot_problem, install_snapshot, probe_database, remove_unfinished,
-    snapshot_digest,
+    DatabaseProbe, discard, find_damage, find_snapshot_problem, install_snapshot, probe_database,
+    remove_unfinished, snapshot_digest,
 };
 pub use crate::digest::chain;
 use crate::{
     Epoch, MediaRow, Reader, Result, StoreError,
-    apply::replay,
+    apply::{pass_gap, replay},
     connection::{open_for_maintenance, open_reader},
-    digest::{DIGEST, digest_matches},
+    digest::{DIGEST, checksum_matches, digest_matches},
+    gaps,
+    horizon::Horizon,
     initial_load,
     rebuild::{REBUILD_BATCH, rebuild},
     schema,
@@ -73,12 +75,32 @@ pub fn own_keys_at(path: &Path) -> Result<Vec<alphorn_model::fact::OwnKey>> {
     Reader::new(&open_reader(path)?, None).own_keys()
 }
 
-/// Returns at most `limit` records after `after` in the database at `path`, with their bytes.
-///
-/// # Errors
-/// If the database fails or a record cannot be read.
-pub fn bodies_at(path: &Path, after: Seq, limit: usize) -> Result<Vec<(Seq, Record, Bytes)>> {
-    Reader::new(&open_reader(path)?, None).bodies_after(after, limit)
+/// The log as it was when this was opened. Parts that are read at different stages of a compaction would not fit together.
+pub struct LogSnapshot {
+    connection: Connection,
+    /// The last record.
+    pub last: Seq,
+}
+
+impl LogSnapshot {
+    /// Opens the database at `path`, which a server may be using.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn open(path: &Path) -> Result<Self> {
+        let connection = open_reader(path)?;
+        connection.execute_batch("BEGIN")?;
+        let last = Reader::new(&connection, None).applied()?;
+        Ok(Self { connection, last })
+    }
+
+    /// Returns at most `limit` records after `after`, with their bytes. Those that compaction has removed are blank.
+    ///
+    /// # Errors
+    /// If the database fails or a record cannot be read.
+    pub fn records(&self, after: Seq, limit: usize) -> Result<Vec<(Seq, Record, Bytes)>> {
+        gaps::filled(&self.connection, after, limit)
+    }
 }
 
 /// The key in the `meta` table with the name of the cluster whose log the records are from.
@@ -98,15 +120,18 @@ pub fn cluster_at(path: &Path) -> Result<Option<String>> {
 /// If the database fails.
 pub fn set_cluster_at(path: &Path, cluster: Option<&str>) -> Result<()> {
     let connection = open_for_maintenance(path)?;
-    // The log now starts from the present records, so the original hashes of records with expired contents are no
-    // longer needed.
-    connection.execute("DELETE FROM spent", [])?;
-    match cluster {
-        Some(name) => connection.execute("INSERT OR REPLACE INTO meta VALUES (?1, ?2)", (CLUSTER, name))?,
+    connection.execute_batch("BEGIN IMMEDIATE")?;
+    // The log now starts from the present records, so only the checksum of its compacted part needs original hashes.
+    if let Some(name) = cluster {
+        connection.execute("DELETE FROM spent", [])?;
+        gaps::rebase(&connection)?;
+        connection.execute("INSERT OR REPLACE INTO meta VALUES (?1, ?2)", (CLUSTER, name))?;
+    } else {
+        connection.execute("DELETE FROM spent WHERE seq > ?1", [Horizon::read(&connection)?.seq])?;
         // A single server does not update the digest.
-        None => connection.execute("DELETE FROM meta WHERE key IN (?1, ?2)", (CLUSTER, DIGEST))?,
-    };
-    Ok(())
+        connection.execute("DELETE FROM meta WHERE key IN (?1, ?2)", (CLUSTER, DIGEST))?;
+    }
+    Ok(connection.execute_batch("COMMIT")?)
 }
 
 /// Returns at most `limit` files after `id` in the database at `path`, in alphabetical order.
@@ -163,7 +188,9 @@ pub fn check_at(path: &Path, scratch: &Path, mut progress: impl FnMut(Seq, Seq))
     compare(&connection, &fresh, &mut report)?;
     drop(fresh);
     remove_database(scratch)?;
-    if !digest_matches(&connection)? {
+    if !checksum_matches(&connection)? {
+        report.problems.push("a record in the compacted part of the log is missing or damaged".to_owned());
+    } else if !digest_matches(&connection)? {
         report.problems.push("the log differs from the cluster's log".to_owned());
     }
     Ok(report)
@@ -185,7 +212,7 @@ fn fresh_copy(
     schema::fix_query_plans(&fresh)?;
     fresh.execute_batch(schema::PRIMARY)?;
     schema::create_derived(&fresh)?;
-    let mut done = 0;
+    let (mut done, horizon) = (0, Horizon::read(from)?.seq);
     loop {
         let batch = match Reader::new(from, None).records_after(done, REBUILD_BATCH) {
             Ok(batch) => batch,
@@ -198,9 +225,10 @@ fn fresh_copy(
         let Some(last) = batch.last().map(|(seq, _)| *seq) else { break };
         fresh.execute_batch("BEGIN")?;
         for (seq, record) in &batch {
-            if *seq != done + 1 {
+            if *seq > done.max(horizon) + 1 {
                 report.problems.push(format!("the log has a gap: record {seq} follows record {done}"));
             }
+            pass_gap(&fresh, done, seq - 1)?;
             done = *seq;
             // Events are read from the log while tables are derived.
             let body =
@@ -285,7 +313,7 @@ pub fn vacuum_at(path: &Path) -> Result<()> {
     remove_database(&copy)?;
     let file = std::fs::File::options().write(true).create_new(true).mode(0o600).open(&copy)?;
     let connection = open_for_maintenance(path)?;
-    connection.execute("VACUUM INTO ?1", [copy.to_string_lossy()])?;
+    connection.execute("VACUUM INTO ?1", [copy.to_string_lossy()]).inspect_err(|_| discard(&copy))?;
     // This fails if another connection is open, whose write-ahead log would be applied to the copy.
     connection.execute_batch("PRAGMA journal_mode = DELETE")?;
     drop(connection);

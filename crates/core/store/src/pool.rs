@@ -11,7 +11,7 @@ use parking_lot::{Condvar, Mutex};
 use rusqlite::Connection;
 
 use crate::{
-    Observer, Reader, Result, StoreError, Writer,
+    Compaction, CompactionLimit, Observer, Reader, Result, StoreError, Writer,
     cache::Caches,
     connection::{Durability, execute_cached, open_reader, open_writer},
     deadline::Deadline,
@@ -105,6 +105,18 @@ impl Store {
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.0.path
+    }
+
+    /// Begins a round of compaction, of which only one may run. Returns `None` until the upgrade to feature level 4 is finalised,
+    /// and during the initial load.
+    ///
+    /// # Errors
+    /// If the database fails.
+    pub fn compaction(&self, limit: CompactionLimit) -> Result<Option<Compaction>> {
+        if initial_load::is_unfinished(&self.0.path) {
+            return Ok(None);
+        }
+        Compaction::begin(&self.0.path, Arc::clone(&self.0.caches.turn), limit)
     }
 
     /// Makes all commits so far survive a power failure, also if the store was not opened as durable. Blocks the thread.

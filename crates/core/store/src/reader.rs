@@ -13,8 +13,8 @@ use bytes::Bytes;
 use rusqlite::{CachedStatement, Connection, OptionalExtension as _, Params, Row};
 
 use crate::{
-    Result, StoreError, cache::Caches, deadline::Deadline, markers::Marker, outlier_cache::TimedEvent,
-    query_cache::QueryKey,
+    Result, StoreError, body::Body, cache::Caches, deadline::Deadline, markers::Marker,
+    outlier_cache::TimedEvent, query_cache::QueryKey,
 };
 
 /// Most outliers that one read adds to their cache, so that a list of all members does not displace the others.
@@ -190,7 +190,7 @@ impl<'a> Reader<'a> {
         Ok(self.one("SELECT seq FROM aggregates WHERE key = ?1", [key], |row| row.get(0))?.unwrap_or(0))
     }
 
-    /// Returns a record of the log.
+    /// Returns a record of the log, unless compaction has removed it.
     pub fn record(&self, seq: Seq) -> Result<Option<Arc<Record>>> {
         if let Some((last, record)) = &*self.last.borrow()
             && *last == seq
@@ -208,7 +208,8 @@ impl<'a> Reader<'a> {
     }
 
     fn load_record(&self, seq: Seq) -> Result<Option<Arc<Record>>> {
-        let body = self.one("SELECT body FROM log WHERE seq = ?1", [seq], |row| row.get::<_, Vec<u8>>(0))?;
+        let body =
+            self.one("SELECT body FROM log WHERE seq = ?1", [seq], |row| Ok(row.get::<_, Body>(0)?.0))?;
         let Some(body) = body else { return Ok(None) };
         let record = Arc::new(decode(seq, &body)?);
         if let Some(cache) = self.shared {
@@ -238,10 +239,19 @@ impl<'a> Reader<'a> {
 
     /// Like [`Reader::records_after`], with the original bytes of each record.
     pub fn bodies_after(&self, after: Seq, limit: usize) -> Result<Vec<(Seq, Record, Bytes)>> {
+        self.bodies_between(after, Seq::MAX >> 1, limit)
+    }
+
+    pub(crate) fn bodies_between(
+        &self,
+        after: Seq,
+        up_to: Seq,
+        limit: usize,
+    ) -> Result<Vec<(Seq, Record, Bytes)>> {
         let rows = self.all(
-            "SELECT seq, body FROM log WHERE seq > ?1 ORDER BY seq LIMIT ?2",
-            (after, limit),
-            |row| Ok((row.get::<_, Seq>(0)?, row.get::<_, Vec<u8>>(1)?)),
+            "SELECT seq, body FROM log WHERE seq > ?1 AND seq <= ?2 ORDER BY seq LIMIT ?3",
+            (after, up_to, limit),
+            |row| Ok((row.get::<_, Seq>(0)?, row.get::<_, Body>(1)?.0)),
         )?;
         rows.into_iter().map(|(seq, body)| Ok((seq, decode(seq, &body)?, body.into()))).collect()
     }

@@ -1,13 +1,18 @@
 //! Rebuilds the derived tables from the log.
 
+use std::time::{Duration, Instant};
+
 use alphorn_model::Seq;
 use rusqlite::Connection;
 
 use crate::{
     Reader, Result,
-    apply::replay,
+    apply::{pass_gap, replay},
     schema::{self, WriteMode, layout},
 };
+
+/// How often an upgrade logs its progress.
+const REPORT_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Most records in memory during a rebuild.
 pub(crate) const REBUILD_BATCH: usize = 2_000;
@@ -52,12 +57,16 @@ fn replay_some(connection: &Connection, mut done: Seq, mut progress: impl FnMut(
     let mut bytes = 0;
     while bytes < TRANSACTION_BYTES {
         let batch = Reader::new(connection, None).bodies_after(done, REBUILD_BATCH)?;
-        let Some((last, _, _)) = batch.last() else { break };
+        if batch.is_empty() {
+            break;
+        }
         for (seq, record, body) in &batch {
+            pass_gap(connection, done, seq - 1)?;
             replay(connection, *seq, record)?;
+            done = *seq;
             bytes += body.len();
         }
-        done = *last;
+
         progress(done);
     }
     Ok(done)
@@ -66,5 +75,13 @@ fn replay_some(connection: &Connection, mut done: Seq, mut progress: impl FnMut(
 /// Migrates the database of another release: the log remains, and the tables are rebuilt.
 pub(crate) fn migrate(connection: &Connection) -> Result<()> {
     tracing::info!(to = layout::format_version(), "store schema changed: rebuilding tables from the log");
-    rebuild(connection, |_, _| {})
+    let (start, mut next) = (Instant::now(), REPORT_INTERVAL);
+    rebuild(connection, |done, all| {
+        let elapsed = start.elapsed();
+        if elapsed >= next {
+            next = elapsed + REPORT_INTERVAL;
+            let seconds_left = (elapsed.as_secs() * (all - done)).checked_div(done);
+            tracing::info!(done, all, seconds_left, "rebuilding tables");
+        }
+    })
 }

@@ -19,12 +19,13 @@ pub(crate) fn all() -> impl Iterator<Item = Schema> {
     std::iter::once(own).chain(table_set::all().map(TableSet::schema))
 }
 
-/// Tables that are not derived: the log itself, the original hashes of records whose contents expired, and data about
-/// this database.
+/// Tables that are not derived: the log itself, the original hashes of records whose contents expired, the records
+/// that compaction examines again, and data about this database.
 pub(crate) const PRIMARY: &str = "
 CREATE TABLE IF NOT EXISTS meta (key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID;
 CREATE TABLE IF NOT EXISTS log (seq INTEGER PRIMARY KEY, body BLOB NOT NULL);
 CREATE TABLE IF NOT EXISTS spent (seq INTEGER PRIMARY KEY, hash BLOB NOT NULL);
+CREATE TABLE IF NOT EXISTS local_survivors (seq INTEGER PRIMARY KEY);
 ";
 
 /// The table of rooms. It is derived, too, and has a row id that other tables use.

@@ -3,7 +3,7 @@
 
 use std::sync::OnceLock;
 
-use alphorn_model::{Fact, Position, Record};
+use alphorn_model::{Fact, Position, Record, Seq};
 
 use crate::{Reader, Result, Write};
 
@@ -70,6 +70,11 @@ pub trait TableSet: Sync {
     /// Returns the first position of a room after `after` that it must still copy. Nothing expires or is erased from there on.
     fn first_awaited(&self, _reader: &Reader<'_>, _room: i64, _after: Position) -> Result<Option<Position>> {
         Ok(None)
+    }
+
+    /// Returns true if one of its rows follows from a superseded record of an account, which compaction must therefore leave.
+    fn awaits_record(&self, _reader: &Reader<'_>, _seq: Seq) -> Result<bool> {
+        Ok(false)
     }
 
     /// Returns true if it must still copy an upload, which must therefore not be deleted.

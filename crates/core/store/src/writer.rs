@@ -1,4 +1,6 @@
-//! The only code that writes to the database. It implements [`RecordSink`] for the log.
+//! The only code that adds records to the database. It implements [`RecordSink`] for the log.
+
+mod log_table;
 
 use std::{
     cell::Cell,
@@ -14,6 +16,7 @@ use alphorn_model::{
 };
 use rusqlite::{Connection, ErrorCode};
 
+use self::log_table::{encode, recent, store_body};
 use crate::{
     Reader, Result, StoreError,
     apply::{derive, head, mark_rejected, precondition_holds},
@@ -121,6 +124,7 @@ impl Writer {
         at: &Cell<usize>,
     ) -> Result<AppendedBatch> {
         let mut batch = AppendedBatch { applied: self.applied, ..AppendedBatch::default() };
+        let _turn = self.caches.turn.lock();
         execute_cached(&self.connection, "BEGIN IMMEDIATE")?;
         for (index, record) in records.iter().enumerate() {
             at.set(index);
@@ -128,7 +132,7 @@ impl Writer {
                 batch.outcomes.push(AppendOutcome::Rejected);
                 continue;
             }
-            if !precondition_holds(&self.connection, record)? {
+            if !precondition_holds(&self.connection, batch.applied + 1, record)? {
                 batch.outcomes.push(AppendOutcome::Conflict);
                 continue;
             }
@@ -210,6 +214,8 @@ impl Writer {
     }
 
     fn write(&mut self, records: &[LogEntry], more: bool) -> Result<Vec<ApplyOutcome>> {
+        let turn = Arc::clone(&self.caches.turn);
+        let _turn = turn.lock();
         // The transaction is removed from `self`, so that it is dropped if this fails.
         let mut open = match self.open.take() {
             Some(open) => open,
@@ -350,7 +356,7 @@ impl OpenTransaction {
         if seq != self.last + 1 {
             return Err(StoreError::Inconsistent(format!("record {seq} follows record {}", self.last)));
         }
-        let accepted = precondition_holds(connection, record)?;
+        let accepted = precondition_holds(connection, seq, record)?;
         self.last = seq;
         store_body(connection, seq, body)?;
         self.digest = chain(&self.digest, seq, body);
@@ -375,40 +381,6 @@ fn is_caused_by_record(error: &StoreError) -> bool {
         ),
         _ => false,
     }
-}
-
-/// Returns the sequence numbers and ids of the accepted records after `after`.
-fn recent(connection: &Connection, after: Seq) -> Result<Vec<(Seq, RecordId)>> {
-    #[derive(serde::Deserialize)]
-    struct Head {
-        id: RecordId,
-    }
-    let mut found = Vec::new();
-    let mut statement =
-        connection.prepare("SELECT seq, body FROM log WHERE seq > ?1 AND seq NOT IN voids ORDER BY seq")?;
-    let mut rows = statement.query([after])?;
-    while let Some(row) = rows.next()? {
-        let (seq, body) = (row.get(0)?, row.get_ref(1)?.as_blob().map_err(rusqlite::Error::from)?);
-        let head: Head = serde_json::from_slice(body)
-            .map_err(|error| StoreError::Record { seq, why: error.to_string() })?;
-        found.push((seq, head.id));
-    }
-    Ok(found)
-}
-
-/// Serialises a record.
-fn encode(seq: Seq, record: &Record) -> Result<Vec<u8>> {
-    // A message has about this size.
-    let mut body = Vec::with_capacity(record.facts.len() * 1_200);
-    serde_json::to_writer(&mut body, record)
-        .map_err(|error| StoreError::Record { seq, why: error.to_string() })?;
-    Ok(body)
-}
-
-/// Adds the body of a record to the log table.
-fn store_body(connection: &Connection, seq: Seq, body: &[u8]) -> Result<()> {
-    connection.prepare_cached("INSERT INTO log (seq, body) VALUES (?1, ?2)")?.execute((seq, body))?;
-    Ok(())
 }
 
 impl RecordSink for Writer {

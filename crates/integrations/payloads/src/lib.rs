@@ -1,13 +1,13 @@
 //! Layer 1: reads what other systems send to sources of alerts and to webhooks of rooms, without input or output. It
 //! forgives whatever it can, because nobody is there to correct a request and send it again.
 
-mod pattern;
 mod body;
 mod encoding;
 mod formats;
 mod mail;
 mod markup;
 pub mod monitoring;
+mod pattern;
 mod relaxed_json;
 mod text;
 

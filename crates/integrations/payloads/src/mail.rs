@@ -14,8 +14,8 @@ fn text_of<'a>(message: &'a Message<'_>) -> Cow<'a, str> {
         // The library keeps neither rows nor cells apart, and misses breaks with attributes.
         PartType::Html(html) => {
             static BREAK: Pattern = Pattern::new(r"(?i)<(br|/tr|/div|/li|/p|/h\d)\b[^<>]*>");
-static CELL: Pattern = Pattern::new(r"(?i)</t[dh]>");
-html_to_text(&CELL.replace(&BREAK.replace(html, "<br>"), " ")).into()
+            static CELL: Pattern = Pattern::new(r"(?i)</t[dh]>");
+            html_to_text(&CELL.replace(&BREAK.replace(html, "<br>"), " ")).into()
         }
         _ => Cow::from(part.text_contents().unwrap_or_default()),
     });

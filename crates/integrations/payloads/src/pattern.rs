@@ -24,9 +24,11 @@ impl Pattern {
         self.regex().is_some_and(|regex| regex.is_match(text))
     }
 
-    pub(crate) fn remove(&self, text: &str) -> String { self.replace(text, "") }
+    pub(crate) fn remove(&self, text: &str) -> String {
+        self.replace(text, "")
+    }
 
-pub(crate) fn replace(&self, text: &str, by: &str) -> String {
+    pub(crate) fn replace(&self, text: &str, by: &str) -> String {
         self.regex().map_or(text.into(), |regex| regex.replace_all(text, by)).into_owned()
     }
 }
@@ -34,4 +36,3 @@ pub(crate) fn replace(&self, text: &str, by: &str) -> String {
 pub(crate) fn group<'a>(found: &Captures<'a>, name: &str) -> &'a str {
     found.name(name).map_or("", |part| part.as_str().trim())
 }
-

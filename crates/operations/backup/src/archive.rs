@@ -3,6 +3,7 @@
 use std::{fs::File, io::Write as _, os::unix::fs::OpenOptionsExt as _, path::Path, time::Duration};
 
 use alphorn_config::time::format_time;
+use alphorn_host::progress::Progress;
 use alphorn_media::{BlobKey, PutError, storage::Storage};
 use alphorn_model::{Seq, TimestampMs};
 use alphorn_store::{
@@ -200,7 +201,12 @@ impl Archive {
     ///
     /// # Errors
     /// If the backup does not cover that time, or anything that is needed is missing, damaged or forged.
-    pub async fn restore_database(&self, at_ms: Option<TimestampMs>, database: &Path) -> Result<RestoredLog> {
+    pub async fn restore_database(
+        &self,
+        at_ms: Option<TimestampMs>,
+        database: &Path,
+        is_quiet: bool,
+    ) -> Result<RestoredLog> {
         let all = self.snapshots().await?;
         let mut candidates =
             all.iter().rev().filter(|snapshot| at_ms.is_none_or(|at| snapshot.at_ms <= at)).peekable();
@@ -213,7 +219,13 @@ impl Archive {
         while let Some(snapshot) = candidates.next() {
             maintenance::discard(database);
             let mut file = File::options().write(true).create_new(true).mode(0o600).open(database)?;
-            match self.read_snapshot(snapshot, |part| Ok(file.write_all(part)?)).await {
+            let (mut progress, mut done) = (Progress::of("restoring parts of the database", is_quiet), 0);
+            let write = |part: &[u8], parts| {
+                done += 1;
+                progress.show(done, parts);
+                Ok(file.write_all(part)?)
+            };
+            match self.read_snapshot(snapshot, write).await {
                 Ok(log) => {
                     file.sync_all()?;
                     drop(file);
@@ -233,14 +245,14 @@ impl Archive {
     pub(crate) async fn read_snapshot(
         &self,
         name: &SnapshotName,
-        mut sink: impl FnMut(&[u8]) -> Result<()>,
+        mut sink: impl FnMut(&[u8], u64) -> Result<()>,
     ) -> Result<RestoredLog> {
         let Manifest { records, digest, parts, identity } =
             serde_json::from_slice(&self.read(name.manifest()).await?)?;
-        let mut parts =
+        let mut contents =
             stream::iter(0..parts).map(|number| self.read(name.part(number))).buffered(DOWNLOADS_AT_ONCE);
-        while let Some(part) = parts.try_next().await? {
-            sink(&part)?;
+        while let Some(part) = contents.try_next().await? {
+            sink(&part, parts)?;
         }
         Ok(RestoredLog {
             chain: name.chain.clone(),

@@ -60,10 +60,15 @@ pub fn check(config: &Config) -> Vec<Finding> {
         ));
     }
     if findings.is_empty() {
+        let restore_ms =
+            status.rehearsals.iter().filter(|it| it.problem.is_none()).find_map(|it| it.restore_ms);
+        let duration = restore_ms
+            .map(|ms| format!("; restoring the database took {} s", ms.div_ceil(1_000)))
+            .unwrap_or_default();
         findings.push(match status.last_success_at_ms {
             Some(at) => Finding::good(
                 CHECK,
-                format!("continuous, to {}; rehearsed at {}", plan.target, format_time(at)),
+                format!("continuous, to {}; rehearsed at {}{duration}", plan.target, format_time(at)),
             ),
             None if config.data_dir.join(crate::own_rehearsal::KEY_FILE).exists() => Finding::warning(
                 CHECK,

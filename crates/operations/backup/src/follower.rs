@@ -68,6 +68,9 @@ impl Follower {
         let recipients = plan.recipients.iter().map(|text| text.parse().map_err(BackupError::impossible));
         let (recipients, key_id) = (recipients.collect::<Result<_>>()?, public_key(&key).short());
         let saved = State::load(&*backups.cursors, &plan, epoch).await?;
+        // `alphorn store compact` does not wait for the backup. Another chain then begins with a snapshot.
+        let (horizon, _) = engine.read(|reader| Ok(reader.compacted()?)).await?;
+        let saved = saved.filter(|state| state.log.is_none_or(|log| log.seq >= horizon));
         let state = saved.clone().unwrap_or_else(|| State {
             plan: plan.id.clone(),
             epoch,

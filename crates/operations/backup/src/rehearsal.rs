@@ -83,7 +83,7 @@ impl<'a> Rehearsal<'a> {
         }
         let at_ms = at_ms.unwrap_or_else(|| choose_time(&period, now, self.entropy));
         self.report.restored_to_ms = Some(at_ms);
-        let log = Box::pin(self.archive.restore_database(Some(at_ms), database)).await?;
+        let log = Box::pin(self.archive.restore_database(Some(at_ms), database, true)).await?;
         if let Some(warning) = log.warnings.first() {
             return Err(BackupError::impossible(warning));
         }
@@ -92,12 +92,16 @@ impl<'a> Rehearsal<'a> {
         Ok(log)
     }
 
+    /// Notes that a real restore would have its database now.
+    pub fn note_restored(&mut self) {
+        self.report.restore_ms = Some(self.elapsed_ms());
+    }
+
     /// Restores random files, and verifies the snapshots and segments that follow the restored time.
     ///
     /// # Errors
     /// If anything is missing, damaged or forged.
     pub async fn verify(&mut self, mut log: RestoredLog, database: &Path, media: &Path) -> Result<()> {
-        self.report.restore_ms = Some(self.elapsed_ms());
         let (mut sample, mut after, mut seen) = (Vec::new(), String::new(), 0);
         loop {
             let page = maintenance::media_at(database, &after, 1_000)?;
@@ -126,10 +130,12 @@ impl<'a> Rehearsal<'a> {
         let (earlier, later) =
             snapshots.split_at(snapshots.partition_point(|snapshot| snapshot.at_ms <= log.at_ms));
         for snapshot in later {
-            self.archive.read_snapshot(snapshot, |_| Ok(())).await?;
+            self.archive.read_snapshot(snapshot, |_, _| Ok(())).await?;
         }
         let base = earlier.last().ok_or_else(|| BackupError::Missing("a snapshot".to_owned()))?;
-        self.archive.read_segments(base, &mut log, None, |_| Ok(())).await
+        self.archive.read_segments(base, &mut log, None, |_| Ok(())).await?;
+        (self.report.last_record, self.report.last_digest) = (Some(log.records), Some(log.digest()));
+        Ok(())
     }
 
     /// Signs the result, and stores it for the server. Returns it, and whether that has worked.

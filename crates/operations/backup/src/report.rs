@@ -15,7 +15,7 @@ pub struct Report {
     pub finished_at_ms: TimestampMs,
     /// How long it took.
     pub duration_ms: u64,
-    /// How long it took to restore and check the database.
+    /// How long it took to restore the database.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restore_ms: Option<u64>,
     /// Why it failed; absent if it succeeded.
@@ -32,6 +32,12 @@ pub struct Report {
     /// The digest of the restored log.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub digest: Option<String>,
+    /// The last record of the backup, up to which all that follows the restored time was verified.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_record: Option<Seq>,
+    /// The digest of the log up to that record.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_digest: Option<String>,
     /// The number of uploaded files that were restored and verified.
     pub files: u64,
 }

@@ -164,7 +164,7 @@ async fn import(folder: &DataDir, cluster: &Cluster, node: u32, output: Output) 
     let mut progress = Progress::of("copying records to the cluster", output.json);
     let mut done = 0;
     while done < all {
-        let batch = maintenance::bodies_at(&path, done, IMPORT_BATCH)?;
+        let batch = maintenance::LogSnapshot::open(&path)?.records(done, IMPORT_BATCH)?;
         let Some((last, _, _)) = batch.last() else { break };
         let last = *last;
         cluster.import(&batch).await.with_context(|| {

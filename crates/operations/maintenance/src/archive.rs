@@ -57,16 +57,32 @@ pub fn is_inside(path: &str) -> bool {
 
 /// Copies a file durably, and returns its size and hash.
 pub fn copy(from: &Path, to: &Path, mode: u32) -> io::Result<FileEntry> {
+    copy_with(from, to, mode, |_| {})
+}
+
+/// Like [`copy`], and passes the size of each piece to `progress`.
+pub fn copy_with(from: &Path, to: &Path, mode: u32, mut progress: impl FnMut(u64)) -> io::Result<FileEntry> {
     let mut source = File::open(from)?;
     let mut target = File::options().write(true).create_new(true).mode(mode).open(to)?;
-    let entry = read_all(&mut source, |piece| target.write_all(piece))?;
+    let entry = read_all(&mut source, |piece| {
+        progress(piece.len() as u64);
+        target.write_all(piece)
+    })?;
     target.sync_all()?;
     Ok(entry)
 }
 
 /// Returns the size and hash of a file.
 pub fn measure(path: &Path) -> io::Result<FileEntry> {
-    read_all(&mut File::open(path)?, |_| Ok(()))
+    measure_with(path, |_| {})
+}
+
+/// Like [`measure`], and passes the size of each piece to `progress`.
+pub fn measure_with(path: &Path, mut progress: impl FnMut(u64)) -> io::Result<FileEntry> {
+    read_all(&mut File::open(path)?, |piece| {
+        progress(piece.len() as u64);
+        Ok(())
+    })
 }
 
 fn read_all(source: &mut File, mut sink: impl FnMut(&[u8]) -> io::Result<()>) -> io::Result<FileEntry> {

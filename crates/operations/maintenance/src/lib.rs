@@ -1,6 +1,7 @@
 //! Layer 3: works on the files of a data directory: checks, rebuilds, exports and copies them.
 
 pub mod archive;
+pub mod compaction;
 pub mod epoch;
 pub mod log;
 pub mod media;

@@ -51,7 +51,8 @@ pub fn log(config: &Config, output: Output, command: &LogCommand) -> anyhow::Res
 /// Writes all current records to a file. The server can run at the same time.
 fn export(config: &Config, output: Output, to: &Path) -> anyhow::Result<()> {
     let database = store::database(&config.data_dir)?;
-    let all = maintenance::last_record_at(&database)?;
+    let log = maintenance::LogSnapshot::open(&database)?;
+    let all = log.last;
     let name = std::fs::read_to_string(config.data_dir.join("server_name"));
     let name = name.context("cannot read the server's name")?.trim().to_owned();
     let head = Head::new(name, all, SystemClock.now_ms());
@@ -59,8 +60,8 @@ fn export(config: &Config, output: Output, to: &Path) -> anyhow::Result<()> {
     let mut progress = Progress::of("writing records", output.json);
     let mut done = 0;
     while done < all {
-        let batch = maintenance::bodies_at(&database, done, BATCH)?;
-        for (seq, _, body) in batch.iter().filter(|(seq, ..)| *seq <= all) {
+        let batch = log.records(done, BATCH)?;
+        for (seq, _, body) in &batch {
             anyhow::ensure!(*seq == done + 1, "the log has a gap: record {seq} follows record {done}");
             file.add(*seq, body).with_context(|| format!("cannot write {}", to.display()))?;
             done = *seq;

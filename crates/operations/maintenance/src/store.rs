@@ -16,6 +16,9 @@ use serde_json::{Value, json};
 
 use crate::{epoch, media};
 
+/// How long records stay whole, for clients that repeat a request and for followers that are late.
+pub(crate) const AGE_HOURS: u32 = 24;
+
 /// `alphorn store`
 #[derive(Debug, Subcommand)]
 pub enum StoreCommand {
@@ -23,6 +26,15 @@ pub enum StoreCommand {
     Rebuild,
     /// Verify the log and the derived tables.
     Check,
+    /// Remove what is superseded from the log, and return unused space to the disk; the server must be stopped.
+    ///
+    /// A running server compacts its log by itself, and uses the space again. This command needs free space for a copy of the
+    /// compacted database.
+    Compact {
+        /// Leave the records of this many recent hours whole.
+        #[arg(long, value_name = "HOURS", default_value_t = AGE_HOURS)]
+        keep_hours: u32,
+    },
     /// Prepare clients for missing records after restoring a snapshot; the server must be stopped.
     ///
     /// Run it after the data directory was restored by other means than `alphorn restore`, for example from a snapshot

@@ -28,7 +28,7 @@ const DIGEST_BYTES: usize = 16;
 /// Maximum number of records between the last one that the writer had applied and the new one. Records that were
 /// captured and sent again later are rejected, and record ids are remembered for this range. It is longer than the log
 /// grows while a write is retried.
-pub(super) const REPLAY_WINDOW: Seq = 16_384;
+pub const REPLAY_WINDOW: Seq = 16_384;
 
 /// A statement of a record's writer about the part of the log that it had applied.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -174,10 +174,9 @@ const PROFILE: Description = Description {
 
 const SETTINGS: Description = Description {
     name: "Settings",
-    data: "Preferences, notification rules, ignored users, favourite rooms and filters, with earlier \
-           values.",
+    data: "Preferences, notification rules, ignored users, favourite rooms and filters.",
     purpose: "Giving a person the same settings on every device.",
-    retention: "Until the person is erased.",
+    retention: "Until the person is erased. Earlier values leave the log when it is compacted.",
     recipients: "The person's devices.",
     is_erased: true,
     erasure: "The values are removed.",
@@ -200,7 +199,7 @@ const KEYS: Description = Description {
     name: "Encryption keys",
     data: "Public keys, encrypted key backups, and messages between devices.",
     purpose: "End-to-end encryption, and recovering lost keys.",
-    retention: "Until the person is erased.",
+    retention: "Until the person is erased. Delivered messages and used one-time keys leave the log when it is compacted.",
     recipients: "The devices of the people with whom the person communicates, and their servers.",
     is_erased: true,
     erasure: "Keys and messages are removed.",
@@ -245,10 +244,10 @@ const ACTIVITY: Description = Description {
     data: "Up to which message a person has read and when, and which rooms they have previewed or \
            forgotten.",
     purpose: "Showing what is unread, and who has read a message.",
-    retention: "As long as the server exists.",
+    retention: "The latest of each room and thread until the person is erased. Earlier ones leave the log when it is compacted.",
     recipients: "The members of the room and their servers, unless a receipt is private.",
-    is_erased: false,
-    erasure: "They remain. They contain only ids and times.",
+    is_erased: true,
+    erasure: "Read receipts are removed. The ids of previewed and forgotten rooms remain.",
 };
 
 const ROOM_SETTINGS: Description = Description {

@@ -100,7 +100,7 @@ pub const DECLARATIONS: &[Declaration] = &[
     impersonal("push.caught_up"),
     own("account.account_data_set", Settings).shows("room kind content").erases("content"),
     own("account.filter_stored", Settings).shows("filter definition").erases("definition"),
-    own("account.receipt_moved", Activity).shows("room kind thread event ts"),
+    own("account.receipt_moved", Activity).shows("room kind thread event ts").erases("room thread event ts"),
     own("account.room_forgotten", Activity).shows("room"),
     own("account.peek_changed", Activity).shows("device room peeking"),
     own("identity.linked", Account).shows("issuer subject"),

@@ -1,9 +1,13 @@
 //! Key backups. Specification: Client-Server API, "Server-side key backups".
 
-use alphorn_model::{RawJson, fact::KeysFact};
+use alphorn_model::{Fact, Position, RawJson, fact::KeysFact};
 
 use super::{Write, raw};
-use crate::{Reader, Result};
+use crate::{Reader, Result, StoreError};
+
+/// The sessions of an upload with at most this many are read from the log. The table has copies of the others, so that
+/// reading one session never parses a large record.
+const IN_LOG_MAX: usize = 16;
 
 /// A key backup.
 #[derive(Debug, Clone)]
@@ -64,12 +68,23 @@ impl Reader<'_> {
         session: &str,
     ) -> Result<Option<RawJson>> {
         self.one(
-            "SELECT data FROM backup_sessions WHERE user = ?1 AND version = ?2 AND room = ?3 AND session = ?4",
+            "SELECT room, session, data, pos FROM backup_sessions WHERE user = ?1 AND version = ?2 AND room = ?3 AND session = ?4",
             (user, version, room, session),
-            |row| row.get(0),
-        )?
-        .map(raw)
-        .transpose()
+            map_session)?.map(|row| Ok(self.session_of(row)?.data)).transpose()
+    }
+
+    fn session_of(&self, (room, session, copy, pos): SessionRow) -> Result<BackupSession> {
+        if let Some(copy) = copy {
+            return Ok(BackupSession { room, session, data: raw(copy)? });
+        }
+        let (position, record) = (Position(pos), self.record(Position(pos).seq())?);
+        if let Some(Fact::Keys(KeysFact::BackupKeysStored { sessions, .. })) =
+            record.as_ref().and_then(|it| it.facts.get(position.index()))
+            && let Some((_, _, data)) = sessions.iter().rfind(|one| one.0 == room && one.1 == session)
+        {
+            return Ok(BackupSession { room, session, data: data.clone() });
+        }
+        Err(StoreError::Inconsistent(format!("record {} lacks a key of a backup", position.seq())))
     }
 
     /// Returns at most `limit` sessions after `(room, session)`, of one room or all.
@@ -83,26 +98,27 @@ impl Reader<'_> {
     ) -> Result<Vec<BackupSession>> {
         let rows = match room {
             Some(room) => self.all(
-                "SELECT room, session, data FROM backup_sessions WHERE user = ?1 AND version = ?2 \
+                "SELECT room, session, data, pos FROM backup_sessions WHERE user = ?1 AND version = ?2 \
                  AND room = ?3 AND session > ?4 ORDER BY session LIMIT ?5",
                 (user, version, room, after.1, limit),
                 map_session,
             )?,
             None => self.all(
-                "SELECT room, session, data FROM backup_sessions WHERE user = ?1 AND version = ?2 \
+                "SELECT room, session, data, pos FROM backup_sessions WHERE user = ?1 AND version = ?2 \
                  AND (room, session) > (?3, ?4) ORDER BY room, session LIMIT ?5",
                 (user, version, after.0, after.1, limit),
                 map_session,
             )?,
         };
-        rows.into_iter()
-            .map(|(room, session, data)| Ok(BackupSession { room, session, data: raw(data)? }))
-            .collect()
+        rows.into_iter().map(|row| self.session_of(row)).collect()
     }
 }
 
-fn map_session(row: &rusqlite::Row<'_>) -> rusqlite::Result<(String, String, String)> {
-    Ok((row.get(0)?, row.get(1)?, row.get(2)?))
+/// The room, the session, the copy of its data, and the position of its fact.
+type SessionRow = (String, String, Option<String>, i64);
+
+fn map_session(row: &rusqlite::Row<'_>) -> rusqlite::Result<SessionRow> {
+    row.try_into()
 }
 
 pub(super) fn apply(write: &Write<'_>, fact: &KeysFact) -> Result<()> {
@@ -132,7 +148,8 @@ pub(super) fn apply(write: &Write<'_>, fact: &KeysFact) -> Result<()> {
         KeysFact::BackupKeysStored { version, sessions } => {
             let mut added = 0;
             for (room, session, data) in sessions {
-                added += put(write, *version, (room, session), data)?;
+                added +=
+                    put(write, *version, (room, session), (sessions.len() > IN_LOG_MAX).then(|| data.get()))?;
             }
             update_totals(write, *version, added)?;
         }
@@ -159,16 +176,17 @@ pub(super) fn apply(write: &Write<'_>, fact: &KeysFact) -> Result<()> {
 }
 
 /// Stores a session. Returns 1 if it is new, or 0 if it replaces another one.
-fn put(write: &Write<'_>, version: u64, name: (&str, &str), data: &RawJson) -> Result<i64> {
+fn put(write: &Write<'_>, version: u64, name: (&str, &str), copy: Option<&str>) -> Result<i64> {
     let (room, session) = name;
-    let params = (write.subject, version, room, session, data.get());
-    if write.run("INSERT INTO backup_sessions VALUES (?1, ?2, ?3, ?4, ?5) ON CONFLICT DO NOTHING", params)?
+    let params = (write.subject, version, room, session, copy, write.pos.0);
+    if write
+        .run("INSERT INTO backup_sessions VALUES (?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT DO NOTHING", params)?
         == 1
     {
         return Ok(1);
     }
     write.run(
-        "UPDATE backup_sessions SET data = ?5 WHERE user = ?1 AND version = ?2 AND room = ?3 AND session = ?4",
+        "UPDATE backup_sessions SET data = ?5, pos = ?6 WHERE user = ?1 AND version = ?2 AND room = ?3 AND session = ?4",
         params,
     )?;
     Ok(0)

@@ -211,6 +211,7 @@ fn delete(write: &Write<'_>, device: &str) -> Result<()> {
         "fallback_keys",
         "to_device",
         "to_device_totals",
+        "overflowed_inboxes",
     ] {
         write
             .run(&format!("DELETE FROM {table} WHERE user = ?1 AND device = ?2"), (write.subject, device))?;

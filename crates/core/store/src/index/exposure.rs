@@ -4,7 +4,7 @@
 use crate::{Reader, Result, Write};
 
 /// The account data with the master key under the password.
-pub(super) const PASSWORD_LOCK: &str = "io.alphorn.keyring.password";
+pub(crate) const PASSWORD_LOCK: &str = "io.alphorn.keyring.password";
 
 /// How a sign-in secret and its stored hash begin: if only its owner has seen the password, and otherwise.
 pub const PRIVATE_PREFIX: &str = "$alphorn1$";

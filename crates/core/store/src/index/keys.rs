@@ -236,7 +236,14 @@ fn cross_sign(write: &Write<'_>, keys: &[(&str, &Option<RawJson>)]) -> Result<()
 /// Sets or removes the dehydrated device of a user. The keys and messages of the previous one are deleted.
 fn dehydrate(write: &Write<'_>, device: Option<&str>, data: Option<&RawJson>) -> Result<()> {
     if let Some((old, _)) = write.reader().dehydrated_device(write.subject)? {
-        for table in ["device_keys", "one_time_keys", "fallback_keys", "to_device", "to_device_totals"] {
+        for table in [
+            "device_keys",
+            "one_time_keys",
+            "fallback_keys",
+            "to_device",
+            "to_device_totals",
+            "overflowed_inboxes",
+        ] {
             write.run(
                 &format!("DELETE FROM {table} WHERE user = ?1 AND device = ?2"),
                 (write.subject, &old),

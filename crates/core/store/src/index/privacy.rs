@@ -1,20 +1,20 @@
 //! Which facts are about which person, according to the [data map](alphorn_model::data_map), and the state of erasures.
 
 mod erase;
-mod pending;
+pub(crate) mod pending;
 
 use std::collections::HashMap;
 
 use alphorn_model::{
     Aggregate, Fact, Position, Record, Seq, TimestampMs,
     data_map::{Category, subjects_of},
-    fact::{PrivacyFact, RoomFact},
+    fact::{AccountFact, PrivacyFact, RoomFact},
 };
 use rusqlite::{Connection, Row};
 use serde_json::Value;
 
 use super::{Write, retention, search};
-use crate::{Reader, Result, StoreError};
+use crate::{Reader, Result, StoreError, body::Body};
 
 /// A fact in the file of a person.
 #[derive(Debug, Clone, Copy)]
@@ -23,7 +23,7 @@ pub struct PersonEntry {
     pub category: Category,
     /// The position of the fact.
     pub position: Position,
-    /// The numeric id of the room, if the fact is an event.
+    /// The numeric id of the room, if the fact is an event or a receipt.
     pub room: Option<i64>,
     /// When the fact was written, or when an imported event was sent.
     pub time: TimestampMs,
@@ -136,8 +136,7 @@ impl Reader<'_> {
 
     /// Returns the number of a person's facts in a category.
     pub fn person_count(&self, user: &str, category: Category) -> Result<u64> {
-        let sql =
-            "SELECT number FROM person_facts WHERE user = ?1 AND category = ?2 ORDER BY pos DESC LIMIT 1";
+        let sql = "SELECT count(*) FROM person_facts WHERE user = ?1 AND category = ?2";
         let count: u64 = self.one(sql, (user, category as u8), |row| row.get(0))?.unwrap_or(0);
         let pending = if category == Category::Messages { pending::of_person(self, user)?.len() } else { 0 };
         Ok(count + pending as u64)
@@ -151,7 +150,8 @@ impl Reader<'_> {
 
     /// Returns a record as JSON, and its size in bytes. It is never read from the cache, which can have erased content.
     pub fn record_json(&self, seq: Seq) -> Result<(Value, usize)> {
-        let body = self.one("SELECT body FROM log WHERE seq = ?1", [seq], |row| row.get::<_, Vec<u8>>(0))?;
+        let body =
+            self.one("SELECT body FROM log WHERE seq = ?1", [seq], |row| Ok(row.get::<_, Body>(0)?.0))?;
         let body = body.ok_or_else(|| StoreError::Inconsistent(format!("record {seq} is missing")))?;
         Ok((retention::parse_record(seq, &body)?, body.len()))
     }
@@ -191,22 +191,22 @@ pub(crate) fn add_record(
         let pos = Position::new(seq, index).0;
         let (room, time) = match (fact, &record.aggregate) {
             (Fact::Room(RoomFact::Event(event)), Aggregate::Room(room)) => {
-                (Some(room), event.original_time.unwrap_or(record.time))
+                (Some(room.as_str()), event.original_time.unwrap_or(record.time))
             }
+            (Fact::Account(AccountFact::ReceiptMoved { room, .. }), _) => (Some(room.as_str()), record.time),
             _ => (None, record.time),
         };
         for subject in subjects_of(&record.aggregate, fact) {
             let category = if is_accepted { subject.category } else { Category::Discarded };
             if category == Category::Messages && subject.is_erasable {
-                pending::add(connection, pos, &subject.user, room.map(String::as_str), time)?;
+                pending::add(connection, pos, &subject.user, room, time)?;
             } else {
                 connection
-                .prepare_cached(
-                    "INSERT OR IGNORE INTO person_facts SELECT user, ?2, ?3, 1 + coalesce((SELECT number FROM \
-                     person_facts WHERE user = ?1 AND category = ?2 ORDER BY pos DESC LIMIT 1), 0), \
-                     (SELECT nid FROM rooms WHERE room_id = ?4), ?5, ?6 FROM accounts WHERE user = ?1",
-                )?
-                .execute((&subject.user, category as u8, pos, room, time, subject.is_erasable))?;
+                    .prepare_cached(
+                        "INSERT OR IGNORE INTO person_facts SELECT user, ?2, ?3, \
+                         (SELECT nid FROM rooms WHERE room_id = ?4), ?5, ?6 FROM accounts WHERE user = ?1",
+                    )?
+                    .execute((&subject.user, category as u8, pos, room, time, subject.is_erasable))?;
             }
             // Imports and other sites can bring data back. Invites do not count, because anybody can send them.
             if has_erasures && subject.is_erasable && subject.category != Category::Rooms {

@@ -16,7 +16,7 @@ use super::{
     Write, classes, holds, media, relations, search, sticky_events,
     timeline::{WITHDRAWN, mark},
 };
-use crate::{Reader, Result, StoreError, markers::Kind, query_cache::QueryKey};
+use crate::{Reader, Result, StoreError, body::Body, markers::Kind, query_cache::QueryKey};
 
 /// The types of the state event with a room's retention. The stable name has priority.
 const EVENT_TYPES: [&str; 2] = ["m.room.retention", "org.matrix.msc1763.retention"];
@@ -375,14 +375,14 @@ fn strip_fact(fact: &mut Map<String, Value>, keeps_original: bool) -> bool {
 }
 
 /// Changes a record of the log, and stores its original hash. `change` returns false if it has changed nothing.
-pub(super) fn rewrite_record(
+pub(crate) fn rewrite_record(
     connection: &Connection,
     seq: Seq,
     change: impl FnOnce(&mut Value) -> bool,
 ) -> Result<()> {
     let body = connection
         .prepare_cached("SELECT body FROM log WHERE seq = ?1")?
-        .query_row([seq], |row| row.get::<_, Vec<u8>>(0))
+        .query_row([seq], |row| Ok(row.get::<_, Body>(0)?.0))
         .optional()?;
     let Some(body) = body else { return Ok(()) };
     let broken = |error: serde_json::Error| StoreError::Record { seq, why: error.to_string() };

@@ -28,7 +28,7 @@ const RUNS_MAX: usize = 12;
 const CHARS_MAX: usize = 32;
 
 /// Pending messages are indexed with every record that has a multiple of this number, so that all nodes do the same.
-const RECORDS_PER_SEGMENT: Seq = 256;
+pub(crate) const RECORDS_PER_SEGMENT: Seq = 256;
 
 /// Most pending messages of one record, and most bytes of their tokens. They limit what a search has to examine.
 const PENDING_PER_RECORD_MAX: usize = 8;

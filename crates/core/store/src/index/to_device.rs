@@ -149,7 +149,11 @@ pub(super) fn send(
             trim(write, "to_device_transactions", (write.subject, device), TRANSACTIONS_MAX)?;
         }
     }
-    for (sub, message) in messages.iter().enumerate() {
+    // Each device has its own numbers, which stay the same when compaction removes the messages for others.
+    let mut counts = BTreeMap::<_, usize>::new();
+    for message in messages {
+        let sub =
+            *counts.entry((&message.user, &message.device)).and_modify(|count| *count += 1).or_default();
         // Deleted devices receive nothing. The order of the log decides whether a device was deleted before.
         let sent = write.run(
             "INSERT INTO to_device SELECT ?1, ?2, ?3, ?4, ?5, ?6, ?7 WHERE EXISTS ( \
@@ -217,6 +221,7 @@ fn enforce_limits(write: &Write<'_>, inbox: Inbox<'_>) -> Result<()> {
             return Ok(());
         };
         drop_oldest(write, inbox, sender, messages)?;
+        write.run("INSERT OR IGNORE INTO overflowed_inboxes VALUES (?1, ?2)", inbox)?;
     }
     Ok(())
 }

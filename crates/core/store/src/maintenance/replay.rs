@@ -8,8 +8,10 @@ use sha2::{Digest as _, Sha256};
 use crate::{
     Reader, Result, StoreError,
     apply::replay,
+    body::Body,
     connection::{open_for_maintenance, open_reader},
-    digest::{DIGEST, chain_hash, digest_of},
+    digest::{DIGEST, digest_of},
+    horizon::chain_hash,
     reader::decode,
     schema::{self, WriteMode},
 };
@@ -29,14 +31,29 @@ impl RawRecord {
     /// Returns the digest of the log up to this record, from the digest up to the previous one.
     #[must_use]
     pub fn digest_after(&self, before: &Digest) -> Digest {
-        let hash = self.original_hash.unwrap_or_else(|| Sha256::digest(&self.body).into());
-        chain_hash(before, self.seq, &hash)
+        chain_hash(before, self.seq, &self.hash())
+    }
+
+    pub(crate) fn hash(&self) -> Digest {
+        self.original_hash.unwrap_or_else(|| Sha256::digest(&self.body).into())
     }
 }
 
 impl Reader<'_> {
     /// Returns the records after `after`, up to and including `up_to` or the one that reaches `bytes_max`.
     pub fn raw_records(&self, after: Seq, up_to: Seq, bytes_max: usize) -> Result<Vec<RawRecord>> {
+        if after < self.compacted()?.0 {
+            return Err(StoreError::Record { seq: after + 1, why: "it was compacted".to_owned() });
+        }
+        self.remaining_records(after, up_to, bytes_max)
+    }
+
+    pub(crate) fn remaining_records(
+        &self,
+        after: Seq,
+        up_to: Seq,
+        bytes_max: usize,
+    ) -> Result<Vec<RawRecord>> {
         let mut statement = self.statement(
             "SELECT l.seq, l.body, s.hash FROM log l LEFT JOIN spent s ON s.seq = l.seq \
              WHERE l.seq > ?1 AND l.seq <= ?2 ORDER BY l.seq",
@@ -46,7 +63,8 @@ impl Reader<'_> {
         while bytes < bytes_max
             && let Some(row) = rows.next()?
         {
-            let record = RawRecord { seq: row.get(0)?, body: row.get(1)?, original_hash: row.get(2)? };
+            let record =
+                RawRecord { seq: row.get(0)?, body: row.get::<_, Body>(1)?.0, original_hash: row.get(2)? };
             bytes += record.body.len();
             records.push(record);
         }

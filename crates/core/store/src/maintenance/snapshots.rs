@@ -61,6 +61,15 @@ pub fn snapshot_digest(path: &Path) -> Result<(Seq, Digest)> {
     Ok((applied, stored_digest(&connection)?))
 }
 
+/// Reads every page of the database at `path`, and returns the first fault of its structure.
+///
+/// # Errors
+/// If it cannot be read.
+pub fn find_damage(path: &Path) -> Result<Option<String>> {
+    let result: String = open_reader(path)?.query_row("PRAGMA quick_check(1)", [], |row| row.get(0))?;
+    Ok((result != "ok").then(|| format!("SQLite: {result}")))
+}
+
 /// Checks a complete snapshot, which must have the log up to `applied` with this digest. Returns a problem, or `None`
 /// if the snapshot is valid.
 ///
@@ -68,16 +77,16 @@ pub fn snapshot_digest(path: &Path) -> Result<(Seq, Digest)> {
 /// If it cannot be read.
 pub fn find_snapshot_problem(path: &Path, applied: Seq, digest: &Digest) -> Result<Option<String>> {
     let connection = open_reader(path)?;
-    let result: String = connection.query_row("PRAGMA quick_check(1)", [], |row| row.get(0))?;
-    if result != "ok" {
-        return Ok(Some(format!("SQLite: {result}")));
+    if let Some(problem) = find_damage(path)? {
+        return Ok(Some(problem));
     }
-    let (first, last, count): (Option<Seq>, Option<Seq>, Seq) =
-        connection.query_row("SELECT min(seq), max(seq), count(*) FROM log", [], |row| {
-            Ok((row.get(0)?, row.get(1)?, row.get(2)?))
+    let (horizon, _) = Reader::new(&connection, None).compacted()?;
+    let (last, count): (Option<Seq>, Seq) =
+        connection.query_row("SELECT max(seq), count(*) FROM log WHERE seq > ?1", [horizon], |row| {
+            row.try_into()
         })?;
-    if (first, last, count) != (Some(1), Some(applied), applied) {
-        return Ok(Some(format!("expected records 1 to {applied}, found {count} records")));
+    if (last, horizon + count) != (Some(applied), applied) {
+        return Ok(Some(format!("expected records {} to {applied}, found {count} records", horizon + 1)));
     }
     if digest_of(&connection)? != *digest {
         return Ok(Some("its records differ from the log".to_owned()));

@@ -274,7 +274,7 @@ pub(super) const DERIVED: &[(&str, &str)] = &[
     (
         "backup_sessions",
         "user TEXT NOT NULL, version INTEGER NOT NULL, room TEXT NOT NULL, session TEXT NOT NULL, \
-         data TEXT NOT NULL, PRIMARY KEY (user, version, room, session)",
+         data TEXT, pos INTEGER NOT NULL, PRIMARY KEY (user, version, room, session)",
     ),
     ("officer_keys", "user TEXT PRIMARY KEY, key TEXT NOT NULL"),
     ("sealed_keys", "user TEXT PRIMARY KEY, sealed TEXT NOT NULL, created_at INTEGER NOT NULL"),
@@ -296,6 +296,8 @@ pub(super) const DERIVED: &[(&str, &str)] = &[
         "user TEXT NOT NULL, device TEXT NOT NULL, pos INTEGER NOT NULL, sub INTEGER NOT NULL, sender TEXT NOT NULL, \
          kind TEXT NOT NULL, content TEXT NOT NULL, PRIMARY KEY (user, device, pos, sub)",
     ),
+    // Devices that have lost messages to the limits of their inbox.
+    ("overflowed_inboxes", "user TEXT NOT NULL, device TEXT NOT NULL, PRIMARY KEY (user, device)"),
     // The number and size of waiting messages, by device and sender.
     (
         "to_device_totals",
@@ -374,10 +376,10 @@ pub(super) const DERIVED: &[(&str, &str)] = &[
         "user TEXT PRIMARY KEY, code_hash TEXT NOT NULL, expires_at INTEGER NOT NULL, log_out INTEGER NOT NULL",
     ),
     // --- personal data
-    // The facts about each person. `number` counts those of a category. `erasable`: an erasure would remove something.
+    // The facts about each person. `erasable`: an erasure would remove something.
     (
         "person_facts",
-        "user TEXT NOT NULL, category INTEGER NOT NULL, pos INTEGER NOT NULL, number INTEGER NOT NULL, room INTEGER, \
+        "user TEXT NOT NULL, category INTEGER NOT NULL, pos INTEGER NOT NULL, room INTEGER, \
          time INTEGER NOT NULL, erasable INTEGER NOT NULL, PRIMARY KEY (user, category, pos)",
     ),
     (

@@ -3,8 +3,8 @@
 use alphorn_model::text::fold;
 
 use super::message::Message;
-use crate::pattern::{Pattern};
 use super::report::{Report, State};
+use crate::pattern::Pattern;
 
 /// At the start or the end of the subject.
 static RECOVERY: Pattern = Pattern::new(concat!(

@@ -3,9 +3,9 @@
 use serde_json::{Value, json};
 
 use super::message::Message;
-use crate::pattern::{Pattern, group};
 use super::report::{REPORTS_MAX, Report, State};
 use crate::formats::alertmanager::{Alert, alerts};
+use crate::pattern::{Pattern, group};
 
 fn report(alert: Alert<'_>) -> Report {
     let state = match (alert.is_resolved(), alert.lacks_data()) {

@@ -3,8 +3,8 @@
 use alphorn_model::{integration::SourceFormat, text::fold};
 
 use super::message::Message;
-use crate::pattern::{Pattern, group};
 use super::report::{Report, State};
+use crate::pattern::{Pattern, group};
 
 pub(super) fn read(format: SourceFormat, message: &Message) -> Option<Report> {
     nagios(message)

@@ -40,7 +40,7 @@ pub(super) async fn repeat(archive: &Archive, database: &Path, node: u32) -> any
 }
 
 async fn latest_holds(archive: &Archive, scratch: &Path) -> anyhow::Result<Vec<StoredHold>> {
-    archive.restore_database(None, scratch).await?;
+    archive.restore_database(None, scratch, true).await?;
     maintenance::set_cluster_at(scratch, None)?;
     holds_in_force(scratch)
 }

@@ -42,7 +42,7 @@ pub(crate) fn restore(
     // No server starts while this marker file exists, so an incomplete restore is never used.
     write_file(&root.join(RESTORING), b"", 0o600)?;
     copy_back(dir, root, &manifest, output)?;
-    check(root, output)?;
+    prepare(root)?;
     write_file(&root.join(LAST_BACKUP), manifest.made_at_ms.to_string().as_bytes(), 0o600)?;
     // Media that were deleted during the backup are missing. This is reported, but no error.
     let media_problems = media::check(&store::database(root)?, root, cluster::is_node(config), output)?;
@@ -120,36 +120,49 @@ fn read_manifest(dir: &Path) -> anyhow::Result<Manifest> {
 }
 
 fn verify(dir: &Path, manifest: &Manifest, output: Output) -> anyhow::Result<()> {
-    let mut progress = Progress::of("verifying files", output.json);
-    let all = u64::try_from(manifest.files.len()).unwrap_or(u64::MAX);
-    for (done, (path, entry)) in (1..).zip(&manifest.files) {
-        let found =
-            archive::measure(&dir.join(path)).with_context(|| format!("cannot read {path} of the backup"))?;
+    let mut progress = Progress::of("verifying bytes", output.json);
+    let (mut done, all) = (0, manifest.bytes());
+    for (path, entry) in &manifest.files {
+        let found = archive::measure_with(&dir.join(path), |bytes| {
+            done += bytes;
+            progress.show(done, all);
+        })
+        .with_context(|| format!("cannot read {path} of the backup"))?;
         anyhow::ensure!(found == *entry, "{path} of the backup is damaged");
-        progress.show(done, all);
     }
     Ok(())
 }
 
 fn copy_back(dir: &Path, root: &Path, manifest: &Manifest, output: Output) -> anyhow::Result<()> {
-    let mut progress = Progress::of("copying files", output.json);
-    let all = u64::try_from(manifest.files.len()).unwrap_or(u64::MAX);
+    let mut progress = Progress::of("copying bytes", output.json);
+    let (mut done, all) = (0, manifest.bytes());
     let mut created = std::collections::BTreeSet::new();
-    for (done, (path, entry)) in (1..).zip(&manifest.files) {
+    for (path, entry) in &manifest.files {
         let target = root.join(path);
         if let Some(folder) = target.parent().filter(|folder| created.insert(folder.to_path_buf())) {
             make_private_folder(folder)?;
         }
-        let copied =
-            archive::copy(&dir.join(path), &target, 0o600).with_context(|| format!("cannot copy {path}"))?;
+        let copied = archive::copy_with(&dir.join(path), &target, 0o600, |bytes| {
+            done += bytes;
+            progress.show(done, all);
+        })
+        .with_context(|| format!("cannot copy {path}"))?;
         anyhow::ensure!(copied == *entry, "{path} of the backup changed while it was copied");
-        progress.show(done, all);
     }
     for folder in created {
         archive::sync_folder(&folder)
             .with_context(|| format!("cannot flush {} to disk", folder.display()))?;
     }
     Ok(())
+}
+
+/// Makes a restored database ready for this program. Comparing its tables with the log is left to rehearsals.
+pub(super) fn prepare(root: &Path) -> anyhow::Result<()> {
+    let database = store::database(root)?;
+    if let Some(problem) = maintenance::find_damage(&database).context("the restored database is invalid")? {
+        anyhow::bail!("the restored database is invalid: {problem}");
+    }
+    maintenance::upgrade_at(&database).context("cannot open the restored database")
 }
 
 pub(super) fn check(root: &Path, output: Output) -> anyhow::Result<()> {

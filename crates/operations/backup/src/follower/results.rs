@@ -77,6 +77,13 @@ impl Follower {
 
     async fn record_result(&self, mut report: Report, signed: &[u8]) -> Result<()> {
         if report.problem.is_none() {
+            // The restored time can be in the compacted part of the log. The digest at the end covers it, too.
+            let (last, digest) = report
+                .last_record
+                .zip(report.last_digest.clone())
+                .unwrap_or_else(|| (report.records, report.digest.clone().unwrap_or_default()));
+            let (seq, compacted) = self.engine().read(|reader| Ok(reader.compacted()?)).await?;
+            let horizon = Checkpoint { seq, digest: Hex(compacted) };
             let state = self.state();
             if report.chain != Some(state.chain) {
                 // It could not have restored this chain yet.
@@ -85,9 +92,11 @@ impl Follower {
                     return Ok(());
                 }
                 report.fail("it restored another chain than the one that the server writes");
-            } else if self.live_digest(report.records).await?.map(String::from)
-                != Some(report.digest.clone().unwrap_or_default())
-            {
+            } else if last < horizon.seq {
+                report.fail(
+                    "its result arrived after the log was compacted, and cannot be compared: rehearse again",
+                );
+            } else if self.live_digest(horizon, last).await?.map(String::from) != Some(digest) {
                 report.fail("the restored log differs from the live one");
             }
         }
@@ -113,8 +122,13 @@ impl Follower {
     }
 
     /// Computes the digest of this node's log up to a record, starting at a snapshot. `None` if the log is shorter.
-    async fn live_digest(&self, up_to: Seq) -> Result<Option<Hex>> {
-        let mut at = self.state().snapshots.into_iter().find(|start| start.seq <= up_to).unwrap_or_default();
+    async fn live_digest(&self, horizon: Checkpoint, up_to: Seq) -> Result<Option<Hex>> {
+        let mut at = self
+            .state()
+            .snapshots
+            .into_iter()
+            .find(|start| (horizon.seq..=up_to).contains(&start.seq))
+            .unwrap_or(horizon);
         while at.seq < up_to {
             let read = self.engine().read(move |reader| {
                 let records = reader.raw_records(at.seq, up_to, PART_BYTES)?;

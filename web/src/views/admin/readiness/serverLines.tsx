@@ -43,13 +43,14 @@ function backupLine(status: BackupStatus, t: Translate, language: Language, relo
             t(status.complete ? "adminContinuity.untested" : "adminContinuity.incomplete"),
             t("adminContinuity.untestedText"),
         );
-    const proven = t("adminContinuity.proven", { time: time(status.last_success_at_ms) });
+    const minutes = Math.max(1, Math.ceil((status.rehearsals[0]?.restore_ms ?? 0) / 60_000));
+    const proven = `${t("adminContinuity.proven", { time: time(status.last_success_at_ms) })}. ${t("adminReadiness.restoreTime", { minutes })}`;
     return {
         id: "backup",
         check: "backup",
         state: status.plan.same_disk ? "note" : "ready",
         title: t("adminReadiness.backup", { time: time(status.last_segment_at_ms ?? status.last_snapshot_at_ms ?? 0) }),
-        text: status.plan.same_disk ? `${proven}. ${t("adminReadiness.sameDisk")}` : proven,
+        text: status.plan.same_disk ? `${proven} ${t("adminReadiness.sameDisk")}` : proven,
     };
 }
 

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use alphorn_model::{
     Aggregate, Fact, Position, Seq,
     data_map::{Category, Declaration},
-    fact::{DirectoryFact, KeysFact, RoomFact},
+    fact::{AccountFact, DirectoryFact, KeysFact, RoomFact},
 };
 use serde_json::Value;
 
@@ -41,7 +41,8 @@ pub(super) fn erase(write: &Write<'_>, positions: &[Position]) -> Result<()> {
         )?;
         records.entry(position.seq()).or_default().push(entry);
     }
-    if !records.is_empty() {
+    // Compaction may have removed the facts.
+    if !rules.is_person_held {
         clear_account(write)?;
     }
     let mut had_words = false;
@@ -76,6 +77,12 @@ fn remove_derived(write: &Write<'_>, entry: &PersonEntry) -> Result<bool> {
     let reader = write.reader();
     let Some(record) = reader.record(entry.position.seq())? else { return Ok(false) };
     match (record.facts.get(entry.position.index()), &record.aggregate) {
+        (Some(fact @ Fact::Account(AccountFact::ReceiptMoved { .. })), _) => {
+            let sql = "UPDATE person_facts SET room = NULL WHERE user = ?1 AND category = ?2 AND pos = ?3";
+            write.run(sql, (write.subject, entry.category as u8, entry.position.0))?;
+            write.run("DELETE FROM outgoing WHERE pos = ?1", [entry.position.0])?;
+            table_set::each(|set| set.erase_fact(write, entry.position, fact))?;
+        }
         _ if entry.category == Category::Discarded => {}
         (Some(Fact::Room(RoomFact::Event(event))), _) => return remove_event(write, event.event_id.as_str()),
         (Some(Fact::Media(_)), Aggregate::Media(id)) => {
@@ -129,6 +136,7 @@ fn remove_event(write: &Write<'_>, event_id: &str) -> Result<bool> {
 fn clear_account(write: &Write<'_>) -> Result<()> {
     accounts::delete_data(write, true)?;
     table_set::each(|set| set.erase_person(write))?;
+    write.run("DELETE FROM receipts WHERE user = ?1 AND room IN (SELECT nid FROM rooms)", [write.subject])?;
     write.run("DELETE FROM bindings WHERE user = ?1", [write.subject])?;
     write.run("UPDATE backups SET auth_data = '{}', etag = 0, count = 0 WHERE user = ?1", [write.subject])?;
     let aggregate = Aggregate::User(write.subject.to_owned()).key();

@@ -3,23 +3,19 @@
 
 use std::collections::{BTreeMap, btree_map::Entry};
 
-use alphorn_model::{Record, Seq, TimestampMs, data_map::Category};
+use alphorn_model::{Aggregate, Record, Seq, TimestampMs, data_map::Category};
 use rusqlite::Connection;
 
 use super::{PersonEntry, entry};
 use crate::{Reader, Result};
 
-/// Messages are filed after this many records, and after any record with more facts than this. So few of them wait.
-const RECORDS_PER_BATCH: Seq = 1_024;
+/// Messages are filed after this many records, and after any record of a room with more facts than this. So few of them wait.
+pub(crate) const RECORDS_PER_BATCH: Seq = 1_024;
 const FACTS_PER_RECORD_MAX: usize = 4;
 
 /// The waiting messages of people with an account.
 const MESSAGES: &str = "FROM person_pending p CROSS JOIN accounts a ON a.user = p.user";
 const ROOM: &str = "(SELECT nid FROM rooms WHERE room_id = p.room_id)";
-
-/// The number of a person's last filed message. People without an account have no row.
-const LAST_NUMBER: &str = "SELECT coalesce((SELECT number FROM person_facts WHERE user = ?1 AND category = ?2 \
-                           ORDER BY pos DESC LIMIT 1), 0) FROM accounts WHERE user = ?1";
 
 pub(super) fn add(
     connection: &Connection,
@@ -41,12 +37,13 @@ pub(super) fn of_person(reader: &Reader<'_>, user: &str) -> Result<Vec<PersonEnt
 
 /// Files the messages that wait, if that is due after a record.
 pub(super) fn file_if_due(connection: &Connection, seq: Seq, record: &Record) -> Result<()> {
-    let is_due = seq.is_multiple_of(RECORDS_PER_BATCH) || record.facts.len() > FACTS_PER_RECORD_MAX;
+    let is_due = seq.is_multiple_of(RECORDS_PER_BATCH)
+        || (matches!(record.aggregate, Aggregate::Room(_)) && record.facts.len() > FACTS_PER_RECORD_MAX);
     if is_due { file(connection) } else { Ok(()) }
 }
 
 /// Moves the messages that wait to the files of their senders.
-pub(super) fn file(connection: &Connection) -> Result<()> {
+pub(crate) fn file(connection: &Connection) -> Result<()> {
     let (reader, category) = (Reader::new(connection, None), Category::Messages as u8);
     let mut by_user = BTreeMap::<String, Vec<(i64, Option<String>, i64)>>::new();
     reader.all("SELECT user, pos, room_id, time FROM person_pending ORDER BY pos", [], |row| {
@@ -55,12 +52,12 @@ pub(super) fn file(connection: &Connection) -> Result<()> {
     })?;
     let mut nids = BTreeMap::<Option<String>, Option<i64>>::new();
     let mut insert =
-        connection.prepare_cached("INSERT OR IGNORE INTO person_facts VALUES (?1, ?2, ?3, ?4, ?5, ?6, 1)")?;
+        connection.prepare_cached("INSERT OR IGNORE INTO person_facts VALUES (?1, ?2, ?3, ?4, ?5, 1)")?;
     for (user, messages) in by_user {
-        let Some(last) = reader.one(LAST_NUMBER, (&user, category), |row| row.get::<_, i64>(0))? else {
+        if !reader.statement("SELECT 1 FROM accounts WHERE user = ?1")?.exists([&user])? {
             continue;
-        };
-        for ((pos, room_id, time), number) in messages.into_iter().zip(last + 1..) {
+        }
+        for (pos, room_id, time) in messages {
             let nid = match nids.entry(room_id) {
                 Entry::Occupied(known) => *known.get(),
                 Entry::Vacant(new) => {
@@ -69,7 +66,7 @@ pub(super) fn file(connection: &Connection) -> Result<()> {
                     *new.insert(nid)
                 }
             };
-            insert.execute((&user, category, pos, number, nid, time))?;
+            insert.execute((&user, category, pos, nid, time))?;
         }
     }
     connection.prepare_cached("DELETE FROM person_pending")?.execute([])?;

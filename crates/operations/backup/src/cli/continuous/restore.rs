@@ -74,8 +74,8 @@ pub(super) fn list(output: Output, access: &ArchiveAccess) -> anyhow::Result<()>
     })
 }
 
-/// Turns a restored database into that of a single server with its keys, and checks all its tables.
-fn complete(root: &Path, log: &RestoredLog, output: Output) -> anyhow::Result<()> {
+/// Turns a restored database into that of a single server with its keys.
+fn complete(root: &Path, log: &RestoredLog) -> anyhow::Result<()> {
     for (name, text) in &log.identity {
         anyhow::ensure!(
             archive::is_inside(name),
@@ -87,7 +87,7 @@ fn complete(root: &Path, log: &RestoredLog, output: Output) -> anyhow::Result<()
     }
     // Otherwise the next start would create another key.
     identity::existing_signing_key(root)?.context("the backup lacks the server's signing key")?;
-    restore::check(root, output)?;
+    restore::prepare(root)?;
     Ok(maintenance::set_cluster_at(&root.join(DATABASE), None)?)
 }
 
@@ -156,8 +156,8 @@ async fn fill(
     at_ms: Option<TimestampMs>,
 ) -> anyhow::Result<Restored> {
     let (root, database) = (&config.data_dir, config.data_dir.join(DATABASE));
-    let mut log = archive.restore_database(at_ms, &database).await?;
-    complete(root, &log, output)?;
+    let mut log = archive.restore_database(at_ms, &database, output.json).await?;
+    complete(root, &log)?;
     let storage = Storage::open_local(&root.join(MEDIA)).context("cannot create the media folder")?;
     let mut progress = Progress::of("restoring files", output.json);
     let (mut files, mut after) = (RestoredFiles::default(), String::new());
@@ -221,7 +221,9 @@ pub(super) fn rehearse(
         make_private_folder(&root.0)?;
         let database = root.0.join(DATABASE);
         let log = runtime.block_on(rehearsal.restore(at_ms, &database))?;
-        complete(&root.0, &log, output)?;
+        complete(&root.0, &log)?;
+        rehearsal.note_restored();
+        restore::check(&root.0, output)?;
         // Only the engine starts: there is neither a listener nor a follower.
         let config = Config { data_dir: root.0.clone(), ..Config::default() };
         backend::run_stopped(&DataDir::open(&root.0)?, &config, async |engine| {
