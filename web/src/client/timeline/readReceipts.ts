@@ -27,6 +27,8 @@ export function readerships(
     /** Those who have written something later, by the event that they have really read. */
     const authors = new Map<string | undefined, string[]>();
     const seen = new Set([room.myUserId]);
+    /** The number of readers of each later event. */
+    const counts = new Map<string | undefined, number>();
     for (const event of events.slice(-EVENTS_MAX).reverse()) {
         const thread = event.threadRootId ? room.getThread(event.threadRootId) : null;
         const receipts = [...room.getReceiptsForEvent(event), ...(thread?.getReceiptsForEvent(event) ?? [])];
@@ -40,11 +42,14 @@ export function readerships(
             authors.set(read, [...(authors.get(read) ?? []), userId]);
         }
         for (const userId of authors.get(event.getId()) ?? []) readers.add(userId);
+        counts.set(event.getId(), readers.size);
         if (!wanted(event)) continue;
+        // Those who have read only an earlier version do not count.
+        const current = [...readers].slice(0, counts.get(event.replacingEventId()));
         const reported = reports.unableToRead(event).filter(({ userId, locked }) => !locked || !readers.has(userId));
         const unable = [...new Set(reported.map(({ userId }) => userId))];
         const isReader = (userId: string): boolean => userId !== event.getSender() && !unable.includes(userId);
-        found.set(event, { readers: [...readers].filter(isReader), unable });
+        found.set(event, { readers: current.filter(isReader), unable });
     }
     return found;
 }

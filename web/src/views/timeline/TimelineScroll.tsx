@@ -108,7 +108,7 @@ export function TimelineScroll({
     // If the rows do not fill the window, more are loaded.
     useEffect(onScroll, [onScroll, rows.length]);
     const hit = useScrollTarget(view.scrollTarget, rows, list, stick, reached);
-    useReadReceipts(timeline, atEnd, view.items.length);
+    useReadReceipts(timeline, atEnd, view.items);
     useWatched(timeline, atEnd && !hasNewer);
 
     useEffect(() => {
@@ -257,9 +257,13 @@ function useScrollTarget(
     return hit;
 }
 
-/** Marks visible messages as read while the page has the focus. */
-function useReadReceipts(timeline: Timeline, atEnd: boolean, count: number): void {
+/** Marks visible messages as read while the page has the focus, and no dialog covers them. */
+function useReadReceipts(timeline: Timeline, atEnd: boolean, items: readonly TimelineItem[]): void {
     const client = useClient();
+    const edits = useMemo(
+        () => JSON.stringify(items.flatMap((item) => (item.kind === "message" && item.edited ? [item.content] : []))),
+        [items],
+    );
     // A message whose key has arrived is read now.
     const missingKeys = useStore(client.keyring.missing);
     useEffect(() => {
@@ -267,15 +271,17 @@ function useReadReceipts(timeline: Timeline, atEnd: boolean, count: number): voi
         const { roomId, threadId } = timeline;
         const read = (): void => {
             if (document.visibilityState !== "visible" || !document.hasFocus()) return;
-            void client.messages.markRead(roomId, threadId);
+            clearTimeout(timer);
+            if (document.querySelector(".dlg-back")) timer = setTimeout(read, 300);
+            else void client.messages.markRead(roomId, threadId);
         };
-        const timer = setTimeout(read, 300);
+        let timer = setTimeout(read, 300);
         addEventListener("focus", read);
         return () => {
             clearTimeout(timer);
             removeEventListener("focus", read);
         };
-    }, [client, timeline, atEnd, count, missingKeys]);
+    }, [client, timeline, atEnd, items.length, edits, missingKeys]);
 }
 
 /** Reports whether the user sees new messages as they arrive. */

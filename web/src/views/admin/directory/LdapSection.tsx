@@ -52,7 +52,7 @@ export function LdapSection({ ldap, onChange }: { ldap: LdapState | null; onChan
             ) : (
                 <p className="sm muted adm-about">{t("adminDirectory.ldapOff")}</p>
             )}
-            {ldap && <UnlockChoice />}
+            <UnlockChoice />
             {tests && (
                 <Dialog title={t("adminDirectory.test")} closeLabel={t("shell.close")} onClose={() => setTests(null)}>
                     <div className="stack dir-text">
