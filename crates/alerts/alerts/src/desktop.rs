@@ -77,8 +77,12 @@ pub(crate) fn start(node: &Node, alerts: &Alerts) {
     node.checks.add(check, alerts, check_places);
     let alerts = alerts.clone();
     tokio::spawn(async move {
-        alerts.desktops.used.notified().await;
-        tokio::join!(announce_alerts(&alerts), calls::follow(&alerts), share_contacts(&alerts, sender));
+        let when_used = async {
+            alerts.desktops.used.notified().await;
+            tokio::join!(announce_alerts(&alerts), share_contacts(&alerts, sender));
+        };
+        // A call can begin just as the first program connects, and is not found afterwards.
+        tokio::join!(calls::follow(&alerts), when_used);
     });
 }
 
