@@ -26,7 +26,11 @@ pub fn read(format: SourceFormat, body: &Body) -> Option<Vec<Report>> {
         return Some(reports);
     }
     let message = Message::of(body)?;
-    groups::from_text(&message).or_else(|| Some(vec![headlines::read(format, &message)?]))
+    // Zabbix, too, begins some headlines with "[RESOLVED]".
+    let is_zabbix = format == SourceFormat::Zabbix || message.field("Original problem ID").is_some();
+    groups::from_text(&message)
+        .filter(|_| !is_zabbix)
+        .or_else(|| Some(vec![headlines::read(format, &message)?]))
 }
 
 /// Returns what the text of any device says, or `None` if there is no text.
