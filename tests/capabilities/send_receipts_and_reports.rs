@@ -186,3 +186,30 @@ async fn threaded_receipts_must_match_the_thread_of_the_event() {
         };
     }
 }
+
+#[tokio::test]
+async fn counts_follow_receipts_of_the_main_timeline_and_keep_unread_threads() {
+    let server = Server::start().await;
+    let (anna, ben) = (server.register("anna").await, server.register("ben").await);
+    let room = anna.create_room(json!({ "invite": [ben.user_id] })).await;
+    ben.join(&room).await;
+    let count = async || {
+        ben.sync(None).await["rooms"]["join"][&room]["unread_notifications"]["notification_count"].take()
+    };
+    for in_threads in 0..2 {
+        let events = [anna.send_text(&room, "1").await, anna.send_text(&room, "2").await];
+        assert_eq!(count().await, 2 + in_threads);
+        for (event, left) in events.iter().zip([1, 0]) {
+            let path = room_path(&room, &format!("receipt/m.read/{}", segment(event)));
+            ben.post(&path, json!({ "thread_id": "main" })).await.expect_ok();
+            assert_eq!(count().await, left + in_threads);
+        }
+        let relation = json!({ "rel_type": "m.thread", "event_id": events[0] });
+        anna.send(
+            &room,
+            "m.room.message",
+            json!({ "msgtype": "m.text", "body": "3", "m.relates_to": relation }),
+        )
+        .await;
+    }
+}

@@ -3,6 +3,7 @@
 
 mod notifications;
 mod push_preferences;
+mod read_positions;
 
 use std::{collections::BTreeMap, num::NonZeroUsize, sync::Arc, time::Duration};
 
@@ -23,6 +24,7 @@ use crate::{
 };
 
 use push_preferences::{PreferencesVersion, PushPreferences};
+use read_positions::{ReadPositions, read_positions};
 
 pub use notifications::NotifyingEvent;
 
@@ -117,14 +119,6 @@ impl RoomUnread {
     }
 }
 
-/// The positions up to which a user has read a room.
-#[derive(Debug, Clone, PartialEq, Eq, Default)]
-struct ReadPositions {
-    everywhere: Position,
-    main: Position,
-    threads: BTreeMap<String, Position>,
-}
-
 #[derive(Clone)]
 struct UnreadCache {
     read_to: ReadPositions,
@@ -139,6 +133,23 @@ struct UnreadCache {
     /// The user's latest messages. Sending a message implies having read the earlier ones.
     sent: ReadPositions,
     unread: RoomUnread,
+}
+
+impl UnreadCache {
+    /// Follows a receipt for the main timeline, if that needs no earlier events. Counting again would begin at the last
+    /// unthreaded receipt, which clients with threads never send.
+    fn follow_main(&mut self, reader: &Reader<'_>, room: i64, main: Position) -> Result<(), ReadError> {
+        if main <= self.read_to.main {
+            return Ok(());
+        }
+        if self.unread.threads.is_empty() {
+            self.up_to = self.up_to.min(main.max(self.read_to.everywhere));
+        } else if reader.timeline_backwards(room, main, self.up_to, 1)?.len() > 0 {
+            return Ok(());
+        }
+        (self.read_to.main, self.unread.main) = (main, Unread::default());
+        Ok(())
+    }
 }
 
 /// The context of a room's push rules, with the position of the power levels and the number of members for which it is
@@ -209,11 +220,14 @@ impl UnreadCounts {
         let member = reader.state_position(room.nid, "m.room.member", user.as_str())?;
         let key = (user.to_string(), room.nid);
         // The entry stays in the cache, because this read can be interrupted.
-        let known = self.counts.lock().get(&key).cloned().filter(|known| {
+        let mut known = self.counts.lock().get(&key).cloned().filter(|known| known.up_to <= up_to);
+        if let Some(known) = &mut known {
+            known.follow_main(reader, room.nid, read_to.main)?;
+        }
+        let known = known.filter(|known| {
             known.read_to == read_to
                 && known.preferences == preferences.version
                 && known.member == member
-                && known.up_to <= up_to
                 && known.expired == room.expired
         });
         let empty = || UnreadCache {
@@ -428,50 +442,6 @@ impl UnreadCounts {
         self.contexts.lock().put(room.nid, (levels, room.joined, Arc::clone(&context)));
         Ok(context)
     }
-}
-
-impl ReadPositions {
-    fn lowest(&self) -> Position {
-        // Threads may be read further. Their events are skipped again.
-        self.everywhere
-    }
-
-    /// Sets the position up to which the user has read a thread, or the main timeline if `thread` is `None`.
-    fn raise(&mut self, thread: Option<&str>, position: Position) {
-        let entry = match thread {
-            None => &mut self.main,
-            Some(root) => self.threads.entry(root.to_owned()).or_default(),
-        };
-        *entry = (*entry).max(position);
-    }
-
-    fn has_read(&self, position: Position, thread: Option<&str>) -> bool {
-        let read = match thread {
-            None => self.main,
-            Some(root) => self.threads.get(root).copied().unwrap_or_default(),
-        };
-        position <= self.everywhere.max(read)
-    }
-}
-
-fn read_positions(
-    reader: &Reader<'_>,
-    user: &OwnedUserId,
-    room: i64,
-    joined_since: Position,
-) -> Result<ReadPositions, ReadError> {
-    let mut read = ReadPositions::default();
-    for receipt in reader.receipts_of(room, user.as_str())? {
-        let entry = match receipt.thread.as_str() {
-            "" => &mut read.everywhere,
-            "main" => &mut read.main,
-            root => read.threads.entry(root.to_owned()).or_default(),
-        };
-        *entry = (*entry).max(receipt.position);
-    }
-    // Events before the user joined do not count as unread.
-    read.everywhere = read.everywhere.max(joined_since);
-    Ok(read)
 }
 
 fn display_name(reader: &Reader<'_>, room: i64, user: &OwnedUserId) -> Result<String, ReadError> {
