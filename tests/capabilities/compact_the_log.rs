@@ -80,7 +80,10 @@ async fn an_erasure_removes_read_marks() {
     };
     until("the erasure", async || count(&server, "SELECT count(completed_at) FROM erasures") == 1).await;
     assert!(!has_receipt().await);
-    assert_eq!(count(&server, &format!("{sql} AND instr(body, '$erased') AND NOT instr(body, 'event_id')")), 3);
+    assert_eq!(
+        count(&server, &format!("{sql} AND instr(body, '$erased') AND NOT instr(body, 'event_id')")),
+        3
+    );
     compact(&mut server).await;
     let file = server.data_dir().join("export");
     result_of(&server, &format!("log export {}", file.display())).await;

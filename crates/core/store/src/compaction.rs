@@ -56,6 +56,8 @@ pub struct Compaction {
     examined: Seq,
     removed: u64,
     since_checkpoint: usize,
+    /// The new bodies of this step. Deleting the rows and inserting them together fills the pages, which updates leave half empty.
+    rewritten: Vec<(Seq, Vec<u8>)>,
 }
 
 impl Compaction {
@@ -79,6 +81,7 @@ impl Compaction {
             examined: 0,
             removed: 0,
             since_checkpoint: 0,
+            rewritten: Vec::new(),
         }))
     }
 
@@ -113,6 +116,7 @@ impl Compaction {
             self.examine(records).and_then(|more| execute_cached(&self.connection, "COMMIT").map(|()| more));
         if result.is_err() {
             (self.examined, self.removed) = before;
+            self.rewritten.clear();
             if !self.connection.is_autocommit() {
                 self.connection.execute_batch("ROLLBACK")?;
             }
@@ -138,6 +142,9 @@ impl Compaction {
                     break;
                 }
             }
+        }
+        for row in self.rewritten.drain(..) {
+            self.connection.prepare_cached("INSERT INTO log VALUES (?1, ?2)")?.execute(row)?;
         }
         if horizon != before {
             horizon.save(&self.connection)?;
@@ -207,9 +214,8 @@ impl Compaction {
             stored = deflate(stored.as_ref().unwrap_or(&raw.body)).or(stored);
         }
         if let Some(body) = stored {
-            self.connection
-                .prepare_cached("UPDATE log SET body = ?2 WHERE seq = ?1")?
-                .execute((seq, body))?;
+            self.run("DELETE FROM log WHERE seq = ?1", seq)?;
+            self.rewritten.push((seq, body));
         }
         Ok(verdict != Verdict::Lasting)
     }
