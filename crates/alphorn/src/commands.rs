@@ -16,6 +16,7 @@ use alphorn_host::output::{Output, print};
 use alphorn_host::services::Services;
 use alphorn_host::{installed, logging, os};
 use alphorn_log_server::cli::arguments::ClusterCommand;
+use alphorn_maintenance::compaction::compact;
 use alphorn_maintenance::log::LogCommand;
 use alphorn_maintenance::store::{self, StoreCommand};
 use alphorn_monitoring::cli::support::{Program, SupportCommand};
@@ -132,9 +133,7 @@ fn administer(cli: &Cli, output: Output) -> anyhow::Result<()> {
         Command::Federation(FederationCommand::Status) => federation::print_sites(config, output),
         Command::Federation(FederationCommand::Resume) => federation::resume_writing(config, output),
         Command::Store(StoreCommand::Rebuild) => store::rebuild(config, output),
-        Command::Store(StoreCommand::Compact { keep_hours }) => {
-            alphorn_maintenance::compaction::compact(config, output, *keep_hours)
-        }
+        Command::Store(StoreCommand::Compact { keep_hours }) => compact(config, output, *keep_hours),
         Command::Store(StoreCommand::Check) => store::check(config, output),
         Command::Store(StoreCommand::NewEpoch) => store::new_epoch(config, output),
         Command::Log(command) => alphorn_maintenance::log::log(config, output, command),

@@ -106,7 +106,8 @@ async function scene({ server, browser }) {
         method: "POST",
         body: '{"what":"Disk full"}',
     });
-    await phone.getByRole("alertdialog").getByText("Monitoring: Disk full").waitFor();
+    await phone.goto(new URL("/alerts/inbox", phone.url()).href);
+    await phone.getByText("Monitoring: Disk full").filter({ visible: true }).first().waitFor();
 
     await press(desk, "New webhook");
     await field(desk, "Name").fill("Tickets");
@@ -119,7 +120,7 @@ async function scene({ server, browser }) {
     await desk.setViewportSize(PHONE);
     await look(desk, "oncall-phone-integrations");
     await desk.setViewportSize(DESKTOP);
-    await open(desk, "IT: Disk full");
+    await open(desk, "Monitoring: Disk full");
     await press(desk, "All signals");
     await desk.getByRole("dialog").getByText("Disk full").waitFor();
     await look(desk, "oncall-signals");

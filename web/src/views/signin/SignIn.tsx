@@ -46,6 +46,8 @@ export default function SignIn({ ended, again }: { ended: boolean; again?: Sessi
     useEffect(() => {
         // A link that is pasted into this tab does not load the page again.
         const follow = (): void => setPage(firstPage());
+        // It can also have arrived since the page was rendered.
+        if (location.hash) follow();
         addEventListener("hashchange", follow);
         return () => removeEventListener("hashchange", follow);
     }, []);

@@ -25,7 +25,7 @@ export function MailIntake({ status: { settings, error, refused } }: { status: S
                     </ConfirmButton>
                 )}
                 {isAdministrator && (
-                    <Button onClick={() => setForm(saved)}>{t(saved?.listen ? "onCall.edit" : "sources.setUp")}</Button>
+                    <Button onClick={() => setForm(saved)}>{t(settings ? "onCall.edit" : "sources.setUp")}</Button>
                 )}
             </div>
             <p className="hint">{t("sources.mailHint")}</p>
