@@ -7,7 +7,7 @@ import re
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from machines import ALERTS, UNVERIFIED, Device, Machine, building, say, set_up
+from machines import ALERTS, UNVERIFIED, Machine, building, say, set_up
 from staff import alert, hire
 
 PROGRAMS, PER_PERSON = 10_000, 20
