@@ -1,8 +1,12 @@
 //! Superseded records leave the log, and nobody misses them. `tests/drills/compaction.rs` has the faults.
 
+pub(crate) mod random_work;
+mod responses;
+
 use alphorn_tests::Server;
 use alphorn_tests::alerts::until;
 use alphorn_tests::working_day::Ward;
+use serde_json::json;
 
 use crate::back_up_continuously::{now, result_of, start_backups};
 
@@ -88,4 +92,24 @@ async fn an_erasure_removes_read_marks() {
     let file = server.data_dir().join("export");
     result_of(&server, &format!("log export {}", file.display())).await;
     assert!(!String::from_utf8_lossy(&std::fs::read(file).unwrap()).contains("receipt_moved"));
+}
+
+#[tokio::test]
+async fn the_keys_of_a_usual_upload_are_stored_once() {
+    const KEYS: &str = "/_matrix/client/v3/room_keys";
+    let server = Server::builder().standalone().start().await;
+    let anna = server.register("anna").await;
+    anna.post(&format!("{KEYS}/version"), json!({ "algorithm": "a", "auth_data": {} })).await.expect_ok();
+    let key = |number: usize| json!({ "first_message_index": 0, "forwarded_count": 0, "is_verified": false, "session_data": { "n": number } });
+    let (path, mut rooms) = (format!("{KEYS}/keys?version=1"), json!({}));
+    for (room, count, copies) in [("!a:b.c", 100, 0), ("!b:b.c", 1_200, 1_200), ("!c:b.c", 1, 1_200)] {
+        rooms[room]["sessions"] = (0..count).map(|number| (number.to_string(), key(number))).collect();
+        anna.put(&path, json!({ "rooms": { room: rooms[room] } })).await.expect_ok();
+        let database = crate::handle_personal_data::database(&server);
+        assert_eq!(
+            database.query_row("SELECT count(*) FROM backup_copies", [], |row| row.get(0)),
+            Ok(copies)
+        );
+    }
+    assert_eq!(anna.get(&path).await.expect_ok()["rooms"], rooms);
 }

@@ -14,8 +14,8 @@ use serde_json::Value;
 const ARCHIVE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/capabilities/upgrade_server/data.tar.gz");
 
 /// Fields that depend on the time of the request or on the position in the log.
-const VARIABLE_FIELDS: [&str; 7] =
-    ["age", "now", "start", "end", "next_batch", "prev_batch", "last_active_ago"];
+const VARIABLE_FIELDS: [&str; 8] =
+    ["age", "etag", "now", "start", "end", "next_batch", "prev_batch", "last_active_ago"];
 
 /// Describes the first saved value that is missing in a response. Additional fields are allowed.
 fn first_difference(saved: &Value, response: &Value) -> Option<String> {

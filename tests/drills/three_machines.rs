@@ -27,7 +27,7 @@ fn text(value: &Value) -> &str {
 }
 
 /// Starts both programs of a machine.
-async fn start(machines: &mut Machines, machine: usize) {
+pub(crate) async fn start(machines: &mut Machines, machine: usize) {
     machines.start(machine, &["cluster", "log-server"]);
     machines.start(machine, &["serve"]);
     machines.wait_ready(machine).await;
@@ -41,7 +41,7 @@ async fn join(machines: &mut Machines, machine: usize, through: usize, token: &s
 }
 
 /// Waits until the cluster survives the loss of any machine, and returns its status.
-async fn wait_until_complete(machines: &Machines, machine: usize) -> Value {
+pub(crate) async fn wait_until_complete(machines: &Machines, machine: usize) -> Value {
     let end = Instant::now() + COPY_TIMEOUT;
     loop {
         // The command can fail while replicas move.
@@ -56,7 +56,7 @@ async fn wait_until_complete(machines: &Machines, machine: usize) -> Value {
 }
 
 /// Sends a message until a node acknowledges it.
-async fn send(user: &User, machines: &Machines, nodes: &[usize], room: &str, body: &str) {
+pub(crate) async fn send(user: &User, machines: &Machines, nodes: &[usize], room: &str, body: &str) {
     let path = room_path(room, &format!("send/m.room.message/{}", new_transaction_id()));
     let message = json!({ "msgtype": "m.text", "body": body });
     let end = Instant::now() + COPY_TIMEOUT;
@@ -195,7 +195,7 @@ async fn wait_readable(machines: &Machines, machine: usize) {
     }
 }
 
-async fn start_standby(machines: &mut Machines, machine: usize) {
+pub(crate) async fn start_standby(machines: &mut Machines, machine: usize) {
     machines.start(machine, &["cluster", "log-server"]);
     machines.start(machine, &["serve"]);
     wait_readable(machines, machine).await;

@@ -22,11 +22,11 @@ const DAY_S: i64 = 24 * 3_600;
 /// The code with which JetStream says that no further message exists.
 const NO_MESSAGE: &str = "10037";
 
-async fn active_site(builder: NodesBuilder) -> Nodes {
+pub(crate) async fn active_site(builder: NodesBuilder) -> Nodes {
     builder.nats(ClusterBuilder::default().servers(1).domain("first")).try_start().await.unwrap()
 }
 
-async fn standby_site(builder: NodesBuilder, first: &Nodes) -> Nodes {
+pub(crate) async fn standby_site(builder: NodesBuilder, first: &Nodes) -> Nodes {
     let nats = ClusterBuilder::default().servers(1).name("second").domain("second");
     let builder = builder.nats(nats.leaf_of(first.nats.leaf_address(0))).nodes(1);
     builder.mirrors("second", "first", first.size()).try_start().await.unwrap()

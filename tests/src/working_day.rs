@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use crate::http::Client;
 use crate::user::{new_transaction_id, room_path};
 use crate::{Server, User};
 
@@ -55,7 +56,12 @@ impl Ward {
 
     /// Returns what the reader gets from a server, with the old token and without one.
     pub async fn view(&self, server: &Server) -> Vec<Value> {
-        let reader = self.reader.with_client(server.client().clone());
+        self.view_through(server.client().clone()).await
+    }
+
+    /// Like [`Ward::view`], for any client.
+    pub async fn view_through(&self, client: Client) -> Vec<Value> {
+        let reader = self.reader.with_client(client);
         let mut view: Vec<_> =
             reader.messages(&self.room).await.iter().map(|event| event["event_id"].clone()).collect();
         for since in [self.since.as_str(), None] {

@@ -113,7 +113,7 @@ pub(crate) fn examine(config: &Config) -> anyhow::Result<Vec<Finding>> {
     let has_sites = !config.section::<FederationConfig>().sites.is_empty();
     let mut findings = vec![
         alphorn_listener::doctor::name(server_name(config)?.as_deref(), has_sites),
-        machine::server(running),
+        machine::server(running, &config.data_dir),
     ];
     findings.extend(runtime.block_on(ports(config, running)));
     for (check, examine) in CHECKS {

@@ -1,4 +1,4 @@
-//! The data folders and backups of each release open whole. `releases/` has one archive for each release.
+//! The data folders and backups of each release open whole. `releases/` has at least one archive for each release.
 //!
 //! To add one, build the program of the release, and run:
 //!
@@ -12,6 +12,7 @@ use std::process::Command;
 use alphorn_tests::alerts::{ALERTS, nurse, officer, plan, raise, recipient, until};
 use alphorn_tests::sites::Sites;
 use alphorn_tests::user::room_path;
+use alphorn_tests::working_day::Ward;
 use alphorn_tests::{Server, User, segment};
 use serde_json::{Value, json};
 
@@ -19,6 +20,7 @@ use super::{body_of, first_difference};
 use crate::approve_requests::approved_request;
 use crate::back_up_continuously::{result_of, start_backups};
 use crate::be_on_call::rota;
+use crate::compact_the_log::random_work::{RandomWork, send_to_devices};
 
 const RELEASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/capabilities/upgrade_server/releases");
 const COMPLIANCE: &str = "/_alphorn/v1/compliance";
@@ -77,6 +79,25 @@ async fn create_hold(root: &User, rita: &User, anna: &User, remote: &User) -> (S
     (room, [(anna.clone(), of_anna), (rita.clone(), vec![format!("{COMPLIANCE}/holds")])])
 }
 
+/// Leaves read marks and keys, an inbox that has overflowed, and a person who was erased.
+async fn create_keys(server: &Server) -> Vec<Reads> {
+    let mut work = RandomWork::begin(server, 1).await;
+    work.work(server).await;
+    let ward = Ward::open(server.register("lea").await, server.register("max").await).await;
+    ward.work(3).await;
+    result_of(server, "user deactivate max").await;
+    result_of(server, "person erase max --reason Request --yes").await;
+    for _ in 0..260 {
+        send_to_devices(
+            &ward.author,
+            json!({ &ward.author.user_id: { "*": { "text": "x".repeat(50_000) } } }),
+        )
+        .await;
+    }
+    work.work(server).await;
+    work.reads(false)
+}
+
 async fn save_the_data_of(release: &str) {
     let mut sites = Sites::start(2).await;
     let (server, remote) = (&sites[0], sites[1].register("remote").await);
@@ -87,6 +108,7 @@ async fn save_the_data_of(release: &str) {
     reads.push((officer.clone(), create_alerts(&officer, &nurses).await));
     let (room, of_hold) = create_hold(&root, &rita, &nurses[0], &remote).await;
     reads.extend(of_hold);
+    reads.extend(Box::pin(create_keys(server)).await);
     let mut responses = Vec::new();
     for (user, paths) in &reads {
         for path in paths {
@@ -177,6 +199,14 @@ async fn the_data_folders_of_two_sites_open_and_the_sites_keep_talking() {
             sites[site].start_again().await;
         }
         release.assert_is_whole(&sites[0]).await;
+        let is_previous = result_of(&sites[0], "upgrade status").await["feature_level"]
+            == alphorn_model::release::PUBLISHED_LEVEL;
+        assert_eq!(
+            sites[0].log_text().contains("rebuilding tables"),
+            !is_previous,
+            "{}",
+            sites[0].log_tail()
+        );
         let (anna, remote) = (release.user(&sites[0], 0), release.user(&sites[1], 2));
         let room = release.saved["room"].as_str().unwrap();
         anna.send_text(room, "After the upgrade").await;
@@ -200,7 +230,27 @@ async fn single_and_continuous_backups_are_restored_and_compacted() {
             release.assert_is_whole(&server).await;
             result_of(&server, "upgrade finalise --yes --force").await;
             crate::compact_the_log::compact(&mut server).await;
+            server.stop().await;
+            result_of(&server, "store rebuild").await;
+            server.start_again().await;
             release.assert_is_whole(&server).await;
         }
     }
+}
+
+#[tokio::test]
+async fn an_upgrade_that_fails_halfway_rebuilds_all_tables() {
+    let release = Release::unpack(&Path::new(RELEASES).join("6cc424f3-keys.tar.gz"));
+    let name = format!("server_name = '{}'", Sites::name(0));
+    let mut server = Server::builder().standalone().config(&name).prepare().unwrap();
+    copy(&release.path(&Sites::name(0)).join("."), &server.data_dir());
+    let fault = "CREATE TRIGGER fault BEFORE DELETE ON receipts BEGIN SELECT raise(FAIL, 'a fault'); END";
+    rusqlite::Connection::open(server.data_dir().join("alphorn.db")).unwrap().execute_batch(fault).unwrap();
+    server.start_again().await;
+    assert!(
+        server.log_text().contains("a fault") && server.log_text().contains("rebuilding tables"),
+        "{}",
+        server.log_tail()
+    );
+    release.assert_is_whole(&server).await;
 }

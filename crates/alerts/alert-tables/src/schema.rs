@@ -117,7 +117,7 @@ const TABLES: &[(&str, &str)] = &[
     (
         "alert_sources",
         "id TEXT PRIMARY KEY, source TEXT NOT NULL, permission TEXT NOT NULL, expected_since INTEGER NOT NULL, \
-         called_at INTEGER, refused TEXT NOT NULL, last_request TEXT NOT NULL",
+         called_at INTEGER, refused TEXT NOT NULL, last_request TEXT NOT NULL DEFAULT 'null'",
     ),
     (
         "alert_signals",

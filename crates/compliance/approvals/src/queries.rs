@@ -33,7 +33,7 @@ pub(crate) struct StoredApproval {
 
 #[easy_ext::ext(Queries)]
 pub(crate) impl Reader<'_> {
-    /// Returns the feature level at which a document first took effect.
+    /// Returns the feature level at which a document first took effect, but at least 3.
     fn first_level_of(&self, id: &str) -> Result<Option<u32>> {
         self.one(
             "SELECT feature_level FROM approval_versions WHERE id = ?1 ORDER BY version LIMIT 1",

@@ -2,6 +2,7 @@
 
 mod schema;
 
+use alphorn_model::feature_level::THIRD;
 use alphorn_model::{
     Fact, Record,
     approval::{State, Submission},
@@ -26,7 +27,7 @@ fn apply(write: &Write<'_>, fact: &ApprovalFact) -> Result<()> {
                 (subject, version),
             )?;
             let sql = "INSERT OR REPLACE INTO approval_versions VALUES (?1, ?2, ?3, ?4)";
-            write.run(sql, (subject, version, to_json(document)?, write.reader().feature_level()?))?;
+            write.run(sql, (subject, version, to_json(document)?, write.feature_level()?.max(THIRD)))?;
             cancel_open(write)?;
         }
         ApprovalFact::Suspended {} => {

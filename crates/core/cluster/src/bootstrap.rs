@@ -180,8 +180,15 @@ impl StoreBootstrap<'_> {
     ) -> Result<(), BootstrapError> {
         let incoming = with_suffix(self.database, INCOMING_SUFFIX);
         let minimum = (applied + 1).max(log.first.saturating_sub(1));
-        let mut fetched =
-            snapshot::fetch(cluster.client(), cluster.names(), self.secret, minimum, &incoming).await;
+        let mut fetched = snapshot::fetch(
+            cluster.client(),
+            cluster.names(),
+            self.secret,
+            minimum,
+            need == SnapshotNeed::Required,
+            &incoming,
+        )
+        .await;
         if need == SnapshotNeed::Required && matches!(fetched, Ok(None)) {
             fetched = Box::pin(self.fetch_from_active_site(cluster, log, minimum, &incoming)).await;
         }
@@ -223,7 +230,7 @@ impl StoreBootstrap<'_> {
     ) -> Result<Option<FetchedSnapshot>, SnapshotError> {
         let names = log.source.as_deref().and_then(|stream| cluster.names().of_stream(stream));
         let Some(names) = names else { return Ok(None) };
-        let fetched = snapshot::fetch(cluster.client(), &names, self.secret, minimum, target).await?;
+        let fetched = snapshot::fetch(cluster.client(), &names, self.secret, minimum, true, target).await?;
         let Some(fetched) = fetched else { return Ok(None) };
         // A node whose store is ahead of its log fences itself.
         tracing::info!(applied = fetched.applied, "waiting until this site has the records of the snapshot");

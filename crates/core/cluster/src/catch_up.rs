@@ -1,9 +1,11 @@
 //! Waits at start until a node has the records that it missed.
 
+use std::path::Path;
 use std::time::Duration;
 
 use alphorn_log::jetstream::State;
 use alphorn_model::Seq;
+use alphorn_store::progress::{Reporter, Task};
 use tokio::sync::watch;
 use tokio::time::Instant;
 
@@ -11,7 +13,7 @@ use tokio::time::Instant;
 const LOG_WAIT_TIMEOUT: Duration = Duration::from_secs(1);
 /// How long it then waits for the records that it missed.
 const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(10);
-/// How often a node without records logs its progress.
+/// How often a node without records logs that it waits.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Why a node cannot start.
@@ -30,9 +32,13 @@ pub enum CatchUpError {
 ///
 /// # Errors
 /// If the node was fenced.
-pub async fn catch_up(applied: Seq, mut state: watch::Receiver<State>) -> Result<(), CatchUpError> {
+pub async fn catch_up(
+    database: &Path,
+    applied: Seq,
+    mut state: watch::Receiver<State>,
+) -> Result<(), CatchUpError> {
     if applied == 0 {
-        return wait_for_all_records(state).await;
+        return wait_for_all_records(database, state).await;
     }
     let reached = state.wait_for(|state| !matches!(state, State::Starting));
     if tokio::time::timeout(LOG_WAIT_TIMEOUT, reached).await.is_err() {
@@ -46,17 +52,26 @@ pub async fn catch_up(applied: Seq, mut state: watch::Receiver<State>) -> Result
     Ok(())
 }
 
-async fn wait_for_all_records(mut state: watch::Receiver<State>) -> Result<(), CatchUpError> {
+async fn wait_for_all_records(
+    database: &Path,
+    mut state: watch::Receiver<State>,
+) -> Result<(), CatchUpError> {
     let mut last_logged: Option<Instant> = None;
+    let (mut reporter, mut all) = (None, 0);
     loop {
         let current = state.borrow_and_update().clone();
         let due = last_logged.is_none_or(|at| at.elapsed() >= PROGRESS_INTERVAL);
         match &current {
             State::Live | State::ReadOnly(_) => return Ok(()),
             State::Fenced(why) => return Err(CatchUpError::Fenced(why.clone())),
-            State::CatchingUp(missing) if due => tracing::info!(missing, "reading the cluster's log"),
+            State::CatchingUp(missing) => {
+                all = all.max(*missing);
+                reporter
+                    .get_or_insert_with(|| Reporter::begin(database, Task::ReadLog))
+                    .show(all - missing, all);
+            }
             State::Starting if due => tracing::info!("waiting for NATS"),
-            State::CatchingUp(_) | State::Starting => {}
+            State::Starting => {}
         }
         if due {
             last_logged = Some(Instant::now());

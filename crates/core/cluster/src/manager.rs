@@ -48,6 +48,11 @@ impl Manager {
         for replica in &mut log.replicas {
             replica.is_current &= !behind.contains(&replica.name);
         }
+        for machine in machines.list.iter().filter(|_| log.first > 1) {
+            if self.cluster.position_of(machine.node).await.is_none_or(|last| last + 1 < log.first) {
+                log.incomplete_nodes.push(machine.node);
+            }
+        }
         Ok(Some(log))
     }
 

@@ -16,6 +16,9 @@ pub use serve::serve_snapshots;
 /// Bytes of a chunk. With encryption, it is well below the default message limit of NATS.
 const CHUNK_BYTES: u64 = 512 * 1024;
 
+/// The refusal of a node that can be asked again later.
+const BUSY: &str = "it is serving another node";
+
 /// Why a snapshot cannot be transferred.
 #[derive(Debug, thiserror::Error)]
 pub enum SnapshotError {
@@ -90,6 +93,10 @@ enum RequestKind {
     Chunk(u64),
     /// Requests the digest of the log up to a record.
     Digest(Seq),
+    /// Asks how far the creation is. Version 1.0.0 does not respond.
+    Progress,
+    /// Says that the snapshot has arrived, so that another node can have one. There is no response.
+    Release,
 }
 
 /// The response to a request, except for chunks.
@@ -103,6 +110,10 @@ enum SnapshotResponse {
     /// The snapshot is being created.
     #[serde(rename = "Wait")]
     Pending,
+    Progress {
+        bytes: u64,
+        all: u64,
+    },
     #[serde(rename = "Made")]
     Created {
         bytes: u64,

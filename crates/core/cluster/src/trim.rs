@@ -15,6 +15,7 @@ use crate::media::purge_deleted_files;
 
 /// How often nodes report which records they have applied.
 const REPORT_INTERVAL: Duration = Duration::from_secs(60);
+const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 /// How often a node reads the clock, and after how much time on it the node trims the log again.
 const CLOCK_INTERVAL: Duration = Duration::from_secs(1);
 const TRIM_INTERVAL_MS: u64 = 600_000;
@@ -45,6 +46,7 @@ pub async fn report_positions(members: Members) {
         tick.tick().await;
         if let Err(error) = publish_positions(&members).await {
             tracing::debug!(%error, "could not report the positions of the nodes");
+            tick.reset_after(RETRY_INTERVAL);
         }
     }
 }

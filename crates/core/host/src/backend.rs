@@ -93,7 +93,7 @@ impl Backend {
             let (log, writer) = JetStreamLog::start(settings, Arc::clone(&clock), writer).await?;
             let cluster = log.cluster_handle();
             quarantine = Some(tokio::spawn(watch_quarantine(cluster.clone(), path.clone())));
-            let up = catch_up(applied, cluster.state()).await;
+            let up = catch_up(&path, applied, cluster.state()).await;
             if up.is_err() && cluster.is_store_quarantined() {
                 // Waits until the reason is stored for the next start.
                 let _unused = tokio::time::timeout(

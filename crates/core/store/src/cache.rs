@@ -15,7 +15,7 @@ use parking_lot::Mutex;
 
 use crate::{
     markers::Markers, outlier_cache::OutlierCache, query_cache::QueryCache,
-    transaction_filter::TransactionFilter,
+    transaction_filter::TransactionFilter, turn::Turn,
 };
 
 /// Most records in the cache. Together with [`BYTES_MAX`] this limits its memory.
@@ -30,8 +30,7 @@ pub(crate) struct Caches {
     pub(crate) queries: QueryCache,
     pub(crate) markers: Arc<Markers>,
     pub(crate) transactions: TransactionFilter,
-    /// The writer and compaction take turns. For its own lock, SQLite would wait by sleeping.
-    pub(crate) turn: Arc<Mutex<()>>,
+    pub(crate) turn: Arc<Turn>,
 }
 
 impl Caches {

@@ -14,7 +14,7 @@ use alphorn_model::{
     Aggregate, Position, Record, Seq, TimestampMs, data_map::Category, data_map::Declaration,
     feature_level::FOURTH,
 };
-use parking_lot::{Mutex, MutexGuard};
+use parking_lot::MutexGuard;
 use rusqlite::{Connection, ErrorCode};
 use sha2::{Digest as _, Sha256};
 
@@ -29,10 +29,13 @@ use crate::{
     maintenance::RawRecord,
     reader::decode,
     table_set,
+    turn::Turn,
 };
 
 /// A step ends after this many bytes of records, for each record that it may examine.
 const BYTES_PER_RECORD: usize = 4_096;
+/// A step examines this many records even if the writer waits, so that a busy server still compacts faster than it writes.
+const RECORDS_MIN: usize = 8;
 /// After this many records, the changed pages are moved to the database. Otherwise a sender would wait for that.
 const RECORDS_PER_CHECKPOINT: usize = 2_048;
 
@@ -50,7 +53,7 @@ pub struct CompactionLimit {
 /// One round of compaction.
 pub struct Compaction {
     connection: Connection,
-    turn: Arc<Mutex<()>>,
+    turn: Arc<Turn>,
     limit: CompactionLimit,
     rules: Rules,
     examined: Seq,
@@ -62,11 +65,7 @@ pub struct Compaction {
 
 impl Compaction {
     /// Returns `None` while an earlier release, which expects every record, may still open the log.
-    pub(crate) fn begin(
-        path: &Path,
-        turn: Arc<Mutex<()>>,
-        mut limit: CompactionLimit,
-    ) -> Result<Option<Self>> {
+    pub(crate) fn begin(path: &Path, turn: Arc<Turn>, mut limit: CompactionLimit) -> Result<Option<Self>> {
         let connection = open_second_writer(path)?;
         let reader = Reader::new(&connection, None);
         // The last record says where the log ends.
@@ -97,7 +96,7 @@ impl Compaction {
         self.removed
     }
 
-    /// Examines at most `records` records, while the writer waits. Returns false at the end of the round.
+    /// Examines at most `records` records, and fewer if the writer waits. Returns false at the end of the round.
     ///
     /// # Errors
     /// If the database fails or a record is damaged. The step has then changed nothing.
@@ -135,10 +134,13 @@ impl Compaction {
         let before = Horizon::read(&self.connection)?;
         let (mut horizon, mut has_more, mut bytes) = (before, true, 0);
         if gaps::pin_voids(&self.connection, &mut horizon.pinned, records)? {
-            for _ in 0..records {
+            for count in 1..=records {
                 let size = self.examine_next(&mut horizon)?;
                 (has_more, bytes) = (size.is_some(), bytes + size.unwrap_or(0));
-                if !has_more || bytes >= records * BYTES_PER_RECORD {
+                if !has_more
+                    || bytes >= records * BYTES_PER_RECORD
+                    || (count >= RECORDS_MIN && self.turn.is_awaited())
+                {
                     break;
                 }
             }

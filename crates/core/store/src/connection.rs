@@ -7,7 +7,7 @@ use rusqlite::{Connection, OpenFlags, OptionalExtension as _};
 
 use crate::{
     Reader, Result, StoreError,
-    rebuild::migrate,
+    migration::migrate,
     schema::{
         PRIMARY, WriteMode, create_derived, fingerprint, fix_query_plans, layout::format_version,
         set_write_mode,
@@ -46,7 +46,7 @@ pub(crate) fn open_writer(path: &Path, durability: Durability) -> Result<Connect
     connection.set_prepared_statement_cache_capacity(200);
     connection.busy_timeout(std::time::Duration::from_secs(10))?;
     connection.execute_batch(PRIMARY)?;
-    check_version(&connection)?;
+    check_version(&connection, path)?;
     create_derived(&connection)?;
     Ok(connection)
 }
@@ -97,8 +97,8 @@ pub(crate) fn truncate_wal(connection: &Connection) -> Result<bool> {
     Ok(!is_busy?)
 }
 
-/// Checks that this program can read the log, and rebuilds the tables if they have another layout.
-fn check_version(connection: &Connection) -> Result<()> {
+/// Checks that this program can read the log, and migrates the tables if they have another layout.
+fn check_version(connection: &Connection, path: &Path) -> Result<()> {
     let found: Option<String> = connection
         .query_row("SELECT value FROM meta WHERE key = 'format'", [], |row| row.get(0))
         .optional()?;
@@ -120,7 +120,11 @@ fn check_version(connection: &Connection) -> Result<()> {
         .query_row("SELECT value FROM meta WHERE key = 'tables'", [], |row| row.get(0))
         .optional()?;
     if found != format_version() || interrupted.is_some() || tables != Some(fingerprint()) {
-        migrate(connection)?;
+        migrate(
+            connection,
+            path,
+            tables.as_deref().filter(|_| interrupted.is_none()).map(|tables| (found, tables)),
+        )?;
     }
     Ok(())
 }

@@ -21,27 +21,28 @@ pub fn chain(before: &Digest, seq: Seq, body: &[u8]) -> Digest {
 }
 
 /// Computes the digest of the log table. It differs from the true one if any record is damaged.
-pub(crate) fn digest_of(connection: &Connection) -> Result<Digest> {
-    let Horizon { mut digest, checksum, .. } = walk(connection)?;
+pub(crate) fn digest_of(connection: &Connection, progress: impl FnMut(Seq)) -> Result<Digest> {
+    let Horizon { mut digest, checksum, .. } = walk(connection, 0, progress)?;
     digest.iter_mut().zip(checksum).for_each(|(byte, difference)| *byte ^= difference);
     Ok(digest)
 }
 
 /// Returns true if compaction has left exactly the records that are there.
 pub(crate) fn checksum_matches(connection: &Connection) -> Result<bool> {
-    Ok(Horizon::read(connection)?.seq == 0 || walk(connection)?.checksum == Digest::default())
+    Ok(Horizon::read(connection)?.seq == 0 || walk(connection, 0, drop)?.checksum == Digest::default())
 }
 
-/// Takes the records up to the horizon out of its checksum, and adds the others to its digest.
-fn walk(connection: &Connection) -> Result<Horizon> {
+/// Of the records after `after`, takes those up to the horizon out of its checksum, and adds the others to its digest.
+fn walk(connection: &Connection, after: Seq, mut progress: impl FnMut(Seq)) -> Result<Horizon> {
     let mut horizon = Horizon::read(connection)?;
     let mut statement = connection.prepare(
-        "SELECT l.seq, l.body, s.hash FROM log l LEFT JOIN spent s ON s.seq = l.seq ORDER BY l.seq",
+        "SELECT l.seq, l.body, s.hash FROM log l LEFT JOIN spent s ON s.seq = l.seq WHERE l.seq > ?1 ORDER BY l.seq",
     )?;
-    let mut rows = statement.query([])?;
+    let mut rows = statement.query([after])?;
     while let Some(row) = rows.next()? {
         let (seq, body) = (row.get(0)?, row.get::<_, Body>(1)?.0);
         let hash = row.get::<_, Option<Digest>>(2)?.unwrap_or_else(|| Sha256::digest(body).into());
+        progress(seq);
         if seq <= horizon.seq {
             horizon.toggle(seq, &hash);
         } else {
@@ -54,13 +55,15 @@ fn walk(connection: &Connection) -> Result<Horizon> {
 /// Returns the stored digest. It is computed for a store that was the log itself until now.
 pub(crate) fn stored_digest(connection: &Connection) -> Result<Digest> {
     let stored = Reader::new(connection, None).meta(DIGEST)?;
-    stored.and_then(|text| decode_hex(&text)).map_or_else(|| digest_of(connection), Ok)
+    stored
+        .and_then(|text| decode_hex(&text))
+        .map_or_else(|| Ok(walk(connection, Horizon::read(connection)?.seq, drop)?.digest), Ok)
 }
 
 /// Returns true if the log table matches its stored digest, or has none.
 pub(crate) fn digest_matches(connection: &Connection) -> Result<bool> {
     let stored = Reader::new(connection, None).meta(DIGEST)?.and_then(|text| decode_hex(&text));
-    stored.map_or(Ok(true), |stored| Ok(digest_of(connection)? == stored))
+    stored.map_or(Ok(true), |stored| Ok(digest_of(connection, drop)? == stored))
 }
 
 /// Returns a digest as hexadecimal text.

@@ -104,6 +104,13 @@ fn subject_of(aggregate: &Aggregate) -> &str {
     }
 }
 
+/// Returns the context of the first fact of a record.
+pub(crate) fn write_of<'a>(connection: &'a Connection, seq: Seq, record: &'a Record) -> Write<'a> {
+    let (pos, time, node, subject) =
+        (Position::new(seq, 0), record.time, record.node, subject_of(&record.aggregate));
+    Write { connection, seq, pos, time, node, subject, origin: Origin::Log, transactions: None }
+}
+
 /// Updates the derived tables with one record.
 pub(crate) fn apply(
     connection: &Connection,
@@ -111,9 +118,7 @@ pub(crate) fn apply(
     record: &Record,
     transactions: Option<&TransactionFilter>,
 ) -> Result<()> {
-    let (pos, time, node, subject) =
-        (Position::new(seq, 0), record.time, record.node, subject_of(&record.aggregate));
-    let first = Write { connection, seq, pos, time, node, subject, origin: Origin::Log, transactions };
+    let first = Write { transactions, ..write_of(connection, seq, record) };
     if table_set::any(|set| set.take_record(&first, record))? {
         return Ok(());
     }
@@ -154,7 +159,7 @@ pub(crate) fn apply(
 }
 
 /// Applies a fact that is not a [`RoomFact`].
-fn apply_other_fact(write: &Write<'_>, record: &Record, fact: &Fact) -> Result<()> {
+pub(crate) fn apply_other_fact(write: &Write<'_>, record: &Record, fact: &Fact) -> Result<()> {
     match fact {
         Fact::Account(fact) => accounts::apply(write, fact)?,
         Fact::SignIn(fact) => sign_in::apply(write, fact)?,

@@ -11,8 +11,8 @@ use rusqlite::Connection;
 
 pub use self::replay::{RawRecord, append_at, digest_at};
 pub use self::snapshots::{
-    DatabaseProbe, discard, find_damage, find_snapshot_problem, install_snapshot, probe_database,
-    remove_unfinished, snapshot_digest,
+    DatabaseProbe, discard, find_damage, find_damage_during, find_snapshot_problem, install_snapshot,
+    probe_database, remove_unfinished, snapshot_digest,
 };
 pub use crate::digest::chain;
 use crate::{
@@ -35,7 +35,7 @@ pub fn rebuild_at(path: &Path, progress: impl FnMut(Seq, Seq)) -> Result<()> {
     rebuild(&open_for_maintenance(path)?, progress)
 }
 
-/// Rebuilds the tables of the database at `path` if another version created them. No server may be using it.
+/// Migrates the tables of the database at `path` if another version created them. No server may be using it.
 ///
 /// # Errors
 /// If the database fails or a record cannot be read.
@@ -80,6 +80,8 @@ pub struct LogSnapshot {
     connection: Connection,
     /// The last record.
     pub last: Seq,
+    /// The record up to which it is compacted.
+    pub horizon: Seq,
 }
 
 impl LogSnapshot {
@@ -91,7 +93,8 @@ impl LogSnapshot {
         let connection = open_reader(path)?;
         connection.execute_batch("BEGIN")?;
         let last = Reader::new(&connection, None).applied()?;
-        Ok(Self { connection, last })
+        let horizon = Horizon::read(&connection)?.seq;
+        Ok(Self { connection, last, horizon })
     }
 
     /// Returns at most `limit` records after `after`, with their bytes. Those that compaction has removed are blank.
@@ -122,16 +125,32 @@ pub fn set_cluster_at(path: &Path, cluster: Option<&str>) -> Result<()> {
     let connection = open_for_maintenance(path)?;
     connection.execute_batch("BEGIN IMMEDIATE")?;
     // The log now starts from the present records, so only the checksum of its compacted part needs original hashes.
-    if let Some(name) = cluster {
-        connection.execute("DELETE FROM spent", [])?;
-        gaps::rebase(&connection)?;
-        connection.execute("INSERT OR REPLACE INTO meta VALUES (?1, ?2)", (CLUSTER, name))?;
-    } else {
-        connection.execute("DELETE FROM spent WHERE seq > ?1", [Horizon::read(&connection)?.seq])?;
+    connection.execute("DELETE FROM spent WHERE seq > ?1", [Horizon::read(&connection)?.seq])?;
+    match cluster {
+        Some(name) => connection.execute("INSERT OR REPLACE INTO meta VALUES (?1, ?2)", (CLUSTER, name))?,
         // A single server does not update the digest.
-        connection.execute("DELETE FROM meta WHERE key IN (?1, ?2)", (CLUSTER, DIGEST))?;
-    }
+        None => connection.execute("DELETE FROM meta WHERE key IN (?1, ?2)", (CLUSTER, DIGEST))?,
+    };
     Ok(connection.execute_batch("COMMIT")?)
+}
+
+/// Gives the database at `path` the digest of all its [records](LogSnapshot::records), including the blank ones. No server may be using it.
+///
+/// # Errors
+/// If the database fails.
+pub fn rebase_at(path: &Path) -> Result<()> {
+    let connection = open_for_maintenance(path)?;
+    connection.execute_batch("BEGIN IMMEDIATE; DELETE FROM spent")?;
+    gaps::rebase(&connection)?;
+    Ok(connection.execute_batch("COMMIT")?)
+}
+
+/// Returns the number of files in the database at `path`, including some that were deleted.
+///
+/// # Errors
+/// If the database fails.
+pub fn count_media_at(path: &Path) -> Result<u64> {
+    Ok(open_reader(path)?.query_row("SELECT count(*) FROM media", [], |row| row.get(0))?)
 }
 
 /// Returns at most `limit` files after `id` in the database at `path`, in alphabetical order.
@@ -289,7 +308,18 @@ pub fn backup(from: &Path, to: &Path) -> Result<()> {
     use std::os::unix::fs::OpenOptionsExt as _;
     let source = open_reader(from)?;
     // The copy contains everything, and may be in a directory that others can read.
-    std::fs::File::options().write(true).create(true).truncate(true).mode(0o600).open(to)?;
+    let file = std::fs::File::options().write(true).create(true).truncate(true).mode(0o600).open(to)?;
+    let sql = "SELECT freelist_count * 3 > page_count FROM pragma_freelist_count, pragma_page_count";
+    // Leaving out the space that compaction has freed takes longer for each byte, and fails on a damaged page.
+    if let Some(name) = std::path::absolute(to)?.to_str()
+        && source.query_row(sql, [], |row| row.get(0))?
+    {
+        source.execute_batch("PRAGMA query_only = 0")?;
+        if source.execute("VACUUM INTO ?1", [name]).is_ok() {
+            return Ok(file.sync_all()?);
+        }
+        file.set_len(0)?;
+    }
     let mut target = Connection::open(to)?;
     {
         // All pages are copied in one step. A copy in several steps starts over whenever another connection writes.
@@ -298,8 +328,7 @@ pub fn backup(from: &Path, to: &Path) -> Result<()> {
     }
     target.execute_batch("PRAGMA journal_mode = DELETE; PRAGMA wal_checkpoint;")?;
     drop(target);
-    std::fs::File::open(to)?.sync_all()?;
-    Ok(())
+    Ok(file.sync_all()?)
 }
 
 /// Replaces the database at `path` by a copy without unused space, in which SQLite can leave parts of deleted rows. No

@@ -1,8 +1,6 @@
 //! Rebuilds the derived tables from the log.
 
-use std::time::{Duration, Instant};
-
-use alphorn_model::Seq;
+use alphorn_model::{Record, Seq};
 use rusqlite::Connection;
 
 use crate::{
@@ -10,9 +8,6 @@ use crate::{
     apply::{pass_gap, replay},
     schema::{self, WriteMode, layout},
 };
-
-/// How often an upgrade logs its progress.
-const REPORT_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Most records in memory during a rebuild.
 pub(crate) const REBUILD_BATCH: usize = 2_000;
@@ -22,25 +17,23 @@ const TRANSACTION_BYTES: usize = 64 << 20;
 
 /// Drops all derived tables and rebuilds them from the log. `progress` receives the number of processed records and of
 /// all records.
-pub(crate) fn rebuild(connection: &Connection, mut progress: impl FnMut(Seq, Seq)) -> Result<()> {
-    let all = Reader::new(connection, None).applied()?;
+pub(crate) fn rebuild(connection: &Connection, progress: impl FnMut(Seq, Seq)) -> Result<()> {
+    change_tables(connection, || {
+        layout::drop_derived(connection)?;
+        schema::create_derived(connection)?;
+        let mut last = 0;
+        for_each_record(connection, progress, |seq, record| {
+            pass_gap(connection, std::mem::replace(&mut last, seq), seq - 1)?;
+            replay(connection, seq, &record)
+        })
+    })
+}
+
+/// Gives the tables the layout of this program. If `change` fails or is interrupted, the next start rebuilds them.
+pub(crate) fn change_tables(connection: &Connection, change: impl FnOnce() -> Result<()>) -> Result<()> {
     schema::set_write_mode(connection, WriteMode::Bulk)?;
-    // Marks the tables as incomplete, so that an interrupted rebuild starts over at the next start.
     connection.execute("INSERT OR REPLACE INTO meta VALUES ('rebuilding', '1')", [])?;
-    layout::drop_derived(connection)?;
-    schema::create_derived(connection)?;
-    let mut done = 0;
-    while done < all {
-        connection.execute_batch("BEGIN IMMEDIATE")?;
-        match replay_some(connection, done, |done| progress(done, all)) {
-            Ok(up_to) => done = up_to,
-            Err(error) => {
-                connection.execute_batch("ROLLBACK")?;
-                return Err(error);
-            }
-        }
-        connection.execute_batch("COMMIT")?;
-    }
+    change()?;
     schema::set_write_mode(connection, WriteMode::Steady)?;
     connection.execute(
         "INSERT OR REPLACE INTO meta VALUES ('format', ?1)",
@@ -52,36 +45,24 @@ pub(crate) fn rebuild(connection: &Connection, mut progress: impl FnMut(Seq, Seq
     Ok(())
 }
 
-/// Applies the records after `done` for one transaction, and returns the last one.
-fn replay_some(connection: &Connection, mut done: Seq, mut progress: impl FnMut(Seq)) -> Result<Seq> {
-    let mut bytes = 0;
-    while bytes < TRANSACTION_BYTES {
-        let batch = Reader::new(connection, None).bodies_after(done, REBUILD_BATCH)?;
-        if batch.is_empty() {
-            break;
+/// Passes all records of the log to `apply`, many in each transaction.
+pub(crate) fn for_each_record(
+    connection: &Connection,
+    mut progress: impl FnMut(Seq, Seq),
+    mut apply: impl FnMut(Seq, Record) -> Result<()>,
+) -> Result<()> {
+    let reader = Reader::new(connection, None);
+    let (all, mut done) = (reader.applied()?, 0);
+    while done < all {
+        let (transaction, mut bytes) = (connection.unchecked_transaction()?, 0);
+        while done < all && bytes < TRANSACTION_BYTES {
+            for (seq, record, body) in reader.bodies_after(done, REBUILD_BATCH)? {
+                apply(seq, record)?;
+                (done, bytes) = (seq, bytes + body.len());
+            }
+            progress(done, all);
         }
-        for (seq, record, body) in &batch {
-            pass_gap(connection, done, seq - 1)?;
-            replay(connection, *seq, record)?;
-            done = *seq;
-            bytes += body.len();
-        }
-
-        progress(done);
+        transaction.commit()?;
     }
-    Ok(done)
-}
-
-/// Migrates the database of another release: the log remains, and the tables are rebuilt.
-pub(crate) fn migrate(connection: &Connection) -> Result<()> {
-    tracing::info!(to = layout::format_version(), "store schema changed: rebuilding tables from the log");
-    let (start, mut next) = (Instant::now(), REPORT_INTERVAL);
-    rebuild(connection, |done, all| {
-        let elapsed = start.elapsed();
-        if elapsed >= next {
-            next = elapsed + REPORT_INTERVAL;
-            let seconds_left = (elapsed.as_secs() * (all - done)).checked_div(done);
-            tracing::info!(done, all, seconds_left, "rebuilding tables");
-        }
-    })
+    Ok(())
 }

@@ -95,7 +95,7 @@ pub(crate) fn set_write_mode(connection: &Connection, mode: WriteMode) -> Result
     Ok(())
 }
 
-/// Returns a hash of the definitions of all derived tables. If one changes, the tables are rebuilt automatically.
+/// Returns a hash of the definitions of all derived tables. If one changes, the tables are migrated automatically.
 pub(crate) fn fingerprint() -> String {
     use sha2::{Digest as _, Sha256};
     let mut hash = Sha256::new_with_prefix(ROOMS);

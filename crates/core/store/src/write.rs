@@ -1,6 +1,6 @@
 //! What the code that derives tables works with.
 
-use alphorn_model::{Aggregate, Position, Seq, TimestampMs};
+use alphorn_model::{Aggregate, Position, Seq, TimestampMs, feature_level::FIRST};
 use rusqlite::{Connection, ErrorCode, Params};
 
 use crate::{Reader, Result, transaction_filter::TransactionFilter};
@@ -54,6 +54,12 @@ impl Write<'_> {
     /// Counts the record as a change of another aggregate, so that decisions which did not know it fail their precondition.
     pub fn touch(&self, aggregate: &Aggregate) -> Result<()> {
         self.run("INSERT OR REPLACE INTO aggregates VALUES (?1, ?2)", (aggregate.key(), self.seq)).map(drop)
+    }
+
+    /// Returns the feature level at this record. During a rebuild, [`Reader::feature_level`] is already that of the last one.
+    pub fn feature_level(&self) -> Result<u32> {
+        let sql = "SELECT level FROM feature_levels ORDER BY level DESC LIMIT 1";
+        Ok(self.reader().one(sql, [], |row| row.get(0))?.unwrap_or(FIRST))
     }
 
     /// Returns a reader of the same transaction.

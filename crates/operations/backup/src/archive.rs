@@ -1,6 +1,8 @@
 //! Reads backups with a key: finds what can be restored, and restores the database and the files.
 
-use std::{fs::File, io::Write as _, os::unix::fs::OpenOptionsExt as _, path::Path, time::Duration};
+use std::{
+    fs::File, io::Write as _, os::unix::fs::OpenOptionsExt as _, path::Path, sync::Arc, time::Duration,
+};
 
 use alphorn_config::time::format_time;
 use alphorn_host::progress::Progress;
@@ -16,7 +18,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::OnceCell;
 
 use crate::{
-    error::{BackupError, Result},
+    error::{BackupError, Result, blocking},
     hash::Hex,
     keys::KeyFile,
     names::{SEGMENTS, SNAPSHOTS, SegmentName, SnapshotName, file_gone, file_part},
@@ -46,7 +48,7 @@ const WRONG_CLOCK: &str = "the server's clock was ahead before this time, and th
 /// A target, and a key that opens its backups.
 pub struct Archive {
     pub(crate) target: Target,
-    pub(crate) key: KeyFile,
+    pub(crate) key: Arc<KeyFile>,
     /// Later times were written while the server's clock was wrong.
     horizon_ms: TimestampMs,
     segments: OnceCell<Vec<SegmentName>>,
@@ -111,12 +113,12 @@ impl Archive {
     /// Prepares to read from a target.
     #[must_use]
     pub fn new(target: Target, key: KeyFile, now_ms: TimestampMs) -> Self {
-        Self { target, key, horizon_ms: now_ms + CLOCK_ERROR_MS, segments: OnceCell::new() }
+        Self { target, key: Arc::new(key), horizon_ms: now_ms + CLOCK_ERROR_MS, segments: OnceCell::new() }
     }
 
     /// The key.
     #[must_use]
-    pub const fn key(&self) -> &KeyFile {
+    pub fn key(&self) -> &KeyFile {
         &self.key
     }
 
@@ -129,7 +131,8 @@ impl Archive {
             }
         }
         let Some(object) = found? else { return Err(BackupError::Missing(name)) };
-        seal::open(&self.key.identity, self.key.signer, &name, &object)
+        let key = Arc::clone(&self.key);
+        blocking(move || seal::open(&key.identity, key.signer, &name, &object)).await
     }
 
     /// Returns the snapshots for this key, oldest first. There is at least one.
@@ -219,7 +222,7 @@ impl Archive {
         while let Some(snapshot) = candidates.next() {
             maintenance::discard(database);
             let mut file = File::options().write(true).create_new(true).mode(0o600).open(database)?;
-            let (mut progress, mut done) = (Progress::of("restoring parts of the database", is_quiet), 0);
+            let (mut progress, mut done) = (Progress::awaited("restoring the snapshot", is_quiet), 0);
             let write = |part: &[u8], parts| {
                 done += 1;
                 progress.show(done, parts);
@@ -228,8 +231,10 @@ impl Archive {
             match self.read_snapshot(snapshot, write).await {
                 Ok(log) => {
                     file.sync_all()?;
-                    drop(file);
-                    return self.replay(snapshot, RestoredLog { warnings, ..log }, at_ms, database).await;
+                    drop((file, progress));
+                    return self
+                        .replay(snapshot, RestoredLog { warnings, ..log }, at_ms, database, is_quiet)
+                        .await;
                 }
                 Err(error @ (BackupError::Missing(_) | BackupError::Invalid { .. }))
                     if candidates.peek().is_some() =>
@@ -270,22 +275,29 @@ impl Archive {
         mut log: RestoredLog,
         at_ms: Option<TimestampMs>,
         database: &Path,
+        is_quiet: bool,
     ) -> Result<RestoredLog> {
+        maintenance::upgrade_at(database)?;
+        let segments = self.segments(snapshot).await?;
+        let last =
+            segments.iter().filter(|one| at_ms.is_none_or(|at| one.at_ms <= at)).map(|one| one.last).max();
+        let (first, last) = (log.records, last.unwrap_or(0).max(log.records));
+        let mut progress = Progress::awaited("applying later records", is_quiet);
         let (mut batch, mut bytes) = (Vec::new(), 0);
         let append = |record: RawRecord| {
             bytes += record.body.len();
+            let done = record.seq - first;
             batch.push(record);
             if bytes >= BATCH_BYTES {
                 maintenance::append_at(database, &std::mem::take(&mut batch))?;
                 bytes = 0;
+                progress.show(done, last - first);
             }
             Ok(())
         };
         self.read_segments(snapshot, &mut log, at_ms, append).await?;
         maintenance::append_at(database, &batch)?;
-        if maintenance::digest_at(database)? != log.digest.0 {
-            return Err(BackupError::impossible("the restored log differs from the one that was backed up"));
-        }
+        progress.show(1, 1);
         let is_later = |one: &SegmentName| one.chain != log.chain && one.at_ms > log.at_ms;
         if at_ms.is_none() && self.all_segments().await?.iter().any(is_later) {
             log.warnings.push(OTHER_CHAIN.to_owned());

@@ -1,7 +1,10 @@
 //! A rehearsal: restores a random second of yesterday, verifies all that the backup has received since, and reports to
 //! the server. The program checks the restored store between these steps.
 
-use std::{path::Path, time::Instant};
+use std::{
+    path::Path,
+    time::{Duration, Instant},
+};
 
 use alphorn_config::time::format_time;
 use alphorn_media::storage::Storage;
@@ -27,6 +30,8 @@ pub struct Rehearsal<'a> {
     clock: &'a dyn Clock,
     entropy: &'a dyn Entropy,
     start: Instant,
+    /// The time for comparing the digest, which a real restore does not need: every part of the log is signed.
+    comparison: Duration,
     report: Report,
 }
 
@@ -63,7 +68,14 @@ impl<'a> Rehearsal<'a> {
     /// Starts a rehearsal.
     #[must_use]
     pub fn new(archive: &'a Archive, clock: &'a dyn Clock, entropy: &'a dyn Entropy) -> Self {
-        Self { archive, clock, entropy, start: Instant::now(), report: Report::default() }
+        Self {
+            archive,
+            clock,
+            entropy,
+            start: Instant::now(),
+            comparison: Duration::ZERO,
+            report: Report::default(),
+        }
     }
 
     fn elapsed_ms(&self) -> u64 {
@@ -87,6 +99,11 @@ impl<'a> Rehearsal<'a> {
         if let Some(warning) = log.warnings.first() {
             return Err(BackupError::impossible(warning));
         }
+        let start = Instant::now();
+        if maintenance::digest_at(database)? != log.digest.0 {
+            return Err(BackupError::impossible("the restored log differs from the one that was backed up"));
+        }
+        self.comparison = start.elapsed();
         self.report.records = log.records;
         (self.report.chain, self.report.digest) = (Some(log.chain.clone()), Some(log.digest()));
         Ok(log)
@@ -94,7 +111,8 @@ impl<'a> Rehearsal<'a> {
 
     /// Notes that a real restore would have its database now.
     pub fn note_restored(&mut self) {
-        self.report.restore_ms = Some(self.elapsed_ms());
+        self.report.restore_ms =
+            self.start.elapsed().saturating_sub(self.comparison).as_millis().try_into().ok();
     }
 
     /// Restores random files, and verifies the snapshots and segments that follow the restored time.

@@ -94,7 +94,7 @@ pub fn cluster(
 }
 
 async fn init(config: &Config, output: Output, replicas: usize) -> anyhow::Result<()> {
-    let created = create_log(config, output, replicas).await?;
+    let created = create_log(config, output, replicas, History::Whole).await?;
     let result = json!({
         "server_name": created.server_name, "cluster": config.cluster.name, "replicas": replicas,
         "records": created.records, "files": created.files,
@@ -115,8 +115,22 @@ struct NewLog {
     files: u64,
 }
 
+/// Which records of a server the log of its new cluster gets.
+#[derive(PartialEq, Eq)]
+enum History {
+    /// All, so that nodes can start in any order.
+    Whole,
+    /// Not the compacted ones, if they are many. Other nodes receive them with a snapshot.
+    Recent,
+}
+
 /// Creates the cluster's log with the data of this server.
-async fn create_log(config: &Config, output: Output, replicas: usize) -> anyhow::Result<NewLog> {
+async fn create_log(
+    config: &Config,
+    output: Output,
+    replicas: usize,
+    history: History,
+) -> anyhow::Result<NewLog> {
     let folder = DataDir::open_or_create(&config.data_dir)?;
     let name = identity::server_name(&folder, config.server_name.as_deref())?;
     identity::signing_key(&folder, &SystemEntropy)?;
@@ -132,16 +146,24 @@ async fn create_log(config: &Config, output: Output, replicas: usize) -> anyhow:
         );
     }
     let sealed = seal(secret.reveal(), name.as_str(), &key, &SystemEntropy)?;
-    cluster.create(replicas, &sealed).await?;
-    let records = import(&folder, &cluster, config.cluster.node, output).await?;
+    let path = folder.path(DATABASE);
+    let horizon = if path.exists() { maintenance::LogSnapshot::open(&path)?.horizon } else { 0 };
+    let can_skip = history == History::Recent
+        && horizon > config.cluster.copy_from_records
+        && cluster.can_skip_records();
+    let skipped = if can_skip { horizon } else { 0 };
+    cluster.create(replicas, &sealed, skipped).await?;
+    let records = import(&folder, &cluster, config.cluster.node, skipped, output).await?;
     let mut files = 0;
     if records > 0 {
-        maintenance::set_cluster_at(&folder.path(DATABASE), Some(&config.cluster.name))?;
+        if skipped == 0 {
+            maintenance::rebase_at(&path)?;
+        }
+        maintenance::set_cluster_at(&path, Some(&config.cluster.name))?;
         files = replicate_media(&folder, &cluster, output).await?;
     }
     let (mut epochs, mut digest) = (Vec::new(), Digest::default());
     if records > 0 {
-        let path = folder.path(DATABASE);
         epochs = maintenance::epochs_at(&path)?.iter().map(|epoch| (epoch.number, epoch.first)).collect();
         digest = maintenance::snapshot_digest(&path)?.1;
     }
@@ -149,8 +171,14 @@ async fn create_log(config: &Config, output: Output, replicas: usize) -> anyhow:
     Ok(NewLog { server_name: name, records, files })
 }
 
-/// Appends all records of this server to the cluster's log, with the same sequence numbers.
-async fn import(folder: &DataDir, cluster: &Cluster, node: u32, output: Output) -> anyhow::Result<u64> {
+/// Appends the records after `skipped` to the cluster's log, with the same sequence numbers.
+async fn import(
+    folder: &DataDir,
+    cluster: &Cluster,
+    node: u32,
+    skipped: u64,
+    output: Output,
+) -> anyhow::Result<u64> {
     let path = folder.path(DATABASE);
     if !path.exists() {
         return Ok(0);
@@ -161,8 +189,8 @@ async fn import(folder: &DataDir, cluster: &Cluster, node: u32, output: Output) 
         epoch::start(&path, node)?;
     }
     let all = maintenance::last_record_at(&path)?;
-    let mut progress = Progress::of("copying records to the cluster", output.json);
-    let mut done = 0;
+    let mut progress = Progress::awaited("copying records to the cluster", output.json);
+    let mut done = skipped;
     while done < all {
         let batch = maintenance::LogSnapshot::open(&path)?.records(done, IMPORT_BATCH)?;
         let Some((last, _, _)) = batch.last() else { break };
@@ -174,7 +202,7 @@ async fn import(folder: &DataDir, cluster: &Cluster, node: u32, output: Output) 
             )
         })?;
         done = last;
-        progress.show(done, all);
+        progress.show(done - skipped, all - skipped);
     }
     Ok(done)
 }

@@ -74,15 +74,7 @@ pub fn copy_with(from: &Path, to: &Path, mode: u32, mut progress: impl FnMut(u64
 
 /// Returns the size and hash of a file.
 pub fn measure(path: &Path) -> io::Result<FileEntry> {
-    measure_with(path, |_| {})
-}
-
-/// Like [`measure`], and passes the size of each piece to `progress`.
-pub fn measure_with(path: &Path, mut progress: impl FnMut(u64)) -> io::Result<FileEntry> {
-    read_all(&mut File::open(path)?, |piece| {
-        progress(piece.len() as u64);
-        Ok(())
-    })
+    read_all(&mut File::open(path)?, |_| Ok(()))
 }
 
 fn read_all(source: &mut File, mut sink: impl FnMut(&[u8]) -> io::Result<()>) -> io::Result<FileEntry> {

@@ -19,6 +19,7 @@ pub fn check(database: &Path, root: &Path, is_node: bool, output: Output) -> any
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let storage = Storage::open_local_read_only(&root.join(MEDIA));
     let mut progress = Progress::of("verifying media", output.json);
+    let all = maintenance::count_media_at(database).context("cannot read the list of media")?;
     let (mut problems, mut last, mut done) = (Vec::new(), String::new(), 0);
     loop {
         let page = maintenance::media_at(database, &last, PAGE).context("cannot read the list of media")?;
@@ -31,7 +32,7 @@ pub fn check(database: &Path, root: &Path, is_node: bool, output: Output) -> any
                 problems.push(format!("media {}: {problem}", file.id));
             }
             done += 1;
-            progress.count(done);
+            progress.show(done, all);
         }
     }
 }

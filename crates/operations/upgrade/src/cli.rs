@@ -13,8 +13,10 @@ use alphorn_host::backend::DATABASE;
 use alphorn_host::control::ControlError;
 use alphorn_host::doctor;
 use alphorn_host::output::Output;
+use alphorn_host::progress;
 use alphorn_model::release;
 use alphorn_store::maintenance;
+use alphorn_store::progress::TaskProgress;
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use serde_json::json;
@@ -79,7 +81,9 @@ pub fn upgrade(loaded: &Loaded, output: Output, command: &UpgradeCommand) -> any
     match command {
         UpgradeCommand::Status => runtime.block_on(status(data_dir, output)),
         UpgradeCommand::Check => doctor::report(&runtime.block_on(crate::doctor::check(loaded))?, output),
-        UpgradeCommand::Restart(options) => runtime.block_on(restart::run(&loaded.config, output, options)),
+        UpgradeCommand::Restart(options) => progress::follow(data_dir, output.json, || {
+            runtime.block_on(restart::run(&loaded.config, output, options))
+        }),
         UpgradeCommand::Finalise { yes, force } => runtime.block_on(finalise(data_dir, output, *yes, *force)),
         UpgradeCommand::Forget { node } => {
             runtime
@@ -131,8 +135,13 @@ async fn status(data_dir: &Path, output: Output) -> anyhow::Result<()> {
     let Some(status) = Request::Status.send::<UpgradeStatus>(data_dir).await? else {
         let level = maintenance::feature_level_at(&data_dir.join(DATABASE));
         let level = level.with_context(|| format!("cannot read the database in {}", data_dir.display()))?;
-        let result = json!({ "running": false, "feature_level": level, "installed": installed });
+        let progress = TaskProgress::read(data_dir);
+        let result =
+            json!({ "running": false, "feature_level": level, "installed": installed, "progress": progress });
         return output.print(&result, |_| {
+if let Some(progress) = progress {
+return format!("The server is starting, and {progress}.\n");
+}
             let highest = release::highest_level();
             format!("The server is not running. Its feature level is {level}; this program supports up to {highest}.\n")
         });

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use alphorn_engine::ReadError;
 use alphorn_http::{App, Client, JsonBody, Path, Query, Result};
 use alphorn_model::{Aggregate, Fact, RawJson, Refusal, fact::KeysFact};
-use alphorn_store::Reader;
+use alphorn_store::{Reader, index::backups::IN_LOG_MAX};
 use axum::extract::State;
 use serde::Deserialize;
 
@@ -15,6 +15,9 @@ use super::{BackupQuery, check_name, session};
 
 /// The maximum number of keys in a backup.
 const SESSIONS_MAX: u64 = 1_000_000;
+
+/// An upload is written as small records, whose keys need no second copy, unless that takes more than this many writes.
+const RECORDS_MAX: usize = 16;
 
 #[derive(Deserialize)]
 pub(crate) struct Rooms {
@@ -68,12 +71,19 @@ async fn store(app: &App, client: Client, query: &BackupQuery, rooms: BTreeMap<S
         }
     }
     let user = client.user.to_string();
-    let name = user.clone();
-    app.engine()
-        .decide(Aggregate::User(user.clone()), move |reader| {
-            Ok((decide(reader, &name, version, &sessions)?, ()))
-        })
-        .await?;
+    let size = if sessions.len() <= IN_LOG_MAX * RECORDS_MAX { IN_LOG_MAX } else { sessions.len() };
+    // An empty upload also checks the version.
+    loop {
+        let (name, part): (_, Vec<_>) = (user.clone(), sessions.drain(..size.min(sessions.len())).collect());
+        app.engine()
+            .decide(Aggregate::User(user.clone()), move |reader| {
+                Ok((decide(reader, &name, version, &part)?, ()))
+            })
+            .await?;
+        if sessions.is_empty() {
+            break;
+        }
+    }
     super::backup_response(app, user, version).await
 }
 

@@ -16,7 +16,7 @@ const TABLES: &[(&str, &str)] = &[
     ),
     (
         "approval_versions",
-        "id TEXT NOT NULL, version INTEGER NOT NULL, document TEXT NOT NULL, feature_level INTEGER NOT NULL, PRIMARY KEY (id, version)",
+        "id TEXT NOT NULL, version INTEGER NOT NULL, document TEXT NOT NULL, feature_level INTEGER NOT NULL DEFAULT 3, PRIMARY KEY (id, version)",
     ),
     ("approval_keys", "user TEXT PRIMARY KEY, confirmation TEXT NOT NULL"),
     // `open_until` is 0 after a request was decided, withdrawn or cancelled.

@@ -30,6 +30,8 @@ impl Context {
             RequestKind::Create => format!("made {run}"),
             RequestKind::Chunk(offset) => format!("piece {run} {offset}"),
             RequestKind::Digest(seq) => format!("digest {run} {seq}"),
+            RequestKind::Progress => format!("progress {run}"),
+            RequestKind::Release => format!("release {run}"),
         })
     }
 }

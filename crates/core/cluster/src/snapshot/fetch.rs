@@ -1,5 +1,6 @@
 //! Fetches a snapshot of another node's store and verifies it.
 
+use std::collections::VecDeque;
 use std::fs::File;
 use std::io::Write as _;
 use std::path::Path;
@@ -8,6 +9,7 @@ use std::time::Duration;
 use alphorn_log::jetstream::Names;
 use alphorn_model::{Digest, Seq, SystemEntropy, secret};
 use alphorn_store::maintenance;
+use alphorn_store::progress::{Reporter, Task};
 use async_nats::Client;
 use futures_util::StreamExt as _;
 use futures_util::stream::iter;
@@ -15,8 +17,8 @@ use tokio::time::Instant;
 
 use super::encryption::{Context, MessageCipher};
 use super::{
-    CHUNK_BYTES, RequestKind, SnapshotError, SnapshotRequest, SnapshotResponse, broadcast_subject, nats,
-    node_subject,
+    BUSY, CHUNK_BYTES, RequestKind, SnapshotError, SnapshotRequest, SnapshotResponse, broadcast_subject,
+    nats, node_subject,
 };
 
 /// How long to collect responses to a request to all nodes.
@@ -27,16 +29,16 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 const CHUNK_TIMEOUT: Duration = Duration::from_secs(30);
 /// How often a request to one node is sent before it fails.
 const ATTEMPTS: usize = 6;
-/// Timeout for the creation of a snapshot.
-const CREATION_TIMEOUT: Duration = Duration::from_secs(30 * 60);
+/// Timeout for the creation of a snapshot, which can have terabytes, and for nodes that serve others.
+const CREATION_TIMEOUT: Duration = Duration::from_secs(12 * 3_600);
 /// Pause between attempts, and between questions whether a snapshot is complete.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Number of chunks that are requested at the same time.
 const CHUNKS_IN_FLIGHT_MAX: usize = 8;
 /// Number of nodes that are tried, one after the other.
 const NODES_TRIED_MAX: usize = 3;
-/// How often progress is logged.
-const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
+/// Pause before busy nodes are asked again, and the timeout of a request that is not essential.
+const SHORT_WAIT: Duration = Duration::from_secs(1);
 
 /// A snapshot that was fetched and verified.
 pub(crate) struct FetchedSnapshot {
@@ -51,12 +53,13 @@ pub(crate) struct FetchedSnapshot {
 }
 
 /// Fetches the most recent snapshot with at least the records up to `minimum` into the file `target`. Returns `None` if no
-/// node has one.
+/// node has one. For a required snapshot, it waits while the nodes serve others.
 pub(crate) async fn fetch(
     client: &Client,
     names: &Names,
     cluster_secret: &str,
     minimum: Seq,
+    is_required: bool,
     target: &Path,
 ) -> Result<Option<FetchedSnapshot>, SnapshotError> {
     let fetcher = SnapshotFetcher {
@@ -76,10 +79,17 @@ pub(crate) async fn fetch(
         }
     }
     offers.sort_unstable();
-    for (_, _, node) in offers.into_iter().rev().take(NODES_TRIED_MAX) {
-        match fetcher.fetch(node, target).await {
+    let mut nodes: VecDeque<_> =
+        offers.into_iter().rev().take(NODES_TRIED_MAX).map(|offer| offer.2).collect();
+    let (deadline, mut waiting) = (Instant::now() + CREATION_TIMEOUT, None);
+    while let Some(node) = nodes.pop_front() {
+        match fetcher.fetch(node, target, &mut waiting).await {
             Ok(snapshot) if snapshot.applied >= minimum => return Ok(Some(snapshot)),
             Ok(_) => tracing::warn!(node, "snapshot is too old"),
+            Err(SnapshotError::Refused(why)) if why == BUSY && is_required && Instant::now() < deadline => {
+                nodes.push_back(node);
+                tokio::time::sleep(SHORT_WAIT).await;
+            }
             Err(error) => tracing::warn!(node, %error, "could not fetch a snapshot"),
         }
     }
@@ -139,15 +149,27 @@ impl SnapshotFetcher<'_> {
         Err(failure)
     }
 
+    async fn progress(&self, node: u32) -> Option<SnapshotResponse> {
+        let response = tokio::time::timeout(SHORT_WAIT, self.request(node, RequestKind::Progress)).await;
+        serde_json::from_slice(&response.ok()?.ok()?).ok()
+    }
+
     /// Lets a node create a snapshot; returns its size, last record and digest.
-    async fn create(&self, node: u32) -> Result<(u64, Seq, Digest), SnapshotError> {
+    async fn create(&self, node: u32, reporter: &mut Reporter) -> Result<(u64, Seq, Digest), SnapshotError> {
         let deadline = Instant::now() + CREATION_TIMEOUT;
         while Instant::now() < deadline {
             match serde_json::from_slice(&self.request(node, RequestKind::Create).await?)? {
                 SnapshotResponse::Created { bytes, applied, digest } => return Ok((bytes, applied, digest)),
-                SnapshotResponse::Pending => tokio::time::sleep(POLL_INTERVAL).await,
+                SnapshotResponse::Pending => {
+                    if let Some(SnapshotResponse::Progress { bytes, all }) = self.progress(node).await {
+                        reporter.show(bytes, all);
+                    }
+                    tokio::time::sleep(POLL_INTERVAL).await;
+                }
                 SnapshotResponse::Refused(why) => return Err(SnapshotError::Refused(why)),
-                SnapshotResponse::Offer { .. } | SnapshotResponse::Digest { .. } => {
+                SnapshotResponse::Offer { .. }
+                | SnapshotResponse::Progress { .. }
+                | SnapshotResponse::Digest { .. } => {
                     return Err(SnapshotError::UnexpectedResponse);
                 }
             }
@@ -155,11 +177,23 @@ impl SnapshotFetcher<'_> {
         Err(SnapshotError::Timeout)
     }
 
-    async fn fetch(&self, node: u32, target: &Path) -> Result<FetchedSnapshot, SnapshotError> {
-        tracing::info!(node, "requesting a snapshot");
-        let (bytes, applied, digest) = self.create(node).await?;
+    async fn fetch(
+        &self,
+        node: u32,
+        target: &Path,
+        waiting: &mut Option<Reporter>,
+    ) -> Result<FetchedSnapshot, SnapshotError> {
+        let reporter = waiting.get_or_insert_with(|| Reporter::begin(target, Task::AwaitSnapshot));
+        let (bytes, applied, digest) = self.create(node, reporter).await?;
+        *waiting = None;
         self.download(node, bytes, target).await?;
-        tracing::info!(node, applied, "snapshot received: verifying");
+        let release = self.encrypt(RequestKind::Release)?.1.into();
+        // Otherwise the other node deletes its file a minute later.
+        drop(
+            self.client
+                .publish_with_reply(node_subject(self.names, node), self.client.new_inbox(), release)
+                .await,
+        );
         let path = target.to_owned();
         let verified = tokio::task::spawn_blocking(move || verify(&path, applied, &digest));
         verified.await.map_err(std::io::Error::other)??;
@@ -174,23 +208,14 @@ impl SnapshotFetcher<'_> {
         let mut chunks = iter((0..bytes).step_by(step))
             .map(|offset| async move { (offset, self.request(node, RequestKind::Chunk(offset)).await) })
             .buffered(CHUNKS_IN_FLIGHT_MAX);
-        let mut last_logged = Instant::now();
+        let mut reporter = Reporter::begin(target, Task::DownloadSnapshot);
         while let Some((offset, chunk)) = chunks.next().await {
             let chunk = chunk?;
             if u64::try_from(chunk.len()) != Ok((bytes - offset).min(CHUNK_BYTES)) {
                 return Err(SnapshotError::UnexpectedResponse);
             }
             file.write_all(&chunk)?;
-            if last_logged.elapsed() > PROGRESS_INTERVAL {
-                last_logged = Instant::now();
-                let megabytes = |bytes: u64| bytes / 1_000_000;
-                tracing::info!(
-                    node,
-                    megabytes = megabytes(offset),
-                    of = megabytes(bytes),
-                    "downloading a snapshot"
-                );
-            }
+            reporter.show(offset, bytes);
         }
         Ok(file.sync_all()?)
     }

@@ -18,7 +18,7 @@ use zeroize::Zeroizing;
 
 use super::encryption::{Context, MessageCipher};
 use super::{
-    CHUNK_BYTES, RequestKind, SnapshotError, SnapshotRequest, SnapshotResponse, broadcast_subject,
+    BUSY, CHUNK_BYTES, RequestKind, SnapshotError, SnapshotRequest, SnapshotResponse, broadcast_subject,
     node_subject,
 };
 use crate::bootstrap::with_suffix;
@@ -124,6 +124,17 @@ impl SnapshotServer {
                 let digest = self.cluster.digest_at(seq);
                 digest.map(|digest| SnapshotResponse::Digest { node: self.cluster.node(), digest })
             }
+            RequestKind::Progress => {
+                let [bytes, all] = [&self.temporary_path(), &self.database]
+                    .map(|path| path.metadata().map_or(0, |file| file.len()));
+                Some(SnapshotResponse::Progress { bytes, all })
+            }
+            RequestKind::Release => {
+                self.current.lock().take_if(|snapshot| {
+                    snapshot.run == request.run && !matches!(snapshot.stage, Stage::Pending)
+                });
+                None
+            }
             RequestKind::Create => Some(self.create(&request.run)),
         };
         response.map(|response| self.cipher.encrypt(&context, &serde_json::to_vec(&response)?)).transpose()
@@ -146,7 +157,7 @@ impl SnapshotServer {
                     Stage::Failed(why) => SnapshotResponse::Refused(why.clone()),
                 };
             }
-            Some(_) => return SnapshotResponse::Refused("it is serving another node".to_owned()),
+            Some(_) => return SnapshotResponse::Refused(BUSY.to_owned()),
             None => {}
         }
         *current =

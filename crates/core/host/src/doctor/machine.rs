@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use alphorn_config::{Config, outgoing};
 use alphorn_model::{Clock as _, SystemClock};
+use alphorn_store::progress::TaskProgress;
 
 use crate::data_dir::{LAST_BACKUP, read_text};
 use crate::doctor::Finding;
@@ -29,9 +30,16 @@ pub async fn egress_proxy(config: &Config) -> Option<Finding> {
 }
 
 /// Says whether the server runs.
-pub fn server(running: bool) -> Finding {
+pub fn server(running: bool, data_dir: &std::path::Path) -> Finding {
     if running {
         return Finding::good("server", "it is running");
+    }
+    if let Some(progress) = TaskProgress::read(data_dir) {
+        return Finding::problem(
+            "server",
+            format!("it is not ready yet, but {progress}"),
+            "wait: a restart would begin that again",
+        );
     }
     Finding::problem("server", "it is not running", "run `systemctl start alphorn`, or `alphorn serve`")
 }

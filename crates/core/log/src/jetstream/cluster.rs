@@ -74,6 +74,8 @@ pub struct Description {
     pub is_sealed: bool,
     /// The epochs that promotions have started, each with its first record.
     pub epochs: Vec<(u32, Seq)>,
+    /// The nodes that lack records which the log no longer has. Only the manager of the machines finds them.
+    pub incomplete_nodes: Vec<u32>,
 }
 
 impl Cluster {
@@ -115,17 +117,26 @@ impl Cluster {
         Ok(found.as_ref().map(describe))
     }
 
-    /// Creates the log on `replicas` of the broker's servers. Nodes cannot use it before [`Cluster::open`].
+    /// Returns true if a new log can begin with a later record than the first.
+    #[must_use]
+    pub fn can_skip_records(&self) -> bool {
+        self.client.try_server_info().is_some_and(|server| connect::keeps_first_sequence(&server))
+    }
+
+    /// Creates the log on `replicas` of the broker's servers, as if the records up to `skipped` had been trimmed.
+    /// Nodes cannot use it before [`Cluster::open`].
     ///
     /// # Errors
     /// When it already exists, or the broker refuses.
-    pub async fn create(&self, replicas: usize, sealed_key: &str) -> Result<(), ClusterError> {
+    pub async fn create(&self, replicas: usize, sealed_key: &str, skipped: Seq) -> Result<(), ClusterError> {
         let metadata = HashMap::from([
             (stream::SERVER_NAME.to_owned(), self.settings.server_name.clone()),
             (SIGNING_KEY.to_owned(), sealed_key.to_owned()),
             (stream::IMPORTING.to_owned(), "1".to_owned()),
         ]);
-        self.create_stream(stream::config(&self.names, replicas, metadata)).await.map(drop)
+        let mut config = stream::config(&self.names, replicas, metadata);
+        config.first_sequence = (skipped > 0).then_some(skipped + 1);
+        self.create_stream(config).await.map(drop)
     }
 
     /// Lets nodes use the log after all initial records were imported. `epochs` contains the first records of their
@@ -274,5 +285,6 @@ pub(super) fn describe(info: &Info) -> Description {
         source: info.config.mirror.as_ref().map(|mirror| mirror.name.clone()),
         is_sealed: info.config.sealed,
         epochs: stream::epochs(metadata),
+        incomplete_nodes: Vec::new(),
     }
 }

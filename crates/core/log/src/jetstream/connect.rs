@@ -112,6 +112,11 @@ pub(super) fn check_version(server: &ServerInfo) -> Result<(), ClusterError> {
     }
 }
 
+/// Earlier versions forget where a stream begins when they replay their write-ahead log (nats-server, pull request 8490).
+pub(super) fn keeps_first_sequence(server: &ServerInfo) -> bool {
+    parse_version(&server.version) >= Some([2, 15, 0])
+}
+
 /// Parses the three numbers of a version, without a suffix.
 fn parse_version(version: &str) -> Option<[u32; 3]> {
     let mut parts = version.split(['.', '-', '+']).map(str::parse);

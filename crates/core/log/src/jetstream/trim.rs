@@ -186,6 +186,13 @@ impl Cluster {
         result.await.map_err(|error| ClusterError::Refused(error.to_string()))
     }
 
+    /// Returns the last record that a node has reported to have on its disk.
+    pub async fn position_of(&self, node: u32) -> Option<Seq> {
+        let store = leases::bucket(self.client(), self.names(), POSITIONS_BUCKET, NODE_EXPIRY).await.ok()?;
+        let key = position_key(node);
+        decode_number(&self.settings().keys, &key, &store.get(&key).await.ok()??)
+    }
+
     /// Stops keeping records for a node, until it reports its position again.
     ///
     /// # Errors

@@ -255,6 +255,7 @@ impl Pair {
         let digest = open(&self.path("copy")).1.apply(&entries).unwrap().pop().unwrap().digest;
         self.assert_equals_whole("copy");
         maintenance::set_cluster_at(&path, None).unwrap();
+        maintenance::rebase_at(&path).unwrap();
         maintenance::set_cluster_at(&path, Some("new")).unwrap();
         assert_eq!(maintenance::snapshot_digest(&path).unwrap(), (self.last(), digest));
         maintenance::rebuild_at(&path, |_, _| {}).unwrap();
@@ -345,4 +346,17 @@ fn a_step_that_fails_changes_nothing() {
     assert!(round.step(100).is_err() && round.removed() == 0);
     pair.work(1);
     pair.verify();
+}
+
+#[test]
+fn a_backup_leaves_out_the_freed_space() {
+    let mut pair = Pair::new(FOURTH);
+    for _ in 0..60 {
+        pair.of(USERS[1], &json!([pair.sent(1, &"x".repeat(80_000))]));
+    }
+    pair.work(2);
+    pair.compact(ALL);
+    maintenance::backup(&pair.path("compacted"), &pair.path("backup")).unwrap();
+    assert!(pair.path("backup").metadata().unwrap().len() < 2_000_000);
+    pair.assert_equals_whole("backup");
 }

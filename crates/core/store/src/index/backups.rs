@@ -1,13 +1,20 @@
 //! Key backups. Specification: Client-Server API, "Server-side key backups".
 
 use alphorn_model::{Fact, Position, RawJson, fact::KeysFact};
+use sha2::{Digest as _, Sha256};
 
 use super::{Write, raw};
 use crate::{Reader, Result, StoreError};
 
-/// The sessions of an upload with at most this many are read from the log. The table has copies of the others, so that
+/// The sessions of an upload with at most this many are read from the log. A table has copies of the others, so that
 /// reading one session never parses a large record.
-const IN_LOG_MAX: usize = 16;
+pub const IN_LOG_MAX: usize = 16;
+
+const ID_BYTES: usize = 16;
+
+const SESSIONS: &str = "SELECT r.room, s.session, \
+    CASE WHEN s.pos IS NULL THEN (SELECT data FROM backup_copies c WHERE c.id = s.id AND c.session = s.session) END, coalesce(s.pos, 0) \
+    FROM backup_rooms r CROSS JOIN backup_sessions s ON s.id = r.id WHERE r.user = ?1 AND r.version = ?2";
 
 /// A key backup.
 #[derive(Debug, Clone)]
@@ -67,10 +74,9 @@ impl Reader<'_> {
         room: &str,
         session: &str,
     ) -> Result<Option<RawJson>> {
-        self.one(
-            "SELECT room, session, data, pos FROM backup_sessions WHERE user = ?1 AND version = ?2 AND room = ?3 AND session = ?4",
-            (user, version, room, session),
-            map_session)?.map(|row| Ok(self.session_of(row)?.data)).transpose()
+        let sql = format!("{SESSIONS} AND r.room = ?3 AND s.session = ?4");
+        let row = self.one(&sql, (user, version, room, session), map_session)?;
+        row.map(|row| Ok(self.session_of(row)?.data)).transpose()
     }
 
     fn session_of(&self, (room, session, copy, pos): SessionRow) -> Result<BackupSession> {
@@ -96,20 +102,13 @@ impl Reader<'_> {
         after: (&str, &str),
         limit: usize,
     ) -> Result<Vec<BackupSession>> {
-        let rows = match room {
-            Some(room) => self.all(
-                "SELECT room, session, data, pos FROM backup_sessions WHERE user = ?1 AND version = ?2 \
-                 AND room = ?3 AND session > ?4 ORDER BY session LIMIT ?5",
-                (user, version, room, after.1, limit),
-                map_session,
-            )?,
-            None => self.all(
-                "SELECT room, session, data, pos FROM backup_sessions WHERE user = ?1 AND version = ?2 \
-                 AND (room, session) > (?3, ?4) ORDER BY room, session LIMIT ?5",
-                (user, version, after.0, after.1, limit),
-                map_session,
-            )?,
-        };
+        let sql = format!("{SESSIONS} AND r.room = ?3 AND s.session > ?4 ORDER BY s.session LIMIT ?5");
+        let mut rows =
+            self.all(&sql, (user, version, room.unwrap_or(after.0), after.1, limit), map_session)?;
+        if room.is_none() {
+            let sql = format!("{SESSIONS} AND r.room > ?3 ORDER BY r.room, s.session LIMIT ?4");
+            rows.extend(self.all(&sql, (user, version, after.0, limit - rows.len()), map_session)?);
+        }
         rows.into_iter().map(|row| self.session_of(row)).collect()
     }
 }
@@ -140,10 +139,7 @@ pub(super) fn apply(write: &Write<'_>, fact: &KeysFact) -> Result<()> {
                 "UPDATE backups SET deleted = 1 WHERE user = ?1 AND version = ?2",
                 (write.subject, version),
             )?;
-            write.run(
-                "DELETE FROM backup_sessions WHERE user = ?1 AND version = ?2",
-                (write.subject, version),
-            )?;
+            delete_rooms(write, Some(*version), None)?;
         }
         KeysFact::BackupKeysStored { version, sessions } => {
             let mut added = 0;
@@ -155,18 +151,20 @@ pub(super) fn apply(write: &Write<'_>, fact: &KeysFact) -> Result<()> {
         }
         KeysFact::BackupKeysDeleted { version, room, session } => {
             let removed = match (room, session) {
-                (Some(room), Some(session)) => write.run(
-                    "DELETE FROM backup_sessions WHERE user = ?1 AND version = ?2 AND room = ?3 AND session = ?4",
-                    (write.subject, version, room, session),
-                )?,
-                (Some(room), None) => write.run(
-                    "DELETE FROM backup_sessions WHERE user = ?1 AND version = ?2 AND room = ?3",
-                    (write.subject, version, room),
-                )?,
-                (None, _) => write.run(
-                    "DELETE FROM backup_sessions WHERE user = ?1 AND version = ?2",
-                    (write.subject, version),
-                )?,
+                (Some(room), Some(session)) => {
+                    let id = id_of(write, *version, room);
+                    let removed = delete_session(write, &id, session)?;
+                    if !write
+                        .reader()
+                        .statement("SELECT 1 FROM backup_sessions WHERE id = ?1")?
+                        .exists([id])?
+                    {
+                        let sql = "DELETE FROM backup_rooms WHERE user = ?1 AND version = ?2 AND room = ?3";
+                        write.run(sql, (write.subject, version, room))?;
+                    }
+                    removed
+                }
+                _ => delete_rooms(write, Some(*version), room.as_deref())?,
             };
             update_totals(write, *version, -i64::try_from(removed).unwrap_or(i64::MAX))?;
         }
@@ -178,18 +176,47 @@ pub(super) fn apply(write: &Write<'_>, fact: &KeysFact) -> Result<()> {
 /// Stores a session. Returns 1 if it is new, or 0 if it replaces another one.
 fn put(write: &Write<'_>, version: u64, name: (&str, &str), copy: Option<&str>) -> Result<i64> {
     let (room, session) = name;
-    let params = (write.subject, version, room, session, copy, write.pos.0);
-    if write
-        .run("INSERT INTO backup_sessions VALUES (?1, ?2, ?3, ?4, ?5, ?6) ON CONFLICT DO NOTHING", params)?
-        == 1
-    {
-        return Ok(1);
-    }
+    let id = id_of(write, version, room);
+    let replaced = delete_session(write, &id, session)?;
     write.run(
-        "UPDATE backup_sessions SET data = ?5, pos = ?6 WHERE user = ?1 AND version = ?2 AND room = ?3 AND session = ?4",
-        params,
+        "INSERT OR IGNORE INTO backup_rooms VALUES (?1, ?2, ?3, ?4)",
+        (write.subject, version, room, &id),
     )?;
-    Ok(0)
+    write.run(
+        "INSERT INTO backup_sessions VALUES (?1, ?2, ?3)",
+        (&id, session, copy.is_none().then_some(write.pos.0)),
+    )?;
+    if let Some(copy) = copy {
+        write.run("INSERT INTO backup_copies VALUES (?1, ?2, ?3)", (&id, session, copy))?;
+    }
+    Ok((replaced == 0).into())
+}
+
+/// Returns the id of a room in a backup of the aggregate's user. A counter would change when an erased person's keys are missing in a rebuild.
+fn id_of(write: &Write<'_>, version: u64, room: &str) -> Vec<u8> {
+    let name = format!("{version} {} {}{room}", write.subject.len(), write.subject);
+    Sha256::digest(name).into_iter().take(ID_BYTES).collect()
+}
+
+/// Returns the number of deleted sessions.
+fn delete_session(write: &Write<'_>, id: &[u8], session: &str) -> Result<usize> {
+    let removed = write.run("DELETE FROM backup_sessions WHERE id = ?1 AND session = ?2", (id, session))?;
+    if removed > 0 {
+        write.run("DELETE FROM backup_copies WHERE id = ?1 AND session = ?2", (id, session))?;
+    }
+    Ok(removed)
+}
+
+/// Deletes the user's sessions of one or all versions and rooms, and returns their number.
+fn delete_rooms(write: &Write<'_>, version: Option<u64>, room: Option<&str>) -> Result<usize> {
+    const ROOMS: &str =
+        "FROM backup_rooms WHERE user = ?1 AND version = coalesce(?2, version) AND room = coalesce(?3, room)";
+    let params = (write.subject, version, room);
+    write.run(&format!("DELETE FROM backup_copies WHERE id IN (SELECT id {ROOMS})"), params)?;
+    let removed =
+        write.run(&format!("DELETE FROM backup_sessions WHERE id IN (SELECT id {ROOMS})"), params)?;
+    write.run(&format!("DELETE {ROOMS}"), params)?;
+    Ok(removed)
 }
 
 /// Updates the ETag and the number of sessions. The number is stored, because counting the sessions of a large backup
@@ -205,6 +232,5 @@ fn update_totals(write: &Write<'_>, version: u64, by: i64) -> Result<()> {
 /// Deletes all backups of the aggregate's user. Their versions are not used again.
 pub(super) fn delete_user(write: &Write<'_>) -> Result<()> {
     write.run("UPDATE backups SET deleted = 1 WHERE user = ?1", [write.subject])?;
-    write.run("DELETE FROM backup_sessions WHERE user = ?1", [write.subject])?;
-    Ok(())
+    delete_rooms(write, None, None).map(drop)
 }

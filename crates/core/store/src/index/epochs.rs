@@ -76,6 +76,7 @@ pub(super) fn apply(write: &Write<'_>, fact: &LogFact) -> Result<()> {
             write.run("INSERT OR IGNORE INTO log_authentication VALUES (?1)", [write.seq])?;
         }
         LogFact::FeatureLevelRaised { level } => {
+            write.run("INSERT OR IGNORE INTO feature_levels VALUES (?1)", [level])?;
             let level = write.reader().feature_level()?.max(*level);
             write.run("INSERT OR REPLACE INTO meta VALUES (?1, ?2)", (FEATURE_LEVEL, level.to_string()))?;
         }

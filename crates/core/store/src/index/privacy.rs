@@ -215,7 +215,7 @@ pub(crate) fn add_record(
             }
         }
     }
-    pending::file_if_due(connection, seq, record)
+    if pending::is_due(seq, record) { pending::file(connection) } else { Ok(()) }
 }
 
 pub(super) fn apply(write: &Write<'_>, fact: &PrivacyFact) -> Result<()> {

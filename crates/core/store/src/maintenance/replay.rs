@@ -101,5 +101,5 @@ pub fn append_at(path: &Path, records: &[RawRecord]) -> Result<()> {
 /// # Errors
 /// If the database fails.
 pub fn digest_at(path: &Path) -> Result<Digest> {
-    digest_of(&open_reader(path)?)
+    digest_of(&open_reader(path)?, drop)
 }

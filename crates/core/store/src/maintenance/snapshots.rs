@@ -11,6 +11,7 @@ use crate::{
     connection::open_reader,
     digest::{digest_of, stored_digest},
     initial_load,
+    progress::{Reporter, Task},
 };
 
 /// The result of a quick check of a database.
@@ -70,6 +71,14 @@ pub fn find_damage(path: &Path) -> Result<Option<String>> {
     Ok((result != "ok").then(|| format!("SQLite: {result}")))
 }
 
+/// Runs `work`, while another thread searches all pages of the database at `path` for a fault. Returns both results.
+pub fn find_damage_during<T>(path: &Path, work: impl FnOnce() -> T) -> (T, Result<Option<String>>) {
+    std::thread::scope(|scope| {
+        let search = scope.spawn(|| find_damage(path));
+        (work(), search.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+    })
+}
+
 /// Checks a complete snapshot, which must have the log up to `applied` with this digest. Returns a problem, or `None`
 /// if the snapshot is valid.
 ///
@@ -77,7 +86,10 @@ pub fn find_damage(path: &Path) -> Result<Option<String>> {
 /// If it cannot be read.
 pub fn find_snapshot_problem(path: &Path, applied: Seq, digest: &Digest) -> Result<Option<String>> {
     let connection = open_reader(path)?;
-    if let Some(problem) = find_damage(path)? {
+    let mut reporter = Reporter::begin(path, Task::VerifySnapshot);
+    let (found, damage) =
+        find_damage_during(path, || digest_of(&connection, |seq| reporter.show(seq, applied)));
+    if let Some(problem) = damage? {
         return Ok(Some(problem));
     }
     let (horizon, _) = Reader::new(&connection, None).compacted()?;
@@ -88,7 +100,7 @@ pub fn find_snapshot_problem(path: &Path, applied: Seq, digest: &Digest) -> Resu
     if (last, horizon + count) != (Some(applied), applied) {
         return Ok(Some(format!("expected records {} to {applied}, found {count} records", horizon + 1)));
     }
-    if digest_of(&connection)? != *digest {
+    if found? != *digest {
         return Ok(Some("its records differ from the log".to_owned()));
     }
     Ok(None)

@@ -1,4 +1,4 @@
-//! The layout of the derived tables. A program that finds another layout, whether older or newer, rebuilds the tables.
+//! The layout of the derived tables. A program that finds another layout, whether older or newer, migrates the tables.
 
 use alphorn_model::release;
 use rusqlite::Connection;

@@ -9,6 +9,8 @@ pub(super) const DERIVED: &[(&str, &str)] = &[
         "import_marks",
         "aggregate TEXT NOT NULL, key TEXT NOT NULL, value TEXT NOT NULL, PRIMARY KEY (aggregate, key)",
     ),
+    // The levels that the log has reached. Unlike the one in `meta`, they start over in a rebuild.
+    ("feature_levels", "level INTEGER PRIMARY KEY"),
     // --- rooms
     (
         "events",
@@ -271,11 +273,17 @@ pub(super) const DERIVED: &[(&str, &str)] = &[
          deleted INTEGER NOT NULL DEFAULT 0, etag INTEGER NOT NULL DEFAULT 0, count INTEGER NOT NULL DEFAULT 0, \
          PRIMARY KEY (user, version)",
     ),
+    // `id` is a hash of the other columns, so that each session need not repeat them.
     (
-        "backup_sessions",
-        "user TEXT NOT NULL, version INTEGER NOT NULL, room TEXT NOT NULL, session TEXT NOT NULL, \
-         data TEXT, pos INTEGER NOT NULL, PRIMARY KEY (user, version, room, session)",
+        "backup_rooms",
+        "user TEXT NOT NULL, version INTEGER NOT NULL, room TEXT NOT NULL, id BLOB NOT NULL, PRIMARY KEY (user, version, room)",
     ),
+    (
+        "backup_copies",
+        "id BLOB NOT NULL, session TEXT NOT NULL, data TEXT NOT NULL, PRIMARY KEY (id, session)",
+    ),
+    // A session without the position of its fact has a copy.
+    ("backup_sessions", "id BLOB NOT NULL, session TEXT NOT NULL, pos INTEGER, PRIMARY KEY (id, session)"),
     ("officer_keys", "user TEXT PRIMARY KEY, key TEXT NOT NULL"),
     ("sealed_keys", "user TEXT PRIMARY KEY, sealed TEXT NOT NULL, created_at INTEGER NOT NULL"),
     // The latest recovery request of each user.
@@ -519,7 +527,7 @@ pub(super) const DERIVED: &[(&str, &str)] = &[
 pub(super) const WITH_ROW_ID: &[&str] = &[
     "account_data",
     "audit",
-    "backup_sessions",
+    "backup_copies",
     "backups",
     "dehydrated_devices",
     "delayed_events",

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use alphorn_host::output::Output;
 use alphorn_model::fact::{Actor, AdministrationFact, AuditAction, ComplianceFact};
 use alphorn_model::{Fact, feature_level};
 use alphorn_store::{Store, StoredHold, maintenance};
@@ -14,9 +15,17 @@ use crate::Archive;
 const HOLDS_MAX: usize = 100_000;
 
 /// Places the holds that are in force at the end of the backup, and returns the ids of those that `database` lacked.
-pub(super) async fn repeat(archive: &Archive, database: &Path, node: u32) -> anyhow::Result<Vec<String>> {
+pub(super) async fn repeat(
+    archive: &Archive,
+    database: &Path,
+    node: u32,
+    output: Output,
+) -> anyhow::Result<Vec<String>> {
     let scratch = database.with_file_name("latest.db");
-    let latest = Box::pin(latest_holds(archive, &scratch)).await;
+    if !output.json {
+        eprintln!("Reading the end of the backup too, for later legal holds.");
+    }
+    let latest = Box::pin(latest_holds(archive, &scratch, output.json)).await;
     maintenance::discard(&scratch);
     let known = holds_in_force(database)?;
     let mut holds = latest?;
@@ -39,8 +48,8 @@ pub(super) async fn repeat(archive: &Archive, database: &Path, node: u32) -> any
     Ok(ids)
 }
 
-async fn latest_holds(archive: &Archive, scratch: &Path) -> anyhow::Result<Vec<StoredHold>> {
-    archive.restore_database(None, scratch, true).await?;
+async fn latest_holds(archive: &Archive, scratch: &Path, is_quiet: bool) -> anyhow::Result<Vec<StoredHold>> {
+    archive.restore_database(None, scratch, is_quiet).await?;
     maintenance::set_cluster_at(scratch, None)?;
     holds_in_force(scratch)
 }

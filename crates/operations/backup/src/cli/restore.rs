@@ -8,7 +8,7 @@ use alphorn_host::backend::DATABASE;
 use alphorn_host::cluster;
 use alphorn_host::data_dir::{DataDir, LAST_BACKUP, RESTORING, make_private_folder, write_file};
 use alphorn_host::output::Output;
-use alphorn_host::progress::Progress;
+use alphorn_host::progress::{self, Progress};
 use alphorn_maintenance::archive::{FORMAT, MANIFEST, Manifest};
 use alphorn_maintenance::{archive, epoch, media, store};
 use alphorn_model::data_map::KnownErasure;
@@ -32,17 +32,11 @@ pub(crate) fn restore(
     erasures: Vec<KnownErasure>,
 ) -> anyhow::Result<()> {
     let manifest = read_manifest(dir)?;
-    verify(dir, &manifest, output)?;
-    anyhow::ensure!(
-        (!is_mute && erasures.is_empty()) || maintenance::cluster_at(&dir.join(DATABASE))?.is_none(),
-        "--mute and --erasures are not possible with the copy of a cluster's node, whose log is elsewhere"
-    );
     let root = &config.data_dir;
     archive::create_or_check_empty(root)?;
     // No server starts while this marker file exists, so an incomplete restore is never used.
     write_file(&root.join(RESTORING), b"", 0o600)?;
-    copy_back(dir, root, &manifest, output)?;
-    prepare(root)?;
+    fill(dir, root, &manifest, output, is_mute || !erasures.is_empty()).inspect_err(|_| empty(root))?;
     write_file(&root.join(LAST_BACKUP), manifest.made_at_ms.to_string().as_bytes(), 0o600)?;
     // Media that were deleted during the backup are missing. This is reported, but no error.
     let media_problems = media::check(&store::database(root)?, root, cluster::is_node(config), output)?;
@@ -119,22 +113,22 @@ fn read_manifest(dir: &Path) -> anyhow::Result<Manifest> {
     Ok(manifest)
 }
 
-fn verify(dir: &Path, manifest: &Manifest, output: Output) -> anyhow::Result<()> {
-    let mut progress = Progress::of("verifying bytes", output.json);
-    let (mut done, all) = (0, manifest.bytes());
-    for (path, entry) in &manifest.files {
-        let found = archive::measure_with(&dir.join(path), |bytes| {
-            done += bytes;
-            progress.show(done, all);
-        })
-        .with_context(|| format!("cannot read {path} of the backup"))?;
-        anyhow::ensure!(found == *entry, "{path} of the backup is damaged");
-    }
-    Ok(())
+fn fill(dir: &Path, root: &Path, manifest: &Manifest, output: Output, appends: bool) -> anyhow::Result<()> {
+    let (copied, damage) =
+        maintenance::find_damage_during(&dir.join(DATABASE), || copy_back(dir, root, manifest, output));
+    copied?;
+    refuse_damage(damage)?;
+    let database = root.join(DATABASE);
+    anyhow::ensure!(
+        !appends || maintenance::cluster_at(&database)?.is_none(),
+        "--mute and --erasures are not possible with the copy of a cluster's node, whose log is elsewhere"
+    );
+    progress::follow(root, output.json, || maintenance::upgrade_at(&database))
+        .context("cannot open the restored database")
 }
 
 fn copy_back(dir: &Path, root: &Path, manifest: &Manifest, output: Output) -> anyhow::Result<()> {
-    let mut progress = Progress::of("copying bytes", output.json);
+    let mut progress = Progress::awaited("copying and verifying", output.json);
     let (mut done, all) = (0, manifest.bytes());
     let mut created = std::collections::BTreeSet::new();
     for (path, entry) in &manifest.files {
@@ -146,8 +140,8 @@ fn copy_back(dir: &Path, root: &Path, manifest: &Manifest, output: Output) -> an
             done += bytes;
             progress.show(done, all);
         })
-        .with_context(|| format!("cannot copy {path}"))?;
-        anyhow::ensure!(copied == *entry, "{path} of the backup changed while it was copied");
+        .with_context(|| format!("cannot copy {path} of the backup"))?;
+        anyhow::ensure!(copied == *entry, "{path} of the backup is damaged");
     }
     for folder in created {
         archive::sync_folder(&folder)
@@ -156,13 +150,21 @@ fn copy_back(dir: &Path, root: &Path, manifest: &Manifest, output: Output) -> an
     Ok(())
 }
 
-/// Makes a restored database ready for this program. Comparing its tables with the log is left to rehearsals.
-pub(super) fn prepare(root: &Path) -> anyhow::Result<()> {
-    let database = store::database(root)?;
-    if let Some(problem) = maintenance::find_damage(&database).context("the restored database is invalid")? {
-        anyhow::bail!("the restored database is invalid: {problem}");
+/// Deletes the content of a directory, the marker file last.
+pub(super) fn empty(root: &Path) {
+    let paths = std::fs::read_dir(root).into_iter().flatten().flatten().map(|entry| entry.path());
+    let mut others = paths.filter(|path| !path.ends_with(RESTORING));
+    if others.all(|path| std::fs::remove_file(&path).or_else(|_| std::fs::remove_dir_all(&path)).is_ok()) {
+        drop(std::fs::remove_file(root.join(RESTORING)));
     }
-    maintenance::upgrade_at(&database).context("cannot open the restored database")
+}
+
+/// A restore checks the structure of the database. Comparing its tables with the log is left to rehearsals.
+pub(super) fn refuse_damage(found: alphorn_store::Result<Option<String>>) -> anyhow::Result<()> {
+    match found.context("the restored database is invalid")? {
+        Some(problem) => anyhow::bail!("the restored database is invalid: {problem}"),
+        None => Ok(()),
+    }
 }
 
 pub(super) fn check(root: &Path, output: Output) -> anyhow::Result<()> {

@@ -9,6 +9,7 @@ use alphorn_host::backend::DATABASE;
 use alphorn_host::cluster::{is_node, settings};
 use alphorn_host::data_dir::{DataDir, make_private_folder, write_file};
 use alphorn_host::output::Output;
+use alphorn_host::progress::{self, Progress};
 use alphorn_host::services::Services;
 use alphorn_host::{identity, installed, services};
 use alphorn_log::jetstream::Cluster;
@@ -70,11 +71,11 @@ pub(super) async fn join(
     if joined.is_ok() {
         services.start(services::LOG_SERVER)?;
     }
-    services.start(services::NODE)?;
+    progress::follow(data_dir, output.json, || services.start(services::NODE))?;
     let Welcome { server_name, cluster, .. } = joined?;
     let state = match (starts_site(&cluster), services) {
         (Some(_), _) => STANDBY_INSTRUCTIONS.to_owned(),
-        (None, Services::Systemd) => wait_for_copy(config, &cluster).await?,
+        (None, Services::Systemd) => wait_for_copy(config, &cluster, output).await?,
         (None, Services::Manual) => String::new(),
     };
     let (node, site) = (cluster.node, cluster.site_name());
@@ -164,14 +165,22 @@ fn store_files(config: &Config, welcome: &Welcome) -> anyhow::Result<()> {
 }
 
 /// Waits until the log is on all machines, if there are enough, and describes the cluster.
-async fn wait_for_copy(config: &Config, cluster: &LocalCluster) -> anyhow::Result<String> {
+async fn wait_for_copy(config: &Config, cluster: &LocalCluster, output: Output) -> anyhow::Result<String> {
     let manager = state::connect(config, cluster).await?;
     let end = Instant::now() + COPY_TIMEOUT;
+    let (mut progress, mut all) = (Progress::awaited("copying the log to all machines", output.json), 0);
     loop {
         let machines =
             manager.machines().await.ok().flatten().map_or_else(|| cluster.machines.clone(), |(all, _)| all);
         let log = manager.describe(&machines).await.ok().flatten().unwrap_or_default();
-        let is_done = machines.list.len() < alphorn_cluster::MACHINES || can_lose_one(&machines, &log);
+        let missing: u64 = log.replicas.iter().map(|replica| replica.lag).sum();
+        all = all.max(missing);
+        if all > 0 {
+            progress.show(all - missing, all);
+        }
+        let is_done = (machines.list.len() < alphorn_cluster::MACHINES
+            && !log.incomplete_nodes.contains(&cluster.node))
+            || can_lose_one(&machines, &log);
         if is_done || Instant::now() > end {
             return Ok(machines_text(&machines, &log));
         }

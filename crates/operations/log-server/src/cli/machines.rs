@@ -17,7 +17,7 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 
 use crate::cli::founding::{check_address, found, start_instructions, undo, wait_for_node};
-use crate::cli::{NewLog, create_log};
+use crate::cli::{History, NewLog, create_log};
 use crate::doctor::address_of;
 use crate::files::{Credentials, LocalCluster};
 use crate::token::{Token, fingerprint};
@@ -114,7 +114,7 @@ async fn create_cluster(
     drop(DataDir::open_or_create(&config.data_dir)?);
     let machines = Machines::first(address, marks::create(&config.data_dir)?);
     let cluster = LocalCluster { node: 1, credentials: Credentials::new()?, machines, site: None };
-    let fill = async |node: &Config| create_log(node, output, 1).await;
+    let fill = async |node: &Config| create_log(node, output, 1, History::Recent).await;
     Ok((found(config, services, program, &cluster, fill).await?, cluster.credentials))
 }
 

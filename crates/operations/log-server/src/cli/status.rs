@@ -7,6 +7,7 @@ use alphorn_host::cluster::settings;
 use alphorn_host::doctor::{Finding, Grade};
 use alphorn_host::output::Output;
 use alphorn_log::jetstream::{Cluster, Description, Replica};
+use alphorn_store::progress::TaskProgress;
 use anyhow::Context as _;
 use serde_json::{Value, json};
 
@@ -38,10 +39,12 @@ pub(super) async fn status(config: &Config, output: Output) -> anyhow::Result<()
             doubts.iter().all(|finding| finding.check == replica::CHECK).into(),
         );
     }
+    let progress = TaskProgress::read(&config.data_dir);
     let mut others = standby_sites::list(config).await;
     others.retain(|site| !site.here);
     if let Value::Object(result) = &mut result {
         result.insert("standby_sites".to_owned(), serde_json::to_value(&others)?);
+        result.insert("progress".to_owned(), serde_json::to_value(progress)?);
         result.insert("findings".to_owned(), serde_json::to_value(&doubts)?);
     }
     output.print(&result, |_| {
@@ -57,7 +60,8 @@ pub(super) async fn status(config: &Config, output: Output) -> anyhow::Result<()
         let machines = machines + verdict + &doubts.iter().map(Finding::to_text).collect::<String>();
         let site = &config.cluster.site;
         let site = if site.is_empty() { String::new() } else { format!("Site {site}\n") };
-        site + &status_text(&log) + &machines + &others
+let progress = progress.map(|progress| format!("The node of this machine is {progress}.\n"));
+        site + &status_text(&log) + &machines + &others + &progress.unwrap_or_default()
     })
 }
 
@@ -135,7 +139,9 @@ fn replica<'a>(machine: &Machine, log: &'a Description) -> Option<&'a Replica> {
 pub(super) fn can_lose_one(machines: &Machines, log: &Description) -> bool {
     let is_complete =
         |machine: &Machine| replica(machine, log).is_some_and(|one| one.is_current && !one.is_offline);
-    machines.list.len() >= MACHINES && machines.list.iter().all(is_complete)
+    machines.list.len() >= MACHINES
+        && machines.list.iter().all(is_complete)
+        && log.incomplete_nodes.is_empty()
 }
 
 /// Describes the machines, and says plainly what their number means.
@@ -144,6 +150,12 @@ pub(super) fn machines_text(machines: &Machines, log: &Description) -> String {
     let mut failed = None;
     for machine in &machines.list {
         let state = match (machine.stage, replica(machine, log)) {
+            (_, replica)
+                if log.incomplete_nodes.contains(&machine.node)
+                    && replica.is_none_or(|it| !it.is_offline) =>
+            {
+                "its node has no complete database yet".to_owned()
+            }
             (Stage::Waiting, _) if machines.list.len() < MACHINES => {
                 "copies the data; its log server waits for a third machine".to_owned()
             }
@@ -174,6 +186,9 @@ fn summary(machines: &Machines, log: &Description, failed: Option<u32>) -> Strin
         (1, _) => {
             format!("The cluster has one machine. If it fails, the server stops. To add another, {token}.\n")
         }
+(_, None) if !log.incomplete_nodes.is_empty() => {
+"Only the nodes' databases have the older messages. Until every node has started and copied them, no machine may fail.\n".to_owned()
+}
         (2, _) => String::from(
             "The cluster has two machines. The second one has a copy of all messages, but it does not take over by itself: only \
              three machines survive the loss of one. Let the third join with a token for this site that you have not used \

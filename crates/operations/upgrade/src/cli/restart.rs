@@ -1,5 +1,5 @@
 //! `alphorn upgrade restart`: waits for the turn, restarts this machine's node and log server, and ends the turn when
-//! they are up to date. It runs as root, and so touches no file in the data directory.
+//! they are up to date. It runs as root, and so changes no file in the data directory.
 
 use std::process::{Command, Stdio};
 use std::time::Duration;

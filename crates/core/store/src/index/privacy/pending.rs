@@ -17,7 +17,7 @@ const FACTS_PER_RECORD_MAX: usize = 4;
 const MESSAGES: &str = "FROM person_pending p CROSS JOIN accounts a ON a.user = p.user";
 const ROOM: &str = "(SELECT nid FROM rooms WHERE room_id = p.room_id)";
 
-pub(super) fn add(
+pub(crate) fn add(
     connection: &Connection,
     pos: i64,
     user: &str,
@@ -35,11 +35,10 @@ pub(super) fn of_person(reader: &Reader<'_>, user: &str) -> Result<Vec<PersonEnt
     reader.all(&sql, (user, Category::Messages as u8), entry)
 }
 
-/// Files the messages that wait, if that is due after a record.
-pub(super) fn file_if_due(connection: &Connection, seq: Seq, record: &Record) -> Result<()> {
-    let is_due = seq.is_multiple_of(RECORDS_PER_BATCH)
-        || (matches!(record.aggregate, Aggregate::Room(_)) && record.facts.len() > FACTS_PER_RECORD_MAX);
-    if is_due { file(connection) } else { Ok(()) }
+/// Returns true if the messages that wait are filed after a record.
+pub(crate) fn is_due(seq: Seq, record: &Record) -> bool {
+    seq.is_multiple_of(RECORDS_PER_BATCH)
+        || (matches!(record.aggregate, Aggregate::Room(_)) && record.facts.len() > FACTS_PER_RECORD_MAX)
 }
 
 /// Moves the messages that wait to the files of their senders.

@@ -9,7 +9,7 @@ use alphorn_config::time::format_time;
 use alphorn_host::backend::{DATABASE, MEDIA};
 use alphorn_host::data_dir::{DataDir, RESTORING, make_private_folder, write_file};
 use alphorn_host::output::Output;
-use alphorn_host::progress::Progress;
+use alphorn_host::progress::{self, Progress};
 use alphorn_host::{backend, cluster, identity};
 use alphorn_maintenance::{archive, epoch};
 use alphorn_media::storage::Storage;
@@ -26,7 +26,7 @@ use zeroize::Zeroizing;
 use crate::cli::ArchiveAccess;
 use crate::{Archive, KeyFile, Rehearsal, RestoredFiles, RestoredLog, Target, check_canary, report_lost_key};
 
-const FILES_AT_ONCE: usize = 500;
+const FILES_AT_ONCE: usize = 200;
 
 fn read_key(access: &ArchiveAccess) -> anyhow::Result<KeyFile> {
     let text = std::fs::read_to_string(&access.key).map(Zeroizing::new);
@@ -87,7 +87,7 @@ fn complete(root: &Path, log: &RestoredLog) -> anyhow::Result<()> {
     }
     // Otherwise the next start would create another key.
     identity::existing_signing_key(root)?.context("the backup lacks the server's signing key")?;
-    restore::prepare(root)?;
+    restore::refuse_damage(maintenance::find_damage(&root.join(DATABASE)))?;
     Ok(maintenance::set_cluster_at(&root.join(DATABASE), None)?)
 }
 
@@ -106,11 +106,13 @@ pub(crate) fn restore_at(
     archive::create_or_check_empty(root)?;
     // No server starts while this marker file exists, so an incomplete restore is never used.
     write_file(&root.join(RESTORING), b"", 0o600)?;
-    let restored = runtime.block_on(Box::pin(fill(config, output, &archive, at_ms)));
+    let restored = progress::follow(root, output.json, || {
+        runtime.block_on(Box::pin(fill(config, output, &archive, at_ms)))
+    });
     // The holds come first, because they delay erasures.
     let restored = restored.and_then(|restored| Ok((restored, replay::replay(root, erasures)?)));
     // The directory was empty, and the next attempt needs that again.
-    let (Restored { mut log, files, holds }, replayed) = restored.inspect_err(|_| empty(root))?;
+    let (Restored { mut log, files, holds }, replayed) = restored.inspect_err(|_| restore::empty(root))?;
     log.warnings.extend(warnings);
     std::fs::remove_file(root.join(RESTORING))
         .context("cannot remove the marker file of an incomplete restore")?;
@@ -159,21 +161,24 @@ async fn fill(
     let mut log = archive.restore_database(at_ms, &database, output.json).await?;
     complete(root, &log)?;
     let storage = Storage::open_local(&root.join(MEDIA)).context("cannot create the media folder")?;
-    let mut progress = Progress::of("restoring files", output.json);
+    let (mut progress, mut done, all) =
+        (Progress::awaited("restoring files", output.json), 0, maintenance::count_media_at(&database)?);
     let (mut files, mut after) = (RestoredFiles::default(), String::new());
     loop {
         let page = maintenance::media_at(&database, &after, FILES_AT_ONCE)?;
         let Some(last) = page.last() else { break };
         after.clone_from(&last.id);
         archive.restore_files(&page, &storage, &mut files).await?;
-        progress.count(files.restored);
+        done += page.len() as u64;
+        progress.show(done, all);
     }
+    drop(progress);
     epoch::start(&database, cluster::number(config))?;
     restore::mute(&database, cluster::number(config), log.at_ms)?;
     let mut holds = Vec::new();
     if at_ms.is_some() {
         // A damaged end of the backup may be the very reason for this restore.
-        match holds::repeat(archive, &database, cluster::number(config)).await {
+        match holds::repeat(archive, &database, cluster::number(config), output).await {
             Ok(placed) => holds = placed,
             Err(error) => log
                 .warnings
@@ -181,15 +186,6 @@ async fn fill(
         }
     }
     Ok(Restored { log, files, holds })
-}
-
-/// Deletes the content of a directory, the marker file last.
-fn empty(root: &Path) {
-    let paths = std::fs::read_dir(root).into_iter().flatten().flatten().map(|entry| entry.path());
-    let mut others = paths.filter(|path| !path.ends_with(RESTORING));
-    if others.all(|path| std::fs::remove_file(&path).or_else(|_| std::fs::remove_dir_all(&path)).is_ok()) {
-        drop(std::fs::remove_file(root.join(RESTORING)));
-    }
 }
 
 /// A directory that is deleted when this is dropped.
