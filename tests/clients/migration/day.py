@@ -3,17 +3,19 @@
 import argparse
 import collections
 import contextlib
+import functools
 import glob
 import json
 import os
 import shutil
 import sqlite3
 import statistics
+import subprocess
 import tempfile
 import time
 from pathlib import Path
 
-from servers import Alphorn, Processes, free_port, start_synapse
+from servers import Alphorn, Processes, free_port, request, start_synapse
 from ward import Ward
 
 SETTINGS = """[calls]
@@ -62,7 +64,8 @@ def show(title, after, before, messages):
 def work(ward, process, path, messages):
     before, start = by_table(path), cpu_ms(process)
     ward.work(messages)
-    print(f"processor time: {(cpu_ms(process) - start) / messages:.1f} ms a message")
+    ward.settle()
+    print(f"processor time: {(cpu_ms(process) - start) / messages:.2f} ms a message")
     show("written", by_table(path), before, messages)
     return before
 
@@ -111,8 +114,58 @@ def measure_compaction(server, ward, path, messages):
     start = cpu_ms(process)
     while not is_done():
         time.sleep(0.1)
-    print(f"processor time of compaction: {(cpu_ms(process) - start) / messages:.1f} ms a message")
+    print(f"processor time of compaction: {(cpu_ms(process) - start) / messages:.2f} ms a message")
     server.processes.stop(server.name)
+
+
+def timed(title, work):
+    os.sync()
+    start = time.monotonic()
+    work()
+    print(f"{title}: {time.monotonic() - start:.2f} s", flush=True)
+
+
+def restore(server, source):
+    server.run("restore", source)
+    server.start()
+    assert request(server.url, "GET", "/ready")[0] == 200
+
+
+def measure_restores(server):
+    folder, processes = server.data_dir, server.processes
+    copy = Alphorn(server.command[0], processes, f"{server.name}.copy", server.port, SETTINGS)
+    command = ["dd", f"if={folder}/alphorn.db", f"of={folder}.db", "bs=1M", "conv=fsync", "status=none"]
+    timed(f"copying {os.path.getsize(f'{folder}/alphorn.db') // 10**6} MB", lambda: subprocess.run(command, check=True))
+    server.run("backup", f"{folder}.backup")
+    server.start()
+    os.mkdir(f"{folder}.target")
+    server.run("backup", "plan", "--to", f"{folder}.target", "--keys", f"{folder}.keys")
+    server.run("backup", "status", "--wait")
+    processes.stop(server.name)
+    copy.environment = server.environment
+    for kind, source in (("single", f"{folder}.backup"), ("continuous", f"--key={folder}.keys/recovery.key")):
+        timed(f"restore of a {kind} backup, and start", functools.partial(restore, copy, source))
+        processes.stop(copy.name)
+        shutil.rmtree(copy.data_dir)
+
+
+def measure_upgrade(server, program):
+    server.command[0] = os.path.abspath(program)
+    timed("upgrade", lambda: server.run("store", "new-epoch"))
+    server.run("store", "check")
+    timed("rebuild of all tables", lambda: server.run("store", "rebuild"))
+
+
+def measure_churn(processes, program, count):
+    server = Alphorn(os.path.abspath(program), processes, "churn", free_port(), SETTINGS)
+    server.start()
+    ward = Ward(server.port, is_plain=True)
+    events = [ward.people[0].say(ward.room) for _ in range(WARM_UP + count // (2 * len(ward.people) - 2) + 1)]
+    for part in (events[:WARM_UP], events[WARM_UP:]):
+        added = ward.churn(part)
+        processes.stop(server.name)
+        print(f"after {added} read marks and keys: {server.run('store', 'compact', '--keep-hours', '0')}", flush=True)
+        server.start()
 
 
 def measure_alphorn(processes, program, options, compacts):
@@ -120,8 +173,9 @@ def measure_alphorn(processes, program, options, compacts):
     server = Alphorn(os.path.abspath(program), processes, str(port), port, SETTINGS)
     path = f"{server.data_dir}/alphorn.db"
     server.start()
-    ward = Ward(port, options.key_backups)
+    ward = Ward(port, options.plain)
     ward.work(WARM_UP)
+    ward.settle()
     kinds = {}
     by_fact(path, kinds)
     if compacts:
@@ -136,28 +190,29 @@ def measure_alphorn(processes, program, options, compacts):
         measure_compaction(server, ward, path, messages)
         show("compacted", by_table(path), tables, messages)
         show("remaining records", by_fact(path, kinds), facts, messages)
-    server.run("backup", f"{server.data_dir}.backup")
-    copy, start = Alphorn(server.command[0], processes, f"{port}.copy", port, SETTINGS), time.monotonic()
-    copy.run("restore", f"{server.data_dir}.backup")
-    copy.start()
-    print(f"restore and start: {time.monotonic() - start:.2f} s")
-    processes.stop(copy.name)
+    measure_restores(server)
     if compacts:
         server.run("store", "compact")
         show("after `store compact`", by_table(path), tables, messages)
+    else:
+        measure_upgrade(server, options.program)
 
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program")
-    parser.add_argument("--baseline", help="a program without compaction")
+    parser.add_argument("--baseline", help="the program of version 1.0.0")
     parser.add_argument("--messages", type=int, default=1_200)
     parser.add_argument("--synapse-messages", type=int, default=240, help="0 leaves Synapse out")
-    parser.add_argument("--key-backups", action=argparse.BooleanOptionalAction, default=True)
+    parser.add_argument("--plain", action="store_true", help="without key backups, dehydrated devices and m.fully_read")
+    parser.add_argument("--churn", type=int, help="instead, adds this many read marks and delivered keys")
     options = parser.parse_args()
     with tempfile.TemporaryDirectory() as folder:
         processes = Processes(folder)
         try:
+            if options.churn:
+                measure_churn(processes, options.program, options.churn)
+                return
             print("# Alphorn")
             measure_alphorn(processes, options.program, options, compacts=True)
             if options.baseline:
@@ -167,8 +222,9 @@ def main():
                 print("# Synapse with SQLite")
                 port = free_port()
                 start_synapse(processes, port, None)
-                ward = Ward(port, options.key_backups)
+                ward = Ward(port, options.plain)
                 ward.work(WARM_UP)
+                ward.settle()
                 work(ward, processes.running["synapse"], f"{folder}/homeserver.db", options.synapse_messages)
         finally:
             processes.stop_all()

@@ -47,12 +47,12 @@ class Processes:
     def start(self, name, command, port, **options):
         with open(f"{self.folder}/{name}.log", "ab") as log:
             self.running[name] = subprocess.Popen(command, stdout=log, stderr=log, cwd=self.folder, **options)
-        for _ in range(1200):
+        for _ in range(12_000):
             ensure(self.running[name].poll() is None, f"{name} exited: see {name}.log with --keep")
             with socket.socket() as probe:
                 if probe.connect_ex(("127.0.0.1", port)) == 0:
                     return
-            time.sleep(0.1)
+            time.sleep(0.01)
         raise Failure(f"{name} did not start")
 
     def stop(self, name):
@@ -92,6 +92,7 @@ def start_synapse(processes, port, database):
         "server_name": SERVER_NAME,
         "listeners": [{"port": port, "bind_addresses": ["127.0.0.1"], "type": "http", "resources": [{"names": ["client"]}]}],
         "database": database or {"name": "sqlite3", "args": {"database": "homeserver.db"}},
+        "experimental_features": {"msc3814_enabled": True},
         "signing_key_path": "signing.key",
         "media_store_path": "media_store",
         "password_config": {"pepper": "a pepper"},

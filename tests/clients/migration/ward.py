@@ -17,17 +17,18 @@ def noise(length):
 
 
 class Person:
-    def __init__(self, port, name):
+    def __init__(self, port, name, is_plain):
+        self.is_plain = is_plain
         self.connection, self.name, self.token = http.client.HTTPConnection("127.0.0.1", port), name, None
         self.password = noise(20)
         self.begin("register", {"username": name, "auth": {"type": "m.login.dummy"}})
         backup = {"algorithm": "m.megolm_backup.v1.curve25519-aes-sha2", "auth_data": {"public_key": noise(43)}}
         self.version = self.ask("POST", "room_keys/version", backup)["version"]
 
-    def ask(self, method, path, body=None):
+    def ask(self, method, path, body=None, api="v3"):
         headers = {"Authorization": f"Bearer {self.token}"} if self.token else {}
         data = None if body is None else json.dumps(body, separators=(",", ":")).encode()
-        self.connection.request(method, f"/_matrix/client/v3/{path}", data, headers)
+        self.connection.request(method, f"/_matrix/client/{api}/{path}", data, headers)
         response = self.connection.getresponse()
         answer = json.loads(response.read())
         assert response.status == 200, (path, answer)
@@ -40,13 +41,22 @@ class Person:
         login = self.ask("POST", path, {**body, "password": self.password})
         self.id, self.token, self.device = login["user_id"], login["access_token"], login["device_id"]
         self.since, self.known = "", set()
-        keys = {f"{kind}:{self.device}": noise(43) for kind in ("curve25519", "ed25519")}
-        upload = {
-            "device_keys": self.signed(user_id=self.id, device_id=self.device, algorithms=[OLM, MEGOLM], keys=keys),
+        self.ask("POST", "keys/upload", self.keys_of(self.device))
+        self.inboxes = [self.device]
+        if not self.is_plain:
+            device, data = os.urandom(21).hex(), {"algorithm": "org.matrix.msc3814.v2", "device_pickle": noise(2_300)}
+            upload = {"device_id": device, "device_data": data, **self.keys_of(device, dehydrated=True)}
+            upload["initial_device_display_name"] = "Dehydrated device"
+            self.ask("PUT", "dehydrated_device", upload, "unstable/org.matrix.msc3814.v1")
+            self.inboxes.append(device)
+
+    def keys_of(self, device, **fields):
+        fields["keys"] = {f"{kind}:{device}": noise(43) for kind in ("curve25519", "ed25519")}
+        return {
+            "device_keys": self.signed(user_id=self.id, device_id=device, algorithms=[OLM, MEGOLM], **fields),
             "one_time_keys": {f"signed_curve25519:{number:011}": self.signed(key=noise(43)) for number in range(50)},
             "fallback_keys": {"signed_curve25519:AAAAAAAAAAA": self.signed(key=noise(43), fallback=True)},
         }
-        self.ask("POST", "keys/upload", upload)
 
     def change_shift(self):
         self.ask("POST", "logout", {})
@@ -63,14 +73,15 @@ class Person:
         return self.ask("PUT", f"rooms/{room}/send/m.room.encrypted/m{time.time_ns()}", content)["event_id"]
 
     def share_key(self, others):
-        new = {one.id: {one.device: "signed_curve25519"} for one in others if one.device not in self.known}
+        new = {one.id: dict.fromkeys(one.inboxes, "signed_curve25519") for one in others if one.device not in self.known}
         if new:
             self.ask("POST", "keys/claim", {"one_time_keys": new})
         self.known = {one.device for one in others}
         messages = {}
         for one in others:
             ciphertext = {noise(43): {"type": 0, "body": noise(1_270)}}
-            messages[one.id] = {one.device: {"algorithm": OLM, "sender_key": noise(43), "ciphertext": ciphertext}}
+            content = {"algorithm": OLM, "sender_key": noise(43), "ciphertext": ciphertext}
+            messages[one.id] = dict.fromkeys(one.inboxes, content)
         self.ask("PUT", f"sendToDevice/m.room.encrypted/m{time.time_ns()}", {"messages": messages})
 
     def back_up(self, room, session):
@@ -80,12 +91,13 @@ class Person:
 
 
 class Ward:
-    def __init__(self, port, has_backups):
-        self.people = [Person(port, f"person{number}") for number in range(PEOPLE)]
+    def __init__(self, port, is_plain):
+        """A plain load has neither key backups nor dehydrated devices nor `m.fully_read`."""
+        self.people = [Person(port, f"person{number}", is_plain) for number in range(PEOPLE)]
         state = [{"type": "m.room.encryption", "content": {"algorithm": MEGOLM}}]
         options = {"preset": "public_chat", "initial_state": state}
         self.room = self.people[0].ask("POST", "createRoom", options)["room_id"]
-        self.count, self.has_backups = 0, has_backups
+        self.count, self.is_plain = 0, is_plain
         for person in self.people[1:]:
             person.ask("POST", f"join/{self.room}", {})
 
@@ -105,11 +117,32 @@ class Ward:
                 session = noise(43)
                 for person in self.people:
                     person.sync()
-                    if self.has_backups:
+                    if not self.is_plain:
                         person.back_up(self.room, session)
             event = author.say(self.room)
             for reader in others[:READERS]:
                 reader.ask("POST", f"rooms/{self.room}/receipt/m.read/{event}", {"thread_id": "main"})
+                if not self.is_plain:
+                    reader.ask("POST", f"rooms/{self.room}/read_markers", {"m.fully_read": event})
         self.count += messages
+
+    def settle(self):
+        """Gives everybody a new device, so that the same keys are in use before and after a measurement."""
+        self.reconnect()
         for person in self.people:
+            person.change_shift()
+
+    def churn(self, events):
+        """Lets everybody read each of these messages, and sends a key with each. Returns the number of marks and keys."""
+        self.reconnect()
+        count = 0
+        for number, event in enumerate(events):
+            author, *others = self.people[number % PEOPLE :] + self.people[: number % PEOPLE]
+            author.share_key(others)
+            author.sync()
+            for reader in others:
+                reader.ask("POST", f"rooms/{self.room}/receipt/m.read/{event}", {"thread_id": "main"})
+                count += 1 + len(reader.inboxes)
+        for person in self.people * 3:
             person.sync()
+        return count
