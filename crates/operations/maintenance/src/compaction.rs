@@ -114,8 +114,13 @@ pub fn compact(config: &Config, output: Output, keep_hours: u32) -> anyhow::Resu
         .context("the log is compacted, but its unused space cannot be returned to the disk")?;
     let after = std::fs::metadata(&path)?.len();
     output.print(&json!({ "removed": removed, "bytes_before": before, "bytes": after }), |_| {
+        let kept = if keep_hours > 0 {
+            format!("The records of the last {keep_hours} hours stay whole: see --keep-hours.\n")
+        } else {
+            String::new()
+        };
         format!(
-            "Records removed: {removed}. The database had {:.1} MB, and has {:.1} MB.\n",
+            "Records removed: {removed}. The database had {:.1} MB, and has {:.1} MB.\n{kept}",
             before as f64 / 1e6,
             after as f64 / 1e6
         )

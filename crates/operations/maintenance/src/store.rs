@@ -31,7 +31,7 @@ pub enum StoreCommand {
     /// A running server compacts its log by itself, and uses the space again. This command needs free space for a copy of the
     /// compacted database.
     Compact {
-        /// Leave the records of this many recent hours whole.
+        /// Leave the records of this many recent hours whole. With 0, a key that a client is just sending can arrive twice.
         #[arg(long, value_name = "HOURS", default_value_t = AGE_HOURS)]
         keep_hours: u32,
     },

@@ -283,6 +283,13 @@ fn describe(status: &Status) -> String {
             format!("{}, {} s, {result}", format_time(last.finished_at_ms), last.duration_ms.div_ceil(1_000))
         });
         lines.push(("last rehearsal", rehearsal.unwrap_or_else(|| "none".to_owned())));
+        let restore_ms =
+            status.rehearsals.iter().filter(|it| it.problem.is_none()).find_map(|it| it.restore_ms);
+        lines.extend(
+            restore_ms.map(|ms| {
+                ("restore time", format!("about {} s, without uploaded files", ms.div_ceil(1_000)))
+            }),
+        );
     } else {
         lines.push(("plan", "none; `alphorn backup start` starts continuous backups".to_owned()));
     }

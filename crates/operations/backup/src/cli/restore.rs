@@ -141,7 +141,7 @@ fn copy_back(dir: &Path, root: &Path, manifest: &Manifest, output: Output) -> an
             progress.show(done, all);
         })
         .with_context(|| format!("cannot copy {path} of the backup"))?;
-        anyhow::ensure!(copied == *entry, "{path} of the backup is damaged");
+        anyhow::ensure!(copied == *entry, "{path} of the backup is damaged: use another copy");
     }
     for folder in created {
         archive::sync_folder(&folder)

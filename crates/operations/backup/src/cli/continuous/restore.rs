@@ -131,7 +131,7 @@ pub(crate) fn restore_at(
         let cluster = if cluster::is_node(config) { "- Create the log of the new cluster: `alphorn cluster init`.\n" } else { "" };
         let holds = if holds.is_empty() { String::new() } else { format!("Legal holds placed again: {}\n", holds.join(", ")) };
         format!(
-            "Restored {name} as of {} to {}: {} records and {} files, all verified.\n{}Next steps:\n{cluster}\
+            "Restored {name} as of {} to {}: {} records and {} uploaded files, all verified.\n{}Next steps:\n{cluster}\
              - Start the server. It is mute: it opens no connection, and notifies nobody.\n\
              - Lock or remove again the accounts that were locked or removed since, and end alerts that are over.\n\
              - Run `alphorn backup resume`, which unmutes it and continues the backups.\n",
@@ -159,6 +159,9 @@ async fn fill(
 ) -> anyhow::Result<Restored> {
     let (root, database) = (&config.data_dir, config.data_dir.join(DATABASE));
     let mut log = archive.restore_database(at_ms, &database, output.json).await?;
+    if !output.json {
+        eprintln!("Checking the database, which reads it once more.");
+    }
     complete(root, &log)?;
     let storage = Storage::open_local(&root.join(MEDIA)).context("cannot create the media folder")?;
     let (mut progress, mut done, all) =
@@ -234,11 +237,13 @@ pub(super) fn rehearse(
     output.print(&result, |_| match report.restored_to_ms.filter(|_| problem.is_none()) {
         Some(at) => format!(
             "Restored {} in {:.1} s: {} records, all tables, {} files and the canary are correct.\n\
+             Without these checks, the database took {:.1} s.\n\
              The server now compares the digest with its log: see `alphorn backup status` there.\n",
             format_time(at),
             report.duration_ms as f64 / 1_000.0,
             report.records,
-            report.files
+            report.files,
+            report.restore_ms.unwrap_or(report.duration_ms) as f64 / 1_000.0
         ),
         None => String::new(),
     })?;
