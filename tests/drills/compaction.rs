@@ -127,7 +127,7 @@ async fn a_node_that_is_cut_off_and_a_standby_site_compact_without_loss() {
     first.restart(1).await;
     until_more_are_removed(first.node(1), 0).await;
     first.block(1);
-    ward.work(3).await;
+    ward.author.send_text(&ward.room, "meanwhile").await;
     until_more_are_removed(first.node(1), 2_000).await;
     first.unblock(1);
     first.wait_ready(1).await;
