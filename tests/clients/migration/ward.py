@@ -5,11 +5,13 @@ import http.client
 import json
 import os
 import time
+import urllib.parse
 
 MEGOLM, OLM = "m.megolm.v1.aes-sha2", "m.olm.v1.curve25519-aes-sha2"
 PEOPLE, READERS, MESSAGES_PER_KEY = 20, 10, 10
 # Everybody writes 60 messages in a shift.
 MESSAGES_PER_DEVICE = 60
+WITHOUT_ROOMS = "&filter=" + urllib.parse.quote('{"room":{"rooms":[]}}')
 
 
 def noise(length):
@@ -64,8 +66,8 @@ class Person:
         self.begin("login", {"type": "m.login.password", "identifier": {"type": "m.id.user", "user": self.name}})
         self.ask("PUT", f"user/{self.id}/account_data/org.example.settings", {"value": noise(300)})
 
-    def sync(self):
-        self.since = "&since=" + self.ask("GET", f"sync?timeout=0{self.since}")["next_batch"]
+    def sync(self, query=""):
+        self.since = "&since=" + self.ask("GET", f"sync?timeout=0{self.since}{query}")["next_batch"]
 
     def say(self, room):
         content = {"algorithm": MEGOLM, "ciphertext": noise(300), "device_id": self.device}
@@ -139,7 +141,7 @@ class Ward:
         for number, event in enumerate(events):
             author, *others = self.people[number % PEOPLE :] + self.people[: number % PEOPLE]
             author.share_key(others)
-            author.sync()
+            author.sync(WITHOUT_ROOMS)
             for reader in others:
                 reader.ask("POST", f"rooms/{self.room}/receipt/m.read/{event}", {"thread_id": "main"})
                 count += 1 + len(reader.inboxes)
