@@ -32,11 +32,16 @@ pub(crate) fn restore(
     erasures: Vec<KnownErasure>,
 ) -> anyhow::Result<()> {
     let manifest = read_manifest(dir)?;
-    let root = &config.data_dir;
+    let (root, is_new) = (&config.data_dir, !config.data_dir.exists());
     archive::create_or_check_empty(root)?;
     // No server starts while this marker file exists, so an incomplete restore is never used.
     write_file(&root.join(RESTORING), b"", 0o600)?;
-    fill(dir, root, &manifest, output, is_mute || !erasures.is_empty()).inspect_err(|_| empty(root))?;
+    fill(dir, root, &manifest, output, is_mute || !erasures.is_empty()).inspect_err(|_| {
+        empty(root);
+        if is_new {
+            drop(std::fs::remove_dir(root));
+        }
+    })?;
     write_file(&root.join(LAST_BACKUP), manifest.made_at_ms.to_string().as_bytes(), 0o600)?;
     // Media that were deleted during the backup are missing. This is reported, but no error.
     let media_problems = media::check(&store::database(root)?, root, cluster::is_node(config), output)?;
