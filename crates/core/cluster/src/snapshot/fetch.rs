@@ -29,8 +29,10 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(5);
 const CHUNK_TIMEOUT: Duration = Duration::from_secs(30);
 /// How often a request to one node is sent before it fails.
 const ATTEMPTS: usize = 6;
-/// Timeout for the creation of a snapshot, which can have terabytes, and for nodes that serve others.
-const CREATION_TIMEOUT: Duration = Duration::from_secs(12 * 3_600);
+/// How long the creation of a snapshot may make no progress. It can have terabytes.
+const CREATION_TIMEOUT: Duration = Duration::from_secs(30 * 60);
+/// How long to wait for nodes that serve others.
+const BUSY_TIMEOUT: Duration = Duration::from_secs(12 * 3_600);
 /// Pause between attempts, and between questions whether a snapshot is complete.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Number of chunks that are requested at the same time.
@@ -81,7 +83,7 @@ pub(crate) async fn fetch(
     offers.sort_unstable();
     let mut nodes: VecDeque<_> =
         offers.into_iter().rev().take(NODES_TRIED_MAX).map(|offer| offer.2).collect();
-    let (deadline, mut waiting) = (Instant::now() + CREATION_TIMEOUT, None);
+    let (deadline, mut waiting) = (Instant::now() + BUSY_TIMEOUT, None);
     while let Some(node) = nodes.pop_front() {
         match fetcher.fetch(node, target, &mut waiting).await {
             Ok(snapshot) if snapshot.applied >= minimum => return Ok(Some(snapshot)),
@@ -156,13 +158,16 @@ impl SnapshotFetcher<'_> {
 
     /// Lets a node create a snapshot; returns its size, last record and digest.
     async fn create(&self, node: u32, reporter: &mut Reporter) -> Result<(u64, Seq, Digest), SnapshotError> {
-        let deadline = Instant::now() + CREATION_TIMEOUT;
+        let (mut deadline, mut written) = (Instant::now() + CREATION_TIMEOUT, 0);
         while Instant::now() < deadline {
             match serde_json::from_slice(&self.request(node, RequestKind::Create).await?)? {
                 SnapshotResponse::Created { bytes, applied, digest } => return Ok((bytes, applied, digest)),
                 SnapshotResponse::Pending => {
                     if let Some(SnapshotResponse::Progress { bytes, all }) = self.progress(node).await {
                         reporter.show(bytes, all);
+                        if bytes > written {
+                            (deadline, written) = (Instant::now() + CREATION_TIMEOUT, bytes);
+                        }
                     }
                     tokio::time::sleep(POLL_INTERVAL).await;
                 }
