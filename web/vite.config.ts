@@ -36,6 +36,9 @@ const policy = [
 // Modules of the SDK have no side effects, so unused ones can be removed.
 const treeshake = { moduleSideEffects: [{ test: /node_modules\/matrix-js-sdk\//, sideEffects: false }] };
 
+/** Only catches a hang, because a busy machine makes any test slow. Tests set no limits of their own. */
+const TEST_LIMIT_MS = 300_000;
+
 const common = (): UserConfig & { test: unknown } => ({
     plugins: [leftOut(), quietSdk(), liteRtLoader(), manual(), react()],
     server: { proxy },
@@ -62,7 +65,14 @@ const common = (): UserConfig & { test: unknown } => ({
             treeshake,
         },
     },
-    test: { include: ["tests/**/*.test.{ts,tsx}", "src/**/*.test.ts"], environment: "node" },
+    test: {
+        include: ["tests/**/*.test.{ts,tsx}", "src/**/*.test.ts"],
+        environment: "node",
+        testTimeout: TEST_LIMIT_MS,
+        hookTimeout: TEST_LIMIT_MS,
+        // Shorter, so that a failure names what was awaited.
+        expect: { poll: { timeout: TEST_LIMIT_MS / 2, interval: 5 } },
+    },
 });
 
 /** The server's sign-in pages need it at a fixed address. */

@@ -9,7 +9,8 @@ import { fileURLToPath } from "node:url";
 import { chromium } from "playwright-core";
 
 const root = fileURLToPath(new URL("../", import.meta.url));
-export const PATIENCE_MS = Number(process.env.E2E_PATIENCE_MS ?? 60_000);
+/** The limit of every wait. It only catches a hang, because a busy machine makes any step slow. */
+export const PATIENCE_MS = Number(process.env.E2E_PATIENCE_MS ?? 180_000);
 /** The access token of each page. */
 const tokens = new WeakMap();
 

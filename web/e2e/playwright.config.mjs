@@ -1,5 +1,6 @@
 import { availableParallelism } from "node:os";
 import { defineConfig } from "@playwright/test";
+import { PATIENCE_MS } from "./harness.mjs";
 
 const project = (name, workers) => ({
     name,
@@ -13,14 +14,14 @@ export default defineConfig({
     testMatch: "scenes.spec.mjs",
     fullyParallel: true,
     workers,
-    // Only for a test that hangs. Each wait has a limit of its own.
-    timeout: 10 * 60_000,
+    // Only for a test that hangs. Each wait has a limit of its own, and `./test` ends a step after 15 silent minutes.
+    timeout: 14 * 60_000,
     reporter: "list",
     reportSlowTests: null,
     // The tests are plain JavaScript.
     build: { external: ["**/*"] },
     use: {
-        actionTimeout: 30_000,
+        actionTimeout: PATIENCE_MS,
         screenshot: "only-on-failure",
         // Copies of the page at each step make all tests slower. `--trace=on` adds them.
         trace: { mode: "retain-on-failure", screenshots: false, snapshots: false, sources: true },

@@ -1,6 +1,6 @@
 /** The detectors and rules that the client checks before it sends. */
 import fc from "fast-check";
-import { describe, expect, test, vi } from "vitest";
+import { describe, expect, test } from "vitest";
 import {
     type Detector,
     findAhvNumber,
@@ -23,8 +23,6 @@ import {
 
 // The same examples in every run.
 fc.configureGlobal({ seed: 91 });
-// For a busy machine.
-vi.setConfig({ testTimeout: 120_000 });
 
 const find = (detector: Detector, text: string): string | null => detector(tokenise(text));
 const digits = (length: number) =>

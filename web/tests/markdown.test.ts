@@ -3,6 +3,7 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { formatMarkdown } from "../src/model/markdown.ts";
+import { processorMs } from "./processorTime.ts";
 
 /** The text as browsers and other clients show it. */
 function shown(text: string): string {
@@ -193,8 +194,9 @@ test("very long texts are processed quickly, regardless of their content", () =>
         "https://",
         "(*",
     ]) {
-        const before = performance.now();
-        formatMarkdown(piece.repeat(Math.ceil(60_000 / piece.length)));
-        expect(performance.now() - before, piece).toBeLessThan(1500);
+        const usedMs = processorMs(() => {
+            formatMarkdown(piece.repeat(Math.ceil(60_000 / piece.length)));
+        });
+        expect(usedMs, piece).toBeLessThan(1500);
     }
 });

@@ -73,7 +73,7 @@ test("every cell stays in its place", () => {
         }),
         { seed: 1 },
     );
-}, 60_000);
+});
 
 test("a forwarded text cannot leave its quotation", () => {
     const shown = { type: "text", style: "emote", body: "a\nb", html: "a</blockquote>b" } as const;

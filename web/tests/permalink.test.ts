@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { parseMatrixLink, linksIn, matrixLinkPath } from "../src/model/permalink.ts";
+import { processorMs } from "./processorTime.ts";
 
 const OWN = ["https://chat.example.org", "https://node-b.example.org:8443"];
 
@@ -79,8 +80,9 @@ test("text that only resembles a link remains text", () => {
 
 test("a text of nothing but links is processed quickly", () => {
     expect(linksIn("#a:b.ch ".repeat(5000)).length).toBe(200);
-    const started = performance.now();
-    linksIn(`#${"a:".repeat(20_000)}`);
-    linksIn(`@x:${"a.".repeat(20_000)}`);
-    expect(performance.now() - started).toBeLessThan(1000);
+    const usedMs = processorMs(() => {
+        linksIn(`#${"a:".repeat(20_000)}`);
+        linksIn(`@x:${"a.".repeat(20_000)}`);
+    });
+    expect(usedMs).toBeLessThan(1000);
 });

@@ -104,7 +104,7 @@ test("any two officers together open the keys", async () => {
         }),
         { numRuns: 8 },
     );
-}, 30_000);
+});
 
 test("one share opens nothing, also if it is sent twice", async () => {
     const { anna, officers, sealed, pending, share } = await story();

@@ -26,8 +26,6 @@ Object.assign(Promise, {
     },
 });
 
-vi.setConfig({ testTimeout: 60_000 });
-
 const ME = "@anna:test";
 const ENCRYPTION = {
     type: "m.room.encryption",
@@ -109,7 +107,7 @@ test("syncing stops when keys cannot be stored", async () => {
     const [onFull, onDone] = [vi.fn(), vi.fn()];
     stopSyncOnKeyStoreFailure(client, () => false, onFull);
     void receive({ to_device: { events: [{ type: "m.dummy", sender: ME, content: {} }] } }).finally(onDone);
-    await expect.poll(() => onFull.mock.calls.length, { timeout: 30_000 }).toBe(1);
+    await expect.poll(() => onFull.mock.calls.length).toBe(1);
     expect(onDone).not.toHaveBeenCalled();
 });
 

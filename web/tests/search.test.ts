@@ -1,5 +1,6 @@
 import { expect, test } from "vitest";
 import { MessageIndex, highlightedParts, searchWords, type SearchDoc } from "../src/model/search.ts";
+import { processorMs } from "./processorTime.ts";
 
 const doc = (id: string, text: string, more: Partial<SearchDoc> = {}): SearchDoc => ({
     id,
@@ -77,7 +78,8 @@ test("searching a full index is fast", () => {
     const index = new MessageIndex();
     for (let at = 0; at < 60_000; at++)
         index.add(doc(`$${at}`, `Message ${at} about beds, fridges and the lift in building ${at % 7}`, { at }));
-    const started = performance.now();
-    expect(index.find({ words: "fridges 59999", room: null, since: 0, limit: 10 }).total).toBe(1);
-    expect(performance.now() - started).toBeLessThan(2000);
+    const usedMs = processorMs(() => {
+        expect(index.find({ words: "fridges 59999", room: null, since: 0, limit: 10 }).total).toBe(1);
+    });
+    expect(usedMs).toBeLessThan(2000);
 });

@@ -32,4 +32,4 @@ test("every text arrives completely, in messages that fit, without split charact
         ),
         { numRuns: 12 },
     );
-}, 30_000);
+});

@@ -121,11 +121,11 @@ async function describeSound(frame) {
 
 async function waitForSpeaker(frame, hz, colour) {
     const isHeard = async () => (await heardPitches(frame)).some((heard) => Math.abs(heard - hz) < 12);
-    await until(`${hz} Hz arrive`, isHeard, 60_000).catch(async (error) => {
+    await until(`${hz} Hz arrive`, isHeard).catch(async (error) => {
         throw new Error(`${error.message}: ${await describeSound(frame)}`);
     });
     await switchSound(frame, "suspend");
-    await until(`${colour} arrives`, async () => (await pictures(frame)).includes(`${colour} white`), 90_000);
+    await until(`${colour} arrives`, async () => (await pictures(frame)).includes(`${colour} white`));
 }
 
 /** Joins a call with one user in each browser, and returns their frames. */
@@ -142,7 +142,7 @@ async function joinMuted(server, browsers) {
         const frame = await join();
         await toggleDevices(frame);
         const isConnected = () => globalThis.peerConnections.at(-1)?.connectionState === "connected";
-        await until(`user ${frames.length} is connected`, () => frame.evaluate(isConnected), 90_000);
+        await until(`user ${frames.length} is connected`, () => frame.evaluate(isConnected));
         await switchSound(frame, "suspend");
         frames.push(frame);
     }
@@ -166,17 +166,13 @@ async function takeTurns(frames) {
 async function checkMedia(frames, media) {
     for (const [index, frame] of frames.entries()) {
         const others = media.filter((_, at) => at !== index).map(({ hz }) => hz);
-        await until(`user ${index} hears the others`, () => hears(frame, ...others), 60_000);
+        await until(`user ${index} hears the others`, () => hears(frame, ...others));
         const colours = media.map(({ colour }) => `${colour} white`);
-        await until(
-            `user ${index} sees all`,
-            async () => {
-                const seen = await pictures(frame);
-                // The own picture is mirrored.
-                return colours.filter((one) => seen.includes(one)).length >= new Set(colours).size - 1;
-            },
-            60_000,
-        );
+        await until(`user ${index} sees all`, async () => {
+            const seen = await pictures(frame);
+            // The own picture is mirrored.
+            return colours.filter((one) => seen.includes(one)).length >= new Set(colours).size - 1;
+        });
     }
 }
 
@@ -223,7 +219,7 @@ export const tests = withElementCall({
             await name.waitFor({ state: "attached" });
             await frames[1].page().context().setOffline(true);
             await frames[1].page().close();
-            await name.waitFor({ state: "detached", timeout: 60_000 });
+            await name.waitFor({ state: "detached" });
         },
     ),
 

@@ -92,7 +92,6 @@ export const tests = {
         await until(
             "the keys of both messages are in the backup",
             async () => (await annaAsks("GET", "/room_keys/version")).count >= 2,
-            60_000,
         );
 
         // Somebody who knows the password asks, too. Anna's device notices.

@@ -20,7 +20,7 @@ export const tests = {
         await server.backup();
         await send("After the backup");
         await server.restore();
-        await page.waitForSelector('.toast:has-text("has lost some of your messages")', { timeout: 90_000 });
+        await page.waitForSelector('.toast:has-text("has lost some of your messages")');
         await send("After the restore");
         await lookAtBothWidths(page, "lost-message");
         for (const isReloaded of [false, true]) {

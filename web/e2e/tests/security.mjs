@@ -126,7 +126,7 @@ export const tests = {
         const carla = await world.server.person("carla");
         await world.server.backup();
         const again = async (page, person) => {
-            await page.waitForSelector('.notice:has-text("Your session has expired")', { timeout: 90_000 });
+            await page.waitForSelector('.notice:has-text("Your session has expired")');
             await page.fill('input[name="password"]', person.password);
             await page.click('button[type="submit"]');
         };
@@ -332,15 +332,14 @@ export const tests = {
                 body: JSON.stringify({ errcode, error: "no", soft_logout: true }),
             });
         await a.route("**/_matrix/client/v3/sync**", refuse("M_USER_LOCKED"));
-        await a.waitForSelector('.bar:has-text("Your account is locked")', { timeout: 90_000 });
+        await a.waitForSelector('.bar:has-text("Your account is locked")');
         await a.unroute("**/_matrix/client/v3/sync**");
         await until(
             "the banner goes",
             async () => (await a.locator('.bar:has-text("Your account is locked")').count()) === 0,
-            90_000,
         );
         await a.route("**/_matrix/client/v3/sync**", refuse("M_UNKNOWN_TOKEN"));
-        await a.waitForSelector('.notice:has-text("Your session has expired")', { timeout: 60_000 });
+        await a.waitForSelector('.notice:has-text("Your session has expired")');
         await a.unroute("**/_matrix/client/v3/sync**");
         await a.fill('input[name="password"]', anna.password);
         await a.click('button[type="submit"]');
@@ -399,7 +398,7 @@ export const tests = {
         await page.press(".cmp textarea", "Enter");
         await page.waitForSelector('.msg:has-text("Your account is read-only")');
         await ask("PUT", `${dora}/lock`, { locked: true }, token);
-        await page.waitForSelector('.bar:has-text("Your account is locked")', { timeout: 90_000 });
+        await page.waitForSelector('.bar:has-text("Your account is locked")');
     },
 
     "security: a passphrase works as well, and without both the identity is reset": async ({ server, browser }) => {

@@ -331,10 +331,8 @@ describe("addresses", () => {
         vi.useRealTimers();
         const first = new NodeAddresses(cluster.runtime(), HOME, indexedDB);
         first.learnUrls(["http://node2"]);
-        await new Promise((resolve) => setTimeout(resolve, 50));
         const second = new NodeAddresses(cluster.runtime(), HOME, indexedDB);
-        await second.load();
-        expect(second.urls).toEqual([HOME, "http://node2"]);
+        await expect.poll(() => second.load().then(() => second.urls)).toEqual([HOME, "http://node2"]);
     });
 });
 

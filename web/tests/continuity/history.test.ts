@@ -238,7 +238,7 @@ describe("without a server", () => {
         await online.fetch(`${base}/pushrules/`);
         for (const since of ["s0", "s1", "s2"]) await online.fetch(`${base}/sync?since=${since}&timeout=30000`);
         await online.fetch(`${base}/rooms/${encodeURIComponent(ROOM)}/messages?from=t90&dir=b&limit=10`);
-        await new Promise((resolve) => setTimeout(resolve, 50));
+        await expect.poll(() => new History(database, () => now).readOlder(ROOM, "t90", 10)).not.toBeNull();
         online.stop();
         for (const node of cluster.nodes) node.kill();
 
@@ -265,7 +265,7 @@ describe("without a server", () => {
         cluster.node(0).state = "up";
         expect(await json(waiting)).toMatchObject({ next_batch: "s4" });
         offline.stop();
-    }, 15_000);
+    });
 
     it("an opened file can be opened again, but is requested from a node while one answers", async () => {
         fileCache = new SimCache();
@@ -277,13 +277,14 @@ describe("without a server", () => {
         expect(await (await online.fetch(address)).text()).toBe("first");
         body = "second";
         expect(await (await online.fetch(address)).text()).toBe("second");
-        await new Promise((resolve) => setTimeout(resolve, 20));
+        const stored = new FileCache(async () => fileCache);
+        await expect.poll(async () => (await stored.get(new URL(address).pathname))?.text()).toBe("second");
         online.stop();
         for (const node of cluster.nodes) node.kill();
         const offline = client(cluster);
         expect(await (await offline.fetch(address)).text()).toBe("second");
         offline.stop();
-    }, 10_000);
+    });
 
     it("the size of stored files is limited", async () => {
         const cache = new SimCache();
@@ -300,5 +301,5 @@ describe("without a server", () => {
         const { fetch, stop } = client(cluster);
         await expect(fetch(`${base}/rooms/${ROOM}/messages?from=t1&dir=b`)).rejects.toThrow("no node answers");
         stop();
-    }, 10_000);
+    });
 });

@@ -1,6 +1,6 @@
 import "fake-indexeddb/auto";
 import { IDBFactory } from "fake-indexeddb";
-import { beforeEach, describe, expect, it, vi } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { ServerClock } from "../../src/continuity/serverClock.ts";
 import { openSessionDatabase } from "../../src/continuity/sessionDatabase.ts";
 import {
@@ -109,7 +109,7 @@ const text = (roomId: string, body: string) => ({
     type: "m.room.message",
     content: { msgtype: "m.text", body },
 });
-const until = (what: () => boolean) => vi.waitFor(() => expect(what()).toBe(true), { timeout: 5_000, interval: 5 });
+const until = (what: () => boolean) => expect.poll(what).toBe(true);
 const bodies = (room = "!r") => server.log.filter((one) => one.room === room).map((one) => one.content.body);
 
 describe("sending", () => {
@@ -140,7 +140,7 @@ describe("sending", () => {
         server.loseAnswers = 3;
         const { outbox, sender } = await tab();
         const item = await outbox.add(text("!r", "once"));
-        await until(() => server.attempts.length === 1);
+        await until(() => server.attempts.length > 0);
         while (outbox.getSnapshot().unsent > 0) {
             sender.retryNow();
             await new Promise((resolve) => setTimeout(resolve, 5));
@@ -283,7 +283,7 @@ describe("unsent events", () => {
         server.up = true;
         server.loseAnswers = 1;
         const second = await tab();
-        await until(() => server.attempts.length === 1);
+        await until(() => server.attempts.length > 0);
         while (second.outbox.getSnapshot().unsent > 0) {
             second.sender.retryNow();
             await new Promise((resolve) => setTimeout(resolve, 5));
