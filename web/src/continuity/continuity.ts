@@ -21,6 +21,7 @@ import { type DeviceStorage, DeviceSpace } from "./deviceSpace.ts";
 import type { Runtime } from "./runtime.ts";
 import { type Readable, WritableStore } from "../model/store.ts";
 import { logged, logFailure } from "../model/failureLog.ts";
+import { patientFetch } from "./busyServer.ts";
 
 export interface Platform {
     runtime: Runtime;
@@ -65,7 +66,7 @@ export class Continuity {
             platform.lastContactStorage,
         );
         this.deviceSpace = new DeviceSpace(storage);
-        this.#failover = failoverFetch(runtime, this.addresses, this.nodeSelector);
+        this.#failover = patientFetch(runtime, failoverFetch(runtime, this.addresses, this.nodeSelector));
     }
 
     /** Null while nobody is signed in. */

@@ -21,6 +21,8 @@ const ABANDON_AFTER_MS = 8_000;
 /** The shortest interval between probes during a call, in which people hear how long it takes to notice a failure. */
 const CALL_PROBE_INTERVAL_MS = 300;
 
+const PROBE_TIMEOUT_MAX_MS = 5_000;
+
 /** Aborts an attempt because another node is used now. */
 export class NodeSwitchedError extends Error {
     override name = "Moved";
@@ -54,6 +56,7 @@ export class NodeSelector {
     #visible = true;
     readonly #calls = new Set<(url: string) => boolean>();
     #stopped = true;
+    #patientProbeAt = Number.NEGATIVE_INFINITY;
     #retryNow: (() => void) | null = null;
 
     constructor(
@@ -203,7 +206,7 @@ export class NodeSelector {
     }
 
     #timeout(): number {
-        return Math.min(5_000, Math.max(this.#timeouts.responseTimeoutMs, 4 * this.#roundTripMs + 200));
+        return Math.min(PROBE_TIMEOUT_MAX_MS, Math.max(this.#timeouts.responseTimeoutMs, 4 * this.#roundTripMs + 200));
     }
 
     async #probeCurrent(): Promise<void> {
@@ -221,9 +224,16 @@ export class NodeSelector {
                 await this.#handleHealth(url, health);
             }
         }
+        this.#planProbe();
+    }
+
+    /** While no node answers, `retryUntilFound` does the probing. */
+    #planProbe(): void {
         if (this.#stopped) return;
+
+        const probe = (): void => (this.#alive ? void this.#probeCurrent() : this.#planProbe());
         this.#runtime.clearTimeout(this.#probeTimer);
-        this.#probeTimer = this.#runtime.setTimeout(() => void this.#probeCurrent(), this.#probeInterval());
+        this.#probeTimer = this.#runtime.setTimeout(probe, this.#probeInterval());
     }
 
     #probeInterval(): number {
@@ -276,8 +286,8 @@ export class NodeSelector {
     }
 
     async #probe(url: string, timeoutMs: number): Promise<NodeHealth> {
-        const health = await this.#prober.probe(url, timeoutMs);
         const seen = this.#nodeStatus(url);
+        const health = await this.#prober.probe(url, timeoutMs, seen.health);
         seen.health = health;
         if (!health.alive) seen.failedAt = this.#runtime.elapsed();
         else {
@@ -308,9 +318,10 @@ export class NodeSelector {
             this.#useNode(found);
             return true;
         }
+        const isRetrying = !this.#alive;
         this.#alive = false;
         this.#publish();
-        void this.#retryUntilFound();
+        if (!isRetrying) void this.#retryUntilFound();
         return false;
     }
 
@@ -324,6 +335,7 @@ export class NodeSelector {
     async #retryUntilFound(): Promise<void> {
         let waitMs = 200;
         while (!this.#alive) {
+            void this.#probePatiently();
             await new Promise<void>((resolve) => {
                 const timer = this.#runtime.setTimeout(resolve, waitMs * (0.75 + this.#runtime.random() / 2));
                 this.#retryNow = () => {
@@ -338,6 +350,16 @@ export class NodeSelector {
             // Users of a visible page should wait less than a second; hidden pages can probe less often.
             waitMs = Math.min(waitMs * 1.5, this.#visible || this.#calls.size > 0 ? 1_000 : 10_000);
         }
+    }
+
+    /** An overloaded node misses every short timeout, until one response has shown how long it takes. */
+    async #probePatiently(): Promise<void> {
+        const now = this.#runtime.elapsed();
+        if (now - this.#patientProbeAt < PROBE_TIMEOUT_MAX_MS) return;
+        this.#patientProbeAt = now;
+
+        const { alive, tookMs } = await this.#prober.probe(this.#current, PROBE_TIMEOUT_MAX_MS);
+        if (alive && !this.#alive) this.#roundTripMs = Math.max(this.#roundTripMs, tookMs / 2);
     }
 
     #useNode(url: string): void {

@@ -18,6 +18,7 @@ export interface NodeHealth {
 }
 
 const UNREACHABLE: NodeHealth = { alive: false, ready: false, number: null, listed: [], tookMs: 0, standby: null };
+const WITHOUT_LIST: NodeHealth = { ...UNREACHABLE, alive: true, ready: true };
 /** A timer that fires this late shows that the page was suspended, not that the node is silent. */
 const TIMER_LATE_MS = 250;
 
@@ -31,7 +32,7 @@ export class Prober {
     }
 
     /** Never rejects: a timeout is a result as well. */
-    async probe(url: string, timeoutMs: number): Promise<NodeHealth> {
+    async probe(url: string, timeoutMs: number, previous?: NodeHealth | null): Promise<NodeHealth> {
         const runtime = this.#runtime;
         const began = runtime.elapsed();
         const control = new AbortController();
@@ -55,7 +56,9 @@ export class Prober {
             const tookMs = runtime.elapsed() - began;
             this.#clock.learn(response.headers.get("date"), tookMs);
             // A server without a cluster has no list.
-            if (response.status === 404) return { ...UNREACHABLE, alive: true, ready: true, tookMs };
+            if (response.status === 404) return { ...WITHOUT_LIST, tookMs };
+            // A busy node is there, and stays what it was.
+            if (response.status === 429) return { ...(previous?.alive ? previous : WITHOUT_LIST), tookMs };
             if (!response.ok) return UNREACHABLE;
             const listed = parseNodes(JSON.parse(text));
             const here = listed.find((one) => one.here);

@@ -90,8 +90,8 @@ export class Sender {
                 }
                 const sleep = new AbortController();
                 this.#activeLanes.set(lane, sleep);
-                const jitter = 0.75 + this.#runtime.random() / 2;
-                await pause(this.#runtime, Math.max(afterMs, waitMs * jitter), sleep.signal).catch(() => {
+                const jitter = 1 + this.#runtime.random() / 2;
+                await pause(this.#runtime, Math.max(afterMs, waitMs) * jitter, sleep.signal).catch(() => {
                     waitMs = RETRY_MIN_MS;
                 });
                 waitMs = Math.min(waitMs * 2, RETRY_MAX_MS);
