@@ -1,7 +1,7 @@
 /** Builds `sw.js` last, because it contains the list of all files. It changes whenever one of them changes. */
 import { createHash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
-import { join, relative } from "node:path";
+import { join, relative, resolve } from "node:path";
 import { build, type Plugin } from "vite";
 
 /** Files that the service worker does not store: source maps, compressed copies, the manifest, and itself. */
@@ -28,7 +28,7 @@ export function serviceWorker(): Plugin {
         apply: "build",
         configResolved(config) {
             root = config.root;
-            outDir = join(config.root, config.build.outDir);
+            outDir = resolve(config.root, config.build.outDir);
         },
         closeBundle: {
             order: "post",

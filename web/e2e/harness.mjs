@@ -124,7 +124,7 @@ export class Server {
             .then((answer) => answer.text())
             .catch(() => "");
         // The program contains no client or an older one: serve the current build in addition.
-        if (process.env.E2E_DIST || !page.includes('id="root"')) await server.serveBuild();
+        if (process.env.E2E_DIST || process.env.E2E_BUILD || !page.includes('id="root"')) await server.serveBuild();
         return server;
     }
 
@@ -195,12 +195,15 @@ export class Server {
         await this.up();
     }
 
-    async serveBuild() {
+    /** Serves the client from a folder. E2E_BUILD names another one than `dist`. */
+    async serveBuild(outDir = process.env.E2E_BUILD ?? "dist") {
+        await this.preview?.close();
         process.env.ALPHORN_URL = this.api;
         const { preview } = await import("vite");
         const port = await freePort();
         this.preview = await preview({
             root,
+            build: { outDir },
             preview: { port, strictPort: true, host: "127.0.0.1" },
             logLevel: "error",
         });

@@ -26,6 +26,11 @@ export function computer({ server, browser }, options = {}) {
     return browser.visit(server, { width: WIDTH, height: WIDTH < 720 ? 844 : 768, ...options });
 }
 
+export async function openRoom(page, name) {
+    await page.click(`.rrow:has-text("${name}")`);
+    await page.waitForSelector(`.main:has(h2:has-text("${name}")) .cmp`);
+}
+
 export async function openWard(page) {
     await page.click('.rrow:has-text("Ward 4")');
     await page.waitForSelector(".cmp textarea");
@@ -60,13 +65,23 @@ export function reads(page, text) {
     return page.waitForSelector(`.msg:has-text(${JSON.stringify(text)})`);
 }
 
-/** Sends a message, and waits until the server has it. */
+/** Sends a message, and waits until the server has it. Returns its event id. */
 export async function write(page, text) {
     const sent = page.waitForResponse((response) => response.url().includes("/send/") && response.ok());
     await page.fill(".cmp textarea", text);
     await page.click('.cmp button[aria-label="Send"]');
-    await sent;
+    const { event_id: eventId } = await (await sent).json();
     await reads(page, text);
+    return eventId;
+}
+
+export async function thumbUp(page, text) {
+    const message = page.locator(".msg", { hasText: text });
+    await message.hover();
+    await message.locator('.hoverbar button[aria-label="React"]').click();
+
+    await page.fill(".emoji input", "thumbs up");
+    await page.click('.emoji .all button[aria-label="thumbs up"]');
 }
 
 export async function accountData(server, page, person, type) {
