@@ -72,3 +72,13 @@ test("changes preserve everything else", () => {
         events: { "m.room.message": 50 },
     });
 });
+
+test("where only moderators write, everybody reacts, unless the room has a rule for that", () => {
+    const after = (events: object) => withRequiredLevel({ events }, "write", 50);
+
+    expect(after({ "m.room.name": 100 })).toMatchObject({
+        events_default: 50,
+        events: { "m.reaction": 0, "m.room.name": 100 },
+    });
+    expect(after({ "m.reaction": 50 })).toMatchObject({ events: { "m.reaction": 50 } });
+});

@@ -15,6 +15,7 @@ import { stopSyncOnKeyStoreFailure } from "../src/client/sdk/keyPersistence.ts";
 import { watchOwnDevices } from "../src/client/sdk/ownDevices.ts";
 import { uploadPendingIdentity } from "../src/client/sdk/pendingIdentityUpload.ts";
 import { processSyncInChunks } from "../src/client/sdk/syncChunks.ts";
+import { KeySharing } from "../src/client/sdk/keySharing.ts";
 
 // Node 20 lacks it.
 Object.assign(Promise, {
@@ -53,9 +54,11 @@ async function start() {
         const isGone = options?.method === "GET" && requests.includes("DELETE /room_keys/version/1");
         if (isGone || String(url).includes("account_data"))
             return Response.json({ errcode: "M_NOT_FOUND" }, { status: 404 });
+        const isQuery = String(url).endsWith("/keys/query");
+        const asked = isQuery ? Object.keys(JSON.parse(String(options?.body)).device_keys) : [];
         return Response.json({
             version: "1",
-            device_keys: { [ME]: {} },
+            device_keys: Object.fromEntries(asked.map((userId) => [userId, {}])),
             algorithm: "unknown",
             auth_data: {},
             room_id: "!0:test",
@@ -170,4 +173,49 @@ test("the store's worker has a limit of messages for each room", () => {
     const worker = new IndexedDBStoreWorker(() => {});
     worker.onMessage({ data: { command: "setupWorker", args: ["test"] } } as MessageEvent);
     expect(worker).toHaveProperty("backend.syncAccumulator.opts.maxTimelineEntries", 50);
+});
+
+/** A large encrypted room, whose members have arrived by sync. */
+async function largeRoom() {
+    const { client, crypto, receive } = await start();
+    const sharing = new KeySharing(client);
+    sharing.start();
+
+    const events = Array.from({ length: 250 }, (_, n) => ({
+        type: "m.room.member",
+        event_id: `$${n}`,
+        sender: `@${n}:test`,
+        state_key: `@${n}:test`,
+        content: { membership: "join" },
+    }));
+    const change = (part: object) => receive({ rooms: { join: { "!0:test": { timeline: { events: [] }, ...part } } } });
+    await change({ state: { events: [ENCRYPTION] }, summary: { "m.joined_member_count": events.length } });
+    await change({ timeline: { events } });
+
+    const message = new MatrixEvent({ type: "m.room.message", room_id: "!0:test", content: {} });
+    return { client, crypto, sharing, encrypt: () => crypto.encryptEvent(message, client.getRooms()[0]!) };
+}
+
+test("the devices of a large room are followed only from the first message on, which reports progress", async () => {
+    const { crypto, sharing, encrypt } = await largeRoom();
+    expect((await crypto.olmMachine.trackedUsers()).size).toBeLessThan(2);
+
+    const progress: unknown[] = [];
+    sharing.subscribe(() => progress.push(sharing.getSnapshot()["!0:test"]));
+    await encrypt();
+
+    expect((await crypto.olmMachine.trackedUsers()).size).toBeGreaterThanOrEqual(250);
+    expect(progress.length).toBeGreaterThan(3);
+    expect(progress.at(-1)).toBeUndefined();
+});
+
+test("a message waits if the server has not named the devices of its readers", async () => {
+    const { client, encrypt } = await largeRoom();
+    await client.getRooms()[0]!.loadMembersIfNeeded();
+
+    const requests = vi.spyOn(client.http, "authedRequest").mockRejectedValue(new DOMException("late", "AbortError"));
+    await expect(encrypt()).rejects.toMatchObject({ kind: "offline" });
+
+    requests.mockRestore();
+    await encrypt();
 });

@@ -37,6 +37,8 @@ import { Trust } from "./encryption/trust.ts";
 import { Verifications } from "./encryption/verifications.ts";
 import { logErrorsOnly } from "./sdk/internals.ts";
 import { logged, logFailure } from "../model/failureLog.ts";
+import { KeySharing } from "./sdk/keySharing.ts";
+import { acceptGatheredEvents } from "./sdk/largeRooms.ts";
 
 logErrorsOnly();
 
@@ -83,6 +85,7 @@ export class AlphornClient {
     readonly devices: Devices;
     readonly account: Account;
     readonly trust: Trust;
+    readonly keySharing: KeySharing;
     readonly incomingMessages: IncomingMessages;
     readonly notificationSettings: NotificationSettings;
     /** False until the first sync response. Until then, views show stored data. */
@@ -114,6 +117,7 @@ export class AlphornClient {
         this.#onEnded = onEnded;
         allowHttpCache(!session.shared);
         processSyncInChunks();
+        acceptGatheredEvents();
         const secretKeys = new SecretStorageKeys();
         this.sdk = sdk.createClient({
             baseUrl: baseUrl(),
@@ -149,6 +153,7 @@ export class AlphornClient {
         );
         this.incomingMessages = new IncomingMessages(this.sdk, (roomId) => this.rooms.find(roomId)?.kind === "person");
         this.notificationSettings = new NotificationSettings(this.sdk);
+        this.keySharing = new KeySharing(this.sdk);
         this.trust = new Trust(this.sdk);
         this.devices = new Devices(this.sdk, this.reauthentication);
         this.account = new Account(this.sdk, this.reauthentication, (seen) =>
@@ -224,6 +229,7 @@ export class AlphornClient {
             () => this.#stopped,
             () => void this.#recoverStorage(),
         );
+        this.keySharing.start();
         this.keyring = new Keyring(this.sdk, this.security, this.synced);
         await this.keyring.start();
         if (this.session.fresh) await uploadDeviceKeys(this.sdk);

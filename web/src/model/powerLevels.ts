@@ -220,12 +220,22 @@ export function withLevel(content: Content, userId: string, wanted: number): Rec
     return { ...content, users };
 }
 
+/** A redaction takes a reaction back. Encrypted votes look like messages, so readers vote only without encryption. */
+const READERS_EVENTS = ["m.reaction", "m.room.redaction", "m.poll.response", "org.matrix.msc3381.poll.response"];
+
+/** The content of a room in which only moderators write, and everybody reacts. */
+export function forAnnouncements(content: Content): Record<string, unknown> {
+    const allowed = Object.fromEntries(READERS_EVENTS.map((type) => [type, 0]));
+
+    return { ...content, events_default: MODERATOR_LEVEL, events: { ...allowed, ...record(content.events) } };
+}
+
 /** The content with a changed level for one action. */
 export function withRequiredLevel(content: Content, act: RoomAction, wanted: number): Record<string, unknown> {
     switch (act) {
         case "write":
             if (Object.hasOwn(record(content.events), "m.room.message")) break;
-            return { ...content, events_default: wanted };
+            return wanted === MODERATOR_LEVEL ? forAnnouncements(content) : { ...content, events_default: wanted };
         case "invite":
         case "ban":
             return { ...content, [act]: wanted };

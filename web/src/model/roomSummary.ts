@@ -130,3 +130,8 @@ export function foldCase(text: string): string {
 export function unreadConversations(rooms: readonly RoomSummary[]): number {
     return rooms.filter((room) => !room.isSpace && (room.membership === "invite" || isUnread(room))).length;
 }
+
+const SMALL_ROOM_MEMBERS_MAX = 100;
+
+/** The members of a large room, and their devices, are only loaded when they are needed. */
+export const isLarge = (members: number): boolean => members > SMALL_ROOM_MEMBERS_MAX;

@@ -30,6 +30,7 @@ import { OtherSites } from "./otherSites.ts";
 import { ParticipantList, type CallParticipant, type Listener } from "./participants.ts";
 import { PUSH_TO_TALK, PushToTalk } from "./pushToTalk.ts";
 import { logged } from "../../model/failureLog.ts";
+import { loadMembers } from "../sdk/deviceTracking.ts";
 
 const SLOT = { application: "m.call", id: "ROOM" };
 /** How long the others ring. */
@@ -179,7 +180,7 @@ export class ActiveCall extends Store<ActiveCallState> {
             const [transport] = await Promise.all([
                 callTransport(this.sdk),
                 this.#token.get(),
-                this.#room.loadMembersIfNeeded(),
+                loadMembers(this.#room),
             ]);
             if (this.#isEnded()) return;
             this.#announce(transport, camera);

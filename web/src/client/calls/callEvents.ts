@@ -14,6 +14,7 @@ import {
 } from "../../model/calls.ts";
 import { serverNow } from "../serverTime.ts";
 import { logged } from "../../model/failureLog.ts";
+import { isLargeRoom } from "../sdk/largeRooms.ts";
 
 /** Invitations are searched for in the sticky events, and in this many recent events. */
 const EVENTS_MAX = 100;
@@ -44,10 +45,11 @@ function memberEvents(room: Room): MatrixEvent[] {
 /** The devices that take part in the call of a room, those that joined first at the beginning. */
 export function callMembers(room: Room): CallMember[] {
     const now = serverNow();
+    const ofUnknown = isLargeRoom(room) && !room.membersLoaded() ? "join" : "leave";
     return memberEvents(room)
         .map((event) => parseCallMember(toCallEvent(event)))
         .filter((one): one is CallMember => one !== null && one.until > now)
-        .filter(({ userId }) => room.getMember(userId)?.membership === "join")
+        .filter(({ userId }) => (room.getMember(userId)?.membership ?? ofUnknown) === "join")
         .sort((a, b) => a.since - b.since);
 }
 

@@ -33,6 +33,7 @@ import { callsAvailable, saveAvailability } from "./availability.ts";
 import { callMembers, isCallEvent, ownChangeAt, readInvitations, toCallEvent } from "./callEvents.ts";
 import type { ActiveCall } from "./activeCall.ts";
 import { logged } from "../../model/failureLog.ts";
+import { isLargeRoom } from "../sdk/largeRooms.ts";
 
 /** Memberships expire without an event. */
 const REFRESH_MS = 60_000;
@@ -58,6 +59,8 @@ export class Calls {
     readonly incoming = new WritableStore<readonly IncomingCall[]>([]);
     /** The call in which this device takes part. */
     readonly active = new WritableStore<ActiveCall | null>(null);
+    /** The invitation that was last declined on this device, by room. */
+    readonly #declined = new Map<string, string>();
     readonly #timers = new Map<string, ReturnType<typeof setTimeout>>();
 
     constructor(
@@ -123,6 +126,9 @@ export class Calls {
     /** Stops ringing on all devices of this user, and tells the caller. */
     async decline({ roomId, invitationId }: IncomingCall): Promise<void> {
         this.incoming.set(this.incoming.getSnapshot().filter((call) => call.invitationId !== invitationId));
+        this.#declined.set(roomId, invitationId);
+        if (!announcesDecline(this.sdk.getRoom(roomId))) return;
+
         const relation = { rel_type: "m.reference", event_id: invitationId };
         await withFailure(() =>
             this.sdk.sendEvent(roomId, CALL_DECLINE as never, { "m.relates_to": relation } as never),
@@ -189,7 +195,8 @@ export class Calls {
         const context = { now: serverNow(), me, members, ownChangeAt: ownChangeAt(room, me), declined };
         const others = this.incoming.getSnapshot().filter((call) => call.roomId !== room.roomId);
         clearTimeout(this.#timers.get(room.roomId));
-        if (!latest || this.sdk.isUserIgnored(latest.caller) || !isRinging(latest, context)) {
+        const isDeclined = latest?.eventId === this.#declined.get(room.roomId);
+        if (!latest || isDeclined || this.sdk.isUserIgnored(latest.caller) || !isRinging(latest, context)) {
             if (others.length !== this.incoming.getSnapshot().length) this.incoming.set(others);
             return;
         }
@@ -203,6 +210,11 @@ export class Calls {
             ...others,
         ]);
         // If the user declines, the event can be sent at once, and the other devices stop ringing earlier.
-        if (rings) this.sdk.getCrypto()?.prepareToEncrypt(room);
+        if (rings && announcesDecline(room)) this.sdk.getCrypto()?.prepareToEncrypt(room);
     }
+}
+
+/** In a large room, each person who declines would first send a key to everybody. */
+function announcesDecline(room: Room | null): boolean {
+    return room?.maySendMessage() === true && !isLargeRoom(room);
 }

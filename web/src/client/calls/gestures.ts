@@ -3,6 +3,7 @@ import type { IEvent, MatrixClient, MatrixEvent } from "matrix-js-sdk";
 import { MatrixRTCSessionEvent, type MatrixRTCSession } from "matrix-js-sdk/lib/matrixrtc/MatrixRTCSession";
 import { CALL_REACTIONS } from "../../model/calls.ts";
 import { apiPath, request, withFailure } from "../request.ts";
+import { maySend } from "../messages/sendRights.ts";
 
 const HAND = "🖐️";
 const REACTION = "io.element.call.reaction";
@@ -44,6 +45,10 @@ export class Gestures {
         const content = { "m.relates_to": { rel_type: "m.annotation", event_id: membership, key: HAND } };
         if (raised) await request(this.sdk, "PUT", apiPath`/rooms/${this.roomId}/redact/${raised}/${txnId}`, {});
         else await request(this.sdk, "PUT", apiPath`/rooms/${this.roomId}/send/m.reaction/${txnId}`, content);
+    }
+
+    get mayReact(): boolean {
+        return maySend(this.sdk.getRoom(this.roomId), REACTION);
     }
 
     async react(name: keyof typeof CALL_REACTIONS): Promise<void> {

@@ -2,9 +2,10 @@
 import type { MatrixClient } from "matrix-js-sdk";
 import { CryptoEvent, EventShieldColour, EventShieldReason } from "matrix-js-sdk/lib/crypto-api/index.js";
 import { isGuest, isHook } from "../../model/names.ts";
-import { WritableStore, Store, type Readable } from "../../model/store.ts";
+import { throttle, WritableStore, Store, type Readable } from "../../model/store.ts";
 import { toFailure } from "../failures.ts";
 import { logged, logFailure } from "../../model/failureLog.ts";
+import { hasUntrackedMembers, trackUsers } from "../sdk/deviceTracking.ts";
 
 export type PersonTrust =
     | "unknown"
@@ -30,6 +31,7 @@ const SHIELDS: Partial<Record<EventShieldReason, Shield>> = {
 const MESSAGES_MAX = 2000;
 /** In larger rooms, somebody is always signed out, and loading all devices takes long. */
 const CHECKED_MEMBERS_MAX = 500;
+const CHECK_INTERVAL_MS = 2_000;
 
 class PersonTrustStore extends Store<PersonTrust> {
     constructor(
@@ -64,11 +66,15 @@ class PersonTrustStore extends Store<PersonTrust> {
 export class Trust {
     readonly #people = new Map<string, PersonTrustStore>();
     readonly #messages = new Map<string, WritableStore<Shield | null>>();
+    /** The authors of these messages. */
+    readonly #authors = new Set<string>();
 
     constructor(private readonly client: MatrixClient) {}
 
     start(): void {
-        const again = (): void => {
+        const again = (userId: string): void => {
+            if (userId !== this.client.getUserId() && !this.#authors.has(userId)) return;
+
             for (const [key, cell] of this.#messages) void this.#loadShield(key, cell);
         };
         this.client.on(CryptoEvent.UserTrustStatusChanged, again);
@@ -100,17 +106,20 @@ export class Trust {
     /** Reports the members who have no device yet, not even a dehydrated one, until the returned function is called. */
     watchMembersWithoutDevices(roomId: string, report: (userIds: string[]) => void): () => void {
         let latest = 0;
-        const update = (): void => {
+        let isWatched = true;
+        const update = throttle(() => {
+            if (!isWatched) return;
             const run = ++latest;
             // Offline, the last result remains.
             this.#membersWithoutDevices(roomId).then(
                 (found) => run === latest && report(found),
                 () => undefined,
             );
-        };
+        }, CHECK_INTERVAL_MS);
         update();
         this.client.on(CryptoEvent.DevicesUpdated, update);
         return () => {
+            isWatched = false;
             latest++;
             this.client.off(CryptoEvent.DevicesUpdated, update);
         };
@@ -124,6 +133,8 @@ export class Trust {
         const others = members.filter(
             (userId) => userId !== ownUserId && !isHook(userId, ownUserId) && !isGuest(userId, ownUserId),
         );
+        // Otherwise each check would fetch all devices again.
+        if (hasUntrackedMembers(room)) await trackUsers(this.client, others);
         const devices = await this.client.getCrypto()?.getUserDeviceInfo(others, true);
         return devices ? others.filter((userId) => !devices.get(userId)?.size) : [];
     }
@@ -145,8 +156,15 @@ export class Trust {
 
     async #loadShield(key: string, cell: WritableStore<Shield | null>): Promise<void> {
         const [roomId, eventId] = key.split(" ") as [string, string];
-        const event = this.client.getRoom(roomId)?.findEventById(eventId);
-        if (!event?.isEncrypted() || event.isDecryptionFailure()) return;
+        const room = this.client.getRoom(roomId);
+        const event = room?.findEventById(eventId);
+        if (!room || !event?.isEncrypted()) return;
+
+        const author = event.getSender()!;
+        this.#authors.add(author);
+        if (hasUntrackedMembers(room)) await trackUsers(this.client, [author]).catch(logged("trust"));
+        if (event.isDecryptionFailure()) return;
+
         const info = await this.client.getCrypto()?.getEncryptionInfoForEvent(event).catch(logged("trust", null));
         const red = info?.shieldColour === EventShieldColour.RED && info.shieldReason !== null;
         const shield = red ? (SHIELDS[info.shieldReason!] ?? null) : null;

@@ -27,6 +27,11 @@ import type { Keyring } from "../keyring/keyring.ts";
 import { readerships, sendReceipts } from "../timeline/readReceipts.ts";
 import type { Timeline } from "../timeline/timeline.ts";
 import { logged } from "../../model/failureLog.ts";
+import { MemberNames } from "../rooms/memberNames.ts";
+import { ReadMarks } from "../timeline/readMarks.ts";
+
+/** Only other clients use the marker `m.fully_read`, so it need not follow each message. */
+const FULLY_READ_DELAY_MS = 60_000;
 
 export interface MessageDraft {
     text: string;
@@ -52,6 +57,8 @@ export class Messages {
     /** Changes with the list of ignored users, so that quotes are loaded again. */
     readonly ignoreListVersion = new WritableStore(0);
     readonly #fetchedMessages = new Map<string, Promise<MessageItem | null>>();
+    readonly memberNames = new MemberNames();
+    readonly #readMarks = new ReadMarks(() => this.client.clientRunning);
 
     constructor(
         private readonly client: MatrixClient,
@@ -59,6 +66,7 @@ export class Messages {
         private readonly files: MessageFiles,
         private readonly keyring: Keyring,
     ) {
+        globalThis.document?.addEventListener("visibilitychange", () => this.#readMarks.flush());
         client.on(ClientEvent.AccountData, (event) => {
             if (event.getType() !== "m.ignored_user_list") return;
             this.#fetchedMessages.clear();
@@ -259,9 +267,9 @@ export class Messages {
     }
 
     /** The users who reacted, this user first. */
-    reactedBy(roomId: string, reaction: Reaction): Person[] {
+    reactedBy(roomId: string, reaction: Reaction, most: number): Person[] {
         const room = this.client.getRoom(roomId);
-        return room ? reaction.people.map((id) => personOf(room, id)) : [];
+        return room ? reaction.people.slice(0, most).map((id) => personOf(room, id)) : [];
     }
 
     /** Members whose name or user id starts with what was typed. */
@@ -291,8 +299,7 @@ export class Messages {
 
     /** The name of a current or former member, otherwise null. */
     memberName(roomId: string, userId: string): string | null {
-        const member = this.client.getRoom(roomId)?.getMember(userId);
-        return member ? cleanName(member.name, localpart(userId)) : null;
+        return this.memberNames.find(this.client.getRoom(roomId), userId);
     }
 
     nameOf(roomId: string, userId: string): string {
@@ -311,9 +318,11 @@ export class Messages {
         const newest = events.at(-1)?.getId();
         if (!room || !source || !newest) return;
         const isUnreadable = (event: MatrixEvent): boolean => this.keyring.missing.holdsReceipt(event);
-        await sendReceipts(this.client, source, events, isUnreadable).catch(logged("messages"));
-        if (!threadId && room.getAccountData("m.fully_read")?.getContent().event_id !== newest)
-            await this.client.setRoomReadMarkers(roomId, newest).catch(logged("messages"));
+        await sendReceipts(this.client, this.#readMarks, source, events, isUnreadable).catch(logged("messages"));
+
+        if (threadId || room.getAccountData("m.fully_read")?.getContent().event_id === newest) return;
+        const send = (): Promise<unknown> => this.client.setRoomReadMarkers(roomId, newest);
+        this.#readMarks.set(roomId, { eventId: newest, send }, FULLY_READ_DELAY_MS);
     }
 
     get #me(): string {

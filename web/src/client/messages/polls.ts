@@ -5,6 +5,7 @@ import { endEvent, pollOf, tally, voteEvent, voteAnswers, type Poll, type Tally,
 import type { SessionOutbox } from "./outbox.ts";
 import { relationOf } from "../timeline/pendingChanges.ts";
 import { logged, logFailure } from "../../model/failureLog.ts";
+import { maySend } from "./sendRights.ts";
 
 export interface PollView extends Tally {
     mayEnd: boolean;
@@ -33,6 +34,10 @@ export class PollVotes extends Store<PollView> {
         readonly poll: Poll,
     ) {
         super({ ...tally(poll, [], null, ""), mayEnd: false, waiting: false });
+    }
+
+    get mayVote(): boolean {
+        return maySend(this.client.getRoom(this.roomId), voteEvent(this.poll, this.pollId, []).type);
     }
 
     vote(answers: readonly string[]): void {

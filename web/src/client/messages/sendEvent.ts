@@ -7,6 +7,7 @@ import { isSharedComputer } from "../session/sharedComputer.ts";
 import type { Transport } from "../../continuity/outbox/item.ts";
 import { cryptoOf } from "../sdk/internals.ts";
 import { logged } from "../../model/failureLog.ts";
+import { isEncryptedIn } from "./sendRights.ts";
 
 /** A slow key backup must not hold a message up for longer. */
 const BACKUP_WAIT_MS = 2_000;
@@ -38,7 +39,7 @@ export async function encryptedIfRequired(
     room: Room,
     { type, content, txnId }: { type: string; content: Record<string, unknown>; txnId: string },
 ): Promise<MatrixEvent> {
-    const encrypts = room.hasEncryptionStateEvent() && type !== "m.reaction";
+    const encrypts = isEncryptedIn(room, type);
     const latest = room
         .getLiveTimeline()
         .getEvents()

@@ -1,6 +1,7 @@
-import { Preset, Visibility, type MatrixClient } from "matrix-js-sdk";
+import { EventType, Preset, Visibility, type MatrixClient } from "matrix-js-sdk";
 import { withFailure } from "../request.ts";
 import { SpaceActions } from "./spaces.ts";
+import { forAnnouncements, MODERATOR_LEVEL } from "../../model/powerLevels.ts";
 
 const ENCRYPTION = { type: "m.room.encryption", state_key: "", content: { algorithm: "m.megolm.v1.aes-sha2" } };
 
@@ -15,6 +16,7 @@ export interface RoomOptions {
     /** The space to which the room is added. */
     space: string | null;
     isSpace?: boolean;
+    forAnnouncements?: boolean;
     /** The id of its class. */
     classId?: string;
 }
@@ -34,6 +36,7 @@ export async function createRoom(client: MatrixClient, room: RoomOptions): Promi
             content: { join_rule: "restricted", allow: [{ type: "m.room_membership", room_id: room.space }] },
         });
     }
+    const levels = room.forAnnouncements ? { events_default: MODERATOR_LEVEL } : undefined;
     const open = room.joinAccess === "anybody";
     const { room_id: id } = await withFailure(() =>
         client.createRoom({
@@ -44,11 +47,18 @@ export async function createRoom(client: MatrixClient, room: RoomOptions): Promi
             visibility: open ? Visibility.Public : Visibility.Private,
             creation_content: room.isSpace ? { type: "m.space" } : undefined,
             // In a space only its administrators may send events.
-            power_level_content_override: room.isSpace ? { events_default: 100 } : undefined,
+            power_level_content_override: room.isSpace ? { events_default: 100 } : levels,
             initial_state: state as never,
             ...(room.classId ? { "io.alphorn.class": room.classId } : {}),
         }),
     );
+    if (room.forAnnouncements) await withFailure(() => allowReactions(client, id));
     if (room.space) await new SpaceActions(client).addChild(room.space, id);
     return id;
+}
+
+/** A step of its own: at the creation, these levels would replace those that the server sets for other events. */
+async function allowReactions(client: MatrixClient, roomId: string): Promise<void> {
+    const levels = await client.getStateEvent(roomId, EventType.RoomPowerLevels, "");
+    await client.sendStateEvent(roomId, EventType.RoomPowerLevels, forAnnouncements(levels));
 }

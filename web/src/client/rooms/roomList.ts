@@ -22,6 +22,7 @@ import { priorityOf, unconfirmedCritical } from "../timeline/priority.ts";
 import { previewOf } from "../timeline/preview.ts";
 import { lateArrivalOf } from "../timeline/eventToItem.ts";
 import { RESIDENCY, residencyLabels } from "../../model/sites.ts";
+import { latestEvents } from "../timeline/latestEvents.ts";
 
 const EVENTS_MAX = 40;
 
@@ -221,8 +222,7 @@ export class RoomList extends Store<readonly RoomSummary[]> {
         if (room.getUnreadNotificationCount(NotificationCountType.Total) === 0) return null;
         const events = room.getLiveTimeline().getEvents();
         const read = room.getEventReadUpTo(me);
-        for (let index = events.length - 1; index >= 0 && index > events.length - EVENTS_MAX; index--) {
-            const event = events[index]!;
+        for (const event of latestEvents(events, EVENTS_MAX)) {
             if (event.getId() === read || event.getSender() === me) return null;
             const priority = priorityOf(room, event);
             if (priority) return priority;
@@ -232,8 +232,7 @@ export class RoomList extends Store<readonly RoomSummary[]> {
 
     #lastPreview(room: Room): { event: MatrixEvent; preview: Preview } | null {
         const events = room.getLiveTimeline().getEvents();
-        for (let index = events.length - 1; index >= 0 && index > events.length - EVENTS_MAX; index--) {
-            const event = events[index]!;
+        for (const event of latestEvents(events, EVENTS_MAX)) {
             if (event.isEncrypted() && event.getClearContent() === null && !event.isDecryptionFailure()) {
                 void this.client.decryptEventIfNeeded(event);
             }

@@ -4,7 +4,7 @@ import type { MatrixClient } from "matrix-js-sdk";
 import type { CryptoApi } from "matrix-js-sdk/lib/crypto-api/index.js";
 import { serverOf } from "../../model/sites.ts";
 import { Failure } from "../failures.ts";
-import { internalsOf, type CryptoInternals } from "./internals.ts";
+import { internalsOf, toUserIds, type CryptoInternals } from "./internals.ts";
 
 interface Identity {
     /** The public key as JSON. */
@@ -105,10 +105,8 @@ export class Identities {
         await crypto.checkKeyBackupAndEnable();
     }
 
-    /** The SDK does not export this class, but every user id is one. */
     #userId(id: string): UserId {
-        const UserIdClass = this.#internals().olmMachine.userId.constructor as new (id: string) => UserId;
-        return new UserIdClass(id);
+        return toUserIds(this.#internals(), [id])[0]!;
     }
 
     #internals(): CryptoInternals {

@@ -1,6 +1,6 @@
 /** The private parts of the SDK that this folder uses. `tests/sdk.test.ts` checks them against the pinned version. */
-import type { OlmMachine } from "@matrix-org/matrix-sdk-crypto-wasm";
-import type { MatrixClient, MatrixEvent, Room } from "matrix-js-sdk";
+import type { OlmMachine, UserId } from "@matrix-org/matrix-sdk-crypto-wasm";
+import type { Filter, MatrixClient, MatrixEvent, Room, RoomMember } from "matrix-js-sdk";
 import type { CryptoApi } from "matrix-js-sdk/lib/crypto-api/index.js";
 import { logger } from "matrix-js-sdk/lib/logger.js";
 import { SyncApi } from "matrix-js-sdk/lib/sync.js";
@@ -9,8 +9,16 @@ import { Failure } from "../failures.ts";
 
 export type AuthCallback = (send: (auth: null) => Promise<unknown>) => Promise<void>;
 
+export interface RoomEncryptor {
+    onRoomMembership(member: RoomMember): void;
+    /** Shares the key of the room with all devices that lack it. */
+    ensureEncryptionSession(...options: unknown[]): Promise<void>;
+}
+
 export interface CryptoInternals extends CryptoApi {
     olmMachine: OlmMachine;
+    roomEncryptors: Record<string, RoomEncryptor>;
+    keyClaimManager: { ensureSessionsForUsers(log: typeof logger, users: UserId[]): Promise<void> };
     backupManager: { deleteAllKeyBackupVersions(): Promise<void> };
     outgoingRequestProcessor: { makeOutgoingRequest(request: unknown, prove?: AuthCallback): Promise<void> };
     outgoingRequestsManager: { doProcessOutgoingRequests(): Promise<void> };
@@ -31,6 +39,12 @@ export function cryptoOf(client: MatrixClient): CryptoInternals {
     return internalsOf(crypto);
 }
 
+/** The SDK does not export this class, but every user id is one. */
+export function toUserIds({ olmMachine }: CryptoInternals, ids: readonly string[]): UserId[] {
+    const UserIdClass = olmMachine.userId.constructor as new (id: string) => UserId;
+    return ids.map((id) => new UserIdClass(id));
+}
+
 interface SyncResponse {
     next_batch?: string;
     rooms?: { join?: Record<string, JoinedRoom> };
@@ -41,6 +55,8 @@ interface SyncInternals {
     client: MatrixClient;
     running: boolean;
     catchingUp: boolean;
+    opts: { filter?: Filter };
+    getSyncParams(this: SyncInternals, options: unknown, since: string | null): { timeout: number; filter?: string };
     syncOpts: { cryptoCallbacks?: object };
     processSyncResponse(this: SyncInternals, about: unknown, answer: SyncResponse): Promise<void>;
 }

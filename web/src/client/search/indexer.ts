@@ -11,6 +11,7 @@ import { messageContent } from "../timeline/eventToItem.ts";
 import { fetchHistoryPage } from "../timeline/historyPages.ts";
 import type { LocalIndex } from "./localIndex.ts";
 import { logged, logFailure } from "../../model/failureLog.ts";
+import { isLargeRoom } from "../sdk/largeRooms.ts";
 
 export interface IndexStatus {
     /** Older messages are being added. */
@@ -25,6 +26,8 @@ export interface IndexStatus {
 const DAY_MS = 24 * 3600 * 1000;
 const INITIAL_PERIOD_MS = 60 * DAY_MS;
 const EVENTS_PER_PAGE = 100;
+/** Most events of a large room, and without text. */
+const CROWD_EVENT_TYPES = ["m.reaction", "m.room.member"];
 const PAUSE_MS = 250;
 const IDLE_TIMEOUT_MS = 2_000;
 const NO_PROGRESS: RoomProgress = { from: null, oldest: Number.POSITIVE_INFINITY, newest: 0, complete: false };
@@ -172,7 +175,9 @@ export class Indexer extends Store<IndexStatus> {
         room: Room,
         from: string | null,
     ): Promise<{ next: string | null; oldest: number; newest: number }> {
-        const { events, next } = await fetchHistoryPage(this.client, room.roomId, from, EVENTS_PER_PAGE);
+        // Only complete pages are stored for reading offline.
+        const omitted = isLargeRoom(room) ? CROWD_EVENT_TYPES : undefined;
+        const { events, next } = await fetchHistoryPage(this.client, room.roomId, from, EVENTS_PER_PAGE, omitted);
         for (const event of events) this.#indexEvent(event);
         await this.#flush();
         // Leaves time for other work.

@@ -36,7 +36,9 @@ export class Devices extends Store<readonly Device[] | null> {
         this.#scheduleUpdate();
         if (this.#subscribed) return;
         this.#subscribed = true;
-        this.client.on(CryptoEvent.DevicesUpdated, () => this.#scheduleUpdate());
+        this.client.on(CryptoEvent.DevicesUpdated, (users) => {
+            if (users.includes(this.client.getSafeUserId())) this.#scheduleUpdate();
+        });
         this.client.on(CryptoEvent.KeysChanged, () => this.#scheduleUpdate());
     }
 

@@ -1,5 +1,5 @@
 /** The history of a room, page by page, newest first, decrypted. */
-import { Direction, type MatrixClient, type MatrixEvent } from "matrix-js-sdk";
+import { Direction, Filter, type MatrixClient, type MatrixEvent } from "matrix-js-sdk";
 import { withFailure } from "../request.ts";
 import { logged } from "../../model/failureLog.ts";
 
@@ -15,8 +15,12 @@ export async function fetchHistoryPage(
     roomId: string,
     from: string | null,
     limit = 100,
+    omittedTypes?: string[],
 ): Promise<HistoryPage> {
-    const answer = await withFailure(() => client.createMessagesRequest(roomId, from, limit, Direction.Backward));
+    const filter = omittedTypes && Filter.fromJson(null, "", { room: { timeline: { not_types: omittedTypes } } });
+    const answer = await withFailure(() =>
+        client.createMessagesRequest(roomId, from, limit, Direction.Backward, filter),
+    );
     const map = client.getEventMapper({ decrypt: false });
     const events = answer.chunk.map((raw) => map(raw));
     for (const event of events) {

@@ -9,6 +9,7 @@ import { ACKNOWLEDGEMENT } from "../../model/reactions.ts";
 import type { CriticalMessage } from "../../model/roomSummary.ts";
 import type { Priority } from "../../model/timeline.ts";
 import { serverNow } from "../serverTime.ts";
+import { latestEvents } from "./latestEvents.ts";
 
 export function priorityOf(room: Room, event: MatrixEvent): Priority | null {
     const sender = event.getSender();
@@ -34,8 +35,7 @@ const LINES_MAX = 4;
 export function unconfirmedCritical(room: Room, me: string): CriticalMessage | null {
     const events = room.getLiveTimeline().getEvents();
     const confirmed = new Set<unknown>();
-    for (let index = events.length - 1; index >= 0 && index > events.length - SEARCHED_EVENTS_MAX; index--) {
-        const event = events[index]!;
+    for (const event of latestEvents(events, SEARCHED_EVENTS_MAX)) {
         if (serverNow() - event.getTs() > CRITICAL_MAX_AGE_MS) return null;
         const relation = event.getRelation() as { event_id?: unknown; key?: unknown } | null;
         const own = event.getSender() === me;

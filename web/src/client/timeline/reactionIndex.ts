@@ -10,7 +10,7 @@ interface StoredReaction {
     at: number;
 }
 
-const PER_MESSAGE_MAX = 2000;
+const PER_MESSAGE_MAX = 10_000;
 const SHOWN_MAX = 60;
 
 export class ReactionIndex {

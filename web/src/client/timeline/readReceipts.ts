@@ -1,6 +1,8 @@
 /** Who has read which message. A read mark never claims that somebody has read what they could not decrypt. */
 import { ReceiptType, type MatrixClient, type MatrixEvent, type Room, type Thread } from "matrix-js-sdk";
 import type { Readable } from "../../model/store.ts";
+import { latestEvents } from "./latestEvents.ts";
+import type { ReadMarks } from "./readMarks.ts";
 
 const EVENTS_MAX = 400;
 
@@ -23,13 +25,15 @@ export function readerships(
     wanted: (event: MatrixEvent) => boolean,
 ): Map<MatrixEvent, Readership> {
     const found = new Map<MatrixEvent, Readership>();
+    if (!events.some(wanted)) return found;
+
     const readers = new Set<string>();
     /** Those who have written something later, by the event that they have really read. */
     const authors = new Map<string | undefined, string[]>();
     const seen = new Set([room.myUserId]);
     /** The number of readers of each later event. */
     const counts = new Map<string | undefined, number>();
-    for (const event of events.slice(-EVENTS_MAX).reverse()) {
+    for (const event of latestEvents(events, EVENTS_MAX)) {
         const thread = event.threadRootId ? room.getThread(event.threadRootId) : null;
         const receipts = [...room.getReceiptsForEvent(event), ...(thread?.getReceiptsForEvent(event) ?? [])];
         const author = event.isState() ? [] : [event.getSender()!];
@@ -39,7 +43,8 @@ export function readerships(
             // The SDK assumes that authors have read everything before their message, but they may lack keys.
             const source = thread && !event.isThreadRoot ? thread : room;
             const read = room.hasEncryptionStateEvent() ? sentReceipt(source, userId) : event.getId();
-            authors.set(read, [...(authors.get(read) ?? []), userId]);
+            if (!authors.has(read)) authors.set(read, []);
+            authors.get(read)!.push(userId);
         }
         for (const userId of authors.get(event.getId()) ?? []) readers.add(userId);
         counts.set(event.getId(), readers.size);
@@ -65,18 +70,25 @@ function sentReceipt(source: Room | Thread, userId: string): string | undefined 
  */
 export async function sendReceipts(
     client: MatrixClient,
+    marks: ReadMarks,
     source: Room | Thread,
     events: readonly MatrixEvent[],
     isUnreadable: (event: MatrixEvent) => boolean,
 ): Promise<void> {
+    const send = (event: MatrixEvent, type: ReceiptType): void =>
+        marks.set(`${"id" in source ? source.id : source.roomId} ${type}`, {
+            eventId: event.getId()!,
+            send: () => client.sendReadReceipt(event, type),
+        });
+
     const me = client.getSafeUserId();
     const sent = sentReceipt(source, me);
     const unread = events.slice(events.findIndex((event) => event.getId() === sent) + 1);
     await Promise.all(unread.map((event) => client.decryptEventIfNeeded(event)));
     const stop = unread.findIndex((event) => event.getSender() !== me && isUnreadable(event));
     const read = stop === -1 ? unread : unread.slice(0, stop);
-    if (read.some((event) => event.getSender() !== me)) await client.sendReadReceipt(read.at(-1)!, ReceiptType.Read);
+    if (read.some((event) => event.getSender() !== me)) send(read.at(-1)!, ReceiptType.Read);
     const newest = unread.at(-1);
     const seen = source.getReadReceiptForUserId(me, true, ReceiptType.ReadPrivate)?.eventId;
-    if (newest && stop !== -1 && seen !== newest.getId()) await client.sendReadReceipt(newest, ReceiptType.ReadPrivate);
+    if (newest && stop !== -1 && seen !== newest.getId()) send(newest, ReceiptType.ReadPrivate);
 }

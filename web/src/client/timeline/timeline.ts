@@ -14,6 +14,8 @@ import { readerships, type MissingKeyReports, type Readership } from "./readRece
 import { ReactionIndex } from "./reactionIndex.ts";
 import { type TimelineSource, RoomWindow, ThreadWindow } from "./timelineWindow.ts";
 import { logged, logFailure } from "../../model/failureLog.ts";
+import { isLargeRoom } from "../sdk/largeRooms.ts";
+import { isReaction } from "./latestEvents.ts";
 
 export interface TimelineView {
     items: readonly TimelineItem[];
@@ -93,7 +95,9 @@ export class Timeline extends Store<TimelineView> {
             onRedaction: (eventId, by) => this.#onRedaction(eventId, by),
             onMembersChanged: () => this.#invalidateAll(),
             onTimelineReset: (before, back, forward) => {
-                if (this.#source instanceof RoomWindow) this.#source.onLiveReset(before, back, forward, !this.#atEnd);
+                // After a burst of reactions, only the gap is loaded, and not all reactions back to the last message.
+                const keeps = !this.#atEnd || (this.#watched && isLargeRoom(this.#room()));
+                if (this.#source instanceof RoomWindow) this.#source.onLiveReset(before, back, forward, keeps);
                 this.#scheduleUpdate();
             },
         });
@@ -121,9 +125,14 @@ export class Timeline extends Store<TimelineView> {
         const read = this.#room()?.getEventReadUpTo(this.client.getSafeUserId()) ?? null;
         this.#readUpTo = this.#watched && !this.#hasNewsAfter(read) ? null : read;
         this.#update();
+        if (!isLargeRoom(this.#room())) this.loadMembers();
+    }
+
+    /** Of a large room, only the authors are known until this is called. */
+    loadMembers(): void {
         void this.#room()
             ?.loadMembersIfNeeded()
-            .then((fetched) => fetched && this.#invalidateAll())
+            .then(() => this.#invalidateAll())
             // Without a server, members are loaded when the room is opened again.
             .catch(logged("timeline"));
     }
@@ -315,7 +324,9 @@ export class Timeline extends Store<TimelineView> {
         me: string,
     ): TimelineItem[] {
         for (const event of events) this.#indexReaction(event);
-        const readers = readerships(room, events, this.reports, (event) => event.getSender() === me);
+        const isOwnMessage = (event: MatrixEvent): boolean =>
+            event.getSender() === me && !event.isState() && !isReaction(event);
+        const readers = readerships(room, events, this.reports, isOwnMessage);
         const items: TimelineItem[] = [];
         const life = roomLifetime(room);
         const from = life === null ? -Infinity : serverNow() - life;

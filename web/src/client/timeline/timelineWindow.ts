@@ -2,6 +2,7 @@
 import { Direction, Method, type IEvent, type MatrixClient, type MatrixEvent, type Room } from "matrix-js-sdk";
 import { networkFetch } from "../network.ts";
 import { logged } from "../../model/failureLog.ts";
+import { isReaction } from "./latestEvents.ts";
 
 /** Consecutive events without gaps. The tokens continue at both ends. */
 interface Page {
@@ -27,6 +28,8 @@ const EVENTS_PER_PAGE = 100;
 /** The maximum number of loaded events. About 30 are visible at once. */
 export const EVENTS_MAX = 900;
 const EVENTS_AFTER_TRIM = 600;
+/** Reactions have no rows, and those of a crowd must not push their message out. */
+const REACTION_WEIGHT = 1 / 16;
 
 export class RoomWindow implements TimelineSource {
     #pages: Page[] = [];
@@ -147,12 +150,12 @@ export class RoomWindow implements TimelineSource {
     }
 
     trim(end: "older" | "newer"): boolean {
-        const count = this.#pages.reduce((sum, page) => sum + page.events.length, 0);
+        const count = this.#pages.reduce((sum, page) => sum + weightOf(page), 0);
         if (count <= EVENTS_MAX) return false;
         let held = count;
         while (held > EVENTS_AFTER_TRIM && this.#pages.length > 1) {
             const page = end === "older" ? this.#pages.shift()! : this.#pages.pop()!;
-            held -= page.events.length;
+            held -= weightOf(page);
             if (end === "newer") this.#reachesLive = false;
         }
         return held < count;
@@ -193,6 +196,10 @@ export class RoomWindow implements TimelineSource {
         }
         return events;
     }
+}
+
+function weightOf({ events }: Page): number {
+    return events.reduce((sum, event) => sum + (isReaction(event) ? REACTION_WEIGHT : 1), 0);
 }
 
 function firstOf(events: readonly MatrixEvent[]): MatrixEvent | undefined {

@@ -10,6 +10,7 @@ import { MxcAvatar } from "../MxcAvatar.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { startCall, useCalls } from "./callsOf.ts";
 import { minimised } from "./callView.ts";
+import { useClient } from "../ClientContext.ts";
 
 const FACES_MAX = 3;
 
@@ -20,6 +21,7 @@ export default function CallButtons({ room }: { room: RoomSummary }) {
     const active = useStore(calls.active);
     const available = useStore(callsAvailable);
     const people = useStore(calls.running).has(room.id) ? calls.peopleIn(room.id) : [];
+    const { maySend } = useStore(useClient().timeline(room.id));
     const count = people.length;
     if (active?.roomId === room.id) {
         return (
@@ -52,6 +54,8 @@ export default function CallButtons({ room }: { room: RoomSummary }) {
             </Button>
         );
     }
+    // Readers join the calls of those who write.
+    if (!maySend) return null;
     return (
         <>
             <IconButton label={t("calls.call")} onClick={() => startCall(calls, room.id, false)}>

@@ -28,6 +28,7 @@ export function CallMenu({ call, overflow, mayFloat }: { call: ActiveCall; overf
     const reactions = REACTIONS.map(([name, label]) => ({
         label: t(label),
         icon: <span aria-hidden="true">{CALL_REACTIONS[name]}</span>,
+        disabled: !call.gestures.mayReact,
         onSelect: () => void call.gestures.react(name).catch(showError),
     }));
     const float = {

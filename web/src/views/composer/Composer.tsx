@@ -26,6 +26,7 @@ import { replaceRange } from "./textEditing.ts";
 import { lazy } from "../lazy.tsx";
 import { usePaste } from "./usePaste.ts";
 import { TABLE_RULE } from "../../model/markdown.ts";
+import { isForAnnouncements } from "../../client/messages/sendRights.ts";
 import "./composer.css";
 
 const VoiceRecorder = lazy(() => import("./VoiceRecorder.tsx"));
@@ -153,7 +154,7 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
             applyStyle(event.currentTarget, writing, style);
         }
     };
-    if (!maySend) return <p className="cmp closed">{t("composer.notAllowed")}</p>;
+    if (!maySend) return <ClosedComposer roomId={room.id} />;
     if (recording) {
         return (
             <div className="cmp" data-region="composer">
@@ -326,5 +327,14 @@ export function Composer({ room, timeline }: { room: RoomSummary; timeline: Time
                 </span>
             </div>
         </form>
+    );
+}
+
+function ClosedComposer({ roomId }: { roomId: string }) {
+    const t = useTranslation();
+    const room = useClient().sdk.getRoom(roomId);
+
+    return (
+        <p className="cmp closed">{t(isForAnnouncements(room) ? "composer.announcements" : "composer.notAllowed")}</p>
     );
 }

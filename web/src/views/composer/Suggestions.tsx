@@ -13,6 +13,7 @@ import { MxcAvatar } from "../MxcAvatar.tsx";
 import { PersonLine } from "../people/PersonLine.tsx";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { suggestionTrigger } from "./textEditing.ts";
+import { useAllMembers } from "../data/useAllMembers.ts";
 
 export type Suggestion =
     | { kind: "person"; mention: Mention; avatar: string | null }
@@ -34,6 +35,7 @@ export function useSuggestions(
     const language = useLanguage();
     const [emoji, setEmoji] = useState<readonly Suggestion[]>([]);
     const word = suggestionTrigger(text, caret);
+    useAllMembers(roomId, word?.kind === "@");
     const wanted = word?.kind === ":" ? word.word : null;
     useEffect(() => {
         if (wanted === null) return setEmoji([]);

@@ -8,6 +8,7 @@ import { t } from "../../i18n/i18n.ts";
 import type { Urgency } from "../../model/compose.ts";
 import { router } from "../router.ts";
 import { type Action, overlay, anchorAt } from "../timeline/overlays.ts";
+import { isForAnnouncements } from "../../client/messages/sendRights.ts";
 
 /** Priority messages require the permission to notify everybody. */
 function urgencyActions(client: AlphornClient, { roomId, threadId }: Timeline): Action[] {
@@ -40,6 +41,12 @@ export function openAttachMenu(
     schedule: ((at: number) => Promise<void>) | null,
 ): void {
     const { roomId, threadId } = timeline;
+    const room = client.sdk.getRoom(roomId);
+    const startPoll = (): void => {
+        if (room?.hasEncryptionStateEvent() && isForAnnouncements(room)) toasts.show({ title: t("composer.noVotes") });
+        else overlay.set({ kind: "poll", roomId, threadId });
+    };
+
     overlay.set({
         kind: "menu",
         anchor: anchorAt(anchor),
@@ -55,7 +62,7 @@ export function openAttachMenu(
                 id: "poll",
                 label: "composer.poll",
                 icon: <ChartBarBig className="i" aria-hidden="true" />,
-                run: () => overlay.set({ kind: "poll", roomId, threadId }),
+                run: startPoll,
             },
             {
                 id: "location",

@@ -8,6 +8,7 @@ import type { RoomSummary } from "../../model/roomSummary.ts";
 import { useClient } from "../ClientContext.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { EarlierKeys } from "./EarlierKeys.tsx";
+import { useAllMembers } from "../data/useAllMembers.ts";
 
 export default function ArchiveNotice({ room }: { room: RoomSummary }) {
     const archiving = useStore(roomClasses)[room.id]?.class?.archive;
@@ -37,6 +38,7 @@ function Rules({ room: { id, members, encrypted } }: { room: RoomSummary }) {
     const rules = useStore(roomClasses)[id]?.class;
     const { officers_needed: count, supervisor_id } = useStore(archive) ?? {};
     // This client sends its keys to the members, whatever the server says about the class.
+    useAllMembers(id, !!supervisor_id && sdk.getRoom(id)?.maySendMessage() === true);
     const supervisor = supervisor_id ? sdk.getRoom(id)?.getMember(supervisor_id)?.membership : undefined;
     if (rules?.archive === "supervised" || supervisor === "join" || supervisor === "invite")
         return (

@@ -285,7 +285,7 @@ function InvitedRoom({ room }: { room: RoomSummary }) {
                     <p>
                         <Trans of="rooms.invites" name={<Name of={room.inviter.name} />} />
                         <br />
-                        <PersonLine userId={room.inviter.id} className="sm dim" />
+                        <PersonLine few userId={room.inviter.id} className="sm dim" />
                     </p>
                 )}
                 {room.residency && (

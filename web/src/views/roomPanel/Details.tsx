@@ -25,6 +25,7 @@ import { MoreMenu } from "./MoreMenu.tsx";
 import { NotificationMenu } from "../rooms/NotificationMenu.tsx";
 import { PanelFrame } from "./PanelFrame.tsx";
 import { togglePanel } from "../state/panelState.ts";
+import { isLarge } from "../../model/roomSummary.ts";
 
 const PEOPLE_SHOWN = 5;
 
@@ -153,7 +154,7 @@ function Head({ room }: { room: RoomDetails }) {
             <h3>
                 <Name of={room.name} />
             </h3>
-            {summary?.person && <PersonLine userId={summary.person} className="sm muted" />}
+            {summary?.person && <PersonLine few userId={summary.person} className="sm muted" />}
             {room.topic && (
                 <p className="sm muted details-topic">
                     <bdi>{room.topic}</bdi>
@@ -165,8 +166,6 @@ function Head({ room }: { room: RoomDetails }) {
 
 function MembersPreview({ room, store, onAll }: { room: RoomDetails; store: MembersStore; onAll: () => void }) {
     const t = useTranslation();
-    const { members } = useStore(store);
-    const joined = members.filter((one) => one.membership === "join");
     return (
         <section className="stack">
             <h4 className="row">
@@ -175,14 +174,22 @@ function MembersPreview({ room, store, onAll }: { room: RoomDetails; store: Memb
                     {t("details.all")}
                 </button>
             </h4>
-            <ul className="stack-tight">
-                {joined.slice(0, PEOPLE_SHOWN).map((member) => (
-                    <li key={member.id}>
-                        <MemberRow room={room} member={member} onOpen={() => showPerson(member.id, room.id)} />
-                    </li>
-                ))}
-            </ul>
+            {!isLarge(room.members) && <FirstMembers room={room} store={store} />}
         </section>
+    );
+}
+
+function FirstMembers({ room, store }: { room: RoomDetails; store: MembersStore }) {
+    const { members } = useStore(store);
+    const joined = members.filter((one) => one.membership === "join");
+    return (
+        <ul className="stack-tight">
+            {joined.slice(0, PEOPLE_SHOWN).map((member) => (
+                <li key={member.id}>
+                    <MemberRow few room={room} member={member} onOpen={() => showPerson(member.id, room.id)} />
+                </li>
+            ))}
+        </ul>
     );
 }
 

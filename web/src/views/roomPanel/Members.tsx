@@ -10,7 +10,7 @@ import { Name } from "../../design/Name.tsx";
 import { Segmented } from "../../design/Segmented.tsx";
 import { useStore } from "../../design/useStore.ts";
 import { showPerson } from "../people/personStore.ts";
-import { usePersonLine } from "../people/usePeople.ts";
+import { WorkLine } from "../people/PersonLine.tsx";
 import { roleLabel, isSpecialRole } from "../people/roles.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { useRoom } from "../rooms/useRoom.ts";
@@ -20,12 +20,19 @@ import { KnockList } from "./KnockList.tsx";
 import { SiteTag } from "../sites/SiteTag.tsx";
 import "../people/people.css";
 
-export function MemberRow({ room, member, onOpen }: { room: RoomDetails; member: Member; onOpen: () => void }) {
+interface RowProps {
+    room: RoomDetails;
+    member: Member;
+    /** See `WorkLine`. */
+    few?: boolean;
+    onOpen: () => void;
+}
+
+export function MemberRow({ room, member, few, onOpen }: RowProps) {
     const t = useTranslation();
     // While offline, presence is unknown.
     const offline = useConnectionStatus().state === "offline";
     const presence = offline ? null : member.presence;
-    const line = usePersonLine(member.id);
     // Both have created a direct chat, so that roles say nothing.
     const isDirect = useRoom(room.id)?.kind === "person";
     return (
@@ -35,7 +42,7 @@ export function MemberRow({ room, member, onOpen }: { room: RoomDetails; member:
                 <Name of={member.name} className="nm ell" />
                 <span className="ln ell">
                     <SiteTag userId={member.id} />
-                    <bdi>{line}</bdi>
+                    <WorkLine userId={member.id} few={few} />
                     {presence && (
                         <span className="sr">, {t(presence === "here" ? "details.here" : "details.away")}</span>
                     )}

@@ -125,6 +125,7 @@ function NewRoom({ choice, onClose }: FormProps) {
     const space = useSpaces().find((one) => one.id === chosenSpace) ?? null;
     const [joinAccess, setJoinAccess] = useState<JoinAccess>(space ? "space" : "invited");
     const [encrypted, setEncrypted] = useState(true);
+    const [forAnnouncements, setForAnnouncements] = useState(false);
     const [classId, setClassId] = useState("");
     const archive = useClasses().find((one) => one.class_id === classId)?.class.archive ?? "none";
     const fields = useRef<HTMLDivElement>(null);
@@ -137,7 +138,7 @@ function NewRoom({ choice, onClose }: FormProps) {
         const invite = people.filter((id) => !remote.includes(id));
         void action.run(async () => {
             const options = { name: name.trim(), invite, encrypted, joinAccess, classId, space: space?.id ?? null };
-            const room = await createRoom(client.sdk, options);
+            const room = await createRoom(client.sdk, { ...options, forAnnouncements });
             void inviteRemote(client, room, remote);
             router.go({ page: "chats", room });
             onClose();
@@ -186,6 +187,16 @@ function NewRoom({ choice, onClose }: FormProps) {
                 />
             </div>
             <JoinAccessChoice value={joinAccess} onChange={setJoinAccess} space={space?.name ?? null} />
+            <label className="row">
+                <input
+                    type="checkbox"
+                    name="announcements"
+                    checked={forAnnouncements}
+                    onChange={(event) => setForAnnouncements(event.target.checked)}
+                />
+                {t("rooms.announcements")}
+            </label>
+            {forAnnouncements && <p className="hint">{t("rooms.announcementsHint")}</p>}
             <label className="row">
                 <input
                     type="checkbox"

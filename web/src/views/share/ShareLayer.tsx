@@ -62,7 +62,7 @@ function ShareDialog({ shared, onClose }: { shared: Shared; onClose: () => void 
     const rooms = useStore(client.rooms);
     const [words, setWords] = useState("");
     const shown = filterRooms(rooms, "all", words)
-        .filter((room) => room.membership === "join" && !room.fromCache)
+        .filter((room) => !room.fromCache && client.sdk.getRoom(room.id)?.maySendMessage())
         .slice(0, ROOMS_MAX);
     const choose = (roomId: string): void => {
         addAttachments(client.drafts.of(roomId, null).files, shared.files, client.media.uploadBytesMax);

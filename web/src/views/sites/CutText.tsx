@@ -3,7 +3,7 @@ import { Unplug } from "lucide-react";
 import { serverNow } from "../../client/serverTime.ts";
 import { cutOf, type SiteList } from "../../model/sites.ts";
 import { clockTime, sameDay, shortDate } from "../../model/time.ts";
-import { useStore } from "../../design/useStore.ts";
+import { useAllMembers } from "../data/useAllMembers.ts";
 import { useClient } from "../ClientContext.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import "./sites.css";
@@ -14,8 +14,7 @@ export default function CutText({ list, roomId }: { list: SiteList; roomId: stri
     const t = useTranslation();
     const language = useLanguage();
     const client = useClient();
-    // The timeline changes with the members.
-    useStore(client.timeline(roomId));
+    useAllMembers(roomId);
     const members = client.sdk.getRoom(roomId)?.getJoinedMembers() ?? [];
     const cut = cutOf(
         list,

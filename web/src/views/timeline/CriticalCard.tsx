@@ -9,6 +9,8 @@ import { useClient } from "../ClientContext.ts";
 import { useRoom } from "../rooms/useRoom.ts";
 import { useTranslation } from "../useTranslation.ts";
 
+const NAMES_MAX = 100;
+
 interface Props {
     item: MessageItem;
     timeline: Timeline;
@@ -23,7 +25,9 @@ export function CriticalCard({ item, timeline, children }: Props) {
     const open = !item.own && !confirmed?.mine;
     const count = confirmed?.count ?? 0;
     const all = Math.max(count, members - 1);
-    const names = confirmed ? client.messages.reactedBy(timeline.roomId, confirmed).map((one) => one.name) : [];
+    const names = confirmed
+        ? client.messages.reactedBy(timeline.roomId, confirmed, NAMES_MAX).map((one) => one.name)
+        : [];
     return (
         <div className={open ? "acard critical open" : "acard critical"}>
             <b className="hd">

@@ -112,6 +112,7 @@ export function DeliveryLine({ item, last, phone }: { item: MessageItem; last: b
                 </Button>
             </div>
         );
+    if (item.state === "sending") return <KeyProgress />;
     if (item.state === "refused" && item.txnId) {
         return (
             <div className="st critical" role="alert">
@@ -147,6 +148,21 @@ export function DeliveryLine({ item, last, phone }: { item: MessageItem; last: b
             </div>
         );
     return null;
+}
+
+/** The first message in a large encrypted room waits until all devices have its key. */
+function KeyProgress() {
+    const t = useTranslation();
+    const roomId = useRoomId();
+    const progress = useStore(useClient().keySharing)[roomId];
+    if (!useSlow(progress !== undefined)) return null;
+
+    return (
+        <label className="st key-progress">
+            {t("timeline.sharingKey")}
+            <progress max={1} value={progress} />
+        </label>
+    );
 }
 
 function ReadLine({ item }: { item: MessageItem }) {

@@ -67,7 +67,7 @@ export default function ForwardDialog({
     const [words, setWords] = useState("");
     const [chosen, setChosen] = useState<ReadonlySet<string>>(new Set());
     const shown = filterRooms(rooms, "all", words)
-        .filter((room) => room.membership === "join" && !room.fromCache)
+        .filter((room) => !room.fromCache && client.sdk.getRoom(room.id)?.maySendMessage())
         .slice(0, SHOWN_MAX);
     const choose = (id: string): void => {
         const next = new Set(chosen);

@@ -7,6 +7,7 @@ import { useTranslation } from "../useTranslation.ts";
 import { useRoomId } from "../state/RoomIdContext.ts";
 import { linkAttributes, followLink, revealSpoiler } from "./links.ts";
 import { sanitise } from "./sanitise.ts";
+import { useStore } from "../../design/useStore.ts";
 
 const LONG_CHARACTERS = 3500;
 const LONG_LINES = 50;
@@ -15,12 +16,13 @@ export const MessageText = memo(function MessageText({ body, html }: { body: str
     const t = useTranslation();
     const client = useClient();
     const roomId = useRoomId();
+    const fetchedNames = useStore(client.messages.memberNames);
     const safe = useMemo(
         () =>
             html === null
                 ? null
                 : sanitise(html, (id) => client.messages.memberName(roomId, id), t("timeline.hiddenText")),
-        [html, client, roomId, t],
+        [html, client, roomId, t, fetchedNames],
     );
     const [open, setOpen] = useState(false);
     const long = (html ?? body).length > LONG_CHARACTERS || (body.match(/\n/g)?.length ?? 0) > LONG_LINES;

@@ -56,6 +56,7 @@ function Card({ votes, ready }: { votes: PollVotes; ready: boolean }) {
                         {!view.ended && (
                             <input
                                 type={several ? "checkbox" : "radio"}
+                                disabled={!votes.mayVote}
                                 checked={view.mine.includes(answer.id)}
                                 onChange={() => choose(answer.id)}
                                 onClick={() => !several && view.mine.includes(answer.id) && choose(answer.id)}
@@ -73,6 +74,7 @@ function Card({ votes, ready }: { votes: PollVotes; ready: boolean }) {
                         ? t("timeline.pollEnded", { count: view.people })
                         : t("timeline.pollPeople", { count: view.people })}
                     {!poll.disclosed && !view.ended && ` · ${t("timeline.pollHidden")}`}
+                    {!votes.mayVote && !view.ended && ` · ${t("timeline.pollWritersOnly")}`}
                     {view.waiting && ` · ${t("timeline.waiting")}`}
                 </span>
                 {view.mayEnd && ready && (

@@ -22,7 +22,7 @@ export function Reactions({ item, timeline }: { item: MessageItem; timeline: Tim
     return (
         <div className="reacts">
             {shown.map((one) => {
-                const people = client.messages.reactedBy(timeline.roomId, one).slice(0, NAMES_MAX);
+                const people = client.messages.reactedBy(timeline.roomId, one, NAMES_MAX);
                 const names = people
                     .map((person) => (person.id === client.session.userId ? t("timeline.you") : person.name))
                     .join(", ");

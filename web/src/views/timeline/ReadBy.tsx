@@ -5,9 +5,11 @@ import { useClient } from "../ClientContext.ts";
 import { MxcAvatar } from "../MxcAvatar.tsx";
 import { PersonLine } from "../people/PersonLine.tsx";
 import { useTranslation } from "../useTranslation.ts";
+import { useAllMembers } from "../data/useAllMembers.ts";
 
 export default function ReadBy({ roomId, eventId, onClose }: { roomId: string; eventId: string; onClose: () => void }) {
     const t = useTranslation();
+    useAllMembers(roomId);
     const people = useClient().messages.readBy(roomId, eventId);
     return (
         <Dialog title={t("timeline.seenBy")} closeLabel={t("timeline.closeThis")} onClose={onClose}>

@@ -5,11 +5,10 @@ import type { MatrixClient, Room } from "matrix-js-sdk";
 import type { OwnGap } from "../../../model/keyRepair.ts";
 import { isHook } from "../../../model/names.ts";
 import { fetchEntitlements } from "./protocol.ts";
+import { isLargeRoom } from "../../sdk/largeRooms.ts";
 
 /** Besides the author. */
 const OTHERS_MAX = 4;
-/** In larger rooms only members who are already known are considered. */
-const LOADED_MEMBERS_MAX = 500;
 
 /** Colleagues work in shifts, so a newcomer asks more of them. */
 const AUTHORS_MAX = 10;
@@ -61,7 +60,8 @@ export class Helpers {
     async #otherMembers(room: Room): Promise<string[]> {
         const known = this.#others.get(room.roomId);
         if (known) return known;
-        if (room.getJoinedMemberCount() <= LOADED_MEMBERS_MAX) await room.loadMembersIfNeeded();
+        // In large rooms only members who are already known are considered.
+        if (!isLargeRoom(room)) await room.loadMembersIfNeeded();
         const canHelp = (id: string): boolean =>
             id !== room.myUserId &&
             room.getMember(id)?.membership === "join" &&

@@ -49,6 +49,14 @@ export const topics: readonly Topic[] = [
                 ],
             },
             {
+                heading: "Mitteilungen und grosse Räume",
+                lines: [
+                    "Wählen Sie beim Erstellen eines Raums «Für Mitteilungen». Nur Sie und die Moderatoren können schreiben; alle können lesen und reagieren. Soll jemand schreiben dürfen, wählen Sie die Person in den Details des Raums und machen Sie sie zum Moderator.",
+                    "In einem grossen verschlüsselten Raum dauert Ihre erste Nachricht länger. Ein Balken zeigt den Fortschritt. Sie können weiterarbeiten, aber lassen Sie das Fenster offen.",
+                    "In grossen Räumen erscheinen Haken und Reaktionen bis zu einer halben Minute später.",
+                ],
+            },
+            {
                 heading: "Jemanden anrufen",
                 lines: [
                     "Wählen Sie das Telefon über einem Chat. Alle Geräte der anderen Person klingeln, bis eines davon annimmt.",

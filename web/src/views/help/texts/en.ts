@@ -49,6 +49,14 @@ export const topics: readonly Topic[] = [
                 ],
             },
             {
+                heading: "Announcements and large rooms",
+                lines: [
+                    "When you create a room, select “For announcements”. Only you and its moderators can write, and everyone can read and react. To let someone write, select them in the room’s details and make them a moderator.",
+                    "In a large encrypted room, your first message takes longer. A bar shows its progress. You can keep working, but leave the window open.",
+                    "In large rooms, ticks and reactions can take half a minute to appear.",
+                ],
+            },
+            {
                 heading: "Call someone",
                 lines: [
                     "Select the phone symbol above a chat. All of the other person’s devices ring until one of them answers.",

@@ -49,6 +49,14 @@ export const topics: readonly Topic[] = [
                 ],
             },
             {
+                heading: "Annonces et grands salons",
+                lines: [
+                    "En créant un salon, cochez « Pour les annonces ». Seuls vous et les modérateurs pouvez écrire, et tout le monde peut lire et réagir. Pour qu’une personne puisse écrire, choisissez-la dans les détails du salon et donnez-lui le rôle de modérateur.",
+                    "Dans un grand salon chiffré, votre premier message prend plus de temps. Une barre indique la progression. Vous pouvez continuer à travailler, mais laissez la fenêtre ouverte.",
+                    "Dans les grands salons, les coches et les réactions peuvent mettre une demi-minute à apparaître.",
+                ],
+            },
+            {
                 heading: "Appeler quelqu’un",
                 lines: [
                     "Cliquez sur le téléphone au-dessus d’une discussion. Tous les appareils de la personne sonnent jusqu’à ce que l’un d’eux réponde.",

@@ -49,6 +49,14 @@ export const topics: readonly Topic[] = [
                 ],
             },
             {
+                heading: "Annunci e stanze grandi",
+                lines: [
+                    "Quando crei una stanza, seleziona «Per gli annunci». Solo tu e i moderatori potete scrivere, e tutti possono leggere e reagire. Per far scrivere una persona, selezionala nei dettagli della stanza e assegnale il ruolo di moderatore.",
+                    "In una grande stanza crittografata il primo messaggio richiede più tempo. Una barra mostra l’avanzamento. Puoi continuare a lavorare, ma lascia aperta la finestra.",
+                    "Nelle stanze grandi i segni di spunta e le reazioni possono comparire dopo mezzo minuto.",
+                ],
+            },
+            {
                 heading: "Chiamare qualcuno",
                 lines: [
                     "Seleziona il telefono sopra una chat. Tutti i dispositivi dell’altra persona squillano finché uno risponde.",

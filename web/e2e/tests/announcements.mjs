@@ -1,0 +1,102 @@
+// A room in which only moderators write, with the features that it meets.
+import assert from "node:assert/strict";
+import { inOrganisation, signIn, until } from "../harness.mjs";
+import { look } from "../look.mjs";
+import { hears, withMedia } from "../media.mjs";
+import { computer, openRoom, reads, thumbUp, write } from "../shifts.mjs";
+import { accessible } from "./accessibility.mjs";
+import { setUpArchive } from "./archive.mjs";
+import { ANNA, BEAT, join } from "./calls.mjs";
+
+const EXPLANATION = '.cmp.closed:has-text("This room is for announcements")';
+const CALL = 'button[aria-label="Call"]';
+
+/** Anna creates the room, and Beat enters it as a member of a group. `choose` fills in more of the dialog. */
+async function newsRoom(world, choose) {
+    const anna = await world.server.person("anna", { shown: "Anna Meier", admin: true });
+    const beat = await world.server.person("beat", { shown: "Beat Lüthi" });
+    const reader = await computer(world, withMedia(BEAT, { checked: true }));
+    await signIn(reader, beat);
+    const author = await computer(world, withMedia(ANNA, { checked: true }));
+    await signIn(author, anna);
+
+    await author.click('button[aria-label="New chat"]');
+    await author.click('.dlg :text-is("Room")');
+    await author.fill('input[name="room-name"]', "News");
+    await author.getByLabel("For announcements").check();
+    await choose(author);
+    await look(author, "announcements-new");
+    await author.click('.dlg footer button:has-text("Create room")');
+    await author.waitForSelector(".cmp textarea");
+
+    const room = new URL(author.url()).pathname.split("/")[2];
+    const admin = await world.server.admin(anna);
+    const { group } = await admin("POST", "/groups", { name: "Staff" });
+    await admin("POST", `/groups/${group.group_id}/members`, { add: [beat.id] });
+    await admin("PUT", `/groups/${group.group_id}/rooms/${room}`, {});
+
+    await reader.waitForSelector('.rrow:not(.invitation):has-text("News")');
+    await openRoom(reader, "News");
+    await reader.waitForSelector(EXPLANATION);
+
+    return { author, reader, room, beat };
+}
+
+async function startPoll(page) {
+    await page.click('.cmp button[aria-label="Attach"]');
+    await page.click('[role="menuitem"]:has-text("Poll")');
+}
+
+export const tests = {
+    "readers of announcements react, read threads and join calls, but do not write": inOrganisation(async (world) => {
+        const command = await setUpArchive(world.server);
+        await command("class", "save", "official", "--name", "Official", "--days", "3653", "--archive");
+        const { author, reader, room, beat } = await newsRoom(world, (page) =>
+            page.getByLabel("Class", { exact: true }).selectOption({ label: "Official" }),
+        );
+        await reader.getByText("Three officers together can open it.").waitFor();
+
+        await write(author, "Teams is down");
+        await thumbUp(reader, "Teams is down");
+        await author.waitForSelector('.react:has-text("👍")');
+        await accessible(reader, "a room for announcements");
+        await look(reader, "announcements-reader");
+        await reader.click('.react:has-text("👍")');
+        await author.waitForSelector(".react", { state: "detached" });
+
+        const asBeat = await world.server.as(beat);
+        await assert.rejects(
+            asBeat("PUT", `/rooms/${room}/send/m.room.message/1`, { msgtype: "m.text", body: "Hi" }),
+            /403/,
+        );
+        assert.equal(await reader.locator(`${CALL}, button[aria-label="Reply"]`).count(), 0);
+
+        await startPoll(author);
+        await author.waitForSelector('.toast:has-text("Readers can’t vote")');
+
+        await author.locator('.msg:has-text("Teams is down")').press("t");
+        await author.locator(".cmp textarea").nth(1).fill("Phones still work");
+        await author.keyboard.press("Enter");
+        await reader.getByText("1 reply").click();
+        await reads(reader, "Phones still work");
+        await reader.locator(EXPLANATION).nth(1).waitFor();
+
+        await author.click(CALL);
+        await join(reader);
+        await until("Beat hears Anna", () => hears(reader, ANNA.hz));
+    }),
+
+    "readers of unencrypted announcements vote": inOrganisation(async (world) => {
+        const { author, reader } = await newsRoom(world, (page) => page.uncheck('input[name="encrypted"]'));
+
+        await startPoll(author);
+        await author.fill(".dlg input >> nth=0", "Can you work?");
+        await author.fill('.dlg input[aria-label="Option 1"]', "Yes");
+        await author.fill('.dlg input[aria-label="Option 2"]', "No");
+        await author.click('.dlg footer button:has-text("Create poll")');
+
+        await reader.click('.poll label:has-text("Yes")');
+        await author.waitForSelector('.poll:has-text("1 person voted")');
+        await look(reader, "announcements-poll");
+    }),
+};

@@ -1,0 +1,103 @@
+// A large encrypted room, and a server that is too busy.
+import assert from "node:assert/strict";
+import { everybody, gather } from "../crowd.mjs";
+import { signIn, until } from "../harness.mjs";
+import { look } from "../look.mjs";
+import { arrive, computer, ENCRYPTION, once, openRoom, reads, ward, write } from "../shifts.mjs";
+
+/** More than a sync response has room for. */
+const CROWD = 230;
+
+/** Holds these requests back until the result is called. */
+async function hold(page, pattern) {
+    let release;
+    const released = new Promise((resolve) => (release = resolve));
+    await page.route(pattern, (route) => released.then(() => route.continue()));
+
+    return release;
+}
+
+async function largeRoom(world) {
+    const { server } = world;
+    const { anna, beat } = await ward(server);
+    const options = { name: "Everybody", preset: "public_chat", initial_state: [ENCRYPTION] };
+    const { room_id: room } = await once(server, anna, (ask) => ask("POST", "/createRoom", options));
+    await once(server, beat, (ask) => ask("POST", `/join/${room}`, {}));
+    const crowd = await gather(server, room, CROWD);
+
+    const [reader, author] = [await computer(world), await computer(world)];
+    const asked = [];
+    reader.on("request", (request) => asked.push(`${decodeURIComponent(request.url())} ${request.postData()}`));
+    for (const [page, person] of [
+        [reader, beat],
+        [author, anna],
+    ]) {
+        await signIn(page, person);
+        await openRoom(page, "Everybody");
+    }
+
+    return { room, crowd, reader, author, asked };
+}
+
+/** Answers the first attempt of each request like a server in overload. */
+function putOff(context) {
+    const waiting = new Set();
+
+    return context.route(/\/_(matrix|alphorn)\//, (route) => {
+        const request = `${route.request().method()} ${route.request().url()}`;
+        if (waiting.delete(request)) return route.continue();
+
+        waiting.add(request);
+        return route.fulfill({ status: 429, json: { errcode: "M_LIMIT_EXCEEDED", retry_after_ms: 100 } });
+    });
+}
+
+export const tests = {
+    "a crowd gets the key of a message, and costs its readers nothing for each member": async (world) => {
+        const { room, crowd, reader, author, asked } = await largeRoom(world);
+
+        const sendKeys = await hold(author, /\/sendToDevice\//);
+        await author.fill(".cmp textarea", "Please ask @member7");
+        await author.locator(".suggest li").getByText("member7", { exact: true }).click();
+        const sent = author.waitForResponse(/\/send\/m\.room\.encrypted\//);
+        await author.click('.cmp button[aria-label="Send"]');
+        await author.getByRole("progressbar", { name: "Encrypting for all members" }).waitFor();
+        await look(author, "crowd-progress");
+
+        sendKeys();
+        const { event_id: eventId } = await (await sent).json();
+        await reader.waitForSelector('.msg .men:text-is("@member7")');
+        await everybody(crowd, async (member) => assert.equal(await member.keysReceived(), 1));
+
+        const resumeSync = await hold(reader, /\/sync\?/);
+        await everybody(crowd, (member) => member.read(room, eventId).then(() => member.react(room, eventId)));
+        resumeSync();
+
+        await write(author, "Thank you");
+        await reads(reader, "Thank you");
+        await reader.waitForSelector(`.react:has-text("${CROWD}")`);
+        await author.waitForSelector(`.mark[title*="${CROWD + 1}"]`, { state: "attached" });
+        await look(reader, "crowd-reader");
+
+        const forEachMember = (line) =>
+            line.includes(`${room}/members`) || /\/v1\/people|\/keys\/query .*@member100:/.test(line);
+        assert.deepEqual(asked.filter(forEachMember), []);
+        assert.equal(await reader.locator(".shield").count(), 0);
+    },
+
+    "a busy server delays the sign-in, messages, read marks and the key backup, and none is lost": async (world) => {
+        const { anna, beat } = await ward(world.server);
+        const colleague = await arrive(world, beat, { first: true });
+        const page = await arrive(world, anna, { prepare: putOff });
+
+        await write(page, "Can you read this?");
+        await reads(colleague, "Can you read this?");
+
+        await write(colleague, "Yes, I can");
+        await reads(page, "Yes, I can");
+        await colleague.waitForSelector(".msg.own .mark", { state: "attached" });
+
+        const ask = await world.server.as(anna);
+        await until("both keys are in the backup", async () => (await ask("GET", "/room_keys/version")).count >= 2);
+    },
+};

@@ -1,0 +1,13 @@
+import { useEffect } from "react";
+import { useStore } from "../../design/useStore.ts";
+import { useClient } from "../ClientContext.ts";
+
+/** Loads all members, also of a large room, and renders the view again when they change. */
+export function useAllMembers(roomId: string, isNeeded = true): void {
+    const timeline = useClient().timeline(roomId);
+    useStore(timeline);
+
+    useEffect(() => {
+        if (isNeeded) timeline.loadMembers();
+    }, [timeline, isNeeded]);
+}
