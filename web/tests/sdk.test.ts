@@ -16,6 +16,7 @@ import { watchOwnDevices } from "../src/client/sdk/ownDevices.ts";
 import { uploadPendingIdentity } from "../src/client/sdk/pendingIdentityUpload.ts";
 import { processSyncInChunks } from "../src/client/sdk/syncChunks.ts";
 import { KeySharing } from "../src/client/sdk/keySharing.ts";
+import { shareKeysInParts } from "../src/client/sdk/keyInParts.ts";
 
 // Node 20 lacks it.
 Object.assign(Promise, {
@@ -218,4 +219,15 @@ test("a message waits if the server has not named the devices of its readers", a
 
     requests.mockRestore();
     await encrypt();
+});
+
+test("a key is shared in growing parts once, and the last one has everybody", async () => {
+    const { crypto, encrypt } = await largeRoom();
+    const share = vi.spyOn(crypto.olmMachine, "shareRoomKey");
+    shareKeysInParts(crypto)("!0:test", () => {});
+
+    await encrypt();
+    await encrypt();
+
+    expect(share.mock.calls.map(([, users]) => users.length)).toEqual([50, 100, 150, 200, 250, 250]);
 });

@@ -1,6 +1,6 @@
 /** The loaded part of a room's history. */
 import type { MatrixClient, MatrixEvent } from "matrix-js-sdk";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { EVENTS_MAX, RoomWindow } from "../src/client/timeline/timelineWindow.ts";
 
 interface Raw {
@@ -45,7 +45,7 @@ function runtime(isHidden = (_index: number) => false) {
             };
         },
     };
-    return { window: new RoomWindow(client as unknown as MatrixClient, "!r:x"), live, asked };
+    return { window: new RoomWindow(client as unknown as MatrixClient, "!r:x"), live, asked, client, room };
 }
 
 const indexes = (window: RoomWindow): number[] =>
@@ -120,4 +120,19 @@ test("after a gap in the live events, previous ones remain and lead to newer one
     expect(window.hasNewer).toBe(true);
     window.jumpToEnd();
     expect(indexes(window)).toEqual([COUNT + 500]);
+});
+
+test.each([
+    [20, false],
+    [3_000, true],
+])("after a page of joins, a room of %d skips the others: %s", async (members, skips) => {
+    const { window, client, room } = runtime();
+    Object.assign(room, { getJoinedMemberCount: () => members });
+    const chunk = Array.from({ length: 100 }, (_, n) => ({ event_id: `$${n}`, type: "m.room.member" }));
+    const pages = vi.spyOn(client, "createMessagesRequest").mockResolvedValueOnce({ chunk, state: [], end: "t100" });
+
+    await window.loadOlder();
+    await window.loadOlder();
+
+    expect(JSON.stringify(pages.mock.lastCall).includes('"not_types":["m.room.member"]')).toBe(skips);
 });

@@ -73,7 +73,13 @@ export const tests = {
         await everybody(crowd, (member) => member.read(room, eventId).then(() => member.react(room, eventId)));
         resumeSync();
 
+        const namesNewDevice = async (response) =>
+            response.url().endsWith("/keys/query") &&
+            Object.keys((await response.json()).device_keys[crowd[0].id] ?? {}).length === 2;
+        await Promise.all([author.waitForResponse(namesNewDevice), crowd[0].addDevice()]);
         await write(author, "Thank you");
+        assert.equal(await crowd[0].keysReceived(), 1, "a new device gets the key");
+
         await reads(reader, "Thank you");
         await reader.waitForSelector(`.react:has-text("${CROWD}")`);
         await author.waitForSelector(`.mark[title*="${CROWD + 1}"]`, { state: "attached" });

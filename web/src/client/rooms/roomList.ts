@@ -22,9 +22,11 @@ import { priorityOf, unconfirmedCritical } from "../timeline/priority.ts";
 import { previewOf } from "../timeline/preview.ts";
 import { lateArrivalOf } from "../timeline/eventToItem.ts";
 import { RESIDENCY, residencyLabels } from "../../model/sites.ts";
-import { latestEvents } from "../timeline/latestEvents.ts";
+import { isReaction, latestEvents } from "../timeline/latestEvents.ts";
+import { isLargeRoom } from "../sdk/largeRooms.ts";
 
 const EVENTS_MAX = 40;
+const CROWD_DELAY_MS = 2_000;
 
 export class RoomList extends Store<readonly RoomSummary[]> {
     readonly #summaries = new Map<string, RoomSummary>();
@@ -38,6 +40,11 @@ export class RoomList extends Store<readonly RoomSummary[]> {
     readonly #updateSlow = debounceOnce(() => this.#update(), 500);
     readonly #scheduleUpdate = (): void =>
         this.client.getSyncState() === null && this.#summaries.size > 0 ? this.#updateSlow() : this.#updateFast();
+    readonly #crowded = new Set<string>();
+    readonly #updateCrowded = debounceOnce(() => {
+        for (const id of this.#crowded) this.#markDirty(id);
+        this.#crowded.clear();
+    }, CROWD_DELAY_MS);
 
     constructor(private readonly client: MatrixClient) {
         super([]);
@@ -53,17 +60,22 @@ export class RoomList extends Store<readonly RoomSummary[]> {
     start(): void {
         const touch = (room: Room | undefined): void => room && this.#markDirty(room.roomId);
         const client = this.client;
+        const me = client.getSafeUserId();
         client.on(ClientEvent.Room, touch);
         client.on(ClientEvent.DeleteRoom, (id) => this.#markDirty(id));
-        client.on(RoomEvent.Timeline, (_event, room) => touch(room));
-        client.on(RoomEvent.Receipt, (_event, room) => touch(room));
+        client.on(RoomEvent.Timeline, (event, room) =>
+            isReaction(event) && event.getSender() !== me ? this.#onCrowd(room?.roomId) : touch(room),
+        );
+        client.on(RoomEvent.Receipt, (event, room) =>
+            hasReceiptOf(event, me) ? touch(room) : this.#onCrowd(room.roomId),
+        );
         client.on(RoomEvent.Name, touch);
         client.on(RoomEvent.MyMembership, touch);
         client.on(RoomEvent.Tags, (_event, room) => touch(room));
         client.on(RoomEvent.AccountData, (_event, room) => touch(room));
         client.on(RoomEvent.Redaction, (_event, room) => touch(room));
         client.on(RoomStateEvent.Events, (event) => event.getRoomId() && this.#markDirty(event.getRoomId()!));
-        client.on(RoomMemberEvent.Typing, (_event, member) => this.#markDirty(member.roomId));
+        client.on(RoomMemberEvent.Typing, (_event, member) => this.#onCrowd(member.roomId));
         client.on(MatrixEventEvent.Decrypted, (event) => event.getRoomId() && this.#markDirty(event.getRoomId()!));
         client.on(ClientEvent.AccountData, (event) => {
             if (["m.direct", "m.push_rules", "m.ignored_user_list"].includes(event.getType())) this.#markAllDirty();
@@ -99,6 +111,15 @@ export class RoomList extends Store<readonly RoomSummary[]> {
                     one.getAltAliases().includes(address),
             );
         return room && this.find(room.roomId);
+    }
+
+    /** What others do all the time rarely changes the row of a large room, which is costly to compute. */
+    #onCrowd(roomId: string | undefined): void {
+        if (!roomId) return;
+        if (!isLargeRoom(this.client.getRoom(roomId))) return this.#markDirty(roomId);
+
+        this.#crowded.add(roomId);
+        this.#updateCrowded();
     }
 
     #markDirty(roomId: string): void {
@@ -247,6 +268,11 @@ export class RoomList extends Store<readonly RoomSummary[]> {
 /** A message that arrives after a cut moves its room to the top, like any new one. */
 function arrivalOf(event: MatrixEvent): number {
     return lateArrivalOf(event) ?? event.getTs();
+}
+
+function hasReceiptOf(receipts: MatrixEvent, userId: string): boolean {
+    const byEvent = Object.values(receipts.getContent<Record<string, Record<string, object>>>());
+    return byEvent.some((byType) => Object.values(byType).some((byUser) => Object.hasOwn(byUser, userId)));
 }
 
 function successorOf(room: Room): string | null {

@@ -10,6 +10,9 @@ import { Failure } from "../failures.ts";
 export type AuthCallback = (send: (auth: null) => Promise<unknown>) => Promise<void>;
 
 export interface RoomEncryptor {
+    keyClaimManager: CryptoInternals["keyClaimManager"];
+    /** Called when a member has left. */
+    forceDiscardSession(): Promise<void>;
     onRoomMembership(member: RoomMember): void;
     /** Shares the key of the room with all devices that lack it. */
     ensureEncryptionSession(...options: unknown[]): Promise<void>;

@@ -1,26 +1,41 @@
 /**
- * Before a message is encrypted, each device of each member gets the room's key. In a large room, this prepares a few
- * members at a time, so that the page responds and other rooms can send in between.
+ * Before a message is encrypted, each device of each member gets the room's key. This prepares a few members at a
+ * time, so that the page responds and other rooms can send in between.
  */
 import type { MatrixClient, Room } from "matrix-js-sdk";
+import { CryptoEvent } from "matrix-js-sdk/lib/crypto-api/index.js";
 import { logger } from "matrix-js-sdk/lib/logger.js";
+import { serverOf } from "../../model/sites.ts";
 import { Store } from "../../model/store.ts";
+import { Failure, toFailure } from "../failures.ts";
 import { recipientsToTrack, trackOnDemand, trackUsers } from "./deviceTracking.ts";
 import { cryptoOf, toUserIds, type RoomEncryptor } from "./internals.ts";
 import { isLargeRoom } from "./largeRooms.ts";
-import { Failure, toFailure } from "../failures.ts";
+import { shareKeysInParts } from "./keyInParts.ts";
 
-/** `RequestType.KeysQuery`, whose module is not part of the first load. */
+/** Values of `RequestType`, whose module is not part of the first load. */
 const KEYS_QUERY = 1;
+const KEYS_CLAIM = 2;
+
 const MEMBERS_PER_STEP = 100;
+/** If this many members lack the key, it is encrypted in parts. */
+const MANY_MEMBERS = 1_000;
 /** Encrypting and sending the key takes the rest of the time. */
-const PREPARATION_SHARE = 0.8;
+const PREPARATION_SHARE = 0.6;
+/** A device that had no one-time key left is tried again after this time. */
+const PREPARED_FOR_MS = 3_600_000;
 
 /** The progress from 0 to 1, by the ids of the large rooms whose key is being shared. */
 export class KeySharing extends Store<Readonly<Record<string, number | undefined>>> {
     readonly #adapted = new WeakSet<RoomEncryptor>();
-    readonly #preparedUsers = new Set<string>();
+    /** The users whose devices have been fetched. */
+    readonly #fetched = new Set<string>();
+    /** When sessions with all devices of a user were last ensured. */
+    readonly #preparedAt = new Map<string, number>();
+    readonly #withoutKey = new WeakSet<Room>();
     #unansweredQueries = 0;
+    #claimedUsers = 0;
+    #shareInParts!: ReturnType<typeof shareKeysInParts>;
 
     constructor(private readonly client: MatrixClient) {
         super({});
@@ -28,11 +43,13 @@ export class KeySharing extends Store<Readonly<Record<string, number | undefined
 
     /** Call this before the first sync. */
     start(): void {
-        this.#countUnansweredQueries();
+        this.#countRequests();
+        this.client.on(CryptoEvent.DevicesUpdated, (userIds) => this.#forget(userIds));
 
         const crypto = cryptoOf(this.client);
-        const setUp = crypto.onCryptoEvent.bind(crypto);
+        this.#shareInParts = shareKeysInParts(crypto);
 
+        const setUp = crypto.onCryptoEvent.bind(crypto);
         crypto.onCryptoEvent = async (room, event) => {
             await setUp(room, event);
 
@@ -45,11 +62,30 @@ export class KeySharing extends Store<Readonly<Record<string, number | undefined
         this.#adapted.add(encryptor);
         trackOnDemand(encryptor, room);
 
+        // The SDK would read all devices from its store for each message. Other servers may have failed before.
+        const claims = encryptor.keyClaimManager;
+        const needsCheck = (id: string): boolean =>
+            !isLargeRoom(room) || !this.#isPrepared(id) || serverOf(id) !== this.client.getDomain();
+        encryptor.keyClaimManager = {
+            ensureSessionsForUsers: (log, users) =>
+                claims.ensureSessionsForUsers(
+                    log,
+                    users.filter((user) => needsCheck(user.toString())),
+                ),
+        };
+
+        const discard = encryptor.forceDiscardSession.bind(encryptor);
+        encryptor.forceDiscardSession = () => {
+            this.#withoutKey.add(room);
+            return discard();
+        };
+
         const share = encryptor.ensureEncryptionSession.bind(encryptor);
         encryptor.ensureEncryptionSession = async (...options) => {
             try {
                 const userIds = await recipientsToTrack(room);
-                await this.#prepare(room, userIds);
+                if (isLargeRoom(room)) await this.#prepareInSteps(room, userIds);
+                else if (userIds.some((id) => !this.#fetched.has(id))) await this.#fetchDevices(userIds);
 
                 await share(...options);
             } finally {
@@ -58,45 +94,71 @@ export class KeySharing extends Store<Readonly<Record<string, number | undefined
         };
     }
 
-    async #prepare(room: Room, userIds: readonly string[]): Promise<void> {
-        const crypto = cryptoOf(this.client);
-        const waiting = userIds.filter((id) => !this.#preparedUsers.has(id));
+    async #prepareInSteps(room: Room, userIds: readonly string[]): Promise<void> {
+        this.#report(room, 0);
+        // Those of known members may have changed.
+        await this.#fetchDevices([]);
 
+        const claimedBefore = this.#claimedUsers;
+        const waiting = userIds.filter((id) => !this.#isPrepared(id));
         for (let done = 0; done < waiting.length; done += MEMBERS_PER_STEP) {
             this.#report(room, (PREPARATION_SHARE * done) / waiting.length);
-
-            const step = waiting.slice(done, done + MEMBERS_PER_STEP);
-            await this.#fetchDevices(step);
-            if (isLargeRoom(room)) await crypto.keyClaimManager.ensureSessionsForUsers(logger, toUserIds(crypto, step));
-
-            for (const id of step) this.#preparedUsers.add(id);
+            await this.#prepare(waiting.slice(done, done + MEMBERS_PER_STEP));
         }
 
         this.#report(room, PREPARATION_SHARE);
+        const lacking = this.#withoutKey.delete(room) ? userIds.length : this.#claimedUsers - claimedBefore;
+        if (lacking >= MANY_MEMBERS)
+            this.#shareInParts(room.roomId, (done) =>
+                this.#report(room, PREPARATION_SHARE + (1 - PREPARATION_SHARE) * done),
+            );
     }
 
-    /** The SDK would go on without the devices, and nobody could read the message. */
+    async #prepare(userIds: readonly string[]): Promise<void> {
+        const crypto = cryptoOf(this.client);
+        await this.#fetchDevices(userIds);
+
+        // A user who gets a device in the meantime loses this entry, and stays unprepared.
+        for (const id of userIds) this.#preparedAt.set(id, -Infinity);
+        await crypto.keyClaimManager.ensureSessionsForUsers(logger, toUserIds(crypto, userIds));
+
+        for (const id of userIds) if (this.#preparedAt.has(id)) this.#preparedAt.set(id, performance.now());
+    }
+
+    #isPrepared(userId: string): boolean {
+        return performance.now() - (this.#preparedAt.get(userId) ?? -Infinity) < PREPARED_FOR_MS;
+    }
+
+    #forget(userIds: readonly string[]): void {
+        for (const id of userIds) this.#preparedAt.delete(id);
+    }
+
+    /** Throws without an answer. The SDK would go on without the devices, and nobody could read the message. */
     async #fetchDevices(userIds: readonly string[]): Promise<void> {
         const before = this.#unansweredQueries;
         await trackUsers(this.client, userIds);
-
         if (this.#unansweredQueries > before) throw new Failure("offline");
+
+        for (const id of userIds) this.#fetched.add(id);
     }
 
-    #countUnansweredQueries(): void {
+    #countRequests(): void {
         const processor = cryptoOf(this.client).outgoingRequestProcessor;
         const send = processor.makeOutgoingRequest.bind(processor);
 
-        processor.makeOutgoingRequest = (request, prove) =>
-            send(request, prove).catch((error: unknown) => {
+        processor.makeOutgoingRequest = (request, prove) => {
+            const sent = request as { type?: number; body: string };
+            if (sent.type === KEYS_CLAIM) this.#claimedUsers += Object.keys(JSON.parse(sent.body).one_time_keys).length;
+
+            return send(request, prove).catch((error: unknown) => {
                 const isTemporary = ["offline", "too-many"].includes(toFailure(error).kind);
-                if (isTemporary && (request as { type?: number }).type === KEYS_QUERY) this.#unansweredQueries++;
+                if (isTemporary && sent.type === KEYS_QUERY) this.#unansweredQueries++;
                 throw error;
             });
+        };
     }
 
-    #report(room: Room, share: number | undefined): void {
-        const [roomId, progress] = [room.roomId, isLargeRoom(room) ? share : undefined];
+    #report({ roomId }: Room, progress: number | undefined): void {
         if (this.getSnapshot()[roomId] !== progress) this.set({ ...this.getSnapshot(), [roomId]: progress });
     }
 }

@@ -9,6 +9,9 @@ export interface HistoryPage {
     next: string | null;
 }
 
+export const without = (types: string[]): Filter =>
+    Filter.fromJson(null, "", { room: { timeline: { not_types: types } } });
+
 /** `from`: null starts at the newest message. */
 export async function fetchHistoryPage(
     client: MatrixClient,
@@ -17,7 +20,7 @@ export async function fetchHistoryPage(
     limit = 100,
     omittedTypes?: string[],
 ): Promise<HistoryPage> {
-    const filter = omittedTypes && Filter.fromJson(null, "", { room: { timeline: { not_types: omittedTypes } } });
+    const filter = omittedTypes && without(omittedTypes);
     const answer = await withFailure(() =>
         client.createMessagesRequest(roomId, from, limit, Direction.Backward, filter),
     );

@@ -16,6 +16,8 @@ import {
 
 export interface RoomEventHandler {
     onUpdate(): void;
+    /** Somebody has read, or is typing. */
+    onActivity(): void;
     /** The item of this event is outdated. */
     onEventChanged(eventId: string): void;
     onEvent(event: MatrixEvent): void;
@@ -53,7 +55,7 @@ export function subscribeToRoom(client: MatrixClient, roomId: string, to: RoomEv
             before.getPaginationToken(Direction.Forward),
         );
     };
-    const receipt = (_event: MatrixEvent, room: Room): void => here(room);
+    const receipt = (_event: MatrixEvent, room: Room): void => void (room.roomId === roomId && to.onActivity());
     const state = (event: MatrixEvent): void => {
         if (event.getRoomId() !== roomId) return;
         if (event.getType() === "m.room.member") to.onMembersChanged();
@@ -63,7 +65,7 @@ export function subscribeToRoom(client: MatrixClient, roomId: string, to: RoomEv
     const account = (event: MatrixEvent): void =>
         void (event.getType() === "m.ignored_user_list" && to.onMembersChanged());
     const typing = (_event: MatrixEvent, member: { roomId: string }): void =>
-        void (member.roomId === roomId && to.onUpdate());
+        void (member.roomId === roomId && to.onActivity());
     const decrypted = (event: MatrixEvent): void => {
         if (event.getRoomId() !== roomId) return;
         to.onEvent(event);

@@ -54,6 +54,7 @@ const EMPTY: TimelineView = {
 const RETRY_MS = 5000;
 /** Messages of an encrypted room are decrypted one by one: updates are limited to this interval. */
 const UPDATE_INTERVAL_MS = 40;
+const CROWD_UPDATE_INTERVAL_MS = 1_000;
 const EXPIRY_MAX_MS = 30_000;
 const EXPIRY_MIN_MS = 500;
 
@@ -75,6 +76,7 @@ export class Timeline extends Store<TimelineView> {
     /** While the view shows the newest messages, old ones may be unloaded. */
     #atEnd = true;
     readonly #scheduleUpdate = throttle(() => this.#update(), UPDATE_INTERVAL_MS);
+    readonly #scheduleSlowUpdate = throttle(() => this.#update(), CROWD_UPDATE_INTERVAL_MS);
     readonly #unsubscribe: () => void;
 
     constructor(
@@ -90,6 +92,7 @@ export class Timeline extends Store<TimelineView> {
         this.#readUpTo = this.#room()?.getEventReadUpTo(client.getSafeUserId()) ?? null;
         const unfollow = subscribeToRoom(client, roomId, {
             onUpdate: () => this.#scheduleUpdate(),
+            onActivity: () => this.#scheduleCrowdUpdate(),
             onEventChanged: (eventId) => this.#invalidate(eventId),
             onEvent: (event) => this.#onEvent(event),
             onRedaction: (eventId, by) => this.#onRedaction(eventId, by),
@@ -246,6 +249,12 @@ export class Timeline extends Store<TimelineView> {
         return this.client.getRoom(this.roomId);
     }
 
+    /** For what all members do: reading, typing, reacting and joining. */
+    #scheduleCrowdUpdate(): void {
+        if (isLargeRoom(this.#room())) this.#scheduleSlowUpdate();
+        else this.#scheduleUpdate();
+    }
+
     #invalidate(eventId: string): void {
         this.#items.delete(eventId);
         this.#scheduleUpdate();
@@ -253,6 +262,8 @@ export class Timeline extends Store<TimelineView> {
 
     #onEvent(event: MatrixEvent): void {
         this.#indexReaction(event);
+        if (isReaction(event) || event.isState()) return this.#scheduleCrowdUpdate();
+
         const relation = event.getRelation();
         if (relation?.rel_type === "m.thread") this.#items.delete(String(relation.event_id));
         if (relation?.rel_type === "m.replace" && typeof relation.event_id === "string")
@@ -288,7 +299,7 @@ export class Timeline extends Store<TimelineView> {
     /** Names or avatars may have changed: all items are created again. */
     #invalidateAll(): void {
         for (const cached of this.#items.values()) cached.stale = true;
-        this.#scheduleUpdate();
+        this.#scheduleCrowdUpdate();
     }
 
     #update(): void {

@@ -3,6 +3,8 @@ import { Direction, Method, type IEvent, type MatrixClient, type MatrixEvent, ty
 import { networkFetch } from "../network.ts";
 import { logged } from "../../model/failureLog.ts";
 import { isReaction } from "./latestEvents.ts";
+import { without } from "./historyPages.ts";
+import { isLargeRoom } from "../sdk/largeRooms.ts";
 
 /** Consecutive events without gaps. The tokens continue at both ends. */
 interface Page {
@@ -37,6 +39,7 @@ export class RoomWindow implements TimelineSource {
     #reachesLive = true;
     /** The first event of the room, if it is in the live timeline. */
     #firstEventId: string | null = null;
+    #skipsMembers = false;
 
     constructor(
         private readonly client: MatrixClient,
@@ -77,7 +80,7 @@ export class RoomWindow implements TimelineSource {
         const live = this.#live();
         const token = first ? first.older : await this.#liveToken();
         if (token === null) return;
-        const answer = await this.client.createMessagesRequest(this.roomId, token, EVENTS_PER_PAGE, Direction.Backward);
+        const answer = await this.#fetchPage(token, Direction.Backward);
         // The live timeline may have been reset in the meantime: then these events do not continue it.
         if (this.#pages[0] !== first || (!first && this.#live() !== live)) return;
         const events = this.#toEvents(answer.chunk, answer.state).reverse();
@@ -92,12 +95,7 @@ export class RoomWindow implements TimelineSource {
             this.#reachesLive = true;
             return;
         }
-        const answer = await this.client.createMessagesRequest(
-            this.roomId,
-            last.newer,
-            EVENTS_PER_PAGE,
-            Direction.Forward,
-        );
+        const answer = await this.#fetchPage(last.newer, Direction.Forward);
         if (this.#pages.at(-1) !== last) return;
         const live = new Set(
             this.#live()
@@ -159,6 +157,17 @@ export class RoomWindow implements TimelineSource {
             if (end === "newer") this.#reachesLive = false;
         }
         return held < count;
+    }
+
+    /** After a page that is mostly joins, a large room skips the others, or each reader would load all of them. */
+    async #fetchPage(from: string, direction: Direction): ReturnType<MatrixClient["createMessagesRequest"]> {
+        const filter = this.#skipsMembers ? without(["m.room.member"]) : undefined;
+        const page = await this.client.createMessagesRequest(this.roomId, from, EVENTS_PER_PAGE, direction, filter);
+
+        const members = page.chunk.filter((event) => event?.type === "m.room.member");
+        this.#skipsMembers ||= members.length > EVENTS_PER_PAGE / 2 && isLargeRoom(this.#room());
+
+        return page;
     }
 
     /** The token at which the live timeline begins, from the server if necessary. */

@@ -176,6 +176,16 @@ function NewRoom({ choice, onClose }: FormProps) {
                 onChange={(event) => setName(event.target.value)}
                 onKeyDown={next}
             />
+            <label className="row">
+                <input
+                    type="checkbox"
+                    name="announcements"
+                    checked={forAnnouncements}
+                    onChange={(event) => setForAnnouncements(event.target.checked)}
+                />
+                {t("rooms.announcements")}
+            </label>
+            {forAnnouncements && <p className="hint">{t("rooms.announcementsHint")}</p>}
             <ClassSelect value={classId} onChange={setClassId} />
             <div className="contents" ref={fields}>
                 <PeoplePicker
@@ -187,16 +197,6 @@ function NewRoom({ choice, onClose }: FormProps) {
                 />
             </div>
             <JoinAccessChoice value={joinAccess} onChange={setJoinAccess} space={space?.name ?? null} />
-            <label className="row">
-                <input
-                    type="checkbox"
-                    name="announcements"
-                    checked={forAnnouncements}
-                    onChange={(event) => setForAnnouncements(event.target.checked)}
-                />
-                {t("rooms.announcements")}
-            </label>
-            {forAnnouncements && <p className="hint">{t("rooms.announcementsHint")}</p>}
             <label className="row">
                 <input
                     type="checkbox"
