@@ -7,6 +7,9 @@ const ONE_TIME_KEYS = 4;
 const KEY_BYTES = 32;
 const ALGORITHMS = ["m.olm.v1.curve25519-aes-sha2", "m.megolm.v1.aes-sha2"];
 
+/** The options of a server on which a crowd registers quickly. */
+export const CHEAP_PASSWORDS = { settings: ["passwords.memory_kib=64", "passwords.iterations=1"] };
+
 const base64 = (bytes) => bytes.toString("base64").replace(/=+$/, "");
 
 function newKey(type) {

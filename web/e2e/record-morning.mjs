@@ -3,7 +3,7 @@
 import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { everybody, gather } from "./crowd.mjs";
+import { CHEAP_PASSWORDS, everybody, gather } from "./crowd.mjs";
 import { Browser, Server, signIn } from "./harness.mjs";
 import { arrive, computer, ENCRYPTION, once, openRoom, openWard, reads, thumbUp, ward, write } from "./shifts.mjs";
 
@@ -165,7 +165,7 @@ async function recordMorning(world, recording) {
     });
 }
 
-const world = { browser: await Browser.start({ shell: true, serviceWorker: false }), server: await Server.start() };
+const world = { browser: await Browser.start({ shell: true, serviceWorker: false }), server: await Server.start(CHEAP_PASSWORDS) };
 const recording = new Recording();
 try {
     await recordMorning(world, recording);
