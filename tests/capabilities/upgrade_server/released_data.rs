@@ -25,6 +25,9 @@ use crate::compact_the_log::random_work::{RandomWork, send_to_devices};
 const RELEASES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/capabilities/upgrade_server/releases");
 const COMPLIANCE: &str = "/_alphorn/v1/compliance";
 
+/// An upgrade from this feature level or a later one keeps the tables that have not changed.
+const KEPT_TABLES_LEVEL: u64 = 3;
+
 /// A user, and the paths whose responses are saved.
 type Reads = (User, Vec<String>);
 
@@ -199,11 +202,10 @@ async fn the_data_folders_of_two_sites_open_and_the_sites_keep_talking() {
             sites[site].start_again().await;
         }
         release.assert_is_whole(&sites[0]).await;
-        let is_previous = result_of(&sites[0], "upgrade status").await["feature_level"]
-            == alphorn_model::release::PUBLISHED_LEVEL;
+        let level = result_of(&sites[0], "upgrade status").await["feature_level"].as_u64().unwrap();
         assert_eq!(
             sites[0].log_text().contains("rebuilding tables"),
-            !is_previous,
+            level < KEPT_TABLES_LEVEL,
             "{}",
             sites[0].log_tail()
         );

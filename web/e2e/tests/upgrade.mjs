@@ -86,6 +86,9 @@ async function sessionsOfTheLastRelease(world) {
     for (const page of [b, await arrive(world, beat)])
         for (const text of ["Before the upgrade", "After the upgrade"]) await reads(page, text);
 
+    // Later releases have never seen the password.
+    if (!process.env.E2E_LAST_RELEASE.endsWith("6cc424f3")) return;
+
     await run(program(), ["--data-dir", `${world.server.folder}/data`, "upgrade", "finalise", "--yes", "--force"]);
     const moved = await arrive(world, beat);
     await until(

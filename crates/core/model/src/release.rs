@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 pub const FEATURE_LEVEL: u32 = 4;
 
 /// The highest feature level whose kinds of facts never change again: that of the latest release.
-pub const PUBLISHED_LEVEL: u32 = 3;
+pub const PUBLISHED_LEVEL: u32 = 4;
 
 static SIMULATES_NEXT: AtomicBool = AtomicBool::new(false);
 
@@ -53,6 +53,27 @@ mod tests {
         assert!(is_newer("1.10.0", "1.9.3"));
         assert!(!is_newer("1.9.3", "1.10.0"));
         assert!(!is_newer("1.2.0", "1.2.0"));
+    }
+
+    /// The version and feature level of each release since 1.0.0. Commits 6cc424f3 and 2c616f3c share a version by mistake.
+    const RELEASES: &[(&str, u32)] = &[("1.0.0", 3), ("1.0.0", 4)];
+
+    /// The safeguards of an upgrade compare versions, and take an equal one for the same program.
+    #[test]
+    fn the_version_rises_with_the_feature_level() {
+        assert_eq!(RELEASES.last().unwrap().1, PUBLISHED_LEVEL, "add the release to this list");
+        for (released, level) in RELEASES.iter().filter(|(_, level)| *level < FEATURE_LEVEL) {
+            assert!(
+                is_newer(version(), released),
+                "{released} has level {level}: raise the version in Cargo.toml"
+            );
+        }
+    }
+
+    #[test]
+    fn the_chart_has_the_version_of_the_program() {
+        let chart = include_str!("../../../../packaging/helm/alphorn/Chart.yaml");
+        assert!(chart.contains(&format!("appVersion: \"{}\"", version())));
     }
 
     #[test]
