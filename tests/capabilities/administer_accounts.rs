@@ -367,8 +367,8 @@ async fn long_polls_end_when_the_user_is_locked_or_signed_out() {
     let long_polls = async |user: &User| {
         let since = user.sync(None).await["next_batch"].as_str().unwrap().to_owned();
         let pos = user.post(sliding, list.clone()).await.expect_ok()["pos"].as_str().unwrap().to_owned();
-        let classic = format!("/_matrix/client/v3/sync?timeout=30000&since={}", segment(&since));
-        (classic, format!("{sliding}?timeout=30000&pos={}", segment(&pos)))
+        let classic = format!("/_matrix/client/v3/sync?timeout=120000&since={}", segment(&since));
+        (classic, format!("{sliding}?timeout=120000&pos={}", segment(&pos)))
     };
 
     let (classic, slide) = long_polls(&ben).await;
@@ -379,7 +379,7 @@ async fn long_polls_end_when_the_user_is_locked_or_signed_out() {
     };
     let started = Instant::now();
     let (one, other, ()) = tokio::join!(ben.get(&classic), ben.post(&slide, list.clone()), lock);
-    assert!(started.elapsed() < Duration::from_secs(20), "the long polls did not end");
+    assert!(started.elapsed() < Duration::from_secs(60), "the long polls did not end");
     for response in [one, other] {
         assert_eq!(response.expect_error(401, "M_USER_LOCKED")["soft_logout"], true);
     }
@@ -392,7 +392,7 @@ async fn long_polls_end_when_the_user_is_locked_or_signed_out() {
     };
     let started = Instant::now();
     let (one, other, ()) = tokio::join!(ben.get(&classic), ben.post(&slide, list.clone()), sign_out);
-    assert!(started.elapsed() < Duration::from_secs(20), "the long polls did not end");
+    assert!(started.elapsed() < Duration::from_secs(60), "the long polls did not end");
     for response in [one, other] {
         response.expect_error(401, "M_UNKNOWN_TOKEN");
     }

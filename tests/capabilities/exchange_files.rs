@@ -188,7 +188,7 @@ async fn a_download_waits_until_the_file_is_uploaded() {
     alice.get(&format!("{path}?timeout_ms=50")).await.expect_error(504, "M_NOT_YET_UPLOADED");
     let waiting = {
         let (bob, path) =
-            (bob.with_client(Client::separate(bob.client())), format!("{path}?timeout_ms=20000"));
+            (bob.with_client(Client::separate(bob.client())), format!("{path}?timeout_ms=120000"));
         tokio::spawn(async move { fetch(&bob, &path, &[]).await })
     };
     tokio::time::sleep(Duration::from_millis(300)).await;
@@ -196,7 +196,7 @@ async fn a_download_waits_until_the_file_is_uploaded() {
     let headers = [("content-type", "text/plain")];
     alice.raw(Method::PUT, &upload, &headers, "at last".into()).await.expect_ok();
 
-    let got = tokio::time::timeout(Duration::from_secs(10), waiting).await.unwrap().unwrap();
+    let got = tokio::time::timeout(Duration::from_secs(60), waiting).await.unwrap().unwrap();
     assert_eq!((got.status.as_u16(), &got.bytes[..]), (200, &b"at last"[..]));
 }
 

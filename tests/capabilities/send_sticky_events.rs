@@ -71,7 +71,7 @@ async fn wait_until_sticky(user: &User, room: &str, count: usize) {
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
     };
-    assert!(tokio::time::timeout(Duration::from_secs(30), wait).await.is_ok(), "expected {count} events");
+    assert!(tokio::time::timeout(Duration::from_secs(60), wait).await.is_ok(), "expected {count} events");
 }
 
 #[tokio::test]

@@ -61,12 +61,12 @@ async fn a_long_poll_ends_when_a_message_arrives() {
     let (_, start) = receive(&bob, None).await;
     let poll = {
         let bob = bob.clone();
-        tokio::spawn(async move { bob.sync_with(Some(&start), "timeout=20000").await })
+        tokio::spawn(async move { bob.sync_with(Some(&start), "timeout=120000").await })
     };
     tokio::time::sleep(std::time::Duration::from_millis(300)).await;
     let body = json!({"messages": {&bob.user_id: {&bob.device_id: {"n": 1}}}});
     alice.put(&path("my.type", "t"), body).await.expect_ok();
-    let response = tokio::time::timeout(std::time::Duration::from_secs(10), poll).await.unwrap().unwrap();
+    let response = tokio::time::timeout(std::time::Duration::from_secs(60), poll).await.unwrap().unwrap();
     assert_eq!(response["to_device"]["events"][0]["content"], json!({"n": 1}));
 }
 

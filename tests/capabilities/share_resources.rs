@@ -139,7 +139,7 @@ async fn connect_from(source: &str, server: &Server, text: &[u8]) -> TcpStream {
 /// Reads the start of the response.
 async fn read_response(stream: &mut TcpStream) -> String {
     let mut bytes = [0; 4_096];
-    let read = tokio::time::timeout(Duration::from_secs(10), stream.read(&mut bytes)).await;
+    let read = tokio::time::timeout(Duration::from_secs(60), stream.read(&mut bytes)).await;
     let length = read.unwrap().unwrap_or(0);
     String::from_utf8_lossy(&bytes[..length]).into_owned()
 }

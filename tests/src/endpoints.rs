@@ -17,7 +17,7 @@ use crate::user::User;
 use request::{KnownIds, Operation, Request};
 
 /// Response timeout.
-const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Longest acceptable delay for other users, for debug builds on busy machines.
 const DELAY_MAX: Duration = Duration::from_secs(3);

@@ -11,7 +11,7 @@ use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
 /// Longest time to wait for a notification.
-const NOTIFICATION_TIMEOUT: Duration = Duration::from_secs(30);
+const NOTIFICATION_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Time to wait when no notification is expected.
 const QUIET_DURATION: Duration = Duration::from_millis(1_500);

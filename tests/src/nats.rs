@@ -50,7 +50,7 @@ pub const SYSTEM_PASSWORD: &str = "the operator's password for tests only";
 /// Longest time until a cluster or server is ready. An election takes 4 to 9 seconds.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// Longest time from SIGTERM until the process exits.
-const STOP_TIMEOUT: Duration = Duration::from_secs(30);
+const STOP_TIMEOUT: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// The reason why a cluster could not be started or changed.

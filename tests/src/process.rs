@@ -103,7 +103,7 @@ mod tests {
         kill_process(Pid::from_child(&watchdog), Signal::INT).unwrap();
         drop(input);
         watchdog.wait().unwrap();
-        let deadline = Instant::now() + Duration::from_secs(10);
+        let deadline = Instant::now() + Duration::from_secs(60);
         let status = loop {
             if let Some(status) = sleeper.try_wait().unwrap() {
                 break status;

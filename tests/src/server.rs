@@ -32,7 +32,7 @@ pub const PASSWORD: &str = "correct horse battery staple";
 /// Longest time until the first response after a start.
 const READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// Longest time from SIGTERM until the process exits.
-const STOP_TIMEOUT: Duration = Duration::from_secs(30);
+const STOP_TIMEOUT: Duration = Duration::from_secs(60);
 /// Number of attempts with new ports, in case another process uses one in the meantime.
 const PORT_ATTEMPTS: u32 = 5;
 

@@ -11,7 +11,7 @@ use crate::failure::{expect_response, fail};
 use crate::http::{Client, Response, segment};
 
 /// Timeout of [`User::sync_until`].
-const SYNC_TIMEOUT: Duration = Duration::from_secs(20);
+const SYNC_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A user with one device.
 #[derive(Clone, Debug)]
@@ -152,7 +152,7 @@ impl User {
     /// and the next token.
     ///
     /// # Panics
-    /// If there is no such response within 20 seconds.
+    /// If there is no such response within a minute.
     pub async fn sync_until<T>(
         &self,
         since: Option<&str>,

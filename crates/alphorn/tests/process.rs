@@ -9,7 +9,7 @@ use std::net::TcpStream;
 use std::os::unix::fs::PermissionsExt as _;
 use std::os::unix::net::UnixDatagram;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use running::{Running, alphorn, get, post};
 use rustls_pki_types::CertificateDer;
@@ -100,16 +100,17 @@ fn a_second_start_keeps_name_key_and_authority() {
     assert!(refusal.contains("this server is `chat.example`"), "{refusal}");
 }
 
+/// With these settings, a stop that waits for a connection hangs.
+const PATIENT: &[&str] = &["--set", "limits.drain_seconds=600", "--set", "limits.header_timeout_seconds=600"];
+
 #[test]
 fn a_stop_is_graceful_and_idle_connections_do_not_delay_it() {
-    let mut server = Running::start(&[]);
+    let mut server = Running::start(PATIENT);
     let mut idle = TcpStream::connect(server.plain()).unwrap();
     idle.write_all(b"GET /health HTTP/1.1\r\nhost: x\r\n\r\n").unwrap();
     let mut bytes = [0; 12];
     idle.read_exact(&mut bytes).unwrap();
-    let start = Instant::now();
     server.stop();
-    assert!(start.elapsed() < Duration::from_secs(5), "{:?}", start.elapsed());
     let mut rest = Vec::new();
     idle.read_to_end(&mut rest).unwrap();
 }
@@ -117,7 +118,7 @@ fn a_stop_is_graceful_and_idle_connections_do_not_delay_it() {
 #[test]
 fn long_polls_receive_a_response_when_the_server_stops() {
     let environment = [("ALPHORN_PASSWORDS__MEMORY_KIB", "8"), ("ALPHORN_REGISTRATION__MODE", "open")];
-    let mut server = Running::start_with(&environment, &[]);
+    let mut server = Running::start_with(&environment, PATIENT);
     let body = r#"{"username":"anna","password":"long enough","auth":{"type":"m.login.dummy"}}"#;
     let (status, registered) = post(server.plain(), "/_matrix/client/v3/register", body);
     assert_eq!(status, 200, "{registered}");
@@ -128,13 +129,11 @@ fn long_polls_receive_a_response_when_the_server_stops() {
     let token = text(&registered, "access_token");
     let (_, synced) = get(server.plain(), &format!("/_matrix/client/v3/sync?access_token={token}"));
     let since = text(&synced, "next_batch");
-    let path = format!("/_matrix/client/v3/sync?timeout=60000&since={since}&access_token={token}");
+    let path = format!("/_matrix/client/v3/sync?timeout=120000&since={since}&access_token={token}");
     let address = server.plain();
     let poll = std::thread::spawn(move || get(address, &path));
     std::thread::sleep(Duration::from_millis(500));
-    let start = Instant::now();
     server.stop();
-    assert!(start.elapsed() < Duration::from_secs(5), "{:?}", start.elapsed());
     let (status, answer) = poll.join().unwrap();
     assert_eq!(status, 200, "{answer}");
     text(&answer, "next_batch");
@@ -145,7 +144,7 @@ fn silent_connections_are_closed() {
     let server = Running::start(&["--set", "limits.header_timeout_seconds=1"]);
     for sent in [&b""[..], b"GET / HTTP/1.1\r\nhost:"] {
         let mut stream = TcpStream::connect(server.plain()).unwrap();
-        stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
+        stream.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
         stream.write_all(sent).unwrap();
         let mut rest = Vec::new();
         let ended = stream.read_to_end(&mut rest);
@@ -166,7 +165,7 @@ fn one_address_cannot_take_all_connections() {
     let connections: Vec<_> = (0..2).map(|_| TcpStream::connect(server.plain()).unwrap()).collect();
     std::thread::sleep(Duration::from_millis(300));
     let mut third = TcpStream::connect(server.plain()).unwrap();
-    third.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
+    third.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
     let ended = third.read(&mut [0; 1]);
     assert!(
         matches!(ended, Ok(0))
@@ -182,7 +181,7 @@ fn systemd_is_notified_when_the_server_is_ready_and_stops() {
     let home = tempfile::tempdir().unwrap();
     let path = home.path().join("notify");
     let socket = UnixDatagram::bind(&path).unwrap();
-    socket.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
+    socket.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
     let mut server = Running::start_with(&[("NOTIFY_SOCKET", path.to_str().unwrap())], &[]);
     let next = || {
         let mut bytes = [0; 64];

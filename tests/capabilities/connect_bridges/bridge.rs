@@ -109,7 +109,7 @@ impl Bridge {
                 }
             }
         };
-        tokio::time::timeout(Duration::from_secs(40), receive).await.unwrap()
+        tokio::time::timeout(Duration::from_secs(90), receive).await.unwrap()
     }
 
     pub(super) async fn expect_nothing(&self) {

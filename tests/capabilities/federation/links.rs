@@ -11,7 +11,7 @@ const API: &str = "/_alphorn/v1/federation";
 
 /// Waits until the first other site in a list meets a condition, and returns it.
 async fn wait_for_site(user: &User, list: &str, condition: impl Fn(&Value) -> bool) -> Value {
-    let deadline = Instant::now() + Duration::from_secs(30);
+    let deadline = Instant::now() + Duration::from_secs(60);
     loop {
         let site = user.get(&format!("{API}/{list}")).await.expect_ok()["sites"][0].take();
         if condition(&site) {

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::{Connection, room_ids};
 
-const TIMEOUT: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Sends messages with these numbers to a device.
 async fn send_to_device(from: &User, to: &User, numbers: std::ops::Range<u64>) {

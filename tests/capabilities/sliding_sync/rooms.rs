@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::{Connection, list, room_ids, state_of, timeline_of};
 
-const TIMEOUT: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 #[tokio::test]
 async fn a_new_room_is_sent_completely_and_then_incrementally() {

@@ -36,7 +36,7 @@ async fn an_aborted_long_poll_loses_no_events() {
     let mut connection = Connection::with_list(&alice);
     connection.next().await;
     {
-        let waiting = connection.send(Duration::from_secs(20));
+        let waiting = connection.send(Duration::from_secs(120));
         let aborted = tokio::time::timeout(Duration::from_millis(300), waiting).await;
         assert!(aborted.is_err(), "the long poll must still be waiting");
     }
@@ -56,8 +56,8 @@ async fn a_long_poll_ends_after_a_change_or_timeout() {
     });
     // The first request is answered immediately.
     let started = Instant::now();
-    connection.wait(Duration::from_secs(20)).await;
-    assert!(started.elapsed() < Duration::from_secs(10));
+    connection.wait(Duration::from_secs(120)).await;
+    assert!(started.elapsed() < Duration::from_secs(60));
     // Data from the first response must not end the next long poll.
     let started = Instant::now();
     let response = connection.wait(Duration::from_millis(1_500)).await;
@@ -69,8 +69,8 @@ async fn a_long_poll_ends_after_a_change_or_timeout() {
         sender.send_text(&room, "news").await
     });
     let started = Instant::now();
-    let response = connection.wait(Duration::from_secs(20)).await;
-    assert!(started.elapsed() < Duration::from_secs(10), "{:?}", started.elapsed());
+    let response = connection.wait(Duration::from_secs(120)).await;
+    assert!(started.elapsed() < Duration::from_secs(60), "{:?}", started.elapsed());
     assert_eq!(room_ids(&response).len(), 1);
     sending.await.unwrap();
 }

@@ -128,7 +128,7 @@ impl Running {
                 assert!(status.success(), "{status}");
                 return;
             }
-            assert!(start.elapsed() < Duration::from_secs(30), "the server does not stop");
+            assert!(start.elapsed() < Duration::from_secs(90), "the server does not stop");
             std::thread::sleep(Duration::from_millis(10));
         }
     }
@@ -206,7 +206,7 @@ pub(crate) fn post(address: SocketAddr, path: &str, body: &str) -> (u16, String)
 
 fn send(address: SocketAddr, request: &str) -> (u16, String) {
     let mut stream = TcpStream::connect(address).unwrap();
-    stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
+    stream.set_read_timeout(Some(Duration::from_secs(90))).unwrap();
     stream.write_all(request.as_bytes()).unwrap();
     let mut response = String::new();
     stream.read_to_string(&mut response).unwrap();

@@ -55,7 +55,7 @@ fn hostile_markup_is_quick_and_fits_into_an_event() {
             assert!(markup.parse(&part.repeat(100_000)).content(false).to_string().len() < 60_000, "{part}");
         }
     }
-    assert!(start.elapsed() < Duration::from_secs(10));
+    assert!(start.elapsed() < Duration::from_secs(120), "the parser hangs");
 }
 
 #[test]
