@@ -74,6 +74,7 @@ mod sign_in_with_a_browser;
 mod sliding_sync;
 mod store_settings;
 mod survive_hostile_requests;
+mod sync_in_crowds;
 mod take_part_in_calls;
 mod upgrade_rooms;
 mod upgrade_server;

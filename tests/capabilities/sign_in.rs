@@ -210,6 +210,31 @@ async fn wrong_passwords_of_others_do_not_lock_users_out() {
 }
 
 #[tokio::test]
+async fn the_typos_of_a_crowd_do_not_lock_its_address_out() {
+    let limits = "[limits]\nrate_limits = true\nlogin = { per_second = 0.00001, burst = 2 }\n\
+                  registration = { per_second = 100.0, burst = 100 }";
+    let server = Server::builder().config(limits).start().await;
+    let secret = |text: &str| format!("$alphorn1${}${text}", "0".repeat(32));
+    let sign_in = async |name: &str, text| login_from(&server, "203.0.113.1", name, &secret(text)).await;
+
+    // The network can fail 20 times.
+    for name in (0..30).map(|number| format!("user{number}")) {
+        let account =
+            json!({"username": name, "password": secret("right"), "auth": {"type": "m.login.dummy"}});
+        server.post("/_matrix/client/v3/register", account).await.expect_ok();
+        sign_in(&name, "typo").await.expect_error(403, "M_FORBIDDEN");
+        sign_in(&name, "right").await.expect_ok();
+    }
+
+    // Signing in again and again earns no further guesses.
+    for victim in 1..=20 {
+        sign_in("user0", "right").await.expect_ok();
+        sign_in(&format!("user{victim}"), "guess").await.expect_error(403, "M_FORBIDDEN");
+    }
+    sign_in("user21", "guess").await.expect_error(429, "M_LIMIT_EXCEEDED");
+}
+
+#[tokio::test]
 async fn many_users_can_sign_in_together_from_one_address() {
     let limits = "[limits]\nrate_limits = true\nlogin = { per_second = 0.001, burst = 2 }\n\
                   registration = { per_second = 100.0, burst = 100 }";

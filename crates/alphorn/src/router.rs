@@ -175,6 +175,7 @@ fn rates(config: &Config, clock: Arc<dyn Clock>) -> RateLimits {
         ("login", rate(limits.login)),
         ("login of account", times(limits.login, 5.0, 10.0)),
         ("login of network", times(limits.login, 10.0, 10.0)),
+        ("login credit", Rate { per_second: 1.0 / 3_600.0, burst: 1.0 }),
         ("name", times(limits.registration, 5.0, 10.0)),
         ("registration", rate(limits.registration)),
         ("message", rate(limits.message)),

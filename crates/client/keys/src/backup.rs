@@ -105,6 +105,6 @@ fn check_name(name: &str, what: &str) -> std::result::Result<(), Refusal> {
 
 /// Returns the response to changes of keys: their number, and the `etag`.
 async fn backup_response(app: &App, user: String, version: u64) -> Result {
-    let backup = app.engine().read(move |reader| require_backup(reader, &user, version)).await?;
+    let backup = app.engine().read_short(move |reader| require_backup(reader, &user, version)).await?;
     JsonResponse::from_value(&json!({ "count": backup.count, "etag": etag(app, &backup) }))
 }

@@ -10,13 +10,14 @@ mod remote_lists;
 mod remote_query;
 mod remote_repair;
 pub(crate) mod remote_updates;
+mod shared_keys;
 mod signatures_upload;
 mod upload;
 mod user_devices;
 
 use alphorn_http::App;
 use axum::{
-    Router,
+    Extension, Router,
     routing::{get, post},
 };
 
@@ -31,10 +32,11 @@ pub(crate) fn federation_routes() -> Router<App> {
 }
 
 pub(crate) fn routes() -> Router<App> {
+    let query = post(query::query).layer(Extension(shared_keys::SharedKeys::default()));
     let routes_below = |base: &str| {
         Router::new()
             .route(&format!("{base}/keys/upload"), post(upload::upload))
-            .route(&format!("{base}/keys/query"), post(query::query))
+            .route(&format!("{base}/keys/query"), query.clone())
             .route(&format!("{base}/keys/claim"), post(claim::claim))
             .route(&format!("{base}/keys/changes"), get(changes::changes))
             .route(&format!("{base}/keys/device_signing/upload"), post(device_signing_upload::upload))

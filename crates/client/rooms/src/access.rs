@@ -53,18 +53,13 @@ impl VisibleRoom {
 
     /// Opens a room for current members only.
     pub(crate) fn open_as_member(view: &View<'_>, room: &RoomId) -> Result<Self, ReadError> {
-        let room = Self::open(view, room)?;
-        if room.visibility.membership_now() == Some(alphorn_store::Membership::Join) {
-            return Ok(room);
-        }
-        Err(Refusal::forbidden("you are not a member of this room").into())
+        joined_room(view, room)?;
+        Self::open(view, room)
     }
 
     /// Returns an event of this room, if it is visible to the user.
     pub(crate) fn event(&self, view: &View<'_>, id: &str) -> Result<VisibleEvent, ReadError> {
-        let event = view.reader.event(id)?.filter(|event| event.room == self.row.nid);
-        let visible = event.map(|event| view.visible_event(event)).transpose()?.flatten();
-        Ok(visible.ok_or_else(event_not_found)?)
+        event(view, self.row.nid, id)
     }
 
     /// Returns the last visible position, for tokens.
@@ -90,6 +85,21 @@ impl VisibleRoom {
     ) -> Result<Option<VisibleEvent>, ReadError> {
         view.state_event_at(self.row.nid, event_type, key, self.last_visible)
     }
+}
+
+/// Returns a room of which the user is a member. Unlike [`VisibleRoom`], it does not load the history of memberships.
+pub(crate) fn joined_room(view: &View<'_>, room: &RoomId) -> Result<RoomRow, ReadError> {
+    let refusal = || Refusal::forbidden("you are not a member of this room");
+    let row = view.reader.room(room.as_str())?.ok_or_else(refusal)?;
+    let membership = view.reader.member(row.nid, view.user())?.map(|member| member.membership);
+    if membership == Some(alphorn_store::Membership::Join) { Ok(row) } else { Err(refusal().into()) }
+}
+
+/// Returns an event of a room, if it is visible to the user.
+pub(crate) fn event(view: &View<'_>, room: i64, id: &str) -> Result<VisibleEvent, ReadError> {
+    let event = view.reader.event(id)?.filter(|event| event.room == room);
+    let visible = event.map(|event| view.visible_event(event)).transpose()?.flatten();
+    Ok(visible.ok_or_else(event_not_found)?)
 }
 
 /// The refusal of an event that does not exist or is not visible to the user, who must not learn which of both is true.

@@ -1,28 +1,15 @@
 //! Device list changes and key counts. Specification: Client-Server API, "Tracking the device list for a user".
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use alphorn_model::Seq;
+use alphorn_store::DeviceLists;
 use serde_json::{Value, json};
 
-use crate::context::{ReadResult, SyncContext};
-
-/// Changes of device lists.
-#[derive(Default)]
-pub(crate) struct DeviceListChanges {
-    /// Users whose keys the client must query again.
-    pub(crate) changed: BTreeSet<String>,
-    /// Users who no longer share a room with the user.
-    pub(crate) left: BTreeSet<String>,
-}
-
-impl DeviceListChanges {
-    /// Returns the `device_lists` object, or `None` if nothing changed.
-    pub(crate) fn to_json(&self) -> Option<Value> {
-        let is_empty = self.changed.is_empty() && self.left.is_empty();
-        (!is_empty).then(|| json!({ "changed": self.changed, "left": self.left }))
-    }
-}
+use crate::{
+    contacts::ContactChange,
+    context::{ReadResult, SyncContext},
+};
 
 /// The keys of a device that others can still use.
 pub(crate) struct KeyCounts {
@@ -34,12 +21,21 @@ pub(crate) struct KeyCounts {
 
 impl SyncContext<'_> {
     /// Returns the device list changes after a record.
-    pub(crate) fn device_list_changes(&self, after: Seq) -> ReadResult<DeviceListChanges> {
-        let lists = self.reader.device_lists(self.user.as_str(), after, self.applied)?;
-        Ok(DeviceListChanges {
-            changed: lists.changed.into_iter().collect(),
-            left: lists.left.into_iter().collect(),
-        })
+    pub(crate) fn device_list_changes(&self, after: Seq) -> ReadResult<DeviceLists> {
+        let viewer = self.user.as_str();
+        let up_to = self.reader.last_device_list_change()?;
+        let Some(feeds) = self.attempt.feeds.filter(|_| up_to > after) else {
+            return Ok(self.reader.device_lists(viewer, after, self.applied)?);
+        };
+
+        let changes = feeds.device_lists.changes(after, up_to, |after| {
+            let changes = self.reader.all_device_list_changes(after)?.into_iter();
+            changes.map(|(user, seq)| ContactChange::read(self.reader, user, seq, ())).collect()
+        })?;
+        let rooms = self.reader.joined_rooms(viewer)?;
+        let contacts = changes.newest_first().filter(|change| change.is_in_any(&rooms));
+        let changed = contacts.map(|change| change.user.clone()).collect();
+        Ok(self.reader.complete_device_lists(viewer, after, self.applied, changed)?)
     }
 
     /// Returns the remaining keys of the device. The count of `signed_curve25519` is always included, because clients

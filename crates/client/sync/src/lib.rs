@@ -3,19 +3,27 @@
 //! folder.
 
 mod account_data;
+mod attempt;
 mod classic;
+mod contacts;
 mod context;
+mod continuations;
 mod encryption;
-mod ephemeral;
+mod feed;
 mod first_response;
 mod heroes;
 mod ignored_invites;
 mod long_poll;
 mod presence;
+mod receipt_feeds;
+mod receipts;
 mod sliding;
 mod sticky;
 mod to_device;
+mod typing;
 mod unread;
+
+use std::sync::Arc;
 
 use alphorn_http::App;
 use axum::Router;
@@ -24,5 +32,6 @@ pub use sliding::Connections;
 
 /// Returns the routes of this package.
 pub fn routes(connections: &Connections) -> Router<App> {
-    first_response::compressed(classic::routes().merge(sliding::routes(connections)))
+    let polls = Arc::<long_poll::Polls>::default();
+    first_response::compressed(classic::routes(Arc::clone(&polls)).merge(sliding::routes(connections, polls)))
 }

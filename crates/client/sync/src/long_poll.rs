@@ -1,14 +1,21 @@
-//! The long poll of both sync endpoints: builds a response, and waits for changes while it is empty.
+//! The long poll of both sync endpoints: waits until a change is due, waits for its turn, and builds the response
+//! (`docs/decisions/0135-minor-changes-are-gathered.md`).
 
 use std::{sync::Arc, time::Duration};
 
-use alphorn_engine::{Engine, Requester, Subscription, Topic};
+use alphorn_engine::{Engine, Interest, NotificationCount, PollSubscription, Priority, Requester, Topic};
 use alphorn_http::{App, Result};
 use alphorn_model::{Refusal, Seq};
-use alphorn_store::{Membership, Reader};
+use alphorn_store::Reader;
+use futures_util::FutureExt as _;
 use tokio::time::{Instant, sleep_until, timeout};
 
-use crate::context::ReadResult;
+use crate::{
+    attempt::{Attempt, Feeds},
+    context::ReadResult,
+    continuations::Continuations,
+    to_device::Deletions,
+};
 
 /// The longest time that a request can wait for changes.
 const TIMEOUT_MAX: Duration = Duration::from_secs(120);
@@ -25,10 +32,26 @@ pub(crate) trait Poll: Send + Sync + 'static {
     type Response: Send + 'static;
 
     /// Returns the topics whose changes can affect the response.
-    fn topics(&self, reader: &Reader<'_>) -> ReadResult<Vec<Topic>>;
+    fn interests(&self, reader: &Reader<'_>) -> ReadResult<Vec<Interest>>;
 
     /// Builds the response from one snapshot of the store. An attempt that fails must have no effect.
-    fn respond(&self, engine: &Engine, reader: &Reader<'_>) -> ReadResult<PollResponse<Self::Response>>;
+    fn respond(&self, attempt: Attempt<'_>, reader: &Reader<'_>) -> ReadResult<PollResponse<Self::Response>>;
+}
+
+/// What the polls of all clients share.
+#[derive(Default)]
+pub(crate) struct Polls {
+    pub(crate) continuations: Continuations,
+    pub(crate) deletions: Deletions,
+    feeds: Feeds,
+}
+
+/// How a request waits.
+#[derive(Clone, Copy)]
+pub(crate) struct Waiting {
+    pub(crate) deadline: Instant,
+    /// The moment up to which the client has all changes, if the request continues its last response.
+    pub(crate) continues: Option<NotificationCount>,
 }
 
 /// A response.
@@ -43,65 +66,102 @@ pub(crate) fn deadline(timeout_ms: u64) -> Instant {
     Instant::now() + Duration::from_millis(timeout_ms).min(TIMEOUT_MAX)
 }
 
-/// Returns the first response that is not empty, or the current one at the deadline. Without a deadline, it returns
-/// immediately.
+/// Returns the first response that is due and not empty, or the current one at the deadline, with the moment up to which it
+/// has all changes. Without `waiting`, this is a first sync.
 pub(crate) async fn long_poll<P: Poll>(
     app: &App,
+    polls: &Arc<Polls>,
     requester: &Requester,
     poll: &Arc<P>,
-    deadline: Option<Instant>,
-) -> Result<P::Response> {
+    waiting: Option<Waiting>,
+) -> Result<(P::Response, NotificationCount)> {
     let engine = app.engine();
-    let Some(deadline) = deadline else {
-        let (poll, engine_clone) = (Arc::clone(poll), engine.clone());
-        let read = engine.read(move |reader| poll.respond(&engine_clone, reader));
-        return Ok(Box::pin(read).await?.response);
-    };
-    loop {
-        let before_read = engine.notifier().notification_count();
-        let (response, topics) = respond(engine, poll, Instant::now() < deadline).await?;
-        let Some(topics) = topics else { return Ok(response) };
-        let subscription = engine.notifier().subscribe_since(topics, before_read);
-        if !wait(app, &subscription, deadline).await {
-            return Ok(response);
+    let is_recent = waiting.is_some_and(|waiting| waiting.continues.is_some());
+    let respond = |has_waited: bool| {
+        let engine = engine.clone();
+        let polls = Arc::clone(polls);
+        let poll = Arc::clone(poll);
+        move |reader: &Reader<'_>| {
+            // The snapshot begins with the first query.
+            let built_at = engine.notifier().notification_count();
+            let attempt = Attempt { engine: &engine, feeds: is_recent.then_some(&polls.feeds), has_waited };
+            Ok((poll.respond(attempt, reader)?, built_at))
         }
+    };
+
+    let Some(Waiting { deadline, continues }) = waiting else {
+        engine.scheduler().wait(Priority::Broadcast).await?;
+        Box::pin(engine.sessions().revalidate(requester)).await?;
+        let (first, built_at) = Box::pin(engine.read(respond(false))).await?;
+        return Ok((first.response, built_at));
+    };
+
+    let mut known_until = continues.filter(|_| Instant::now() < deadline);
+    loop {
+        let mut has_waited = false;
+        if let Some(since) = known_until {
+            let poll = Arc::clone(poll);
+            let interests = engine.read_short(move |reader| poll.interests(reader)).await?;
+            let subscription = engine.notifier().subscribe_poll(interests, since);
+            has_waited = subscription.due(Some(Priority::Ordinary)).now_or_never().is_none();
+            wait(app, &subscription, deadline).await?;
+        } else {
+            engine.scheduler().wait(Priority::Conversation).await?;
+        }
+
         // If the account was locked or the device signed out, the client receives that error and no data.
         Box::pin(engine.sessions().revalidate(requester)).await?;
+        let (built, built_at) = engine.read_short(respond(has_waited)).await?;
+        let is_over = Instant::now() >= deadline || app.shutdown().stopping().now_or_never().is_some();
+        if is_over || !built.is_empty {
+            return Ok((built.response, built_at));
+        }
+        known_until = Some(built_at);
     }
 }
 
-/// Builds an incremental response. Returns it with the topics to wait for, if it is empty and the request can wait.
-async fn respond<P: Poll>(
-    engine: &Engine,
-    poll: &Arc<P>,
-    can_wait: bool,
-) -> std::result::Result<(P::Response, Option<Vec<Topic>>), Refusal> {
-    let (poll, engine_clone) = (Arc::clone(poll), engine.clone());
-    engine
-        .read_short(move |reader| {
-            let PollResponse { response, is_empty } = poll.respond(&engine_clone, reader)?;
-            let topics = (is_empty && can_wait).then(|| poll.topics(reader)).transpose()?;
-            Ok((response, topics))
-        })
-        .await
-}
+/// Waits until a change is due or the time is over, and then for the request's turn.
+async fn wait(
+    app: &App,
+    subscription: &PollSubscription,
+    deadline: Instant,
+) -> std::result::Result<(), Refusal> {
+    /// Clients take a poll that is much later than its timeout for a lost connection.
+    const OVERDUE: Priority = Priority::Broadcast;
 
-/// Waits for a change. Returns false at the deadline, and when the server stops.
-async fn wait(app: &App, subscription: &Subscription, deadline: Instant) -> bool {
-    tokio::select! {
-        () = subscription.changed() => true,
-        () = sleep_until(deadline) => false,
-        () = app.shutdown().stopping() => false,
+    let mut priority = tokio::select! {
+        priority = subscription.due(None) => priority,
+        () = sleep_until(deadline) => OVERDUE,
+        () = app.shutdown().stopping() => return Ok(()),
+    };
+    // A poll that waits with read marks moves ahead when a message or an alert arrives for it.
+    loop {
+        priority = tokio::select! {
+            biased;
+            turn = app.engine().scheduler().wait(priority) => return turn,
+            higher = subscription.due(Some(priority)) => higher,
+            () = sleep_until(deadline), if priority < OVERDUE => OVERDUE,
+        };
     }
 }
 
-/// Returns the topics of a user: the account and all joined rooms.
-pub(crate) fn topics_of_user(reader: &Reader<'_>, user: &str) -> ReadResult<Vec<Topic>> {
-    let mut topics = vec![Topic::user(user)];
-    for id in reader.room_ids_with_membership(user, Membership::Join)? {
-        topics.push(Topic::room(&id));
+/// Returns the topic of a user's account.
+pub(crate) fn own_interest(user: &str) -> Interest {
+    Interest { topic: Topic::user(user), members: 1 }
+}
+
+/// Returns the topic of a user's account, and one for each joined room.
+pub(crate) fn interests_of_user(
+    reader: &Reader<'_>,
+    user: &str,
+    topic_of: fn(&str) -> Topic,
+) -> ReadResult<Vec<Interest>> {
+    let mut interests = vec![own_interest(user)];
+    for room in reader.joined_rooms(user)? {
+        let row = reader.room_by_nid(room)?;
+        interests.extend(row.map(|row| Interest { topic: topic_of(&row.room_id), members: row.joined }));
     }
-    Ok(topics)
+    Ok(interests)
 }
 
 /// Waits until this node has applied the record in a client's token, which another node may have issued. If the log

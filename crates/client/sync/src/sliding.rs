@@ -26,15 +26,16 @@ mod timeline;
 
 use std::sync::Arc;
 
-use alphorn_engine::{Engine, Topic};
+use alphorn_engine::{Interest, Topic};
 use alphorn_http::{App, Client, JsonBody, JsonResponse, Query, Result};
 use alphorn_store::{Membership, Reader};
 use axum::{Extension, Router, extract::State, routing::post};
 use serde::Deserialize;
 
 use crate::{
+    attempt::Attempt,
     context::ReadResult,
-    long_poll::{self, Poll, PollResponse, long_poll},
+    long_poll::{self, Poll, PollResponse, Polls, Waiting, long_poll},
     presence, to_device,
 };
 use connection_request::{ConnectionRequest, SlidingResponse};
@@ -42,10 +43,10 @@ pub use connections::Connections;
 use context::SlidingContext;
 use request::{RequestBody, SyncRequest};
 
-pub(crate) fn routes(connections: &Connections) -> Router<App> {
+pub(crate) fn routes(connections: &Connections, polls: Arc<Polls>) -> Router<App> {
     Router::new()
         .route("/_matrix/client/unstable/org.matrix.simplified_msc3575/sync", post(sync))
-        .layer(Extension(connections.clone()))
+        .layer(Extension((connections.clone(), polls)))
 }
 
 #[derive(Deserialize)]
@@ -58,7 +59,7 @@ struct Params {
 
 async fn sync(
     State(app): State<App>,
-    Extension(connections): Extension<Connections>,
+    Extension((connections, polls)): Extension<(Connections, Arc<Polls>)>,
     client: Client,
     Query(params): Query<Params>,
     JsonBody(body): JsonBody<RequestBody>,
@@ -66,6 +67,8 @@ async fn sync(
     let deadline = long_poll::deadline(params.timeout);
     let presence = presence::parse(params.set_presence.as_deref())?;
     let engine = app.engine();
+    let key = polls.continuations.key((&client.user, &client.device, body.parameters()));
+    let continues = polls.continuations.take(key, params.pos.as_deref());
     let request = SyncRequest::check(body, client.user.clone(), client.device.clone())?;
     let acknowledged = request.to_device_since;
     let request = Arc::new(ConnectionRequest::resume(engine, connections, request, params.pos.as_deref())?);
@@ -77,33 +80,48 @@ async fn sync(
         .map_or(0, |token| token.seq);
     long_poll::catch_up(engine, request.state.seq.max(acknowledged_seq)).await?;
     request.check_not_ahead(engine)?;
-    to_device::acknowledge(engine, &client, acknowledged).await?;
+    to_device::acknowledge(engine, &polls.deletions, &client, acknowledged, params.timeout > 0).await?;
     // Requests without `pos` return immediately. MSC4186, "Top-level".
-    let response = long_poll(&app, &client, &request, (!request.is_new).then_some(deadline)).await?;
+    let continues = continues.filter(|_| request.has_current_extensions());
+    let waiting = (!request.is_new).then_some(Waiting { deadline, continues });
+    let (response, built_at) = long_poll(&app, &polls, &client, &request, waiting).await?;
     app.pending_joins().wait_until_sent(&client.user).await;
-    Ok(JsonResponse::new(request.finish(engine, response)?))
+
+    let has_all_rooms = response.has_all_rooms;
+    let (json, pos) = request.finish(engine, response)?;
+    if has_all_rooms {
+        polls.continuations.record(key, &pos, built_at);
+    }
+    Ok(JsonResponse::new(json))
 }
 
 impl Poll for ConnectionRequest {
     type Response = SlidingResponse;
 
-    /// Without lists, only the subscribed rooms can affect the response.
-    fn topics(&self, reader: &Reader<'_>) -> ReadResult<Vec<Topic>> {
+    /// Without lists, only the subscribed rooms and the devices in all rooms can affect the response.
+    fn interests(&self, reader: &Reader<'_>) -> ReadResult<Vec<Interest>> {
         let user = self.request.user.as_str();
         if !self.request.lists.is_empty() {
-            return long_poll::topics_of_user(reader, user);
+            return long_poll::interests_of_user(reader, user, Topic::room);
         }
-        let mut topics = vec![Topic::user(user)];
+        let mut interests = match self.request.extensions.e2ee {
+            Some(_) => long_poll::interests_of_user(reader, user, |id| Topic::DeviceLists(id.into()))?,
+            None => vec![long_poll::own_interest(user)],
+        };
         for (id, _) in &self.request.subscriptions {
             let Some(room) = reader.room(id)? else { continue };
             if reader.member(room.nid, user)?.is_some_and(|member| member.membership == Membership::Join) {
-                topics.push(Topic::room(id));
+                interests.push(Interest { topic: Topic::room(id), members: room.joined });
             }
         }
-        Ok(topics)
+        Ok(interests)
     }
 
-    fn respond(&self, engine: &Engine, reader: &Reader<'_>) -> ReadResult<PollResponse<SlidingResponse>> {
-        SlidingContext::new(engine, reader, self)?.respond()
+    fn respond(
+        &self,
+        attempt: Attempt<'_>,
+        reader: &Reader<'_>,
+    ) -> ReadResult<PollResponse<SlidingResponse>> {
+        SlidingContext::new(attempt, reader, self)?.respond()
     }
 }

@@ -1,13 +1,20 @@
 //! To-device messages. Specification: Client-Server API, "Send-to-Device messaging".
 
+use std::{collections::HashSet, sync::Arc};
+
 use alphorn_engine::{Engine, Requester};
 use alphorn_model::{Aggregate, Fact, Refusal, Seq, SyncToken, fact::KeysFact};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 
 use crate::context::{ReadResult, SyncContext};
 
 /// The maximum number of messages in a response.
 pub(crate) const MESSAGES_MAX: usize = 100;
+
+/// The users and devices whose messages are being deleted, so that each has one such task at most.
+#[derive(Clone, Default)]
+pub(crate) struct Deletions(Arc<Mutex<HashSet<(String, String)>>>);
 
 /// A batch of messages.
 pub(crate) struct MessageBatch {
@@ -32,11 +39,14 @@ impl SyncContext<'_> {
     }
 }
 
-/// Deletes the messages up to a client's token, which shows that the client has received them.
+/// Deletes the messages up to a client's token, which shows that the client has received them. A long poll does not wait
+/// for that: the message for which the client has just received a key is about to follow.
 pub(crate) async fn acknowledge(
     engine: &Engine,
+    deletions: &Deletions,
     requester: &Requester,
     since: Option<SyncToken>,
+    is_long_poll: bool,
 ) -> Result<(), Refusal> {
     let applied = engine.notifier().applied();
     // A token that is ahead of the store is from before a backup was restored, and refers to other messages.
@@ -48,14 +58,28 @@ pub(crate) async fn acknowledge(
     let (user, device, up_to) = (requester.user.to_string(), requester.device.clone(), since.inbox_seq());
     let is_pending =
         engine.read_short(move |reader| Ok(reader.has_to_device_messages(&user, &device, up_to)?)).await?;
-    if is_pending {
-        let fact = KeysFact::ToDeviceReceived { device: requester.device.clone(), up_to };
+    if !is_pending {
+        return Ok(());
+    }
+
+    let engine = engine.clone();
+    let aggregate = Aggregate::User(requester.user.to_string());
+    let fact = KeysFact::ToDeviceReceived { device: requester.device.clone(), up_to };
+    let device = (requester.user.to_string(), requester.device.clone());
+    if is_long_poll && !deletions.0.lock().insert(device.clone()) {
+        return Ok(());
+    }
+
+    let deletions = deletions.clone();
+    let deletion = tokio::spawn(async move {
         // Syncs must work while writes are unavailable. The client's next token acknowledges the messages again.
-        let append = engine.append_facts(Aggregate::User(requester.user.to_string()), vec![Fact::Keys(fact)]);
-        // Boxed, so that waiting requests do not keep its memory.
-        if let Err(error) = Box::pin(append).await {
+        if let Err(error) = engine.append_facts(aggregate, vec![Fact::Keys(fact)]).await {
             tracing::debug!(%error, "could not delete delivered to-device messages");
         }
+        deletions.0.lock().remove(&device);
+    });
+    if !is_long_poll {
+        deletion.await.map_err(|error| Refusal::caused_by(&error))?;
     }
     Ok(())
 }

@@ -310,7 +310,7 @@ impl Default for Limits {
             max_upload_bytes: 50 * 1024 * 1024,
             max_receiving_bytes: 128 * 1024 * 1024,
             max_connections: 20_000,
-            max_connections_per_address: 2_000,
+            max_connections_per_address: 15_000,
             header_timeout_seconds: 75,
             stall_timeout_seconds: 60,
             drain_seconds: 10,

@@ -46,18 +46,17 @@ impl Engine {
 
     /// Notifies everybody who shares a room with a user that the user's presence has changed. A busy node does so later.
     pub async fn notify_rooms_of(&self, user: String) {
-        self.notifier().notify(&Topic::user(&user));
         self.queue_presence(vec![user]).await;
         self.0.presence_queue.flush(self.notifier(), self.now_ms());
     }
 
     async fn queue_presence(&self, users: Vec<String>) {
-        let topics = self.read(move |reader| {
+        let topics = self.read_short(move |reader| {
             let mut topics = Vec::new();
-            for user in users {
-                let rooms = reader.room_ids_with_membership(&user, Membership::Join)?;
+            for user in &users {
+                let rooms = reader.room_ids_with_membership(user, Membership::Join)?;
                 topics.extend(rooms.iter().map(|room| Topic::room(room)));
-                topics.extend(rooms.is_empty().then(|| Topic::user(&user)));
+                topics.extend(rooms.is_empty().then(|| Topic::user(user)));
             }
             Ok(topics)
         });

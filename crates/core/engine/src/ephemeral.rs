@@ -17,7 +17,10 @@ use alphorn_model::{OwnedUserId, TimestampMs};
 use parking_lot::RwLock;
 use tokio::sync::Notify;
 
-use crate::{Notifier, Topic};
+use crate::{
+    Notifier, Priority, Topic,
+    notifier::{Kind, Urgency},
+};
 
 pub use presence::{Presence, PresenceState};
 pub use replication::EphemeralUpdate;
@@ -120,7 +123,7 @@ impl EphemeralState {
         if rooms.contains_key(room) || rooms.len() < ENTRIES_MAX {
             rooms.entry(room.to_owned()).or_default().version = self.next_change();
             drop(rooms);
-            self.notifier.notify(&Topic::room(room));
+            self.notifier.notify(&Topic::room(room), Urgency::Now(Priority::Ordinary));
         }
     }
 
@@ -132,15 +135,23 @@ impl EphemeralState {
         let typing = rooms.entry(room.to_owned()).or_default();
         let changed = match until_ms {
             Some(until) if typing.until_ms.len() < TYPING_USERS_MAX => {
-                typing.until_ms.insert(user, until).is_none()
+                typing.until_ms.insert(user.clone(), until).is_none()
             }
             Some(_) => false,
             None => typing.until_ms.remove(&user).is_some(),
         };
-        if changed {
-            typing.version = self.next_change();
-            drop(rooms);
-            self.notifier.notify(&Topic::room(room));
+        if !changed {
+            return;
+        }
+        typing.version = self.next_change();
+        drop(rooms);
+
+        if until_ms.is_some() {
+            // The writer's client is about to encrypt, and must not wait for the members and devices that are gathered.
+            self.notifier.notify(&Topic::user(user.as_str()), Urgency::Now(Priority::Conversation));
+            self.notifier.notify(&Topic::room(room), Urgency::NowIfRare(Kind::Typing));
+        } else {
+            self.notifier.notify(&Topic::room(room), Urgency::Gathered);
         }
     }
 
@@ -165,7 +176,7 @@ impl EphemeralState {
                 changed.push(Topic::room(room));
             }
         }
-        changed.iter().for_each(|room| self.notifier.notify(room));
+        changed.iter().for_each(|room| self.notifier.notify(room, Urgency::Gathered));
     }
 
     /// The presence of a user, as known to this node.
@@ -185,6 +196,12 @@ impl EphemeralState {
             .filter_map(|(_, user)| Some((user.clone(), presence_by_user.get(user)?.clone())))
             .take(limit)
             .collect()
+    }
+
+    /// The number of the latest change of presence.
+    #[must_use]
+    pub fn last_presence_change(&self) -> u64 {
+        self.presence_order.read().last_key_value().map_or(0, |(change, _)| *change)
     }
 
     /// Returns true if the presence of more than `count` users changed after the change `since`.
@@ -251,7 +268,7 @@ impl EphemeralState {
         }
         drop(presence_by_user);
         if changed {
-            self.notifier.notify(&Topic::user(user));
+            self.notifier.notify(&Topic::user(user), Urgency::Now(Priority::Background));
         }
         changed
     }

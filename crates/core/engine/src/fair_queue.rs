@@ -118,6 +118,11 @@ impl FairQueue {
         result.and_then(Result::ok).ok_or_else(|| Refusal::new(ErrorCode::Unknown, "internal server error"))
     }
 
+    /// Returns the number of subjects that wait for others.
+    pub(crate) fn waiting_subjects(&self) -> usize {
+        self.0.lock().ready.len()
+    }
+
     /// Returns a turn if the subject does not have to wait for it.
     pub(crate) fn try_turn(&self, subject: Subject) -> Option<Turn> {
         let is_started = self.0.lock().try_start(&subject);

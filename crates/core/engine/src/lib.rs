@@ -39,12 +39,14 @@ mod notifier;
 mod password_hashes;
 mod passwords;
 mod presence_queue;
+mod priority;
 mod public_keys;
 pub mod push;
 mod reads;
 mod recovery;
 mod retention;
 mod rooms;
+mod scheduler;
 pub mod sealed_entries;
 mod server_access;
 mod sessions;
@@ -90,9 +92,12 @@ pub use invitation_code::InvitationCode;
 pub use key_chain::{key_chain, master_key};
 pub use locks::KeyedLocks;
 pub use member_details::member_details;
-pub use notifier::{NotificationCount, Notifier, Subscription, Topic};
+pub use notifier::{
+    Interest, NotificationCount, Notifier, PollSubscription, Subscription, Topic, gathers_changes,
+};
 pub use password_hashes::check_identity_unexposed;
 pub use passwords::{PasswordCost, Passwords};
+pub use priority::Priority;
 pub use public_keys::{FALLBACK_KEYS, PublicKeys};
 pub use reads::{Query, ReadError};
 pub use recovery::{
@@ -104,6 +109,7 @@ pub use rooms::{
     CommandResult, RemoteMembership, RemoteRooms, RoomCommand, RoomHandle, check_invite_permission,
     direct_room_class, guests_can_join, is_allowed_by_rooms,
 };
+pub use scheduler::{Load, Scheduler};
 pub use sessions::{Requester, Session, Sessions, token_hash};
 pub use sign_out::{session_end_facts, sign_out_facts};
 pub use signing_keys::SigningKeys;
@@ -142,6 +148,7 @@ struct Inner {
     notifier: Arc<Notifier>,
     node: u32,
     write_budget: WriteBudget,
+    scheduler: Scheduler,
     read_queue: FairQueue,
     /// Microseconds for which each subject can read without a blocking thread.
     inline_read_time: TokenBuckets,
@@ -182,11 +189,14 @@ impl Engine {
         let Dependencies { store, log, signer, clock, entropy, notifier, node, password_cost, write_budget } =
             dependencies;
         let record_prefix = secret::alphanumeric(&*entropy, 16);
+        let read_queue = FairQueue::default();
+        let locked_read_queue = FairQueue::default();
         let inner = Inner {
             signing_keys: follow_signing_keys(&signer, &store, &notifier),
-            read_queue: FairQueue::default(),
+            scheduler: Scheduler::new([read_queue.clone(), locked_read_queue.clone()], Arc::clone(&notifier)),
+            read_queue,
             inline_read_time: TokenBuckets::new(reads::INLINE_TIME_US),
-            locked_read_queue: FairQueue::default(),
+            locked_read_queue,
             image_queue: FairQueue::default(),
             body_queue: FairQueue::default(),
             passwords: Passwords::new(password_cost, Arc::clone(&entropy), Arc::clone(&signer)),
@@ -303,6 +313,12 @@ impl Engine {
     #[must_use]
     pub fn notifier(&self) -> &Arc<Notifier> {
         &self.0.notifier
+    }
+
+    /// Decides which request starts next.
+    #[must_use]
+    pub fn scheduler(&self) -> &Scheduler {
+        &self.0.scheduler
     }
 
     /// The epochs of the log, which translate sync tokens.

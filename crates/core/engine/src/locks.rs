@@ -13,7 +13,7 @@ use tokio::sync::{Mutex as AsyncMutex, OwnedMutexGuard};
 #[derive(Default)]
 pub struct KeyedLocks(Mutex<HashMap<String, Weak<AsyncMutex<()>>>>);
 
-/// At this number of entries, those of unused locks are removed.
+/// From this number of entries on, those of unused locks are removed before the table grows.
 const CLEANUP_THRESHOLD: usize = 1_024;
 
 impl KeyedLocks {
@@ -21,8 +21,11 @@ impl KeyedLocks {
     pub async fn lock(&self, key: &str) -> OwnedMutexGuard<()> {
         let lock = {
             let mut locks = self.0.lock();
-            if locks.len() >= CLEANUP_THRESHOLD {
+            if locks.len() >= CLEANUP_THRESHOLD.max(locks.capacity()) {
                 locks.retain(|_, lock| lock.strong_count() > 0);
+                // Without free space, every further lock of a crowd would examine all others.
+                let in_use = locks.len();
+                locks.reserve(in_use);
             }
             match locks.get(key).and_then(Weak::upgrade) {
                 Some(lock) => lock,

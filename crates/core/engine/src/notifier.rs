@@ -1,30 +1,43 @@
 //! Notifies long-polling clients and log followers of new records, so that nobody polls the store.
 
+mod routing;
+mod subscribers;
+
 use std::{
-    collections::HashMap,
-    hash::BuildHasher as _,
     panic::{AssertUnwindSafe, catch_unwind},
     sync::{
         Arc,
         atomic::{AtomicU64, Ordering},
     },
+    time::Duration,
 };
 
-use alphorn_model::{
-    Aggregate, Fact, Record, Seq,
-    fact::{AccountFact, KeysFact, LogFact, RoomFact, StateChange},
-};
+use alphorn_model::{Fact, Record, Seq, fact::LogFact};
 use alphorn_store::{Epoch, Observer};
 use parking_lot::{Mutex, RwLock};
-use tokio::sync::Notify;
+use tokio::{sync::Notify, time::Instant};
 
-use crate::{epochs::Epochs, skip_record};
+use self::{
+    routing::Routing,
+    subscribers::{Subscribers, Waiter},
+};
+use crate::{Priority, epochs::Epochs, skip_record};
+
+pub use self::subscribers::{Interest, NotificationCount, gathers_changes};
+pub(crate) use self::subscribers::{Kind, Urgency};
+
+/// Each message of an alert extends the time in which the alert counts as going out, up to a limit. That bridges the pauses
+/// between the batches of a large alert, while a small one holds nothing up.
+const ALERT_TIME_PER_MESSAGE: Duration = Duration::from_millis(5);
+const ALERT_TIME_MAX: Duration = Duration::from_millis(400);
 
 /// What a request can subscribe to.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum Topic {
     /// Changes in a room, by its id.
     Room(Arc<str>),
+    /// Changes of the devices of a room's members, by its id. The topic of the room includes them.
+    DeviceLists(Arc<str>),
     /// Changes of a user's account data, to-device messages and memberships, by user id.
     User(Arc<str>),
     /// The upload of a media file, by its id.
@@ -55,28 +68,6 @@ impl Topic {
     }
 }
 
-/// The number of groups of topics for which the last notification is known.
-const TOPIC_GROUPS: u64 = 4_096;
-
-/// The number of notifications so far, which identifies a moment.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub struct NotificationCount(u64);
-
-#[derive(Default)]
-struct Subscribers {
-    /// Subscribers of each topic by subscription id.
-    by_topic: HashMap<Topic, HashMap<u64, Arc<Notify>>>,
-    count: NotificationCount,
-    /// The last notification of any topic in a group.
-    last_of_group: HashMap<u64, NotificationCount>,
-}
-
-impl Subscribers {
-    fn group(&self, topic: &Topic) -> u64 {
-        self.by_topic.hasher().hash_one(topic) % TOPIC_GROUPS
-    }
-}
-
 type RecordHook = Box<dyn Fn(&Record) + Send + Sync>;
 
 /// The subscriptions, and the last record that the store has applied.
@@ -85,6 +76,8 @@ pub struct Notifier {
     applied: AtomicU64,
     next_id: AtomicU64,
     subscribers: Mutex<Subscribers>,
+    routing: Mutex<Routing>,
+    alerting_until: Mutex<Option<Instant>>,
     record_hooks: RwLock<Vec<RecordHook>>,
     epochs: Epochs,
     followers: Notify,
@@ -93,29 +86,31 @@ pub struct Notifier {
 /// A subscription to some topics, which ends when it is dropped.
 pub struct Subscription {
     notifier: Arc<Notifier>,
-    id: u64,
     topics: Vec<Topic>,
-    notify: Arc<Notify>,
+    waiter: Arc<Waiter>,
 }
 
 impl Subscription {
     /// Waits for a change since the subscription began or this last returned.
     pub async fn changed(&self) {
-        self.notify.notified().await;
+        self.waiter.notify.notified().await;
     }
 }
 
 impl Drop for Subscription {
     fn drop(&mut self) {
-        let all = &mut self.notifier.subscribers.lock().by_topic;
-        for topic in &self.topics {
-            if let Some(subscribers) = all.get_mut(topic) {
-                subscribers.remove(&self.id);
-                if subscribers.is_empty() {
-                    all.remove(topic);
-                }
-            }
-        }
+        let mut subscribers = self.notifier.subscribers.lock();
+        self.topics.iter().for_each(|topic| subscribers.remove(&self.waiter, topic));
+    }
+}
+
+/// The subscription of a long poll for one response. Minor changes are gathered for it.
+pub struct PollSubscription(Subscription);
+
+impl PollSubscription {
+    /// Waits until a change is due whose priority is higher than `known`, and returns that priority.
+    pub async fn due(&self, known: Option<Priority>) -> Priority {
+        self.0.waiter.due(known).await
     }
 }
 
@@ -137,7 +132,7 @@ impl Notifier {
         &self.epochs
     }
 
-    /// The present moment, for [`Notifier::subscribe_since`].
+    /// The present moment, for [`Notifier::subscribe_poll`].
     #[must_use]
     pub fn notification_count(&self) -> NotificationCount {
         self.subscribers.lock().count
@@ -146,39 +141,41 @@ impl Notifier {
     /// Subscribes to topics. To miss no change, subscribe BEFORE you read the store.
     #[must_use]
     pub fn subscribe(self: &Arc<Self>, topics: Vec<Topic>) -> Subscription {
-        self.subscribe_since(topics, NotificationCount(u64::MAX))
+        let waiter = Waiter::new(self.next_id.fetch_add(1, Ordering::Relaxed));
+        let mut subscribers = self.subscribers.lock();
+        topics.iter().for_each(|topic| subscribers.add_follower(&waiter, topic.clone()));
+        Subscription { notifier: Arc::clone(self), topics, waiter }
     }
 
-    /// Subscribes to topics as of an earlier moment, such as the start of a read. Other topics can cause one needless
+    /// Subscribes a long poll as of an earlier moment, such as the start of a read. Other topics can cause one needless
     /// notification.
     #[must_use]
-    pub fn subscribe_since(self: &Arc<Self>, topics: Vec<Topic>, since: NotificationCount) -> Subscription {
-        let id = self.next_id.fetch_add(1, Ordering::Relaxed);
-        let notify = Arc::new(Notify::new());
-        let mut all = self.subscribers.lock();
-        let topics = topics.into_iter().map(|topic| {
-            if all.last_of_group.get(&all.group(&topic)).is_some_and(|last| *last > since) {
-                notify.notify_one();
-            }
-            // Subscribers of the same topic share its text, which saves memory: many subscribe to many rooms.
-            let topic = all.by_topic.get_key_value(&topic).map_or(topic, |(shared, _)| shared.clone());
-            all.by_topic.entry(topic.clone()).or_default().insert(id, Arc::clone(&notify));
-            topic
-        });
-        let topics = topics.collect();
-        drop(all);
-        Subscription { notifier: Arc::clone(self), id, topics, notify }
+    pub fn subscribe_poll(
+        self: &Arc<Self>,
+        interests: Vec<Interest>,
+        since: NotificationCount,
+    ) -> PollSubscription {
+        let waiter = Waiter::new(self.next_id.fetch_add(1, Ordering::Relaxed));
+        let mut subscribers = self.subscribers.lock();
+        let topics =
+            interests.into_iter().map(|interest| subscribers.add_poll(&waiter, interest, since)).collect();
+        PollSubscription(Subscription { notifier: Arc::clone(self), topics, waiter })
     }
 
-    /// Notifies all subscribers of a topic.
-    pub fn notify(&self, topic: &Topic) {
-        let mut all = self.subscribers.lock();
-        all.count.0 += 1;
-        let (group, count) = (all.group(topic), all.count);
-        all.last_of_group.insert(group, count);
-        if let Some(subscribers) = all.by_topic.get(topic) {
-            subscribers.values().for_each(|notify| notify.notify_one());
+    /// Notifies the subscribers of a topic.
+    pub(crate) fn notify(&self, topic: &Topic, urgency: Urgency) {
+        if urgency == Urgency::Now(Priority::Alert) {
+            let now = Instant::now();
+            let mut until = self.alerting_until.lock();
+            let extended = until.unwrap_or(now).max(now) + ALERT_TIME_PER_MESSAGE;
+            *until = Some(extended.min(now + ALERT_TIME_MAX));
         }
+        self.subscribers.lock().notify(topic, urgency);
+    }
+
+    /// Returns true while an alert is going out.
+    pub(crate) fn is_alerting(&self, now: Instant) -> bool {
+        self.alerting_until.lock().is_some_and(|until| now < until)
     }
 
     /// Runs `hook` for each applied record. It runs in the writer's thread, so it must be fast.
@@ -197,72 +194,10 @@ impl Notifier {
         }
     }
 
-    /// The number of subscribers of all topics.
-    #[must_use]
-    pub fn subscriber_count(&self) -> usize {
-        self.subscribers.lock().by_topic.values().map(HashMap::len).sum()
+    /// Returns the number of subscribers that a gathered change of a topic would add work for.
+    pub(crate) fn count_idle_subscribers(&self, topic: &Topic) -> usize {
+        self.subscribers.lock().count_idle(topic)
     }
-
-    pub(crate) fn count_subscribers_of(&self, topic: &Topic) -> usize {
-        self.subscribers.lock().by_topic.get(topic).map_or(0, HashMap::len)
-    }
-
-    fn notify_members(&self, changes: &[StateChange]) {
-        for (_, user, _) in changes.iter().filter(|(kind, ..)| kind == "m.room.member") {
-            self.notify(&Topic::user(user));
-        }
-    }
-
-    fn notify_topics(&self, record: &Record) {
-        match &record.aggregate {
-            // The removal of old contents is not a change for clients.
-            Aggregate::Room(_) if record.facts.iter().all(is_removal) => {}
-            Aggregate::Room(id) => self.notify(&Topic::room(id)),
-            Aggregate::User(id) => self.notify(&Topic::user(id)),
-            Aggregate::Media(id) => self.notify(&Topic::media(id)),
-            Aggregate::Approvals(id) => self.notify(&Topic::Approvals(id.as_str().into())),
-            _ => {}
-        }
-        for fact in &record.facts {
-            match fact {
-                Fact::Room(RoomFact::Event(event)) => {
-                    // The user of a membership event may not be subscribed to the room yet.
-                    if event.pdu.get().contains("\"m.room.member\"")
-                        && let Some(user) = state_key(event.pdu.get())
-                    {
-                        self.notify(&Topic::user(&user));
-                    }
-                    self.notify_members(&event.resolved);
-                }
-                Fact::Room(RoomFact::StateResolved { changes }) => self.notify_members(changes),
-                Fact::Room(RoomFact::HistoryPurgeBegan { .. } | RoomFact::ShutdownBegan { .. }) => {
-                    self.notify(&Topic::RoomJobs);
-                }
-                Fact::Account(AccountFact::ReceiptMoved { room, .. }) => {
-                    self.notify(&Topic::room(room.as_str()));
-                }
-                Fact::Keys(KeysFact::ToDeviceSent { messages, .. }) => {
-                    for message in messages {
-                        self.notify(&Topic::user(message.user.as_str()));
-                    }
-                }
-                _ => {}
-            }
-        }
-    }
-}
-
-const fn is_removal(fact: &Fact) -> bool {
-    matches!(fact, Fact::Room(fact) if fact.is_removal())
-}
-
-fn state_key(pdu: &str) -> Option<String> {
-    #[derive(serde::Deserialize)]
-    struct Event {
-        #[serde(default)]
-        state_key: Option<String>,
-    }
-    serde_json::from_str::<Event>(pdu).ok()?.state_key
 }
 
 impl Observer for Notifier {
@@ -280,7 +215,8 @@ impl Observer for Notifier {
         for (seq, record) in records {
             let notify = AssertUnwindSafe(|| {
                 self.record_hooks.read().iter().for_each(|hook| hook(record));
-                self.notify_topics(record);
+                let notifications = self.routing.lock().route(record);
+                notifications.iter().for_each(|(topic, urgency)| self.notify(topic, *urgency));
             });
             // A panic must not keep the other records from subscribers.
             if catch_unwind(notify).is_err() {
@@ -290,3 +226,6 @@ impl Observer for Notifier {
         self.followers.notify_waiters();
     }
 }
+
+#[cfg(test)]
+mod tests;

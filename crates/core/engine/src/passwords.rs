@@ -1,6 +1,9 @@
 //! Password hashes: Argon2id in PHC format, computed on threads that may block, a few at a time.
 
-use std::sync::Arc;
+use std::{
+    sync::{Arc, Weak},
+    time::Duration,
+};
 
 use alphorn_domain::Signer;
 use alphorn_model::{
@@ -8,8 +11,8 @@ use alphorn_model::{
     text::{decompose, normalize_password},
 };
 use argon2::{
-    Algorithm, Argon2, Params, Version,
-    password_hash::{PasswordHash, PasswordHasher as _, PasswordVerifier as _, SaltString},
+    Algorithm, Argon2, Block, Params, Version,
+    password_hash::{self, Output, PasswordHash, PasswordHasher as _, Salt, SaltString},
 };
 use tokio::sync::Semaphore;
 
@@ -44,6 +47,12 @@ pub(crate) const PASSWORD_BYTES_MAX: usize = 1_024;
 /// Hashes that are computed at the same time: each needs a core and much memory.
 const PARALLEL_HASHES_MAX: usize = 2;
 
+/// How long the memory of a verification is kept for the next one. Fresh memory adds half to the time of a hash.
+const MEMORY_LIFETIME: Duration = Duration::from_secs(2);
+
+/// The memory of verifications that have ended.
+type SpareMemory = parking_lot::Mutex<Vec<Vec<Block>>>;
+
 /// Hashes and verifies passwords.
 pub struct Passwords {
     cost: PasswordCost,
@@ -51,6 +60,7 @@ pub struct Passwords {
     /// Opens the pepper of imported hashes.
     signer: Arc<Signer>,
     hash_permits: Semaphore,
+    spare_memory: parking_lot::Mutex<Weak<SpareMemory>>,
     verification_queue: FairQueue,
     /// When the accounts were last counted, and the share of those whose password a browser has to send.
     pub(crate) sent_share: parking_lot::Mutex<Option<(u64, f64)>>,
@@ -64,6 +74,7 @@ impl Passwords {
             entropy,
             signer,
             hash_permits,
+            spare_memory: parking_lot::Mutex::default(),
             verification_queue: FairQueue::default(),
             sent_share: parking_lot::Mutex::default(),
         }
@@ -120,17 +131,33 @@ impl Passwords {
             return Ok(false);
         };
         let signer = Arc::clone(&self.signer);
+        let spare = self.keep_spare_memory();
         self.compute(move || {
             if let Some(imported) = BcryptHash::parse(&hash, signer.secrets()) {
                 return imported.matches(&normalize_password(&password));
             }
-            PasswordHash::new(&hash).is_ok_and(|hash| {
-                let matches =
-                    |password: &String| Argon2::default().verify_password(password.as_bytes(), &hash).is_ok();
-                encodings.iter().any(matches)
-            })
+
+            let mut memory = spare.lock().pop().unwrap_or_default();
+            let is_correct =
+                encodings.iter().any(|password| matches_hash(password, &hash, &mut memory) == Ok(true));
+            spare.lock().push(memory);
+            is_correct
         })
         .await
+    }
+
+    /// Returns the spare memory, and keeps it for [`MEMORY_LIFETIME`].
+    fn keep_spare_memory(&self) -> Arc<SpareMemory> {
+        let mut current = self.spare_memory.lock();
+        let spare = current.upgrade().unwrap_or_default();
+        *current = Arc::downgrade(&spare);
+
+        let kept = Arc::clone(&spare);
+        tokio::spawn(async move {
+            tokio::time::sleep(MEMORY_LIFETIME).await;
+            drop(kept);
+        });
+        spare
     }
 
     /// Waits for permission to verify a password. Networks share the capacity fairly.
@@ -155,6 +182,27 @@ impl Passwords {
     }
 }
 
+/// Verifies a password as the library does, but in the given memory.
+fn matches_hash(password: &str, hash: &str, memory: &mut Vec<Block>) -> password_hash::Result<bool> {
+    let hash = PasswordHash::new(hash)?;
+    let Some((salt, expected)) = hash.salt.zip(hash.hash) else { return Ok(false) };
+    let mut salt_bytes = [0; Salt::MAX_LENGTH];
+    let salt = salt.decode_b64(&mut salt_bytes)?;
+
+    let params = Params::try_from(&hash)?;
+    let version = hash.version.map(Version::try_from).transpose()?.unwrap_or_default();
+    if memory.len() < params.block_count() {
+        *memory = vec![Block::default(); params.block_count()];
+    }
+    let hasher = Argon2::new(Algorithm::try_from(hash.algorithm)?, version, params);
+
+    let computed = Output::init_with(expected.len(), |output| {
+        Ok(hasher.hash_password_into_with_memory(password.as_bytes(), salt, output, memory)?)
+    })?;
+    // Outputs are compared in constant time.
+    Ok(computed == expected)
+}
+
 /// The encodings in which a password may have been hashed: the normalised one, and those of earlier versions, which
 /// hashed what the keyboard sent. Most passwords have only one.
 fn possible_encodings(password: &str) -> Vec<String> {
@@ -170,6 +218,22 @@ fn possible_encodings(password: &str) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn used_memory_of_any_size_gives_the_result_of_the_library() {
+        let mut memory = Vec::new();
+        for memory_kib in [32, 64, 16] {
+            let hasher = Argon2::from(Params::new(memory_kib, 2, 2, None).unwrap());
+            let hash = hasher
+                .hash_password(b"right", &SaltString::encode_b64(&[7; 16]).unwrap())
+                .unwrap()
+                .to_string();
+            assert_eq!(
+                ["wrong", "right"].map(|password| matches_hash(password, &hash, &mut memory)),
+                [Ok(false), Ok(true)]
+            );
+        }
+    }
 
     #[test]
     fn most_passwords_have_one_encoding() {

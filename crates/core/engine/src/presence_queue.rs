@@ -9,6 +9,7 @@ use parking_lot::Mutex;
 use crate::{
     Notifier, Topic,
     budget::{Rate, Subject, TokenBuckets},
+    notifier::Urgency,
 };
 
 /// The long polls that presence can end on one node.
@@ -34,11 +35,11 @@ impl PresenceQueue {
     pub(crate) fn flush(&self, notifier: &Notifier, now_ms: TimestampMs) {
         let (order, queued) = &mut *self.topics.lock();
         while let Some(topic) = order.front() {
-            let subscribers = u32::try_from(notifier.count_subscribers_of(topic)).unwrap_or(u32::MAX);
+            let subscribers = u32::try_from(notifier.count_idle_subscribers(topic)).unwrap_or(u32::MAX);
             if self.budget.take(&Subject::Server, subscribers.into(), 1.0, now_ms).is_err() {
                 return;
             }
-            notifier.notify(topic);
+            notifier.notify(topic, Urgency::Gathered);
             queued.remove(topic);
             order.pop_front();
         }

@@ -188,7 +188,7 @@ impl<'a> View<'a> {
     /// # Errors
     /// If the store fails.
     pub fn sync_event(&self, event: &VisibleEvent, detail: UnsignedFields) -> Result<RawJson, ReadError> {
-        let text = if detail == UnsignedFields::Bundled && !self.is_pruned(event)? {
+        let text = if !self.is_pruned(event)? {
             let shared = self.shared_event(event)?;
             let unsigned = self.unsigned(event, &shared.summary, detail)?;
             [&shared.json_start, ",\"unsigned\":", &unsigned, "}"].concat()

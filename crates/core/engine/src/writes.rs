@@ -36,20 +36,37 @@ impl Engine {
         aggregate: Aggregate,
         decide: impl Fn(&Reader<'_>) -> Result<(Vec<Fact>, T), ReadError> + Send + Sync + 'static,
     ) -> Result<T, Refusal> {
-        let decide: Arc<Decision> =
-            Arc::new(move |reader| decide(reader).map(|(facts, value)| (facts, Erased::new(value))));
-        self.decide_boxed(aggregate, decide).await?.downcast()
+        self.decide_boxed(aggregate, erase(decide), false).await?.downcast()
+    }
+
+    /// Like [`Engine::decide`], for a decision that usually takes less time than passing it to another thread. It is tried on
+    /// this thread first, as in [`Engine::read_short`].
+    ///
+    /// # Errors
+    /// Those of [`Engine::decide`].
+    pub async fn decide_short<T: Send + 'static>(
+        &self,
+        aggregate: Aggregate,
+        decide: impl Fn(&Reader<'_>) -> Result<(Vec<Fact>, T), ReadError> + Send + Sync + 'static,
+    ) -> Result<T, Refusal> {
+        self.decide_boxed(aggregate, erase(decide), true).await?.downcast()
     }
 
     fn decide_boxed(
         &self,
         aggregate: Aggregate,
         decide: Arc<Decision>,
+        is_short: bool,
     ) -> BoxFuture<'_, Result<Erased, Refusal>> {
-        Box::pin(self.decide_erased(aggregate, decide))
+        Box::pin(self.decide_erased(aggregate, decide, is_short))
     }
 
-    async fn decide_erased(&self, aggregate: Aggregate, decide: Arc<Decision>) -> Result<Erased, Refusal> {
+    async fn decide_erased(
+        &self,
+        aggregate: Aggregate,
+        decide: Arc<Decision>,
+        is_short: bool,
+    ) -> Result<Erased, Refusal> {
         if let Some(fallback) = self.fallback().filter(|fallback| fallback.covers_decisions(&aggregate))
             && let Some(value) =
                 Box::pin(self.decide_with_fallback(fallback, &aggregate, Arc::clone(&decide))).await?
@@ -61,42 +78,26 @@ impl Engine {
         for _ in 0..CONFLICTS_MAX {
             let (decide, locked) = (Arc::clone(&decide), key.clone());
             let (budget, owner) = (self.0.write_budget.clone(), aggregate.clone());
-            let (seq, (facts, value)) = self
-                .read_locked(&key, move |reader| {
-                    let (facts, value) = decide(reader)?;
-                    if let Aggregate::User(user) = &owner {
-                        crate::archive_account::check_account_facts(reader, user, &facts)?;
-                        budget.check_account_data(reader, user, &facts)?;
-                    }
-                    Ok((reader.aggregate_seq(&locked)?, (facts, value)))
-                })
-                .await?;
+            let read = move |reader: &Reader<'_>| {
+                let (facts, value) = decide(reader)?;
+                if let Aggregate::User(user) = &owner {
+                    crate::archive_account::check_account_facts(reader, user, &facts)?;
+                    budget.check_account_data(reader, user, &facts)?;
+                }
+                Ok((reader.aggregate_seq(&locked)?, (facts, value)))
+            };
+
+            let inline = if is_short { self.read_inline(&read) } else { None };
+            let (seq, (facts, value)) = match inline {
+                Some(decided) => decided?,
+                None => self.read_locked(&key, read).await?,
+            };
             if self.append_decided(&aggregate, seq, facts).await? {
                 return Ok(value);
             }
         }
         tracing::warn!(aggregate = key, "giving up after too many write conflicts");
         Err(Refusal::writes_unavailable("too many concurrent writes"))
-    }
-
-    /// Like [`Engine::decide`], for a decision about a room that usually takes less time than passing it to another thread.
-    /// It is tried on this thread first, as in [`Engine::read_short`].
-    pub(crate) async fn decide_short<T: Send + 'static>(
-        &self,
-        room: String,
-        decide: impl Fn(&Reader<'_>) -> Result<(Vec<Fact>, T), ReadError> + Send + Sync + 'static,
-    ) -> Result<T, Refusal> {
-        let aggregate = Aggregate::Room(room);
-        let key = aggregate.key();
-        let guard = self.0.locks.lock(&key).await;
-        let decided = self.read_inline(&|reader| Ok((reader.aggregate_seq(&key)?, decide(reader)?)));
-        if let Some((seq, (facts, value))) = decided.transpose()?
-            && self.append_decided(&aggregate, seq, facts).await?
-        {
-            return Ok(value);
-        }
-        drop(guard);
-        self.decide(aggregate, decide).await
     }
 
     /// Appends the facts of a decision, if it has any. Returns false if the aggregate has changed after the record `seq`.
@@ -182,6 +183,7 @@ impl Engine {
         }
         let record = Arc::new(record);
         let start = tokio::time::Instant::now();
+        let write = self.0.scheduler.begin_write();
         let mut attempt = 0_u32;
         while attempt == 0 || start.elapsed() < UNKNOWN_OUTCOME_TIMEOUT {
             match self.0.log.append(Arc::clone(&record)).await {
@@ -190,11 +192,21 @@ impl Engine {
                     attempt += 1;
                     tokio::time::sleep(Duration::from_millis(pause_ms)).await;
                 }
+                Outcome::Committed(seq) => {
+                    write.committed();
+                    return Outcome::Committed(seq);
+                }
                 known => return known,
             }
         }
         Outcome::Unknown
     }
+}
+
+fn erase<T: Send + 'static>(
+    decide: impl Fn(&Reader<'_>) -> Result<(Vec<Fact>, T), ReadError> + Send + Sync + 'static,
+) -> Arc<Decision> {
+    Arc::new(move |reader| decide(reader).map(|(facts, value)| (facts, Erased::new(value))))
 }
 
 /// The refusal for a record that was not, or may not have been, committed.

@@ -49,9 +49,19 @@ fn query(uri: &Uri) -> Option<TokenQuery> {
     axum::extract::Query::<TokenQuery>::try_from_uri(uri).ok().map(|query| query.0)
 }
 
+/// Identifies the client, and waits until its request can start. The body has not been read by then.
+///
 /// Boxed, so that the packages with handlers do not compile it again (decision 0097).
 fn identify<'a>(app: &'a App, parts: &'a Parts, token: &'a str) -> BoxFuture<'a, Result<Client, ApiError>> {
-    Box::pin(identify_token(app, parts, token))
+    Box::pin(async move {
+        let client = identify_token(app, parts, token).await?;
+        if let Some(priority) = crate::priority::of(parts) {
+            app.engine().scheduler().admit(priority).await?;
+            // The session may have ended meanwhile.
+            app.engine().sessions().revalidate(&client).await?;
+        }
+        Ok(client)
+    })
 }
 
 async fn identify_token(app: &App, parts: &Parts, token: &str) -> Result<Client, ApiError> {

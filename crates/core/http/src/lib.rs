@@ -26,6 +26,7 @@ mod password_directory;
 mod path;
 mod peer_addr;
 mod pending_joins;
+mod priority;
 mod receive_body;
 mod response;
 mod response_memory;

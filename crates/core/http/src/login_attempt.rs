@@ -4,24 +4,33 @@
 //!
 //! Many people may sign in from one address at the same time, for example in an office. Their passwords are checked one
 //! after another, and an attempt counts for the network only once its password is checked. Correct passwords are
-//! delayed a little, but not refused.
+//! delayed a little, but not refused. Some of a crowd mistype theirs, so each account that signs in makes up for a few failures
+//! of its network.
 
-use std::net::IpAddr;
+use std::{net::IpAddr, time::Duration};
 
 use alphorn_engine::budget::{PoolShare, Subject, network};
 use alphorn_engine::sign_in_secret::{SaltedValue, parse_move};
-use alphorn_engine::token_hash;
+use alphorn_engine::{Priority, token_hash};
 use alphorn_model::Refusal;
 use alphorn_model::{OwnedUserId, fact::AccessKeyKind, feature_level::FOURTH};
 use alphorn_store::Account;
+use tokio::time::timeout;
 
 use crate::{ApiError, App, limit::rate_limited, settings::PLAIN_PASSWORDS};
 
 /// When to retry a check that could not be queued.
 const RETRY_MS: u64 = 1_000;
 
+/// How long a check waits for other requests. One network can still sign in about ten people a second.
+const YIELD_TIMEOUT: Duration = Duration::from_millis(150);
+
 /// The rate limit of failed attempts from one network, for all accounts together.
 const NETWORK_LIMIT: &str = "login of network";
+
+/// The rate limit of how often an account makes up for failed attempts of a network, and their number.
+const CREDIT_LIMIT: &str = "login credit";
+const CREDITED_FAILURES: f64 = 2.0;
 
 /// No account has a longer id. Specification: Appendices, "User Identifiers".
 const USER_ID_BYTES_MAX: usize = 255;
@@ -58,6 +67,11 @@ impl LoginAttempt {
         self.is_successful = true;
         self.refund();
         self.app.last_seen().record_network(user, self.address);
+
+        let limits = self.app.limits();
+        if limits.check(CREDIT_LIMIT, Subject::User(user.to_owned())).is_ok() {
+            limits.refund(NETWORK_LIMIT, &Subject::address(self.address), CREDITED_FAILURES);
+        }
     }
 
     /// Checks the password of an account, here or in its directory. Without an account the check takes the same time.
@@ -157,6 +171,7 @@ impl LoginAttempt {
         let engine = self.app.engine().clone();
         let _turn = engine.passwords().wait_for_turn(Subject::address(self.address)).await?;
         self.take(NETWORK_LIMIT, Subject::address(self.address))?;
+        timeout(YIELD_TIMEOUT, engine.scheduler().wait(Priority::Ordinary)).await.unwrap_or(Ok(()))?;
         if hash.is_none() && SaltedValue::parse(&password).is_none() {
             engine.imitate_derivation(self.user.as_deref().unwrap_or_default()).await?;
         }

@@ -6,7 +6,10 @@ use std::{
     time::{Duration, Instant},
 };
 
-use alphorn_model::{AppendOutcome, Record, RecordSink, SinkError};
+use alphorn_model::{
+    AppendOutcome, Fact, Record, RecordSink, SinkError,
+    fact::{AccountFact, KeysFact},
+};
 use futures_util::{FutureExt as _, future::BoxFuture};
 use tokio::sync::{mpsc, oneshot};
 
@@ -25,6 +28,13 @@ const GATHER_INTERVAL: Duration = Duration::from_micros(400);
 /// Writers are no longer active after this time without a record.
 const BUSY_TIMEOUT: Duration = Duration::from_millis(20);
 
+/// How long records that nobody waits for are collected, and how many at most.
+const LINGER_TIMEOUT: Duration = Duration::from_millis(30);
+const LINGER_RECORDS_MAX: usize = 64;
+
+/// They are collected only for this long after several records were in progress at the same time.
+const CROWD_TIMEOUT: Duration = Duration::from_secs(1);
+
 struct Append {
     record: Arc<Record>,
     responder: oneshot::Sender<Outcome>,
@@ -39,6 +49,7 @@ enum Task {
 /// A log in the store's database.
 pub struct EmbeddedLog {
     queue: mpsc::Sender<Task>,
+    writer: std::thread::Thread,
 }
 
 impl EmbeddedLog {
@@ -50,7 +61,7 @@ impl EmbeddedLog {
     pub fn start(sink: impl RecordSink) -> std::io::Result<(Self, std::thread::JoinHandle<()>)> {
         let (queue, tasks) = mpsc::channel(QUEUE_MAX);
         let thread = std::thread::Builder::new().name("log".to_owned()).spawn(move || run(sink, tasks))?;
-        Ok((Self { queue }, thread))
+        Ok((Self { queue, writer: thread.thread().clone() }, thread))
     }
 }
 
@@ -58,9 +69,13 @@ impl Log for EmbeddedLog {
     fn append(&self, record: Arc<Record>) -> BoxFuture<'static, Outcome> {
         let (responder, outcome) = oneshot::channel();
         let queue = self.queue.clone();
+        let to_wake = (!can_linger(&record)).then(|| self.writer.clone());
         async move {
             if queue.send(Task::Append(Append { record, responder })).await.is_err() {
                 return Outcome::NotCommitted(LogError::Stopping);
+            }
+            if let Some(writer) = to_wake {
+                writer.unpark();
             }
             // The thread responds to every task. If it dies, the outcome is unknown.
             outcome.await.unwrap_or(Outcome::Unknown)
@@ -88,29 +103,83 @@ fn gather(tasks: &mpsc::Receiver<Task>, expected: usize) {
     }
 }
 
+/// Returns true if no person waits for a record: it has only read marks, and keys that were delivered or backed up.
+fn can_linger(record: &Record) -> bool {
+    record.facts.iter().all(|fact| match fact {
+        Fact::Account(AccountFact::AccountDataSet { kind, .. }) => kind == "m.fully_read",
+        Fact::Account(AccountFact::ReceiptMoved { .. })
+        | Fact::Keys(KeysFact::BackupKeysStored { .. } | KeysFact::ToDeviceReceived { .. }) => true,
+        _ => false,
+    })
+}
+
+/// The tasks of one commit.
+#[derive(Default)]
+struct Round {
+    batch: Vec<Append>,
+    checks: Vec<oneshot::Sender<Result<(), LogError>>>,
+}
+
+impl Round {
+    fn add(&mut self, task: Task) {
+        match task {
+            Task::Append(append) => self.batch.push(append),
+            Task::Check(responder) => self.checks.push(responder),
+        }
+    }
+
+    fn add_waiting(&mut self, tasks: &mut mpsc::Receiver<Task>) {
+        while self.batch.len() < BATCH_MAX
+            && let Ok(task) = tasks.try_recv()
+        {
+            self.add(task);
+        }
+    }
+
+    /// The number of records that somebody waits for.
+    fn awaited(&self) -> usize {
+        self.batch.iter().filter(|append| !can_linger(&append.record)).count()
+    }
+
+    /// Collects records until one arrives that somebody waits for, which wakes this thread.
+    fn linger(&mut self, tasks: &mut mpsc::Receiver<Task>) {
+        let deadline = Instant::now() + LINGER_TIMEOUT;
+        while self.batch.len() < LINGER_RECORDS_MAX
+            && self.awaited() == 0
+            && let Some(time_left) = deadline.checked_duration_since(Instant::now())
+        {
+            std::thread::park_timeout(time_left);
+            self.add_waiting(tasks);
+        }
+    }
+}
+
 fn run(mut sink: impl RecordSink, mut tasks: mpsc::Receiver<Task>) {
     // The number of records that were in progress at the same time, and when that was. A single writer never waits.
     let (mut concurrent, mut concurrent_at) = (0_usize, Instant::now());
+    let mut crowded_until = Instant::now();
     while let Some(first) = tasks.blocking_recv() {
+        let mut round = Round::default();
+        round.add(first);
+        round.add_waiting(&mut tasks);
+
+        if Instant::now() < crowded_until {
+            round.linger(&mut tasks);
+        }
         if concurrent_at.elapsed() < BUSY_TIMEOUT {
-            gather(&tasks, concurrent.min(BATCH_MAX).saturating_sub(1));
+            gather(&tasks, concurrent.min(BATCH_MAX).saturating_sub(round.batch.len()));
+            round.add_waiting(&mut tasks);
         }
-        let mut next = Some(first);
-        let mut batch = Vec::with_capacity(16);
-        let mut checks = Vec::new();
-        while let Some(task) = next.take() {
-            match task {
-                Task::Append(append) => batch.push(append),
-                Task::Check(responder) => checks.push(responder),
-            }
-            if batch.len() < BATCH_MAX {
-                next = tasks.try_recv().ok();
-            }
-        }
+
+        let awaited = round.awaited();
+        let Round { batch, checks } = round;
         if !batch.is_empty() {
             let responses = commit(&mut sink, batch);
             // Counted before the responses, so that the next record of the same writer is not included.
-            (concurrent, concurrent_at) = (responses.len() + tasks.len(), Instant::now());
+            (concurrent, concurrent_at) = (awaited + tasks.len(), Instant::now());
+            if responses.len() + tasks.len() > 1 {
+                crowded_until = concurrent_at + CROWD_TIMEOUT;
+            }
             for (responder, outcome) in responses {
                 // The caller may have stopped waiting.
                 let _result = responder.send(outcome);

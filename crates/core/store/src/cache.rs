@@ -19,10 +19,10 @@ use crate::{
 };
 
 /// Most records in the cache. Together with [`BYTES_MAX`] this limits its memory.
-const RECORDS_MAX: NonZeroUsize = NonZeroUsize::MIN.saturating_add(4095);
+const RECORDS_MAX: NonZeroUsize = NonZeroUsize::MIN.saturating_add(16_383);
 
 /// Most bytes of record bodies in the cache.
-const BYTES_MAX: usize = 6 << 20;
+const BYTES_MAX: usize = 24 << 20;
 
 /// The caches of a store, and the markers that show which cached results are valid.
 pub(crate) struct Caches {

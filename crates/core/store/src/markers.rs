@@ -17,7 +17,7 @@ use alphorn_model::Seq;
 use rusqlite::{Connection, functions::FunctionFlags, types::ValueRef};
 
 /// The number of markers of each kind.
-const MARKERS_PER_KIND: usize = 4_096;
+const MARKERS_PER_KIND: usize = 16_384;
 
 /// A kind of data.
 #[derive(Debug, Clone, Copy)]
@@ -36,6 +36,16 @@ pub(crate) enum Kind {
     State,
     /// Receipts, by room.
     Receipts,
+    /// Receipts, by user.
+    OwnReceipts,
+    /// Filters, by user.
+    Filters,
+    /// Devices, their keys, cross-signing keys and signatures, by user.
+    PublicKeys,
+    /// Signatures, by signer.
+    Signatures,
+    /// Relations, by the event that they refer to.
+    Relations,
     /// All accounts.
     Accounts,
     /// The device lists and key signatures of all users.
@@ -67,6 +77,15 @@ const WATCHED: &[(Kind, &str, Option<&str>)] = &[
     (Kind::State, "holes", Some("room")),
     (Kind::State, "history_purges", Some("room")),
     (Kind::Receipts, "receipts", Some("room")),
+    (Kind::OwnReceipts, "receipts", Some("user")),
+    (Kind::Filters, "filters", Some("user")),
+    (Kind::PublicKeys, "devices", Some("user")),
+    (Kind::PublicKeys, "device_keys", Some("user")),
+    (Kind::PublicKeys, "device_list_changes", Some("user")),
+    (Kind::PublicKeys, "cross_signing", Some("user")),
+    (Kind::PublicKeys, "key_signatures", Some("target_user")),
+    (Kind::Signatures, "key_signatures", Some("signer")),
+    (Kind::Relations, "relations", Some("parent")),
     (Kind::Accounts, "accounts", None),
     (Kind::DeviceLists, "device_list_changes", None),
     (Kind::DeviceLists, "key_signatures", None),
@@ -101,6 +120,11 @@ impl Kind {
     /// The marker for the data of a user.
     pub(crate) fn of_user(self, user: &str) -> Marker {
         Marker::new(self as usize, ValueRef::Text(user.as_bytes()))
+    }
+
+    /// The marker for the data of an event.
+    pub(crate) fn of_event(self, event_id: &str) -> Marker {
+        Marker::new(self as usize, ValueRef::Text(event_id.as_bytes()))
     }
 
     /// The marker for the data of a room.
@@ -167,6 +191,11 @@ impl Markers {
 
     /// Returns true if no record after `seq` has changed the data, including records that are not committed yet.
     pub(crate) fn is_unchanged(&self, marker: Marker, seq: Seq) -> bool {
-        self.changed_at.get(marker.0).is_some_and(|changed_at| changed_at.load(SeqCst) <= seq)
+        self.changed_at(marker) <= seq
+    }
+
+    /// Returns a record after which the data has not changed.
+    pub(crate) fn changed_at(&self, marker: Marker) -> Seq {
+        self.changed_at.get(marker.0).map_or(Seq::MAX, |changed_at| changed_at.load(SeqCst))
     }
 }

@@ -8,7 +8,7 @@ use lru::LruCache;
 use parking_lot::Mutex;
 
 /// Most rows in the cache. Each result counts as one more row. A row has a few identifiers and numbers.
-const ROWS_MAX: usize = 32_768;
+const ROWS_MAX: usize = 262_144;
 
 /// Results with more rows are not cached.
 const RESULT_ROWS_MAX: usize = 2_048;

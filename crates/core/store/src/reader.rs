@@ -128,6 +128,12 @@ impl<'a> Reader<'a> {
         Ok(self.applied()? <= seq || caches.markers.is_unchanged(marker, seq))
     }
 
+    /// Returns a record after which none of this snapshot has changed the data of a marker.
+    pub(crate) fn last_change(&self, marker: Marker) -> Result<Seq> {
+        let applied = self.applied()?;
+        Ok(self.shared.map_or(applied, |caches| caches.markers.changed_at(marker).min(applied)))
+    }
+
     /// Returns the rows of `query`, from the cache if their data has not changed. `markers` must cover all rows that the
     /// query examines.
     pub(crate) fn cached<T: Send + Sync + 'static>(

@@ -21,13 +21,16 @@ use alphorn_host::metrics::Metrics;
 use axum::Router;
 use connection_slot::ConnectionSlot;
 use http::HeaderValue;
-use tokio::net::TcpListener;
+use tokio::net::{TcpListener, TcpSocket};
 use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
 
 /// Memory in bytes for incomplete request headers of one network, and of all networks.
 const HEADERS_OF_NETWORK_BYTES_MAX: u64 = 4 << 20;
 const HEADERS_BYTES_MAX: u64 = 64 << 20;
+
+/// Connections that can wait to be accepted. After a restart, all clients connect at once.
+const BACKLOG: u32 = 4_096;
 
 /// The state that all listeners share.
 pub struct HttpServer {
@@ -140,5 +143,8 @@ impl HttpServer {
 
 /// Opens a listening socket.
 pub async fn bind(address: SocketAddr) -> io::Result<TcpListener> {
-    TcpListener::bind(address).await
+    let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+    socket.set_reuseaddr(true)?;
+    socket.bind(address)?;
+    socket.listen(BACKLOG)
 }

@@ -21,6 +21,7 @@ const REPLICAS_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Adds the checks.
 pub fn add(node: &Node, monitor: &Arc<Monitor>) {
+    crate::overload::watch(node);
     let context = (Arc::clone(monitor), node.members.clone());
     node.checks.add(
         Check::often("node", "runbooks.md#messages-wait").local(),

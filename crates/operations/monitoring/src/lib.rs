@@ -12,6 +12,7 @@ pub mod health;
 mod history;
 mod metrics;
 pub mod monitor;
+mod overload;
 mod plan;
 mod reading;
 pub mod support;

@@ -40,7 +40,7 @@ async fn read(app: &App, client: &Client, room: Option<OwnedRoomId>, kind: Strin
     let engine = app.engine().clone();
     let content = app
         .engine()
-        .read(move |reader| {
+        .read_short(move |reader| {
             let room_id = room.as_ref().map_or("", |room| room.as_str());
             let content = reader.account_datum(user.as_str(), room_id, &kind)?;
             if content.is_none() && room.is_none() && kind == "m.push_rules" {

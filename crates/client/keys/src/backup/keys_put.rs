@@ -76,7 +76,7 @@ async fn store(app: &App, client: Client, query: &BackupQuery, rooms: BTreeMap<S
     loop {
         let (name, part): (_, Vec<_>) = (user.clone(), sessions.drain(..size.min(sessions.len())).collect());
         app.engine()
-            .decide(Aggregate::User(user.clone()), move |reader| {
+            .decide_short(Aggregate::User(user.clone()), move |reader| {
                 Ok((decide(reader, &name, version, &part)?, ()))
             })
             .await?;

@@ -17,7 +17,8 @@ pub(crate) async fn one(State(app): State<App>, client: Client, Path(version): P
 
 async fn respond(app: &App, client: Client, version: Option<u64>) -> Result {
     let user = client.user.to_string();
-    let backup: Option<Backup> = app.engine().read(move |reader| Ok(reader.backup(&user, version)?)).await?;
+    let backup: Option<Backup> =
+        app.engine().read_short(move |reader| Ok(reader.backup(&user, version)?)).await?;
     let backup = backup.ok_or_else(super::backup_not_found)?;
     JsonResponse::from_value(&json!({
         "algorithm": backup.algorithm,

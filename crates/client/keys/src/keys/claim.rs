@@ -25,10 +25,10 @@ use super::{
     user_devices::charge_strangers,
 };
 
-/// The maximum number of devices in a request.
-const DEVICES_MAX: usize = 2_000;
+/// The maximum number of devices in a request. Clients claim those of a whole room at once.
+const DEVICES_MAX: usize = 30_000;
 /// The maximum number of users whose keys are claimed concurrently for one request.
-const CONCURRENT_CLAIMS_MAX: usize = 16;
+const CONCURRENT_CLAIMS_MAX: usize = 32;
 
 /// Algorithms by device.
 type ClaimRequest = BTreeMap<String, String>;
@@ -127,7 +127,7 @@ async fn claim_keys_of(
     let (app_clone, claimer, owner) = (app.clone(), claimer.clone(), user.clone());
     let decide =
         move |reader: &Reader<'_>| claim_available_keys(reader, &app_clone, &claimer, &owner, &requested);
-    let (claimed, budget) = app.engine().decide(Aggregate::User(user.clone()), decide).await?;
+    let (claimed, budget) = app.engine().decide_short(Aggregate::User(user.clone()), decide).await?;
     budget.keep();
     Ok((user, claimed))
 }

@@ -1,18 +1,19 @@
 //! `POST /_matrix/client/v3/keys/query` and `POST /_matrix/federation/v1/user/keys/query`: return the public keys of
 //! devices and users. Specification: Client-Server API, "Key management API"; "Cross-signing" for the visibility of keys.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use alphorn_engine::{PublicKeys, ReadError};
 use alphorn_http::{App, Client, JsonBody, JsonResponse, Result, federation::SignedRequest};
 use alphorn_model::{OwnedServerName, RawJson, Refusal, UserId};
 use alphorn_store::Reader;
-use axum::extract::State;
+use axum::{Extension, extract::State};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 
 use super::{
     remote_query::{self, Devices, FetchedKeys, KEYS_BYTES_MAX},
+    shared_keys::{SharedKeys, UserKeys},
     user_devices::charge_strangers,
 };
 
@@ -43,9 +44,9 @@ impl Body {
 
 #[derive(Default, Serialize)]
 struct QueryResponse {
-    device_keys: BTreeMap<String, Value>,
-    master_keys: BTreeMap<String, Value>,
-    self_signing_keys: BTreeMap<String, Value>,
+    device_keys: BTreeMap<String, RawJson>,
+    master_keys: BTreeMap<String, RawJson>,
+    self_signing_keys: BTreeMap<String, RawJson>,
     user_signing_keys: BTreeMap<String, Value>,
     failures: BTreeMap<OwnedServerName, Value>,
 }
@@ -53,12 +54,22 @@ struct QueryResponse {
 pub(crate) async fn query(
     State(app): State<App>,
     client: Client,
+    Extension(shared): Extension<SharedKeys>,
     JsonBody(mut body): JsonBody<Body>,
 ) -> Result {
     client.remove_strangers(&app, &mut body.device_keys).await?;
     let deadline = remote_query::deadline(body.timeout.as_u64());
     let mut by_server = body.by_server()?;
     let local = by_server.remove(app.engine().server_name()).unwrap_or_default();
+    if by_server.is_empty() {
+        let response = app.engine().read_short(move |reader| {
+            let mut response = QueryResponse::default();
+            response.add_local(reader, &shared, client.user.as_str(), &local)?;
+            Ok(response)
+        });
+        return JsonResponse::from_value(&response.await?);
+    }
+
     let remote = remote_query::find(&app, by_server, deadline).await?;
     let federation = app.federation().cloned();
     let response = app.engine().read(move |reader| {
@@ -85,13 +96,11 @@ pub(crate) async fn query(
                     &PublicKeys::of(reader, user.as_str(), requester)?,
                     user.as_str(),
                     fetched,
-                );
+                )?;
             }
             response.failures.extend(keys.has_failed.then(|| (server, remote_query::unreachable_server())));
         }
-        for (user, devices) in &local {
-            response.add(reader, Some(requester), user.as_str(), devices)?;
-        }
+        response.add_local(reader, &shared, requester, &local)?;
         Ok(response)
     });
     JsonResponse::from_value(&response.await?)
@@ -116,6 +125,25 @@ pub(crate) async fn query_for_server(State(app): State<App>, request: SignedRequ
 }
 
 impl QueryResponse {
+    fn add_local(
+        &mut self,
+        reader: &Reader<'_>,
+        shared: &SharedKeys,
+        requester: &str,
+        local: &Devices,
+    ) -> Result<(), ReadError> {
+        let signed: HashSet<_> = reader.users_signed_by(requester)?.into_iter().collect();
+        for (user, devices) in local {
+            reader.check_time()?;
+            if devices.is_empty() && user != requester && !signed.contains(user.as_str()) {
+                self.insert(user.as_str(), shared.get(reader, user.as_str())?);
+            } else {
+                self.add(reader, Some(requester), user.as_str(), devices)?;
+            }
+        }
+        Ok(())
+    }
+
     fn add(
         &mut self,
         reader: &Reader<'_>,
@@ -124,29 +152,37 @@ impl QueryResponse {
         devices: &[String],
     ) -> Result<(), ReadError> {
         let keys = PublicKeys::of(reader, user, requester.unwrap_or(user))?;
-        let by_device = keys.devices(|device| devices.is_empty() || devices.contains(device))?;
-        self.device_keys.insert(user.to_owned(), by_device.into());
-        for (usage, target, visible) in [
-            ("master", &mut self.master_keys, true),
-            ("self_signing", &mut self.self_signing_keys, true),
-            // Only the user can see whom they have verified.
-            ("user_signing", &mut self.user_signing_keys, requester == Some(user)),
-        ] {
-            if visible && let Some(key) = keys.cross_signing_key(usage)? {
-                target.insert(user.to_owned(), key);
-            }
+        self.insert(user, UserKeys::read(&keys, devices)?);
+        // Only the user can see whom they have verified.
+        if requester == Some(user) {
+            self.user_signing_keys
+                .extend(keys.cross_signing_key("user_signing")?.map(|key| (user.to_owned(), key)));
         }
         Ok(())
     }
 
     /// Adds keys that another server returned, with the requester's signatures.
-    fn add_fetched(&mut self, stored: &PublicKeys<'_>, user: &str, fetched: FetchedKeys) {
-        self.device_keys.insert(user.to_owned(), json!(fetched.devices));
+    fn add_fetched(
+        &mut self,
+        stored: &PublicKeys<'_>,
+        user: &str,
+        fetched: FetchedKeys,
+    ) -> Result<(), ReadError> {
         let signed = |key: RawJson| {
-            let key: Map<String, Value> = serde_json::from_str(key.get()).ok()?;
-            Some((user.to_owned(), stored.signed(key)))
+            serde_json::from_str::<Map<String, Value>>(key.get()).ok().map(|key| stored.signed(key))
         };
-        self.master_keys.extend(fetched.master.and_then(signed));
-        self.self_signing_keys.extend(fetched.self_signing.and_then(signed));
+        let keys = UserKeys::new(
+            &json!(fetched.devices),
+            fetched.master.and_then(signed),
+            fetched.self_signing.and_then(signed),
+        )?;
+        self.insert(user, keys);
+        Ok(())
+    }
+
+    fn insert(&mut self, user: &str, keys: UserKeys) {
+        self.device_keys.insert(user.to_owned(), keys.devices);
+        self.master_keys.extend(keys.master.map(|key| (user.to_owned(), key)));
+        self.self_signing_keys.extend(keys.self_signing.map(|key| (user.to_owned(), key)));
     }
 }

@@ -20,7 +20,7 @@ pub(crate) async fn upload(
     let bundle = body.check(&user, &device)?;
     let counts = app
         .engine()
-        .decide(Aggregate::User(user.clone()), move |reader| {
+        .decide_short(Aggregate::User(user.clone()), move |reader| {
             // The session may have ended during the request. Keys without a device would be stored permanently.
             if reader.device(&user, &device)?.is_none() {
                 return Err(Refusal::new(ErrorCode::UnknownToken, "the device was deleted").into());

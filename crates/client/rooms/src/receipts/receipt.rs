@@ -11,7 +11,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::thread;
-use crate::access::VisibleRoom;
+use crate::access;
 
 /// Receipt types that are part of `m.receipt` events.
 pub(super) const RECEIPT_TYPES: [&str; 2] = ["m.read", "m.read.private"];
@@ -66,12 +66,12 @@ pub(super) async fn move_markers(
     let ts = app.engine().now_ms();
     let (user, device) = (client.user.to_string(), client.device.clone());
     app.engine()
-        .decide(Aggregate::User(user.clone()), move |reader| {
+        .decide_short(Aggregate::User(user.clone()), move |reader| {
             let view = View::new(reader, &user, &device, ts);
-            let visible_room = VisibleRoom::open_as_member(&view, &room)?;
+            let row = access::joined_room(&view, &room)?;
             let mut facts = Vec::new();
             for marker in &markers {
-                facts.extend(move_marker(&view, &visible_room, &room, marker.clone(), ts)?);
+                facts.extend(move_marker(&view, row.nid, &room, marker.clone(), ts)?);
             }
             Ok((facts, ()))
         })
@@ -80,18 +80,18 @@ pub(super) async fn move_markers(
 
 fn move_marker(
     view: &View<'_>,
-    room: &VisibleRoom,
+    room: i64,
     room_id: &OwnedRoomId,
     marker: ReadPosition,
     ts: u64,
 ) -> Result<Option<Fact>, ReadError> {
-    let event = room.event(view, marker.event.as_str())?;
+    let event = access::event(view, room, marker.event.as_str())?;
     if marker.kind == FULLY_READ {
         let stored = view.reader.account_datum(view.user(), room_id.as_str(), FULLY_READ)?;
         let before: Option<Value> = stored.and_then(|stored| serde_json::from_str(stored.get()).ok());
         let before = before.as_ref().and_then(|before| before.get("event_id")).and_then(Value::as_str);
         let before = before.map(|before| view.reader.event_position(before)).transpose()?.flatten();
-        if before.is_some_and(|(place, position)| place == room.row.nid && position >= event.position) {
+        if before.is_some_and(|(place, position)| place == room && position >= event.position) {
             return Ok(None);
         }
         let content =
@@ -104,7 +104,7 @@ fn move_marker(
     {
         return Err(Refusal::invalid_param("the event does not belong to this thread").into());
     }
-    let receipts = view.reader.receipts_of(room.row.nid, view.user())?;
+    let receipts = view.reader.receipts_of(room, view.user())?;
     let is_older = receipts.iter().any(|receipts| {
         receipts.kind == marker.kind
             && receipts.thread == marker.thread.as_deref().unwrap_or_default()

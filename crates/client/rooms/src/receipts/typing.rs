@@ -30,7 +30,7 @@ pub(super) async fn typing(
     let requested = room.clone();
     let joined = app
         .engine()
-        .read(move |reader| match reader.room(requested.as_str())? {
+        .read_short(move |reader| match reader.room(requested.as_str())? {
             Some(row) => state_content::is_joined(reader, &row, &user),
             None => Ok(false),
         })

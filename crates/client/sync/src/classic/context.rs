@@ -5,12 +5,14 @@ use std::{
     ops::Deref,
 };
 
-use alphorn_engine::Engine;
 use alphorn_model::{Position, Seq, SyncToken};
 use alphorn_store::Reader;
 
 use super::request::SyncRequest;
-use crate::context::{ReadResult, SyncContext};
+use crate::{
+    attempt::Attempt,
+    context::{ReadResult, SyncContext},
+};
 
 /// The snapshot of the store, with the request and the position of the client.
 pub(super) struct ClassicContext<'a> {
@@ -37,11 +39,12 @@ impl<'a> Deref for ClassicContext<'a> {
 
 impl<'a> ClassicContext<'a> {
     pub(super) fn new(
-        engine: &'a Engine,
+        attempt: Attempt<'a>,
         reader: &'a Reader<'a>,
         request: &'a SyncRequest,
     ) -> ReadResult<Self> {
-        let sync = SyncContext::new(engine, reader, &request.user, &request.device)?;
+        let sync = SyncContext::new(attempt, reader, &request.user, &request.device)?;
+        let engine = sync.engine;
         let since = request
             .since
             .map(|since| clamp(engine.epochs().translate(since), engine.epochs().current(), sync.applied));

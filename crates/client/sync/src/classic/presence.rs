@@ -2,18 +2,23 @@
 
 use std::collections::BTreeMap;
 
-use alphorn_engine::{Presence, PresenceState};
+use alphorn_engine::Presence;
 use alphorn_store::Membership;
-use serde_json::{Value, json};
 
-use super::context::ClassicContext;
-use crate::context::ReadResult;
+use super::{
+    context::ClassicContext,
+    json_object::{JsonObject, put_events},
+};
+use crate::{contacts::ContactChange, context::ReadResult, feed::Changes, presence::PresenceEvent};
 
 /// The maximum number of members to examine in a newly joined room.
 const MEMBERS_MAX: usize = 200;
 
 /// The maximum number of presence changes to examine for one response, the newest first.
 const CHANGES_MAX: usize = 500;
+
+/// The same for a client that syncs without a pause, which shares the work with others.
+const SHARED_CHANGES_MAX: usize = 4_000;
 
 /// With more changes on the server than this, it is faster to examine the members of the user's rooms.
 const FEW_CHANGES: usize = 32;
@@ -22,23 +27,54 @@ const FEW_CHANGES: usize = 32;
 const CONTACTS_MAX: usize = 2_000;
 
 impl ClassicContext<'_> {
-    /// Returns the presence of users who share a room with the user, if it changed since the client's token or if they
+    /// Adds the presence of users who share a room with the user, if it changed since the client's token or if they
     /// share a room only since then.
-    pub(super) fn presence_events(&self) -> ReadResult<Vec<Value>> {
+    pub(super) fn put_presence(&self, body: &mut JsonObject) -> ReadResult<()> {
         let user = self.user.as_str();
         let ephemeral = self.engine.ephemeral();
-        let mut changes = self.presence_changes()?;
+        let shared = self.shared_presence_changes()?;
+        let mut changes = if shared.is_some() { BTreeMap::new() } else { self.presence_changes()? };
         let own = self.since.is_none().then(|| user.to_owned());
         for other in self.new_room_members()?.into_iter().chain(own) {
             if let Some(presence) = ephemeral.presence(&other) {
                 changes.insert(other, presence);
             }
         }
+
+        let now_ms = self.engine.now_ms();
+        let rooms = self.reader.joined_rooms(user)?;
+        let mut events: Vec<_> =
+            changes.iter().map(|(other, presence)| PresenceEvent::new(other, presence, now_ms)).collect();
+        for change in shared.iter().flat_map(Changes::newest_first) {
+            if (change.is_in_any(&rooms) || change.user == user) && !changes.contains_key(&change.user) {
+                events.push(PresenceEvent::new(&change.user, &change.content, now_ms));
+            }
+        }
+
         let filter = &self.request.filter.presence;
         let ignored = self.view.ignored()?;
-        changes.retain(|other, _| filter.matches("m.presence", other) && !ignored.contains(other));
-        let now_ms = self.engine.now_ms();
-        Ok(changes.into_iter().map(|(other, presence)| event(&other, presence, now_ms)).collect())
+        events.retain(|event| filter.matches("m.presence", event.sender) && !ignored.contains(event.sender));
+        put_events(body, "presence", &events)
+    }
+
+    /// Returns all changes on the server since the client's token, unless that is old or they are too many.
+    fn shared_presence_changes(&self) -> ReadResult<Option<Changes<ContactChange<Presence>>>> {
+        let Some((feeds, since)) = self.attempt.feeds.zip(self.ephemeral_since()) else { return Ok(None) };
+        let ephemeral = self.engine.ephemeral();
+        let up_to = ephemeral.last_presence_change().min(self.ephemeral);
+        if up_to <= since || ephemeral.has_more_presence_changes(since, SHARED_CHANGES_MAX) {
+            return Ok(None);
+        }
+
+        let changes = feeds.presence.changes(since, up_to, |after| {
+            let mut changes = ephemeral.presence_since(after, usize::MAX);
+            changes.retain(|(_, presence)| presence.version <= up_to);
+            changes
+                .into_iter()
+                .map(|(user, presence)| ContactChange::read(self.reader, user, presence.version, presence))
+                .collect()
+        });
+        changes.map(Some)
     }
 
     /// Returns the presence that changed since the client's token. Members of rooms that exceed [`CONTACTS_MAX`] are found
@@ -58,8 +94,12 @@ impl ClassicContext<'_> {
                 return Ok(changes);
             }
         }
+        let rooms = self.reader.joined_rooms(user)?;
         for (other, presence) in ephemeral.presence_since(since, CHANGES_MAX) {
-            if other == user || changes.contains_key(&other) || self.reader.share_room(user, &other)? {
+            if other == user
+                || changes.contains_key(&other)
+                || self.reader.joined_rooms(&other)?.iter().any(|room| rooms.binary_search(room).is_ok())
+            {
                 changes.insert(other, presence);
             }
         }
@@ -84,18 +124,4 @@ impl ClassicContext<'_> {
         }
         Ok(users)
     }
-}
-
-fn event(user: &str, presence: Presence, now_ms: u64) -> Value {
-    let mut content = json!({
-        "presence": presence.state.as_str(),
-        "currently_active": presence.state == PresenceState::Online,
-    });
-    if presence.last_active_ms > 0 {
-        content["last_active_ago"] = now_ms.saturating_sub(presence.last_active_ms).into();
-    }
-    if let Some(message) = presence.status_msg {
-        content["status_msg"] = message.into();
-    }
-    json!({ "type": "m.presence", "sender": user, "content": content })
 }

@@ -18,8 +18,8 @@ pub(super) struct Caches {
 
 #[derive(Deserialize)]
 pub(super) struct Params {
-    filter: Option<String>,
-    since: Option<String>,
+    pub(super) filter: Option<String>,
+    pub(super) since: Option<String>,
     #[serde(default)]
     full_state: bool,
     pub(super) set_presence: Option<String>,

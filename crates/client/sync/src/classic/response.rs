@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::{
     context::ClassicContext,
-    json_object::{JsonObject, put_events, to_part},
+    json_object::{JsonObject, JsonPart, put_events, to_part},
 };
 use crate::{
     account_data,
@@ -20,7 +20,7 @@ use crate::{
 };
 
 impl ClassicContext<'_> {
-    pub(super) fn respond(&self) -> ReadResult<PollResponse<String>> {
+    pub(super) fn respond(&self) -> ReadResult<PollResponse<(String, SyncToken)>> {
         let mut body = JsonObject::new();
         // If there are more messages than fit, the others are in the next response. Rooms do not wait for them:
         // otherwise a user could delay events in rooms by sending many messages to a device.
@@ -31,10 +31,10 @@ impl ClassicContext<'_> {
         put_events(&mut body, "account_data", &self.account_data("", &self.request.filter.account_data)?)?;
         put_events(&mut body, "to_device", &messages.events)?;
         if self.request.presence {
-            put_events(&mut body, "presence", &self.presence_events()?)?;
+            self.put_presence(&mut body)?;
         }
         if let Some(device_lists) = self.device_lists()? {
-            body.insert("device_lists".into(), to_part(&device_lists)?);
+            body.insert("device_lists".into(), device_lists);
         }
         let is_empty = body.is_empty() && rooms.is_empty() && sticky.next.is_none();
         self.put_key_counts(&mut body)?;
@@ -56,7 +56,7 @@ impl ClassicContext<'_> {
             let device = (self.user.to_string(), self.device.to_owned());
             self.request.caches.sent_members.record(device, &sent_members, self.applied);
         }
-        Ok(PollResponse { response, is_empty })
+        Ok(PollResponse { response: (response, token), is_empty })
     }
 
     /// Returns the rooms that may have changed and that the filter includes.
@@ -144,7 +144,7 @@ impl ClassicContext<'_> {
     }
 
     /// Returns the typing notification and receipts of a room. With `all`, the client has none yet.
-    pub(super) fn ephemeral_events(&self, room: &RoomRow, all: bool) -> ReadResult<Vec<Value>> {
+    pub(super) fn ephemeral_events(&self, room: &RoomRow, all: bool) -> ReadResult<Vec<JsonPart>> {
         let filter = &self.request.filter.room.ephemeral;
         if !filter.matches_room(&room.room_id) {
             return Ok(Vec::new());
@@ -152,34 +152,38 @@ impl ClassicContext<'_> {
         let mut events = Vec::new();
         if filter.event.matches("m.receipt", "") {
             let receipts = self.receipts_after(room.nid, if all { 0 } else { self.data_since() })?;
-            events.extend(receipts.map(|content| json!({ "type": "m.receipt", "content": content })));
+            events.extend(receipts);
         }
         if filter.event.matches("m.typing", "") {
             // A client without a position of this node may still show somebody as typing, so it gets empty lists, too.
             let since = self.ephemeral_since().filter(|_| !all).unwrap_or(0);
             let typing = self.typing(&room.room_id, Some(since))?;
-            events.extend(typing.map(|content| json!({ "type": "m.typing", "content": content })));
+            events.extend(
+                typing
+                    .map(|content| to_part(&json!({ "type": "m.typing", "content": content })))
+                    .transpose()?,
+            );
         }
         Ok(events)
     }
 
-    fn device_lists(&self) -> ReadResult<Option<Value>> {
+    fn device_lists(&self) -> ReadResult<Option<JsonPart>> {
         // The client relies on hearing of every change since its last sync.
         if self.request.from_synapse {
             let changed = self.reader.users_in_shared_rooms(self.user.as_str())?;
-            return Ok(Some(serde_json::json!({ "changed": changed, "left": [] })));
+            return Ok(Some(to_part(&json!({ "changed": changed, "left": [] }))?));
         }
         let Some(since) = self.since else { return Ok(None) };
         let mut changes = self.device_list_changes(since.seq)?;
         if self.saw_lost_records {
             changes.changed.extend(self.reader.users_in_shared_rooms(self.user.as_str())?);
+            changes.changed.sort_unstable();
+            changes.changed.dedup();
         }
         // Empty lists are left out, as clients know it from Synapse.
-        let mut lists = changes.to_json();
-        if let Some(Value::Object(lists)) = &mut lists {
-            lists.retain(|_, users| users.as_array().is_some_and(|users| !users.is_empty()));
-        }
-        Ok(lists)
+        let mut lists = BTreeMap::from([("changed", changes.changed), ("left", changes.left)]);
+        lists.retain(|_, users| !users.is_empty());
+        (!lists.is_empty()).then(|| to_part(&lists)).transpose()
     }
 
     /// Adds the remaining keys of the device, which are part of every response.

@@ -35,7 +35,7 @@ impl ClassicContext<'_> {
         end: Position,
     ) -> ReadResult<Timeline> {
         let filter = &self.request.filter.room.timeline;
-        let limit = filter.limit(LIMIT_DEFAULT);
+        let limit = self.timeline_limit(room, after, filter.limit(LIMIT_DEFAULT))?;
         let mut timeline = Timeline { events: Vec::new(), limited: false, start: end };
         if !filter.matches_room(room_id) {
             return Ok(timeline);

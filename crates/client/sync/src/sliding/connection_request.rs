@@ -20,6 +20,8 @@ pub(super) struct SlidingResponse {
     /// A JSON object without `pos`.
     pub(super) json: String,
     pub(super) delta: ConnectionDelta,
+    /// False if some rooms did not fit, and follow in the next response.
+    pub(super) has_all_rooms: bool,
 }
 
 /// A request with the state of its connection.
@@ -68,9 +70,21 @@ impl ConnectionRequest {
         if self.state.seq > engine.notifier().applied() { Err(unknown_pos()) } else { Ok(()) }
     }
 
-    /// Stores the state of the connection after a response, and adds `pos` to the response.
-    pub(super) fn finish(&self, engine: &Engine, response: SlidingResponse) -> Result<String, Refusal> {
-        let SlidingResponse { json, delta } = response;
+    /// Returns true if the extensions with tokens of their own are as far as the connection.
+    pub(super) fn has_current_extensions(&self) -> bool {
+        let SyncRequest { extensions, to_device_since, sticky_since, .. } = &self.request;
+        let is_current = |token: SyncToken| token.inbox_seq() == self.state.seq && token.sticky.is_none();
+        (extensions.to_device.is_none() || to_device_since.is_some_and(is_current))
+            && (extensions.sticky_events.is_none() || sticky_since.is_some_and(is_current))
+    }
+
+    /// Stores the state of the connection after a response. Returns the response with its `pos`, and that `pos`.
+    pub(super) fn finish(
+        &self,
+        engine: &Engine,
+        response: SlidingResponse,
+    ) -> Result<(String, String), Refusal> {
+        let SlidingResponse { json, delta, .. } = response;
         let token = SyncToken {
             epoch: engine.epochs().current(),
             seq: delta.seq,
@@ -89,7 +103,8 @@ impl ConnectionRequest {
             table.store_response(&self.key, self.number, &self.state, delta).ok_or_else(superseded)?
         };
         let StateRef { number, version } = state_ref;
-        let mut head = json!({ "pos": Pos { number, version, token }.format(&self.key) });
+        let pos = Pos { number, version, token }.format(&self.key);
+        let mut head = json!({ "pos": pos });
         if let Some(txn_id) = &self.request.txn_id {
             head["txn_id"] = txn_id.as_str().into();
         }
@@ -98,7 +113,7 @@ impl ConnectionRequest {
         joined.pop();
         joined.push(',');
         joined.push_str(json.get(1..).unwrap_or_default());
-        Ok(joined)
+        Ok((joined, pos))
     }
 }
 

@@ -4,9 +4,9 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use alphorn_model::{RawJson, Seq, SyncToken};
-use alphorn_store::{AccountDataRow, ListedRoom, Membership};
+use alphorn_store::{AccountDataRow, DeviceLists, ListedRoom, Membership};
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::{Value, json, value::RawValue};
 
 use super::{
     connection::{ConnectionDelta, ExtensionCoverage},
@@ -17,6 +17,7 @@ use super::{
 use crate::{
     account_data,
     context::{ReadResult, to_raw},
+    receipt_feeds::Receipt,
     to_device,
 };
 
@@ -79,7 +80,7 @@ impl SlidingContext<'_> {
         if let Some(scope) = &enabled.receipts {
             let rooms = self.in_scope(rooms, scope);
             let receipts = self.receipts(&rooms)?;
-            result.put("receipts", &json!({ "rooms": receipts }), !receipts.is_empty())?;
+            result.put("receipts", &BTreeMap::from([("rooms", &receipts)]), !receipts.is_empty())?;
             delta.receipts = self.coverage(&self.connection.receipts, scope, &rooms);
         }
         if let Some(scope) = &enabled.typing {
@@ -119,11 +120,11 @@ impl SlidingContext<'_> {
             "device_one_time_keys_count": counts.one_time,
             "device_unused_fallback_key_types": counts.unused_fallback,
         });
-        let device_lists =
-            if self.is_new { None } else { self.device_list_changes(self.connection.seq)?.to_json() };
-        let has_changes = device_lists.is_some();
-        if let Some(device_lists) = device_lists {
-            json["device_lists"] = device_lists;
+        let lists =
+            if self.is_new { DeviceLists::default() } else { self.device_list_changes(self.connection.seq)? };
+        let has_changes = lists != DeviceLists::default();
+        if has_changes {
+            json["device_lists"] = json!({ "changed": lists.changed, "left": lists.left });
         }
         result.put("e2ee", &json, has_changes)
     }
@@ -180,38 +181,27 @@ impl SlidingContext<'_> {
         Ok(events)
     }
 
-    fn receipts(&self, rooms: &[&RoomInResponse<'_>]) -> ReadResult<BTreeMap<String, Value>> {
+    fn receipts(&self, rooms: &[&RoomInResponse<'_>]) -> ReadResult<BTreeMap<String, Box<RawValue>>> {
         let mut by_room = BTreeMap::new();
         for room in rooms.iter().filter(|room| room.listed.room.membership == Membership::Join) {
             let ListedRoomConfig { room: row, .. } = room.listed;
-            let content = match self.received(&self.connection.receipts, room) {
+            let event = match self.received(&self.connection.receipts, room) {
                 Received::Nothing => self.first_receipts(room)?,
-                Received::UntilLastResponse => {
-                    let is_unchanged = self
-                        .receipt_changes
-                        .as_ref()
-                        .is_some_and(|changes| !changes.rooms.contains(&row.room_id));
-                    if is_unchanged {
-                        continue;
-                    }
-                    self.receipts_after(row.nid, self.connection.seq)?
-                }
+                Received::UntilLastResponse => self.receipts_after(row.nid, self.connection.seq)?,
                 Received::Until(seq) => self.receipts_after(row.nid, seq)?,
             };
-            if let Some(content) = content {
-                by_room.insert(row.room_id.clone(), json!({ "type": "m.receipt", "content": content }));
-            }
+            by_room.extend(event.map(|event| (row.room_id.clone(), event)));
         }
         Ok(by_room)
     }
 
     /// Returns the receipts of a room that is new to the client: those for events in the timeline, and the user's own.
-    fn first_receipts(&self, room: &RoomInResponse<'_>) -> ReadResult<Option<Value>> {
+    fn first_receipts(&self, room: &RoomInResponse<'_>) -> ReadResult<Option<Box<RawValue>>> {
         let (nid, user) = (room.listed.room.nid, self.user.as_str());
         let mut receipts = self.reader.receipt_changes(nid, 0, self.applied, RECEIPTS_EXAMINED_MAX)?;
         receipts.retain(|receipt| receipt.user != user && room.event_ids.contains(&receipt.event_id));
         receipts.extend(self.reader.receipts_of(nid, user)?);
-        self.receipt_content(receipts)
+        self.receipt_event(receipts.into_iter().map(Receipt::new).collect::<Vec<_>>().iter())
     }
 
     fn typing_in_rooms(&self, rooms: &[&RoomInResponse<'_>]) -> ReadResult<BTreeMap<String, Value>> {

@@ -3,6 +3,7 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
+    hash::{Hash, Hasher},
     sync::Arc,
 };
 
@@ -43,7 +44,14 @@ pub(super) struct RequestBody {
     extensions: Extensions,
 }
 
-#[derive(Debug, Deserialize)]
+impl RequestBody {
+    /// What the client asks for, without the fields that differ in each request.
+    pub(super) fn parameters(&self) -> impl Hash {
+        (&self.conn_id, &self.lists, &self.room_subscriptions, &self.extensions)
+    }
+}
+
+#[derive(Debug, Hash, Deserialize)]
 struct ListBody {
     ranges: Option<Vec<(u64, u64)>>,
     filters: Option<Filters>,
@@ -51,7 +59,7 @@ struct ListBody {
     config: RoomConfigBody,
 }
 
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Hash, Deserialize)]
 struct RoomConfigBody {
     timeline_limit: u64,
     #[serde(default)]
@@ -59,7 +67,7 @@ struct RoomConfigBody {
 }
 
 /// The filter of a list. All conditions must be met. MSC4186, "`SlidingRoomFilter`".
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Hash, Deserialize)]
 pub(super) struct Filters {
     pub(super) is_dm: Option<bool>,
     pub(super) is_encrypted: Option<bool>,
@@ -73,7 +81,7 @@ pub(super) struct Filters {
 }
 
 /// The supported extensions.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Hash, Deserialize)]
 #[serde(default)]
 pub(super) struct Extensions {
     pub(super) to_device: Option<PagedExtension>,
@@ -94,6 +102,13 @@ pub(super) struct PagedExtension {
     since: Option<String>,
 }
 
+/// Leaves out the token.
+impl Hash for PagedExtension {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        (self.enabled, self.limit).hash(state);
+    }
+}
+
 impl PagedExtension {
     /// Returns the requested number of events, from 1 to `max`.
     pub(super) fn limit(&self, max: usize) -> usize {
@@ -110,14 +125,14 @@ fn parse_since(extension: Option<&PagedExtension>, name: &str) -> Result<Option<
 }
 
 /// An extension without parameters.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Hash, Deserialize)]
 #[serde(default)]
 pub(super) struct PlainExtension {
     enabled: Option<bool>,
 }
 
 /// An extension that can be limited to some lists and subscriptions.
-#[derive(Debug, Default, Deserialize)]
+#[derive(Debug, Default, Hash, Deserialize)]
 #[serde(default)]
 pub(super) struct ScopedExtension {
     enabled: Option<bool>,

@@ -66,7 +66,7 @@ impl SlidingContext<'_> {
         let lists = names.zip(listed.counts.iter().map(|count| json!({ "count": count }))).collect();
         let json = serde_json::to_string(&ResponseJson { lists, rooms, extensions: extensions.json })
             .map_err(|error| StoreError::Inconsistent(error.to_string()))?;
-        let response = SlidingResponse { json, delta };
+        let response = SlidingResponse { json, delta, has_all_rooms: returned.len() == listed.rooms.len() };
         Ok(PollResponse { response, is_empty })
     }
 

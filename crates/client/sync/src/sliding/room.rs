@@ -73,17 +73,20 @@ impl SlidingContext<'_> {
         }
         let requirement = StateRequirement::new(&listed.config.required_state, progress);
         let unread_changed = !progress.is_initial
-            && (self.own_receipt_changed_after(room, progress.after)?
+            && (self.own_receipt_changed(room.nid, progress.after.seq())?
                 || self.push_preferences_changed(room.nid, room.since, progress.after.seq())?);
         let must_return = progress.is_initial || progress.expands_timeline || unread_changed;
         if !must_return && room.head <= progress.after && requirement.added.is_none() {
             return Ok(RoomResult::unchanged(listed, progress.sent));
         }
+        let after = if progress.expands_timeline { Position::START } else { progress.after };
+        let requested = usize::from(listed.config.timeline_limit);
+        let was_in_window = after == Position::end_of(self.connection.seq);
         let timeline = self.timeline(&Window {
             room: room.nid,
-            after: if progress.expands_timeline { Position::START } else { progress.after },
+            after,
             end: self.end(),
-            limit: usize::from(listed.config.timeline_limit),
+            limit: if was_in_window { self.timeline_limit(room.nid, after, requested)? } else { requested },
         })?;
         let state = self.room_state_changes(room.nid, &requirement, progress, &timeline, None)?;
         let bumped = room.bumped > progress.after;
@@ -147,15 +150,5 @@ impl SlidingContext<'_> {
             json.invited_count = Some(row.invited);
         }
         Ok(())
-    }
-
-    /// Returns true if the user's own receipts in a room changed. Uses the records since the last response if possible.
-    fn own_receipt_changed_after(&self, room: &ListedRoom, after: Position) -> ReadResult<bool> {
-        match &self.receipt_changes {
-            Some(changes) if after == Position::end_of(self.connection.seq) => {
-                Ok(changes.own.contains(&room.room_id))
-            }
-            _ => self.own_receipt_changed(room.nid, after.seq()),
-        }
     }
 }

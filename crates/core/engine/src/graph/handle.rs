@@ -143,7 +143,7 @@ impl GraphHandle<'_> {
             }
             let (decide, id) = (decide.clone(), self.id.clone());
             results.extend(if size_bytes <= SHORT_BYTES_MAX {
-                let decision = self.engine.decide_short(id.to_string(), move |reader| {
+                let decision = self.engine.decide_short(Aggregate::Room(id.to_string()), move |reader| {
                     decide(&open_for_change(reader, &id)?, &piece)
                 });
                 Box::pin(decision).await?

@@ -11,7 +11,7 @@ use parking_lot::Mutex;
 use serde::{Deserialize, de::IgnoredAny};
 
 /// Most events in the cache.
-const EVENTS_CACHED: NonZeroUsize = NonZeroUsize::MIN.saturating_add(511);
+const EVENTS_CACHED: NonZeroUsize = NonZeroUsize::MIN.saturating_add(4_095);
 
 /// Larger events are not cached, because a few of them would use all the memory.
 const EVENT_BYTES_MAX: usize = 8_192;
@@ -61,6 +61,8 @@ pub struct SharedEvent {
     pub summary: EventSummary<'static>,
     /// The event in the format of sync responses, without `unsigned` and without the closing brace.
     pub(super) json_start: String,
+    /// The size of the stored event, which changes when its content is removed.
+    pdu_bytes: usize,
 }
 
 impl SharedEvent {
@@ -69,7 +71,11 @@ impl SharedEvent {
         read::write_client_event(&mut json_start, &event.pdu, &event.event_id, None, None)
             .map_err(|error| invalid_event(event, &error))?;
         json_start.pop();
-        Ok(Self { summary: EventSummary::parse(event)?.into_owned(), json_start })
+        Ok(Self {
+            summary: EventSummary::parse(event)?.into_owned(),
+            json_start,
+            pdu_bytes: event.pdu.get().len(),
+        })
     }
 }
 
@@ -84,7 +90,9 @@ impl Default for SharedEvents {
 
 impl SharedEvents {
     pub(super) fn get(&self, event: &StoredEvent) -> Result<Arc<SharedEvent>, StoreError> {
-        if let Some(shared) = self.0.lock().get(&event.position) {
+        if let Some(shared) = self.0.lock().get(&event.position)
+            && shared.pdu_bytes == event.pdu.get().len()
+        {
             return Ok(Arc::clone(shared));
         }
         let shared = Arc::new(SharedEvent::new(event)?);

@@ -53,18 +53,41 @@ SELECT user, since FROM members INDEXED BY members_by_kind
 WHERE room = ?1 AND user <> ?2 AND (membership = 0 OR (membership IN (3, 4) AND pos > ?3 AND since > ?3))";
 
 impl Reader<'_> {
-    /// Returns users whose devices, keys or signatures changed in `(after, up_to]`, if they share a room with `viewer`,
-    /// are the viewer, or were signed by the viewer. Only the last change of each user is stored, so `up_to` must not be
-    /// before the end of the snapshot.
-    pub fn device_list_changes(&self, viewer: &str, after: Seq, up_to: Seq) -> Result<Vec<String>> {
+    /// Returns a record after which no device list has changed.
+    pub fn last_device_list_change(&self) -> Result<Seq> {
+        self.last_change(Kind::DeviceLists.of_server())
+    }
+
+    /// Returns all users whose devices, keys or signatures changed after a record, with their last change, newest first.
+    pub fn all_device_list_changes(&self, after: Seq) -> Result<Vec<(String, Seq)>> {
+        let sql = "SELECT user, seq FROM device_list_changes WHERE seq > ?1 ORDER BY seq DESC";
+        self.all(sql, [after], |row| Ok((row.get(0)?, row.get(1)?)))
+    }
+
+    /// Returns users whose devices, keys or signatures changed in `(after, up_to]`, if they share a room with `viewer`. Only
+    /// the last change of each user is stored, so `up_to` must not be before the end of the snapshot.
+    fn changed_contacts(&self, viewer: &str, after: Seq, up_to: Seq) -> Result<Vec<String>> {
         if self.is_unchanged(Kind::DeviceLists.of_server(), after)? {
             return Ok(Vec::new());
         }
         self.all(
             "SELECT c.user FROM device_list_changes c WHERE c.seq > ?2 AND c.seq <= ?3 AND EXISTS ( \
              SELECT 1 FROM members a JOIN members b ON b.room = a.room AND b.user = ?1 AND b.membership = 0 \
-             WHERE a.user = c.user AND a.membership = 0) \
-             UNION SELECT user FROM device_list_changes WHERE user = ?1 AND own > ?2 AND own <= ?3 \
+             WHERE a.user = c.user AND a.membership = 0)",
+            (viewer, after, up_to),
+            |row| row.get(0),
+        )
+    }
+
+    /// Returns the changes that only `viewer` sees: of their own keys, and their signatures.
+    fn private_key_changes(&self, viewer: &str, after: Seq, up_to: Seq) -> Result<Vec<String>> {
+        if self.are_public_keys_unchanged(viewer, after)?
+            && self.is_unchanged(Kind::Signatures.of_user(viewer), after)?
+        {
+            return Ok(Vec::new());
+        }
+        self.all(
+            "SELECT user FROM device_list_changes WHERE user = ?1 AND own > ?2 AND own <= ?3 \
              UNION SELECT target_user FROM key_signatures WHERE signer = ?1 AND seq > ?2 AND seq <= ?3",
             (viewer, after, up_to),
             |row| row.get(0),
@@ -88,8 +111,21 @@ impl Reader<'_> {
     /// shared room, and users who no longer share one. The cost grows with the number of changes and of the viewer's
     /// rooms, but not with the size of the rooms.
     pub fn device_lists(&self, viewer: &str, after: Seq, up_to: Seq) -> Result<DeviceLists> {
+        self.complete_device_lists(viewer, after, up_to, self.changed_contacts(viewer, after, up_to)?)
+    }
+
+    /// Like [`Reader::device_lists`], for a caller that knows whose devices have `changed` in the viewer's rooms.
+    pub fn complete_device_lists(
+        &self,
+        viewer: &str,
+        after: Seq,
+        up_to: Seq,
+        mut changed: Vec<String>,
+    ) -> Result<DeviceLists> {
         let bounds = (viewer, Position::end_of(after).0, Position::end_of(up_to).0);
-        let mut changed = self.device_list_changes(viewer, after, up_to)?;
+        changed.extend(self.private_key_changes(viewer, after, up_to)?);
+        changed.sort_unstable();
+        changed.dedup();
         if self.are_room_members_unchanged(viewer, after)? {
             return Ok(DeviceLists { changed, left: Vec::new() });
         }

@@ -3,7 +3,10 @@
 use alphorn_model::RawJson;
 
 use super::{Write, raw};
-use crate::{Reader, Result};
+use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
+
+/// Larger filters are not cached.
+const CACHED_BYTES_MAX: usize = 512;
 
 impl Reader<'_> {
     /// Returns the number of a user's filters, counted up to `limit`.
@@ -14,11 +17,18 @@ impl Reader<'_> {
 
     /// Returns a filter.
     pub fn filter(&self, user: &str, filter: &str) -> Result<Option<RawJson>> {
-        self.one("SELECT definition FROM filters WHERE user = ?1 AND filter = ?2", (user, filter), |row| {
-            row.get(0)
-        })?
-        .map(raw)
-        .transpose()
+        let sql = "SELECT definition FROM filters WHERE user = ?1 AND filter = ?2";
+        let query = || self.one(sql, (user, filter), |row| row.get(0))?.map(raw).transpose();
+        let key = QueryKey::new("filter", 0, user, filter);
+        let marker = Kind::Filters.of_user(user);
+
+        let small = match self.cached_now::<RawJson>(&key, marker) {
+            Some(rows) => rows.first().cloned(),
+            None => self.cached_one(key, marker, || {
+                Ok(query()?.filter(|json| json.get().len() <= CACHED_BYTES_MAX))
+            })?,
+        };
+        small.map_or_else(query, |json| Ok(Some(json)))
     }
 }
 

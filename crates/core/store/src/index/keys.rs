@@ -1,7 +1,7 @@
 //! Device keys, one-time keys, fallback keys, cross-signing keys, signatures and dehydrated devices. Specification:
 //! Client-Server API, "End-to-End Encryption".
 
-use alphorn_model::{RawJson, fact::KeysFact};
+use alphorn_model::{RawJson, Seq, fact::KeysFact};
 
 use super::{
     Write, backups,
@@ -123,6 +123,19 @@ impl Reader<'_> {
         })?
         .map(raw)
         .transpose()
+    }
+
+    /// Returns true if the devices, keys and signatures of a user have not changed after a record. It can also return false
+    /// without a change.
+    pub fn are_public_keys_unchanged(&self, user: &str, after: Seq) -> Result<bool> {
+        self.is_unchanged(Kind::PublicKeys.of_user(user), after)
+    }
+
+    /// Returns the users whose keys somebody has signed.
+    pub fn users_signed_by(&self, signer: &str) -> Result<Vec<String>> {
+        self.all("SELECT DISTINCT target_user FROM key_signatures WHERE signer = ?1", [signer], |row| {
+            row.get(0)
+        })
     }
 
     /// Returns the signatures on a user's keys that `viewer` may see: those by the user and by the viewer.

@@ -87,6 +87,15 @@ impl Reader<'_> {
         Ok(self.memberships(user)?.to_vec())
     }
 
+    /// Returns the numeric ids of the rooms that a user has joined, in ascending order.
+    pub fn joined_rooms(&self, user: &str) -> Result<Vec<i64>> {
+        let memberships = self.memberships(user)?;
+        let joined = memberships.iter().filter(|member| member.membership == Membership::Join);
+        let mut rooms: Vec<_> = joined.map(|member| member.room).collect();
+        rooms.sort_unstable();
+        Ok(rooms)
+    }
+
     fn memberships(&self, user: &str) -> Result<Arc<Vec<Member>>> {
         self.cached(QueryKey::new("memberships", 0, user, ""), &[Kind::Memberships.of_user(user)], || {
             self.all(

@@ -49,13 +49,18 @@ impl Reader<'_> {
             )
         };
         Ok(self
-            .cached(QueryKey::new("receipts", room, user, ""), &[Kind::Receipts.of_room(room)], query)?
+            .cached(QueryKey::new("receipts", room, user, ""), &[Kind::OwnReceipts.of_user(user)], query)?
             .to_vec())
     }
 
     /// Returns true if no receipt of a room moved after a record. It can also return false without a change.
     pub fn are_receipts_unchanged(&self, room: i64, after: Seq) -> Result<bool> {
         self.is_unchanged(Kind::Receipts.of_room(room), after)
+    }
+
+    /// Returns a record after which no receipt of a room has moved.
+    pub fn last_receipt_change(&self, room: i64) -> Result<Seq> {
+        self.last_change(Kind::Receipts.of_room(room))
     }
 
     /// Returns at most `limit` receipts of a room that moved in `(after, up_to]`, newest first.

@@ -7,7 +7,7 @@ use super::{
     Write, media, search, sticky_events,
     timeline::{Head, WITHDRAWN, mark},
 };
-use crate::{Reader, Result};
+use crate::{Reader, Result, markers::Kind, query_cache::QueryKey};
 
 /// A relation of one event to another.
 #[derive(Debug, Clone)]
@@ -139,12 +139,12 @@ impl Reader<'_> {
 
     /// Returns true if any event refers to `parent`. This is quick, and false for most events.
     pub fn has_relations(&self, room: i64, parent: &str) -> Result<bool> {
-        self.one(
-            "SELECT 1 FROM relations WHERE parent = ?1 AND room = ?2 LIMIT 1",
-            (parent, room),
-            |_| Ok(()),
-        )
-        .map(|found| found.is_some())
+        let sql = "SELECT 1 FROM relations WHERE parent = ?1 AND room = ?2 LIMIT 1";
+        let key = QueryKey::new("has relations", room, parent, "");
+        let found = self.cached_one(key, Kind::Relations.of_event(parent), || {
+            self.one(sql, (parent, room), |_| Ok(()))
+        })?;
+        Ok(found.is_some())
     }
 
     /// Returns the ids of a user's annotations that have the same key and type.

@@ -26,10 +26,11 @@ fn room_facts((kind, user, _, number): Change, seq: Seq) -> Vec<Value> {
         json!({"room": {"event": {"event_id": id, "pdu": pdu, "placement": "timeline"}}})
     };
     let (id, earlier) = (format!("${seq}"), seq.saturating_sub(number));
+    let relation = json!({"rel_type": "m.reference", "event_id": format!("${earlier}")});
     let membership = ["join", "leave", "join", "invite"][number as usize % 4];
     match kind {
         0 | 1 => vec![event(id, "m.room.member", Some(user), json!({"membership": membership}))],
-        2 => vec![event(id, "m.room.message", None, json!({"body": "text"}))],
+        2 => vec![event(id, "m.room.message", None, json!({"m.relates_to": relation}))],
         3 => (0..number * 3).map(|index| event(format!("{id}.{index}"), "m.x", None, json!({}))).collect(),
         4 => vec![event(id, "m.room.redaction", None, json!({"redacts": format!("${earlier}")}))],
         5 => vec![event(id, "m.room.retention", Some(""), json!({"max_lifetime": number}))],
@@ -62,6 +63,7 @@ fn user_fact((kind, _, room, number): Change, seq: Seq) -> Value {
         18 => json!({"keys": {"fallback_key_used": {"device": "D", "algorithm": "curve"}}}),
         19 => json!({"keys": {"to_device_sent": {"messages": [message]}}}),
         20 => json!({"keys": {"to_device_received": {"device": "D", "upto": seq}}}),
+        21 => json!({"keys": {"device_keys_uploaded": {"device": "D", "keys": {"seq": seq}}}}),
         _ => json!({"administration": {"settings_changed": {"changes": lifetime}}}),
     }
 }
@@ -106,6 +108,7 @@ fn observe(reader: &Reader<'_>, after: Seq) -> Result<Vec<String>> {
             reader.receipt_changes(room, after, applied, 9)?,
             reader.is_server_in_room(room, "here.test")?,
         ));
+        add(&reader.has_relations(room, &format!("${after}"))?);
         add(&(reader.state_changes(room, from, end)?, reader.membership_changes(room, from, end)?));
         // Reading forwards does not use the end of the timeline from the cache.
         let mut forwards: Vec<_> =
@@ -161,7 +164,7 @@ proptest! {
     #[test]
     fn cached_results_are_those_of_the_snapshot(
         changes in prop::collection::vec(
-            ((0..22_u8, prop::sample::select(&USERS[..]), prop::sample::select(&ROOMS[..]), 1..7_u64), 0..4_u64),
+            ((0..23_u8, prop::sample::select(&USERS[..]), prop::sample::select(&ROOMS[..]), 1..7_u64), 0..4_u64),
             100,
         ),
     ) {

@@ -1,0 +1,186 @@
+//! The requests that wait to start: one queue for each priority, in which the accounts take turns.
+
+use std::{
+    collections::{HashMap, VecDeque},
+    time::Duration,
+};
+
+use tokio::{sync::oneshot, time::Instant};
+
+use crate::{Priority, budget::Subject};
+
+/// Most requests of one account in a queue.
+const WAITING_PER_ACCOUNT_MAX: usize = 1_000;
+
+/// In a longer queue, an account gets no second place.
+const WAITING_MAX: usize = 4_000;
+
+/// Requests that wait this long show that the node is overloaded.
+const OVERLOAD_DELAY: Duration = Duration::from_secs(2);
+
+/// The overload has ended when none has done so for this long.
+const RECOVERY_TIME: Duration = Duration::from_secs(10);
+
+/// While requests wait this long, further ones are refused.
+const DELAY_MAX: Duration = Duration::from_secs(10);
+
+/// A queue gets a turn after this many of higher ones, so that none starves.
+const OVERTAKEN_MAX: u32 = 16;
+
+/// The work that has started and is not done.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct Backlog {
+    /// Accounts and aggregates that wait for a reader.
+    pub(super) reads: usize,
+    /// Records that wait for the log.
+    pub(super) writes: usize,
+    /// Whether an alert is going out.
+    pub(super) is_alerting: bool,
+}
+
+/// The backlog at which a queue is held back, and the time between two of its starts from then on.
+struct Brake {
+    reads: usize,
+    writes: usize,
+    interval: Duration,
+}
+
+impl Backlog {
+    /// Returns the least time between two starts of a priority.
+    fn interval(self, priority: Priority) -> Duration {
+        let brake = match priority {
+            Priority::Alert => return Duration::ZERO,
+            Priority::Conversation => Brake { reads: 64, writes: 512, interval: Duration::from_millis(2) },
+            Priority::Broadcast | Priority::Ordinary => {
+                Brake { reads: 8, writes: 256, interval: Duration::from_millis(50) }
+            }
+            Priority::Background => Brake { reads: 4, writes: 128, interval: Duration::from_millis(50) },
+        };
+        let is_held = self.is_alerting || self.reads >= brake.reads || self.writes >= brake.writes;
+        if is_held { brake.interval } else { Duration::ZERO }
+    }
+}
+
+/// How the requests of one priority fare.
+#[derive(Debug, Clone, Copy)]
+pub struct Load {
+    /// The number of waiting requests.
+    pub waiting: usize,
+    /// How long the next one has waited.
+    pub delay: Duration,
+    /// The number of refused requests since the start.
+    pub refused: u64,
+    /// Whether requests have recently waited for seconds.
+    pub is_overloaded: bool,
+}
+
+#[derive(Default)]
+struct Queue {
+    /// The accounts with waiting requests, and since when each waits for its turn.
+    turns: VecDeque<(Subject, Instant)>,
+    requests: HashMap<Subject, VecDeque<oneshot::Sender<()>>>,
+    waiting: usize,
+    overtaken: u32,
+    refused: u64,
+    started_at: Option<Instant>,
+    overloaded_at: Option<Instant>,
+}
+
+impl Queue {
+    fn delay(&self, now: Instant) -> Duration {
+        self.turns.front().map_or(Duration::ZERO, |(_, since)| now - *since)
+    }
+
+    /// Removes the next request that has not been cancelled.
+    fn pop(&mut self, now: Instant) -> Option<oneshot::Sender<()>> {
+        if self.delay(now) >= OVERLOAD_DELAY {
+            self.overloaded_at = Some(now);
+        }
+        self.started_at = Some(now);
+        self.overtaken = 0;
+
+        loop {
+            let (subject, _) = self.turns.pop_front()?;
+            let requests = self.requests.get_mut(&subject)?;
+            let request = requests.pop_front()?;
+            self.waiting -= 1;
+
+            if requests.is_empty() {
+                self.requests.remove(&subject);
+            } else {
+                self.turns.push_back((subject, now));
+            }
+            if !request.is_closed() {
+                return Some(request);
+            }
+        }
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Queues([Queue; Priority::ALL.len()]);
+
+impl Queues {
+    /// Returns true if a new request has to be refused, and counts it.
+    pub(super) fn shed(&mut self, priority: Priority, subject: &Subject, now: Instant) -> bool {
+        let queue = &mut self.0[priority as usize];
+        let is_full = queue.waiting >= WAITING_MAX && queue.requests.contains_key(subject);
+        let is_refused = priority < Priority::Alert && (is_full || queue.delay(now) >= DELAY_MAX);
+        queue.refused += u64::from(is_refused);
+        is_refused
+    }
+
+    /// Adds a request, unless its account has too many. The result resolves when it can start.
+    pub(super) fn push(
+        &mut self,
+        priority: Priority,
+        subject: Subject,
+        now: Instant,
+    ) -> Option<oneshot::Receiver<()>> {
+        let queue = &mut self.0[priority as usize];
+        let requests = queue.requests.entry(subject.clone()).or_default();
+        if requests.len() >= WAITING_PER_ACCOUNT_MAX {
+            queue.refused += 1;
+            return None;
+        }
+        if requests.is_empty() {
+            queue.turns.push_back((subject, now));
+        }
+
+        let (request, started) = oneshot::channel();
+        requests.push_back(request);
+        queue.waiting += 1;
+        Some(started)
+    }
+
+    pub(super) fn highest_waiting(&self) -> Option<Priority> {
+        Priority::ALL.into_iter().find(|priority| self.0[*priority as usize].waiting > 0)
+    }
+
+    /// Removes the request that starts next. `None` if all are held back.
+    pub(super) fn pop(&mut self, backlog: Backlog, now: Instant) -> Option<oneshot::Sender<()>> {
+        let mut chosen = None;
+        for priority in Priority::ALL {
+            let queue = &mut self.0[priority as usize];
+            let is_held = queue.started_at.is_some_and(|at| now - at < backlog.interval(priority));
+            if queue.waiting == 0 || is_held {
+                continue;
+            }
+
+            if chosen.is_none() || queue.overtaken >= OVERTAKEN_MAX {
+                chosen = Some(priority);
+            }
+            queue.overtaken += 1;
+        }
+        self.0[chosen? as usize].pop(now)
+    }
+
+    pub(super) fn load(&self, priority: Priority, now: Instant) -> Load {
+        let queue = &self.0[priority as usize];
+        let is_overloaded = queue.overloaded_at.is_some_and(|at| now < at + RECOVERY_TIME);
+        Load { waiting: queue.waiting, delay: queue.delay(now), refused: queue.refused, is_overloaded }
+    }
+}
+
+#[cfg(test)]
+mod tests;
