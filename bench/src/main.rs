@@ -5,14 +5,17 @@ use std::path::PathBuf;
 
 use anyhow::Result;
 use clap::{Args, Parser, Subcommand};
+use tokio::task::LocalSet;
 
 mod calls;
+mod crowd;
 mod disk;
 mod idle;
 mod initial_sync;
 mod latency;
 mod population;
 mod process;
+mod readers;
 mod recovery;
 mod report;
 mod rest;
@@ -58,6 +61,12 @@ struct TargetArgs {
 
 #[derive(Debug, Subcommand)]
 enum Measure {
+    /// Everybody signs in, chats, reads announcements, answers an alert, and returns after a failure.
+    Morning(crowd::morning::MorningArgs),
+    /// The people of the morning write more than the server can carry, and receive an alert.
+    Overload(crowd::overload::OverloadArgs),
+    /// A message whose readers are all online: processor time, and responses for each member.
+    Readers(readers::ReadersArgs),
     /// Concurrent senders: messages per second, latency, processor time per message.
     Send(send::SendArgs),
     /// Many idle long polls: memory and delivery time.
@@ -84,6 +93,13 @@ async fn main() -> Result<()> {
     let cli = Cli::parse();
     process::raise_open_files();
     let report = match cli.command {
+        Measure::Morning(arguments) => {
+            LocalSet::new().run_until(Box::pin(crowd::morning::run(&cli.target, &arguments))).await?
+        }
+        Measure::Overload(arguments) => {
+            LocalSet::new().run_until(Box::pin(crowd::overload::run(&cli.target, &arguments))).await?
+        }
+        Measure::Readers(arguments) => Box::pin(readers::run(&cli.target, &arguments)).await?,
         Measure::Send(arguments) => Box::pin(send::run(&cli.target, &arguments)).await?,
         Measure::Idle(arguments) => Box::pin(idle::run(&cli.target, &arguments)).await?,
         Measure::Call(arguments) => Box::pin(calls::run(&cli.target, &arguments)).await?,

@@ -8,10 +8,12 @@ from pathlib import Path
 
 from servers import SERVER_NAME, Processes, free_port, start_postgres, start_synapse
 
+SEND = "send --seconds 8 --warmup 2"
 LOADS = {
-    "one sender, one reader": "--senders 1 --rooms 1 --users 2 --readers 1",
-    "32 senders": "--senders 32 --rooms 8 --users 100",
-    "32 senders, 32 readers": "--senders 32 --rooms 8 --users 100 --readers 4",
+    "teams of 20 that read": "readers --members 20 --readers 19 --reading-seconds 3 --pause-seconds 4 --messages 6",
+    "one sender, one reader": f"{SEND} --senders 1 --rooms 1 --users 2 --readers 1",
+    "32 senders": f"{SEND} --senders 32 --rooms 8 --users 100",
+    "32 senders, 32 readers": f"{SEND} --senders 32 --rooms 8 --users 100 --readers 4",
 }
 
 
@@ -34,7 +36,7 @@ def measure(bench, title, process, port):
     for name, load in LOADS.items():
         print(f"\n# {title}: {name}", flush=True)
         target = ["--attach", f"127.0.0.1:{port}", "--pid", str(process.pid)]
-        subprocess.run([bench, *target, "send", "--seconds", "8", "--warmup", "2", *load.split()], check=True)
+        subprocess.run([bench, *target, *load.split()], check=True)
 
 
 def main(program, bench, *others):

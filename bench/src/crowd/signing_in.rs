@@ -1,0 +1,157 @@
+//! Signing in on a new device.
+
+use std::rc::Rc;
+use std::time::Duration;
+
+use alphorn_tests::segment;
+use anyhow::{Result, ensure};
+use bytes::Bytes;
+use http::{Method, StatusCode};
+use serde_json::json;
+use tokio::time::{Instant, sleep};
+
+use super::DEHYDRATED_DEVICE;
+use super::keys;
+use super::organisation::{RoomKind, SECRET, user_id};
+use super::person::Person;
+use super::world::World;
+use crate::population::text;
+
+/// One in this many people mistypes their password at first.
+const PEOPLE_PER_TYPO: usize = 10;
+
+/// How often the web client checks that its node responds.
+const PROBE_INTERVAL: Duration = Duration::from_secs(5);
+
+/// How often it queries its own keys while it signs in.
+const OWN_KEY_QUERIES: usize = 11;
+
+/// What it reads before the sign-in and after it, and how often. Its own files are left out.
+const READS_BEFORE: &[(usize, &str)] = &[
+    (5, "/_alphorn/v1/organisation"),
+    (5, "/_alphorn/v1/sign-in/options"),
+    (1, "/_matrix/client/versions"),
+    (1, "login"),
+];
+const READS_AFTER: &[(usize, &str)] = &[
+    (5, "room_keys/version"),
+    (1, "room_keys/version/1"),
+    (1, "room_keys/keys?version=1"),
+    (3, "user/{user}/account_data/io.alphorn.keyring.password"),
+    (3, "user/{user}/account_data/io.alphorn.keyring.passkeys"),
+    (2, "user/{user}/account_data/io.alphorn.keyring.secrets"),
+    (2, "user/{user}/account_data/io.alphorn.keyring.consents"),
+    (1, "user/{user}/account_data/io.alphorn.keyring.missing"),
+    (1, "user/{user}/account_data/m.secret_storage.default_key"),
+    (1, "joined_rooms"),
+    (1, "pushrules/"),
+    (3, "capabilities"),
+    (2, "profile/{user}"),
+    (4, "devices"),
+    (1, "voip/turnServer"),
+    (1, "/_matrix/client/v1/media/config"),
+    (1, "/_matrix/client/unstable/org.matrix.msc4143/rtc/transports"),
+    (2, "/_matrix/client/unstable/org.matrix.msc4140/delayed_events"),
+    (1, "/_matrix/client/unstable/org.matrix.msc1763/retention/configuration"),
+    (3, "/_matrix/client/unstable/io.alphorn.recovery/officers"),
+    (2, "/_alphorn/v1/compliance/me"),
+    (2, "/_alphorn/v1/compliance/classes"),
+    (2, "/_alphorn/v1/compliance/content-rules"),
+    (1, "/_alphorn/v1/approvals/inbox"),
+    (2, "/_alphorn/v1/alerts/inbox"),
+    (2, "/_alphorn/v1/meetings"),
+];
+
+impl Person {
+    pub(super) async fn sign_in(&self, world: &Rc<World>) -> Result<()> {
+        let started = Instant::now();
+        self.read_all(READS_BEFORE).await?;
+        self.enter_password().await?;
+        self.read_all(READS_AFTER).await?;
+        self.publish_device().await?;
+        self.start_syncing(world).await?;
+        self.is_ready.set(true);
+
+        if !self.uses_sliding_sync() {
+            world.spawn(self.index, async |_, person| {
+                loop {
+                    sleep(PROBE_INTERVAL).await;
+                    person.connection.send(Method::GET, "/_alphorn/v1/nodes", Bytes::new()).await?;
+                }
+            });
+        }
+        self.read_dehydrated_device(world).await?;
+        self.open_rooms(world).await?;
+        world.sign_ins.borrow_mut().add(started.elapsed());
+        Ok(())
+    }
+
+    async fn read_all(&self, paths: &[(usize, &str)]) -> Result<()> {
+        for path in paths.iter().flat_map(|(times, path)| std::iter::repeat_n(path, *times)) {
+            self.connection.fetch(&path.replace("{user}", &self.user)).await?;
+        }
+        Ok(())
+    }
+
+    async fn enter_password(&self) -> Result<()> {
+        let identifier = json!({ "type": "m.id.user", "user": self.user });
+        let login = |secret: &str| json!({ "type": "m.login.password", "identifier": identifier, "password": secret });
+        self.connection.post("/_alphorn/v1/sign-in/password-method", json!({ "user": self.user })).await?;
+
+        if self.index % PEOPLE_PER_TYPO == 1 {
+            let typo = login(&SECRET.to_lowercase()).to_string();
+            let response = self.connection.send(Method::POST, "login", typo.into()).await?;
+            ensure!(response.status == StatusCode::FORBIDDEN, "a wrong password: {}", response.summary());
+        }
+
+        let session = self.connection.post("login", login(SECRET)).await?;
+        self.connection.token.replace(Some(text(&session, "access_token")?));
+        self.device.replace(text(&session, "device_id")?);
+        Ok(())
+    }
+
+    async fn publish_device(&self) -> Result<()> {
+        let device = self.device.borrow().clone();
+        let upload = keys::device(&self.user, &device);
+        let signed = self.signing_key.sign(&self.user, upload["device_keys"].clone());
+        self.connection.post("keys/upload", upload).await?;
+        for _ in 0..OWN_KEY_QUERIES {
+            self.query_keys(vec![self.user.clone()]).await?;
+        }
+
+        let result =
+            self.connection.post("keys/signatures/upload", json!({ &self.user: { device: signed } })).await?;
+        ensure!(result["failures"].get(&self.user).is_none(), "the signature was refused: {result}");
+        Ok(())
+    }
+
+    /// Takes over the keys that arrived while the person was away.
+    async fn read_dehydrated_device(&self, world: &Rc<World>) -> Result<()> {
+        let device = text(&self.connection.get(DEHYDRATED_DEVICE).await?, "device_id")?;
+        let path = format!("{DEHYDRATED_DEVICE}/{}/events", segment(&device));
+        let mut request = json!({});
+        loop {
+            let page = self.connection.post(&path, request).await?;
+            let keys = page["events"].as_array().map_or(0, Vec::len);
+            if keys == 0 {
+                return Ok(());
+            }
+            self.back_up_soon(world, keys);
+            request = json!({ "next_batch": page["next_batch"] });
+        }
+    }
+
+    /// Loads recent history for the search, and the members and devices of the team.
+    async fn open_rooms(&self, world: &World) -> Result<()> {
+        let history = segment(r#"{"lazy_load_members":true,"not_types":["m.reaction","m.room.member"]}"#);
+        for room in world.rooms.iter().filter(|room| room.members.contains(&self.index)) {
+            self.connection
+                .fetch(&format!("rooms/{}/messages?limit=100&dir=b&filter={history}", room.id))
+                .await?;
+        }
+
+        let team = &world.rooms[world.room_of(self.index, RoomKind::Team)];
+        self.connection.fetch(&format!("rooms/{}/members?not_membership=leave", team.id)).await?;
+        self.query_keys(team.members.clone().map(user_id).collect()).await
+    }
+}
