@@ -111,7 +111,10 @@ async function measureAuthor(world, author, room, crowd) {
     await page.context().close();
 }
 
-const world = { browser: await Browser.start({ shell: true, serviceWorker: false }), server: await Server.start(CHEAP_PASSWORDS) };
+const world = {
+    browser: await Browser.start({ shell: true, serviceWorker: false }),
+    server: await Server.start(CHEAP_PASSWORDS),
+};
 try {
     const { server } = world;
     const options = { name: "Everybody", preset: "public_chat", initial_state: [ENCRYPTION] };

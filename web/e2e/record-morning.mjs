@@ -165,7 +165,10 @@ async function recordMorning(world, recording) {
     });
 }
 
-const world = { browser: await Browser.start({ shell: true, serviceWorker: false }), server: await Server.start(CHEAP_PASSWORDS) };
+const world = {
+    browser: await Browser.start({ shell: true, serviceWorker: false }),
+    server: await Server.start(CHEAP_PASSWORDS),
+};
 const recording = new Recording();
 try {
     await recordMorning(world, recording);

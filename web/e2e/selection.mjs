@@ -60,7 +60,14 @@ const SLOWEST = [
     "security: devices that are missing on a restored server",
 ];
 // These judge sound and pictures in real time, or measure, so nothing else runs meanwhile.
-const ALONE = ["announcements.mjs readers of announcements", "call", "element-call.mjs", "large.mjs", "meetings.mjs", "sites-calls.mjs"];
+const ALONE = [
+    "announcements.mjs readers of announcements",
+    "call",
+    "element-call.mjs",
+    "large.mjs",
+    "meetings.mjs",
+    "sites-calls.mjs",
+];
 // The service worker copies the whole client, which takes each user a second and a half. Only these tests need it: they
 // use the client without a server, show notifications, or check what it stores or intercepts.
 const WITH_SERVICE_WORKER = [

@@ -49,8 +49,11 @@ export function patientFetch(runtime: Runtime, next: Fetch): Fetch {
 async function askedWaitMs(response: Response): Promise<number | null> {
     if (response.status !== TOO_MANY_REQUESTS) return null;
 
-    const body = response.clone().json() as Promise<{ retry_after_ms?: unknown } | null>;
-    const waitMs = (await body.catch(logged("busyServer", null)))?.retry_after_ms;
+    const body = response.clone().json() as Promise<Record<string, unknown> | null>;
+    const refusal = await body.catch(logged("busyServer", null));
+    // This request was begun, and would take as long again.
+    if (String(refusal?.error).startsWith("the request took too long")) return null;
 
+    const waitMs = refusal?.retry_after_ms;
     return typeof waitMs === "number" && waitMs <= ASKED_WAIT_MAX_MS ? waitMs : null;
 }

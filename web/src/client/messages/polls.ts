@@ -124,9 +124,12 @@ export class PollVotes extends Store<PollView> {
     #mayEnd(userId: string): boolean {
         if (userId === this.author) return true;
         const room = this.client.getRoom(this.roomId);
-        return (
-            room?.currentState.hasSufficientPowerLevelFor("redact", room.getMember(userId)?.powerLevel ?? 0) ?? false
-        );
+        if (!room) return false;
+
+        // In a large room, the member may not be loaded.
+        const levels = room.currentState.getStateEvents("m.room.power_levels", "")?.getContent();
+        const level: number = room.getMember(userId)?.powerLevel ?? levels?.users?.[userId] ?? 0;
+        return room.currentState.hasSufficientPowerLevelFor("redact", level);
     }
 
     #update(): void {

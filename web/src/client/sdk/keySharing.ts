@@ -7,7 +7,7 @@ import { CryptoEvent } from "matrix-js-sdk/lib/crypto-api/index.js";
 import { logger } from "matrix-js-sdk/lib/logger.js";
 import { serverOf } from "../../model/sites.ts";
 import { Store } from "../../model/store.ts";
-import { Failure, toFailure } from "../failures.ts";
+import { Failure, isRefusal } from "../failures.ts";
 import { recipientsToTrack, trackOnDemand, trackUsers } from "./deviceTracking.ts";
 import { cryptoOf, toUserIds, type RoomEncryptor } from "./internals.ts";
 import { isLargeRoom } from "./largeRooms.ts";
@@ -151,8 +151,7 @@ export class KeySharing extends Store<Readonly<Record<string, number | undefined
             if (sent.type === KEYS_CLAIM) this.#claimedUsers += Object.keys(JSON.parse(sent.body).one_time_keys).length;
 
             return send(request, prove).catch((error: unknown) => {
-                const isTemporary = ["offline", "too-many"].includes(toFailure(error).kind);
-                if (isTemporary && sent.type === KEYS_QUERY) this.#unansweredQueries++;
+                if (!isRefusal(error) && sent.type === KEYS_QUERY) this.#unansweredQueries++;
                 throw error;
             });
         };
