@@ -75,10 +75,10 @@ fn to_json(receipts: &[&Receipt]) -> String {
         let StoredReceipt { event_id, kind, position, .. } = &receipt.stored;
         match previous.replace(receipt) {
             Some(last) if last.stored.position == *position && last.is_private == receipt.is_private => {
-                text.push(',')
+                text.push(',');
             }
             Some(last) if last.stored.position == *position => {
-                text.extend(["},", &json!(kind).to_string(), ":{"])
+                text.extend(["},", &json!(kind).to_string(), ":{"]);
             }
             last => {
                 text.extend(last.map(|_| "}},"));

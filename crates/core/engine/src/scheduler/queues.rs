@@ -18,8 +18,8 @@ const WAITING_MAX: usize = 4_000;
 /// Requests that wait this long show that the node is overloaded.
 const OVERLOAD_DELAY: Duration = Duration::from_secs(2);
 
-/// The overload has ended when none has done so for this long.
-const RECOVERY_TIME: Duration = Duration::from_secs(10);
+/// The overload has ended when none has done so for this long, which is more than the time between two checks.
+const RECOVERY_TIME: Duration = Duration::from_secs(25);
 
 /// While requests wait this long, further ones are refused.
 const DELAY_MAX: Duration = Duration::from_secs(10);
