@@ -14,50 +14,40 @@ const JOURNEYS = [
     "next-person.mjs the next user of a device",
     "talking.mjs two users exchange",
 ];
-// By the start of their name alone. Only `./test --all` runs these, so that CI stays well within its time on two cores.
-const SLOWEST = [
-    "a crowd gets the key",
-    "a device whose clock is an hour fast",
-    "a full device loses neither",
-    "a large account scrolls",
-    "a link preview is sent",
-    "a location is shared",
-    "a message is sent later",
-    "a poll is created",
-    "a room has its own stickers",
-    "a second window offers",
-    "a space is created",
-    "a user who cannot talk declines",
-    "a voice message is recorded",
-    "an administrator imports 300 people",
-    "an incident ends with a signed report",
-    "an operator sees operation",
-    "locked, suspended and promoted",
-    "members of a closed room",
-    "nothing offers calls",
-    "older messages are loaded while scrolling",
-    "people raise hands",
-    "rooms are tagged in the list",
-    "security: a passphrase works",
-    "security: a restored server receives",
-    "the calendar of backups",
-    "the longest single message",
-    "an e-mail address is added",
-    "axe finds no serious problems in rooms, people",
-    "blur and noise suppression",
-    "calls pass firewalls",
-    "content checks: ",
-    "evidence: ",
-    "failover drills: ",
-    "members get roles",
-    "sites: ",
-    "pinned and forwarded messages",
-    "records: ",
-    "privacy: ",
-    "recovery: two officers restore",
-    "security: a device is verified with a QR code",
-    "security: a session continues after signing in again",
-    "security: devices that are missing on a restored server",
+// CI adds these, which mostly guard against lost messages, leaked secrets and silent alerts. It has a quarter of an hour
+// for browsers on two slow cores, so only `./test --all` runs the rest.
+const IN_CI = [
+    ...JOURNEYS,
+    "accessibility.mjs axe finds no serious problems on the main screens",
+    "admin.mjs other users see no link",
+    "announcements.mjs readers of announcements",
+    "beginning.mjs",
+    "broken-parts.mjs",
+    "crowds.mjs a busy server",
+    "device.mjs a device without free space",
+    "everyday.mjs colleagues talk",
+    "files.mjs a file that is sent offline",
+    "first-start.mjs the setup page only accepts",
+    "hostile.mjs",
+    "interruptions.mjs interruptions lose nothing on a shared",
+    "keyring.mjs keyring: a copy of an old message",
+    "keyring.mjs keyring: a key outlasts a window",
+    "keyring.mjs keyring: an administrator who resets",
+    "meetings.mjs a guest joins",
+    "next-person.mjs",
+    "onCall.mjs a rota decides",
+    "passkeys.mjs",
+    "passwords.mjs no request in a whole life",
+    "restores.mjs",
+    "searching.mjs",
+    "security.mjs security: a second device decrypts",
+    "sites.mjs people at two sites talk",
+    "sound.mjs",
+    "talking.mjs a chat and its draft",
+    "talking.mjs a wrong password",
+    "talking.mjs hostile HTML",
+    "talking.mjs signing out",
+    "unlocking.mjs unlocking: a shared computer locks",
 ];
 // These judge sound and pictures in real time, or measure, so nothing else runs meanwhile.
 const ALONE = [
@@ -95,7 +85,7 @@ const WITH_SERVICE_WORKER = [
 
 export const GROUPS = new Map([
     ["--journeys", (test) => test.isJourney],
-    ["--slowest", (test) => test.isSlow],
+    ["--slowest", (test) => !test.isInCi && !test.scene.missing],
     ["--all", (test) => !test.scene.missing],
 ]);
 
@@ -112,7 +102,7 @@ export async function select(words) {
                 scene,
                 project: isIn(ALONE) ? "alone" : "parallel",
                 isJourney: isIn(JOURNEYS),
-                isSlow: SLOWEST.some((start) => name.startsWith(start)),
+                isInCi: isIn(IN_CI),
                 browserOptions: {
                     shell: !needsFullBrowser,
                     serviceWorker: isIn(WITH_SERVICE_WORKER),
@@ -122,8 +112,8 @@ export async function select(words) {
             });
         }
     }
-    for (const start of [...JOURNEYS, ...ALONE, ...WITH_SERVICE_WORKER])
+    for (const start of [...IN_CI, ...ALONE, ...WITH_SERVICE_WORKER])
         if (!all.some(({ title }) => title.startsWith(start))) throw new Error(`no test starts with "${start}"`);
-    if (words.length === 0) return all.filter((test) => !test.scene.missing && !test.isSlow);
+    if (words.length === 0) return all.filter((test) => !test.scene.missing && test.isInCi);
     return all.filter((test) => words.some((word) => GROUPS.get(word)?.(test) ?? test.title.includes(word)));
 }

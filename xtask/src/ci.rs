@@ -23,7 +23,7 @@ usage: ./test [--full | --changed | --all] [--quick] [--only STEP] [--list]
 
 Runs the unit tests, the capabilities and ten browser journeys.
 
-  --full        also run the linters, fuzzing, the drills and most browser tests, as CI does
+  --full        also run the linters, fuzzing, the drills and more browser tests, as CI does
   --changed     run those steps of --full that the changes since the upstream branch can affect
   --all         also run the suites with other programs, for several hours. Steps that have passed with the
                 same files are not repeated, and suites whose programs are missing are skipped
