@@ -2,12 +2,16 @@
 
 use std::time::Duration;
 
+use alphorn_tests::alerts::until;
 use alphorn_tests::{Server, User, segment};
 use serde_json::{Value, json};
 
 use crate::admin_api::administrator;
 
 const DELAYED: &str = "/_matrix/client/unstable/org.matrix.msc4140/delayed_events";
+
+/// A delay that a test waits for. Even a busy machine answers a few requests within it.
+const DELAY_MS: u64 = 8_000;
 const SERVICE: &str = "/_alphorn/v1/calls";
 const MEMBER: &str = "org.matrix.msc3401.call.member";
 
@@ -74,13 +78,14 @@ async fn participants_who_are_gone_leave_the_call_also_after_a_restart() {
     for user in [&anna, &ben] {
         user.send_state(&room, MEMBER, &user.user_id, json!({"application": "m.call"})).await;
     }
-    let (gone, stays) = (schedule(&anna, &room, 2_000).await, schedule(&ben, &room, 2_000).await);
+    let stays = schedule(&ben, &room, DELAY_MS).await;
+    let gone = schedule(&anna, &room, DELAY_MS).await;
     server.kill();
     server.launch().await.unwrap();
     // Ben's client goes on; Anna's does not. In a cluster, the lease of the killed process has to end first.
-    for attempt in 0..60 {
+    for _ in 0..240 {
         ben.post(&format!("{DELAYED}/{stays}/restart"), json!({})).await.expect_ok();
-        if attempt >= 8 && !is_in_call(&anna, &room).await {
+        if !is_in_call(&anna, &room).await {
             break;
         }
         tokio::time::sleep(Duration::from_millis(500)).await;
@@ -99,7 +104,7 @@ async fn participants_who_are_gone_leave_the_call_also_after_a_restart() {
 async fn scheduled_messages_can_be_cancelled_and_are_scheduled_once() {
     let (_server, anna, ben, room) = start().await;
     let path = format!("/_matrix/client/v3/rooms/{}/delayed_event/m.room.message/once", segment(&room));
-    let body = json!({"delay_ms": 1_000, "content": {"msgtype": "m.text", "body": "tea"}});
+    let body = json!({"delay_ms": DELAY_MS, "content": {"msgtype": "m.text", "body": "tea"}});
     let first = anna.put(&path, body.clone()).await.expect_ok();
     assert_eq!(anna.put(&path, body.clone()).await.expect_ok(), first);
     let id = first["delay_id"].as_str().unwrap();
@@ -107,7 +112,7 @@ async fn scheduled_messages_can_be_cancelled_and_are_scheduled_once() {
     assert_eq!(listed["delayed_events"][0]["content"]["body"], "tea");
     anna.post(&format!("{DELAYED}/{id}/cancel"), json!({})).await.expect_ok();
     anna.post(&format!("{DELAYED}/{id}/cancel"), json!({})).await.expect_ok();
-    tokio::time::sleep(Duration::from_millis(2_000)).await;
+    tokio::time::sleep(Duration::from_millis(DELAY_MS + 1_000)).await;
     assert!(!ben.messages(&room).await.iter().any(|event| event["content"]["body"] == "tea"));
     let zero = json!({"delay_ms": 0, "content": {}});
     anna.put(&path.replace("once", "zero"), zero).await.expect_error(400, "M_INVALID_PARAM");
@@ -122,15 +127,14 @@ async fn scheduled_messages_of_locked_accounts_are_not_sent_but_they_leave_calls
     let (server, anna, ben, room) = start().await;
     let root = administrator(&server).await;
     ben.send_state(&room, MEMBER, &ben.user_id, json!({"application": "m.call"})).await;
-    schedule(&ben, &room, 2_000).await;
     let path = format!("/_matrix/client/v3/rooms/{}/delayed_event/m.room.message/late", segment(&room));
-    let message = json!({"delay_ms": 1_500, "content": {"msgtype": "m.text", "body": "too late"}});
+    let message = json!({"delay_ms": DELAY_MS, "content": {"msgtype": "m.text", "body": "too late"}});
     ben.put(&path, message).await.expect_ok();
+    schedule(&ben, &room, DELAY_MS + 1_000).await;
     let person = format!("/_alphorn/admin/v1/people/{}/lock", segment(&ben.user_id));
     root.put(&person, json!({"locked": true})).await.expect_ok();
-    tokio::time::sleep(Duration::from_millis(3_500)).await;
+    until("Ben has left", async || anna.state(&room, MEMBER, &ben.user_id).await == json!({})).await;
     assert!(!anna.messages(&room).await.iter().any(|event| event["content"]["body"] == "too late"));
-    assert_eq!(anna.state(&room, MEMBER, &ben.user_id).await, json!({}));
 }
 
 #[tokio::test]

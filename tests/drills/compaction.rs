@@ -1,6 +1,6 @@
 //! Nothing acknowledged is lost if a server is killed, its disk fills, or a node is cut off while the log is compacted.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use alphorn_tests::alerts::until;
 use alphorn_tests::archive::command;
@@ -24,19 +24,33 @@ fn with_clock(clock: &FakeClock) -> ServerBuilder {
     clock.environment().iter().fold(Server::builder(), |builder, (name, value)| builder.env(name, value))
 }
 
-fn removed(server: &Server) -> u64 {
+fn count(server: &Server, query: &str) -> u64 {
     let database =
         Connection::open_with_flags(server.data_dir().join("alphorn.db"), OpenFlags::SQLITE_OPEN_READ_ONLY);
-    database
-        .and_then(|it| it.query_row("SELECT max(seq) - count(*) FROM log", [], |row| row.get(0)))
-        .unwrap_or(0)
+    database.and_then(|it| it.query_row(query, [], |row| row.get(0))).unwrap_or(0)
 }
 
-async fn until_more_are_removed(server: &Server, count: u64) {
-    let start = std::time::Instant::now();
-    while removed(server) <= count {
-        assert!(start.elapsed().as_secs() < 120, "the log is not compacted");
-        tokio::time::sleep(Duration::from_millis(5)).await;
+fn removed(server: &Server) -> u64 {
+    count(server, "SELECT max(seq) - count(*) FROM log")
+}
+
+/// The limit starts again while the node catches up. A standby site flushes each record, which takes minutes on a slow disk.
+async fn until_more_are_removed(server: &Server, records: u64) {
+    const STALL_MAX: Duration = Duration::from_secs(120);
+    /// More than a server writes by itself in that time.
+    const PROGRESS_RECORDS: u64 = 500;
+
+    let mut progressed_at = Instant::now();
+    let mut known = 0;
+    while removed(server) <= records {
+        let applied = count(server, "SELECT max(seq) FROM log");
+        if applied >= known + PROGRESS_RECORDS {
+            known = applied;
+            progressed_at = Instant::now();
+        }
+
+        assert!(progressed_at.elapsed() < STALL_MAX, "the log of {applied} records is not compacted");
+        tokio::time::sleep(Duration::from_millis(20)).await;
     }
 }
 
