@@ -56,6 +56,7 @@ export class NodeSelector {
     #visible = true;
     readonly #calls = new Set<(url: string) => boolean>();
     #stopped = true;
+    #probedAt = Number.NEGATIVE_INFINITY;
     #patientProbeAt = Number.NEGATIVE_INFINITY;
     #retryNow: (() => void) | null = null;
 
@@ -211,6 +212,7 @@ export class NodeSelector {
 
     async #probeCurrent(): Promise<void> {
         this.#runtime.clearTimeout(this.#probeTimer);
+        this.#probedAt = this.#runtime.elapsed();
         const url = this.#current;
         const health = await this.#probe(url, this.#timeout());
         const isFalseAlarm = !health.alive && [...this.#calls].some((isAudible) => isAudible(url));
@@ -231,9 +233,18 @@ export class NodeSelector {
     #planProbe(): void {
         if (this.#stopped) return;
 
-        const probe = (): void => (this.#alive ? void this.#probeCurrent() : this.#planProbe());
+        const probe = (): void => (this.#alive && this.#isProbeDue() ? void this.#probeCurrent() : this.#planProbe());
         this.#runtime.clearTimeout(this.#probeTimer);
         this.#probeTimer = this.#runtime.setTimeout(probe, this.#probeInterval());
+    }
+
+    /** A node with many clients is probed less often, unless somebody waits for it. */
+    #isProbeDue(): boolean {
+        const isAwaited = this.#calls.size > 0 || [...this.#running].some(({ longPoll }) => !longPoll);
+        const wantedMs = this.#nodeStatus(this.#current).health?.probeIntervalMs ?? 0;
+        const intervalMs = Math.min(wantedMs, this.#timeouts.singleNodeProbeIntervalMs);
+
+        return isAwaited || this.#runtime.elapsed() - this.#probedAt >= intervalMs;
     }
 
     #probeInterval(): number {

@@ -13,6 +13,8 @@ export interface NodeHealth {
     number: number | null;
     listed: readonly ListedNode[];
     tookMs: number;
+    /** The interval between probes that the node asks for. It grows with the number of its clients. */
+    probeIntervalMs?: number;
     /** Set for nodes of a standby site. */
     standby: { heardMsAgo: number | null } | null;
 }
@@ -60,10 +62,15 @@ export class Prober {
             // A busy node is there, and stays what it was.
             if (response.status === 429) return { ...(previous?.alive ? previous : WITHOUT_LIST), tookMs };
             if (!response.ok) return UNREACHABLE;
-            const listed = parseNodes(JSON.parse(text));
+
+            const body = JSON.parse(text) as { probe_interval_ms?: unknown };
+            const listed = parseNodes(body);
             const here = listed.find((one) => one.here);
             if (!here) return UNREACHABLE;
-            return { alive: true, ready: here.ready, number: here.node, listed, tookMs, standby: here.standby ?? null };
+
+            const { ready, node: number, standby = null } = here;
+            const probeIntervalMs = Number(body.probe_interval_ms) || 0;
+            return { alive: true, ready, number, listed, tookMs, probeIntervalMs, standby };
         } catch (error) {
             logFailure("probe", error);
             return UNREACHABLE;

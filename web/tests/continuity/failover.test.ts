@@ -58,6 +58,38 @@ afterEach(() => {
     vi.useRealTimers();
 });
 
+describe("a node with many clients", () => {
+    async function crowded() {
+        const one = await made();
+        one.cluster.probeIntervalMs = 60_000;
+        longPoll(one.cluster);
+        void one.fetch(SYNC);
+        await advance(1_000);
+        return one;
+    }
+
+    it("is probed less often, but left within seconds if it freezes", async () => {
+        const { cluster, nodeSelector } = await crowded();
+        cluster.node(0).asked.length = 0;
+        await advance(12_000);
+        expect(cluster.node(0).asked).toHaveLength(2);
+
+        cluster.node(0).state = "frozen";
+        await advance(7_000);
+        expect(nodeSelector.current).toMatch(/node[23]/);
+    });
+
+    it("is left as fast as any other if a message waits for it", async () => {
+        const { cluster, fetch } = await crowded();
+        const sent = vi.fn();
+        cluster.node(0).state = "frozen";
+        void fetch(`${HOME}/_matrix/client/v3/rooms/!a/send/m.room.message/1`, { method: "PUT" }).then(sent);
+
+        await advance(1_600);
+        expect(sent).toHaveBeenCalled();
+    });
+});
+
 describe("a failed node", () => {
     it("is left immediately, and the long poll continues on another one", async () => {
         const { cluster, nodeSelector, fetch } = await made();

@@ -61,6 +61,7 @@ export class SimNode {
 export class SimCluster {
     delayMs = 5;
     skewMs = 0;
+    probeIntervalMs: number | undefined;
     readonly nodes: SimNode[];
     handler: (node: SimNode, ...rest: Parameters<Handler>) => Response | Promise<Response> = () => Response.json({});
 
@@ -76,6 +77,7 @@ export class SimCluster {
 
     list(by: SimNode): unknown {
         return {
+            probe_interval_ms: this.probeIntervalMs,
             nodes: this.nodes.map((one) => ({
                 node: one.number,
                 url: one.url,

@@ -88,6 +88,12 @@ impl Metrics {
         InFlightGuard::new(self.connections.clone())
     }
 
+    /// Returns the number of open connections.
+    #[must_use]
+    pub fn connections(&self) -> i64 {
+        self.connections.get()
+    }
+
     /// Counts from now on whether records are delivered in time.
     pub fn observe_deliveries(&self, notifier: &alphorn_engine::Notifier) {
         self.objectives.observe(notifier);

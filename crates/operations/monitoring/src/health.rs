@@ -18,6 +18,9 @@ use axum::routing::get;
 use self_check::{Condition, SelfCheck};
 use tokio::sync::watch;
 
+/// How much longer pages wait between two probes for each open connection. A node thus gets about 200 probes a second.
+const PROBE_INTERVAL_MS_PER_CONNECTION: i64 = 5;
+
 /// What the endpoints need.
 #[derive(Clone)]
 pub struct HealthState {
@@ -115,7 +118,9 @@ async fn get_nodes(State(state): State<HealthState>) -> Response {
         (header::ACCESS_CONTROL_EXPOSE_HEADERS, "Date"),
         (header::CACHE_CONTROL, "no-store"),
     ];
-    (headers, axum::Json(serde_json::json!({ "nodes": members.nodes() }))).into_response()
+    let probe_interval_ms = state.metrics.connections() * PROBE_INTERVAL_MS_PER_CONNECTION;
+    let body = serde_json::json!({ "nodes": members.nodes(), "probe_interval_ms": probe_interval_ms });
+    (headers, axum::Json(body)).into_response()
 }
 
 async fn get_metrics(State(state): State<HealthState>, client: PeerAddr) -> Response {
