@@ -45,7 +45,8 @@ struct State {
     lanes: HashMap<Subject, Lane>,
     /// Subjects that can have the next turn, by the time that they have used.
     ready: BTreeSet<(Duration, Subject)>,
-    /// The time that the subject of the latest turn had used. New subjects start with it, and so do not come first.
+    /// The time with which new subjects start. It grows by an equal share of each turn, so that a stream of new subjects does not
+    /// starve one that has already worked.
     initial_used: Duration,
 }
 
@@ -202,6 +203,7 @@ impl State {
     /// Ends a turn, and charges its subject for the time.
     fn end(&mut self, subject: &Subject, cost: Duration) {
         self.running -= 1;
+        self.initial_used += cost / u32::try_from(self.lanes.len().max(1)).unwrap_or(u32::MAX);
         if let Some(lane) = self.lanes.get_mut(subject) {
             self.ready.remove(&(lane.used, subject.clone()));
             lane.running -= 1;

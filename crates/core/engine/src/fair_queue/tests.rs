@@ -69,3 +69,23 @@ async fn work_that_is_not_polled_does_not_keep_its_turn() {
     let next = tokio::time::timeout(Duration::from_secs(30), queue.run_blocking(Subject::Server, || 7));
     assert_eq!(next.await.expect("the queue is deadlocked").ok(), Some(7));
 }
+
+#[test]
+fn a_stream_of_new_accounts_does_not_starve_the_server() {
+    const COST: Duration = Duration::from_millis(1);
+    let queue = FairQueue::default();
+    for subject in [Subject::Server, account("a"), account("b"), account("c")] {
+        assert!(queue.0.lock().try_start(&subject));
+    }
+    let mut places = vec![queue.enter(Subject::Server)];
+
+    let mut last = Subject::Server;
+    let gets_turn = (0..20).any(|number| {
+        places.push(queue.enter(account(&number.to_string())));
+        let mut state = queue.0.lock();
+        state.end(&last, COST);
+        last = state.next().unwrap().0;
+        last == Subject::Server
+    });
+    assert!(gets_turn, "{} requests were queued", places.len());
+}

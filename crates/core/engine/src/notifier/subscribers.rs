@@ -272,7 +272,11 @@ impl Subscribers {
             Urgency::NowIfRare(kind) => {
                 let is_rare =
                     history.rare_at[kind as usize].replace(now).is_none_or(|last| now >= last + delay);
-                is_rare.then_some(Priority::Ordinary)
+                is_rare.then_some(if kind == Kind::Typing {
+                    Priority::Background
+                } else {
+                    Priority::Ordinary
+                })
             }
             Urgency::Gathered => None,
             Urgency::Never => return,

@@ -91,7 +91,7 @@ impl Queue {
         self.turns.front().map_or(Duration::ZERO, |(_, since)| now - *since)
     }
 
-    /// Removes the next request that has not been cancelled.
+    /// Removes the next request. Cancelled ones cost their account no turn, because a sync leaves one behind whenever it moves ahead.
     fn pop(&mut self, now: Instant) -> Option<oneshot::Sender<()>> {
         if self.delay(now) >= OVERLOAD_DELAY {
             self.overloaded_at = Some(now);
@@ -102,16 +102,17 @@ impl Queue {
         loop {
             let (subject, _) = self.turns.pop_front()?;
             let requests = self.requests.get_mut(&subject)?;
-            let request = requests.pop_front()?;
-            self.waiting -= 1;
+            let before = requests.len();
+            let request = std::iter::from_fn(|| requests.pop_front()).find(|request| !request.is_closed());
+            self.waiting -= before - requests.len();
 
             if requests.is_empty() {
                 self.requests.remove(&subject);
             } else {
                 self.turns.push_back((subject, now));
             }
-            if !request.is_closed() {
-                return Some(request);
+            if request.is_some() {
+                return request;
             }
         }
     }
@@ -139,12 +140,17 @@ impl Queues {
     ) -> Option<oneshot::Receiver<()>> {
         let queue = &mut self.0[priority as usize];
         let requests = queue.requests.entry(subject.clone()).or_default();
+        if requests.is_empty() {
+            queue.turns.push_back((subject, now));
+        }
+
+        while requests.back().is_some_and(oneshot::Sender::is_closed) {
+            requests.pop_back();
+            queue.waiting -= 1;
+        }
         if requests.len() >= WAITING_PER_ACCOUNT_MAX {
             queue.refused += 1;
             return None;
-        }
-        if requests.is_empty() {
-            queue.turns.push_back((subject, now));
         }
 
         let (request, started) = oneshot::channel();

@@ -70,13 +70,27 @@ fn a_long_wait_refuses_all_but_alerts_and_is_reported_until_it_is_over() {
 fn a_full_queue_has_a_place_only_for_other_accounts() {
     let mut queues = Queues::default();
     let now = Instant::now();
-    for index in 0..WAITING_MAX {
-        queues.push(Ordinary, user(index / WAITING_PER_ACCOUNT_MAX), now).unwrap();
-    }
+    let waiting: Vec<_> = (0..WAITING_MAX)
+        .map(|index| queues.push(Ordinary, user(index / WAITING_PER_ACCOUNT_MAX), now).unwrap())
+        .collect();
     assert!(queues.push(Ordinary, user(0), now).is_none());
     assert_eq!([0, 99].map(|who| queues.shed(Ordinary, &user(who), now)), [true, false]);
 
-    // All of them were cancelled.
+    drop(waiting);
     assert!(queues.pop(Backlog::default(), now).is_none());
     assert_eq!(queues.highest_waiting(), None);
+}
+
+#[test]
+fn cancelled_requests_take_neither_turns_nor_places() {
+    let mut queues = Queues::default();
+    let now = Instant::now();
+    let mut push = |who| queues.push(Background, user(who), now).unwrap();
+    let (cancelled, mut next, _other) = (push(1), push(1), push(2));
+    drop(cancelled);
+    (0..=WAITING_PER_ACCOUNT_MAX).for_each(|_| drop(push(3)));
+
+    queues.pop(Backlog::default(), now).unwrap().send(()).unwrap();
+    assert!(next.try_recv().is_ok());
+    assert_eq!(queues.load(Background, now).waiting, 2);
 }
