@@ -166,6 +166,8 @@ struct Inner {
     presence_queue: presence_queue::PresenceQueue,
     unread: unread::UnreadCounts,
     shared_events: view::SharedEvents,
+    /// Deriving it takes longer than the rest of a request.
+    vapid_key: OnceLock<Option<web_push_native::p256::ecdsa::SigningKey>>,
     record_count: AtomicU64,
     /// The log has at least this level.
     feature_level: AtomicU32,
@@ -209,6 +211,7 @@ impl Engine {
             presence_queue: presence_queue::PresenceQueue::new(),
             unread: unread::UnreadCounts::default(),
             shared_events: view::SharedEvents::default(),
+            vapid_key: OnceLock::new(),
             record_count: AtomicU64::new(0),
             feature_level: AtomicU32::new(alphorn_model::feature_level::FIRST),
             last_room_ms: AtomicU64::new(0),

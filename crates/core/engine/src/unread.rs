@@ -43,7 +43,7 @@ const PATTERNS_DURATION: Duration = Duration::from_millis(50);
 /// Cache sizes.
 const COUNTS_CACHED: NonZeroUsize = NonZeroUsize::MIN.saturating_add(49_999);
 const PREFERENCES_CACHED: NonZeroUsize = NonZeroUsize::MIN.saturating_add(9_999);
-const EVENTS_CACHED: NonZeroUsize = NonZeroUsize::MIN.saturating_add(4_095);
+const EVENTS_CACHED: NonZeroUsize = NonZeroUsize::MIN.saturating_add(8_191);
 const CONTEXTS_CACHED: NonZeroUsize = NonZeroUsize::MIN.saturating_add(1_023);
 
 /// Larger events are not cached, because a few of them would use all the memory.

@@ -79,16 +79,17 @@ fn authority_of(url: &str) -> Option<&str> {
 }
 
 /// About one seed in four billion is not a valid key.
-fn vapid_key(engine: &Engine) -> Option<SigningKey> {
-    (0..4).find_map(|attempt| {
+fn vapid_key(engine: &Engine) -> Option<&SigningKey> {
+    let derive = |attempt: u8| {
         SigningKey::from_slice(&*engine.signer().secrets().derive(&format!("vapid {attempt}"))).ok()
-    })
+    };
+    engine.0.vapid_key.get_or_init(|| (0..4).find_map(derive)).as_ref()
 }
 
 /// Returns the public key with which browsers restrict their subscriptions to this server.
 #[must_use]
 pub fn vapid_public_key(engine: &Engine) -> Option<String> {
-    vapid_key(engine).as_ref().map(encode_public_key)
+    vapid_key(engine).map(encode_public_key)
 }
 
 fn encode_public_key(key: &SigningKey) -> String {
@@ -110,6 +111,6 @@ pub fn vapid_authorization(engine: &Engine, url: &str) -> Option<String> {
     Some(format!(
         "vapid t={signed}.{}, k={}",
         URL_SAFE_NO_PAD.encode(signature.to_bytes()),
-        encode_public_key(&key)
+        encode_public_key(key)
     ))
 }
