@@ -150,6 +150,7 @@ class FailoverRequest {
             url: node,
             longPoll: policy.longPoll,
             repeatable: policy.repeatable,
+            urgent: policy.urgent,
             abort: (reason) => control.abort(reason),
         });
         try {

@@ -23,6 +23,9 @@ const CALL_PROBE_INTERVAL_MS = 300;
 
 const PROBE_TIMEOUT_MAX_MS = 5_000;
 
+/** Only a probe shows that a single node has been joined by others. */
+const NODE_LIST_AGE_MAX_MS = 30_000;
+
 /** Aborts an attempt because another node is used now. */
 export class NodeSwitchedError extends Error {
     override name = "Moved";
@@ -32,6 +35,7 @@ interface RunningRequest {
     url: string;
     longPoll: boolean;
     repeatable: boolean;
+    urgent: boolean;
     abort(reason: Error): void;
 }
 
@@ -56,6 +60,8 @@ export class NodeSelector {
     #visible = true;
     readonly #calls = new Set<(url: string) => boolean>();
     #stopped = true;
+    /** When a request other than a probe was last answered. */
+    #answeredAt = Number.NEGATIVE_INFINITY;
     #probedAt = Number.NEGATIVE_INFINITY;
     #patientProbeAt = Number.NEGATIVE_INFINITY;
     #retryNow: (() => void) | null = null;
@@ -165,6 +171,8 @@ export class NodeSelector {
     nodeAnswered(url: string): void {
         if (url !== this.#current) return;
         this.#aliveAt = this.#runtime.elapsed();
+        this.#answeredAt = this.#aliveAt;
+        this.#lastContact.record(this.#aliveAt, this.#clock.now());
     }
 
     /** For requests that must not be repeated: probes the node in use unless it has answered within the last second. */
@@ -238,13 +246,17 @@ export class NodeSelector {
         this.#probeTimer = this.#runtime.setTimeout(probe, this.#probeInterval());
     }
 
-    /** A node with many clients is probed less often, unless somebody waits for it. */
+    /** Unless somebody waits, a node with many clients is probed less often, and a single one mainly if it is silent. */
     #isProbeDue(): boolean {
-        const isAwaited = this.#calls.size > 0 || [...this.#running].some(({ longPoll }) => !longPoll);
-        const wantedMs = this.#nodeStatus(this.#current).health?.probeIntervalMs ?? 0;
-        const intervalMs = Math.min(wantedMs, this.#timeouts.singleNodeProbeIntervalMs);
+        if (this.#calls.size > 0 || [...this.#running].some(({ urgent }) => urgent)) return true;
 
-        return isAwaited || this.#runtime.elapsed() - this.#probedAt >= intervalMs;
+        const now = this.#runtime.elapsed();
+        const { singleNodeProbeIntervalMs } = this.#timeouts;
+        const hasAnswered = now - this.#answeredAt < singleNodeProbeIntervalMs;
+        if (hasAnswered && this.#addresses.urls.length <= 1) return now - this.#probedAt >= NODE_LIST_AGE_MAX_MS;
+
+        const wantedMs = this.#nodeStatus(this.#current).health?.probeIntervalMs ?? 0;
+        return now - this.#probedAt >= Math.min(wantedMs, singleNodeProbeIntervalMs);
     }
 
     #probeInterval(): number {

@@ -39,6 +39,8 @@ export interface RequestPolicy {
     streamed: boolean;
     /** Its success shows that the server can write. */
     writes: boolean;
+    /** It belongs to a message or an alert, which even an overloaded node answers soon. */
+    urgent: boolean;
 }
 
 export function policyFor(method: string, path: string, body?: unknown): RequestPolicy {
@@ -54,5 +56,6 @@ export function policyFor(method: string, path: string, body?: unknown): Request
         waitsForNode: longPoll || /\/_matrix\/client\/versions$/.test(plain),
         streamed: reads && /\/media\/.*(download|thumbnail)\//.test(plain),
         writes: verb === "PUT" && /\/(send|state|redact|sendToDevice)\//.test(plain),
+        urgent: !reads && /\/(send|state|redact|sendToDevice|v1\/alerts|keys\/claim)(\/|$)/.test(plain),
     };
 }

@@ -62,8 +62,9 @@ describe("a node with many clients", () => {
     async function crowded() {
         const one = await made();
         one.cluster.probeIntervalMs = 60_000;
-        longPoll(one.cluster);
+        one.cluster.handler = (_node, path) => (path.includes("/send/") ? Response.json({}) : new Promise(() => {}));
         void one.fetch(SYNC);
+        void one.fetch(`${HOME}/_matrix/client/v3/rooms/!a/read_markers`, { method: "POST" });
         await advance(1_000);
         return one;
     }
@@ -88,6 +89,19 @@ describe("a node with many clients", () => {
         await advance(1_600);
         expect(sent).toHaveBeenCalled();
     });
+});
+
+it("probes a single node rarely while it answers other requests", async () => {
+    const { cluster, fetch } = await made(1);
+    const probes = () => cluster.node(0).asked.filter((request) => request.endsWith("/nodes")).length;
+    for (let second = 0; second < 40; second++) {
+        void fetch(SYNC);
+        await advance(1_000);
+    }
+    expect(probes()).toBe(2);
+
+    await advance(6_000);
+    expect(probes()).toBe(3);
 });
 
 describe("a failed node", () => {
