@@ -4,6 +4,7 @@ use std::cell::{Cell, RefCell};
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use alphorn_tests::http::HttpError;
 use alphorn_tests::{Client, Response};
 use anyhow::{Result, bail};
 use bytes::Bytes;
@@ -56,13 +57,15 @@ impl Connection {
                     response.json()["retry_after_ms"].as_u64().unwrap_or(RETRY_MS)
                 }
                 Ok(response) if response.status != StatusCode::SERVICE_UNAVAILABLE => return Ok(result?),
+                Err(error @ HttpError::Timeout { .. }) => bail!("{method} {path}: {error}"),
                 _ => {
                     self.node.set(node + 1);
                     RETRY_MS
                 }
             };
             if Instant::now() > deadline {
-                bail!("{method} {path}: {}", result?.summary());
+                let cause = result.map_or_else(|error| error.to_string(), |response| response.summary());
+                bail!("{method} {path}: {cause}");
             }
             sleep(Duration::from_millis(pause_ms)).await;
         }

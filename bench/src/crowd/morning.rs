@@ -65,6 +65,7 @@ pub(crate) async fn run(target: &TargetArgs, arguments: &MorningArgs) -> Result<
         .await?;
 
     eprintln!("all have signed in after {} s", started.elapsed().as_secs());
+    report.add_measurement("all have signed in after", started.elapsed().as_secs_f64(), "s");
     let work = Instant::now()..Instant::now() + Duration::from_secs(arguments.work_seconds);
     world.run_until(deployment, work.end).await?;
 

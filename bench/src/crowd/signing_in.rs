@@ -20,8 +20,10 @@ use crate::population::text;
 /// One in this many people mistypes their password at first.
 const PEOPLE_PER_TYPO: usize = 10;
 
-/// How often the web client checks that its node responds.
-const PROBE_INTERVAL: Duration = Duration::from_secs(5);
+/// How often the web client checks that its node responds (`docs/contributors/web-continuity.md`).
+const PROBE_INTERVAL_MIN: Duration = Duration::from_millis(700);
+const PROBE_INTERVAL_MAX: Duration = Duration::from_secs(5);
+const NODE_LIST_AGE_MAX: Duration = Duration::from_secs(30);
 
 /// How often it queries its own keys while it signs in.
 const OWN_KEY_QUERIES: usize = 11;
@@ -73,17 +75,32 @@ impl Person {
         self.is_ready.set(true);
 
         if !self.uses_sliding_sync() {
-            world.spawn(self.index, async |_, person| {
-                loop {
-                    sleep(PROBE_INTERVAL).await;
-                    person.connection.send(Method::GET, "/_alphorn/v1/nodes", Bytes::new()).await?;
-                }
-            });
+            world.spawn(self.index, async |_, person| person.probe_regularly().await);
         }
         self.read_dehydrated_device(world).await?;
         self.open_rooms(world).await?;
         world.sign_ins.borrow_mut().add(started.elapsed());
         Ok(())
+    }
+
+    async fn probe_regularly(&self) -> Result<()> {
+        let mut interval = PROBE_INTERVAL_MAX;
+        let mut is_cluster = true;
+        let mut probed_at = Instant::now();
+        loop {
+            let responses = self.connection.responses.get();
+            sleep(interval).await;
+            let has_answered = self.connection.responses.get() > responses;
+            if has_answered && !is_cluster && probed_at.elapsed() < NODE_LIST_AGE_MAX {
+                continue;
+            }
+
+            probed_at = Instant::now();
+            let response = self.connection.send(Method::GET, "/_alphorn/v1/nodes", Bytes::new()).await?;
+            let wanted = response.json()["probe_interval_ms"].as_u64().map(Duration::from_millis);
+            interval = wanted.unwrap_or(PROBE_INTERVAL_MAX).clamp(PROBE_INTERVAL_MIN, PROBE_INTERVAL_MAX);
+            is_cluster = response.status == StatusCode::OK;
+        }
     }
 
     async fn read_all(&self, paths: &[(usize, &str)]) -> Result<()> {

@@ -2,7 +2,9 @@
 
 use std::collections::HashMap;
 use std::rc::Rc;
+use std::sync::LazyLock;
 
+use alphorn_tests::segment;
 use anyhow::{Context as _, Result};
 use bytes::Bytes;
 use http::{Method, StatusCode};
@@ -15,7 +17,6 @@ use super::organisation::RoomKind;
 use super::person::Person;
 use super::receiving::{Encryption, Timeline};
 use super::world::World;
-use crate::population::text;
 
 /// One in this many people uses sliding sync.
 const PEOPLE_PER_SLIDING_SYNC: usize = 5;
@@ -23,6 +24,16 @@ const PEOPLE_PER_SLIDING_SYNC: usize = 5;
 const SLIDING_SYNC: &str = "/_matrix/client/unstable/org.matrix.simplified_msc3575/sync";
 const TIMEOUT_MS: u64 = 30_000;
 const TIMELINE_LIMIT: usize = 20;
+const LATER_TIMELINE_LIMIT: usize = 200;
+
+/// The web client sends its filter with each request.
+static FIRST_FILTER: LazyLock<String> = LazyLock::new(|| segment(&filter(TIMELINE_LIMIT).to_string()));
+static LATER_FILTER: LazyLock<String> = LazyLock::new(|| segment(&filter(LATER_TIMELINE_LIMIT).to_string()));
+
+fn filter(limit: usize) -> Value {
+    let timeline = json!({ "limit": limit, "unread_thread_notifications": true });
+    json!({ "room": { "state": { "lazy_load_members": true }, "timeline": timeline } })
+}
 
 #[derive(Deserialize)]
 struct ClassicResponse {
@@ -70,7 +81,7 @@ struct Extensions {
 
 /// One sequence of long polls.
 enum Poll {
-    Classic { filter: String, since: Option<String> },
+    Classic { since: Option<String> },
     Sliding { body: Value, pos: Option<String> },
 }
 
@@ -88,10 +99,8 @@ impl Person {
             let [_, mut list] = self.sliding_requests(world);
             self.poll_sliding(world, &mut list, &mut None).await?;
 
-            let room = json!({ "state": { "lazy_load_members": true }, "timeline": { "limit": TIMELINE_LIMIT, "unread_thread_notifications": true } });
-            let stored =
-                self.connection.post(&format!("user/{}/filter", self.user), json!({ "room": room })).await?;
-            vec![Poll::Classic { filter: text(&stored, "filter_id")?, since: None }]
+            self.connection.post(&format!("user/{}/filter", self.user), filter(TIMELINE_LIMIT)).await?;
+            vec![Poll::Classic { since: None }]
         };
 
         for mut poll in polls {
@@ -132,12 +141,13 @@ impl Person {
 
     async fn poll(&self, world: &Rc<World>, poll: &mut Poll) -> Result<()> {
         match poll {
-            Poll::Classic { filter, since } => self.poll_classic(world, filter, since).await,
+            Poll::Classic { since } => self.poll_classic(world, since).await,
             Poll::Sliding { body, pos } => self.poll_sliding(world, body, pos).await,
         }
     }
 
-    async fn poll_classic(&self, world: &Rc<World>, filter: &str, since: &mut Option<String>) -> Result<()> {
+    async fn poll_classic(&self, world: &Rc<World>, since: &mut Option<String>) -> Result<()> {
+        let filter = if since.is_some() { &*LATER_FILTER } else { &*FIRST_FILTER };
         let token = since.as_ref().map(|since| format!("&since={since}")).unwrap_or_default();
         let path = format!(
             "sync?filter={filter}&timeout={TIMEOUT_MS}&org.matrix.msc4222.use_state_after=true{token}"
