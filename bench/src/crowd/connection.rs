@@ -15,7 +15,7 @@ use tokio::time::{Instant, sleep};
 use super::CLIENT;
 use crate::population::ok;
 
-/// Somebody whose request fails for this long is locked out.
+/// Somebody whose request is refused for this long is locked out. One without any response ends the run sooner.
 const PATIENCE: Duration = Duration::from_secs(300);
 const RETRY_MS: u64 = 1_000;
 

@@ -18,7 +18,7 @@ use axum::routing::get;
 use self_check::{Condition, SelfCheck};
 use tokio::sync::watch;
 
-/// How much longer pages wait between two probes for each open connection. A node thus gets about 200 probes a second.
+/// How much longer pages wait between two probes for each open connection. They stop at about five seconds.
 const PROBE_INTERVAL_MS_PER_CONNECTION: i64 = 5;
 
 /// What the endpoints need.
