@@ -10,6 +10,7 @@ import type { Sites } from "../sites.ts";
 import { logged } from "../../model/failureLog.ts";
 
 const ENCRYPTION = { type: "m.room.encryption", state_key: "", content: { algorithm: "m.megolm.v1.aes-sha2" } };
+const TYPING_MS = 20_000;
 
 export interface DirectoryUser {
     id: string;
@@ -20,6 +21,8 @@ export interface DirectoryUser {
 export class RoomActions {
     /** Whether this user is an administrator of the server. Null until the server has answered. */
     readonly isAdministrator = new WritableStore<boolean | null>(null);
+    /** Whether the user is typing, by the ids of the rooms with a request on its way. */
+    readonly #typing = new Map<string, boolean>();
 
     constructor(
         private readonly client: MatrixClient,
@@ -114,8 +117,18 @@ export class RoomActions {
         return people.sort((a, b) => a.name.localeCompare(b.name));
     }
 
+    /** Sends one request at a time. Otherwise a busy server can take the end before the start, and keep the start. */
     setTyping(roomId: string, is: boolean): void {
-        this.client.sendTyping(roomId, is, is ? 20_000 : 0).catch(logged("roomActions"));
+        const isSending = this.#typing.has(roomId);
+        this.#typing.set(roomId, is);
+        if (!isSending) void this.#sendTyping(roomId, is);
+    }
+
+    async #sendTyping(roomId: string, is: boolean): Promise<void> {
+        await this.client.sendTyping(roomId, is, is ? TYPING_MS : 0).catch(logged("roomActions"));
+
+        if (this.#typing.get(roomId) === is) this.#typing.delete(roomId);
+        else await this.#sendTyping(roomId, !is);
     }
 
     /** This only controls whether the entry is shown: the server checks every request. */
