@@ -103,7 +103,7 @@ async function sendDuringFailure(cluster, browser, fail, recover, resumedMs = RE
         "response",
         (response) =>
             response.request().method() === "PUT" &&
-            /\/send\//.test(response.url()) &&
+            /\/send\/m\.room\./.test(response.url()) &&
             response.ok() &&
             done.push({ at: Date.now(), from: new URL(response.url()).origin }),
     );

@@ -56,7 +56,7 @@ async function measure(browser, page, name, act) {
 }
 
 async function send(page) {
-    const isSent = (response) => response.url().includes("/send/") && response.ok();
+    const isSent = (response) => response.url().includes("/send/m.room.") && response.ok();
     const sent = page.waitForResponse(isSent, { timeout: SEND_LIMIT_MS });
     await page.keyboard.type("Hello\n");
 

@@ -64,7 +64,7 @@ async function pasteFrom(page, type, source) {
 /** Takes the file from the server, so the room is not encrypted. */
 async function send(page, name) {
     await page.setInputFiles('.cmp input[type="file"]', `${cwd}/${name}`);
-    const [request] = await Promise.all([page.waitForRequest(/\/send\//), page.press(FIELD, "Enter")]);
+    const [request] = await Promise.all([page.waitForRequest(/\/send\/m\.room\./), page.press(FIELD, "Enter")]);
     const url = `${server.api}/_matrix/client/v1/media/download/${request.postDataJSON().url.slice(6)}`;
     const response = await fetch(url, { headers: { authorization: request.headers().authorization } });
     writeFileSync(`${cwd}/received-${name}`, Buffer.from(await response.arrayBuffer()));

@@ -83,6 +83,9 @@ const WITH_SERVICE_WORKER = [
     "talking.mjs a second window",
 ];
 
+// A first start prints the address of this machine in its network.
+const TO_LOOPBACK = "--host-resolver-rules=MAP * 127.0.0.1";
+
 export const GROUPS = new Map([
     ["--journeys", (test) => test.isJourney],
     ["--slowest", (test) => !test.isInCi && !test.scene.missing],
@@ -106,7 +109,7 @@ export async function select(words) {
                 browserOptions: {
                     shell: !needsFullBrowser,
                     serviceWorker: isIn(WITH_SERVICE_WORKER),
-                    flags: scene.browserFlags,
+                    flags: scene.browserFlags ?? (scene.unnamed ? [TO_LOOPBACK] : undefined),
                     overloads: scene.overloads,
                 },
             });

@@ -67,7 +67,7 @@ export function reads(page, text) {
 
 /** Sends a message, and waits until the server has it. Returns its event id. */
 export async function write(page, text) {
-    const sent = page.waitForResponse((response) => response.url().includes("/send/") && response.ok());
+    const sent = page.waitForResponse((response) => response.url().includes("/send/m.room.") && response.ok());
     await page.fill(".cmp textarea", text);
     await page.click('.cmp button[aria-label="Send"]');
     const { event_id: eventId } = await (await sent).json();

@@ -53,7 +53,7 @@ export async function twoPeopleTalk({ server, browser }) {
     await b.click("a.rrow");
     await b.waitForSelector(".cmp textarea");
     await a.waitForSelector('.main[data-members="2"]');
-    const request = a.waitForRequest(/\/send\//);
+    const request = a.waitForRequest(/\/send\/m\.room\./);
     await say(a, "The coffee is still warm.");
     assert.match((await request).url(), /m\.room\.encrypted/);
     await b.waitForSelector('.msg:has-text("The coffee is still warm.")');

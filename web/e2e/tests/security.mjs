@@ -170,8 +170,8 @@ export const tests = {
         await accessible(second, "confirm this device");
         await second.click('.dlg footer button:has-text("Remind me tomorrow")');
         await second.click(".rrow >> nth=0");
-        // Messages that cannot be decrypted say why, and what to do.
-        await second.waitForSelector('.locked:has-text("Verify this device to read this")');
+        // Messages that cannot be decrypted say why, and what to do. The button moves to the first once both do.
+        await second.waitForSelector('.msg:has-text("Verify this device to read this") >> nth=1');
         await look(second, "locked-messages");
         await second.click('.locked button:has-text("Verify device") >> nth=0');
         await second.click('.dlg button:has-text("Use your recovery key")');
