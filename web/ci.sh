@@ -29,7 +29,6 @@ e2e | journeys)
   fi
   [ "$1" = e2e ] || exec npm run --silent e2e -- --journeys
   npm run --silent e2e
-  npm run --silent simulation -- --people 6 --days 2
   ;;
 *)
   echo "usage: web/ci.sh check|unit|e2e|journeys" >&2

@@ -137,36 +137,57 @@ pub(crate) fn run(checkout: &Checkout, args: &[String]) -> Result<bool> {
         return Ok(true);
     }
     let progress = (options.scope == Scope::All).then(|| Progress::open(checkout)).transpose()?;
-    let is_ci = std::env::var_os("CI").is_some_and(|value| value == "true");
-    let mut outcomes = Vec::new();
-    for step in &steps {
-        println!("\n=== {}: {}", step.name, step.describe());
-        let started = Instant::now();
-        let mut findings = Findings::default();
-        let missing = suites::missing(checkout, step);
-        let verdict = if progress.as_ref().is_some_and(|progress| progress.has_passed(step)) {
-            Verdict::PassedEarlier
-        } else if missing.is_empty() {
-            let failure = run_step(checkout, step, &mut findings);
-            failure
-                .unwrap_or_else(|error| Some(format!("{error:#}")))
-                .map_or(Verdict::Passed, Verdict::Failed)
-        } else if is_ci {
-            Verdict::Failed(format!("needs {}, and CI skips nothing", missing.join(", ")))
-        } else {
-            Verdict::Skipped(missing.join(", "))
-        };
-        if let (Some(progress), Verdict::Passed) = (&progress, &verdict)
-            && findings.skipped.is_empty()
-        {
-            progress.record(step)?;
-        }
-        let duration = started.elapsed();
-        println!("=== {}: {verdict} after {:.1} s", step.name, duration.as_secs_f64());
-        outcomes.push(Outcome { step: step.name, duration, verdict, findings });
-    }
-    print_summary(&outcomes);
+
+    let started = Instant::now();
+    let outcomes = run_all(&steps, |step| judge(checkout, step, progress.as_ref()))?;
+    print_summary(&outcomes, started.elapsed());
     Ok(!outcomes.iter().any(|outcome| matches!(outcome.verdict, Verdict::Failed(_))))
+}
+
+/// Starts the steps in their order. The results of those in the background come last.
+fn run_all<T: Send>(steps: &[Step], run: impl Fn(&Step) -> Result<T> + Sync) -> Result<Vec<T>> {
+    std::thread::scope(|scope| {
+        let mut results = Vec::new();
+        let mut background = Vec::new();
+        for step in steps {
+            match step.work {
+                Work::BackgroundCargo(_) => background.push(scope.spawn(|| run(step))),
+                _ => results.push(run(step)?),
+            }
+        }
+
+        for thread in background {
+            results.push(thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic))?);
+        }
+        Ok(results)
+    })
+}
+
+/// Runs a step unless it has passed earlier or lacks a program.
+fn judge(checkout: &Checkout, step: &Step, progress: Option<&Progress>) -> Result<Outcome> {
+    let is_ci = std::env::var_os("CI").is_some_and(|value| value == "true");
+    println!("\n=== {}: {}", step.name, step.describe());
+    let started = Instant::now();
+    let mut findings = Findings::default();
+    let missing = suites::missing(checkout, step);
+    let verdict = if progress.is_some_and(|progress| progress.has_passed(step)) {
+        Verdict::PassedEarlier
+    } else if missing.is_empty() {
+        let failure = run_step(checkout, step, &mut findings);
+        failure.unwrap_or_else(|error| Some(format!("{error:#}"))).map_or(Verdict::Passed, Verdict::Failed)
+    } else if is_ci {
+        Verdict::Failed(format!("needs {}, and CI skips nothing", missing.join(", ")))
+    } else {
+        Verdict::Skipped(missing.join(", "))
+    };
+    if let (Some(progress), Verdict::Passed) = (progress, &verdict)
+        && findings.skipped.is_empty()
+    {
+        progress.record(step)?;
+    }
+    let duration = started.elapsed();
+    println!("=== {}: {verdict} after {:.1} s", step.name, duration.as_secs_f64());
+    Ok(Outcome { step: step.name, duration, verdict, findings })
 }
 
 /// Runs a step, and returns why it failed. Later steps run even if it fails.
@@ -181,6 +202,11 @@ fn run_step(checkout: &Checkout, step: &Step, findings: &mut Findings) -> Result
                 let cores = std::thread::available_parallelism().map_or(1, usize::from);
                 command.env("RUST_TEST_THREADS", (cores * TESTS_PER_CORE).min(16).to_string());
             }
+            command
+        }
+        Work::BackgroundCargo(args) => {
+            let mut command = checkout.command_for_builds("nice");
+            command.args(["-n", "19"]).arg(checkout.cargo().get_program()).args(*args);
             command
         }
         Work::Shell(line) => {
@@ -218,7 +244,7 @@ fn run_step(checkout: &Checkout, step: &Step, findings: &mut Findings) -> Result
     })
 }
 
-fn print_summary(outcomes: &[Outcome]) {
+fn print_summary(outcomes: &[Outcome], total: Duration) {
     for Outcome { step, verdict, findings, .. } in outcomes {
         if matches!(verdict, Verdict::Failed(_)) && !findings.messages.is_empty() {
             println!("\n=== messages of failed tests in {step}\n{}", findings.messages.join("\n"));
@@ -230,7 +256,6 @@ fn print_summary(outcomes: &[Outcome]) {
         findings.skipped.iter().for_each(|test| println!("  skipped {test}"));
         findings.unfinished.iter().for_each(|test| println!("  never ended: {test}"));
     }
-    let total: Duration = outcomes.iter().map(|outcome| outcome.duration).sum();
     let failed = outcomes.iter().filter(|outcome| matches!(outcome.verdict, Verdict::Failed(_))).count();
     let skipped = outcomes.iter().filter(|outcome| matches!(outcome.verdict, Verdict::Skipped(_))).count();
     println!(
@@ -263,6 +288,17 @@ mod tests {
         assert!(quick.iter().any(|step| step.name == "unit"));
         let only = options(&["--only", "tidy"]).unwrap().unwrap().select(steps::full()).unwrap();
         assert_eq!(only.iter().map(|step| step.name).collect::<Vec<_>>(), ["tidy"]);
+    }
+
+    #[test]
+    fn a_step_in_the_background_is_awaited_and_reported() {
+        let steps = options(&["--only", "clippy", "--only", "outage"])
+            .unwrap()
+            .unwrap()
+            .select(steps::full())
+            .unwrap();
+        assert_eq!(steps[0].name, "clippy");
+        assert_eq!(run_all(&steps, |step| Ok(step.name)).unwrap(), ["outage", "clippy"]);
     }
 
     #[test]

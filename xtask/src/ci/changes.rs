@@ -91,8 +91,8 @@ mod tests {
     fn a_change_selects_the_steps_that_it_can_affect() {
         assert_eq!(names(&["README.md", "docs/decisions/index.md"]), ALWAYS);
         assert_eq!(names(&["web/src/main.tsx"]), [ALWAYS, FOR_WEB].concat());
-        let capabilities =
-            selected(&["crates/federation/federation/src/rooms.rs", "docs/federation.md"]).pop().unwrap();
+        let steps = selected(&["crates/federation/federation/src/rooms.rs", "docs/federation.md"]);
+        let capabilities = steps.iter().find(|step| step.name == "capabilities").unwrap();
         assert_eq!(capabilities.filters, ["federation::", MANUAL, GUARD]);
     }
 

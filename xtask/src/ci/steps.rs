@@ -1,4 +1,4 @@
-//! The steps of `cargo xtask ci`, cheap ones first.
+//! The steps of `cargo xtask ci`, in the order in which they start.
 
 use std::time::Duration;
 
@@ -24,6 +24,8 @@ pub(super) enum Work {
     Nats,
     /// Cargo with these arguments.
     Cargo(&'static [&'static str]),
+    /// The same at the lowest priority, while the following steps run.
+    BackgroundCargo(&'static [&'static str]),
     /// A program that the step `programs` has built, with its arguments.
     Program(&'static str, &'static [&'static str]),
     /// `web/ci.sh` with this argument.
@@ -43,6 +45,7 @@ impl Step {
             Work::Nats => "cargo xtask nats".to_owned(),
             Work::Cargo(args) if self.filters.is_empty() => format!("cargo {}", args.join(" ")),
             Work::Cargo(args) => format!("cargo {} -- {}", args.join(" "), self.filters.join(" ")),
+            Work::BackgroundCargo(args) => format!("cargo {} (in the background)", args.join(" ")),
             Work::Shell(command) => (*command).to_owned(),
             Work::Program(name, args) => format!("{name} {}", args.join(" ")),
             Work::Web(part) => format!("web/ci.sh {part}"),
@@ -89,6 +92,7 @@ pub(super) fn full() -> Vec<Step> {
 pub(super) fn every() -> Vec<Step> {
     let step = |name, slow, work| Step::new(name, slow, SILENCE_MAX, work);
     let cargo = |name, slow, args| step(name, slow, Work::Cargo(args));
+    let background = |name, args| step(name, false, Work::BackgroundCargo(args));
     vec![
         cargo("format", false, &["fmt", "--all", "--check"]),
         step("tidy", false, Work::Tidy),
@@ -97,13 +101,8 @@ pub(super) fn every() -> Vec<Step> {
         step("web-unit", false, Work::Web("unit")),
         // This step must run before the program is built, because the program contains the web client.
         step("web", false, Work::Web("check")),
-        cargo(
-            "clippy",
-            false,
-            &["clippy", "--workspace", "--all-targets", "--locked", "--quiet", "--", "-D", "warnings"],
-        ),
         cargo("unit", false, &["test", "--workspace", "--locked", "--lib", "--bins", "--no-fail-fast"]),
-        cargo("examples", false, &["test", "--workspace", "--locked", "--doc"]),
+        background("examples", &["test", "--workspace", "--locked", "--doc"]),
         cargo("packages", false, PACKAGE_TESTS),
         cargo("programs", true, &["build", "--workspace", "--bins", "--examples", "--locked"]),
         step("fuzz", true, Work::Program("alphorn-fuzz", &["all", "--seconds", "3"])),
@@ -114,14 +113,19 @@ pub(super) fn every() -> Vec<Step> {
         // It listens for gaps in real time, so nothing else runs meanwhile.
         cargo("call-drill", true, &["test", "--workspace", "--locked", "--test=drills", "calls::"]),
         Step {
-            needs: "root /usr/sbin/dnsmasq /usr/sbin/slapd",
-            ..step("outage", true, Work::Shell("tests/clients/outage/run --short"))
-        },
-        Step {
             needs: "root sipp baresip espeak-ng",
             ..step("phones", true, Work::Shell("tests/clients/ringing/run lines"))
         },
         step("desktop", true, Work::Shell("desktop/check")),
+        // Clippy locks the build folder. The outage drill builds nothing, and mostly waits.
+        background(
+            "clippy",
+            &["clippy", "--workspace", "--all-targets", "--locked", "--quiet", "--", "-D", "warnings"],
+        ),
+        Step {
+            needs: "root /usr/sbin/dnsmasq /usr/sbin/slapd",
+            ..step("outage", true, Work::Shell("tests/clients/outage/run --short"))
+        },
     ]
 }
 

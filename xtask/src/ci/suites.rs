@@ -15,6 +15,7 @@ const SUITES: &[(&str, &str, &str)] = &[
     ("jetstream", "ALPHORN_TEST_LOG=jetstream cargo test --workspace --locked --test=capabilities", ""),
     ("outage-measured", "tests/clients/outage/run alone cluster", "root /usr/sbin/dnsmasq /usr/sbin/slapd"),
     ("web-slowest", "npm --prefix web run --silent e2e -- --slowest", "chromium"),
+    ("web-shifts", "npm --prefix web run --silent simulation -- --people 6 --days 2", ""),
     ("web-upgrade", "tests/clients/web-upgrade/run", "chromium"),
     ("webkit", "xvfb-run --auto-servernum node web/e2e/inWebKit.mjs", "chromium WebKitWebDriver xvfb-run"),
     (
