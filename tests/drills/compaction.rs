@@ -34,24 +34,23 @@ fn removed(server: &Server) -> u64 {
     count(server, "SELECT max(seq) - count(*) FROM log")
 }
 
-/// The limit starts again while the node catches up. A standby site flushes each record, which takes minutes on a slow disk.
-async fn until_more_are_removed(server: &Server, records: u64) {
-    const STALL_MAX: Duration = Duration::from_secs(120);
-    /// More than a server writes by itself in that time.
-    const PROGRESS_RECORDS: u64 = 500;
+fn applied(server: &Server) -> u64 {
+    count(server, "SELECT max(seq) FROM log")
+}
 
-    let mut progressed_at = Instant::now();
-    let mut known = 0;
-    while removed(server) <= records {
-        let applied = count(server, "SELECT max(seq) FROM log");
-        if applied >= known + PROGRESS_RECORDS {
-            known = applied;
-            progressed_at = Instant::now();
-        }
+/// A standby site flushes each record, which takes minutes on a slow disk.
+async fn until_above(what: &str, least: u64, count: impl Fn() -> u64) {
+    const HANG: Duration = Duration::from_secs(600);
 
-        assert!(progressed_at.elapsed() < STALL_MAX, "the log of {applied} records is not compacted");
+    let start = Instant::now();
+    while count() <= least {
+        assert!(start.elapsed() < HANG, "only {} records are {what}", count());
         tokio::time::sleep(Duration::from_millis(20)).await;
     }
+}
+
+async fn until_more_are_removed(server: &Server, records: u64) {
+    until_above("removed", records, || removed(server)).await;
 }
 
 /// Works, and then writes this many superseded records.
@@ -146,6 +145,11 @@ async fn a_node_that_is_cut_off_and_a_standby_site_compact_without_loss() {
     first.unblock(1);
     first.wait_ready(1).await;
     let mut second = Box::pin(standby_site(builder, &first)).await;
+    // A node compacts soon after its start, and then not for hours.
+    until_above("mirrored", applied(first.node(0)) - 1, || applied(second.node(0))).await;
+    second.stop(0).await;
+    second.spawn(0);
+    second.try_wait_readable(0).await.unwrap();
     until_more_are_removed(second.node(0), 2_000).await;
     let expected = ward.view(first.node(0)).await;
     until("the same responses", async || ward.view(first.node(1)).await == expected).await;
