@@ -29,7 +29,7 @@ pub(crate) use self::subscribers::{Kind, Urgency};
 /// Each message of an alert extends the time in which the alert counts as going out, up to a limit. That bridges the pauses
 /// between the batches of a large alert, while a small one holds nothing up.
 const ALERT_TIME_PER_MESSAGE: Duration = Duration::from_millis(5);
-const ALERT_TIME_MAX: Duration = Duration::from_millis(400);
+const ALERT_TIME_MAX: Duration = Duration::from_secs(1);
 
 /// What a request can subscribe to.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]

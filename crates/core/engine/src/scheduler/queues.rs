@@ -27,6 +27,10 @@ const DELAY_MAX: Duration = Duration::from_secs(10);
 /// A queue gets a turn after this many of higher ones, so that none starves.
 const OVERTAKEN_MAX: u32 = 16;
 
+/// The least time between two starts of a queue while an alert is going out. Each message causes many responses, so a
+/// faster pace would take most of a core from the alert.
+const ALERTING_INTERVAL: Duration = Duration::from_millis(20);
+
 /// The work that has started and is not done.
 #[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Backlog {
@@ -56,7 +60,11 @@ impl Backlog {
             }
             Priority::Background => Brake { reads: 4, writes: 128, interval: Duration::from_millis(50) },
         };
-        let is_held = self.is_alerting || self.reads >= brake.reads || self.writes >= brake.writes;
+        if self.is_alerting {
+            return brake.interval.max(ALERTING_INTERVAL);
+        }
+
+        let is_held = self.reads >= brake.reads || self.writes >= brake.writes;
         if is_held { brake.interval } else { Duration::ZERO }
     }
 }

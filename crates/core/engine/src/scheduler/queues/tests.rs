@@ -94,3 +94,15 @@ fn cancelled_requests_take_neither_turns_nor_places() {
     assert!(next.try_recv().is_ok());
     assert_eq!(queues.load(Background, now).waiting, 2);
 }
+
+#[test]
+fn an_alert_holds_messages_back_for_longer_than_a_backlog_does() {
+    let starts_within_a_second = |backlog| {
+        let mut queues = Queues::default();
+        let start = Instant::now();
+        let _waiting: Vec<_> = (0..1_000).map(|who| queues.push(Conversation, user(who), start)).collect();
+        (0..1_000).filter_map(|ms| queues.pop(backlog, start + Duration::from_millis(ms))).count()
+    };
+    assert_eq!(starts_within_a_second(Backlog { reads: 1_000, ..Backlog::default() }), 500);
+    assert_eq!(starts_within_a_second(Backlog { is_alerting: true, ..Backlog::default() }), 50);
+}
