@@ -137,7 +137,7 @@ async fn a_starting_node_immediately_knows_the_others() {
         loop {
             let known = client.get(None, "/_alphorn/v1/nodes").await.unwrap().json();
             if known["nodes"].as_array().map(Vec::len) == Some(3) {
-                assert!((1..700).contains(&known["probe_interval_ms"].as_u64().unwrap()), "{known}");
+                assert_eq!(known["probe_interval_ms"], 0, "{known}");
                 break;
             }
             assert!(ready.elapsed() < Duration::from_secs(30), "{known}");

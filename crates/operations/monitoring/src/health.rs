@@ -18,8 +18,11 @@ use axum::routing::get;
 use self_check::{Condition, SelfCheck};
 use tokio::sync::watch;
 
-/// How much longer pages wait between two probes for each open connection. They stop at about five seconds.
-const PROBE_INTERVAL_MS_PER_CONNECTION: i64 = 5;
+/// Pages wait a second longer between two probes for each step of this many open connections. The route is public, so the
+/// steps are coarse.
+const CONNECTIONS_PER_STEP: i64 = 200;
+const PROBE_STEP_MS: i64 = 1_000;
+const PROBE_STEPS_MAX: i64 = 5;
 
 /// What the endpoints need.
 #[derive(Clone)]
@@ -118,7 +121,8 @@ async fn get_nodes(State(state): State<HealthState>) -> Response {
         (header::ACCESS_CONTROL_EXPOSE_HEADERS, "Date"),
         (header::CACHE_CONTROL, "no-store"),
     ];
-    let probe_interval_ms = state.metrics.connections() * PROBE_INTERVAL_MS_PER_CONNECTION;
+    let steps = (state.metrics.connections() / CONNECTIONS_PER_STEP).min(PROBE_STEPS_MAX);
+    let probe_interval_ms = steps * PROBE_STEP_MS;
     let body = serde_json::json!({ "nodes": members.nodes(), "probe_interval_ms": probe_interval_ms });
     (headers, axum::Json(body)).into_response()
 }
