@@ -2,7 +2,7 @@
 
 mod cap;
 
-use alphorn_alerts::incidents::verify_report;
+use alphorn_incidents::incidents::verify_report;
 use alphorn_tests::alerts::{ALERTS, chat_messages, number, plan, raise, try_raise, until, wait_for_chat};
 use alphorn_tests::user::new_transaction_id;
 use alphorn_tests::{Response, Server, User};

@@ -1,9 +1,6 @@
 //! Passes each command to its feature, with the configuration if it needs one.
 
 use alphorn_admin::cli as admin;
-use alphorn_alerts::arguments::incident::IncidentCommand;
-use alphorn_alerts::cli::incident;
-use alphorn_alerts::cli::{alert, on_call};
 use alphorn_alerts::config::AlertsConfig;
 use alphorn_approvals::cli::{self as approvals, ApprovalsCommand};
 use alphorn_archive::arguments::ArchiveCommand;
@@ -15,6 +12,7 @@ use alphorn_holds::cli as holds;
 use alphorn_host::output::{Output, print};
 use alphorn_host::services::Services;
 use alphorn_host::{installed, logging, os};
+use alphorn_incidents::arguments::IncidentCommand;
 use alphorn_log_server::cli::arguments::ClusterCommand;
 use alphorn_maintenance::compaction::compact;
 use alphorn_maintenance::log::LogCommand;
@@ -37,7 +35,7 @@ pub(crate) fn run(cli: &Cli) -> anyhow::Result<()> {
         Command::Incident(IncidentCommand::Verify { file, key })
         | Command::Evidence(EvidenceOptions {
             command: Some(EvidenceCommand::Verify { file, key }), ..
-        }) => incident::verify_report(output, file, key),
+        }) => alphorn_incidents::cli::verify_report(output, file, key),
         Command::Case(command) => alphorn_cases::cli::case(output, command),
         Command::Support(command) => support(cli, command),
         Command::Person(PersonCommand::Register) => alphorn_privacy::cli::register(output),
@@ -99,19 +97,19 @@ fn administer(cli: &Cli, output: Output) -> anyhow::Result<()> {
         Command::User(command) => admin::user(config, output, command),
         Command::Person(command) => alphorn_privacy::cli::person(config, output, command),
         Command::Group(command) => admin::group(config, output, command),
-        Command::Alert(command) => alert::alert(config, output, command),
-        Command::Oncall(request) => on_call::oncall(config, output, request),
-        Command::Incident(command) => incident::incident(config, output, command),
-        Command::Cap(request) => incident::cap(config, output, request),
-        Command::Source(request) => on_call::source(config, output, request),
-        Command::Webhook(request) => on_call::webhook(config, output, request),
+        Command::Alert(command) => alphorn_alerts::cli::alert(config, output, command),
+        Command::Oncall(request) => alphorn_on_call::cli::oncall(config, output, request),
+        Command::Incident(command) => alphorn_incidents::cli::incident(config, output, command),
+        Command::Cap(request) => alphorn_alert_sources::cli::cap(config, output, request),
+        Command::Source(request) => alphorn_alert_sources::cli::source(config, output, request),
+        Command::Webhook(request) => alphorn_alert_sources::cli::webhook(config, output, request),
         Command::Role(request) => holds::role(config, output, request),
         Command::Hold(request) => holds::hold(config, output, request),
         Command::Class(request) => holds::class(config, output, request),
         Command::Archive(command) => archive(config, output, command),
         // Reports of incidents have the same key.
         Command::Evidence(EvidenceOptions { command: Some(_), .. }) => {
-            incident::incident(config, output, &IncidentCommand::Key)
+            alphorn_incidents::cli::incident(config, output, &IncidentCommand::Key)
         }
         Command::Evidence(options) => alphorn_evidence::cli::evidence(config, output, options),
         Command::Watch => watch::watch(config),

@@ -1,15 +1,17 @@
 //! Connects features, which know each other only by traits.
 
-use alphorn_alert_tables::Incident;
-use alphorn_alerts::incidents::ReportKey;
-use alphorn_alerts::{Alerts, incidents};
+use alphorn_alert_tables::{Incident, prelude::*};
+use alphorn_alerts::Alerts;
 use alphorn_client_sync::Connections;
 use alphorn_cluster::ReplicatedConnections;
 use alphorn_engine::{Engine, ReadError};
 use alphorn_evidence::IncidentAccess;
+use alphorn_incidents::incidents;
+use alphorn_incidents::incidents::ReportKey;
 use alphorn_model::alert::{Channel, Language};
 use alphorn_model::reach::Obstacle;
 use alphorn_model::{OwnedRoomId, Refusal, TimestampMs};
+use alphorn_push::alerts::{AlertLookup, AlertView};
 use alphorn_push::server::AlertService;
 use alphorn_store::Reader;
 use futures_util::FutureExt as _;
@@ -59,7 +61,7 @@ impl alphorn_self_drill::Host for DrillHost {
     }
 
     fn check_watcher(&self, reader: &Reader<'_>, source: &str, token: &str) -> Result<(), ReadError> {
-        alphorn_alerts::check_watcher(reader, source, token)
+        alphorn_alert_sources::check_watcher(reader, source, token)
     }
 
     fn tell<'a>(&'a self, user: &'a str, key: &'a str, text: &'a str) -> BoxFuture<'a, Result<(), Refusal>> {
@@ -91,7 +93,7 @@ impl alphorn_self_drill::Host for DrillHost {
         text: &'a str,
         rota: Option<&'a str>,
     ) -> BoxFuture<'a, Result<(), Refusal>> {
-        self.alerts.open_incident(id, title, text, rota).boxed()
+        alphorn_incidents::open_incident(&self.alerts, id, title, text, rota).boxed()
     }
 }
 
@@ -107,7 +109,7 @@ impl alphorn_evidence::Host for EvidenceHost {
     }
 
     fn check_watcher(&self, reader: &Reader<'_>, source: &str, token: &str) -> Result<(), ReadError> {
-        alphorn_alerts::check_watcher(reader, source, token)
+        alphorn_alert_sources::check_watcher(reader, source, token)
     }
 
     fn incident_access(
@@ -128,9 +130,41 @@ impl alphorn_evidence::Host for EvidenceHost {
     }
 }
 
+pub(crate) struct StoredAlerts;
+
+impl AlertLookup for StoredAlerts {
+    fn room(&self, reader: &Reader<'_>, user: &str) -> Result<Option<i64>, ReadError> {
+        Ok(reader.alert_room(user)?)
+    }
+
+    fn alert(
+        &self,
+        reader: &Reader<'_>,
+        id: &str,
+        user: &str,
+        now: TimestampMs,
+    ) -> Result<Option<AlertView>, ReadError> {
+        let Some(alert) = reader.alert(id)? else { return Ok(None) };
+        let is_unanswered = reader.recipient(id, user)?.is_some_and(|recipient| recipient.answer.is_none());
+        Ok(Some(AlertView {
+            awaits_answer: is_unanswered && alert.is_open(now),
+            id: alert.id,
+            plan: alert.plan,
+        }))
+    }
+
+    fn leaves_out(&self, reader: &Reader<'_>, id: &str, service: String) -> Result<bool, ReadError> {
+        Ok(reader.alert(id)?.is_some_and(|alert| !alert.may_use(&service)))
+    }
+}
+
 pub(crate) struct AlertAdapter(pub(crate) Alerts);
 
 impl AlertService for AlertAdapter {
+    fn lookup(&self) -> &'static dyn AlertLookup {
+        &StoredAlerts
+    }
+
     fn send_test<'a>(&'a self, user: &'a str, language: Language) -> BoxFuture<'a, Result<(), Refusal>> {
         self.0.send_ring_test(user, language).boxed()
     }

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use alphorn_admin::UpgradeStatus;
-use alphorn_alerts::{Alerts, config::AlertsConfig};
+use alphorn_alerts::{Alerts, config::AlertsConfig, part::Parts};
 use alphorn_appservices::start::Appservices;
 use alphorn_backup::Backups;
 use alphorn_client_calls::Calls;
@@ -16,6 +16,7 @@ use alphorn_federation::start::Federation;
 use alphorn_host::control::Operations;
 use alphorn_host::identity::SigningKey;
 use alphorn_host::node::{Node, after_unmute};
+use alphorn_incidents::incidents::ReportKey;
 use alphorn_log_server::node_connection::follow_log_servers;
 use alphorn_media::{BlobKey, MediaRepository};
 use alphorn_meetings::Meetings;
@@ -29,7 +30,7 @@ use futures_util::FutureExt as _;
 use parking_lot::Mutex;
 use tokio::sync::Notify;
 
-use crate::connections::{DrillHost, EvidenceHost};
+use crate::connections::{DrillHost, EvidenceHost, StoredAlerts};
 
 const SECTIONS: &[SectionType] = &[
     SectionType::of::<alphorn_signin::config::SignInConfig>(),
@@ -81,6 +82,7 @@ pub(crate) fn schema() -> Schema {
 /// The features that run before the API does.
 pub(crate) struct Features {
     pub(crate) alerts: Alerts,
+    pub(crate) alert_parts: Parts,
     pub(crate) appservices: Appservices,
     pub(crate) backups: Backups,
     pub(crate) calls: Option<Calls>,
@@ -106,11 +108,17 @@ impl Features {
         start_core_tasks(node);
         alphorn_mail::start::start(node)?;
         alphorn_archive::start::start(node)?;
-        alphorn_push::start::start(node, &node.config.section::<PushConfig>().services)?;
+        alphorn_push::start::start(node, &node.config.section::<PushConfig>().services, &StoredAlerts)?;
         let meetings = alphorn_meetings::start::start(node, key)?;
         let follow = |link| drop(tokio::spawn(follow_log_servers(node.config.data_dir.clone(), link)));
         let sender = alphorn_emergency_journal::start(node, key, follow).await?;
         let alerts = alphorn_alerts::start::start(node, key, sender, meetings.clone())?;
+        let alert_parts = Parts::from([
+            alphorn_on_call::start::start(node, &alerts),
+            alphorn_incidents::start::start(node),
+            alphorn_alert_sources::start::start(node, &alerts),
+        ]);
+        alphorn_alerts::start::follow(node, alerts.clone(), Arc::clone(&alert_parts));
         start_trimming(node, &alerts);
         let backups = alphorn_backup::start::start(node, Arc::new(alerts.clone()));
         start_compaction(node, backups.clone());
@@ -123,13 +131,17 @@ impl Features {
         let participants = move || counted.as_ref().map_or(0, |calls| calls.statistics().sfu.participants);
         let (drills, drain) =
             alphorn_self_drill::start::start(node, environment, Arc::new(host), Box::new(participants));
-        let evidence = alphorn_evidence::start::start(node, Arc::new(EvidenceHost(alerts.report_key()?)))?;
+        let evidence = alphorn_evidence::start::start(
+            node,
+            Arc::new(EvidenceHost(ReportKey::new(&alerts.settings.link_key)?)),
+        )?;
         let upgrade = node.metrics.report(alphorn_upgrade::metrics::register);
         alphorn_log_server::replica::add_check(node);
         crate::doctor::add_checks(node);
         let checks = CheckList::start(node, Arc::new(alerts.clone()));
         Ok(Self {
             alerts,
+            alert_parts,
             appservices,
             backups,
             calls,
@@ -154,6 +166,9 @@ impl Features {
             })
             .with::<alphorn_admin::control::ControlRequest>()
             .with::<alphorn_alerts::control::ControlRequest>()
+            .with::<alphorn_alert_sources::control::ControlRequest>()
+            .with::<alphorn_incidents::control::ControlRequest>()
+            .with::<alphorn_on_call::control::ControlRequest>()
             .with::<alphorn_approvals::control::ControlRequest>()
             .with::<alphorn_archive::control::ControlRequest>()
             .with::<alphorn_holds::control::ControlRequest>()

@@ -58,7 +58,7 @@ pub(crate) fn router(
         refuse_servers_when_muted(federation),
         alphorn_account_moves::start::start(node, &app),
         alphorn_admin::routes(Arc::clone(&node.media), Arc::new(host)),
-        alphorn_alerts::routes(alerts.clone()),
+        alphorn_alerts::routes(alerts.clone(), &features.alert_parts),
         alphorn_approvals::routes(approvals),
         features.appservices.routes(),
         alphorn_archive::routes(Arc::clone(&node.media)),

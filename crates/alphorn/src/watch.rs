@@ -5,9 +5,9 @@ pub(crate) mod config;
 use std::sync::Arc;
 use std::time::Duration;
 
+use alphorn_alert_sources::{CheckResult, OnCheck, WatchSettings, WatchState, Watcher};
 use alphorn_alerts::config::AlertsConfig;
 use alphorn_alerts::start::{email_route, sms_route};
-use alphorn_alerts::{CheckResult, OnCheck, WatchSettings, WatchState, Watcher};
 use alphorn_config::Config;
 use alphorn_egress::{Destinations, Egress};
 use alphorn_evidence::{Probe, ProbeResult, Recorder, RecorderSettings};

@@ -1,7 +1,7 @@
 //! What phone systems, SMS gateways and speech programs send.
 
-use alphorn_alerts::voice::{parse_event, to_phone_quality};
-use alphorn_alerts::{ReceiptFields, SmsCallback};
+use alphorn_alert_channels::sms::report::{ReceiptFields, SmsCallback};
+use alphorn_alert_channels::voice::{parse_event, to_phone_quality};
 
 use super::Target;
 

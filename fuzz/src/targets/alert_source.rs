@@ -1,6 +1,6 @@
 //! The bodies that sources of alerts and the senders of incoming hooks send, in all formats.
 
-use alphorn_alerts::sources::{Update, parse_updates};
+use alphorn_alert_sources::sources::{Update, parse_updates};
 use alphorn_model::alert::Language;
 use alphorn_model::integration::{Mapping, SourceFormat};
 use alphorn_payloads::{Body, Payload, parse_request};

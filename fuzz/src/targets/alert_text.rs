@@ -1,6 +1,7 @@
 //! Texts that reach the alert service: replies, phone numbers, tokens of links, and texts for SMS gateways.
 
-use alphorn_alerts::{BodyFormat, Envelope, LinkKey, fill_blanks, parse_choice};
+use alphorn_alert_channels::{provider::Envelope, sms::format::BodyFormat, text::fill_blanks};
+use alphorn_alerts::{LinkKey, parse_choice};
 use alphorn_model::phone;
 
 use super::Target;

@@ -1,6 +1,6 @@
 //! CAP messages, and the feeds that list them. The responses of CAS servers are XML, too.
 
-use alphorn_alerts::cap::{parse_feed, parse_message};
+use alphorn_alert_sources::cap::{parse_feed, parse_message};
 
 use super::Target;
 

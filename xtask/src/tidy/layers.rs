@@ -172,17 +172,34 @@ const LAYERS: &[Layer] = &[
         &[
             CORE,
             &[
+                "alphorn-alert-channels",
                 "alphorn-alert-tables",
                 "alphorn-emergency-journal",
                 "alphorn-mail",
-                "alphorn-calendar",
-                "alphorn-rosters",
                 "alphorn-meetings",
-                "alphorn-payloads",
-                "alphorn-sip",
+                "alphorn-rosters",
             ],
         ],
     ),
+    feature("alphorn-alert-channels", &[CORE, &["alphorn-mail", "alphorn-payloads", "alphorn-sip"]]),
+    feature(
+        "alphorn-alert-sources",
+        &[CORE, &["alphorn-alert-channels", "alphorn-alert-tables", "alphorn-alerts", "alphorn-payloads"]],
+    ),
+    feature(
+        "alphorn-on-call",
+        &[
+            CORE,
+            &[
+                "alphorn-alert-tables",
+                "alphorn-alerts",
+                "alphorn-calendar",
+                "alphorn-payloads",
+                "alphorn-rosters",
+            ],
+        ],
+    ),
+    feature("alphorn-incidents", &[CORE, &["alphorn-alert-tables", "alphorn-alerts"]]),
     feature("alphorn-approvals", &[CORE]),
     feature("alphorn-appservices", &[CORE]),
     feature(
@@ -237,7 +254,7 @@ const LAYERS: &[Layer] = &[
         &[CORE, &["alphorn-cluster", "alphorn-listener", "alphorn-log", "alphorn-log-server"]],
     ),
     feature("alphorn-privacy", &[CORE, &["alphorn-archive-tables", "alphorn-maintenance"]]),
-    feature("alphorn-push", &[CORE, &["alphorn-alert-tables", "alphorn-log"]]),
+    feature("alphorn-push", &[CORE, &["alphorn-log"]]),
     feature(
         "alphorn-room-journal",
         &[CORE, &["alphorn-archive-tables", "alphorn-object-storage", "alphorn-room-journal-format"]],

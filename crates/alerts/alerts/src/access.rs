@@ -19,18 +19,20 @@ use crate::people::{is_active_account, is_member};
 pub(crate) const ROLE_HOLDERS_MAX: usize = 5_000;
 
 /// The permissions of one person.
-pub(crate) struct Access {
-    pub(crate) user: String,
-    pub(crate) roles: Roles,
+pub struct Access {
+    /// The user id.
+    pub user: String,
+    /// The roles that apply now.
+    pub roles: Roles,
     /// Whether the account is neither locked nor suspended.
-    pub(crate) is_unrestricted: bool,
+    pub is_unrestricted: bool,
     is_admin: bool,
 }
 
 /// What a person can do in an incident. Each right includes the earlier ones.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum IncidentRight {
+pub enum IncidentRight {
     /// Reading it and its report.
     Read,
     /// Updates, notes and the checklist.
@@ -40,7 +42,8 @@ pub(crate) enum IncidentRight {
 }
 
 impl IncidentRight {
-    pub(crate) fn needed_for(change: &IncidentChange, author: &str) -> Self {
+    /// Returns the right that a change needs.
+    pub fn needed_for(change: &IncidentChange, author: &str) -> Self {
         match change {
             IncidentChange::AssignTask { user, .. } if user != author => Self::Lead,
             IncidentChange::AssignRole { .. } | IncidentChange::Close { .. } => Self::Lead,
@@ -50,7 +53,7 @@ impl IncidentRight {
 }
 
 /// Refuses a request unless it is permitted.
-pub(crate) fn require(is_permitted: bool) -> Result<(), Refusal> {
+pub fn require(is_permitted: bool) -> Result<(), Refusal> {
     if is_permitted { Ok(()) } else { Err(Refusal::forbidden("your alert roles do not allow this")) }
 }
 
@@ -75,11 +78,7 @@ pub fn officers(reader: &Reader<'_>) -> Result<Vec<String>, ReadError> {
 
 /// Returns the duty officer for the alerts of a source: that of the template, the person who saved the source, or else any
 /// officer.
-pub(crate) fn duty_officer_of(
-    reader: &Reader<'_>,
-    template: &Plan,
-    saved_by: &str,
-) -> Result<String, ReadError> {
+pub fn duty_officer_of(reader: &Reader<'_>, template: &Plan, saved_by: &str) -> Result<String, ReadError> {
     if let Some(officer) = &template.duty_officer
         && Access::of(reader, officer)?.roles.officer
     {
@@ -99,7 +98,7 @@ impl Access {
     }
 
     /// Roles do not apply while an account is locked or suspended.
-    pub(crate) fn of(reader: &Reader<'_>, user: &str) -> Result<Self, ReadError> {
+    pub fn of(reader: &Reader<'_>, user: &str) -> Result<Self, ReadError> {
         let account =
             reader.account(user)?.filter(|account| is_active_account(account) && !account.suspended);
         let roles = if account.is_some() { reader.alert_roles(user)?.roles } else { Roles::default() };
@@ -112,13 +111,14 @@ impl Access {
     }
 
     /// `template`: the template from which the alert is sent unchanged.
-    pub(crate) fn can_send(&self, severity: Severity, template: Option<&str>) -> bool {
+    pub fn can_send(&self, severity: Severity, template: Option<&str>) -> bool {
         let templates = &self.roles.templates;
         self.roles.sender >= Some(severity)
             && (templates.is_empty() || templates.iter().any(|id| Some(id.as_str()) == template))
     }
 
-    pub(crate) fn can_choose_audiences(&self) -> bool {
+    /// Planners, and senders who can write their own alerts.
+    pub fn can_choose_audiences(&self) -> bool {
         self.roles.planner || self.can_send(Severity::Information, None)
     }
 
@@ -126,44 +126,50 @@ impl Access {
         self.can_see_setup() || self.can_send(severity, Some(id))
     }
 
-    pub(crate) const fn can_edit_templates(&self) -> bool {
+    /// Those of alerts and of incidents.
+    pub const fn can_edit_templates(&self) -> bool {
         self.roles.planner
     }
 
-    pub(crate) const fn can_see_rotas(&self) -> bool {
+    /// Also those that are not public.
+    pub const fn can_see_rotas(&self) -> bool {
         self.roles.planner || self.can_see_all_alerts()
     }
 
-    pub(crate) const fn can_edit_rotas(&self) -> bool {
+    /// Their rules and rosters.
+    pub const fn can_edit_rotas(&self) -> bool {
         self.roles.planner
     }
 
-    pub(crate) const fn can_override(&self) -> bool {
+    /// Whether the person can put somebody on duty.
+    pub const fn can_override(&self) -> bool {
         self.roles.planner || self.roles.officer
     }
 
     /// Whether the person can pass alerts and addresses on to other systems.
-    pub(crate) const fn can_export(&self) -> bool {
+    pub const fn can_export(&self) -> bool {
         self.roles.planner && self.roles.officer
     }
 
     /// `severity` is that of the source's template.
-    pub(crate) fn can_edit_source(&self, source: &Source, severity: Severity) -> bool {
+    pub fn can_edit_source(&self, source: &Source, severity: Severity) -> bool {
         self.roles.planner
             && self.can_send(severity, Some(&source.template))
             && (source.format != SourceFormat::Watcher || self.can_export())
     }
 
     /// `severity` is that of the source's template.
-    pub(crate) fn can_edit_cap_source(&self, template: &str, severity: Severity) -> bool {
+    pub fn can_edit_cap_source(&self, template: &str, severity: Severity) -> bool {
         self.roles.planner && self.can_send(severity, Some(template))
     }
 
-    pub(crate) const fn can_decide_warnings(&self) -> bool {
+    /// Whether the person can release and dismiss official warnings.
+    pub const fn can_decide_warnings(&self) -> bool {
         self.roles.officer
     }
 
-    pub(crate) fn incident_right(
+    /// `None` if the person must not know of the incident.
+    pub fn incident_right(
         &self,
         reader: &Reader<'_>,
         incident: &Incident,
@@ -180,7 +186,7 @@ impl Access {
     }
 
     /// Returns an incident that the person can see, and what they can do in it.
-    pub(crate) fn visible_incident(
+    pub fn visible_incident(
         &self,
         reader: &Reader<'_>,
         id: &str,
@@ -191,11 +197,13 @@ impl Access {
         Ok((incident, right))
     }
 
-    pub(crate) const fn can_see_all_alerts(&self) -> bool {
+    /// With their boards and reports.
+    pub const fn can_see_all_alerts(&self) -> bool {
         self.roles.officer || self.roles.auditor
     }
 
-    pub(crate) const fn can_see_setup(&self) -> bool {
+    /// Templates, roles and channels.
+    pub const fn can_see_setup(&self) -> bool {
         self.is_admin || self.roles.planner || self.can_see_all_alerts()
     }
 
@@ -204,7 +212,7 @@ impl Access {
     }
 
     /// The phone system, and places.
-    pub(crate) const fn can_set_up_devices(&self) -> bool {
+    pub const fn can_set_up_devices(&self) -> bool {
         self.is_admin
     }
 
@@ -227,7 +235,7 @@ impl Access {
     }
 
     /// Returns an alert whose board the person can see.
-    pub(crate) fn visible_alert(&self, reader: &Reader<'_>, id: &str) -> Result<Alert, ReadError> {
+    pub fn visible_alert(&self, reader: &Reader<'_>, id: &str) -> Result<Alert, ReadError> {
         let alert = reader.alert(id)?.filter(|alert| self.can_see_all_alerts() || self.can_manage(alert));
         Ok(alert.ok_or_else(unknown_alert)?)
     }

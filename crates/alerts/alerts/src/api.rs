@@ -2,35 +2,30 @@
 
 mod audiences;
 mod boards;
-mod cap;
 mod channels;
 mod desktop_calls;
 mod desktops;
 mod inbox;
-mod incidents;
-mod integrations;
 mod lifecycle;
-mod meetings;
+pub mod meetings;
 mod phone_system;
 mod places;
 mod readiness;
-mod request;
+pub mod request;
 mod role_holders;
-mod rosters;
-mod rotas;
-mod source_calls;
 mod templates;
 
+use alphorn_alert_channels::{sms::report::CALLBACK_PATH, voice};
 use alphorn_http::{ApiBuilder, App, Json};
 use axum::{Extension, Router, routing::get};
 use serde_json::{Value, json};
 
 use self::request::BASE;
-use crate::{link, link_page, service::Alerts, sms_callback, voice};
+use crate::{link, link_page, part::Parts, service::Alerts, sms::callback};
 
 const BODY_BYTES_MAX: usize = 64 << 10;
 
-fn api() -> ApiBuilder {
+fn api(parts: &Parts) -> ApiBuilder {
     let areas = [
         lifecycle::add,
         boards::add,
@@ -44,40 +39,32 @@ fn api() -> ApiBuilder {
         desktop_calls::add,
         places::add,
         readiness::add,
-        rotas::add,
-        rosters::add,
-        rotas::add_exceptions,
-        incidents::add,
         meetings::add,
-        cap::add,
-        integrations::add,
-        source_calls::add,
     ];
-    areas.into_iter().fold(ApiBuilder::new(BASE).with_body_limit(BODY_BYTES_MAX), |api, add| add(api))
+    let api =
+        areas.into_iter().fold(ApiBuilder::new(BASE).with_body_limit(BODY_BYTES_MAX), |api, add| add(api));
+    parts.iter().fold(api, |api, part| part.add_routes(api))
 }
 
-/// Returns the routes of this package.
-pub fn routes(alerts: Alerts) -> Router<App> {
-    let document = document();
-    api()
+/// Returns the routes of this package and its parts.
+pub fn routes(alerts: Alerts, parts: &Parts) -> Router<App> {
+    let document = document(parts);
+    api(parts)
         .router
         .route(&format!("{BASE}/openapi.json"), get(move || std::future::ready(Json(document.clone()))))
         .route(&format!("{BASE}/{{alert_id}}/report"), get(boards::report))
-        .route(&format!("{BASE}/calendar/{{token}}/shifts.ics"), get(rotas::feed))
         .route(&format!("{}/{{token}}", link::PATH), get(link_page::show).post(link_page::submit))
         .route(&format!("{}/{{file}}", voice::AUDIO_PATH), get(channels::audio))
-        .route(sms_callback::PATH, get(sms_callback::receive).post(sms_callback::receive))
+        .route(CALLBACK_PATH, get(callback::receive).post(callback::receive))
         .layer(Extension(alerts))
 }
 
 /// Returns the OpenAPI document of these routes.
-#[must_use]
-pub fn document() -> Value {
+fn document(parts: &Parts) -> Value {
     let description = "Sending, answering and following alerts. Permissions follow from alert roles, not from administrator \
                        rights. Lists are paginated: pass `next` of a response as `from` in the next request.";
-    let mut document = api().document.finish("Alphorn alerts API", description);
-    incidents::describe(&mut document);
-    cap::describe(&mut document);
+    let mut document = api(parts).document.finish("Alphorn alerts API", description);
+    parts.iter().for_each(|part| part.describe(&mut document));
     let summary = "Returns the report of an alert, with one line for each recipient.";
     document["paths"][format!("{BASE}/{{alert_id}}/report")]["get"] =
         text_operation(("boards", "getReport"), summary, "alert_id", "text/csv");
@@ -92,24 +79,14 @@ pub fn document() -> Value {
     for (method, id) in [("post", "reportSms"), ("get", "reportSmsInQuery")] {
         let mut callback = text_operation(("channels", id), summary, "", "text/plain");
         callback["parameters"] = json!([]);
-        document["paths"][sms_callback::PATH][method] = callback;
+        document["paths"][CALLBACK_PATH][method] = callback;
     }
 
-    let mut feed =
-        text_operation(("rotas", "getCalendar"), "Returns a calendar feed.", "token", "text/calendar");
-    feed["security"] = json!([]);
-    document["paths"][format!("{BASE}/calendar/{{token}}/shifts.ics")]["get"] = feed;
-
-    let summary = "Reports problems in the format of the source, and counts as its heartbeat. It needs the token of the \
-                   source, as a bearer token or in the query parameter `access_token`.";
-    let mut signals = text_operation(("sources", "sendSignals"), summary, "source_id", "text/plain");
-    signals["requestBody"] = json!({ "content": { "application/json": { "schema": { "type": "object" } } } });
-    document["paths"][format!("{BASE}/sources/{{source_id}}/signals")]["post"] = signals;
     document
 }
 
 /// Describes an endpoint whose response is not JSON.
-fn text_operation((tag, id): (&str, &str), summary: &str, parameter: &str, content_type: &str) -> Value {
+pub fn text_operation((tag, id): (&str, &str), summary: &str, parameter: &str, content_type: &str) -> Value {
     json!({
         "operationId": id,
         "tags": [tag],

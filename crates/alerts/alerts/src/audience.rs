@@ -24,7 +24,7 @@ use crate::{
 };
 
 /// Most recipients of one alert.
-pub(crate) const RECIPIENTS_MAX: usize = 20_000;
+pub const RECIPIENTS_MAX: usize = 20_000;
 
 /// Most members of a group or room that are examined. Some of them may have no active account.
 const CANDIDATES_MAX: usize = 5 * RECIPIENTS_MAX;
@@ -84,7 +84,7 @@ pub(crate) fn has_sites(audience: &[Target]) -> bool {
 }
 
 /// Checks that a person can choose a target. Only members can choose a room, because the board shows who is in it.
-pub(crate) fn check_target(reader: &Reader<'_>, user: &str, target: &Target) -> Result<(), ReadError> {
+pub fn check_target(reader: &Reader<'_>, user: &str, target: &Target) -> Result<(), ReadError> {
     let refusal = match target {
         Target::Department(name) | Target::Role(name) | Target::Site(name) => {
             return Ok(check_line("a department, role or site", name, 1..=255)?);
@@ -106,7 +106,7 @@ pub(crate) fn check_target(reader: &Reader<'_>, user: &str, target: &Target) -> 
 }
 
 /// Returns the people of an audience, and stops when there are more than [`RECIPIENTS_MAX`].
-pub(crate) fn resolve(
+pub fn resolve(
     reader: &Reader<'_>,
     audience: &[Target],
     now: TimestampMs,
@@ -171,7 +171,7 @@ fn resolve_step(
 }
 
 /// Returns the people and places of the first step.
-pub(crate) fn resolve_first(
+pub fn resolve_first(
     reader: &Reader<'_>,
     sender: &str,
     plan: &Plan,
@@ -191,7 +191,8 @@ fn everybody(reader: &Reader<'_>) -> Result<BTreeSet<String>, ReadError> {
     Ok(people)
 }
 
-pub(crate) fn new_recipient(
+/// Returns a person or place as a recipient, with their present department.
+pub fn new_recipient(
     reader: &Reader<'_>,
     user: String,
     deputy_of: Option<String>,

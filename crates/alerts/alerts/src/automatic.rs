@@ -1,6 +1,7 @@
 //! Alerts and chat messages that the server sends by itself, for check-ins, incidents and warnings.
 
 use alphorn_engine::ReadError;
+use alphorn_model::text::shorten;
 use alphorn_model::{
     Aggregate, Fact, Refusal, TimestampMs,
     alert::{Closure, Ending, Language, Plan, Severity, Step, Target},
@@ -14,16 +15,15 @@ use crate::{
     commands::audit,
     plan::{TARGETS_MAX, TEXT_CHARS_MAX, TITLE_CHARS_MAX},
     service::Alerts,
-    sources::shorten,
-    texts::IncidentTexts,
+    texts::HelpTexts,
 };
 
 /// The next record that a follower has to append.
-pub(crate) type NextRecord = Option<(Aggregate, Vec<Fact>)>;
+pub type NextRecord = Option<(Aggregate, Vec<Fact>)>;
 
 /// Appends the record that `next` returns, which is decided again once its aggregate is locked. Returns false if there is
 /// none.
-pub(crate) async fn advance(
+pub async fn advance(
     alerts: &Alerts,
     next: impl Fn(&Reader<'_>) -> Result<NextRecord, ReadError> + Clone + Send + Sync + 'static,
 ) -> Result<bool, Refusal> {
@@ -36,14 +36,14 @@ pub(crate) async fn advance(
 }
 
 /// An alert in three steps that one person has to accept.
-pub(crate) fn call_for_one(
+pub fn call_for_one(
     severity: Severity,
     language: Language,
     title: &str,
     text: &str,
     audience: Vec<Target>,
 ) -> Plan {
-    let texts = IncidentTexts::of(language);
+    let texts = HelpTexts::of(language);
     let step = |audience, external| Step {
         audience,
         deputies: false,
@@ -68,12 +68,12 @@ pub(crate) fn call_for_one(
 }
 
 /// The officers, as an audience.
-pub(crate) fn officer_targets(reader: &Reader<'_>) -> Result<Vec<Target>, ReadError> {
+pub fn officer_targets(reader: &Reader<'_>) -> Result<Vec<Target>, ReadError> {
     Ok(officers(reader)?.into_iter().take(TARGETS_MAX).map(Target::Person).collect())
 }
 
 /// The facts that raise an alert. Nobody could react to a refusal, so the duty officer replaces an empty audience.
-pub(crate) fn raising(
+pub fn raising(
     reader: &Reader<'_>,
     id: &str,
     sender: String,
@@ -98,7 +98,7 @@ pub(crate) fn raising(
 }
 
 /// The record that ends or withdraws an alert.
-pub(crate) fn closing(id: &str, ending: Ending, note: &str, now: TimestampMs) -> (Aggregate, Vec<Fact>) {
+pub fn closing(id: &str, ending: Ending, note: &str, now: TimestampMs) -> (Aggregate, Vec<Fact>) {
     let name = if ending == Ending::Withdrawn { "alerts.withdraw" } else { "alerts.end" };
     let closed = AlertFact::Closed(Closure { ending, at: now, by: None, note: note.to_owned() });
     (
@@ -108,7 +108,7 @@ pub(crate) fn closing(id: &str, ending: Ending, note: &str, now: TimestampMs) ->
 }
 
 /// The facts that send a text to the alert rooms of some people, through the queue that rotas use.
-pub(crate) fn messages(people: impl IntoIterator<Item = String>, text: &str) -> Vec<Fact> {
+pub fn messages(people: impl IntoIterator<Item = String>, text: &str) -> Vec<Fact> {
     let message = |user| Fact::Rota(RotaFact::MessageQueued { user, text: text.to_owned() });
     people.into_iter().take(TARGETS_MAX).map(message).collect()
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
+use alphorn_model::text::shorten;
 use alphorn_model::{
     Aggregate, Fact, Position, Refusal, TimestampMs,
     alert::{Plan, Severity, Target},
@@ -18,8 +19,7 @@ use crate::{
     link::{ID_CHARS, short_hash},
     people::Person,
     service::Alerts,
-    sources::shorten,
-    texts::{IncidentTexts, Texts},
+    texts::{HelpTexts, Texts},
 };
 
 /// Most people in one alert to the officers.
@@ -93,7 +93,7 @@ fn next_alert(
         key.extend([" ", user, " ", &times.to_string()]);
     }
     let (language, officer) = (check_in.plan.language, check_in.duty_officer().to_owned());
-    let label = format!("{} ({})", IncidentTexts::of(language).need_help, requests.len());
+    let label = format!("{} ({})", HelpTexts::of(language).need_help, requests.len());
     let title = Texts::of(language).labelled(&label, &check_in.plan.title);
     let mut audience = officer_targets(reader)?;
     audience.push(Target::Person(officer.clone()));

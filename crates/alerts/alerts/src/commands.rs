@@ -24,7 +24,7 @@ use crate::{
 };
 
 /// Most open alerts of one sender. Critical alerts are counted separately, so that others cannot block them.
-pub(crate) const OPEN_ALERTS_MAX: usize = 25;
+pub const OPEN_ALERTS_MAX: usize = 25;
 
 /// The lifetime of an alert that the sender sends only to themselves.
 const TRIAL_SECONDS: u32 = 600;
@@ -57,12 +57,12 @@ pub struct NewAlert {
 }
 
 /// The fact that writes an action to the audit log.
-pub(crate) const fn audit(action: AuditAction) -> Fact {
+pub const fn audit(action: AuditAction) -> Fact {
     Fact::Administration(AdministrationFact::Acted(action))
 }
 
 /// The refusal of a request that does not fit the state of an alert.
-pub(crate) fn conflict(message: &str) -> Refusal {
+pub fn conflict(message: &str) -> Refusal {
     Refusal::new(ErrorCode::BadState, message).with_status(409)
 }
 
@@ -90,7 +90,7 @@ pub(crate) fn check_plan(
 
 impl NewAlert {
     /// The id of the alert that this request creates.
-    pub(crate) fn id(&self, sender: &str) -> String {
+    pub fn id(&self, sender: &str) -> String {
         short_hash(&format!("{sender} {}", self.transaction_id), ID_CHARS)
     }
 
@@ -99,7 +99,7 @@ impl NewAlert {
     }
 
     /// Returns the plan that is sent, if the sender is permitted to.
-    pub(crate) fn resolve(&self, reader: &Reader<'_>, access: &Access) -> Result<Plan, ReadError> {
+    pub fn resolve(&self, reader: &Reader<'_>, access: &Access) -> Result<Plan, ReadError> {
         require(access.roles.sender.is_some())?;
         let template = match &self.template {
             Some(id) => {

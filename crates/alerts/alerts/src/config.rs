@@ -5,6 +5,7 @@ pub(crate) mod voice;
 
 use std::path::PathBuf;
 
+use alphorn_alert_channels::sms::{format::BodyFormat, presets::SmsPreset};
 use alphorn_config::{Check, Config, Secret, Section};
 use alphorn_mail::config::{Email, check_email};
 use alphorn_model::alert::Language;
@@ -13,8 +14,6 @@ use check::check_alerts;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use voice::Voice;
-
-use crate::{BodyFormat, SmsPreset};
 
 /// Alerts: see docs/alerts.md.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]

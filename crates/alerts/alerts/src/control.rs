@@ -1,8 +1,7 @@
-//! Requests of the command line about alerts, rotas, incidents, sources and webhooks.
+//! Requests of the command line about alerts.
 
 mod alert;
-mod incident;
-mod on_call;
+pub mod names;
 
 use alphorn_config::Config;
 use alphorn_engine::Engine;
@@ -13,9 +12,7 @@ use futures_util::future::BoxFuture;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use crate::arguments::alert::AlertRequest;
-use crate::arguments::incident::{CapRequest, IncidentRequest};
-use crate::arguments::on_call::{RotaRequest, SourceRequest, WebhookRequest};
+use crate::arguments::AlertRequest;
 
 /// A request to the server.
 #[derive(Clone, Serialize, Deserialize)]
@@ -35,31 +32,6 @@ pub enum ControlRequest {
         /// What is requested.
         request: AlertRequest,
     },
-    /// Shows or changes rotas.
-    Rota {
-        /// What is requested.
-        request: RotaRequest,
-    },
-    /// Shows or changes incidents.
-    Incident {
-        /// What is requested.
-        request: IncidentRequest,
-    },
-    /// Shows or changes CAP sources and warnings.
-    Cap {
-        /// What is requested.
-        request: CapRequest,
-    },
-    /// Shows or changes sources.
-    Source {
-        /// What is requested.
-        request: SourceRequest,
-    },
-    /// Shows or changes webhooks.
-    Webhook {
-        /// What is requested.
-        request: WebhookRequest,
-    },
 }
 
 impl Operation for ControlRequest {
@@ -72,11 +44,6 @@ impl Operation for ControlRequest {
                         .map(|()| json!({}))
                 }
                 Self::Alert { request } => alert::handle(engine, request).await,
-                Self::Rota { request } => on_call::rota(engine, request).await,
-                Self::Incident { request } => incident::incident(engine, request).await,
-                Self::Cap { request } => incident::cap(engine, request).await,
-                Self::Source { request } => on_call::source(engine, request).await,
-                Self::Webhook { request } => on_call::webhook(engine, request).await,
             }
         }
         .boxed()

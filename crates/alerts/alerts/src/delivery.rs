@@ -14,6 +14,7 @@ use std::{
     time::Duration,
 };
 
+use alphorn_alert_channels::provider::Provider;
 use alphorn_alert_tables::{Alert, Delivery, prelude::*, recipient_handle};
 use alphorn_engine::ReadError;
 use alphorn_model::{
@@ -25,7 +26,6 @@ use alphorn_store::Reader;
 use serde_json::json;
 
 use crate::locations::{needs_internet, provider_id};
-use crate::provider::Provider;
 use crate::queries::Queries as _;
 use crate::{
     follower::NextRound,

@@ -1,4 +1,4 @@
-//! The checks of alerts: their providers, push gateways, sources, feeds and webhooks.
+//! The checks of alerts: their providers, push gateways and refused sources.
 
 mod readiness;
 
@@ -29,40 +29,8 @@ pub(crate) fn add_checks(node: &Node, alerts: &Alerts) {
     };
     node.checks.add(urgent, alerts, channels);
     node.checks.add(Check::often("names", "runbooks.md#the-internet-is-gone"), alerts, names);
-    node.checks.add(Check::rarely("feeds", "runbooks.md#the-internet-is-gone"), alerts, feeds_and_webhooks);
-    node.checks.add(Check::often("incoming mail", "sources.md#e-mail").local(), alerts, async |alerts| {
-        Ok(incoming_mail(&alerts))
-    });
-    node.checks.add(
-        Check { patience: Duration::ZERO, ..Check::often("rosters", "rosters.md#warnings") },
-        alerts,
-        crate::rosters::check,
-    );
     node.checks.add(Check::rarely("readiness", "outage.md#are-we-ready"), alerts, readiness::check);
     locations::hosts(&alerts.settings).iter().for_each(|host| alphorn_egress::keep_resolved(host));
-}
-
-fn incoming_mail(alerts: &Alerts) -> Vec<Finding> {
-    let Some(settings) = alerts.mail_port.settings() else { return Vec::new() };
-    let status = alerts.mail_port.status.lock().clone();
-    let port = match status.error {
-        Some(error) => {
-            Finding::problem("incoming mail", error, "choose a free port under Alerts > Integrations")
-        }
-        None => Finding::good("incoming mail", format!("listening on {}", settings.listen)),
-    };
-    let refused = status
-        .refused
-        .filter(|last| alerts.engine.now_ms().abs_diff(last.at) < crate::schedule::DAY_MS)
-        .map(|last| {
-            Finding::fault(
-                "incoming mail",
-                format!("an e-mail was refused: {}", last.reason),
-                "correct the settings of that device",
-            )
-            .about("refused")
-        });
-    [port].into_iter().chain(refused).collect()
 }
 
 async fn names(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {
@@ -76,19 +44,6 @@ async fn names(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {
     Ok(Vec::from_iter(
         (!hosts.is_empty()).then(|| Finding::fault("dns", found, "check the name server and its line")),
     ))
-}
-
-async fn feeds_and_webhooks(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {
-    let (feeds, webhooks) =
-        alerts.engine.read(|reader| Ok((reader.cap_sources()?, reader.webhooks()?))).await?;
-    let feeds = feeds.into_iter().map(|feed| ("warnings", feed.id, feed.error));
-    let all = feeds.chain(webhooks.into_iter().map(|webhook| ("webhooks", webhook.id, webhook.error)));
-    let remedy = "the server retries by itself once the cause is removed";
-    Ok(all
-        .filter_map(|(check, id, error)| {
-            Some(Finding::fault(check, format!("{id} fails: {}", error?), remedy).about(id))
-        })
-        .collect())
 }
 
 async fn channels(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {

@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// Returns the final shifts of rules and overrides that need not be stored.
-pub(crate) fn shifts_with(
+pub fn shifts_with(
     reader: &Reader<'_>,
     (id, rota): (&str, &Rota),
     overrides: &[Override],
@@ -32,25 +32,17 @@ pub(crate) fn shifts_with(
 }
 
 /// Returns the final shifts of a rota.
-pub(crate) fn shifts(
-    reader: &Reader<'_>,
-    stored: &StoredRota,
-    within: Period,
-) -> Result<Vec<Shift>, ReadError> {
+pub fn shifts(reader: &Reader<'_>, stored: &StoredRota, within: Period) -> Result<Vec<Shift>, ReadError> {
     shifts_with(reader, (&stored.id, &stored.rota), &reader.rota_overrides(&stored.id, within)?, within)
 }
 
 /// Returns the people who are on duty at an instant.
-pub(crate) fn on_duty(
-    reader: &Reader<'_>,
-    stored: &StoredRota,
-    at: TimestampMs,
-) -> Result<Vec<String>, ReadError> {
+pub fn on_duty(reader: &Reader<'_>, stored: &StoredRota, at: TimestampMs) -> Result<Vec<String>, ReadError> {
     Ok(shifts(reader, stored, Period::at(at))?.into_iter().flat_map(|shift| shift.people).collect())
 }
 
 /// Returns whom an alert to a rota reaches. If the rota was deleted or has no active account left, these are the officers.
-pub(crate) fn on_call(reader: &Reader<'_>, id: &str, at: TimestampMs) -> Result<Vec<String>, ReadError> {
+pub fn on_call(reader: &Reader<'_>, id: &str, at: TimestampMs) -> Result<Vec<String>, ReadError> {
     let people = reader.rota(id)?.map(|stored| on_duty(reader, &stored, at)).transpose()?.unwrap_or_default();
     if people.is_empty() { officers(reader) } else { Ok(people) }
 }

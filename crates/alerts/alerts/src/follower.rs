@@ -5,7 +5,7 @@ use std::time::Duration;
 use alphorn_model::Refusal;
 
 use crate::clock_jumps;
-use crate::service::Alerts;
+use crate::service::{Alerts, Changes};
 
 /// The pause after a failed round.
 const RETRY_INTERVAL: Duration = Duration::from_secs(1);
@@ -15,22 +15,22 @@ const PAUSE_MIN: Duration = Duration::from_millis(100);
 
 /// What can give a follower new work.
 #[derive(Clone, Copy)]
-pub(crate) enum Trigger {
+pub enum Trigger<'a> {
+    /// A record about an alert.
     AlertFacts,
-    RoleChanges,
-    RotaChanges,
-    RotaMessages,
-    IncidentFacts,
-    CapFacts,
-    SourceFacts,
+    /// A fact of its own choice.
+    On(&'a Changes),
+    /// Any record.
     AnyRecord,
 }
 
 /// When a follower has its next round.
-pub(crate) enum NextRound {
+pub enum NextRound {
+    /// At once.
     Now,
     /// At its trigger, or after this time.
     Within(Duration),
+    /// At its trigger.
     OnTrigger,
 }
 
@@ -42,18 +42,13 @@ pub(crate) async fn catch_up(alerts: &Alerts) {
 }
 
 /// Repeats `round` until the future is dropped.
-pub(crate) async fn follow<F>(alerts: &Alerts, trigger: Trigger, round: impl Fn() -> F)
+pub async fn follow<F>(alerts: &Alerts, trigger: Trigger<'_>, round: impl Fn() -> F)
 where
     F: Future<Output = Result<NextRound, Refusal>>,
 {
     let notifier = alerts.engine.notifier();
     let mut changes = match trigger {
-        Trigger::RoleChanges => alerts.role_changes.clone(),
-        Trigger::RotaChanges => alerts.rota_changes.clone(),
-        Trigger::RotaMessages => alerts.rota_messages.clone(),
-        Trigger::IncidentFacts => alerts.incident_facts.clone(),
-        Trigger::CapFacts => alerts.cap_facts.clone(),
-        Trigger::SourceFacts => alerts.source_facts.clone(),
+        Trigger::On(changes) => changes.clone(),
         Trigger::AlertFacts | Trigger::AnyRecord => alerts.alert_facts.clone(),
     };
     // Followers that use the emergency journal run on every node, and work while it is chosen.

@@ -2,25 +2,18 @@
 
 use std::{sync::Arc, time::Duration};
 
+use alphorn_alert_channels::provider::{Provider, ProviderError, Route, test_message, with_timeout};
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::{Engine, ReadError};
-use alphorn_model::{
-    Aggregate, Entropy, Fact, Refusal, TimestampMs,
-    alert::{Channel, Language},
-    fact::AlertProgressFact,
-    secret,
-};
+use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, alert::Channel, fact::AlertProgressFact};
 use alphorn_store::Reader;
 use serde_json::json;
 
 use crate::queries::ProviderHealth;
 use crate::queries::Queries as _;
 use crate::{
-    access,
-    provider::{Envelope, Provider, ProviderError, Route, with_timeout},
-    rooms,
+    access, rooms,
     service::{Alerts, Settings},
-    texts::Texts,
 };
 
 /// The channels that have providers.
@@ -39,9 +32,6 @@ const REFUSALS_MIN: u32 = 3;
 
 /// Most failing push gateways that are read.
 pub(crate) const GATEWAYS_MAX: usize = 50;
-
-/// How the ids of test messages begin.
-pub(crate) const TEST_ID_START: &str = "test";
 
 /// Longest error that is stored, in characters.
 const ERROR_CHARS_MAX: usize = 200;
@@ -95,13 +85,6 @@ pub(crate) fn usage_fact(
         tracing::warn!(?channel, provider = provider.name(), error, "a provider for alerts fails");
     }
     AlertProgressFact::ProviderUsed { channel, provider: provider.name().to_owned(), sent, failed, error }
-}
-
-/// Returns the message with which a provider is tested.
-pub fn test_message(entropy: &dyn Entropy, language: Language, to: &str) -> Envelope {
-    let text = Texts::of(language).test.to_owned();
-    let id = format!("{TEST_ID_START}{}", secret::alphanumeric(entropy, 28));
-    Envelope { id, to: to.to_owned(), subject: text.clone(), text, ..Envelope::default() }
 }
 
 /// Tests a provider, with a message if there is an address, and records the result.

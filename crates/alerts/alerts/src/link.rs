@@ -5,11 +5,13 @@ use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use hmac::{Hmac, Mac as _};
 use sha2::{Digest as _, Sha256};
 
+pub use alphorn_alert_channels::text::short_hash;
+
 /// The path of links, without the token. It is short because text messages are.
 pub(crate) const PATH: &str = "/_alphorn/a";
 
 /// The length of an alert's id, and of a recipient's handle.
-pub(crate) const ID_CHARS: usize = 12;
+pub const ID_CHARS: usize = 12;
 
 const TAG_BYTES: usize = 12;
 
@@ -42,7 +44,7 @@ impl LinkKey {
     }
 
     /// Derives the secret of a webhook. The input is longer than the subject of any link, so no link reveals it.
-    pub(crate) fn webhook_secret(&self, salt: &str) -> [u8; 32] {
+    pub fn webhook_secret(&self, salt: &str) -> [u8; 32] {
         self.0
             .clone()
             .chain_update("the secret of the webhook with the salt ")
@@ -53,7 +55,7 @@ impl LinkKey {
     }
 
     /// Derives the key that signs reports. This input is longer than the subject of any link, too.
-    pub(crate) fn report_seed(&self) -> [u8; 32] {
+    pub fn report_seed(&self) -> [u8; 32] {
         self.0.clone().chain_update("the seed of the key that signs reports").finalize().into_bytes().into()
     }
 
@@ -67,12 +69,7 @@ impl LinkKey {
     }
 }
 
-/// Returns the first hexadecimal digits of the hash of a text.
-pub(crate) fn short_hash(text: &str, digits: usize) -> String {
-    Sha256::digest(text).iter().take(digits / 2).map(|byte| format!("{byte:02x}")).collect()
-}
-
 /// Returns what the log contains instead of a random token.
-pub(crate) fn token_hash(token: &str) -> String {
+pub fn token_hash(token: &str) -> String {
     short_hash(token, 64)
 }

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use alphorn_alert_channels::provider::Provider;
 use alphorn_alert_tables::Alert;
 use alphorn_engine::{ReadError, push::Pusher};
 use alphorn_host::premises::{Premises, Service, ServiceKind};
 use alphorn_model::alert::Channel;
 use alphorn_store::Reader;
 
-use crate::{health::CHANNELS, provider::Provider, service::Settings};
+use crate::{health::CHANNELS, service::Settings};
 
 /// Users choose their push gateways. All but the most used ones count as needing the Internet.
 const GATEWAYS_MAX: usize = 20;

@@ -1,4 +1,4 @@
-//! The meeting about an alert or an incident. The first request opens it, and every request returns its link.
+//! The meeting about an alert. The first request opens it, and every request returns its link.
 
 use std::sync::Arc;
 
@@ -7,11 +7,9 @@ use alphorn_model::fact::{Actor, AlertFact, AuditAction};
 use alphorn_model::{Aggregate, Fact, OwnedUserId, Refusal, alert::Ending};
 
 use crate::{
-    access::{Access, IncidentRight, require},
+    access::Access,
     commands::{audit, conflict},
-    incidents::{call_id, heading},
     message::meeting_link,
-    people::is_active,
     service::Alerts,
     texts::Texts,
 };
@@ -43,41 +41,8 @@ pub(crate) async fn open_for_alert(
     Ok(link)
 }
 
-/// Everybody with a role is invited, and those who have answered the calls for roles get the link.
-pub(crate) async fn open_for_incident(
-    alerts: &Alerts,
-    actor: Actor,
-    user: &OwnedUserId,
-    id: String,
-) -> Result<String, Refusal> {
-    let name = user.to_string();
-    let read = alerts.engine.read(move |reader| {
-        let (incident, right) = Access::of(reader, &name)?.visible_incident(reader, &id)?;
-        require(right != IncidentRight::Read)?;
-        let mut holders = Vec::new();
-        for holder in incident.roles.iter().filter_map(|role| role.holder.clone()) {
-            if holder != name && is_active(reader, &holder)? {
-                holders.push(holder);
-            }
-        }
-        Ok((incident, holders))
-    });
-    let (incident, holders) = read.await?;
-    if incident.closed_at.is_some() {
-        return Err(conflict("the incident is closed"));
-    }
-    let (occasion, title) =
-        (format!("incident {} {}", incident.id, incident.opened_at), heading(&incident.opening));
-    let about = (title.as_str(), incident.opening.template.language);
-    let (meeting, link) = alerts.settings.meetings.open_for(&occasion, user, about, holders).await?;
-    for role in 0..incident.roles.len() {
-        send_link(alerts, actor.clone(), call_id(&incident, role), meeting.clone()).await?;
-    }
-    Ok(link)
-}
-
 /// Sends the link to the people who answer an alert, if it exists and has no meeting yet.
-async fn send_link(alerts: &Alerts, actor: Actor, id: String, meeting: String) -> Result<(), Refusal> {
+pub async fn send_link(alerts: &Alerts, actor: Actor, id: String, meeting: String) -> Result<(), Refusal> {
     let action = AuditAction::new(actor, "alerts.open_meeting").on_target(&id);
     let decision = alerts.engine.decide(Aggregate::Alert(id.clone()), move |reader| {
         let facts =

@@ -10,7 +10,7 @@ use crate::{
     people::Person,
     schedule::format_utc,
     service::Settings,
-    sms_callback,
+    sms::callback,
     texts::{DeliveryTexts, PhoneTexts, Texts},
 };
 
@@ -72,7 +72,7 @@ pub(crate) fn compose(
                 texts.labelled(texts.sender, &Person::sender_of(reader, alert)?.name),
                 person_line(texts.deputy_of, recipient.deputy_of.as_deref())?,
                 how_to_answer(settings, alert, delivery),
-                sms_callback::reply_prompt(settings, alert, key),
+                callback::reply_prompt(settings, alert, key),
             ];
             (severity_label(texts, alert.plan.severity), lines)
         }
@@ -80,7 +80,7 @@ pub(crate) fn compose(
         Notice::Hint => {
             let own = DeliveryTexts::of(alert.plan.language);
             let ways =
-                [how_to_answer(settings, alert, delivery), sms_callback::reply_prompt(settings, alert, key)];
+                [how_to_answer(settings, alert, delivery), callback::reply_prompt(settings, alert, key)];
             (own.hint, [own.hint_text.to_owned()].into_iter().chain(ways).collect())
         }
         Notice::Meeting => {

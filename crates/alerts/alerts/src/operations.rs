@@ -1,32 +1,19 @@
-//! What the server's own operations, such as self-drills, need from alerts: who is on duty, messages, and incidents.
+//! What the server's own operations, such as self-drills, need from alerts: who is on duty, and messages.
 
-use alphorn_alert_tables::prelude::*;
 use alphorn_domain::{MemberDetails, NewRoom};
 use alphorn_engine::{ReadError, RoomCommand, member_details};
-use alphorn_model::{
-    Aggregate, Fact, OwnedRoomId, OwnedUserId, Refusal, TimestampMs,
-    alert::Severity,
-    fact::{Actor, AuditAction, IncidentFact},
-    incident::{Entry, IncidentChange, IncidentTemplate, Opening, RoleTemplate},
-    integration::SourceFormat,
-};
+use alphorn_model::{OwnedRoomId, OwnedUserId, Refusal, TimestampMs};
 use alphorn_store::Reader;
 use serde_json::json;
 
 use crate::{
-    access::{officers, require},
-    commands::audit,
+    access::officers,
     duty::on_call,
-    link::token_hash,
     people::{is_active, is_member},
     rooms,
     service::Alerts,
-    sources::intake,
     texts::Texts,
 };
-
-/// The time until the first update of an incident is due.
-const UPDATE_SECONDS: u32 = 3_600;
 
 /// Returns who is on duty in a rota, or else the officers.
 ///
@@ -38,15 +25,6 @@ pub fn duty_officers(
     at: TimestampMs,
 ) -> Result<Vec<String>, ReadError> {
     rota.map_or_else(|| officers(reader), |rota| on_call(reader, rota, at))
-}
-
-/// Checks that a token belongs to a source with the format `watcher`.
-///
-/// # Errors
-/// If it does not.
-pub fn check_watcher(reader: &Reader<'_>, source: &str, token: &str) -> Result<(), ReadError> {
-    let stored = intake::authenticate(reader, source, &token_hash(token))?;
-    Ok(require(stored.source.format == SourceFormat::Watcher)?)
 }
 
 impl Alerts {
@@ -118,61 +96,5 @@ impl Alerts {
         let handle = self.engine.room(room);
         handle.execute(RoomCommand::Admit { user: user.clone(), details: details.clone() }).await?;
         handle.execute(RoomCommand::Join { user, details }).await.map(drop)
-    }
-
-    /// Opens an incident in the name of the duty officer, once for each id. It calls the rota; without one, the
-    /// administrators are alerted.
-    ///
-    /// # Errors
-    /// If nothing can be written.
-    pub async fn open_incident(
-        &self,
-        id: &str,
-        title: &str,
-        text: &str,
-        rota: Option<&str>,
-    ) -> Result<(), Refusal> {
-        let (language, now) = (self.settings.language, self.engine.now_ms());
-        let role = RoleTemplate {
-            name: crate::texts::IncidentTexts::of(language).lead.to_owned(),
-            rota: rota.map(str::to_owned),
-        };
-        let template = IncidentTemplate {
-            name: title.to_owned(),
-            severity: Severity::Urgent,
-            language,
-            roles: vec![role.clone()],
-            checklist: Vec::new(),
-            update_seconds: UPDATE_SECONDS,
-        };
-        let note = Entry {
-            change: IncidentChange::Note { text: text.to_owned() },
-            by: None,
-            at: now,
-            original: None,
-        };
-        let incident = id.to_owned();
-        let decision = self.engine.decide(Aggregate::Incident(incident.clone()), move |reader| {
-            let mut people = duty_officers(reader, role.rota.as_deref(), now)?;
-            if people.is_empty() {
-                people.extend(reader.administrator()?);
-            }
-            let (Some(by), None) = (people.first().cloned(), reader.incident(&incident)?) else {
-                return Ok((Vec::new(), ()));
-            };
-            let opening =
-                Opening { title: template.name.clone(), template: template.clone(), by, drill: false };
-            let facts = vec![
-                Fact::Incident(IncidentFact::Opened(Box::new(opening), people)),
-                Fact::Incident(IncidentFact::Changed(Box::new(note.clone()), incident.clone())),
-                audit(AuditAction::new(Actor::server(), "alerts.open_incident").on_target(&incident)),
-            ];
-            Ok((facts, ()))
-        });
-        decision.await?;
-        if rota.is_none() {
-            self.alert_administrators(id, title, text).await?;
-        }
-        Ok(())
     }
 }

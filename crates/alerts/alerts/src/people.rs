@@ -1,5 +1,6 @@
 //! What alerts need to know about people: whether they can be alerted, their names and their addresses.
 
+use alphorn_alert_channels::phone_numbers::parse_number;
 use alphorn_alert_tables::{Alert, Recipient, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
@@ -14,7 +15,6 @@ use alphorn_store::{Account, Membership, Reader};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::phone_numbers::parse_number;
 use crate::queries::Queries as _;
 use crate::service::Settings;
 
@@ -23,16 +23,17 @@ const FIELD_CHARS_MAX: usize = 100;
 
 /// A person.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
-pub(crate) struct Person {
+pub struct Person {
     /// The user id, or `place:` and the id of a place. For the sender of an alert, it can also be `source:` and the id of a source, or `site:` and the
     /// server name of another site.
-    pub(crate) user_id: String,
+    pub user_id: String,
     /// The display name, or the user id without one.
-    pub(crate) name: String,
+    pub name: String,
 }
 
 impl Person {
-    pub(crate) fn find(reader: &Reader<'_>, user: &str) -> Result<Self, ReadError> {
+    /// Looks up the name.
+    pub fn find(reader: &Reader<'_>, user: &str) -> Result<Self, ReadError> {
         let name = match user.strip_prefix(SOURCE_PREFIX) {
             Some(_)
                 if let Some(id) = user.strip_prefix(CAP_PREFIX).and_then(|rest| rest.split(':').next()) =>
@@ -50,11 +51,13 @@ impl Person {
         Ok(Self { user_id: user.to_owned(), name })
     }
 
+    /// Returns the sender of an alert, also of another site.
     pub(crate) fn sender_of(reader: &Reader<'_>, alert: &Alert) -> Result<Self, ReadError> {
         let remote = alert.sender_name.clone().map(|name| Self { user_id: alert.sender.clone(), name });
         remote.map_or_else(|| Self::find(reader, &alert.sender), Ok)
     }
 
+    /// Returns a recipient, also of another site.
     pub(crate) fn of_recipient(reader: &Reader<'_>, recipient: &Recipient) -> Result<Self, ReadError> {
         let remote = recipient
             .remote
@@ -63,7 +66,8 @@ impl Person {
         remote.map_or_else(|| Self::find(reader, &recipient.user), Ok)
     }
 
-    pub(crate) fn find_optional(reader: &Reader<'_>, user: Option<&str>) -> Result<Option<Self>, ReadError> {
+    /// Like [`Person::find`], if there is an id.
+    pub fn find_optional(reader: &Reader<'_>, user: Option<&str>) -> Result<Option<Self>, ReadError> {
         user.map(|user| Self::find(reader, user)).transpose()
     }
 }
@@ -74,11 +78,12 @@ pub(crate) const fn is_active_account(account: &Account) -> bool {
 }
 
 /// Like [`is_active_account`], by user id.
-pub(crate) fn is_active(reader: &Reader<'_>, user: &str) -> Result<bool, ReadError> {
+pub fn is_active(reader: &Reader<'_>, user: &str) -> Result<bool, ReadError> {
     Ok(reader.account(user)?.is_some_and(|account| is_active_account(&account)))
 }
 
-pub(crate) fn is_member(reader: &Reader<'_>, room: &str, user: &str) -> Result<bool, ReadError> {
+/// Returns true if a user has joined a room.
+pub fn is_member(reader: &Reader<'_>, room: &str, user: &str) -> Result<bool, ReadError> {
     let Some(room) = reader.room(room)? else { return Ok(false) };
     Ok(reader.member(room.nid, user)?.is_some_and(|member| member.membership == Membership::Join))
 }
@@ -92,7 +97,7 @@ pub(crate) fn profile_text(reader: &Reader<'_>, user: &str, key: &str) -> Result
 }
 
 /// Returns the address at which a channel reaches a person.
-pub(crate) fn address(
+pub fn address(
     reader: &Reader<'_>,
     settings: &Settings,
     user: &str,

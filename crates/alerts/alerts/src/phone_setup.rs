@@ -2,6 +2,11 @@
 
 use std::sync::Arc;
 
+use alphorn_alert_channels::{
+    phone_numbers::parse_number,
+    provider::{Provider as _, test_message, with_timeout},
+    voice::{PhoneSystem, SETTING, SipSettings},
+};
 use alphorn_alert_tables::prelude::*;
 use alphorn_model::{
     Aggregate, Fact, Refusal,
@@ -15,11 +20,8 @@ use serde_json::{Map, json};
 
 use crate::{
     commands::{audit, conflict},
-    health::{self, ordinary_budget, test_message, usage_fact},
-    phone_numbers::parse_number,
-    provider::{Provider as _, with_timeout},
+    health::{self, ordinary_budget, usage_fact},
     service::Alerts,
-    voice::{PhoneSystem, SETTING, SipSettings},
 };
 
 /// The path at which the command line asks for a test call.

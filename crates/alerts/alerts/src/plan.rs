@@ -1,6 +1,6 @@
 //! The limits of alerts and templates, and the blanks of templates.
 
-use std::{collections::BTreeMap, ops::RangeInclusive};
+use std::collections::BTreeMap;
 
 use alphorn_model::{
     Refusal,
@@ -8,50 +8,27 @@ use alphorn_model::{
     text::fold,
 };
 
+pub use alphorn_alert_channels::text::{check_line, check_range, fill_blanks};
+
 /// Most parts of all audiences of one alert.
-pub(crate) const TARGETS_MAX: usize = 100;
+pub const TARGETS_MAX: usize = 100;
 
 /// Longest remark or closing note, in characters.
 pub(crate) const NOTE_CHARS_MAX: usize = 300;
 
 /// Longest title of an alert, in characters.
-pub(crate) const TITLE_CHARS_MAX: usize = 120;
+pub const TITLE_CHARS_MAX: usize = 120;
 
 /// Longest text that a person or a source can write, in characters.
-pub(crate) const TEXT_CHARS_MAX: usize = 600;
+pub const TEXT_CHARS_MAX: usize = 600;
 
 /// Most templates.
-pub(crate) const TEMPLATES_MAX: usize = 200;
+pub const TEMPLATES_MAX: usize = 200;
 
 const WEEK_SECONDS: u32 = 7 * 24 * 3_600;
 
-/// Refuses a number outside a range.
-pub(crate) fn check_range<T>(what: &str, value: T, range: RangeInclusive<T>) -> Result<(), Refusal>
-where
-    T: PartialOrd + std::fmt::Display,
-{
-    if range.contains(&value) {
-        return Ok(());
-    }
-    Err(Refusal::invalid_param(format!(
-        "{what} must be {} to {}, but is {value}",
-        range.start(),
-        range.end()
-    )))
-}
-
-/// Refuses a text that has the wrong length, or is not one line.
-pub(crate) fn check_line(what: &str, text: &str, length: RangeInclusive<usize>) -> Result<(), Refusal> {
-    if text.contains(char::is_control) {
-        return Err(Refusal::invalid_param(format!("{what} contains control characters")));
-    }
-    let what = format!("the length of {what}");
-    check_range(&what, text.trim().chars().count(), length.clone())?;
-    check_range(&what, text.chars().count(), length)
-}
-
 /// Refuses an id that cannot be that of a template, rota, source or webhook.
-pub(crate) fn check_id(id: &str) -> Result<(), Refusal> {
+pub fn check_id(id: &str) -> Result<(), Refusal> {
     if !id.bytes().all(|byte| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-') {
         return Err(Refusal::invalid_param("an id can contain only a-z, 0-9 and -"));
     }
@@ -59,7 +36,7 @@ pub(crate) fn check_id(id: &str) -> Result<(), Refusal> {
 }
 
 /// All parts of the audiences of all steps.
-pub(crate) fn targets(plan: &Plan) -> impl Iterator<Item = &Target> {
+pub fn targets(plan: &Plan) -> impl Iterator<Item = &Target> {
     plan.steps.iter().flat_map(|step| &step.audience)
 }
 
@@ -103,20 +80,6 @@ fn check_check_in(plan: &Plan) -> Result<(), Refusal> {
         ));
     }
     Ok(())
-}
-
-/// Replaces each `{name}` for which `value` returns a text. The inserted texts are not searched for blanks.
-pub fn fill_blanks(pattern: &str, mut value: impl FnMut(&str) -> Option<String>) -> String {
-    let mut parts = pattern.split('{');
-    let mut filled = parts.next().unwrap_or_default().to_owned();
-    for part in parts {
-        let blank = part.split_once('}').filter(|(name, _)| !name.is_empty());
-        match blank.and_then(|(name, rest)| Some((value(name)?, rest))) {
-            Some((text, rest)) => filled.extend([text.as_str(), rest]),
-            None => filled.extend(["{", part]),
-        }
-    }
-    filled
 }
 
 /// Fills in all blanks of a template.

@@ -22,15 +22,17 @@ pub struct Principal {
 }
 
 /// The circumstances of a query or decision.
-pub(crate) struct Context {
-    pub(crate) access: Access,
-    pub(crate) now: TimestampMs,
+pub struct Context {
+    /// The permissions of the principal.
+    pub access: Access,
+    /// When the request began.
+    pub now: TimestampMs,
     actor: Actor,
 }
 
 impl Context {
     /// An entry for the audit log.
-    pub(crate) fn action(&self, name: &'static str, target: &str) -> AuditAction {
+    pub fn action(&self, name: &'static str, target: &str) -> AuditAction {
         let action = AuditAction::new(self.actor.clone(), name).on_target(target);
         if self.actor.user.is_some() { action } else { action.with("from", self.access.user.as_str()) }
     }
@@ -46,7 +48,8 @@ impl Principal {
         }
     }
 
-    pub(crate) async fn read<T: Send + 'static>(
+    /// Reads the store, with the permissions in the same snapshot.
+    pub async fn read<T: Send + 'static>(
         &self,
         read: impl FnOnce(&Reader<'_>, &Context) -> Result<T, ReadError> + Send + 'static,
     ) -> Result<T, Refusal> {
@@ -55,7 +58,7 @@ impl Principal {
     }
 
     /// Decides on a change. A request that is refused never locks the aggregate, so it cannot delay others.
-    pub(crate) async fn decide<T: Send + 'static>(
+    pub async fn decide<T: Send + 'static>(
         &self,
         aggregate: Aggregate,
         decide: impl Fn(&Reader<'_>, &Context) -> Result<(Vec<Fact>, T), ReadError> + Send + Sync + 'static,
@@ -69,7 +72,7 @@ impl Principal {
     }
 
     /// Like [`Principal::decide`], without a result.
-    pub(crate) async fn change(
+    pub async fn change(
         &self,
         aggregate: Aggregate,
         decide: impl Fn(&Reader<'_>, &Context) -> Result<Vec<Fact>, ReadError> + Send + Sync + 'static,

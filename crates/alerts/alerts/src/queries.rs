@@ -1,75 +1,73 @@
-//! The queries that only this package needs.
+//! The queries of this package and its parts.
 
-pub(crate) mod cap;
-pub(crate) mod incidents;
-pub(crate) mod rotas;
+pub mod rotas;
 pub(crate) mod sites;
-pub(crate) mod sources;
-pub(crate) mod webhooks;
 
 use alphorn_alert_tables::{Alert, Recipient, day_before};
 use alphorn_model::alert::{Channel, Contact, NEED_HELP, Plan, Stage};
 use alphorn_model::fact::GatewayFailure;
+use alphorn_model::incident::IncidentTemplate;
 use alphorn_model::{Position, TimestampMs};
 use alphorn_store::sql::from_json;
 use alphorn_store::{Reader, Result};
 
 /// A push gateway for which notifications wait.
 #[derive(Debug, Clone)]
-pub(crate) struct FailingGateway {
+pub struct FailingGateway {
     /// Its oldest failure.
-    pub(crate) failure: GatewayFailure,
+    pub failure: GatewayFailure,
     /// The time of that failure.
-    pub(crate) since: TimestampMs,
+    pub since: TimestampMs,
     /// The number of people who are affected.
-    pub(crate) people: u32,
+    pub people: u32,
     /// The number of those whose error suggests an outage.
-    pub(crate) outages: u32,
+    pub outages: u32,
 }
 
 /// What is known about a provider.
 #[derive(Debug, Clone, Default)]
-pub(crate) struct ProviderHealth {
+pub struct ProviderHealth {
     /// When it was last used or tested.
-    pub(crate) checked_at: Option<TimestampMs>,
+    pub checked_at: Option<TimestampMs>,
     /// Why it does not work.
-    pub(crate) error: Option<String>,
+    pub error: Option<String>,
     /// The messages that it accepted within the last 24 hours.
-    pub(crate) sent: u32,
+    pub sent: u32,
     /// The messages that it did not accept within the last 24 hours.
-    pub(crate) failed: u32,
+    pub failed: u32,
 }
 
 /// An event or a read receipt of a person in their alert room.
 #[derive(Debug, Clone)]
-pub(crate) struct Reply {
+pub struct Reply {
     /// The position of the event or receipt.
-    pub(crate) position: Position,
+    pub position: Position,
     /// The person.
-    pub(crate) user: String,
+    pub user: String,
     /// The numeric id of the room.
-    pub(crate) room: i64,
+    pub room: i64,
     /// When it was sent.
-    pub(crate) time: TimestampMs,
+    pub time: TimestampMs,
     /// For a receipt, the position of the event that was read.
-    pub(crate) read_up_to: Option<Position>,
+    pub read_up_to: Option<Position>,
 }
 
 /// The number of recipients with the same department, stage and answer.
 #[derive(Debug, Clone)]
-pub(crate) struct RecipientCount {
+pub struct RecipientCount {
     /// The department.
-    pub(crate) department: String,
+    pub department: String,
     /// The stage.
-    pub(crate) stage: Stage,
+    pub stage: Stage,
     /// The number of the answer; 0 without one.
-    pub(crate) choice: u8,
+    pub choice: u8,
     /// The number of recipients.
-    pub(crate) count: u32,
+    pub count: u32,
 }
 
+/// The queries, as methods of the reader.
 #[easy_ext::ext(Queries)]
-pub(crate) impl Reader<'_> {
+pub impl Reader<'_> {
     /// Returns the ids of all recipients of an alert.
     fn recipient_ids(&self, alert: &str) -> Result<Vec<String>> {
         self.all("SELECT user FROM alert_recipients WHERE alert = ?1", [alert], |row| row.get(0))
@@ -229,6 +227,13 @@ pub(crate) impl Reader<'_> {
     fn alert_curve(&self, alert: &str) -> Result<Vec<(u64, u32, u32)>> {
         let sql = "SELECT seconds, reached, answered FROM alert_curve WHERE alert = ?1 ORDER BY seconds";
         self.all(sql, [alert], |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)))
+    }
+
+    /// Returns all templates of incidents, ordered by id. Their number is limited where they are created.
+    fn incident_templates(&self) -> Result<Vec<(String, IncidentTemplate)>> {
+        self.all("SELECT id, content FROM incident_templates ORDER BY id", [], |row| {
+            Ok((row.get(0)?, from_json(row, 1)?))
+        })
     }
 
     /// Returns a template by its id.

@@ -57,7 +57,7 @@ pub fn report_csv(reader: &Reader<'_>, alert: &Alert) -> Result<String, ReadErro
 
 /// Quotes a text that people have written. An apostrophe keeps spreadsheets from running it as a formula, also those that
 /// split lines at semicolons.
-pub(crate) fn cell(text: &str) -> String {
+pub fn cell(text: &str) -> String {
     let defuse = |part: &str| {
         let is_formula = part.trim_start_matches([' ', '"']).starts_with(['=', '+', '-', '@']);
         format!("{}{}", if is_formula { "'" } else { "" }, part.replace('"', "\"\""))

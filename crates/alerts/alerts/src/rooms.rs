@@ -30,17 +30,14 @@ const DIRECT_CHATS: &str = "m.direct";
 
 /// The alert room of a person.
 #[derive(Clone)]
-pub(crate) struct AlertRoom {
-    pub(crate) id: OwnedRoomId,
+pub struct AlertRoom {
+    /// Its id.
+    pub id: OwnedRoomId,
     is_joined: bool,
 }
 
 /// Returns the alert room of a person, unless an administrator has closed it or removed the service from it.
-pub(crate) fn find(
-    reader: &Reader<'_>,
-    service: &OwnedUserId,
-    user: &str,
-) -> Result<Option<AlertRoom>, ReadError> {
+pub fn find(reader: &Reader<'_>, service: &OwnedUserId, user: &str) -> Result<Option<AlertRoom>, ReadError> {
     let Some(nid) = reader.alert_room(user)? else { return Ok(None) };
     let Some(room) = reader.room_by_nid(nid)?.filter(|room| !room.closed) else { return Ok(None) };
     let membership = |user| reader.member(nid, user).map(|member| member.map(|member| member.membership));
@@ -53,11 +50,7 @@ pub(crate) fn find(
 }
 
 /// Returns the alert room of a person. It is created if necessary, and a person who has left it joins again.
-pub(crate) async fn open(
-    alerts: &Alerts,
-    user: &str,
-    found: Option<AlertRoom>,
-) -> Result<OwnedRoomId, Refusal> {
+pub async fn open(alerts: &Alerts, user: &str, found: Option<AlertRoom>) -> Result<OwnedRoomId, Refusal> {
     let room = match found {
         Some(AlertRoom { id, is_joined: true }) => return Ok(id),
         Some(AlertRoom { id, .. }) => id,
@@ -111,7 +104,7 @@ async fn mark_direct(alerts: &Alerts, user: String, room: OwnedRoomId) -> Result
 }
 
 /// Sends an event as the service. The room stores it once, however often it is sent with the same `id`.
-pub(crate) async fn send(
+pub async fn send(
     alerts: &Alerts,
     room: &OwnedRoomId,
     event_type: &str,

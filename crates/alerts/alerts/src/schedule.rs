@@ -13,7 +13,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 /// The length of a day without a clock change.
-pub(crate) const DAY_MS: TimestampMs = 24 * 3_600_000;
+pub const DAY_MS: TimestampMs = 24 * 3_600_000;
 
 /// A period in which the same people are on duty.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, JsonSchema)]
@@ -31,14 +31,14 @@ fn invalid(expected: &str) -> Refusal {
 }
 
 /// Parses a day.
-pub(crate) fn parse_day(text: &str) -> Result<Date, Refusal> {
+pub fn parse_day(text: &str) -> Result<Date, Refusal> {
     let day =
         text.parse::<Date>().ok().filter(|day| (2000..2200).contains(&day.year()) && day.to_string() == text);
     day.ok_or_else(|| invalid("a day such as 2027-01-04"))
 }
 
 /// Parses a time of day.
-pub(crate) fn parse_time(text: &str) -> Result<Time, Refusal> {
+pub fn parse_time(text: &str) -> Result<Time, Refusal> {
     let time = Time::strptime("%H:%M", text).ok().filter(|time| time.strftime("%H:%M").to_string() == text);
     time.ok_or_else(|| invalid("a time such as 08:00"))
 }
@@ -52,17 +52,17 @@ fn milliseconds(timestamp: Timestamp) -> TimestampMs {
 }
 
 /// Formats an instant in UTC.
-pub(crate) fn format_utc(instant: TimestampMs, pattern: &str) -> String {
+pub fn format_utc(instant: TimestampMs, pattern: &str) -> String {
     timestamp(instant).strftime(pattern).to_string()
 }
 
 /// A day and all following ones.
-pub(crate) fn days_from(first: Date) -> impl Iterator<Item = Date> {
+pub fn days_from(first: Date) -> impl Iterator<Item = Date> {
     std::iter::successors(Some(first), |day| day.tomorrow().ok())
 }
 
 /// A time zone from the database in the program, so that all nodes of one version agree.
-pub struct Zone(pub(crate) TimeZone);
+pub struct Zone(pub TimeZone);
 
 impl Zone {
     /// Looks a zone up.
@@ -78,7 +78,7 @@ impl Zone {
 
     /// The first instant at which clocks show a time or a later one: the first of two times when they are set back, and
     /// the moment of the change when they skip it.
-    pub(crate) fn instant(&self, time: DateTime) -> TimestampMs {
+    pub fn instant(&self, time: DateTime) -> TimestampMs {
         let candidates = self.0.to_ambiguous_timestamp(time);
         let is_skipped = matches!(candidates.offset(), AmbiguousOffset::Gap { .. });
         let earlier = candidates.earlier().unwrap_or(Timestamp::MAX);
@@ -87,7 +87,7 @@ impl Zone {
     }
 
     /// Parses a time in this zone, or one with an offset.
-    pub(crate) fn parse(&self, text: &str) -> Result<TimestampMs, Refusal> {
+    pub fn parse(&self, text: &str) -> Result<TimestampMs, Refusal> {
         let local = || DateTime::strptime("%Y-%m-%dT%H:%M", text).map(|time| self.instant(time));
         text.parse()
             .map(milliseconds)
@@ -95,7 +95,8 @@ impl Zone {
             .map_err(|_| invalid("a time such as 2027-01-04T08:00"))
     }
 
-    pub(crate) fn day(&self, instant: TimestampMs) -> Date {
+    /// Returns the local date of an instant.
+    pub fn day(&self, instant: TimestampMs) -> Date {
         self.0.to_datetime(timestamp(instant)).date()
     }
 
@@ -107,7 +108,7 @@ impl Zone {
 }
 
 /// The part of a period that is within another one.
-pub(crate) fn clip(period: Period, within: Period) -> Option<Period> {
+pub fn clip(period: Period, within: Period) -> Option<Period> {
     let part = Period { start: period.start.max(within.start), end: period.end.min(within.end) };
     (part.start < part.end).then_some(part)
 }
@@ -125,7 +126,7 @@ fn extend(shifts: &mut Vec<Shift>, next: Shift) {
 }
 
 /// Returns the shifts of one layer within a period.
-pub(crate) fn layer_shifts(zone: &Zone, layer: &Layer, within: Period) -> Result<Vec<Shift>, Refusal> {
+pub fn layer_shifts(zone: &Zone, layer: &Layer, within: Period) -> Result<Vec<Shift>, Refusal> {
     let (first, from, to) = (parse_day(&layer.first_day)?, parse_time(&layer.from)?, parse_time(&layer.to)?);
     let last = layer.last_day.as_deref().map(parse_day).transpose()?.unwrap_or(Date::MAX);
     // The margins cover shifts that start on the day before, and clocks that change across midnight.
@@ -227,7 +228,7 @@ pub fn final_shifts<E: From<Refusal>>(
 }
 
 /// Returns the periods in which a person is on duty without a break.
-pub(crate) fn periods_of(shifts: &[Shift], user: &str) -> Vec<Period> {
+pub fn periods_of(shifts: &[Shift], user: &str) -> Vec<Period> {
     let mut own = Vec::new();
     for shift in shifts.iter().filter(|shift| shift.people.iter().any(|person| person == user)) {
         extend(&mut own, Shift { period: shift.period, people: Vec::new(), gap: false });

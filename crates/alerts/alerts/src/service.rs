@@ -6,6 +6,7 @@ use std::{
     sync::{Arc, OnceLock, Weak, atomic::AtomicU64},
 };
 
+use alphorn_alert_channels::{provider::Route, sms::report::SmsCallback, voice::Voice};
 use alphorn_egress::Egress;
 use alphorn_emergency_journal::AlertSender;
 use alphorn_engine::{Engine, ReadError, budget::Caller};
@@ -14,15 +15,12 @@ use alphorn_meetings::Meetings;
 use alphorn_model::{
     Aggregate, Fact, OwnedUserId, Refusal, RoomVersionId, UserId,
     alert::{Channel, Language, SERVICE_LOCALPART},
-    fact::{AlertProgressFact, AlertSetupFact, CapFact, RotaFact, SourceFact, WebhookFact},
+    fact::{AlertProgressFact, AlertSetupFact, WebhookFact},
 };
 use alphorn_store::Reader;
 use tokio::sync::{Mutex, watch};
 
-use crate::{
-    desktop_hub::Hub, link::LinkKey, mail_port::MailPort, provider::Route, sms_report::SmsCallback,
-    voice::Voice,
-};
+use crate::{desktop_hub::Hub, link::LinkKey};
 
 /// The configuration of alerts.
 pub struct Settings {
@@ -55,30 +53,18 @@ pub struct Settings {
 /// The alert service. Cheap to clone.
 #[derive(Clone)]
 pub struct Alerts {
-    pub(crate) engine: Engine,
+    /// It uses the emergency journal while the log is away.
+    pub engine: Engine,
     /// Whether this node takes steps and uses providers.
     pub(crate) sender: AlertSender,
-    pub(crate) settings: Arc<Settings>,
+    /// The configuration.
+    pub settings: Arc<Settings>,
     /// The user who sends alerts in rooms.
-    pub(crate) user: OwnedUserId,
+    pub user: OwnedUserId,
     /// Changes with each record about an alert.
-    pub(crate) alert_facts: watch::Receiver<()>,
+    pub(crate) alert_facts: Changes,
     /// Changes with each record about roles.
-    pub(crate) role_changes: watch::Receiver<()>,
-    /// Changes with the rules and overrides of rotas.
-    pub(crate) rota_changes: watch::Receiver<()>,
-    /// Changes when a message about a rota is queued.
-    pub(crate) rota_messages: watch::Receiver<()>,
-    /// Changes with each record about an incident.
-    pub(crate) incident_facts: watch::Receiver<()>,
-    /// Changes with CAP sources and their warnings.
-    pub(crate) cap_facts: watch::Receiver<()>,
-    /// Changes when a CAP source is saved or deleted.
-    pub(crate) cap_source_changes: watch::Receiver<()>,
-    /// Changes with sources and their signals.
-    pub(crate) source_facts: watch::Receiver<()>,
-    /// Changes when a webhook is saved or deleted.
-    pub(crate) webhook_changes: watch::Receiver<()>,
+    pub(crate) role_changes: Changes,
     /// Replies from one number are judged one after another.
     pub(crate) reply_locks: Arc<[Mutex<()>; REPLY_LOCKS]>,
     /// The last day on which a report of an SMS gateway was refused, since the Unix epoch.
@@ -87,7 +73,6 @@ pub struct Alerts {
     pub(crate) last_time: Arc<Mutex<(Instant, u64)>>,
     /// The desktop programs that are connected.
     pub(crate) desktops: Arc<Hub>,
-    pub(crate) mail_port: Arc<MailPort>,
     neighbours: Arc<OnceLock<Neighbours>>,
 }
 
@@ -99,6 +84,20 @@ struct Neighbours {
     policies: Option<Weak<dyn SignInRules>>,
 }
 
+/// Changes whenever a certain kind of fact is applied.
+pub type Changes = watch::Receiver<()>;
+
+/// Watches a kind of fact, for as long as the engine runs.
+pub fn changes(engine: &Engine, is_trigger: fn(&Fact) -> bool) -> Changes {
+    let (sender, receiver) = watch::channel(());
+    engine.notifier().add_record_hook(move |record| {
+        if record.facts.iter().any(is_trigger) {
+            sender.send_replace(());
+        }
+    });
+    receiver
+}
+
 impl Alerts {
     /// Creates the service.
     ///
@@ -107,53 +106,21 @@ impl Alerts {
     pub fn new(engine: Engine, settings: Settings, sender: AlertSender) -> Result<Self, Refusal> {
         let user = UserId::parse(format!("@{SERVICE_LOCALPART}:{}", engine.server_name()))
             .map_err(|_| Refusal::invalid_param("the server name is too long for alerts"))?;
-        let on = |is_trigger: fn(&Fact) -> bool| {
-            let (sender, receiver) = watch::channel(());
-            engine.notifier().add_record_hook(move |record| {
-                if record.facts.iter().any(is_trigger) {
-                    sender.send_replace(());
-                }
-            });
-            receiver
-        };
         Ok(Self {
-            alert_facts: on(|fact| {
+            alert_facts: changes(&engine, |fact| {
                 matches!(
                     fact,
                     Fact::Alert(_) | Fact::AlertProgress(_) | Fact::Webhook(WebhookFact::TestRequested(_))
                 )
             }),
-            role_changes: on(|fact| matches!(fact, Fact::AlertSetup(AlertSetupFact::RolesChanged { .. }))),
-            rota_changes: on(|fact| {
-                matches!(
-                    fact,
-                    Fact::Rota(
-                        RotaFact::Saved(_)
-                            | RotaFact::ShiftsImported { .. }
-                            | RotaFact::RosterRemoved {}
-                            | RotaFact::OverrideAdded(_)
-                            | RotaFact::OverrideRemoved(_)
-                    )
-                )
-            }),
-            rota_messages: on(|fact| matches!(fact, Fact::Rota(RotaFact::MessageQueued { .. }))),
-            incident_facts: on(|fact| matches!(fact, Fact::Incident(_))),
-            cap_facts: on(|fact| matches!(fact, Fact::Cap(_))),
-            cap_source_changes: on(|fact| {
-                matches!(fact, Fact::Cap(CapFact::Saved(..) | CapFact::Deleted {}))
-            }),
-            source_facts: on(
-                |fact| matches!(fact, Fact::Source(fact) if !matches!(fact, SourceFact::Called {} | SourceFact::RequestRefused(_) | SourceFact::RequestRead(_))),
-            ),
-            webhook_changes: on(|fact| {
-                matches!(fact, Fact::Webhook(WebhookFact::Saved { .. } | WebhookFact::Deleted(_)))
+            role_changes: changes(&engine, |fact| {
+                matches!(fact, Fact::AlertSetup(AlertSetupFact::RolesChanged { .. }))
             }),
             reply_locks: Arc::new(std::array::from_fn(|_| Mutex::default())),
             callback_refused_on: Arc::default(),
             last_time: Arc::new((Instant::now(), engine.now_ms()).into()),
             neighbours: Arc::default(),
             desktops: Arc::default(),
-            mail_port: Arc::new(MailPort::new(&engine)),
             engine,
             sender,
             settings: Arc::new(settings),
@@ -182,7 +149,7 @@ impl Alerts {
     }
 
     /// Reads for a follower. These reads have their own share of the store, and do not wait for other background work.
-    pub(crate) async fn read<T: Send + 'static>(
+    pub async fn read<T: Send + 'static>(
         &self,
         read: impl FnOnce(&Reader<'_>) -> Result<T, ReadError> + Send + 'static,
     ) -> Result<T, Refusal> {
@@ -205,7 +172,7 @@ impl Alerts {
 
 impl Settings {
     /// The providers of a channel. Chat has none.
-    pub(crate) fn route(&self, channel: Channel) -> &Route {
+    pub fn route(&self, channel: Channel) -> &Route {
         static NONE: Route = Route { providers: Vec::new(), messages_per_day_max: 0, test_address: None };
         match channel {
             Channel::Chat => &NONE,

@@ -3,6 +3,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use alphorn_alert_channels::mail::MailProvider;
+use alphorn_alert_channels::{
+    phone_numbers::AllowedNumbers,
+    provider::{Pace, Provider, Route},
+    sms::{
+        SmsGateway,
+        presets::{SmsAccount, SmsRequest},
+        report::{ReceiptFields, SmsCallback},
+    },
+    voice::{Asterisk, AsteriskSettings, PhoneSystem, Sip, Speech, Voice},
+};
 use alphorn_config::Config;
 use alphorn_egress::{Destinations, Egress};
 use alphorn_emergency_journal::AlertSender;
@@ -13,14 +24,12 @@ use alphorn_host::node;
 use alphorn_host::node::Node;
 use alphorn_mail::config::Email;
 use alphorn_mail::start::mailer_of;
-use alphorn_mail::{MailError, Mailer};
 use alphorn_meetings::Meetings;
 use alphorn_model::SystemEntropy;
 use anyhow::Context as _;
 use axum::http::StatusCode;
 use axum::routing::post;
 use axum::{Json, Router, extract::State};
-use futures_util::future::BoxFuture;
 use futures_util::{FutureExt as _, TryFutureExt as _};
 use hkdf::Hkdf;
 use sha2::Sha256;
@@ -29,14 +38,10 @@ use zeroize::Zeroizing;
 use crate::config::voice::audio_url;
 use crate::config::{AlertsConfig, parse_header};
 use crate::metrics::observe;
+use crate::phone_setup;
 use crate::readiness::Readiness;
 use crate::rehearsal;
-use crate::voice::{Asterisk, AsteriskSettings, PhoneSystem, Sip, Speech, Voice};
-use crate::{
-    Alerts, Envelope, LinkKey, Pace, Provider, ProviderError, ReceiptFields, Route, Settings, SmsAccount,
-    SmsCallback, SmsGateway, SmsRequest, config,
-};
-use crate::{phone_numbers::AllowedNumbers, phone_setup};
+use crate::{Alerts, LinkKey, Settings, config};
 
 /// The rate limits of the endpoints.
 pub const RATES: [(&str, Rate); 12] = [
@@ -68,7 +73,7 @@ const WEBHOOK_TIMEOUT: Duration = Duration::from_secs(15);
 /// What a mailbox of Exchange Online allows.
 const EXCHANGE_CONNECTIONS_MAX: u16 = 3;
 
-/// Creates the alert service, and starts its followers.
+/// Creates the alert service, and starts the followers that every node runs.
 pub fn start(
     node: &Node,
     key: &SigningKey,
@@ -96,14 +101,16 @@ pub fn start(
     observe(node, alerts.clone());
     crate::doctor::add_checks(node, &alerts);
     tokio::spawn(node::after_unmute(crate::run_sender(alerts.clone())));
-    tokio::spawn(node::after_unmute(crate::mail_intake::run(alerts.clone())));
-    let running = alerts.clone();
-    node.start_on_one_node("alerts", move |_| crate::run(running.clone()));
     Ok(alerts)
 }
 
+/// Starts the followers that need the log, with those of the parts.
+pub fn follow(node: &Node, alerts: Alerts, parts: crate::part::Parts) {
+    node.start_on_one_node("alerts", move |_| crate::run(alerts.clone(), Arc::clone(&parts)));
+}
+
 /// Derives the key for answer links, from which the other keys of alerts are derived.
-pub(crate) fn link_key(key: &SigningKey) -> anyhow::Result<LinkKey> {
+pub fn link_key(key: &SigningKey) -> anyhow::Result<LinkKey> {
     // All nodes share the signing key, so each of them accepts the links of the others.
     let mut secret = Zeroizing::new([0; 64]);
     let derived =
@@ -264,62 +271,6 @@ pub(crate) fn voice(config: &Config) -> anyhow::Result<Voice> {
     let providers = systems.iter().map(|system| Arc::new(system.clone()) as Arc<dyn Provider>).collect();
     let route = Route { providers, messages_per_day_max: voice.max_calls_per_day, test_address: None };
     Ok(Voice { route, systems, speech, sip, default_calls_max: voice.max_concurrent_calls })
-}
-
-struct MailProvider {
-    host: String,
-    name: String,
-    mailer: Mailer,
-    pace: Pace,
-}
-
-impl Provider for MailProvider {
-    fn host(&self) -> String {
-        self.host.clone()
-    }
-
-    fn name(&self) -> &str {
-        &self.name
-    }
-
-    fn send<'a>(&'a self, envelope: &'a Envelope) -> BoxFuture<'a, Result<(), ProviderError>> {
-        async move {
-            let Envelope { id, to, subject, text, .. } = envelope;
-            if envelope.is_urgent {
-                alphorn_mail::quota::make_way_for_alert();
-            }
-            let result = self.mailer.send(to, None, subject.clone(), text.clone(), Some(id)).await;
-            // A refused connection looks like the refusal of one e-mail, but means that the provider fails. A mail server that
-            // asks to wait gets no further connection.
-            if matches!(result, Err(MailError::Refused(_))) {
-                self.mailer.check_connection().await?;
-            }
-            result
-        }
-        .map_err(provider_error)
-        .boxed()
-    }
-
-    fn pace(&self) -> Pace {
-        self.pace
-    }
-
-    fn check(&self) -> Option<BoxFuture<'_, Result<(), ProviderError>>> {
-        Some(self.mailer.check().map_err(provider_error).boxed())
-    }
-}
-
-fn provider_error(error: MailError) -> ProviderError {
-    match error {
-        MailError::Refused(reason) => ProviderError::Refused(reason),
-        MailError::Deferred(reason) => ProviderError::Deferred(reason, None),
-        MailError::Unavailable(reason) if reason.contains("STARTTLS is not supported") => {
-            ProviderError::Unavailable(
-                "the mail server does not offer STARTTLS: check `encryption` and `port`".to_owned(),
-            )
-        }
-        MailError::Unavailable(reason) | MailError::Settings(reason) => ProviderError::Unavailable(reason),
-    }
 }
 
 /// Returns how fast a mail server takes e-mail.

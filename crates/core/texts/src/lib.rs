@@ -13,13 +13,18 @@ use catalogue::{Catalogue, LANGUAGES, Text};
 
 const LANGUAGE: &str = "alphorn_model::alert::Language";
 
-/// Defines a struct with a field for each text of a table. `of(language)` returns it in one language.
+/// Defines a struct with a field for each text of a table. `of(language)` returns it in one language. With `pub`
+/// before the name, other packages can use it.
 #[proc_macro]
-pub fn fields(name: TokenStream) -> TokenStream {
-    expand(&name.to_string(), |name, catalogue| {
+pub fn fields(input: TokenStream) -> TokenStream {
+    let input = input.to_string();
+    let (visibility, name) = input.split_once(' ').unwrap_or(("pub(crate)", &input));
+    expand(name, |name, catalogue| {
         let field = |(key, [text, ..]): (&String, &[Text; 4])| match text {
-            Text::One(_) => format!("pub(crate) {key}: &'static str,"),
-            Text::List(list) => format!("pub(crate) {key}: [&'static str; {}],", list.len()),
+            Text::One(_) => format!("#[doc = {key:?}] {visibility} {key}: &'static str,"),
+            Text::List(list) => {
+                format!("#[doc = {key:?}] {visibility} {key}: [&'static str; {}],", list.len())
+            }
         };
         let fields: String = catalogue.texts.iter().map(field).collect();
         let values = |language: usize| {
@@ -29,9 +34,11 @@ pub fn fields(name: TokenStream) -> TokenStream {
         };
         let all: String = (0..LANGUAGES.len()).map(values).collect();
         format!(
-            "pub(crate) struct {name} {{ {fields} }}
+            "/// Texts in one language.
+            {visibility} struct {name} {{ {fields} }}
              impl {name} {{
-                 pub(crate) const fn of(language: {LANGUAGE}) -> &'static Self {{ language.choose([{all}]) }}
+                 /// Returns them in a language.
+                {visibility} const fn of(language: {LANGUAGE}) -> &'static Self {{ language.choose([{all}]) }}
              }}"
         )
     })

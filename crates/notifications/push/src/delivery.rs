@@ -88,7 +88,9 @@ impl Sender {
     async fn restore(&self, key: &PusherKey, range: LogRange) {
         for _ in 0..READ_ATTEMPTS {
             let turn = self.reads.acquire().await;
-            if let Ok(notifications) = read_again(&self.engine, key.clone(), range).await {
+            if let Ok(notifications) =
+                read_again(&self.engine, self.settings.alerts, key.clone(), range).await
+            {
                 return self.queues.lock().restore(key, range, notifications);
             }
             drop(turn);
@@ -125,7 +127,7 @@ impl Sender {
             statistics.count_drop(gateway, "the service is not in `push.services`");
             return Ok(());
         }
-        if !is_still_valid(&self.engine, notification).await {
+        if !is_still_valid(&self.engine, self.settings.alerts, notification).await {
             return Ok(());
         }
         let send = || request::send(&self.engine, &self.egress, notification);

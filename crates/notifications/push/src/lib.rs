@@ -3,6 +3,7 @@
 //! are sent again. Devices that connect to this server are left to [`server`].
 //! Specification: Client-Server API, "Push Notifications"; Push Gateway API.
 
+pub mod alerts;
 mod backlog;
 mod delivery;
 mod lanes;
@@ -71,6 +72,8 @@ pub struct Settings {
     pub queue_bytes_max: u64,
     /// The hosts to which Web Push messages can be sent.
     pub web_push_services: Arc<[String]>,
+    /// Looks alerts up.
+    pub alerts: &'static dyn alerts::AlertLookup,
     /// Receives the results.
     pub statistics: Arc<Statistics>,
 }

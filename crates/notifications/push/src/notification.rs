@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use alphorn_alert_tables::prelude::*;
 use alphorn_engine::{
     Engine, ReadError,
     push::{self, Pusher, PusherKind, WebPushKeys, unread_notifications},
@@ -12,6 +11,8 @@ use alphorn_model::{Position, Refusal, TimestampMs, text::shorten};
 use alphorn_store::Reader;
 use alphorn_store::StoredEvent;
 use serde_json::Value;
+
+use crate::alerts::AlertLookup;
 
 /// Most notifications that wait in memory for one pusher.
 pub(crate) const QUEUE_LENGTH_MAX: usize = 200;
@@ -92,6 +93,7 @@ impl Notification {
 /// Reads the notifications of a range again, as far as their events are unread.
 pub(crate) async fn read_again(
     engine: &Engine,
+    alerts: &'static dyn AlertLookup,
     key: PusherKey,
     range: LogRange,
 ) -> Result<Vec<Notification>, Refusal> {
@@ -103,7 +105,7 @@ pub(crate) async fn read_again(
         let Some(pusher) = Pusher::of_user(reader, &key.user)?.into_iter().find(is_wanted) else {
             return Ok(Vec::new());
         };
-        let alert_room = reader.alert_room(&pusher.user)?;
+        let alert_room = alerts.room(reader, &pusher.user)?;
         let found = unread_notifications(
             &inner,
             reader,
@@ -119,7 +121,11 @@ pub(crate) async fn read_again(
 
 /// Checks whether a notification is still valid, because it may have waited for a long time. The device may have been
 /// signed out, the account locked, or the message deleted.
-pub(crate) async fn is_still_valid(engine: &Engine, notification: &Notification) -> bool {
+pub(crate) async fn is_still_valid(
+    engine: &Engine,
+    alerts: &'static dyn AlertLookup,
+    notification: &Notification,
+) -> bool {
     let (key, event_id) = (notification.key.clone(), notification.event_id.clone());
     let gateway = notification.gateway.clone();
     let is_valid = engine.read(move |reader| {
@@ -133,7 +139,8 @@ pub(crate) async fn is_still_valid(engine: &Engine, notification: &Notification)
                     reader.fact_position(id)?.map(|position| reader.event_at(position)).transpose()?;
                 match event.flatten() {
                     Some(event) => {
-                        event.redacted_by.is_none() && !is_left_out(reader, &event, &key.user, &gateway)?
+                        event.redacted_by.is_none()
+                            && !is_left_out(alerts, reader, &event, &key.user, &gateway)?
                     }
                     None => false,
                 }
@@ -148,17 +155,18 @@ pub(crate) async fn is_still_valid(engine: &Engine, notification: &Notification)
 
 /// Returns true if an event belongs to the rehearsal of an outage, and the gateway needs the Internet.
 fn is_left_out(
+    alerts: &dyn AlertLookup,
     reader: &Reader<'_>,
     event: &StoredEvent,
     user: &str,
     gateway: &str,
 ) -> Result<bool, ReadError> {
-    if reader.alert_room(user)? != Some(event.room) {
+    if alerts.room(reader, user)? != Some(event.room) {
         return Ok(false);
     }
     let event: Value = serde_json::from_str(event.pdu.get()).unwrap_or_default();
-    let alert = reader.alert(event["content"]["io.alphorn.alert"]["id"].as_str().unwrap_or_default())?;
-    Ok(alert.is_some_and(|alert| !alert.may_use(&ServiceKind::Push.id(gateway))))
+    let id = event["content"]["io.alphorn.alert"]["id"].as_str().unwrap_or_default();
+    alerts.leaves_out(reader, id, ServiceKind::Push.id(gateway))
 }
 
 /// Whether an account is neither locked nor deactivated.

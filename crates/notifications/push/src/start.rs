@@ -15,6 +15,7 @@ use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::registry::Registry;
 
+use crate::alerts::AlertLookup;
 use crate::{Cursor, CursorError, FileCursor, Settings, Statistics, follow};
 
 /// The name of the lease.
@@ -40,12 +41,17 @@ impl Cursor for ClusterCursor {
 }
 
 /// Starts the follower. `web_push_services` are the hosts that browsers can name.
-pub fn start(node: &Node, web_push_services: &[String]) -> anyhow::Result<()> {
+pub fn start(
+    node: &Node,
+    web_push_services: &[String],
+    alerts: &'static dyn AlertLookup,
+) -> anyhow::Result<()> {
     let config = &node.config;
     let egress = Egress::new(config.egress.destinations(), TIMEOUT, node.trusted_authorities.as_deref());
     let egress = Arc::new(egress.context("cannot create the HTTP client for other servers")?);
     let statistics = Arc::<Statistics>::default();
     let settings = Settings {
+        alerts,
         queue_bytes_max: config.limits.max_waiting_push_bytes,
         statistics: Arc::clone(&statistics),
         web_push_services: web_push_services.into(),

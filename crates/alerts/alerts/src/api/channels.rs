@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use alphorn_alert_channels::voice::TEST_FILE;
 use alphorn_http::{ApiBuilder, Path, Result};
 use alphorn_model::{ErrorCode, Refusal, alert::Channel};
 use axum::{Extension, response::IntoResponse};
@@ -16,7 +17,6 @@ use crate::{
     health::{self, ordinary_budget},
     people::address,
     service::Alerts,
-    voice::TEST_FILE,
 };
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {

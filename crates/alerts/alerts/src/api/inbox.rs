@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use alphorn_alert_channels::phone_numbers::parse_number;
 use alphorn_alert_tables::prelude::*;
 use alphorn_http::{ApiBuilder, Result, openapi::Empty};
 use alphorn_model::feature_level::FOURTH;
@@ -22,7 +23,6 @@ use crate::{
     board::Summary,
     health::CHANNELS,
     people::{Person, address, allowed_number, is_active},
-    phone_numbers::parse_number,
     service::Alerts,
 };
 

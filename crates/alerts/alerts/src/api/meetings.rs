@@ -1,4 +1,4 @@
-//! Opening meetings about alerts and incidents.
+//! Opening meetings about alerts.
 
 use alphorn_http::{ApiBuilder, Result};
 use http::Method;
@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::request::Request;
-use crate::meetings::{open_for_alert, open_for_incident};
+use crate::meetings::open_for_alert;
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     api.on_request(
@@ -18,33 +18,18 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
         ),
         for_alert,
     )
-    .on_request(
-        Method::POST,
-        "/incidents/{incident_id}/meeting",
-        (
-            "incidents.openIncidentMeeting",
-            "Opens a meeting, unless it is open. Everybody with a role is invited.",
-        ),
-        for_incident,
-    )
 }
 
 /// The link of a meeting.
 #[derive(Serialize, JsonSchema)]
-struct MeetingLink {
-    link: String,
+pub struct MeetingLink {
+    /// The URL.
+    pub link: String,
 }
 
 async fn for_alert(Request { session, path, .. }: Request<String>) -> Result<MeetingLink> {
     session.limit("alert setup")?;
     Ok(MeetingLink {
         link: open_for_alert(&session.alerts, session.actor(), &session.client.user, path).await?,
-    })
-}
-
-async fn for_incident(Request { session, path, .. }: Request<String>) -> Result<MeetingLink> {
-    session.limit("alert setup")?;
-    Ok(MeetingLink {
-        link: open_for_incident(&session.alerts, session.actor(), &session.client.user, path).await?,
     })
 }

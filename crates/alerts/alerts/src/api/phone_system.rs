@@ -1,5 +1,6 @@
 //! The phone system that is connected by SIP.
 
+use alphorn_alert_channels::{provider::Provider as _, voice::SipSettings};
 use alphorn_http::{ApiBuilder, Result, openapi::Empty};
 use alphorn_model::alert::Channel;
 use http::Method;
@@ -7,10 +8,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::request::{Request, Session};
-use crate::{
-    access::require, commands::conflict, phone_setup::TestCallResult, provider::Provider as _,
-    queries::Queries as _, voice::SipSettings,
-};
+use crate::{access::require, commands::conflict, phone_setup::TestCallResult, queries::Queries as _};
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     const PATH: &str = "/phone_system";

@@ -12,48 +12,52 @@ use serde::de::DeserializeOwned;
 use crate::{access::Access, principal::Principal, service::Alerts};
 
 /// The path of all endpoints.
-pub(super) const BASE: &str = "/_alphorn/v1/alerts";
+pub const BASE: &str = "/_alphorn/v1/alerts";
 
 /// Who makes a request.
-pub(super) struct Session {
+pub struct Session {
     app: App,
-    pub(super) client: Client,
-    pub(super) alerts: Alerts,
+    /// Their account and device.
+    pub client: Client,
+    /// The service.
+    pub alerts: Alerts,
 }
 
 impl Session {
-    pub(super) fn user(&self) -> String {
+    /// The user id.
+    pub fn user(&self) -> String {
         self.client.user.to_string()
     }
 
-    pub(super) fn actor(&self) -> Actor {
+    /// Who appears in the audit log.
+    pub fn actor(&self) -> Actor {
         Actor::person(self.client.user.clone(), &self.client.device)
     }
 
     /// Charges the person for an action with a rate limit.
-    pub(super) fn limit(&self, action: &str) -> Result<()> {
+    pub fn limit(&self, action: &str) -> Result<()> {
         self.app.limits().check(action, Subject::User(self.user()))
     }
 
     /// Charges the person for an action, and returns them as its principal.
-    pub(super) fn principal(&self, action: &str) -> Result<Principal> {
+    pub fn principal(&self, action: &str) -> Result<Principal> {
         self.limit(action)?;
         Ok(Principal { engine: self.alerts.engine.clone(), actor: self.actor(), user: Some(self.user()) })
     }
 
     /// Takes back the charge for an action that failed.
-    pub(super) fn refund(&self, action: &str) {
+    pub fn refund(&self, action: &str) {
         self.app.limits().refund(action, &Subject::User(self.user()), 1.0);
     }
 
     /// Returns the id if the person can manage the alert. Commands check that, too, but only after they have locked the
     /// alert, and others must not be able to delay its steps.
-    pub(super) async fn managed_alert(&self, id: String) -> Result<String> {
+    pub async fn managed_alert(&self, id: String) -> Result<String> {
         self.read(move |reader, access| Ok(access.managed_alert(reader, &id)?.id)).await
     }
 
     /// Reads the store, with the permissions that the person has in the same snapshot.
-    pub(super) async fn read<T: Send + 'static>(
+    pub async fn read<T: Send + 'static>(
         &self,
         read: impl FnOnce(&Reader<'_>, Access) -> Result<T, ReadError> + Send + 'static,
     ) -> Result<T> {
@@ -74,11 +78,15 @@ impl FromRequestParts<App> for Session {
 }
 
 /// A request of a person who is signed in.
-pub(super) struct Request<P = (), Q = Empty, B = Empty> {
-    pub(super) session: Session,
-    pub(super) path: P,
-    pub(super) query: Q,
-    pub(super) body: B,
+pub struct Request<P = (), Q = Empty, B = Empty> {
+    /// Who makes it.
+    pub session: Session,
+    /// The parameters in its path.
+    pub path: P,
+    /// Those in its query.
+    pub query: Q,
+    /// Its body.
+    pub body: B,
 }
 
 impl<P, Q, B> ApiRequest for Request<P, Q, B>

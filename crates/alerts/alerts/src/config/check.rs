@@ -1,9 +1,8 @@
 //! Validation of SMS gateways.
 
-use crate::phone_numbers::is_number_prefix;
+use alphorn_alert_channels::{phone_numbers::is_number_prefix, sms::presets::SmsPreset};
 use alphorn_config::{Check, Config, is_base_url};
 
-use crate::SmsPreset;
 use crate::config::{AlertsConfig, SmsGateway, parse_header};
 
 const GATEWAYS: &str = "alerts.sms_gateways";

@@ -2,12 +2,12 @@
 
 use std::path::PathBuf;
 
+use alphorn_alert_channels::phone_numbers::{is_number_prefix, parse_range};
 use alphorn_config::{Check, Config, Secret, is_base_url};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::config::AlertsConfig;
-use crate::phone_numbers::{is_number_prefix, parse_range};
 
 /// Phone calls for alerts.
 #[derive(Clone, Debug, Deserialize, Serialize, JsonSchema)]

@@ -9,8 +9,8 @@ use alphorn_model::{Position, Refusal, secret};
 use alphorn_store::Reader;
 use serde_json::{Value, json};
 
-use crate::arguments::alert::{AlertRequest, Closing};
-use crate::control::on_call;
+use crate::arguments::{AlertRequest, Closing};
+use crate::control::names;
 use crate::{NewAlert, Summary, board, report_csv};
 
 const OPEN_ALERTS_MAX: usize = 1_000;
@@ -39,7 +39,7 @@ pub(super) async fn handle(engine: &Engine, request: AlertRequest) -> Result<Val
             engine.read(move |reader| Ok(json!({ "csv": report_csv(reader, &find(reader, &id)?)? }))).await
         }
         AlertRequest::Answer { change, person, choice, how } => {
-            let (officer, user) = (on_call::author(engine, &change)?, on_call::user(engine, &person)?);
+            let (officer, user) = (names::author(engine, &change)?, names::user(engine, &person)?);
             crate::answer_for(&officer, change.id, user, choice, how).await.map(|()| json!({}))
         }
         AlertRequest::End(closing) => close(engine, closing, Ending::Ended).await,

@@ -6,6 +6,10 @@ use std::{
     time::Duration,
 };
 
+use alphorn_alert_channels::{
+    provider::ProviderError,
+    voice::{Call, NO_AUDIO, PhoneSystem, Reaction, Recording},
+};
 use alphorn_alert_tables::prelude::*;
 use alphorn_model::{
     Refusal,
@@ -24,10 +28,8 @@ use crate::{
     commands::is_emergency,
     follower::{NextRound, Trigger, follow},
     health::usage_fact,
-    provider::ProviderError,
     service::Alerts,
     texts::{PhoneTexts, Texts},
-    voice::{Call, NO_AUDIO, PhoneSystem, Reaction, Recording},
 };
 
 /// How often the message is spoken if no key is pressed.

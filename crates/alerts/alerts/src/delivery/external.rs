@@ -2,6 +2,10 @@
 
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
+use alphorn_alert_channels::{
+    provider::{Envelope, Provider, ProviderError, with_timeout},
+    sms::format::count_parts,
+};
 use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::fact::DeliveryKey;
@@ -20,12 +24,10 @@ use super::lanes::{Lane, Lanes};
 use super::{Batch, Job, is_withdrawal, pace::Pacer};
 use crate::queries::ProviderHealth;
 use crate::queries::Queries as _;
-use crate::sms_format::count_parts;
 use crate::{
     commands::is_emergency,
     follower::NextRound,
     health::{ordinary_budget, provider_states, usage_fact},
-    provider::{Envelope, Provider, ProviderError, with_timeout},
     service::{Alerts, Settings},
 };
 

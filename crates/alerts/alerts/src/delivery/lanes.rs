@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
+use alphorn_alert_channels::provider::{Provider, Route};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 use super::pace::Pacer;
-use crate::provider::{Provider, Route};
 
 pub(super) struct Lane {
     pub(super) provider: Arc<dyn Provider>,

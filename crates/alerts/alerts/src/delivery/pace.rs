@@ -2,9 +2,8 @@
 
 use std::{collections::VecDeque, time::Duration};
 
+use alphorn_alert_channels::provider::{Pace, ProviderError};
 use tokio::time::Instant;
-
-use crate::provider::{Pace, ProviderError};
 
 /// A minute, with a margin for the provider's clock.
 const WINDOW: Duration = Duration::from_secs(61);

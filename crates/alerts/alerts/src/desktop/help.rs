@@ -2,6 +2,7 @@
 
 use alphorn_alert_tables::{Alert, StoredPlace, prelude::*};
 use alphorn_engine::{Engine, ReadError};
+use alphorn_model::text::shorten;
 use alphorn_model::{Aggregate, Position, Refusal, TimestampMs, alert::Plan, place::PLACE_PREFIX};
 use alphorn_store::Reader;
 use schemars::JsonSchema;
@@ -13,7 +14,6 @@ use crate::{
     link::{ID_CHARS, short_hash},
     plan::{TEXT_CHARS_MAX, TITLE_CHARS_MAX, fill_blanks},
     queries::Queries as _,
-    sources::shorten,
 };
 
 /// Within this time, another press belongs to the same call.

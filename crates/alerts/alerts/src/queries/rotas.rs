@@ -11,19 +11,20 @@ use crate::schedule::Shift;
 
 /// A chat message about a rota.
 #[derive(Debug, Clone)]
-pub(crate) struct RotaMessage {
+pub struct RotaMessage {
     /// The position at which it was queued.
-    pub(crate) position: Position,
+    pub position: Position,
     /// When it was queued.
-    pub(crate) time: TimestampMs,
+    pub time: TimestampMs,
     /// The recipient.
-    pub(crate) user: String,
+    pub user: String,
     /// The text.
-    pub(crate) text: String,
+    pub text: String,
 }
 
+/// The queries, as methods of the reader.
 #[easy_ext::ext(RotaQueries)]
-pub(crate) impl Reader<'_> {
+pub impl Reader<'_> {
     /// Returns the overrides of a rota that overlap a period, in the order in which they apply.
     fn rota_overrides(&self, id: &str, period: Period) -> Result<Vec<Override>> {
         let sql =

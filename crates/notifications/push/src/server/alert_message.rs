@@ -1,6 +1,5 @@
 //! The messages of alert topics, with their buttons.
 
-use alphorn_alert_tables::prelude::*;
 use alphorn_engine::{
     Engine, ReadError,
     push::{Notification, is_quiet},
@@ -9,6 +8,8 @@ use alphorn_model::{TimestampMs, alert::Severity};
 use alphorn_store::Reader;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+
+use crate::alerts::AlertLookup;
 
 /// The path of the buttons' requests, without the token.
 pub(crate) const ANSWER_PATH: &str = "/_alphorn/v1/push/answer/";
@@ -57,13 +58,16 @@ impl AlertMessage {
     /// Returns the message for an event of the alert service; `None` if it should not be displayed any more.
     pub(crate) fn of(
         engine: &Engine,
+        alerts: &'static dyn AlertLookup,
         reader: &Reader<'_>,
         notification: &Notification,
     ) -> Result<Option<Self>, ReadError> {
         let (content, pusher, now) = (&notification.fields["content"], &notification.pusher, engine.now_ms());
         let text = content["body"].as_str().filter(|_| content["msgtype"] == "m.text").map(str::to_owned);
         let about = &content["io.alphorn.alert"];
-        let Some(alert) = about["id"].as_str().map(|id| reader.alert(id)).transpose()?.flatten() else {
+        let Some(alert) =
+            about["id"].as_str().map(|id| alerts.alert(reader, id, &pusher.user, now)).transpose()?.flatten()
+        else {
             let is_test =
                 content["io.alphorn.ring_test"] == true && now < notification.time_ms + TEST_AGE_MS_MAX;
             return Ok(is_test.then_some(Self { alert: None, text, priority: 5, buttons: Vec::new() }));
@@ -71,9 +75,7 @@ impl AlertMessage {
         let mut buttons = Vec::new();
         let asks = about["notice"] == "alert";
         if asks {
-            let is_answered =
-                reader.recipient(&alert.id, &pusher.user)?.is_none_or(|recipient| recipient.answer.is_some());
-            if is_answered || !alert.is_open(now) {
+            if !alert.awaits_answer {
                 return Ok(None);
             }
             for (choice, label) in

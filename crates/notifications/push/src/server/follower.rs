@@ -114,7 +114,7 @@ fn process_record(
             && server.app.limits().check("push notification", Subject::User(user.clone())).is_err()
         {
             hub.request_catch_up(channel);
-        } else if let Some(message) = Message::of(engine, reader, &notification)? {
+        } else if let Some(message) = Message::of(engine, server.alerts.lookup(), reader, &notification)? {
             hub.send(&Arc::new(message));
         }
     }

@@ -15,6 +15,7 @@ use base64::{
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
+use crate::alerts::AlertLookup;
 use crate::server::alert_message::AlertMessage;
 
 /// The id of a message: 48 bits of its position in the log, 4 of the epoch, and 20 that distinguish recipients. All nodes
@@ -113,6 +114,7 @@ impl Message {
     /// Returns the message for a notification; `None` if there is nothing to send.
     pub(crate) fn of(
         engine: &Engine,
+        alerts: &'static dyn AlertLookup,
         reader: &Reader<'_>,
         notification: &Notification,
     ) -> Result<Option<Self>, ReadError> {
@@ -120,9 +122,8 @@ impl Message {
         let body = match pusher.kind {
             PusherKind::Http => Some(Body::Text(notification.body())),
             PusherKind::WebPush => Some(Body::Unencrypted(notification.body(), Arc::clone(pusher))),
-            PusherKind::AlertTopic => {
-                AlertMessage::of(engine, reader, notification)?.map(|alert| Body::Alert(Box::new(alert)))
-            }
+            PusherKind::AlertTopic => AlertMessage::of(engine, alerts, reader, notification)?
+                .map(|alert| Body::Alert(Box::new(alert))),
         };
         let rings = notification.event_id.is_some() && pusher.kind != PusherKind::AlertTopic;
         Ok(body.zip(pusher.channel.clone()).map(|(body, channel)| Self {

@@ -23,6 +23,7 @@ use alphorn_store::Reader;
 use futures_util::future::BoxFuture;
 use http::{HeaderMap, Uri, header};
 
+use crate::alerts::AlertLookup;
 use crate::server::{hub::Hub, mailboxes::Mailboxes, peers::Peers, status::Statuses};
 
 /// Connections of one account, or of one network without any pusher.
@@ -40,6 +41,9 @@ pub struct Settings {
 
 /// What the push server needs from the alert service.
 pub trait AlertService: Send + Sync + 'static {
+    /// Returns the queries about alerts.
+    fn lookup(&self) -> &'static dyn AlertLookup;
+
     /// Sends a test message to a person's alert room.
     fn send_test<'a>(&'a self, user: &'a str, language: Language) -> BoxFuture<'a, Result<(), Refusal>>;
 

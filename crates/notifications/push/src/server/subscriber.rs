@@ -9,7 +9,6 @@ use std::{
     time::Duration,
 };
 
-use alphorn_alert_tables::prelude::*;
 use alphorn_engine::{
     Engine, ReadError,
     budget::{Caller, PoolShare, Subject, network},
@@ -19,6 +18,7 @@ use alphorn_model::{ErrorCode, Position, Refusal, Seq};
 use alphorn_store::Reader;
 use futures_util::future::join_all;
 
+use crate::alerts::AlertLookup;
 use crate::server::{
     PushServer,
     hub::{Inbox, Task},
@@ -181,13 +181,17 @@ impl Subscriber {
                 accounts.entry(&pusher.user).or_default().extend(pusher.channel.as_deref());
             }
         }
+        let alerts = self.server.alerts.lookup();
         let mut reads = Vec::new();
         for (user, channels) in accounts {
             let (engine, name) = (self.server.engine().clone(), user.to_owned());
             let channels: Vec<_> = channels.into_iter().map(str::to_owned).collect();
             let (after, limit) = (self.position, self.request.missed_max);
             let read = self.server.engine().read(move |reader| {
-                Ok((missed_messages(&engine, reader, &name, &channels, after, limit)?, reader.applied()?))
+                Ok((
+                    missed_messages(&engine, alerts, reader, &name, &channels, after, limit)?,
+                    reader.applied()?,
+                ))
             });
             reads.push(self.charged(user, read));
         }
@@ -265,13 +269,14 @@ pub(crate) fn pushers_of(reader: &Reader<'_>, channels: &[String]) -> Result<Vec
 /// `limit`, and other priority messages come next.
 fn missed_messages(
     engine: &Engine,
+    alerts: &'static dyn AlertLookup,
     reader: &Reader<'_>,
     user: &str,
     channels: &[String],
     after: Position,
     limit: usize,
 ) -> Result<Vec<(Position, Arc<Message>)>, ReadError> {
-    let alert_room = reader.alert_room(user)?.map(|nid| reader.room_by_nid(nid)).transpose()?.flatten();
+    let alert_room = alerts.room(reader, user)?.map(|nid| reader.room_by_nid(nid)).transpose()?.flatten();
     let mut pushers = Pusher::of_user(reader, user)?;
     pushers.retain(|pusher| pusher.channel.as_ref().is_some_and(|channel| channels.contains(channel)));
     pushers.sort_by_key(|pusher| Reverse((pusher.kind == PusherKind::AlertTopic, pusher.position)));
@@ -296,8 +301,8 @@ fn missed_messages(
             if messages.len() >= end {
                 break;
             }
-            let message =
-                Message::of(engine, reader, &found)?.and_then(|message| Arc::new(message).encrypt(engine));
+            let message = Message::of(engine, alerts, reader, &found)?
+                .and_then(|message| Arc::new(message).encrypt(engine));
             messages.extend(message.map(|message| (found.position, message)));
         }
     }

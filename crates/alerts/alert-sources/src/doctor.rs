@@ -1,0 +1,55 @@
+//! The checks of incoming mail, feeds and webhooks.
+
+use std::sync::Arc;
+
+use alphorn_alert_tables::prelude::*;
+use alphorn_alerts::service::Alerts;
+use alphorn_host::{checks::Check, doctor::Finding, node::Node};
+use alphorn_model::Refusal;
+
+use crate::mail_port::MailPort;
+
+pub(crate) fn add_checks(node: &Node, alerts: &Alerts, port: &Arc<MailPort>) {
+    node.checks.add(Check::rarely("feeds", "runbooks.md#the-internet-is-gone"), alerts, feeds_and_webhooks);
+
+    let check = Check::often("incoming mail", "sources.md#e-mail").local();
+    node.checks.add(check, &(alerts.clone(), Arc::clone(port)), async |(alerts, port)| {
+        Ok(incoming_mail(&alerts, &port))
+    });
+}
+
+fn incoming_mail(alerts: &Alerts, port: &MailPort) -> Vec<Finding> {
+    let Some(settings) = port.settings() else { return Vec::new() };
+    let status = port.status.lock().clone();
+    let port = match status.error {
+        Some(error) => {
+            Finding::problem("incoming mail", error, "choose a free port under Alerts > Integrations")
+        }
+        None => Finding::good("incoming mail", format!("listening on {}", settings.listen)),
+    };
+    let refused = status
+        .refused
+        .filter(|last| alerts.engine.now_ms().abs_diff(last.at) < alphorn_alerts::schedule::DAY_MS)
+        .map(|last| {
+            Finding::fault(
+                "incoming mail",
+                format!("an e-mail was refused: {}", last.reason),
+                "correct the settings of that device",
+            )
+            .about("refused")
+        });
+    [port].into_iter().chain(refused).collect()
+}
+
+async fn feeds_and_webhooks(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {
+    let (feeds, webhooks) =
+        alerts.engine.read(|reader| Ok((reader.cap_sources()?, reader.webhooks()?))).await?;
+    let feeds = feeds.into_iter().map(|feed| ("warnings", feed.id, feed.error));
+    let all = feeds.chain(webhooks.into_iter().map(|webhook| ("webhooks", webhook.id, webhook.error)));
+    let remedy = "the server retries by itself once the cause is removed";
+    Ok(all
+        .filter_map(|(check, id, error)| {
+            Some(Finding::fault(check, format!("{id} fails: {}", error?), remedy).about(id))
+        })
+        .collect())
+}

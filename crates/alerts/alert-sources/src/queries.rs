@@ -1,0 +1,5 @@
+//! The queries that only this package needs.
+
+pub(crate) mod cap;
+pub(crate) mod sources;
+pub(crate) mod webhooks;

@@ -1,0 +1,79 @@
+//! Adds sources, CAP and webhooks to the alert service.
+
+use std::sync::Arc;
+
+use alphorn_alerts::follower::{Trigger, follow};
+use alphorn_alerts::part::Part;
+use alphorn_alerts::service::{Alerts, Changes, changes};
+use alphorn_engine::supervise;
+use alphorn_host::node::Node;
+use alphorn_host::node::after_unmute;
+use alphorn_http::ApiBuilder;
+use alphorn_model::Fact;
+use alphorn_model::fact::{CapFact, SourceFact, WebhookFact};
+use axum::Extension;
+use futures_util::future::BoxFuture;
+use serde_json::Value;
+
+use crate::{api, cap, doctor, mail_intake, mail_port::MailPort, sources::raising, webhooks::sending};
+
+struct Sources {
+    port: Arc<MailPort>,
+    signals: Changes,
+    warnings: Changes,
+    feeds: Changes,
+    webhooks: Changes,
+}
+
+/// Creates the part.
+pub fn start(node: &Node, alerts: &Alerts) -> Box<dyn Part> {
+    let port = Arc::new(MailPort::new(&alerts.engine));
+    doctor::add_checks(node, alerts, &port);
+    tokio::spawn(after_unmute(mail_intake::run(alerts.clone(), Arc::clone(&port))));
+
+    Box::new(Sources {
+        port,
+        signals: changes(&node.engine, |fact| match fact {
+            Fact::Source(
+                SourceFact::Called {} | SourceFact::RequestRefused(_) | SourceFact::RequestRead(_),
+            ) => false,
+            other => matches!(other, Fact::Source(_)),
+        }),
+        warnings: changes(&node.engine, |fact| matches!(fact, Fact::Cap(_))),
+        feeds: changes(&node.engine, |fact| {
+            matches!(fact, Fact::Cap(CapFact::Saved(..) | CapFact::Deleted {}))
+        }),
+        webhooks: changes(&node.engine, |fact| {
+            matches!(fact, Fact::Webhook(WebhookFact::Saved { .. } | WebhookFact::Deleted(_)))
+        }),
+    })
+}
+
+impl Part for Sources {
+    fn add_routes(&self, api: ApiBuilder) -> ApiBuilder {
+        let mut api = api::add(api);
+        api.router = api.router.layer(Extension(Arc::clone(&self.port)));
+        api
+    }
+
+    fn describe(&self, document: &mut Value) {
+        api::describe(document);
+    }
+
+    fn follow<'a>(&'a self, alerts: &'a Alerts) -> BoxFuture<'a, ()> {
+        Box::pin(async move {
+            let started = alerts.engine.now_ms();
+            let signals = || raising::process(alerts, started);
+            let webhooks = || sending::send_all(alerts, self.webhooks.clone());
+            let warnings = || cap::progress::process(alerts);
+            let feeds = || cap::feeds::poll_all(alerts, self.feeds.clone());
+
+            tokio::join!(
+                supervise("alert sources", || follow(alerts, Trigger::On(&self.signals), signals)),
+                supervise("alert webhooks", || follow(alerts, Trigger::AlertFacts, webhooks)),
+                supervise("CAP warnings", || follow(alerts, Trigger::On(&self.warnings), warnings)),
+                supervise("CAP feeds", || follow(alerts, Trigger::On(&self.warnings), feeds))
+            );
+        })
+    }
+}

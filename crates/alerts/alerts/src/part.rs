@@ -1,0 +1,24 @@
+//! What the packages that build on alerts, such as sources and incidents, add to their API and their followers.
+
+use std::sync::Arc;
+
+use alphorn_http::ApiBuilder;
+use futures_util::future::BoxFuture;
+use serde_json::Value;
+
+use crate::service::Alerts;
+
+/// A package that builds on alerts.
+pub trait Part: Send + Sync {
+    /// Adds its endpoints.
+    fn add_routes(&self, api: ApiBuilder) -> ApiBuilder;
+
+    /// Adds the endpoints that do not use JSON to the OpenAPI document.
+    fn describe(&self, document: &mut Value);
+
+    /// Runs its followers until the future is dropped. Only the node with the lease of alerts calls this.
+    fn follow<'a>(&'a self, alerts: &'a Alerts) -> BoxFuture<'a, ()>;
+}
+
+/// All parts of the program.
+pub type Parts = Arc<[Box<dyn Part>]>;

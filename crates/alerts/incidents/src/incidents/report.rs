@@ -1,0 +1,131 @@
+//! The closing report of an incident.
+
+use alphorn_alert_tables::Incident;
+use alphorn_alerts::{
+    commands::conflict, people::Person, principal::Principal, report::cell, schedule::format_utc,
+};
+use alphorn_model::{Refusal, TimestampMs, text::escape_markup};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+use serde_json::json;
+
+use super::{
+    heading,
+    views::{IncidentContent, content},
+};
+use crate::texts::IncidentTexts;
+
+const STYLE: &str = "body{font:15px/1.4 system-ui,sans-serif;max-width:70em;margin:2em auto;padding:0 1em}\
+                     table{width:100%;border-collapse:collapse;table-layout:fixed}th:nth-child(3){width:34%}\
+                     td,th{padding:.4em;border-bottom:1px solid #bbb;text-align:left;vertical-align:top;\
+                     white-space:pre-wrap;overflow-wrap:anywhere}tr{break-inside:avoid}";
+
+/// The format of a report.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum ReportFormat {
+    /// A page for reading and printing.
+    Html,
+    /// A table.
+    Csv,
+    /// The same content as in the API.
+    Json,
+}
+
+/// A heading, and rows with time, kind, text, person and author.
+type Section = (&'static str, Vec<[String; 5]>);
+
+/// Returns the report of a closed incident without its last line, which [`super::ReportKey::sign`] adds.
+///
+/// # Errors
+/// If the person cannot see the incident, or it is open.
+pub async fn report(principal: &Principal, id: String, format: ReportFormat) -> Result<String, Refusal> {
+    let server = principal.engine.server_name().to_string();
+    let read = principal.read(move |reader, context| {
+        let (incident, _) = context.access.visible_incident(reader, &id)?;
+        if incident.closed_at.is_none() {
+            return Err(conflict("the incident is still open").into());
+        }
+        let content = content(reader, &incident, u32::MAX, incident.entries)?;
+        Ok(match format {
+            ReportFormat::Html => html(&incident, sections(&incident, &content, &server)),
+            ReportFormat::Csv => csv(sections(&incident, &content, &server)),
+            ReportFormat::Json => {
+                format!("{{\"server\": {}, \"report\": {:#}\n", json!(server), json!(content))
+            }
+        })
+    });
+    read.await
+}
+
+fn time(at: TimestampMs) -> String {
+    format_utc(at, "%Y-%m-%d %H:%M:%S")
+}
+
+fn row(at: Option<TimestampMs>, kind: &str, text: &str, people: [Option<&Person>; 2]) -> [String; 5] {
+    let [person, by] =
+        people.map(|one| one.map(|one| format!("{} ({})", one.name, one.user_id)).unwrap_or_default());
+    [at.map(time).unwrap_or_default(), kind.to_owned(), text.to_owned(), person, by]
+}
+
+fn sections(incident: &Incident, content: &IncidentContent, server: &str) -> [Section; 4] {
+    let texts = IncidentTexts::of(incident.opening.template.language);
+    let title = format!("{} ({server}, {})", heading(&incident.opening), incident.id);
+    let opened =
+        row(Some(incident.opened_at), texts.opened, &title, [None, Some(&content.incident.opened_by)]);
+    let roles = content.roles.iter().map(|role| {
+        let kind = if role.holder.is_some() { texts.role_assigned } else { texts.role_vacant };
+        row(None, kind, &role.name, [role.holder.as_ref(), None])
+    });
+    let tasks = content.checklist.iter().map(|task| {
+        let kind = if task.done_at.is_some() { texts.task_done } else { texts.task_open };
+        row(task.done_at, kind, &task.text, [task.owner.as_ref(), None])
+    });
+    let timeline = content.timeline.iter().map(|entry| {
+        let text =
+            entry.sent_at.map_or_else(|| entry.text.clone(), |at| format!("[{}] {}", time(at), entry.text));
+        row(Some(entry.at), entry.kind.label(texts), &text, [entry.person.as_ref(), entry.by.as_ref()])
+    });
+    [
+        (texts.report, [opened].into_iter().chain(timeline.clone().next_back()).collect()),
+        (texts.roles, roles.collect()),
+        (texts.checklist, tasks.collect()),
+        (texts.timeline, timeline.collect()),
+    ]
+}
+
+fn csv(sections: [Section; 4]) -> String {
+    let mut csv = "\u{feff}section,time_utc,kind,text,person,entered_by\r\n".to_owned();
+    for (name, rows) in sections {
+        for row in rows {
+            // A spreadsheet that ignores the quotes would start a cell after a line break or tab.
+            let cells = row.map(|text| cell(&text.replace(['\n', '\t'], " ")));
+            csv.extend([name, ",", &cells.join(","), "\r\n"]);
+        }
+    }
+    csv
+}
+
+fn html(incident: &Incident, sections: [Section; 4]) -> String {
+    let (texts, title) =
+        (IncidentTexts::of(incident.opening.template.language), escape_markup(&heading(&incident.opening)));
+    let mut html = format!(
+        "<!doctype html>\n<html lang=\"{}\"><meta charset=\"utf-8\"><title>{title}</title>\n\
+         <style>{STYLE}</style>\n<h1>{title}</h1>\n",
+        texts.language_tag
+    );
+    for (name, rows) in sections {
+        html.extend([
+            "<h2>",
+            name,
+            "</h2>\n<table><thead><tr><th>",
+            &texts.columns.join("<th>"),
+            "</thead>\n",
+        ]);
+        for row in rows {
+            html.extend(["<tr><td>", &row.map(|text| escape_markup(&text)).join("<td>"), "</tr>\n"]);
+        }
+        html.push_str("</table>\n");
+    }
+    html + "</html>\n"
+}

@@ -1,0 +1,3 @@
+//! The words of incidents and their reports, in the languages of the web client.
+
+alphorn_texts::fields!(IncidentTexts);

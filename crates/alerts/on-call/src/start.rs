@@ -1,0 +1,68 @@
+//! Adds on-call duty to the alert service.
+
+use std::time::Duration;
+
+use alphorn_alerts::follower::{Trigger, follow};
+use alphorn_alerts::part::Part;
+use alphorn_alerts::service::{Alerts, Changes, changes};
+use alphorn_engine::supervise;
+use alphorn_host::checks::Check;
+use alphorn_host::node::Node;
+use alphorn_http::ApiBuilder;
+use alphorn_model::Fact;
+use alphorn_model::fact::RotaFact;
+use futures_util::future::BoxFuture;
+use serde_json::Value;
+
+use crate::{api, rosters, rotas::handover};
+
+struct OnCall {
+    /// The rules, shifts and overrides of rotas.
+    rotas: Changes,
+    messages: Changes,
+}
+
+/// Creates the part.
+pub fn start(node: &Node, alerts: &Alerts) -> Box<dyn Part> {
+    let check = Check { patience: Duration::ZERO, ..Check::often("rosters", "rosters.md#warnings") };
+    node.checks.add(check, alerts, rosters::check);
+
+    Box::new(OnCall {
+        rotas: changes(&node.engine, |fact| {
+            matches!(
+                fact,
+                Fact::Rota(
+                    RotaFact::Saved(_)
+                        | RotaFact::ShiftsImported { .. }
+                        | RotaFact::RosterRemoved {}
+                        | RotaFact::OverrideAdded(_)
+                        | RotaFact::OverrideRemoved(_)
+                )
+            )
+        }),
+        messages: changes(&node.engine, |fact| matches!(fact, Fact::Rota(RotaFact::MessageQueued { .. }))),
+    })
+}
+
+impl Part for OnCall {
+    fn add_routes(&self, api: ApiBuilder) -> ApiBuilder {
+        api::add(api)
+    }
+
+    fn describe(&self, document: &mut Value) {
+        api::describe(document);
+    }
+
+    fn follow<'a>(&'a self, alerts: &'a Alerts) -> BoxFuture<'a, ()> {
+        Box::pin(async move {
+            let handovers = || follow(alerts, Trigger::On(&self.rotas), || handover::announce(alerts));
+            let messages = || follow(alerts, Trigger::On(&self.messages), || handover::send_messages(alerts));
+
+            tokio::join!(
+                supervise("roster subscriptions", || rosters::poll_all(alerts)),
+                supervise("rota handovers", handovers),
+                supervise("rota messages", messages)
+            );
+        })
+    }
+}
