@@ -86,6 +86,7 @@ impl<T: AsyncRead + AsyncWrite + Unpin + Send> Stream for T {}
 /// Sends requests to other servers.
 pub struct Egress {
     tls: TlsConnector,
+    extra_certificates: Vec<CertificateDer<'static>>,
     destinations: Destinations,
     timeout: Duration,
     resolver: Resolver,
@@ -103,8 +104,10 @@ impl Egress {
     ) -> Result<Self, EgressError> {
         let mut roots = network::SYSTEM_ROOTS.clone();
         roots.add_parsable_certificates(organisation_roots());
+        let mut extra_certificates = Vec::new();
         for certificate in extra_ca_pem.into_iter().flat_map(CertificateDer::pem_slice_iter) {
             let certificate = certificate.map_err(|error| EgressError::Certificates(error.to_string()))?;
+            extra_certificates.push(certificate.clone());
             roots.add(certificate).map_err(|error| EgressError::Certificates(error.to_string()))?;
         }
         let provider = Arc::new(rustls::crypto::ring::default_provider());
@@ -115,6 +118,7 @@ impl Egress {
             .with_no_client_auth();
         Ok(Self {
             tls: TlsConnector::from(Arc::new(config)),
+            extra_certificates,
             destinations,
             timeout,
             resolver: Resolver::default(),
