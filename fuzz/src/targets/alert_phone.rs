@@ -45,6 +45,9 @@ fn run(input: &[u8]) -> String {
         keys.iter().flatten().all(|key| *key < 12) && reader.read(input, [101, 96]).is_none(),
         "a key is invalid or repeated"
     );
+    if let Some((caller, dialled)) = alphorn_sip::numbers_in(input) {
+        assert!(!(caller + &dialled.concat()).contains(char::is_control), "a number has a control character");
+    }
     let has_stream = alphorn_sip::RemoteAudio::parse(input).is_some();
     format!(
         "keys {keys:?}, stream {has_stream}, audio {}, event {event:?}, report {report:?}",

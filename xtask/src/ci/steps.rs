@@ -68,6 +68,7 @@ const PACKAGE_TESTS: &[&str] = &[
     "--test=rules",
     "--test=setup",
     "--test=simulated",
+    "--test=sip_peers",
 ];
 
 /// The steps of `./test` without options.

@@ -1,6 +1,7 @@
 //! What is known about a phone system, and what can go wrong with it.
 
-use rsipstack::dialog::authenticate::Credential;
+use std::{net::IpAddr, ops::RangeInclusive};
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -36,19 +37,14 @@ pub struct SipAccount {
     pub password: String,
     /// Whether it is an extension that registers, and not a trunk.
     pub registers: bool,
-    /// This server's port for UDP, or 0 for any.
+    /// This server's port for UDP and TCP, or 0 for any.
     pub local_port: u16,
-}
-
-impl SipAccount {
-    pub(crate) fn credential(&self) -> Option<Credential> {
-        let credential = Credential {
-            username: self.auth_user.clone(),
-            password: self.password.clone(),
-            ..Credential::default()
-        };
-        (!self.password.is_empty()).then_some(credential)
-    }
+    /// Whether the phone system may call this server.
+    pub takes_calls: bool,
+    /// This server's address in front of a NAT. Without it, the address that the phone system reports is used.
+    pub public_ip: Option<IpAddr>,
+    /// This server's ports for speech, if not any. A call takes one, and even ones come first.
+    pub media_ports: Option<RangeInclusive<u16>>,
 }
 
 /// Why a request to a phone system has failed.
@@ -69,7 +65,7 @@ pub enum SipError {
     /// The two sides share no format for speech.
     #[error("the phone system does not accept the audio: allow G.711 without encryption")]
     Audio,
-    /// A message makes no sense. The library's details are dropped, because they quote numbers.
+    /// A message makes no sense.
     #[error("a SIP message is invalid")]
     Protocol,
 }
@@ -94,11 +90,5 @@ impl SipError {
 
     pub(crate) fn connection(error: impl std::fmt::Display) -> Self {
         Self::Connection(error.to_string())
-    }
-}
-
-impl From<rsipstack::Error> for SipError {
-    fn from(_: rsipstack::Error) -> Self {
-        Self::Protocol
     }
 }

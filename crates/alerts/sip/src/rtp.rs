@@ -11,7 +11,12 @@ pub(crate) const PACKET_TIME: Duration = Duration::from_millis(20);
 pub(crate) const PACKET_SAMPLES: usize = 160;
 const HEADER_BYTES: usize = 12;
 
+/// Asterisk relays the first packets under numbers of its own, from the lower half, before it connects both sides directly. Some
+/// phones then drop every packet with a lower number as late, although the source has changed.
+const SEQUENCE_START: u16 = 0x8000;
+
 /// Writes the packets of one stream.
+#[derive(Clone)]
 pub(crate) struct Packetizer {
     source: [u8; 4],
     sequence: u16,
@@ -23,7 +28,7 @@ impl Packetizer {
     pub(crate) fn new(entropy: &dyn Entropy) -> Self {
         let mut source = [0; 4];
         entropy.fill(&mut source);
-        Self { source, sequence: 0, timestamp: 0, is_first: true }
+        Self { source, sequence: SEQUENCE_START, timestamp: 0, is_first: true }
     }
 
     /// Lets the time of a packet pass without one.
@@ -50,27 +55,53 @@ impl Packetizer {
     }
 }
 
+/// A packet that has arrived.
+pub(crate) struct Packet<'a> {
+    /// The payload type.
+    pub(crate) kind: u8,
+    pub(crate) timestamp: u32,
+    pub(crate) source: u32,
+    pub(crate) payload: &'a [u8],
+}
+
+impl<'a> Packet<'a> {
+    pub(crate) fn parse(bytes: &'a [u8]) -> Option<Self> {
+        const HAS_EXTENSION: u8 = 0x10;
+        const HAS_PADDING: u8 = 0x20;
+
+        let ([flags, kind, _, _, id @ ..], rest) = bytes.split_first_chunk::<HEADER_BYTES>()?;
+        let timestamp = u32::from_be_bytes(*id.first_chunk()?);
+        let source = u32::from_be_bytes(*id.last_chunk()?);
+
+        let mut payload = rest.get(4 * usize::from(flags & 0x0f)..)?;
+        if flags & HAS_EXTENSION != 0 {
+            let ([_, _, words @ ..], rest) = payload.split_first_chunk::<4>()?;
+            payload = rest.get(4 * usize::from(u16::from_be_bytes(*words))..)?;
+        }
+        if flags & HAS_PADDING != 0 {
+            payload = &payload[..payload.len().checked_sub(usize::from(*payload.last()?))?];
+        }
+        (flags >> 6 == 2).then_some(Self { kind: kind & 0x7f, timestamp, source, payload })
+    }
+}
+
 /// Finds keys in packets. One key arrives as many packets, which share a timestamp and can overtake each other.
 #[derive(Default)]
 pub struct KeyReader {
-    recent: [Option<[u8; 8]>; 4],
+    recent: [Option<(u32, u32)>; 4],
 }
 
 impl KeyReader {
     /// Returns the key of a packet with one of these payload types, unless it was returned before. `*` is 10, and `#` is 11.
     pub fn read(&mut self, packet: &[u8], types: [u8; 2]) -> Option<u8> {
-        let ([flags, kind, _, _, id @ ..], rest) = packet.split_first_chunk::<HEADER_BYTES>()?;
-        if flags >> 6 != 2 || !types.contains(&(kind & 0x7f)) || self.recent.contains(&Some(*id)) {
+        let Packet { kind, timestamp, source, payload } = Packet::parse(packet)?;
+        let id = (source, timestamp);
+        if !types.contains(&kind) || self.recent.contains(&Some(id)) {
             return None;
-        }
-        let mut payload = rest.get(4 * usize::from(flags & 0x0f)..)?;
-        if flags & 0x10 != 0 {
-            let ([_, _, words @ ..], rest) = payload.split_first_chunk::<4>()?;
-            payload = rest.get(4 * usize::from(u16::from_be_bytes(*words))..)?;
         }
         let [key @ ..12, _, _, _] = *payload.first_chunk()? else { return None };
         self.recent.rotate_right(1);
-        self.recent[0] = Some(*id);
+        self.recent[0] = Some(id);
         Some(key)
     }
 }

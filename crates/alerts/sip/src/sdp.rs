@@ -1,6 +1,6 @@
 //! Session descriptions (RFC 8866 and 3264), as far as one stream of G.711 needs them.
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
 /// The payload types of the two laws of G.711.
 pub(crate) const PCMU: u8 = 0;
@@ -13,6 +13,8 @@ pub(crate) const KEYS: u8 = 101;
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct RemoteAudio {
     pub(crate) address: SocketAddr,
+    /// A name in place of an address. Until it is resolved, `address` has only the port.
+    pub(crate) host: Option<String>,
     pub(crate) codec: u8,
     pub(crate) keys: Option<u8>,
     pub(crate) listens: bool,
@@ -41,21 +43,26 @@ impl RemoteAudio {
     fn of_stream(session: &str, section: &str, words: &[&str]) -> Option<Self> {
         let ["audio", port, "RTP/AVP", formats @ ..] = words else { return None };
         let lines = || section.lines().chain(session.lines()).map(str::trim);
-        let ip: IpAddr =
-            lines().find_map(|line| line.strip_prefix("c="))?.split_whitespace().nth(2)?.parse().ok()?;
+        let host = lines().find_map(|line| line.strip_prefix("c="))?.split_whitespace().nth(2)?;
+        let ip = host.trim_matches(['[', ']']).parse::<IpAddr>().ok();
         let direction =
             lines().find(|line| ["a=sendrecv", "a=sendonly", "a=recvonly", "a=inactive"].contains(line));
         let mut maps = lines().filter_map(|line| line.strip_prefix("a=rtpmap:")?.split_once(' '));
         let keys =
             maps.find(|(_, name)| name.trim().to_ascii_lowercase().starts_with("telephone-event/8000"));
         Some(Self {
-            address: SocketAddr::new(ip, port.split('/').next()?.parse().ok().filter(|port| *port != 0)?),
+            address: SocketAddr::new(
+                ip.unwrap_or(Ipv4Addr::UNSPECIFIED.into()),
+                port.split('/').next()?.parse().ok().filter(|port| *port != 0)?,
+            ),
+            host: ip.is_none().then(|| host.to_owned()),
             codec: formats
                 .iter()
                 .filter_map(|format| format.parse().ok())
                 .find(|format| [PCMA, PCMU].contains(format))?,
             keys: keys.and_then(|(number, _)| number.parse().ok()),
-            listens: !ip.is_unspecified() && !matches!(direction, Some("a=sendonly" | "a=inactive")),
+            listens: ip.is_none_or(|ip| !ip.is_unspecified())
+                && !matches!(direction, Some("a=sendonly" | "a=inactive")),
             sends: !matches!(direction, Some("a=recvonly" | "a=inactive")),
             streams: Vec::new(),
         })

@@ -1,139 +1,170 @@
-//! The only way to and from the phone system. Whatever addresses its messages name, all requests go to the system itself.
+//! Sockets and connections. Each has a task that passes the phone system's messages to the router, and ignores all other senders.
 
 use std::{
-    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr},
+    io,
+    net::SocketAddr,
+    sync::{Arc, Weak},
     time::Duration,
 };
 
-use alphorn_egress::{Egress, Stream};
+use alphorn_egress::Stream;
 use futures_util::StreamExt as _;
-use rsipstack::{
-    sip::Transport,
-    transport::{
-        SipAddr, SipConnection, TransportEvent, TransportLayer,
-        channel::ChannelConnection,
-        stream::{SipCodec, SipCodecType},
-        udp::UdpConnection,
-    },
-};
 use tokio::{
     io::AsyncWriteExt as _,
-    net::{TcpStream, UdpSocket},
+    net::{TcpListener, UdpSocket},
     sync::mpsc,
+    task::JoinSet,
+    time::{interval, sleep, timeout},
 };
-use tokio_rustls::TlsConnector;
 use tokio_util::{codec::FramedRead, sync::CancellationToken};
 
-use crate::account::{SipAccount, SipError, SipTransport};
+use crate::{
+    account::SipTransport,
+    flow::{Carrier, Flow},
+    message::{Framing, MESSAGE_BYTES_MAX, Message},
+    router::Router,
+    syntax::{bare, parameter},
+    timers::RESPONSE_TIMEOUT,
+};
 
 /// Keeps firewalls from forgetting the connection.
 const PING_INTERVAL: Duration = Duration::from_secs(30);
 const OUTGOING_MAX: usize = 512;
+/// Connections that the phone system opens to one port.
+const CONNECTIONS_MAX: usize = 64;
+/// A socket outlives its closing by this time, in which calls hang up.
+const LINGER: Duration = Duration::from_millis(200);
+const PAUSE_AFTER_ERROR: Duration = Duration::from_millis(100);
+const DEFAULT_PORT: u16 = 5_060;
 
-pub(crate) struct Link {
-    pub(crate) layer: TransportLayer,
-    pub(crate) local: SocketAddr,
-    pub(crate) remote: IpAddr,
+/// Returns the flow of a connection, and the future that serves it.
+pub(crate) fn stream_flow(
+    router: Weak<Router>,
+    stream: Box<dyn Stream>,
+    remote: SocketAddr,
+) -> (Flow, impl Future<Output = ()>) {
+    let (sender, outgoing) = mpsc::channel(OUTGOING_MAX);
+    let flow = Flow { carrier: Carrier::Stream(sender), remote, lost: CancellationToken::new() };
+    (flow.clone(), async move {
+        let _reports_the_loss = flow.lost.clone().drop_guard();
+        relay(&router, stream, &flow, outgoing).await;
+    })
 }
 
-pub(crate) async fn open(
-    account: &SipAccount,
-    egress: &Egress,
-    closed: &CancellationToken,
-) -> Result<Link, SipError> {
-    let mut layer = TransportLayer::new(closed.clone());
-    let (local, remote) = match account.transport {
-        SipTransport::Udp => open_udp(account, egress, &layer, closed).await?,
-        SipTransport::Tcp | SipTransport::Tls => open_stream(account, egress, &mut layer, closed).await?,
-    };
-    layer.outbound.get_or_insert(SipAddr { r#type: Some(Transport::Udp), addr: remote.into() });
-    Ok(Link { layer, local, remote: remote.ip() })
-}
+async fn relay(
+    router: &Weak<Router>,
+    stream: Box<dyn Stream>,
+    flow: &Flow,
+    mut outgoing: mpsc::Receiver<Vec<u8>>,
+) -> Option<()> {
+    let mut frames = FramedRead::new(stream, Framing);
+    let mut ping = interval(PING_INTERVAL);
+    ping.reset();
 
-async fn open_udp(
-    account: &SipAccount,
-    egress: &Egress,
-    layer: &TransportLayer,
-    closed: &CancellationToken,
-) -> Result<(SocketAddr, SocketAddr), SipError> {
-    let addresses = egress.resolve(&account.host, account.port).await.map_err(SipError::connection)?;
-    let remote = addresses.iter().copied().min_by_key(SocketAddr::is_ipv6).ok_or(SipError::Silent)?;
-    let bind = async {
-        let any: IpAddr =
-            if remote.is_ipv6() { Ipv6Addr::UNSPECIFIED.into() } else { Ipv4Addr::UNSPECIFIED.into() };
-        let probe = UdpSocket::bind((any, 0)).await?;
-        probe.connect(remote).await?;
-        let socket = UdpSocket::bind((probe.local_addr()?.ip(), account.local_port)).await?;
-        std::io::Result::Ok((socket.local_addr()?, socket))
-    };
-    let (local, socket) = bind.await.map_err(SipError::connection)?;
-    layer.set_whitelist(move |ip| std::future::ready(addresses.iter().any(|address| address.ip() == ip)));
-    layer.add_transport(
-        UdpConnection::from_socket(std::sync::Arc::new(socket), None, Some(closed.clone())).await?.into(),
-    );
-    Ok((local, remote))
-}
-
-/// The library's own streams would bypass this server's resolver and certificate authorities.
-async fn open_stream(
-    account: &SipAccount,
-    egress: &Egress,
-    layer: &mut TransportLayer,
-    closed: &CancellationToken,
-) -> Result<(SocketAddr, SocketAddr), SipError> {
-    let tcp = egress.open_tcp(&account.host, account.port).await.map_err(SipError::connection)?;
-    let (local, remote) =
-        (tcp.local_addr().map_err(SipError::connection)?, tcp.peer_addr().map_err(SipError::connection)?);
-    let tcp = TcpStream::from_std(tcp).map_err(SipError::connection)?;
-    let (stream, transport): (Box<dyn Stream>, _) = if account.transport == SipTransport::Tls {
-        let name = account.host.clone().try_into().map_err(SipError::connection)?;
-        (
-            Box::new(
-                TlsConnector::from(egress.tls_config())
-                    .connect(name, tcp)
-                    .await
-                    .map_err(SipError::connection)?,
-            ),
-            Transport::Tls,
-        )
-    } else {
-        (Box::new(tcp), Transport::Tcp)
-    };
-    #[expect(clippy::disallowed_methods, reason = "the library demands it, and empties it at once")]
-    let (incoming, received) = mpsc::unbounded_channel();
-    let (sent, mut outgoing) = mpsc::channel(OUTGOING_MAX);
-    // A channel has one address, which is both its key and what `Via` names.
-    let address = SipAddr { r#type: Some(transport), addr: local.into() };
-    let connection: SipConnection =
-        ChannelConnection::create_connection_bounded(received, sent, address.clone(), None).await?.into();
-    layer.add_connection(connection.clone());
-    layer.outbound = Some(address.clone());
-    let relay = async move {
-        let (mut frames, mut ping) =
-            (FramedRead::new(stream, SipCodec::new()), tokio::time::interval(PING_INTERVAL));
-        ping.reset();
-        loop {
-            let bytes = tokio::select! {
-                frame = frames.next() => {
-                    if let SipCodecType::Message(message) = frame?.ok()? {
-                        incoming.send(TransportEvent::Incoming(message, connection.clone(), address.clone())).ok()?;
-                    }
-                    continue;
+    loop {
+        let bytes = tokio::select! {
+            biased;
+            bytes = outgoing.recv() => bytes?,
+            () = flow.lost.cancelled() => return None,
+            _ = ping.tick() => b"\r\n\r\n".to_vec(),
+            frame = frames.next() => {
+                if let Some(message) = Message::parse(&frame?.ok()?) {
+                    router.upgrade()?.dispatch(message, flow.clone());
                 }
-                event = outgoing.recv() => match event? {
-                    TransportEvent::Incoming(message, ..) => message.to_bytes(),
-                    _ => return Some(()),
-                },
-                _ = ping.tick() => b"\r\n\r\n".to_vec(),
-            };
-            frames.get_mut().write_all(&bytes).await.ok()?;
-            frames.get_mut().flush().await.ok()?;
+                continue;
+            }
+        };
+        timeout(RESPONSE_TIMEOUT, frames.get_mut().write_all(&bytes)).await.ok()?.ok()?;
+        timeout(RESPONSE_TIMEOUT, frames.get_mut().flush()).await.ok()?.ok()?;
+    }
+}
+
+/// A port at which this server listens. It closes when it is dropped, and a fixed one also with its trunk.
+pub(crate) struct Port {
+    pub(crate) address: SocketAddr,
+    socket: Weak<UdpSocket>,
+    closed: CancellationToken,
+}
+
+impl Drop for Port {
+    fn drop(&mut self) {
+        self.closed.cancel();
+    }
+}
+
+impl Port {
+    pub(crate) async fn open(
+        router: &Arc<Router>,
+        transport: SipTransport,
+        address: SocketAddr,
+        closed: CancellationToken,
+    ) -> io::Result<Self> {
+        if transport != SipTransport::Udp {
+            let listener = TcpListener::bind(address).await?;
+            tokio::spawn(closed.clone().run_until_cancelled_owned(accept(Arc::downgrade(router), listener)));
+            return Ok(Self { address, socket: Weak::new(), closed });
         }
-    };
-    let closed = closed.clone();
-    tokio::spawn(async move {
-        let _closes = closed.clone().drop_guard();
-        closed.run_until_cancelled(relay).await;
-    });
-    Ok((local, remote))
+
+        let socket = Arc::new(UdpSocket::bind(address).await?);
+        socket.writable().await?;
+        let port =
+            Self { address: socket.local_addr()?, socket: Arc::downgrade(&socket), closed: closed.clone() };
+        let router = Arc::downgrade(router);
+        tokio::spawn(async move {
+            closed.run_until_cancelled(receive(&router, &socket, &closed)).await;
+            sleep(LINGER).await;
+        });
+        Ok(port)
+    }
+
+    /// Only for UDP.
+    pub(crate) fn flow_to(&self, remote: SocketAddr) -> Flow {
+        Flow { carrier: Carrier::Datagrams(self.socket.clone()), remote, lost: self.closed.child_token() }
+    }
+}
+
+async fn accept(router: Weak<Router>, listener: TcpListener) -> Option<()> {
+    let mut connections = JoinSet::new();
+    loop {
+        let Ok((stream, remote)) = listener.accept().await else {
+            sleep(PAUSE_AFTER_ERROR).await;
+            continue;
+        };
+
+        while connections.try_join_next().is_some() {}
+        if router.upgrade()?.is_system(remote.ip()) && connections.len() < CONNECTIONS_MAX {
+            let _only_slower = stream.set_nodelay(true);
+            connections.spawn(stream_flow(router.clone(), Box::new(stream), remote).1);
+        }
+    }
+}
+
+async fn receive(router: &Weak<Router>, socket: &Arc<UdpSocket>, closed: &CancellationToken) -> Option<()> {
+    let mut buffer = vec![0; MESSAGE_BYTES_MAX];
+    loop {
+        let Ok((length, source)) = socket.recv_from(&mut buffer).await else {
+            sleep(PAUSE_AFTER_ERROR).await;
+            continue;
+        };
+
+        let router = router.upgrade()?;
+        if router.is_system(source.ip())
+            && let Some(message) = Message::parse(&buffer[..length])
+        {
+            let remote = return_address(&message, source).unwrap_or(source);
+            let carrier = Carrier::Datagrams(Arc::downgrade(socket));
+            router.dispatch(message, Flow { carrier, remote, lost: closed.clone() });
+        }
+    }
+}
+
+/// Some systems send from another port than that at which they listen (RFC 3261, section 18.2.2).
+fn return_address(message: &Message, source: SocketAddr) -> Option<SocketAddr> {
+    if message.is_response() || parameter(message.via(), "rport").is_some() {
+        return None;
+    }
+
+    let sent_by = bare(message.via()).split_whitespace().last()?;
+    let named: SocketAddr = sent_by.parse().or_else(|_| format!("{sent_by}:{DEFAULT_PORT}").parse()).ok()?;
+    (named.ip() == source.ip()).then_some(named)
 }

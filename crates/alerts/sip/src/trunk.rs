@@ -1,88 +1,104 @@
-//! A phone system. It is connected when it is first used, so only a node that calls or checks takes the registration.
+//! A phone system. It is connected when it is first used.
 
-use std::{sync::Arc, time::Duration};
+use std::sync::{Arc, Weak};
 
 use alphorn_egress::Egress;
 use alphorn_model::Entropy;
 use futures_util::future::BoxFuture;
-use tokio::{sync::Mutex, time::Instant};
+use tokio::sync::{Mutex, mpsc};
 
 use crate::{
     account::{SipAccount, SipError},
     agent::Agent,
     call::Call,
+    incoming::{IncomingCall, offer},
+    outgoing::{self, Dialling},
+    registration::{Purpose, Registration},
+    router::{OnCall, Router},
 };
 
-/// After this time, another node may have taken the registration, or the system may have forgotten it.
-const REGISTRATION_AGE_MAX: Duration = Duration::from_secs(30);
+/// Calls that wait for [`Trunk::accept`]. Further callers hear the busy tone.
+const WAITING_CALLS_MAX: usize = 16;
 
-#[derive(Default)]
-struct State {
-    agent: Option<Arc<Agent>>,
-    registered_at: Option<Instant>,
-    failure: Option<(Instant, SipError)>,
+/// A phone system. Dropping it closes it.
+pub struct Trunk {
+    agent: Arc<Agent>,
+    registration: Arc<Registration>,
+    incoming: Mutex<mpsc::Receiver<IncomingCall>>,
 }
 
-/// A phone system.
-pub struct Trunk {
-    account: SipAccount,
-    egress: Egress,
-    state: Mutex<State>,
+impl Drop for Trunk {
+    fn drop(&mut self) {
+        self.close();
+    }
 }
 
 impl Trunk {
     /// Creates the client.
     #[must_use]
     pub fn new(account: SipAccount, egress: Egress) -> Self {
-        Self { account, egress, state: Mutex::default() }
-    }
+        let (sender, incoming) = mpsc::channel(WAITING_CALLS_MAX);
+        let agent = Arc::new_cyclic(|agent| {
+            let agent = Weak::clone(agent);
+            let on_call: OnCall = Box::new(move |invite| {
+                if let Some(agent) = agent.upgrade() {
+                    offer(agent, &sender, invite);
+                }
+            });
+            let router = Router::new(account.takes_calls.then_some(on_call));
+            Agent::new(account, egress, router)
+        });
 
-    /// Returns a connection that is ready for calls. Those who have waited for an attempt share its failure.
-    async fn agent(&self, is_check: bool) -> Result<Arc<Agent>, SipError> {
-        let (asked_at, mut state) = (Instant::now(), self.state.lock().await);
-        if let Some((_, error)) = state.failure.clone().filter(|(at, _)| *at > asked_at) {
-            return Err(error);
+        Self {
+            registration: Arc::new(Registration::new(Arc::clone(&agent))),
+            agent,
+            incoming: Mutex::new(incoming),
         }
-        let result = self.prepare(&mut state, is_check).await;
-        state.failure = result.as_ref().err().map(|error| (Instant::now(), error.clone()));
-        result
     }
 
-    async fn prepare(&self, state: &mut State, is_check: bool) -> Result<Arc<Agent>, SipError> {
-        let agent = if let Some(agent) = state.agent.take().filter(|agent| !agent.closed.is_cancelled()) {
-            agent
-        } else {
-            state.registered_at = None;
-            Arc::new(Agent::connect(&self.account, &self.egress).await?)
-        };
-        state.agent = Some(Arc::clone(&agent));
-        if self.account.registers
-            && (is_check || state.registered_at.is_none_or(|at| at.elapsed() > REGISTRATION_AGE_MAX))
-        {
-            match agent.register().await {
-                // Many systems take calls without a registration.
-                Err(SipError::Status(_)) if !is_check => {}
-                result => result?,
-            }
-            state.registered_at = Some(Instant::now());
-        }
-        Ok(agent)
-    }
-
-    /// Tests the connection without a call.
+    /// Tests the connection without a call. For a while after the account was refused, it only repeats that error.
     pub fn check(&self) -> BoxFuture<'_, Result<(), SipError>> {
-        Box::pin(async {
-            let agent = self.agent(true).await?;
-            if self.account.registers { Ok(()) } else { agent.ping().await }
+        Box::pin(async { self.registration.prepare(Purpose::Check).await.map(drop) })
+    }
+
+    /// Calls a number.
+    pub fn dial<'a>(
+        &'a self,
+        dialling: Dialling<'a>,
+        entropy: &'a dyn Entropy,
+    ) -> BoxFuture<'a, Result<Call, SipError>> {
+        Box::pin(outgoing::dial(&self.registration, dialling, entropy))
+    }
+
+    /// Keeps this node reachable, if it is called every two seconds. With `registers`, it also renews the registration when that is due.
+    pub fn listen(&self, registers: bool) -> BoxFuture<'_, Result<(), SipError>> {
+        Box::pin(async move {
+            self.agent.refresh_addresses().await;
+            let link = if registers {
+                self.registration.prepare(Purpose::Renewal).await
+            } else {
+                self.agent.link().await
+            };
+            link.map(drop)
         })
     }
 
-    /// Calls a number, which consists of digits and perhaps a plus sign.
-    pub fn dial<'a>(
-        &'a self,
-        number: &'a str,
-        entropy: &'a dyn Entropy,
-    ) -> BoxFuture<'a, Result<Call, SipError>> {
-        Box::pin(async { Call::start(self.agent(false).await?, number, entropy).await })
+    /// Waits for a call, and forever once the trunk is closed. Cancel safe.
+    pub fn accept(&self) -> BoxFuture<'_, IncomingCall> {
+        Box::pin(async {
+            let mut incoming = self.incoming.lock().await;
+            while let Some(call) = incoming.recv().await {
+                if call.is_waiting() {
+                    return call;
+                }
+            }
+            std::future::pending().await
+        })
+    }
+
+    /// Frees the port for good. Running calls go on, unless they need a fixed port.
+    pub fn close(&self) {
+        self.agent.closed.cancel();
+        self.agent.links.current.lock().take();
     }
 }

@@ -75,7 +75,14 @@ impl Sip {
         let line = self.line()?;
         let plus =
             Some(line.settings.outside_prefix.as_str()).filter(|digits| !digits.is_empty()).unwrap_or("+");
-        let call = line.trunk.dial(&to.replace('+', plus), &SystemEntropy).await.map_err(unavailable)?;
+        let call = line
+            .trunk
+            .dial(
+                alphorn_sip::Dialling { number: &to.replace('+', plus), display: "Alphorn", is_alarm: false },
+                &SystemEntropy,
+            )
+            .await
+            .map_err(unavailable)?;
         Ok(SipCall { call, ring_time: self.ring_time })
     }
 }

@@ -134,6 +134,9 @@ impl SipSettings {
             password: self.password.clone().unwrap_or_default(),
             registers: self.registers,
             local_port: self.local_port.unwrap_or(0),
+            takes_calls: false,
+            public_ip: None,
+            media_ports: None,
         })
     }
 }

@@ -1,0 +1,9 @@
+//! Calls with a scripted phone system on the loopback.
+
+#[cfg(test)]
+mod sip_peers {
+    mod connections;
+    mod incoming;
+    mod outgoing;
+    mod peer;
+}
