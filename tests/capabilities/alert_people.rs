@@ -4,6 +4,7 @@
 mod abuse;
 mod calls;
 mod channels;
+mod crisis;
 mod desktops;
 mod gateways;
 mod mail_servers;

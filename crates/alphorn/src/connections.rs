@@ -145,6 +145,7 @@ impl AlertLookup for StoredAlerts {
         now: TimestampMs,
     ) -> Result<Option<AlertView>, ReadError> {
         let Some(alert) = reader.alert(id)? else { return Ok(None) };
+        let alert = reader.translate(alert, user)?;
         let is_unanswered = reader.recipient(id, user)?.is_some_and(|recipient| recipient.answer.is_none());
         Ok(Some(AlertView {
             awaits_answer: is_unanswered && alert.is_open(now),

@@ -147,3 +147,29 @@ async fn a_place_is_on_the_board_as_itself_and_calls_for_help_once() {
     let row = recipient(&officer, &alert, "place:desk").await;
     assert_eq!((&row["person"]["name"], &row["answer"]["choice"]), (&json!("Ward 4B, desk"), &json!(1)));
 }
+
+#[tokio::test]
+async fn a_desktop_shows_the_update_and_the_all_clear_and_a_locked_one_is_not_ready() {
+    let (server, _providers, officer, [anna]) = hospital("").await;
+    let office = Desktop::pair(&server, &anna, "office").await;
+    let alert = raise(&officer, plan("Fire")).await;
+
+    let update = json!({ "transaction_id": "1", "text": "North exit" });
+    let shown = office.after(officer.post(&format!("{alert}/updates"), update)).await;
+    assert_eq!(shown["alerts"][0]["text"], "UPDATE: North exit");
+    let shown = office.after(officer.post(&format!("{alert}/end"), json!({ "note": "Out" }))).await;
+    assert_eq!([&shown["notices"][0]["kind"], &shown["notices"][0]["text"]], ["ended", "Out"]);
+
+    for (instance, can_show, status) in
+        [("a", true, "connected"), ("b", false, "connected"), ("a", false, "no_screen")]
+    {
+        office
+            .post("sync", json!({ "can_sound": true, "can_show": can_show, "instance": instance }))
+            .await
+            .expect_ok();
+        assert_eq!(
+            anna.get(&format!("{ALERTS}/desktops")).await.expect_ok()["desktops"][0]["status"],
+            status
+        );
+    }
+}

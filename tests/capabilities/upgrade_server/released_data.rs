@@ -256,3 +256,28 @@ async fn an_upgrade_that_fails_halfway_rebuilds_all_tables() {
     );
     release.assert_is_whole(&server).await;
 }
+
+#[tokio::test]
+async fn finalising_renews_the_standard_templates_that_nobody_has_edited() {
+    let release = Release::unpack(&Path::new(RELEASES).join("2c616f3c.tar.gz"));
+    let name = format!("server_name = '{}'", Sites::name(0));
+    let mut server = Server::builder().standalone().config(&name).prepare().unwrap();
+    copy(&release.path(&Sites::name(0)).join("."), &server.data_dir());
+    server.start_again().await;
+
+    let officer = server.login("officer").await;
+    officer.post(&format!("{ALERTS}/readiness/templates"), json!({ "language": "de" })).await.expect_ok();
+    let template = async |id: &str| {
+        let list = officer.get(&format!("{ALERTS}/templates")).await.expect_ok();
+        list["templates"].as_array().unwrap().iter().find(|one| one["id"] == id).unwrap()["plan"].clone()
+    };
+    let mut edited = template("evacuation-de").await;
+    edited["text"] = "Zum Hof.".into();
+    officer.put(&format!("{ALERTS}/templates/evacuation-de"), edited.clone()).await.expect_ok();
+    assert_eq!(template("it-outage-de").await["steps"][0]["voice"], false);
+
+    result_of(&server, "upgrade finalise --yes --force").await;
+    until("the renewal", async || template("it-outage-de").await["steps"][0]["voice"] == true).await;
+    assert_eq!(template("evacuation-de").await, edited);
+    result_of(&server, "store check").await;
+}

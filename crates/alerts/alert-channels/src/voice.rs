@@ -5,9 +5,11 @@ mod asterisk;
 mod call;
 mod dialling;
 mod events;
+mod pronunciation;
 mod sip;
 mod sip_settings;
 mod speech;
+mod speech_program;
 mod system;
 mod wave;
 
@@ -15,13 +17,16 @@ use std::sync::Arc;
 
 use crate::provider::{Provider as _, Route};
 
+pub use alphorn_sip::{Dialling, IncomingCall};
 pub use asterisk::{Asterisk, AsteriskSettings};
 pub use call::{NO_AUDIO, Reaction};
 pub use events::{Event, parse_event};
-pub use sip::{SETTING, Sip};
-pub use sip_settings::SipSettings;
-pub use speech::Speech;
+pub use pronunciation::spell_out;
+pub use sip::{Line, SETTING, Sip, SipCall};
+pub use sip_settings::{AlarmNumber, SipSettings};
+pub use speech::{Passage, Speech};
 pub use speech::{Recording, TEST_FILE};
+pub use speech_program::ESPEAK;
 pub use system::{Call, PhoneSystem};
 pub use wave::to_phone_quality;
 

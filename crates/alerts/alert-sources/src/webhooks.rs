@@ -31,7 +31,7 @@ pub(crate) async fn save(
     check_id(&id)?;
     check_line("the name", &webhook.name, 1..=60)?;
     check_line("the URL", &webhook.url, 1..=1_000)?;
-    check_range("the number of events", webhook.events.len(), 1..=5)?;
+    check_range("the number of events", webhook.events.len(), 1..=6)?;
     let origin = origin(&webhook.url).ok_or_else(|| {
         Refusal::invalid_param("expected a URL with https:// or http://, and without a username")
     })?;

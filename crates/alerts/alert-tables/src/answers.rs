@@ -2,7 +2,8 @@
 
 use alphorn_model::{
     Position,
-    alert::{Answer, Channel, NEED_HELP, Notice, Stage},
+    alert::{Answer, AnswerWay, Channel, NEED_HELP, Notice, Stage},
+    feature_level::FIFTH,
     integration::WebhookEvent,
 };
 use alphorn_store::{Result, Write};
@@ -10,7 +11,7 @@ use serde_json::json;
 
 use super::{
     check_ins,
-    deliveries::{self, ALL_CHANNELS, MEETING_CHANNELS, Selection, uses},
+    deliveries::{self, ALL_CHANNELS, MEETING_CHANNELS, Selection},
     recipients::{self, Recipient},
     state::{self, Alert},
     webhooks::publish,
@@ -42,13 +43,21 @@ pub(super) fn count_answer(
         publish(write, WebhookEvent::Answered, &alert, &json!({ "user_id": user, "answer": answer }))?;
         if alert.plan.check_in && answer.choice == NEED_HELP {
             check_ins::request_help(write, id, user)?;
+            if answer.way == AnswerWay::Sms && before.remote.is_none() && write.feature_level()? >= FIFTH {
+                deliveries::queue_one(write, &alert, Notice::Help, Channel::Sms, user)?;
+            }
         }
+        check_ins::announce_helper(write, &alert)?;
     }
     alert.answered += u32::from(before.answer.is_none());
     alert.accepted =
         (alert.accepted + u32::from(answer.choice == 1)).saturating_sub(u32::from(before.choice() == 1));
     if alert.closure.is_none() && before.remote.is_none() {
-        for notice in [Notice::Alert, Notice::Filled, Notice::Hint] {
+        // A rehearsal has to show whether the phones ring, also of those who happen to have the app open.
+        if alert.inside.is_none() || write.feature_level()? < FIFTH {
+            deliveries::cancel_one(write, id, Notice::Alert, user)?;
+        }
+        for notice in [Notice::Filled, Notice::Hint] {
             deliveries::cancel_one(write, id, notice, user)?;
         }
         deliveries::queue_one(write, &alert, Notice::Confirmation, Channel::Chat, user)?;
@@ -88,7 +97,7 @@ fn resume(write: &Write<'_>, alert: &mut Alert) -> Result<()> {
     alert.reported_at = None;
     deliveries::cancel(write, &alert.id, Notice::Filled)?;
     for &channel in ALL_CHANNELS {
-        let was_used = alert.plan.steps.iter().take(alert.steps_at.len()).any(|step| uses(step, channel));
+        let was_used = alert.plan.steps.iter().take(alert.steps_at.len()).any(|step| step.uses(channel));
         let to = if was_used { Selection::Unanswered } else { Selection::UnansweredAndTried };
         deliveries::queue(write, alert, Notice::Alert, channel, to)?;
     }

@@ -12,9 +12,9 @@ use serde_json::json;
 use super::{
     answers::{count_answer, follow_demand},
     check_ins,
-    deliveries::{self, ALL_CHANNELS, MEETING_CHANNELS, Selection, uses},
-    providers, recipients, replies, sites, sources,
-    state::{self, Alert},
+    deliveries::{self, ALL_CHANNELS, MEETING_CHANNELS, Selection},
+    follow_ups, providers, recipients, replies, sites, sources,
+    state::{self, Alert, StoredUpdate},
     webhooks::publish,
 };
 use crate::prelude::*;
@@ -53,6 +53,16 @@ pub(crate) fn apply_alert(write: &Write<'_>, fact: &AlertFact) -> Result<()> {
         (AlertFact::InternetExcluded { inside }, Some(alert)) if alert.drill => {
             Alert { inside: Some(inside.clone()), ..alert }
         }
+        (AlertFact::Updated { update, by }, Some(mut alert)) => {
+            let update =
+                StoredUpdate { content: update.clone(), by: by.clone(), at: write.time, is_location: false };
+            follow_ups::add_update(write, &mut alert, update)?;
+            alert
+        }
+        (AlertFact::WordsRecorded { audio }, Some(alert)) => {
+            write.run("INSERT OR IGNORE INTO alert_recordings VALUES (?1, ?2)", (&alert.id, audio))?;
+            Alert { has_recording: true, ..alert }
+        }
         (AlertFact::ClockChanged {}, Some(mut alert)) if alert.closure.is_none() => {
             // After a jump backwards, the next step and the next attempts would wait until the old time returns.
             alert.steps_at.iter_mut().for_each(|at| *at = write.time.min(*at));
@@ -88,6 +98,10 @@ fn raise(write: &Write<'_>, sender: &str, plan: &Plan, drill: bool) -> Alert {
         meeting: None,
         inside: None,
         restarted_at: None,
+        updates: Vec::new(),
+        untold: 0,
+        has_recording: false,
+        helps: None,
     }
 }
 
@@ -103,9 +117,9 @@ fn take_step(write: &Write<'_>, mut alert: Alert, added: &[NewRecipient]) -> Res
     }
     alert.awaited_sites += sites::add(write, &alert, step)?;
     for &channel in ALL_CHANNELS {
-        if uses(step, channel) {
+        if step.uses(channel) {
             deliveries::queue(write, &alert, Notice::Alert, channel, Selection::Unanswered)?;
-        } else if later.iter().any(|step| uses(step, channel)) {
+        } else if later.iter().any(|step| step.uses(channel)) {
             // People without a device cannot receive the chat message, so they do not wait for the later step.
             deliveries::queue(write, &alert, Notice::Alert, channel, Selection::UnansweredWithoutDevice)?;
         }
@@ -144,15 +158,21 @@ fn close(write: &Write<'_>, mut alert: Alert, closure: &Closure) -> Result<Alert
     if closure.ending == Ending::Withdrawn {
         deliveries::cancel(write, &alert.id, Notice::Meeting)?;
     }
-    for &channel in if closure.ending == Ending::Withdrawn { ALL_CHANNELS } else { CHAT } {
-        deliveries::queue(write, &alert, Notice::Closure, channel, Selection::Tried)?;
+    if alert.is_end_announced(write.feature_level()?) {
+        deliveries::cancel(write, &alert.id, Notice::Update)?;
+        follow_ups::queue(write, &alert, Notice::Closure)?;
+    } else {
+        deliveries::queue(write, &alert, Notice::Closure, Channel::Chat, Selection::Tried)?;
     }
     Ok(alert)
 }
 
 pub(crate) fn apply_progress(write: &Write<'_>, fact: &AlertProgressFact) -> Result<()> {
     match fact {
-        AlertProgressFact::AttemptStarted(key) => deliveries::start_attempt(write, key),
+        AlertProgressFact::AttemptStarted(key) => {
+            follow_ups::catch_up(write, key)?;
+            deliveries::start_attempt(write, key)
+        }
         AlertProgressFact::AttemptEnded(key, outcome) => end_attempt(write, key, *outcome),
         AlertProgressFact::Reached { alert, user, stage } => {
             recipients::update(write, alert, user, |recipient| {
@@ -163,6 +183,7 @@ pub(crate) fn apply_progress(write: &Write<'_>, fact: &AlertProgressFact) -> Res
             record_answer(write, alert, user, answer, event.unwrap_or(write.pos))
         }
         AlertProgressFact::Remarked { alert, user, text } => {
+            check_ins::pass_on(write, alert, user, text)?;
             recipients::update(write, alert, user, |recipient| recipient.remark = Some(text.clone()))
         }
         AlertProgressFact::ReplyNoted { alert, user, key, sent_at, needs_hint } => {
@@ -171,6 +192,7 @@ pub(crate) fn apply_progress(write: &Write<'_>, fact: &AlertProgressFact) -> Res
         AlertProgressFact::SoundReported { alert, user, is_blocked } => {
             recipients::update(write, alert, user, |recipient| recipient.is_sound_blocked = *is_blocked)
         }
+        AlertProgressFact::CalledBack { alert, user } => follow_ups::add_phone(write, alert, user),
         AlertProgressFact::TextDelivered { provider } => receipts::record_delivery(write, provider),
         AlertProgressFact::TextLost { provider, alert, user, resend } => {
             receipts::record_loss(write, provider, (alert, user), *resend)
@@ -191,25 +213,25 @@ pub(crate) fn apply_progress(write: &Write<'_>, fact: &AlertProgressFact) -> Res
 }
 
 fn end_attempt(write: &Write<'_>, key: &DeliveryKey, outcome: DeliveryOutcome) -> Result<()> {
+    follow_ups::note_outcome(write, key, outcome)?;
     deliveries::end_attempt(write, key, outcome)?;
+
     // A rehearsal must not use up the budget of real alerts.
     let is_exempt = key.channel != Channel::Chat
-        && (matches!(key.notice, Notice::Closure | Notice::Shortfall)
+        && (providers::needs_no_budget(key.notice)
             || write.reader().alert(&key.alert)?.is_some_and(|alert| alert.inside.is_some()));
-    if is_exempt && outcome == DeliveryOutcome::Sent {
-        providers::record_exemption(write, key.channel)?;
-    } else if key.channel != Channel::Chat && outcome == DeliveryOutcome::Sent {
+    // One call serves all who share a phone.
+    let has_cost = outcome.is_handed_over() && outcome != DeliveryOutcome::SharedPhone;
+    if is_exempt && has_cost {
+        // From this level on, calls report their own exemption.
+        if key.channel != Channel::Voice || write.feature_level()? < alphorn_model::feature_level::FIFTH {
+            providers::record_exemption(write, key.channel)?;
+        }
+    } else if key.channel != Channel::Chat && has_cost {
         providers::record_source_use(write, key.channel, &key.alert)?;
     }
-    let is_given_up = matches!(
-        outcome,
-        DeliveryOutcome::Refused
-            | DeliveryOutcome::NoAddress
-            | DeliveryOutcome::OverBudget
-            | DeliveryOutcome::Expired
-    );
     if key.notice == Notice::Meeting
-        && is_given_up
+        && outcome.is_given_up()
         && let Some(mut alert) = write.reader().alert(&key.alert)?
     {
         alert.meeting.iter_mut().for_each(|(_, unsent)| *unsent += 1);
@@ -225,7 +247,7 @@ fn end_attempt(write: &Write<'_>, key: &DeliveryKey, outcome: DeliveryOutcome) -
         if !(has_failed_already && outcome == DeliveryOutcome::Sent) {
             recipient.attempts.insert(key.channel, (outcome, write.time));
         }
-        if outcome == DeliveryOutcome::Sent {
+        if outcome.is_handed_over() {
             recipient.stage = recipient.stage.max(Stage::HandedOver);
         }
     })

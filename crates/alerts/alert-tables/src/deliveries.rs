@@ -1,38 +1,35 @@
 //! The outbox of alerts: messages that still have to be sent. A person has at most one of each kind per alert and
 //! channel, so that reminders do not pile up while a provider is down.
 
+use std::collections::HashMap;
+
+use alphorn_model::feature_level::FIFTH;
 use alphorn_model::{
     Position, TimestampMs,
-    alert::{Channel, DeliveryOutcome, Ending, Notice, Severity, Step},
+    alert::{Channel, DeliveryOutcome, Notice},
     fact::DeliveryKey,
-    place::{PLACE_PREFIX, is_place},
+    place::PLACE_PREFIX,
 };
 use alphorn_store::{
     Origin, Reader, Result, Write,
     sql::{from_json, to_json},
 };
 
+use super::priority::Priority;
+use super::setup::SetupQueries as _;
 use super::state::Alert;
+use super::state::AlertQueries as _;
 
 pub(super) const ALL_CHANNELS: &[Channel] = &[Channel::Chat, Channel::Email, Channel::Sms, Channel::Voice];
 
 pub(super) const MEETING_CHANNELS: [Channel; 2] = [Channel::Chat, Channel::Sms];
 
-pub(super) const fn uses(step: &Step, channel: Channel) -> bool {
-    match channel {
-        Channel::Chat => true,
-        Channel::Email => step.email,
-        Channel::Sms => step.sms,
-        Channel::Voice => step.voice,
-    }
-}
+/// Most alerts of one rank that take turns.
+const TURNS_MAX: usize = 16;
 
-/// The priority of messages that can wait for all others. The highest is 0.
-const LOWEST_PRIORITY: u8 = 8;
-const LOWEST_URGENT_PRIORITY: u8 = 3;
-
-/// Alerts with at most this many recipients overtake larger ones of the same severity.
-const SMALL_AUDIENCE_MAX: u32 = 100;
+/// How often, and after what time, somebody who has not taken the call about a serious alert is called again.
+const RECALLS_MAX: u32 = 2;
+const RECALL_PAUSE_MS: TimestampMs = 120_000;
 
 const BY_KEY: &str = "alert = ?1 AND user = ?2 AND channel = ?3 AND notice = ?4 AND cause = ?5";
 
@@ -45,10 +42,10 @@ pub struct Delivery {
     pub queued_at: TimestampMs,
     /// Whether an attempt has started and has no result, so that the person may already have the message.
     pub in_doubt: bool,
-    /// Whether an attempt has failed.
-    pub has_failed: bool,
-    /// Whether it belongs to a real alert that is urgent or critical.
-    pub is_urgent: bool,
+    /// The number of attempts that have failed.
+    pub failures: u32,
+    /// Its rank.
+    pub priority: Priority,
 }
 
 /// Selects recipients of an alert.
@@ -62,6 +59,8 @@ pub(super) enum Selection {
     UnansweredWithoutDevice,
     /// Those who have not answered and may have received the alert on the channel.
     UnansweredAndTried,
+    /// Those who have answered and may have received the alert on the channel.
+    AnsweredAndTried,
     /// Those who may have received the alert on the channel.
     Tried,
 }
@@ -73,26 +72,28 @@ fn key_parameters(key: &DeliveryKey) -> Result<(&str, &str, u8, String, i64)> {
 /// Queries about the messages that wait.
 #[easy_ext::ext(DeliveryQueries)]
 pub impl Reader<'_> {
-    /// Returns at most `limit` messages that are due on a channel, most important first.
-    fn due_deliveries(&self, channel: Channel, now: TimestampMs, limit: usize) -> Result<Vec<Delivery>> {
-        let sql = "SELECT alert, user, notice, cause, queued_at, in_doubt, failures > 0 FROM alert_deliveries \
-                   INDEXED BY alert_deliveries_due WHERE channel = ?1 AND priority = ?2 AND due <= ?3 \
-                   ORDER BY due, cause LIMIT ?4";
+    /// Returns at most `limit` messages that are due on a channel, most important first, and `each_max` of one rank.
+    fn due_deliveries(
+        &self,
+        channel: Channel,
+        now: TimestampMs,
+        limit: usize,
+        each_max: usize,
+    ) -> Result<Vec<Delivery>> {
         let mut due = Vec::new();
-        for priority in 0..=LOWEST_PRIORITY {
-            due.extend(self.all(sql, (channel as u8, priority, now, limit - due.len()), |row| {
-                let (notice, cause) = (from_json(row, 2)?, Position(row.get(3)?));
-                let key = DeliveryKey { alert: row.get(0)?, user: row.get(1)?, channel, notice, cause };
-                Ok(Delivery {
-                    key,
-                    queued_at: row.get(4)?,
-                    in_doubt: row.get(5)?,
-                    has_failed: row.get(6)?,
-                    is_urgent: priority <= LOWEST_URGENT_PRIORITY,
-                })
-            })?);
+        for (priority, _) in Priority::STORED {
+            if due.len() < limit {
+                due.extend(due_of_rank(self, channel, priority, now, each_max.min(limit - due.len()))?);
+            }
         }
         Ok(due)
+    }
+
+    /// Returns how many updates and ends of an alert still have to be sent.
+    fn pending_follow_ups(&self, alert: &str) -> Result<u32> {
+        let sql = "SELECT count(*) FROM alert_deliveries WHERE alert = ?1 AND notice IN (?2, ?3)";
+        let parameters = (alert, to_json(&Notice::Update)?, to_json(&Notice::Closure)?);
+        Ok(self.one(sql, parameters, |row| row.get(0))?.unwrap_or(0))
     }
 
     /// Returns true if a message still has to be sent.
@@ -108,20 +109,60 @@ pub impl Reader<'_> {
     }
 }
 
-fn priority(alert: &Alert, notice: Notice) -> u8 {
-    let class = match alert.plan.severity {
-        _ if alert.drill => 3,
-        Severity::Critical => 0,
-        Severity::Urgent => 1,
-        Severity::Information => 2,
+/// Returns the due messages of one rank. Their alerts take turns, so that a large one does not hold up a later one.
+fn due_of_rank(
+    reader: &Reader<'_>,
+    channel: Channel,
+    priority: Priority,
+    now: TimestampMs,
+    limit: usize,
+) -> Result<Vec<Delivery>> {
+    let page = |condition: &str, value: i64| {
+        let sql = format!(
+            "SELECT alert, user, notice, cause, queued_at, in_doubt, failures FROM alert_deliveries \
+             INDEXED BY alert_deliveries_due WHERE channel = ?1 AND priority = ?2 AND {condition} \
+             ORDER BY due, cause LIMIT ?4"
+        );
+        reader.all(&sql, (channel as u8, priority.stored(), value, limit), |row| {
+            let key = DeliveryKey {
+                alert: row.get(0)?,
+                user: row.get(1)?,
+                channel,
+                notice: from_json(row, 2)?,
+                cause: Position(row.get(3)?),
+            };
+            Ok(Delivery {
+                key,
+                queued_at: row.get(4)?,
+                in_doubt: row.get(5)?,
+                failures: row.get(6)?,
+                priority,
+            })
+        })
     };
-    let is_withdrawn = alert.closure.as_ref().is_some_and(|closure| closure.ending == Ending::Withdrawn);
-    match notice {
-        Notice::Confirmation => LOWEST_PRIORITY,
-        Notice::Closure if !is_withdrawn => LOWEST_PRIORITY,
-        Notice::Shortfall => class * 2,
-        _ => class * 2 + u8::from(alert.recipients > SMALL_AUDIENCE_MAX),
+    let mut due: Vec<Delivery> = page("due <= ?3", now.cast_signed())?;
+
+    // While the messages of one cause run on beyond a page, skip to the new messages of the next cause.
+    for pages in 1..TURNS_MAX {
+        let [.., before, last] = due.as_slice() else { break };
+        if due.len() < pages * limit || before.key.cause != last.key.cause {
+            break;
+        }
+        let mut next = page("due = 0 AND cause > ?3", last.key.cause.0)?;
+        next.retain(|new| due.iter().take(limit).all(|known| known.key != new.key));
+        due.extend(next);
     }
+
+    let mut counts = HashMap::new();
+    let mut turn_of =
+        |alert: &String| *counts.entry(alert.clone()).and_modify(|count| *count += 1).or_insert(0);
+    let mut turns = Vec::from_iter(due.into_iter().map(|delivery| (turn_of(&delivery.key.alert), delivery)));
+    turns.sort_by_key(|(turn, _)| *turn);
+    Ok(turns.into_iter().take(limit).map(|(_, delivery)| delivery).collect())
+}
+
+fn priority(write: &Write<'_>, alert: &Alert, notice: Notice) -> Result<u8> {
+    Ok(Priority::of(alert, notice, write.feature_level()?).stored())
 }
 
 /// The cause of new messages, which is part of their ids. A fact from the emergency journal has another position on each
@@ -145,16 +186,44 @@ pub(super) fn queue(
             "choice = 0 AND NOT EXISTS (SELECT 1 FROM devices WHERE user = r.user)"
         }
         Selection::UnansweredAndTried => "choice = 0 AND tried & (1 << ?2)",
+        Selection::AnsweredAndTried => "choice != 0 AND tried & (1 << ?2)",
         Selection::Tried => "tried & (1 << ?2)",
     };
+
+    let places = match channel {
+        Channel::Voice => format!(
+            "OR user IN (SELECT '{PLACE_PREFIX}' || id FROM alert_places WHERE place ->> 'number' != '')"
+        ),
+        _ => String::new(),
+    };
+    // A reminder by e-mail, text message or call waits behind first attempts and news.
+    let can_remind = notice == Notice::Alert && channel != Channel::Chat && write.feature_level()? >= FIFTH;
+    let is_reminder = if can_remind { "(tried >> ?2) & 1" } else { "0" };
+    let news = priority(write, alert, Notice::Update)?;
+    let renewal = match notice {
+        // The waiting message may be under way, so this is another one. It has all updates since `queued_at`.
+        Notice::Update => "cause = ?4, due = 0, failures = 0, in_doubt = 0",
+        // Everybody gets a first attempt before anybody gets another.
+        _ if write.feature_level()? >= FIFTH => "queued_at = ?6, due = min(due, 1)",
+        _ => "queued_at = ?6, due = 0",
+    };
+
     write.run(
         &format!(
-            "INSERT INTO alert_deliveries (alert, user, channel, notice, cause, priority, queued_at) \
-             SELECT ?1, user, ?2, ?3, ?4, ?5, ?6 FROM alert_recipients r WHERE alert = ?1 AND remote = 0 AND {condition} \
-             AND instr(user, '{PLACE_PREFIX}') != 1 \
-             ON CONFLICT DO UPDATE SET queued_at = ?6, due = 0"
+            "INSERT INTO alert_deliveries (alert, user, channel, notice, cause, priority, queued_at, due) \
+             SELECT ?1, user, ?2, ?3, ?4, iif({is_reminder}, {news}, ?5), ?6, {is_reminder} \
+             FROM alert_recipients r WHERE alert = ?1 AND remote = 0 AND {condition} \
+             AND (instr(user, '{PLACE_PREFIX}') != 1 {places}) \
+             ON CONFLICT DO UPDATE SET {renewal}"
         ),
-        (&alert.id, channel as u8, to_json(&notice)?, cause(write).0, priority(alert, notice), write.time),
+        (
+            &alert.id,
+            channel as u8,
+            to_json(&notice)?,
+            cause(write).0,
+            priority(write, alert, notice)?,
+            write.time,
+        ),
     )?;
     Ok(())
 }
@@ -168,9 +237,16 @@ pub(super) fn queue_one(
     user: &str,
 ) -> Result<()> {
     // The desktop program fetches what a place has to know.
-    if is_place(user) {
-        return Ok(());
+    if let Some(id) = user.strip_prefix(PLACE_PREFIX) {
+        let has_phone = write.reader().place(id)?.is_some_and(|stored| stored.place.number.is_some());
+        if channel != Channel::Voice || !has_phone {
+            return Ok(());
+        }
     }
+
+    // This channel may have carried none of the updates.
+    let first_update = alert.updates.first().filter(|_| notice == Notice::Update);
+    let queued_at = first_update.map_or(write.time, |update| update.at);
     write.run(
         "INSERT OR REPLACE INTO alert_deliveries (alert, user, channel, notice, cause, priority, queued_at) \
          VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)",
@@ -180,8 +256,8 @@ pub(super) fn queue_one(
             channel as u8,
             to_json(&notice)?,
             cause(write).0,
-            priority(alert, notice),
-            write.time,
+            priority(write, alert, notice)?,
+            queued_at,
         ),
     )?;
     Ok(())
@@ -221,25 +297,57 @@ pub(super) fn mark_tried(write: &Write<'_>, key: &DeliveryKey) -> Result<()> {
     write.run(sql, (&key.alert, &key.user, key.channel as u8)).map(drop)
 }
 
-/// Removes a message, or postpones it by 2 to 64 seconds.
-pub(super) fn end_attempt(write: &Write<'_>, key: &DeliveryKey, outcome: DeliveryOutcome) -> Result<()> {
-    let (alert, user, channel, notice, cause) = key_parameters(key)?;
-    if outcome == DeliveryOutcome::Retrying {
-        let sql = format!(
-            "UPDATE alert_deliveries SET in_doubt = 0, failures = failures + 1, \
-             due = ?6 + (2000 << min(failures, 5)) WHERE {BY_KEY}"
-        );
-        write.run(&sql, (alert, user, channel, notice, cause, write.time))?;
-    } else if outcome == DeliveryOutcome::Throttled {
-        let sql = format!(
-            "UPDATE alert_deliveries SET in_doubt = 0, due = ?6 + max(2000, min(64000, (?6 - queued_at) / 4)) WHERE {BY_KEY}"
-        );
-        write.run(&sql, (alert, user, channel, notice, cause, write.time))?;
-    } else {
-        write.run(
-            &format!("DELETE FROM alert_deliveries WHERE {BY_KEY}"),
-            (alert, user, channel, notice, cause),
-        )?;
+/// Returns the channels on which a person may have received an alert.
+pub(super) fn tried_channels(write: &Write<'_>, alert: &str, user: &str) -> Result<Vec<Channel>> {
+    let sql = "SELECT tried FROM alert_recipients WHERE alert = ?1 AND user = ?2 AND remote = 0";
+    let tried: u8 = write.reader().one(sql, (alert, user), |row| row.get(0))?.unwrap_or(0);
+    Ok(ALL_CHANNELS.iter().copied().filter(|channel| tried & (1 << *channel as u8) != 0).collect())
+}
+
+/// Returns how often a waiting message has failed; `None` if it is no longer needed.
+pub(super) fn failures(write: &Write<'_>, key: &DeliveryKey) -> Result<Option<u32>> {
+    let sql = format!("SELECT failures FROM alert_deliveries WHERE {BY_KEY}");
+    write.reader().one(&sql, key_parameters(key)?, |row| row.get(0))
+}
+
+/// Returns the rank with which a missed call is made again, if it is.
+fn recall_priority(write: &Write<'_>, key: &DeliveryKey, outcome: DeliveryOutcome) -> Result<Option<u8>> {
+    let is_missed = match outcome {
+        DeliveryOutcome::NoAnswer => key.notice != Notice::Filled,
+        DeliveryOutcome::Unconfirmed => key.notice == Notice::Alert,
+        _ => false,
+    };
+    if !is_missed || failures(write, key)?.is_none_or(|count| count >= RECALLS_MAX) {
+        return Ok(None);
     }
-    Ok(())
+
+    let ranks_as = if key.notice == Notice::Alert { Notice::Update } else { key.notice };
+    write
+        .reader()
+        .alert(&key.alert)?
+        .filter(Alert::is_serious)
+        .map(|alert| priority(write, &alert, ranks_as))
+        .transpose()
+}
+
+/// Removes a message, or postpones it: by 2 to 64 seconds after a failure, and for longer after a missed call.
+pub(super) fn end_attempt(write: &Write<'_>, key: &DeliveryKey, outcome: DeliveryOutcome) -> Result<()> {
+    let change = match outcome {
+        DeliveryOutcome::Retrying | DeliveryOutcome::Busy => {
+            "failures = failures + 1, due = ?6 + (2000 << min(failures, 5))"
+        }
+        DeliveryOutcome::Throttled => "due = ?6 + max(2000, min(64000, (?6 - queued_at) / 4))",
+        _ if let Some(rank) = recall_priority(write, key, outcome)? => {
+            &format!("failures = failures + 1, due = ?6 + {RECALL_PAUSE_MS}, priority = {rank}")
+        }
+        _ => {
+            return write
+                .run(&format!("DELETE FROM alert_deliveries WHERE {BY_KEY}"), key_parameters(key)?)
+                .map(drop);
+        }
+    };
+
+    let (alert, user, channel, notice, cause) = key_parameters(key)?;
+    let sql = format!("UPDATE alert_deliveries SET in_doubt = 0, {change} WHERE {BY_KEY}");
+    write.run(&sql, (alert, user, channel, notice, cause, write.time)).map(drop)
 }

@@ -6,9 +6,12 @@ mod apply;
 mod cap;
 mod check_ins;
 mod deliveries;
+mod follow_ups;
 mod incidents;
+mod languages;
 mod merge;
 mod overlay;
+mod priority;
 mod providers;
 mod receipts;
 mod recipients;
@@ -28,22 +31,23 @@ pub use cap::StoredCapSource;
 pub use deliveries::Delivery;
 pub use incidents::{Incident, IncidentRole, IncidentTask};
 pub use overlay::AlertOverlay;
-pub use providers::day_before;
+pub use priority::Priority;
+pub use providers::{REFUSES_ALL, day_before, exemption, needs_no_budget};
 pub use recipients::{Recipient, RemoteDetails, recipient_handle};
 pub use rotas::StoredRota;
 pub use setup::{RoleHolder, StoredPlace};
 pub use sites::SiteLink;
 pub use sources::{StoredSignal, StoredSource};
-pub use state::Alert;
+pub use state::{Alert, StoredUpdate};
 pub use webhooks::StoredWebhook;
 
 /// The queries, as methods of [`alphorn_store::Reader`].
 pub mod prelude {
     pub use crate::{
         cap::CapQueries as _, deliveries::DeliveryQueries as _, incidents::IncidentQueries as _,
-        merge::RecordQueries as _, providers::BudgetQueries as _, recipients::RecipientQueries as _,
-        rotas::RotaQueries as _, setup::SetupQueries as _, sources::SourceQueries as _,
-        state::AlertQueries as _, webhooks::WebhookQueries as _,
+        languages::LanguageQueries as _, merge::RecordQueries as _, providers::BudgetQueries as _,
+        recipients::RecipientQueries as _, rotas::RotaQueries as _, setup::SetupQueries as _,
+        sources::SourceQueries as _, state::AlertQueries as _, webhooks::WebhookQueries as _,
     };
 }
 

@@ -11,9 +11,10 @@ use alphorn_model::{
 use alphorn_store::{Origin, Reader, Result, Write, index::audit, sql::to_json};
 
 use super::{
-    apply::apply_alert, apply::apply_progress, deliveries, deliveries::ALL_CHANNELS, deliveries::uses,
-    recipients, state, state::Alert,
+    apply::apply_alert, apply::apply_progress, deliveries, deliveries::ALL_CHANNELS, recipients, state,
+    state::Alert,
 };
+use crate::follow_ups::{catch_up, is_withdrawn};
 use crate::prelude::*;
 
 /// How long messages and steps wait for the next part of a journal.
@@ -74,10 +75,6 @@ pub(crate) fn merge<'a>(mut write: Write<'a>, header: &'a EntryHeader, fact: &Fa
     }
 }
 
-fn is_withdrawn(alert: &Alert) -> bool {
-    alert.closure.as_ref().is_some_and(|closure| closure.ending == Ending::Withdrawn)
-}
-
 fn merge_alert(write: &Write<'_>, steps_taken: usize, fact: &AlertFact) -> Result<()> {
     let Some(alert) = write.reader().alert(write.subject)? else { return apply_alert(write, fact) };
     let is_closed = alert.closure.is_some();
@@ -108,7 +105,7 @@ fn add_recipients(write: &Write<'_>, mut alert: Alert, step: usize, added: &[New
         }
         alert.recipients += 1;
         for &channel in ALL_CHANNELS {
-            if step.as_ref().is_some_and(|step| uses(step, channel)) {
+            if step.as_ref().is_some_and(|step| step.uses(channel)) {
                 deliveries::queue_one(write, &alert, Notice::Alert, channel, &recipient.user)?;
             }
         }
@@ -147,8 +144,9 @@ fn note_alerted(write: &Write<'_>, key: &DeliveryKey) -> Result<()> {
     else {
         return Ok(());
     };
+    catch_up(write, &local_key(write, key)?)?;
     deliveries::mark_tried(write, key)?;
-    if is_withdrawn(&alert) {
+    if alert.is_end_announced(write.feature_level()?) {
         deliveries::queue_one(write, &alert, Notice::Closure, key.channel, &key.user)?;
     } else if alert.filled && alert.closure.is_none() && recipient.answer.is_none() {
         deliveries::queue_one(write, &alert, Notice::Filled, key.channel, &key.user)?;
@@ -166,6 +164,12 @@ fn is_superseded(write: &Write<'_>, key: &DeliveryKey, outcome: DeliveryOutcome)
 
 /// Returns the key of the same message in these tables. Its cause differs if the log, too, has the step that queued it.
 fn local_key(write: &Write<'_>, key: &DeliveryKey) -> Result<DeliveryKey> {
+    // The report of a lost update or end belongs to no message that waits.
+    // An update with another cause is a later one.
+    if key.notice == Notice::Update || (key.cause == Position::START && key.notice == Notice::Closure) {
+        return Ok(key.clone());
+    }
+
     let sql = "SELECT cause FROM alert_deliveries \
                WHERE alert = ?1 AND user = ?2 AND channel = ?3 AND notice = ?4 AND queued_at <= ?5";
     let parameters = (&key.alert, &key.user, key.channel as u8, to_json(&key.notice)?, write.time);

@@ -1,6 +1,11 @@
 //! The health of mail servers and SMS gateways, and how much they were used.
 
-use alphorn_model::{TimestampMs, alert::Channel, integration::SOURCE_PREFIX};
+use alphorn_model::{
+    TimestampMs,
+    alert::{Channel, Notice},
+    fact::AlertProgressFact,
+    integration::SOURCE_PREFIX,
+};
 use alphorn_store::{Reader, Result, Write};
 
 const HOUR_MS: TimestampMs = 3_600_000;
@@ -10,6 +15,9 @@ const EXEMPT: &str = "\n";
 
 /// A provider that refuses this many messages in a row is misconfigured, or has no credit.
 const REFUSALS_MAX: u32 = 3;
+
+/// The error of such a provider.
+pub const REFUSES_ALL: &str = "it refuses all messages";
 
 /// Returns the hour after which the usage of providers counts.
 #[must_use]
@@ -42,9 +50,9 @@ pub(super) fn record_use(
             (channel as u8, provider, failed),
         )?;
         write.run(
-            "UPDATE alert_providers SET failing_since = ?3, error = 'it refuses all messages' \
+            "UPDATE alert_providers SET failing_since = ?3, error = ?5 \
              WHERE channel = ?1 AND provider = ?2 AND error IS NULL AND refusals >= ?4",
-            (channel as u8, provider, write.time, REFUSALS_MAX),
+            (channel as u8, provider, write.time, REFUSALS_MAX, REFUSES_ALL),
         )?;
     } else {
         write.run("INSERT INTO alert_providers VALUES (?1, ?2, ?3, ?4, ?5, 0, 0, 0) ON CONFLICT DO UPDATE SET checked_at = ?3, \
@@ -85,4 +93,16 @@ pub(super) fn add_usage(
     let sql = "DELETE FROM alert_usage WHERE channel = ?1 AND provider = ?2 AND hour < ?3";
     write.run(sql, (channel as u8, provider, day_before(write.time)))?;
     Ok(())
+}
+
+/// Returns true for the messages that are limited by the alerts which they follow.
+#[must_use]
+pub const fn needs_no_budget(notice: Notice) -> bool {
+    matches!(notice, Notice::Closure | Notice::Shortfall | Notice::Update | Notice::Help)
+}
+
+/// The fact that takes one message out of the used budget.
+#[must_use]
+pub fn exemption(channel: Channel) -> AlertProgressFact {
+    AlertProgressFact::ProviderUsed { channel, provider: EXEMPT.to_owned(), sent: 1, failed: 0, error: None }
 }

@@ -62,6 +62,18 @@ pub struct Recipient {
     /// Set for a person of another site.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub remote: Option<Box<RemoteDetails>>,
+    /// The number of the last update or end that was sent by e-mail, text message or call, and its outcomes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub follow_up: Option<(usize, BTreeMap<Channel, DeliveryOutcome>)>,
+    /// Whether that has so far failed on all of them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_untold: bool,
+    /// If the person needs help: the id of the alert that calls the officers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub help_alert: Option<String>,
+    /// The officer who has taken that over.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub helper: Option<String>,
 }
 
 /// What another site has said about one of its people.

@@ -4,7 +4,7 @@ use alphorn_store::Schema;
 
 pub(crate) const SCHEMA: Schema = Schema {
     tables: TABLES,
-    with_row_id: &["alerts"],
+    with_row_id: &["alerts", "alert_recordings"],
     personal: &["alert_contacts", "alert_roles", "rota_feeds"],
     indexes: INDEXES,
 };
@@ -66,6 +66,7 @@ const TABLES: &[(&str, &str)] = &[
     ),
     // The ids of records about alerts, so that those of the emergency journal are applied once.
     ("alert_records", "id TEXT PRIMARY KEY"),
+    ("alert_recordings", "alert TEXT PRIMARY KEY, audio TEXT NOT NULL"),
     ("alert_templates", "id TEXT PRIMARY KEY, content TEXT NOT NULL"),
     ("alert_roles", "user TEXT PRIMARY KEY, roles TEXT NOT NULL, proposal TEXT NOT NULL"),
     ("alert_contacts", "user TEXT PRIMARY KEY, contact TEXT NOT NULL"),

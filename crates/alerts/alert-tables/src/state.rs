@@ -2,7 +2,9 @@
 
 use alphorn_model::{
     Position, TimestampMs,
-    alert::{Closure, Plan, SITE_PREFIX},
+    alert::{AlertUpdate, Closure, Ending, Plan, SITE_PREFIX, Severity},
+    cap::CAP_PREFIX,
+    feature_level::FIFTH,
     integration::SOURCE_PREFIX,
 };
 use alphorn_store::{
@@ -67,6 +69,35 @@ pub struct Alert {
     /// When its lifetime began again, because the clock had jumped.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restarted_at: Option<TimestampMs>,
+    /// The news since it was raised, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub updates: Vec<StoredUpdate>,
+    /// The number of recipients who are [untold](crate::Recipient::is_untold).
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub untold: u32,
+    /// Whether the caller who has raised it has said something.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_recording: bool,
+    /// If it calls the officers to help: the id of the check-in, and the people who need help.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub helps: Option<(String, Vec<String>)>,
+}
+
+const fn is_zero(count: &u32) -> bool {
+    *count == 0
+}
+
+/// News about an alert.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub struct StoredUpdate {
+    /// What it says.
+    pub content: AlertUpdate,
+    /// Who has written it.
+    pub by: Option<String>,
+    /// When it was stored.
+    pub at: TimestampMs,
+    /// Whether its author needs help, and says where they are.
+    pub is_location: bool,
 }
 
 impl Alert {
@@ -90,6 +121,26 @@ impl Alert {
         self.closure.is_none() && now < self.expires_at()
     }
 
+    /// Returns true if it is real, and urgent or critical.
+    #[must_use]
+    pub fn is_serious(&self) -> bool {
+        !self.drill && self.plan.severity != Severity::Information
+    }
+
+    /// Returns true if its end is sent wherever it was. An expiry is no all-clear, and neither is an end that the server has
+    /// decided without a word, or because an authority has replaced its warning.
+    #[must_use]
+    pub fn is_end_announced(&self, level: u32) -> bool {
+        let Some(closure) = &self.closure else { return false };
+        let has_reason = !closure.note.is_empty() && !self.sender.starts_with(CAP_PREFIX);
+        let is_meant = closure.by.is_some() || has_reason || self.origin().is_some();
+        match closure.ending {
+            Ending::Withdrawn => true,
+            Ending::Ended => level >= FIFTH && is_meant && self.inside.is_none(),
+            Ending::Expired => false,
+        }
+    }
+
     /// Returns true if it has all the answers that it asks for.
     #[must_use]
     pub fn is_satisfied(&self) -> bool {
@@ -111,6 +162,12 @@ impl Alert {
     #[must_use]
     pub fn is_from_source(&self) -> bool {
         self.sender.starts_with(SOURCE_PREFIX)
+    }
+
+    /// The id of the incident that opens with it, if its plan names one.
+    #[must_use]
+    pub fn incident_id(&self) -> String {
+        format!("alert-{}", self.id)
     }
 
     /// Who is notified of missing answers.
@@ -159,6 +216,11 @@ pub impl Reader<'_> {
     /// Returns an alert by its id.
     fn alert(&self, id: &str) -> Result<Option<Alert>> {
         self.one("SELECT alert FROM alerts WHERE id = ?1", [id], |row| from_json(row, 0))
+    }
+
+    /// Returns what the caller who has raised an alert has said, as it is on the log.
+    fn alert_recording(&self, id: &str) -> Result<Option<String>> {
+        self.one("SELECT audio FROM alert_recordings WHERE alert = ?1", [id], |row| row.get(0))
     }
 
     /// Returns the ids of at most `limit` open alerts with the time of their next step or their expiry, earliest first.

@@ -225,9 +225,10 @@ impl Access {
     }
 
     /// Whether the person can end, withdraw and escalate an alert, and answer for others.
-    pub(crate) fn can_manage(&self, alert: &Alert) -> bool {
+    pub fn can_manage(&self, alert: &Alert) -> bool {
         let is_automatic = alert.is_from_source()
             || is_place(&alert.sender)
+            || alert.sender.starts_with(crate::people::PHONE_PREFIX)
             || alert.origin().is_some()
             || is_service(&alert.sender, &self.user);
         let responsible = if is_automatic { alert.duty_officer() } else { alert.sender.as_str() };

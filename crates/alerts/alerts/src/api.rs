@@ -13,6 +13,7 @@ mod places;
 mod readiness;
 pub mod request;
 mod role_holders;
+mod speech;
 mod templates;
 
 use alphorn_alert_channels::{sms::report::CALLBACK_PATH, voice};
@@ -31,6 +32,7 @@ fn api(parts: &Parts) -> ApiBuilder {
         boards::add,
         inbox::add,
         templates::add,
+        speech::add,
         audiences::add,
         role_holders::add,
         channels::add,

@@ -77,7 +77,15 @@ pub enum AlertRequest {
         #[arg(long, value_name = "TEXT")]
         how: String,
     },
-    /// End an alert.
+    /// Send news about a running alert, on all channels on which it was sent.
+    Update {
+        /// What is changed, and in whose name.
+        #[command(flatten)]
+        change: ChangeOptions,
+        /// The news.
+        text: String,
+    },
+    /// Give the all-clear, on all channels on which the alert was sent.
     End(Closing),
     /// Withdraw an alert, on all channels on which it was sent.
     Withdraw(Closing),

@@ -30,7 +30,7 @@ pub const RECIPIENTS_MAX: usize = 20_000;
 const CANDIDATES_MAX: usize = 5 * RECIPIENTS_MAX;
 
 /// All stages, in order.
-pub(crate) const STAGES: [Stage; 5] =
+pub const STAGES: [Stage; 5] =
     [Stage::Waiting, Stage::HandedOver, Stage::OnDevice, Stage::Seen, Stage::Answered];
 
 /// Most choices of one kind.

@@ -64,6 +64,10 @@ pub fn call_for_one(
         duty_officer: None,
         lifetime_seconds: 4 * 3_600,
         check_in: false,
+        translations: Vec::new(),
+        pronunciations: Vec::new(),
+        silent: false,
+        incident: None,
     }
 }
 

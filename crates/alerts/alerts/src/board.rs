@@ -1,10 +1,10 @@
 //! The board of an alert. It is read from totals, so its cost does not depend on the number of recipients.
 
-use alphorn_alert_tables::Alert;
+use alphorn_alert_tables::{Alert, StoredUpdate, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_model::{
     TimestampMs,
-    alert::{Closure, Severity, Stage, Step},
+    alert::{Closure, Language, Severity, Stage, Step},
 };
 use alphorn_store::Reader;
 use schemars::JsonSchema;
@@ -45,6 +45,25 @@ pub struct Summary {
     filled: bool,
     /// Its end.
     closure: Option<Closure>,
+    /// The language of title, text and answers.
+    language: Language,
+    /// Whether it must make no sound.
+    silent: bool,
+    /// Whether its second answer calls for help.
+    check_in: bool,
+    /// The news since it was sent, oldest first.
+    updates: Vec<ShownUpdate>,
+    /// Whether the caller who has raised it has said something.
+    has_recording: bool,
+}
+
+/// News about an alert.
+#[derive(Debug, Serialize, JsonSchema)]
+struct ShownUpdate {
+    text: String,
+    at: TimestampMs,
+    /// The name of its author.
+    by: Option<String>,
 }
 
 impl Summary {
@@ -53,6 +72,17 @@ impl Summary {
     /// # Errors
     /// If the store fails.
     pub fn of(reader: &Reader<'_>, alert: &Alert) -> Result<Self, ReadError> {
+        let language = alert.plan.language;
+        let mut updates = Vec::new();
+        for StoredUpdate { content, by, at, .. } in &alert.updates {
+            let by = Person::find_optional(reader, by.as_deref())?.map(|author| author.name);
+            updates.push(ShownUpdate {
+                text: content.translation(language).unwrap_or(&content.text).to_owned(),
+                at: *at,
+                by,
+            });
+        }
+
         Ok(Self {
             id: alert.id.clone(),
             severity: alert.plan.severity,
@@ -66,6 +96,11 @@ impl Summary {
             expires_at: alert.expires_at(),
             filled: alert.filled,
             closure: alert.closure.clone(),
+            language,
+            silent: alert.plan.silent,
+            check_in: alert.plan.check_in,
+            updates,
+            has_recording: alert.has_recording,
         })
     }
 }
@@ -140,6 +175,14 @@ pub struct Board {
     pub(crate) sites: Vec<SiteProgress>,
     /// If it has a meeting: how many text messages with the link could not be sent.
     meeting_links_unsent: Option<u32>,
+    /// The id of the incident that it has opened.
+    incident: Option<String>,
+    /// The languages into which it is translated.
+    translations: Vec<Language>,
+    /// The people whom the last update or the end has so far not reached by e-mail, text message or call.
+    untold: u32,
+    /// The messages with an update or the end that still have to be sent.
+    follow_ups_waiting: u32,
     /// The time of the server.
     now: TimestampMs,
 }
@@ -170,6 +213,14 @@ pub fn board(reader: &Reader<'_>, alert: Alert, now: TimestampMs) -> Result<Boar
         totals: Totals::of(&counts),
         answer_counts: (1..=alert.plan.answers.len()).map(with_choice).collect(),
         needed: alert.plan.needed,
+        incident: reader.incident(&alert.incident_id())?.map(|incident| incident.id),
+        translations: alert.plan.translations.iter().map(|one| one.language).collect(),
+        untold: alert.untold,
+        follow_ups_waiting: if alert.updates.is_empty() && alert.closure.is_none() {
+            0
+        } else {
+            reader.pending_follow_ups(&alert.id)?
+        },
         check_in: alert.plan.check_in,
         sites: reader.site_links(&alert.id)?.into_iter().map(|link| SiteProgress::of(&alert, link)).collect(),
         departments,

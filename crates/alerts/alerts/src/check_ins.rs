@@ -1,7 +1,8 @@
-//! The follower that alerts the officers when somebody needs help according to a check-in.
+//! Alerts the officers when somebody needs help according to a check-in, and tells them where.
 
 use std::time::Duration;
 
+use alphorn_alert_tables::Alert;
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
 use alphorn_model::text::shorten;
@@ -10,9 +11,19 @@ use alphorn_model::{
     alert::{Plan, Severity, Target},
     fact::AlertProgressFact,
 };
+use alphorn_model::{
+    alert::NEED_HELP,
+    work_profile::{EXTENSION, PHONE},
+};
 use alphorn_store::Reader;
 
 use crate::queries::Queries as _;
+use crate::{
+    access::unknown_alert,
+    commands::conflict,
+    people::profile_text,
+    plan::{NOTE_CHARS_MAX, check_line},
+};
 use crate::{
     automatic::{NextRecord, advance, call_for_one, officer_targets, raising},
     follower::NextRound,
@@ -89,18 +100,13 @@ fn next_alert(
     for (user, times) in &requests {
         let recipient = reader.recipient(id, user)?.unwrap_or_default();
         let (name, department) = (Person::of_recipient(reader, &recipient)?.name, recipient.department);
-        lines.push(format!("{} ({user}) {}", shorten(&name, 40), shorten(&department, 30)).trim().to_owned());
+        let numbers =
+            profile_text(reader, user, EXTENSION)?.into_iter().chain(profile_text(reader, user, PHONE)?);
+        let line = format!("{} ({user}) {}", shorten(&name, 40), shorten(&department, 30)).trim().to_owned();
+        lines.push(Vec::from_iter([line].into_iter().chain(numbers)).join(", "));
         key.extend([" ", user, " ", &times.to_string()]);
     }
-    let (language, officer) = (check_in.plan.language, check_in.duty_officer().to_owned());
-    let label = format!("{} ({})", HelpTexts::of(language).need_help, requests.len());
-    let title = Texts::of(language).labelled(&label, &check_in.plan.title);
-    let mut audience = officer_targets(reader)?;
-    audience.push(Target::Person(officer.clone()));
-    let plan = Plan {
-        duty_officer: Some(officer),
-        ..call_for_one(Severity::Critical, language, &title, &lines.join("\n"), audience)
-    };
+    let plan = help_plan(reader, &check_in, &lines)?;
     let alert = short_hash(&key, ID_CHARS);
     let mut facts = match reader.alert(&alert)? {
         Some(_) => Vec::new(),
@@ -109,4 +115,82 @@ fn next_alert(
     let users = requests.into_iter().map(|(user, _)| user).collect();
     facts.push(Fact::AlertProgress(AlertProgressFact::HelpAlerted { alert: check_in.id, users }));
     Ok(Some((Aggregate::Alert(alert), facts)))
+}
+
+/// The alert to the officers, with a line for each person.
+fn help_plan(reader: &Reader<'_>, check_in: &Alert, lines: &[String]) -> Result<Plan, ReadError> {
+    let officer = check_in.duty_officer().to_owned();
+    let mut audience = officer_targets(reader)?;
+    audience.push(Target::Person(officer.clone()));
+
+    let mut plan = check_in.plan.clone().reword(|Plan { language, title, .. }| {
+        let label = format!("{} ({})", HelpTexts::of(language).need_help, lines.len());
+        call_for_one(
+            Severity::Critical,
+            language,
+            &Texts::of(language).labelled(&label, &title),
+            &lines.join("\n"),
+            audience.clone(),
+        )
+    });
+    // In a lockdown, the officers may be hiding too.
+    for step in &mut plan.steps {
+        step.voice &= !check_in.plan.silent;
+        step.sms &= !check_in.plan.silent || check_in.plan.uses(alphorn_model::alert::Channel::Sms);
+    }
+    Ok(Plan { duty_officer: Some(officer), silent: check_in.plan.silent, ..plan })
+}
+
+/// Alerts the officers that somebody at the shared phone of these people needs help, at most once in [`WINDOW_MS`].
+pub(crate) async fn alert_about_phone(
+    alerts: &Alerts,
+    check_in: &Alert,
+    people: &[Person],
+) -> Result<(), Refusal> {
+    // Places are last, and say most about where the phone is.
+    let names = Vec::from_iter(people.iter().rev().map(|person| person.name.as_str())).join(", ");
+    let lines = [format!("{} {names}", HelpTexts::of(check_in.plan.language).at_shared_phone)];
+    let now = alerts.engine.now_ms();
+    let id = short_hash(&format!("help {} {names} {}", check_in.id, now / WINDOW_MS), ID_CHARS);
+
+    let service = alerts.user.to_string();
+    let check_in = check_in.clone();
+    let decision = alerts.engine.decide(Aggregate::Alert(id.clone()), move |reader| {
+        if reader.alert(&id)?.is_some() {
+            return Ok((Vec::new(), ()));
+        }
+        Ok((
+            raising(
+                reader,
+                &id,
+                service.clone(),
+                help_plan(reader, &check_in, &lines)?,
+                check_in.drill,
+                now,
+            )?,
+            (),
+        ))
+    });
+    decision.await
+}
+
+/// Records where somebody needs help.
+pub(crate) async fn record_location(
+    alerts: &Alerts,
+    alert: String,
+    user: String,
+    text: &str,
+) -> Result<(), Refusal> {
+    let text = text.replace(char::is_control, " ").trim().to_owned();
+    check_line("the location", &text, 1..=NOTE_CHARS_MAX)?;
+
+    let read = alerts.engine.read(move |reader| {
+        let (found, recipient) =
+            reader.alert(&alert)?.zip(reader.recipient(&alert, &user)?).ok_or_else(unknown_alert)?;
+        if !found.plan.check_in || recipient.choice() != NEED_HELP {
+            return Err(conflict("you have not answered that you need help").into());
+        }
+        Ok(AlertProgressFact::Remarked { alert, user, text })
+    });
+    alerts.record(vec![read.await?]).await
 }

@@ -32,6 +32,7 @@ pub fn alert(config: &Config, output: Output, command: &AlertCommand) -> anyhow:
         request,
         AlertRequest::Send { .. }
             | AlertRequest::Answer { .. }
+            | AlertRequest::Update { .. }
             | AlertRequest::End(_)
             | AlertRequest::Withdraw(_)
     ) {
@@ -45,6 +46,7 @@ pub fn alert(config: &Config, output: Output, command: &AlertCommand) -> anyhow:
         AlertRequest::Board { .. } => board(result),
         AlertRequest::Report { .. } => result["csv"].as_str().unwrap_or_default().to_owned(),
         AlertRequest::Answer { .. } => "Entered the answer.\n".to_owned(),
+        AlertRequest::Update { .. } => "Updated the alert.\n".to_owned(),
         AlertRequest::End(_) => "The alert has ended.\n".to_owned(),
         AlertRequest::Withdraw(_) => "The alert is withdrawn.\n".to_owned(),
         AlertRequest::Roles { .. } => format!("Set the alert roles of {}.\n", text(result, "user_id")),

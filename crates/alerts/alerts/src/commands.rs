@@ -79,6 +79,15 @@ pub(crate) fn check_plan(
             check_target(reader, user, target)?;
         }
     }
+    if let Some(id) = &plan.incident
+        && template.is_none_or(|template| template.incident != plan.incident)
+    {
+        let incident = reader.incident_templates()?.into_iter().find(|(other, _)| other == id);
+        let (_, incident) =
+            incident.ok_or_else(|| Refusal::invalid_param("unknown template of incidents"))?;
+        let access = Access::of(reader, user)?;
+        require(access.can_edit_templates() || access.can_send(incident.severity, None))?;
+    }
     if let Some(officer) = &plan.duty_officer
         && template.is_none_or(|template| template.duty_officer != plan.duty_officer)
         && !Access::of(reader, officer)?.roles.officer
@@ -115,6 +124,11 @@ impl NewAlert {
             (None, Some(template)) => plan::fill(template.clone(), &self.values)?,
             (None, None) => return Err(Refusal::missing_param("expected `template` or `plan`").into()),
         };
+        if self.plan.is_some() {
+            // A client that knows no translations passes them on, whatever it has changed.
+            let before = template.iter().cloned().chain(crate::standard_plans::all());
+            before.for_each(|before| plan::drop_outdated_translations(&mut plan, &before));
+        }
         // Its sender can answer "need help" for anybody, and so alert the officers with a title of their choice.
         if plan.check_in && self.plan.is_some() && !self.only_me && !access.can_send(Severity::Critical, None)
         {
@@ -147,6 +161,7 @@ fn trial(plan: Plan, sender: &str) -> Plan {
         duty_officer: None,
         lifetime_seconds: TRIAL_SECONDS,
         check_in: false,
+        incident: None,
         ..plan
     }
 }

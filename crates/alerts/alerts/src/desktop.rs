@@ -3,6 +3,7 @@
 
 mod calls;
 pub(crate) mod help;
+mod notices;
 pub(crate) mod state;
 
 use std::{
@@ -19,6 +20,7 @@ use alphorn_host::{
 };
 use alphorn_model::{
     Aggregate, Fact, Position, Refusal,
+    alert::Channel,
     fact::{AccountFact, AlertProgressFact, AlertSetupFact},
     place::PLACE_PREFIX,
 };
@@ -35,6 +37,9 @@ const ROUND_PAUSE: Duration = Duration::from_millis(100);
 const SHARE_INTERVAL: Duration = Duration::from_secs(2);
 const CONTACTS_PER_MESSAGE: usize = 2_000;
 const NAMED_PLACES_MAX: usize = 10;
+
+/// Follows the hash of a link between nodes. An older node then takes the program for not connected.
+const NO_SCREEN_MARK: &str = " no screen";
 
 pub(crate) fn start(node: &Node, alerts: &Alerts) {
     let hub = Arc::clone(&alerts.desktops);
@@ -61,9 +66,13 @@ pub(crate) fn start(node: &Node, alerts: &Alerts) {
     if let Some(cluster) = node.members.as_ref().map(|members| members.cluster()) {
         let (hub, engine) = (Arc::clone(&alerts.desktops), alerts.engine.clone());
         let receive = move |contacts: Vec<(String, bool)>| {
-            contacts
-                .into_iter()
-                .for_each(|(hash, can_sound)| hub.note(hash, Contact { at: engine.now_ms(), can_sound }));
+            for (hash, can_sound) in contacts {
+                let (hash, status) = match hash.strip_suffix(NO_SCREEN_MARK) {
+                    Some(hash) => (hash.to_owned(), DesktopStatus::NoScreen),
+                    None => (hash, if can_sound { DesktopStatus::Connected } else { DesktopStatus::NoSound }),
+                };
+                hub.note(hash, Contact { at: engine.now_ms(), status, instance: 0 });
+            }
         };
         tokio::spawn(
             async move { node::exchange(&cluster, "desktops", || outgoing, |own| own, receive).await },
@@ -86,7 +95,7 @@ pub(crate) fn start(node: &Node, alerts: &Alerts) {
     });
 }
 
-/// Wakes the recipients of each alert that begins, takes a step, has enough people, or ends.
+/// Wakes the recipients of each alert that begins, takes a step, is updated, has enough people, or ends.
 async fn announce_alerts(alerts: &Alerts) {
     let (mut facts, mut journal) =
         (alerts.alert_facts.clone(), alerts.engine.fallback().map(|journal| journal.changes()));
@@ -95,7 +104,9 @@ async fn announce_alerts(alerts: &Alerts) {
         let before = known.clone();
         let read = alerts.read(move |reader| {
             let open = reader.alerts(true, Position::END, OPEN_ALERTS_MAX)?.into_iter();
-            let open: HashSet<_> = open.map(|alert| (alert.id, alert.steps_at.len(), alert.filled)).collect();
+            let open: HashSet<_> = open
+                .map(|alert| (alert.id, alert.steps_at.len() + alert.updates.len(), alert.filled))
+                .collect();
             let changed: HashSet<_> = open.symmetric_difference(&before).map(|(id, ..)| id).collect();
             let owners =
                 changed.into_iter().map(|id| reader.recipient_ids(id)).collect::<Result<Vec<_>, _>>()?;
@@ -123,7 +134,11 @@ async fn share_contacts(alerts: &Alerts, sender: mpsc::Sender<Vec<(String, bool)
     let (hub, engine) = (&alerts.desktops, alerts.engine.without_fallback());
     loop {
         sleep(SHARE_INTERVAL).await;
-        let contacts = Vec::from_iter(std::mem::take(&mut *hub.unshared.lock()));
+        let contacts = std::mem::take(&mut *hub.unshared.lock()).into_iter();
+        let contacts = Vec::from_iter(contacts.map(|(hash, status)| match status {
+            DesktopStatus::NoScreen => (hash + NO_SCREEN_MARK, false),
+            _ => (hash, status == DesktopStatus::Connected),
+        }));
         for part in contacts.chunks(CONTACTS_PER_MESSAGE) {
             let _no_cluster = sender.try_send(part.to_vec());
         }
@@ -137,17 +152,28 @@ async fn share_contacts(alerts: &Alerts, sender: mpsc::Sender<Vec<(String, bool)
 }
 
 async fn check_places(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {
-    let (places, now) = (alerts.read(|reader| Ok(reader.places()?)).await?, alerts.engine.now_ms());
-    let silent = places.iter().filter(|stored| {
-        alerts.desktops.status(stored.hash.as_deref().unwrap_or_default(), now) != DesktopStatus::Connected
+    let service = alerts.clone();
+    let read = alerts.read(move |reader| {
+        let places = reader.places()?;
+        let reach = service.reach(reader)?;
+
+        let mut names = Vec::new();
+        for stored in &places {
+            // A phone does not hide the failure of a computer.
+            let channel = if stored.hash.is_some() { Channel::Chat } else { Channel::Voice };
+            let cause = reach.cause(reader, &format!("{PLACE_PREFIX}{}", stored.id), channel)?;
+            names.extend(cause.map(|_| stored.place.name.clone()));
+        }
+        Ok((places, names))
     });
-    let names = Vec::from_iter(silent.map(|stored| stored.place.name.as_str()));
+    let (places, names) = read.await?;
+
     let found = format!("{} of {} places ring", places.len() - names.len(), places.len());
     let finding = || match names.chunks(NAMED_PLACES_MAX).next() {
         None => Finding::good("places", found.clone()),
         Some(names) => Finding::fault(
             "places",
-            format!("{found}; not connected or without sound: {}", names.join("; ")),
+            format!("{found}; not connected, locked or without sound: {}", names.join("; ")),
             "check their computers: see the page \"Places\"",
         ),
     };

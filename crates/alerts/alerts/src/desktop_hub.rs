@@ -14,6 +14,7 @@ use tokio::sync::{Notify, watch};
 
 /// A program asks at least every 20 seconds.
 const CONNECTED_MS: TimestampMs = 50_000;
+const ASKS_WITHIN_MS: TimestampMs = 30_000;
 const REMEMBERED_MS: TimestampMs = 7 * 86_400_000;
 const BUSY_READERS: usize = 50;
 const RECEIPT_DELAY_SECONDS_MAX: u32 = 4;
@@ -23,7 +24,9 @@ const CONTACTS_MAX: usize = 200_000;
 #[derive(Clone, Copy)]
 pub(crate) struct Contact {
     pub(crate) at: TimestampMs,
-    pub(crate) can_sound: bool,
+    pub(crate) status: DesktopStatus,
+    /// Tells the programs apart that share a link, such as the sessions of a terminal server.
+    pub(crate) instance: u64,
 }
 
 impl Contact {
@@ -32,13 +35,15 @@ impl Contact {
     }
 }
 
-/// The state of a desktop program.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, JsonSchema)]
+/// The state of a desktop program, the best one first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum DesktopStatus {
     Connected,
     /// It is connected, but its computer cannot play sounds.
     NoSound,
+    /// It is connected, but its screen is locked or missing.
+    NoScreen,
     NotConnected,
 }
 
@@ -58,7 +63,7 @@ pub(crate) struct Hub {
     /// By the hash of the link.
     contacts: Mutex<HashMap<String, Contact>>,
     /// The contacts of which the other nodes do not know yet.
-    pub(crate) unshared: Mutex<HashMap<String, bool>>,
+    pub(crate) unshared: Mutex<HashMap<String, DesktopStatus>>,
     /// By the person who is called.
     pub(crate) calls: Mutex<HashMap<String, RingingCall>>,
     /// Whether this node may lack alerts that the others have.
@@ -93,11 +98,18 @@ impl Hub {
         self.waiting.lock().values().for_each(|sender| sender.send_replace(()));
     }
 
-    pub(crate) fn note(&self, hash: String, contact: Contact) {
+    /// Returns false if another program with the same link is in a better state.
+    pub(crate) fn note(&self, hash: String, contact: Contact) -> bool {
         let mut contacts = self.contacts.lock();
-        if contacts.len() < CONTACTS_MAX || contacts.contains_key(&hash) {
+        let counts = contacts.get(&hash).map_or(contacts.len() < CONTACTS_MAX, |known| {
+            known.instance == contact.instance
+                || contact.status <= known.status
+                || contact.at.abs_diff(known.at) > ASKS_WITHIN_MS
+        });
+        if counts {
             contacts.insert(hash, contact);
         }
+        counts
     }
 
     pub(crate) fn contact(&self, hash: &str) -> Option<Contact> {
@@ -105,11 +117,9 @@ impl Hub {
     }
 
     pub(crate) fn status(&self, hash: &str, now: TimestampMs) -> DesktopStatus {
-        match self.contact(hash).filter(|contact| contact.is_connected(now)) {
-            Some(Contact { can_sound: true, .. }) => DesktopStatus::Connected,
-            Some(_) => DesktopStatus::NoSound,
-            None => DesktopStatus::NotConnected,
-        }
+        self.contact(hash)
+            .filter(|contact| contact.is_connected(now))
+            .map_or(DesktopStatus::NotConnected, |contact| contact.status)
     }
 
     pub(crate) fn forget_old(&self, now: TimestampMs) {

@@ -4,7 +4,6 @@ mod readiness;
 
 use std::time::Duration;
 
-use alphorn_alert_tables::prelude::*;
 use alphorn_config::time::format_time;
 use alphorn_host::checks::Check;
 use alphorn_host::doctor::{Announcement, Finding};
@@ -29,6 +28,12 @@ pub(crate) fn add_checks(node: &Node, alerts: &Alerts) {
     };
     node.checks.add(urgent, alerts, channels);
     node.checks.add(Check::often("names", "runbooks.md#the-internet-is-gone"), alerts, names);
+    node.checks.add(Check::often("speech", "telephones.md#speech").local(), alerts, async |alerts| {
+let voice = &alerts.settings.voice;
+let remedy = "calls use eSpeak NG instead, or only alarm tones: correct the program, and press \"Listen\" in a template";
+let failure = voice.speech.failure().filter(|_| voice.route.is_set_up());
+Ok(Vec::from_iter(failure.map(|error| Finding::fault("speech", error, remedy))))
+});
     node.checks.add(Check::rarely("readiness", "outage.md#are-we-ready"), alerts, readiness::check);
     locations::hosts(&alerts.settings).iter().for_each(|host| alphorn_egress::keep_resolved(host));
 }

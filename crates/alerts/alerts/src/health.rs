@@ -3,6 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use alphorn_alert_channels::provider::{Provider, ProviderError, Route, test_message, with_timeout};
+use alphorn_alert_tables::REFUSES_ALL;
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{Aggregate, Fact, Refusal, TimestampMs, alert::Channel, fact::AlertProgressFact};
@@ -32,6 +33,9 @@ const REFUSALS_MIN: u32 = 3;
 
 /// Most failing push gateways that are read.
 pub(crate) const GATEWAYS_MAX: usize = 50;
+
+/// How the error of a phone system begins if a call has shown it, and not a test of the connection.
+const CALLS_FAIL: &str = "calls fail: ";
 
 /// Longest error that is stored, in characters.
 const ERROR_CHARS_MAX: usize = 200;
@@ -67,6 +71,11 @@ fn error_text(error: &impl ToString) -> String {
     words.join(" ").chars().take(ERROR_CHARS_MAX).collect()
 }
 
+/// The error of a real message, as it is stored.
+fn message_error(channel: Channel, error: &impl std::fmt::Display) -> String {
+    error_text(&format!("{}{error}", if channel == Channel::Voice { CALLS_FAIL } else { "" }))
+}
+
 /// The fact about the results of messages. Refusals of single messages do not mean that the provider fails.
 pub(crate) fn usage_fact(
     channel: Channel,
@@ -80,7 +89,7 @@ pub(crate) fn usage_fact(
     let is_failure = |error: &&ProviderError| {
         refuses_all || (sent < failed && matches!(error, ProviderError::Unavailable(_)))
     };
-    let error = errors.find(is_failure).map(error_text);
+    let error = errors.find(is_failure).map(|error| message_error(channel, error));
     if let Some(error) = &error {
         tracing::warn!(?channel, provider = provider.name(), error, "a provider for alerts fails");
     }
@@ -116,7 +125,10 @@ pub async fn record_test(
 ) -> Result<(), Refusal> {
     let (sent, failed) =
         (u32::from(has_message && error.is_none()), u32::from(has_message && error.is_some()));
-    let (provider, error) = (provider.to_owned(), error.as_ref().map(error_text));
+    let (provider, error) = (
+        provider.to_owned(),
+        error.map(|error| if has_message { message_error(channel, &error) } else { error_text(&error) }),
+    );
     let fact = AlertProgressFact::ProviderUsed { channel, provider, sent, failed, error };
     engine.append_facts(Aggregate::AlertProgress, vec![Fact::AlertProgress(fact)]).await.map(drop)
 }
@@ -140,6 +152,21 @@ pub(crate) async fn watch(alerts: &Alerts) {
     std::future::pending::<()>().await;
 }
 
+/// Tests the connection to a phone system. That it responds does not clear failed calls: only a phone that rings does. If it does
+/// not respond, that explains calls which got no response either.
+pub(crate) async fn check_phone_system(alerts: &Alerts, system: &dyn Provider) -> Result<(), Refusal> {
+    let Some(request) = system.check() else { return Ok(()) };
+    let found = with_timeout(request).await.err().map(|error| error.to_string());
+
+    let name = system.name().to_owned();
+    let now = alerts.engine.now_ms();
+    let known =
+        alerts.read(move |reader| Ok(reader.provider_health(Channel::Voice, &name, now)?.error)).await?;
+    let lasting =
+        known.filter(|error| error == REFUSES_ALL || (error.starts_with(CALLS_FAIL) && found.is_none()));
+    record_test(&alerts.engine, (Channel::Voice, system.name()), false, lasting.or(found)).await
+}
+
 async fn test_if_due(alerts: &Alerts, channel: Channel, provider: &dyn Provider) -> Result<(), Refusal> {
     let (name, now) = (provider.name().to_owned(), alerts.engine.now_ms());
     let read = alerts.read(move |reader| {
@@ -158,6 +185,9 @@ async fn test_if_due(alerts: &Alerts, channel: Channel, provider: &dyn Provider)
     if !is_in_use || !provider.is_set_up() || health.checked_at.is_some_and(|at| now.abs_diff(at) < interval)
     {
         return Ok(());
+    }
+    if channel == Channel::Voice {
+        return check_phone_system(alerts, provider).await;
     }
     let Some(request) = contact else {
         return test(alerts, channel, provider, to).await;

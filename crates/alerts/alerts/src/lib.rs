@@ -17,6 +17,7 @@ mod clock_jumps;
 pub mod commands;
 pub mod config;
 pub mod control;
+mod conversation;
 mod delivery;
 mod desktop;
 mod desktop_hub;
@@ -24,15 +25,17 @@ mod doctor;
 pub mod duty;
 pub mod follower;
 mod health;
+mod incoming;
 pub mod link;
 mod link_page;
 mod locations;
 pub mod meetings;
-mod message;
+pub mod message;
 mod metrics;
 mod operations;
 pub mod part;
 pub mod people;
+mod phone_book;
 mod phone_setup;
 pub mod plan;
 mod preview;
@@ -52,11 +55,13 @@ mod sessions;
 mod sites;
 mod sms;
 mod standard;
+mod standard_plans;
 pub mod start;
 mod test_alerts;
 #[cfg(test)]
 mod tests;
 pub mod texts;
+mod updates;
 
 use alphorn_engine::supervise;
 use alphorn_model::alert::Channel;
@@ -86,16 +91,13 @@ use follower::{Trigger, follow};
 /// of them is chosen to work. Each channel has a follower of its own, so that a provider that hangs delays no other channel.
 pub async fn run_sender(alerts: Alerts) {
     let alerts = &alerts;
-    let send = |channel| async move {
-        let lanes = delivery::Lanes::new(alerts.settings.route(channel));
-        follow(alerts, Trigger::AlertFacts, || delivery::send_external(alerts, channel, &lanes)).await;
-    };
+    let send = |channel| delivery::run(alerts, channel);
     tokio::join!(
         supervise("alert timers", || follow(alerts, Trigger::AlertFacts, || chaser::fire_timers(alerts))),
         supervise("alert e-mail", || send(Channel::Email)),
         supervise("check-ins", || follow(alerts, Trigger::AlertFacts, || check_ins::alert_officers(alerts))),
         supervise("alert SMS", || send(Channel::Sms)),
-        supervise("alert calls", || delivery::make_calls(alerts)),
+        supervise("alert calls", || send(Channel::Voice)),
     );
 }
 
@@ -106,7 +108,8 @@ pub async fn run(mut alerts: Alerts, parts: part::Parts) {
     follower::catch_up(alerts).await;
     let _lease = alerts.sender.hold_lease();
     tokio::join!(
-        supervise("alert chat", || follow(alerts, Trigger::AlertFacts, || delivery::send_chat(alerts))),
+        supervise("alert chat", || delivery::run(alerts, Channel::Chat)),
+        supervise("standard templates", || standard::renew(alerts)),
         supervise("alert replies", || follow(alerts, Trigger::AnyRecord, || replies::process(alerts))),
         supervise("alert providers", || health::watch(alerts)),
         supervise("test alerts", || test_alerts::send_regularly(alerts)),

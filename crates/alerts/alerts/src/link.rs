@@ -3,7 +3,7 @@
 use alphorn_alert_tables::recipient_handle;
 use base64::{Engine as _, engine::general_purpose::URL_SAFE_NO_PAD};
 use hmac::{Hmac, Mac as _};
-use sha2::{Digest as _, Sha256};
+use sha2::Sha256;
 
 pub use alphorn_alert_channels::text::short_hash;
 

@@ -29,11 +29,30 @@ use crate::{
     service::Alerts,
     texts::Texts,
 };
+use crate::{
+    check_ins::record_location,
+    message::{current_text, help_status},
+    people::Person,
+    plan::NOTE_CHARS_MAX,
+    texts::{DeliveryTexts, HelpTexts},
+};
 
 const STYLE: &str = include_str!("link_page.css");
 
 /// How long after the end of an alert its links still say that it has ended.
 const GRACE_MS: TimestampMs = 24 * 3_600_000;
+
+/// What the page of one link shows.
+struct View {
+    alert: Alert,
+    recipient: Recipient,
+    /// Several people can share a phone or a mailbox.
+    name: String,
+    /// The text with its updates.
+    text: String,
+    /// How a call for help stands.
+    help: Option<String>,
+}
 
 pub(crate) async fn show(Extension(alerts): Extension<Alerts>, Path(token): Path<String>) -> Response {
     respond(&alerts, &token, StatusCode::OK).await
@@ -50,19 +69,25 @@ pub(crate) async fn submit(
 }
 
 async fn answer(app: &App, alerts: &Alerts, token: &str, form: &[u8]) -> Result<(), Refusal> {
-    let (alert, recipient) = find(alerts, token).await?;
+    let View { alert, recipient, .. } = find(alerts, token).await?;
+    // The link has its own limit: its holder must not be able to keep the person from answering in other ways.
+    let subject = Subject::User(format!("{} {}", alert.id, recipient.user));
+    let charge = || app.limits().check("alert answer", subject).map_err(|error| error.0);
+    if let Some((_, text)) = form_urlencoded::parse(form).find(|(key, _)| key == "location") {
+        charge()?;
+        return record_location(alerts, alert.id, recipient.user, &text).await;
+    }
+
     let field =
         |name: &str| form_urlencoded::parse(form).find(|(key, _)| key == name)?.1.trim().parse::<u8>().ok();
     let choice = field("choice").filter(|_| field("digits") == Some(digits(token)));
     let choice = choice.ok_or_else(|| Refusal::invalid_param("wrong digits"))?;
-    // The link has its own limit: its holder must not be able to keep the person from answering in other ways.
-    let subject = Subject::User(format!("{} {}", alert.id, recipient.user));
-    app.limits().check("alert answer", subject).map_err(|error| error.0)?;
+    charge()?;
     let answer = Answer { choice, way: AnswerWay::Link, at: alerts.engine.now_ms(), by: None };
     answers::record(&alerts.engine, &alert.id, &recipient.user, answer, Vec::new()).await
 }
 
-async fn find(alerts: &Alerts, token: &str) -> Result<(Alert, Recipient), Refusal> {
+async fn find(alerts: &Alerts, token: &str) -> Result<View, Refusal> {
     let (id, handle) = alerts.settings.link_key.verify(token).ok_or_else(unknown_alert)?;
     // A genuine link does not share the budgets of unauthenticated clients, which strangers can use up.
     Caller::identify(&format!("link {id} {handle}"));
@@ -75,7 +100,15 @@ async fn find(alerts: &Alerts, token: &str) -> Result<(Alert, Recipient), Refusa
         if now > end.saturating_add(GRACE_MS) || !is_active(reader, &recipient.user)? {
             return Err(unknown_alert().into());
         }
-        Ok((alert, recipient))
+
+        let alert = reader.translate(alert, &recipient.user)?;
+        Ok(View {
+            name: Person::find(reader, &recipient.user)?.name,
+            text: current_text(reader, &alert)?,
+            help: help_status(reader, &alert, &recipient)?,
+            alert,
+            recipient,
+        })
     });
     read.await
 }
@@ -90,7 +123,7 @@ fn status_of(refusal: &Refusal) -> StatusCode {
 }
 
 async fn respond(alerts: &Alerts, token: &str, status: StatusCode) -> Response {
-    let (alert, recipient) = match find(alerts, token).await {
+    let view = match find(alerts, token).await {
         Ok(found) => found,
         Err(refusal) => {
             let texts = Texts::of(alerts.settings.language);
@@ -98,23 +131,24 @@ async fn respond(alerts: &Alerts, token: &str, status: StatusCode) -> Response {
             return page(status_of(&refusal), texts, &format!("<h1>{text}</h1>"));
         }
     };
+    let alert = &view.alert;
     let texts = Texts::of(alert.plan.language);
     if alert.is_open(alerts.engine.now_ms()) {
-        return page(status, texts, &form(&alert, &recipient, digits(token), !status.is_success()));
+        return page(status, texts, &form(&view, digits(token), !status.is_success()));
     }
-    let (label, lines) = closure_lines(texts, &alert);
+    let (label, lines) = closure_lines(texts, alert);
     page(
         status,
         texts,
         &format!(
             "<h1>{}</h1><p>{}</p>",
-            escape_markup(&headline(&alert, label)),
+            escape_markup(&headline(alert, label)),
             escape_markup(&lines.join("\n"))
         ),
     )
 }
 
-fn form(alert: &Alert, recipient: &Recipient, digits: u8, has_failed: bool) -> String {
+fn form(View { alert, recipient, name, text, help }: &View, digits: u8, has_failed: bool) -> String {
     let (plan, texts) = (&alert.plan, Texts::of(alert.plan.language));
     let class = match plan.severity {
         _ if alert.drill => "drill",
@@ -122,7 +156,11 @@ fn form(alert: &Alert, recipient: &Recipient, digits: u8, has_failed: bool) -> S
         _ => "",
     };
     let title = escape_markup(&headline(alert, severity_label(texts, plan.severity)));
-    let mut html = format!(r#"<h1 class="{class}">{title}</h1><p>{}</p>"#, escape_markup(&plan.text));
+    let mut html = format!(r#"<h1 class="{class}">{title}</h1><p>{}</p>"#, escape_markup(text));
+    html += &format!(
+        "<p>{}</p>",
+        escape_markup(&texts.labelled(DeliveryTexts::of(plan.language).addressee, name))
+    );
     if has_failed {
         html += &format!(r#"<p role="alert">{}</p>"#, texts.not_recorded);
     } else if let Some(answer) = answer_text(alert, recipient) {
@@ -132,6 +170,16 @@ fn form(alert: &Alert, recipient: &Recipient, digits: u8, has_failed: bool) -> S
         );
     } else if alert.filled {
         html += &format!(r#"<p role="status">{}</p>"#, texts.filled_text);
+    }
+    if let Some(status) = help {
+        let HelpTexts { ask_where, send_location, passed_on, .. } = HelpTexts::of(plan.language);
+        let known =
+            recipient.remark.iter().map(|text| format!("<p>✓ {}\n{passed_on}</p>", escape_markup(text)));
+        let input = format!(r#"<input name="location" maxlength="{NOTE_CHARS_MAX}" required>"#);
+        html += &format!("<p>{}</p>{}", escape_markup(status), String::from_iter(known));
+        html += &format!(
+            r#"<form method="post"><label>{ask_where}{input}</label><button>{send_location}</button></form>"#
+        );
     }
     html += r#"<form method="post">"#;
     for (number, answer) in (1..).zip(&plan.answers) {

@@ -7,7 +7,7 @@ use alphorn_model::{
     alert::{Channel, is_service},
     cap::CAP_PREFIX,
     integration::SOURCE_PREFIX,
-    place::PLACE_PREFIX,
+    place::{PLACE_PREFIX, is_place},
     reach::Cause,
     work_profile::{EMAIL, EXTENSION, PHONE},
 };
@@ -18,6 +18,9 @@ use serde::{Deserialize, Serialize};
 use crate::queries::Queries as _;
 use crate::service::Settings;
 
+/// The sender of an alert that was raised on a phone that belongs to no place is this text, followed by its number.
+pub(crate) const PHONE_PREFIX: &str = "phone:";
+
 /// Profile fields are cut to this length, because people can store long texts in them.
 const FIELD_CHARS_MAX: usize = 100;
 
@@ -25,7 +28,7 @@ const FIELD_CHARS_MAX: usize = 100;
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Person {
     /// The user id, or `place:` and the id of a place. For the sender of an alert, it can also be `source:` and the id of a source, or `site:` and the
-    /// server name of another site.
+    /// server name of another site, or `phone:` and the number of a caller.
     pub user_id: String,
     /// The display name, or the user id without one.
     pub name: String,
@@ -43,6 +46,7 @@ impl Person {
             None if let Some(id) = user.strip_prefix(PLACE_PREFIX) => {
                 reader.place(id)?.map(|stored| stored.place.name)
             }
+            None if let Some(number) = user.strip_prefix(PHONE_PREFIX) => Some(number.to_owned()),
             None if is_service(user, user) => Some("Alphorn".to_owned()),
             Some(id) => reader.alert_source(id)?.map(|stored| stored.source.name),
             None => profile_text(reader, user, "displayname")?,
@@ -52,13 +56,13 @@ impl Person {
     }
 
     /// Returns the sender of an alert, also of another site.
-    pub(crate) fn sender_of(reader: &Reader<'_>, alert: &Alert) -> Result<Self, ReadError> {
+    pub fn sender_of(reader: &Reader<'_>, alert: &Alert) -> Result<Self, ReadError> {
         let remote = alert.sender_name.clone().map(|name| Self { user_id: alert.sender.clone(), name });
         remote.map_or_else(|| Self::find(reader, &alert.sender), Ok)
     }
 
     /// Returns a recipient, also of another site.
-    pub(crate) fn of_recipient(reader: &Reader<'_>, recipient: &Recipient) -> Result<Self, ReadError> {
+    pub fn of_recipient(reader: &Reader<'_>, recipient: &Recipient) -> Result<Self, ReadError> {
         let remote = recipient
             .remote
             .as_ref()
@@ -103,34 +107,62 @@ pub fn address(
     user: &str,
     channel: Channel,
 ) -> Result<Option<String>, ReadError> {
-    Ok(if is_active(reader, user)? { address_or_cause(reader, settings, user, channel)?.ok() } else { None })
+    Ok(addresses(reader, settings, user, channel)?.into_iter().next())
 }
 
-/// Returns the address of a person with an active account, or why there is none.
-pub(crate) fn address_or_cause(
+/// Returns all addresses of a person or place, in the order in which they are tried.
+pub(crate) fn addresses(
     reader: &Reader<'_>,
     settings: &Settings,
     user: &str,
     channel: Channel,
-) -> Result<Result<String, Cause>, ReadError> {
-    Ok(match channel {
-        Channel::Chat => Ok(user.to_owned()),
-        Channel::Email => match profile_text(reader, user, EMAIL)? {
-            Some(address) if is_email_address(&address) => Ok(address),
-            Some(_) => Err(Cause::UnusableAddress),
-            None => Err(Cause::NoAddress),
-        },
-        Channel::Sms | Channel::Voice => {
-            // The phones in the house still ring when the lines to the outside are gone.
-            let extension =
-                if channel == Channel::Voice { profile_text(reader, user, EXTENSION)? } else { None };
-            let results = extension
-                .into_iter()
-                .chain(numbers(reader, user)?)
-                .map(|number| allowed_number(settings, channel, &number));
-            results.reduce(Result::or).unwrap_or(Err(Cause::NoAddress))
-        }
+) -> Result<Vec<String>, ReadError> {
+    let exists = is_place(user) || is_active(reader, user)?;
+    Ok(if exists {
+        addresses_or_cause(reader, settings, user, channel)?.unwrap_or_default()
+    } else {
+        Vec::new()
     })
+}
+
+/// Returns the addresses of a place or an active account, or why there is none.
+pub(crate) fn addresses_or_cause(
+    reader: &Reader<'_>,
+    settings: &Settings,
+    user: &str,
+    channel: Channel,
+) -> Result<Result<Vec<String>, Cause>, ReadError> {
+    let written = match channel {
+        Channel::Chat => return Ok(Ok(vec![user.to_owned()])),
+        Channel::Email => Vec::from_iter(profile_text(reader, user, EMAIL)?),
+        Channel::Sms => numbers(reader, user)?.collect(),
+        Channel::Voice => phones(reader, user)?,
+    };
+
+    let mut usable = Vec::new();
+    let mut cause = Cause::NoAddress;
+    for text in written {
+        let address = match channel {
+            Channel::Email => is_email_address(&text).then_some(text).ok_or(Cause::UnusableAddress),
+            _ => allowed_number(settings, channel, &text),
+        };
+        match address {
+            Ok(address) if usable.contains(&address) => {}
+            Ok(address) => usable.push(address),
+            Err(why) => cause = why,
+        }
+    }
+    Ok(if usable.is_empty() { Err(cause) } else { Ok(usable) })
+}
+
+/// Returns the phones of a person or place as they are written. The extension comes first, because it still rings when the lines
+/// to the outside are gone.
+pub(crate) fn phones(reader: &Reader<'_>, user: &str) -> Result<Vec<String>, ReadError> {
+    if let Some(id) = user.strip_prefix(PLACE_PREFIX) {
+        let place = reader.place(id)?.filter(|stored| !stored.is_deleted);
+        return Ok(Vec::from_iter(place.and_then(|stored| stored.place.number)));
+    }
+    Ok(profile_text(reader, user, EXTENSION)?.into_iter().chain(numbers(reader, user)?).collect())
 }
 
 fn is_email_address(text: &str) -> bool {

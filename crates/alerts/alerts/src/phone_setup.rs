@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use alphorn_alert_channels::voice::AlarmNumber;
 use alphorn_alert_channels::{
     phone_numbers::parse_number,
     provider::{Provider as _, test_message, with_timeout},
@@ -12,12 +13,13 @@ use alphorn_model::{
     Aggregate, Fact, Refusal,
     alert::Channel,
     fact::{Actor, AdministrationFact, AuditAction},
-    feature_level::{FOURTH, Feature},
+    feature_level::{FIFTH, FOURTH, Feature},
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, json};
 
+use crate::{access::Access, queries::Queries as _};
 use crate::{
     commands::{audit, conflict},
     health::{self, ordinary_budget, usage_fact},
@@ -47,15 +49,33 @@ impl Alerts {
     ) -> Result<(), Refusal> {
         let engine = self.engine.without_fallback();
         engine.check_feature(Feature { level: FOURTH, path: SETTING }).await?;
+        let user = actor.user.as_ref().map(ToString::to_string).unwrap_or_default();
         let (mut action, mut sealed) = (AuditAction::new(actor, "alerts.phone_system"), None);
+        let before = self.settings.voice.sip.current();
+        let mut is_changed = true;
         if let Some(mut settings) = settings.map(SipSettings::checked).transpose()? {
+            if settings.takes_calls()
+                || !settings.excluded.is_empty()
+                || !(settings.public_ip.is_empty() && settings.media_ports.is_empty())
+            {
+                engine.check_feature(Feature { level: FIFTH, path: SETTING }).await?;
+            }
+            let known = before.iter().flat_map(|line| line.settings.alarm_numbers.clone()).collect();
+            settings.alarm_numbers = self.authorise(user, settings.alarm_numbers, known).await?;
+
             if let Some(stored) = self.settings.voice.sip.current().filter(|_| settings.password.is_none()) {
                 settings.password = stored.settings.password.clone().filter(|password| !password.is_empty());
                 if settings.password.is_some() && stored.settings.address != settings.address {
                     return Err(Refusal::invalid_param("the address has changed: enter the password again"));
                 }
             }
+            is_changed = before.is_none_or(|line| json!(line.settings) != json!(settings));
+            let alarms = Vec::from_iter(
+                settings.alarm_numbers.iter().map(|alarm| format!("{} {}", alarm.number, alarm.template)),
+            );
             action = action
+                .with("alarm_numbers", alarms)
+                .with("call_back", settings.call_back)
                 .on_target(&settings.address)
                 .with("numbers", [&settings.extensions[..], &settings.prefixes].concat());
             sealed = Some(engine.signer().secrets().seal(
@@ -68,11 +88,54 @@ impl Alerts {
         let facts =
             vec![Fact::Administration(AdministrationFact::SettingsChanged { changes }), audit(action)];
         engine.decide(Aggregate::Server, move |_| Ok((facts.clone(), ()))).await?;
-        if self.sip_system().is_set_up() {
-            health::test(self, Channel::Voice, &self.sip_system(), None).await
-        } else {
-            Ok(())
+
+        let system = self.sip_system();
+        match system.is_set_up() {
+            true if is_changed => health::test(self, Channel::Voice, &system, None).await,
+            true => health::check_phone_system(self, &system).await,
+            false => Ok(()),
         }
+    }
+
+    /// Completes alarm numbers from the stored ones. Only somebody who can send a template decides who raises it by phone.
+    async fn authorise(
+        &self,
+        user: String,
+        mut alarms: Vec<AlarmNumber>,
+        known: Vec<AlarmNumber>,
+    ) -> Result<Vec<AlarmNumber>, Refusal> {
+        let read = self.engine.read(move |reader| {
+            let access = Access::of(reader, &user)?;
+            for alarm in &mut alarms {
+                let before = known.iter().find(|known| known.number == alarm.number);
+                if alarm.has_pin && alarm.pin.is_none() && before.is_none() {
+                    return Err(
+                        Refusal::invalid_param(format!("enter the PIN of {} again", alarm.number)).into()
+                    );
+                }
+                alarm.pin = alarm.pin.take().or_else(|| before?.pin.clone()).filter(|pin| !pin.is_empty());
+                alarm.has_pin = alarm.pin.is_some();
+
+                let unknown =
+                    || Refusal::invalid_param(format!("choose the template that {} raises", alarm.number));
+                let plan = reader.alert_template(&alarm.template)?.ok_or_else(unknown)?;
+                let same = before.filter(|before| {
+                    before.template == alarm.template
+                        && before.callers == alarm.callers
+                        && before.pin == alarm.pin
+                });
+                if same.is_none() && !access.can_send(plan.severity, Some(&alarm.template)) {
+                    return Err(Refusal::forbidden(format!(
+                        "your alert roles do not allow you to send the template of {}",
+                        alarm.number
+                    ))
+                    .into());
+                }
+                alarm.saved_by.clone_from(same.map_or(&user, |same| &same.saved_by));
+            }
+            Ok(alarms)
+        });
+        read.await
     }
 
     /// `None` if no system is set up.

@@ -236,6 +236,13 @@ pub impl Reader<'_> {
         })
     }
 
+    /// Returns at most `limit` recipients whom the last update or the end has not reached, ordered by user id.
+    fn untold_recipients(&self, alert: &str, after: &str, limit: usize) -> Result<Vec<Recipient>> {
+        let sql = "SELECT recipient FROM alert_recipients WHERE alert = ?1 AND user > ?2 AND recipient ->> 'is_untold' \
+                   ORDER BY user LIMIT ?3";
+        self.all(sql, (alert, after, limit), |row| from_json(row, 0))
+    }
+
     /// Returns a template by its id.
     fn alert_template(&self, id: &str) -> Result<Option<Plan>> {
         self.one("SELECT content FROM alert_templates WHERE id = ?1", [id], |row| from_json(row, 0))

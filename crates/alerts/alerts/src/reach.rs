@@ -16,12 +16,12 @@ use alphorn_model::{
 };
 use alphorn_store::Reader;
 
-use crate::desktop_hub::{Contact, Hub};
+use crate::desktop_hub::{Contact, DesktopStatus, Hub};
 use crate::locations::provider_id;
 use crate::queries::Queries as _;
 use crate::{
     health::{CHANNELS, GATEWAYS_MAX, provider_states},
-    people::address_or_cause,
+    people::addresses_or_cause,
     service::{Alerts, Settings},
 };
 
@@ -95,6 +95,17 @@ impl Reach {
         Ok(Some(obstacles))
     }
 
+    /// Returns the channels that ring for a person or place. Every alert uses chat, so nothing else matters if that rings.
+    pub(crate) fn ringing(&self, reader: &Reader<'_>, user: &str) -> Result<Vec<Channel>, ReadError> {
+        let mut ringing = Vec::new();
+        for channel in self.channels_of(user).into_iter().filter(|channel| *channel != Channel::Email) {
+            if ringing != [Channel::Chat] && self.cause(reader, user, channel)?.is_none() {
+                ringing.push(channel);
+            }
+        }
+        Ok(ringing)
+    }
+
     /// Returns chat, and the channels that have a provider.
     #[must_use]
     pub fn channels(&self) -> Vec<Channel> {
@@ -104,9 +115,11 @@ impl Reach {
             .collect()
     }
 
-    /// A place has only the desktop program, which counts as chat.
+    /// A place has only a phone, and the desktop program, which counts as chat.
     pub(crate) fn channels_of(&self, user: &str) -> Vec<Channel> {
-        if is_place(user) { vec![Channel::Chat] } else { self.channels() }
+        let mut channels = self.channels();
+        channels.retain(|channel| !is_place(user) || matches!(channel, Channel::Chat | Channel::Voice));
+        channels
     }
 
     /// The last contacts with the desktop programs of a person or place.
@@ -127,7 +140,9 @@ impl Reach {
         user: &str,
         at: TimestampMs,
     ) -> Result<bool, ReadError> {
-        Ok(is_place(user) || self.contacts(reader, user)?.iter().any(|contact| contact.at >= at))
+        let contacts = self.contacts(reader, user)?;
+        let could_show = |contact: &Contact| contact.at >= at && contact.status != DesktopStatus::NoScreen;
+        Ok((is_place(user) && contacts.is_empty()) || contacts.iter().any(could_show))
     }
 
     fn is_configured(&self, channel: Channel) -> bool {
@@ -150,7 +165,7 @@ impl Reach {
         if !self.is_configured(channel) {
             return Ok(Some(Cause::NotConfigured));
         }
-        let cause = address_or_cause(reader, &self.settings, user, channel)?.err();
+        let cause = addresses_or_cause(reader, &self.settings, user, channel)?.err();
         let usable = self.providers.iter().filter(|(own, id, _)| *own == channel && self.counts(id));
         Ok(cause.or(match usable.map(|(.., works)| *works).max() {
             Some(true) => None,
@@ -162,11 +177,12 @@ impl Reach {
     fn chat_cause(&self, reader: &Reader<'_>, user: &str) -> Result<Option<Cause>, ReadError> {
         let connected =
             self.contacts(reader, user)?.into_iter().filter(|contact| contact.is_connected(self.now));
-        match connected.map(|contact| contact.can_sound).max() {
-            Some(true) => return Ok(None),
-            Some(false) if is_place(user) => return Ok(Some(Cause::NoSound)),
-            None if is_place(user) => return Ok(Some(Cause::NotConnected)),
-            _ => {}
+        match connected.map(|contact| contact.status).min() {
+            Some(DesktopStatus::Connected) => return Ok(None),
+            _ if !is_place(user) => {}
+            Some(DesktopStatus::NoSound) => return Ok(Some(Cause::NoSound)),
+            Some(DesktopStatus::NoScreen) => return Ok(Some(Cause::NoScreen)),
+            Some(DesktopStatus::NotConnected) | None => return Ok(Some(Cause::NotConnected)),
         }
         let has_ended = |device: &str| -> Result<bool, ReadError> {
             // An alert topic has no session.
@@ -232,9 +248,7 @@ impl Reach {
         if let (Some(inside), None) = (&alert.inside, &self.inside) {
             return self.without_internet(inside.clone()).obstacles_of(reader, alert, recipient);
         }
-        if is_place(&recipient.user) {
-            return self.obstacles(reader, &recipient.user, &[Channel::Chat]);
-        }
+
         if let Some(remote) = &recipient.remote {
             return Ok(remote.obstacles.clone());
         }
@@ -242,7 +256,8 @@ impl Reach {
         for channel in [Channel::Chat].into_iter().chain(CHANNELS) {
             let (is_pending, attempt) =
                 (pending.contains(&(channel as u8)), recipient.attempts.get(&channel));
-            if !is_pending && attempt.is_none() {
+            let is_fetched = channel == Channel::Chat && is_place(&recipient.user);
+            if !is_pending && attempt.is_none() && !is_fetched {
                 continue;
             }
             let cause = match self.cause(reader, &recipient.user, channel)? {

@@ -1,5 +1,7 @@
 //! Whether an alert would reach the people, today and without the Internet. The first page of the administration and `alphorn doctor` show this.
 
+mod dry_run;
+
 use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_engine::ReadError;
 use alphorn_host::{doctor::is_nearly_all, premises::Service};
@@ -12,6 +14,7 @@ use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use self::dry_run::{DryRun, Ringing, TemplateRun};
 use crate::locations;
 use crate::queries::Queries as _;
 use crate::{
@@ -44,6 +47,8 @@ pub(crate) enum Gap {
     Senders,
     /// There is no template.
     Templates,
+    /// A template does not use the only channel that rings for somebody, or reaches too few of its audience.
+    TemplateChannels,
     /// There was no test in three months, or a regular one was left out.
     TestDue,
     /// Fewer than 90% of today's people have answered the last test.
@@ -95,6 +100,9 @@ pub(crate) struct Readiness {
     /// Whether roles need no confirmation, because nobody could give it.
     sole_administrator: bool,
     pub(crate) templates: usize,
+    /// Whom each template would reach.
+    #[serde(default)]
+    pub(crate) template_runs: Vec<TemplateRun>,
     pub(crate) last_test: Option<LastTest>,
     /// When the next regular test is sent.
     next_test_at: Option<TimestampMs>,
@@ -108,7 +116,7 @@ impl Readiness {
         let first_at = test_alerts::first_at(reader)?;
         let mut readiness = Self {
             sole_administrator: is_alone(reader)?,
-            templates: reader.alert_templates(TEMPLATES_MAX)?.len(),
+
             last_test: LastTest::read(reader, &people, now)?,
             next_test_at: first_at.map(|first_at| test_alerts::next_at(first_at, now)),
             services: locations::services(reader, &alerts.settings, &people)?,
@@ -116,16 +124,21 @@ impl Readiness {
             ..Self::default()
         };
         let offline = reach.without_internet(locations::inside_ids(&readiness.services));
+        let mut dry_run = DryRun::new(reader, &reach, offline, now);
         for user in &people {
             let chat = reach.cause(reader, user, Channel::Chat)?;
             readiness.people += 1;
             readiness.signed_in += u32::from(!matches!(chat, Some(Cause::NoDevice | Cause::SessionEnded)));
-            let rings_offline = offline.why_silent(reader, user)?.is_none();
-            readiness.ringing +=
-                u32::from(rings_offline || chat.is_none() || reach.why_silent(reader, user)?.is_none());
-            readiness.ringing_without_internet += u32::from(rings_offline);
-            readiness.needing_budget +=
-                u32::from(rings_offline && offline.cause(reader, user, Channel::Chat)?.is_some());
+            let Ringing { today, offline } = dry_run.ringing(user)?;
+            readiness.ringing += u32::from(!today.is_empty());
+            readiness.ringing_without_internet += u32::from(!offline.is_empty());
+            readiness.needing_budget += u32::from(!offline.is_empty() && !offline.contains(&Channel::Chat));
+        }
+        for (id, plan) in reader.alert_templates(TEMPLATES_MAX)? {
+            readiness.templates += 1;
+            let mut run = dry_run.run(id, &plan)?;
+            run.reaches_few &= is_nearly_all(readiness.ringing, readiness.people);
+            readiness.template_runs.push(run);
         }
         for holder in reader.alert_role_holders("", ROLE_HOLDERS_MAX)? {
             if readiness.senders.len() < NAMES_MAX && Access::of(reader, &holder.user)?.roles.sender.is_some()
@@ -150,6 +163,7 @@ impl Readiness {
             (Gap::RingingWithoutInternet, !is_few(self.ringing) && is_few(self.ringing_without_internet)),
             (Gap::Senders, self.senders.is_empty()),
             (Gap::Templates, self.templates == 0),
+            (Gap::TemplateChannels, self.template_runs.iter().any(TemplateRun::has_gap)),
             (Gap::TestDue, recent.is_none()),
             (Gap::TestAnswers, recent.is_some_and(|test| is_few(test.answered))),
         ];

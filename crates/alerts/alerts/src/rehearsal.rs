@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use alphorn_alert_tables::{Alert, Recipient, prelude::*};
 use alphorn_engine::ReadError;
-use alphorn_model::alert::{Channel, DeliveryOutcome, Stage, Target};
+use alphorn_model::alert::{AnswerWay, Channel, DeliveryOutcome, Stage, Target};
 use alphorn_model::fact::{Actor, AuditAction};
 use alphorn_model::reach::{Cause, Obstacle};
 use alphorn_model::{Aggregate, Refusal, TimestampMs};
@@ -45,11 +45,14 @@ pub(crate) struct MissedPerson {
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 pub(crate) struct OutageReach {
     pub(crate) people: u32,
-    /// In a rehearsal: a gateway in the house has taken their text message or call, or they have a way to be rung and have
+    /// In a rehearsal: their phone has rung, a gateway in the house has taken their text message, or a device that can ring has
     /// confirmed the alert.
     pub(crate) reached: u32,
     /// In a rehearsal: those of `missed` for whom a message or call is still to come.
     pub(crate) waiting: u32,
+    /// In a rehearsal: those of `reached` whose message only a gateway, a shared phone or perhaps a voicemail has taken.
+    #[serde(default)]
+    pub(crate) unconfirmed: u32,
     /// All who are not reached.
     pub(crate) missed: Vec<MissedPerson>,
 }
@@ -107,7 +110,10 @@ impl Rehearsal {
             (alerts.reach(reader)?.without_internet(inside.clone()), OutageReach::default());
         for stage in [Stage::Waiting, Stage::HandedOver, Stage::OnDevice, Stage::Seen, Stage::Answered] {
             for recipient in reader.recipients(&alert.id, stage, "", RECIPIENTS_MAX)? {
-                reach.add(reader, &recipient.user, why_missed(reader, &offline, alert, &recipient)?)?;
+                let silence = why_missed(reader, &offline, alert, &recipient)?;
+                reach.unconfirmed +=
+                    u32::from(silence.is_none() && is_unconfirmed(reader, &offline, alert, &recipient)?);
+                reach.add(reader, &recipient.user, silence)?;
             }
         }
         Ok(Self {
@@ -118,6 +124,30 @@ impl Rehearsal {
             reach,
         })
     }
+}
+
+/// Returns true if somebody counts as reached only because a gateway, a voicemail or a colleague has taken the message.
+fn is_unconfirmed(
+    reader: &Reader<'_>,
+    offline: &Reach,
+    alert: &Alert,
+    recipient: &Recipient,
+) -> Result<bool, ReadError> {
+    let way = recipient.answer.as_ref().map(|answer| answer.way);
+    let has_reply = way == Some(AnswerWay::Sms);
+    // Without an app, only a delivery receipt can have confirmed it.
+    let has_receipt = recipient.stage == Stage::OnDevice && reader.devices(&recipient.user)?.is_empty();
+
+    let mut without = recipient.clone();
+    without.attempts.retain(|channel, (outcome, _)| match channel {
+        Channel::Sms => has_reply || has_receipt,
+        _ => {
+            way == Some(AnswerWay::Voice)
+                || !matches!(outcome, DeliveryOutcome::Unconfirmed | DeliveryOutcome::SharedPhone)
+        }
+    });
+    Ok(without.attempts.len() < recipient.attempts.len()
+        && why_missed(reader, offline, alert, &without)?.is_some())
 }
 
 /// An answer alone does not count: the app may have happened to be open.
@@ -144,23 +174,33 @@ fn why_missed(
             .filter(|_| channel != Channel::Chat)
             .map(|(outcome, _)| *outcome);
         let cause = match outcome {
-            Some(DeliveryOutcome::Sent) => return Ok(None),
+            Some(
+                DeliveryOutcome::Sent
+                | DeliveryOutcome::NoAnswer
+                | DeliveryOutcome::Unconfirmed
+                | DeliveryOutcome::SharedPhone,
+            ) => return Ok(None),
             Some(DeliveryOutcome::NeedsInternet) => Cause::NeedsInternet,
             Some(DeliveryOutcome::OverBudget) => Cause::OverBudget,
             Some(DeliveryOutcome::NotConfigured) => Cause::NotConfigured,
             Some(DeliveryOutcome::NoAddress) => {
                 offline.cause(reader, &recipient.user, channel)?.unwrap_or(Cause::NoAddress)
             }
-            Some(DeliveryOutcome::Refused | DeliveryOutcome::Undelivered) => Cause::Undelivered,
+            Some(DeliveryOutcome::Refused | DeliveryOutcome::Undelivered | DeliveryOutcome::Busy) => {
+                Cause::Undelivered
+            }
             Some(DeliveryOutcome::Retrying | DeliveryOutcome::Expired) => Cause::ProviderFailing,
             Some(DeliveryOutcome::Throttled) | None => {
                 match offline.cause(reader, &recipient.user, channel)? {
                     Some(cause) => cause,
-                    // An answer cancels the messages that still wait.
-                    None if recipient.answer.is_some() || (channel == Channel::Chat && is_confirmed) => {
-                        return Ok(None);
+                    None if channel == Channel::Chat && is_confirmed => return Ok(None),
+                    None if channel == Channel::Chat
+                        || !reader
+                            .pending_channels(&alert.id, &recipient.user)?
+                            .contains(&(channel as u8)) =>
+                    {
+                        Cause::Undelivered
                     }
-                    None if channel == Channel::Chat || alert.closure.is_some() => Cause::Undelivered,
                     None => Cause::Queued,
                 }
             }

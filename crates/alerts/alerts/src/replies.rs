@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 
 use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_engine::{ReadError, view::EventHead};
+use alphorn_model::alert::NEED_HELP;
 use alphorn_model::{
     OwnedRoomId, Position, Refusal,
     alert::{Answer, AnswerWay, Severity, Stage},
@@ -16,6 +17,7 @@ use serde_json::{Value, json};
 
 use crate::queries::Queries as _;
 use crate::queries::Reply;
+use crate::texts::HelpTexts;
 use crate::{
     answers::{parse_choice, says_more, without_quotation},
     follower::NextRound,
@@ -205,7 +207,13 @@ impl Context<'_> {
         };
         let hint = match alerts.as_slice() {
             [alert] if self.was_open(alert) => {
-                return Ok(self.interpret(alert, text.as_str().unwrap_or_default(), is_reaction));
+                let alert = self.reader.translate(alert.clone(), &self.reply.user)?;
+                let recipient = self.reader.recipient(&alert.id, &self.reply.user)?.unwrap_or_default();
+                let mut effect = self.interpret(&alert, text.as_str().unwrap_or_default(), is_reaction);
+                if !is_reaction && alert.plan.check_in && recipient.choice() == NEED_HELP {
+                    effect.hint = effect.hint.and(Some(HelpTexts::of(alert.plan.language).passed_on));
+                }
+                return Ok(effect);
             }
             [] | [_] => Texts::of(self.alerts.settings.language).no_open_alert,
             [newest, ..] => Texts::of(newest.plan.language).ambiguous,

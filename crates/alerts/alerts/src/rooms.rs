@@ -142,7 +142,7 @@ async fn wait_for_deliveries(alerts: &Alerts) -> Result<(), Refusal> {
         let now = alerts.engine.now_ms();
         if alerts
             .engine
-            .read(move |reader| Ok(reader.due_deliveries(Channel::Chat, now, 1)?.is_empty()))
+            .read(move |reader| Ok(reader.due_deliveries(Channel::Chat, now, 1, 1)?.is_empty()))
             .await?
         {
             return Ok(());

@@ -15,7 +15,7 @@ use alphorn_meetings::Meetings;
 use alphorn_model::{
     Aggregate, Fact, OwnedUserId, Refusal, RoomVersionId, UserId,
     alert::{Channel, Language, SERVICE_LOCALPART},
-    fact::{AlertProgressFact, AlertSetupFact, WebhookFact},
+    fact::{AlertProgressFact, AlertSetupFact, LogFact, WebhookFact},
 };
 use alphorn_store::Reader;
 use tokio::sync::{Mutex, watch};
@@ -65,6 +65,8 @@ pub struct Alerts {
     pub(crate) alert_facts: Changes,
     /// Changes with each record about roles.
     pub(crate) role_changes: Changes,
+    /// Changes when an upgrade is finalised.
+    pub(crate) level_changes: Changes,
     /// Replies from one number are judged one after another.
     pub(crate) reply_locks: Arc<[Mutex<()>; REPLY_LOCKS]>,
     /// The last day on which a report of an SMS gateway was refused, since the Unix epoch.
@@ -115,6 +117,9 @@ impl Alerts {
             }),
             role_changes: changes(&engine, |fact| {
                 matches!(fact, Fact::AlertSetup(AlertSetupFact::RolesChanged { .. }))
+            }),
+            level_changes: changes(&engine, |fact| {
+                matches!(fact, Fact::Log(LogFact::FeatureLevelRaised { .. }))
             }),
             reply_locks: Arc::new(std::array::from_fn(|_| Mutex::default())),
             callback_refused_on: Arc::default(),

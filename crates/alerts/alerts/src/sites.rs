@@ -51,6 +51,11 @@ struct AlertState {
     progress: Progress,
     /// The note of its end.
     note: String,
+    #[serde(default)]
+    updates: Vec<alphorn_model::alert::AlertUpdate>,
+    /// The feature level of the sending site, from level 5 on.
+    #[serde(default)]
+    level: u32,
     /// The answers that officers of the sending site have entered, by user id.
     relayed: Vec<(String, Answer)>,
     /// The cursor of the last report that is stored.
@@ -64,6 +69,9 @@ struct Changes {
     cursor: String,
     is_complete: bool,
     is_closed: bool,
+    /// Whether the site knows updates and silent alerts.
+    #[serde(default)]
+    takes_updates: bool,
 }
 
 impl SiteState {
@@ -118,7 +126,13 @@ type Failure = (SiteProblem, String);
 fn progress(alert: &Alert, link: &SiteLink) -> Progress {
     // A check-in repeats its last step at each site by itself.
     let steps = alert.steps_at.len().min(alert.plan.steps.len()).saturating_sub(link.first_step);
-    Progress { steps, filled: alert.filled, ending: alert.closure.as_ref().map(|closure| closure.ending) }
+    let updates = Some(alert.updates.len()).filter(|count| *count > 0);
+    Progress {
+        steps,
+        updates,
+        filled: alert.filled,
+        ending: alert.closure.as_ref().map(|closure| closure.ending),
+    }
 }
 
 fn site_name(alerts: &Alerts, server: &str) -> Option<String> {

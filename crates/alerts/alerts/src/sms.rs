@@ -1,5 +1,5 @@
 //! What SMS gateways report: replies and delivery receipts.
 
 pub(crate) mod callback;
-mod receipts;
+pub(crate) mod receipts;
 mod replies;

@@ -1,76 +1,28 @@
-//! What a new server brings: templates for the usual emergencies, and the test alert.
+//! Adds the standard templates, and renews those that nobody has edited.
 
-use alphorn_engine::Engine;
+use alphorn_engine::{Engine, ReadError};
 use alphorn_model::{
     Aggregate, Fact, Refusal,
-    alert::{Language, Plan, Severity, Step, Target},
-    fact::{Actor, AlertSetupFact, AuditAction},
+    alert::{Language, Plan},
+    fact::{Actor, AlertSetupFact, AuditAction, IncidentFact},
+    feature_level::{FIFTH, FOURTH},
 };
+use alphorn_store::Reader;
 
-use crate::queries::Queries as _;
 use crate::{
+    automatic::{NextRecord, advance},
     commands::{audit, conflict},
+    follower::{NextRound, Trigger, follow},
     plan::TEMPLATES_MAX,
-    texts::StandardAlerts,
+    queries::Queries as _,
+    service::Alerts,
+    standard_plans::{LANGUAGES, incidents, templates},
 };
 
-const HOUR_SECONDS: u32 = 3_600;
+const SAVE_ACTION: &str = "alerts.save_template";
+const RENEW_ACTION: &str = "alerts.renew_template";
 
-/// An alert to everybody by chat and e-mail. Its second step adds text messages.
-fn plan(severity: Severity, language: Language, words: &[&str], wait_seconds: u32) -> Plan {
-    let mut words = words.iter().map(|text| text.replace('<', "{").replace('>', "}"));
-    let is_critical = severity == Severity::Critical;
-    let first = Step {
-        audience: vec![Target::Everybody],
-        deputies: false,
-        email: true,
-        sms: is_critical,
-        voice: false,
-        wait_seconds,
-    };
-    let second = Step { audience: Vec::new(), email: false, sms: true, voice: is_critical, ..first };
-    Plan {
-        severity,
-        title: words.next().unwrap_or_default(),
-        text: words.next().unwrap_or_default(),
-        language,
-        answers: words.collect(),
-        needed: None,
-        steps: vec![first, second],
-        duty_officer: None,
-        lifetime_seconds: 8 * HOUR_SECONDS,
-        check_in: false,
-    }
-}
-
-/// The test alert. It stays open for a day, so that all shifts can answer.
-pub(crate) fn test_plan(language: Language) -> Plan {
-    let test = plan(Severity::Urgent, language, &StandardAlerts::of(language).test, HOUR_SECONDS);
-    Plan { lifetime_seconds: 24 * HOUR_SECONDS, ..test }
-}
-
-/// The test that rehearses an outage. Like an emergency, it uses text messages at once, and calls after five minutes.
-pub(crate) fn rehearsal_plan(language: Language) -> Plan {
-    let mut plan = test_plan(language);
-    if let [first, second] = plan.steps.as_mut_slice() {
-        (first.sms, first.wait_seconds, second.sms, second.voice) = (true, 300, false, true);
-    }
-    plan
-}
-
-fn templates(language: Language) -> [(String, Plan); 4] {
-    let texts = StandardAlerts::of(language);
-    let check_in = |words| Plan { check_in: true, ..plan(Severity::Critical, language, words, 300) };
-    [
-        ("evacuation", check_in(&texts.evacuation)),
-        ("it-outage", plan(Severity::Urgent, language, &texts.it_outage, 900)),
-        ("staff-call-in", plan(Severity::Urgent, language, &texts.staff_call_in, 300)),
-        ("safety-check", check_in(&texts.safety_check)),
-    ]
-    .map(|(name, plan)| (format!("{name}-{}", language.code()), plan))
-}
-
-/// Adds the standard templates of a language. Those that exist stay as they are.
+/// Adds the standard templates of alerts and incidents in a language. Those that exist stay as they are.
 ///
 /// # Errors
 /// If there are too many templates, or nothing can be written now.
@@ -80,39 +32,62 @@ pub async fn add_standard_templates(
     language: Language,
 ) -> Result<(), Refusal> {
     let decision = engine.decide(Aggregate::Server, move |reader| {
-        let (existing, mut facts) = (reader.alert_templates(TEMPLATES_MAX)?, Vec::new());
-        let mut new = Vec::from(templates(language));
+        let existing = reader.alert_templates(TEMPLATES_MAX)?;
+        let mut new = templates(language, reader.feature_level()?);
         new.retain(|(id, _)| existing.iter().all(|(other, _)| other != id));
         if existing.len() + new.len() > TEMPLATES_MAX {
             return Err(conflict("there are too many templates: delete some of them").into());
         }
+
+        let mut facts = missing_incidents(reader, &actor, language)?;
         for (id, plan) in new {
-            let action = AuditAction::new(actor.clone(), "alerts.save_template").on_target(&id);
-            facts.extend([
-                Fact::AlertSetup(AlertSetupFact::TemplateChanged { id, plan: Some(Box::new(plan)) }),
-                audit(action),
-            ]);
+            facts.extend(saving(AuditAction::new(actor.clone(), SAVE_ACTION), id, plan));
         }
         Ok((facts, ()))
     });
     decision.await
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::plan::{check, check_id, fill_blanks};
+fn saving(action: AuditAction, id: String, plan: Plan) -> [Fact; 2] {
+    let action = action.on_target(&id);
+    [Fact::AlertSetup(AlertSetupFact::TemplateChanged { id, plan: Some(Box::new(plan)) }), audit(action)]
+}
 
-    #[test]
-    fn all_are_valid_and_have_one_blank() {
-        for language in [Language::En, Language::De, Language::Fr, Language::It] {
-            check(&test_plan(language)).unwrap();
-            for (id, plan) in templates(language) {
-                check_id(&id).and_then(|()| check(&plan)).unwrap();
-                let mut blanks = std::collections::BTreeSet::new();
-                fill_blanks(&(plan.title + &plan.text), |name| blanks.replace(name.to_owned()));
-                assert_eq!(blanks.len(), 1, "{id}");
+fn missing_incidents(reader: &Reader<'_>, actor: &Actor, language: Language) -> Result<Vec<Fact>, ReadError> {
+    let existing = reader.incident_templates()?;
+    let missing =
+        incidents(language).into_iter().filter(|(id, _)| existing.iter().all(|(other, _)| other != id));
+
+    let facts = missing.flat_map(|(id, template)| {
+        let action = AuditAction::new(actor.clone(), SAVE_ACTION).on_target(format!("incident:{id}"));
+        [Fact::Incident(IncidentFact::TemplateChanged(id, Some(Box::new(template)))), audit(action)]
+    });
+    Ok(facts.collect())
+}
+
+/// Renews the unedited templates of an earlier release once the upgrade is finalised. Runs until the future is dropped.
+pub(crate) async fn renew(alerts: &Alerts) {
+    let round = || async {
+        Ok(if advance(alerts, next_renewal).await? { NextRound::Now } else { NextRound::OnTrigger })
+    };
+    follow(alerts, Trigger::On(&alerts.level_changes), round).await;
+}
+
+fn next_renewal(reader: &Reader<'_>) -> Result<NextRecord, ReadError> {
+    if reader.feature_level()? < FIFTH {
+        return Ok(None);
+    }
+
+    for language in LANGUAGES {
+        for ((id, earlier), (_, current)) in
+            templates(language, FOURTH).into_iter().zip(templates(language, FIFTH))
+        {
+            if reader.alert_template(&id)? == Some(earlier) && !reader.was_audited(&id, RENEW_ACTION)? {
+                let mut facts = missing_incidents(reader, &Actor::server(), language)?;
+                facts.extend(saving(AuditAction::new(Actor::server(), RENEW_ACTION), id, current));
+                return Ok(Some((Aggregate::Server, facts)));
             }
         }
     }
+    Ok(None)
 }

@@ -30,7 +30,6 @@ use anyhow::Context as _;
 use axum::http::StatusCode;
 use axum::routing::post;
 use axum::{Json, Router, extract::State};
-use futures_util::{FutureExt as _, TryFutureExt as _};
 use hkdf::Hkdf;
 use sha2::Sha256;
 use zeroize::Zeroizing;
@@ -44,7 +43,7 @@ use crate::rehearsal;
 use crate::{Alerts, LinkKey, Settings, config};
 
 /// The rate limits of the endpoints.
-pub const RATES: [(&str, Rate); 12] = [
+pub const RATES: [(&str, Rate); 13] = [
     // Critical alerts have a limit of their own, which drills and less serious alerts cannot use up.
     ("alert", Rate { per_second: 1.0 / 60.0, burst: 10.0 }),
     ("critical alert", Rate { per_second: 1.0 / 30.0, burst: 10.0 }),
@@ -54,6 +53,7 @@ pub const RATES: [(&str, Rate); 12] = [
     ("alert answer", Rate { per_second: 0.5, burst: 50.0 }),
     ("desktop", Rate { per_second: 5.0, burst: 200.0 }),
     ("alert setup", Rate { per_second: 1.0, burst: 60.0 }),
+    ("alert speech", Rate { per_second: 0.1, burst: 10.0 }),
     ("alert overview", Rate { per_second: 2.0, burst: 100.0 }),
     ("alert source", Rate { per_second: 5.0, burst: 300.0 }),
     // Each request for a swap notifies a colleague.
@@ -98,6 +98,7 @@ pub fn start(
     settings.voice.sip.follow(engine);
     let alerts = Alerts::new(engine.with_fallback(), settings, sender)?;
     crate::desktop::start(node, &alerts);
+    crate::incoming::start(node, &alerts);
     observe(node, alerts.clone());
     crate::doctor::add_checks(node, &alerts);
     tokio::spawn(node::after_unmute(crate::run_sender(alerts.clone())));
@@ -252,6 +253,7 @@ pub(crate) fn voice(config: &Config) -> anyhow::Result<Voice> {
     ));
     let (mut systems, numbers) =
         (Vec::new(), Arc::new(AllowedNumbers::new(&voice.prefixes, &voice.extensions)));
+    let country_code = config.section::<AlertsConfig>().country_code();
     for system in &voice.asterisk {
         let asterisk = Asterisk::new(AsteriskSettings {
             name: system.name.clone(),
@@ -260,13 +262,15 @@ pub(crate) fn voice(config: &Config) -> anyhow::Result<Voice> {
             endpoint: system.endpoint.clone(),
             caller_id: system.caller_id.clone(),
             ring_seconds: voice.ring_seconds,
+            country_code,
             egress: Egress::new(Destinations::All, ASTERISK_TIMEOUT, authorities.as_deref())?,
             speech: Arc::clone(&speech),
             entropy: Arc::new(SystemEntropy),
         });
         systems.push(PhoneSystem::Asterisk(asterisk, Arc::clone(&numbers)));
     }
-    let sip = Arc::new(Sip::new(Arc::clone(&speech), Duration::from_secs(voice.ring_seconds.into())));
+    let sip =
+        Arc::new(Sip::new(Arc::clone(&speech), Duration::from_secs(voice.ring_seconds.into()), country_code));
     systems.push(PhoneSystem::Sip(Arc::clone(&sip)));
     let providers = systems.iter().map(|system| Arc::new(system.clone()) as Arc<dyn Provider>).collect();
     let route = Route { providers, messages_per_day_max: voice.max_calls_per_day, test_address: None };

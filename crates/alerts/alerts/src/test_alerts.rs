@@ -23,9 +23,9 @@ use crate::{
     commands::audit,
     link::{ID_CHARS, short_hash},
     service::Alerts,
-    standard::test_plan,
+    standard_plans::test_plan,
 };
-use crate::{audience::resolve, locations, standard::rehearsal_plan};
+use crate::{audience::resolve, locations};
 
 /// The server's setting with the time of the first regular test.
 const SETTING: &str = "alert_tests_from_ms";
@@ -114,7 +114,7 @@ impl Alerts {
             if reader.alert(&id)?.is_some() {
                 return Ok((Vec::new(), id.clone()));
             }
-            let mut plan = if is_rehearsal { rehearsal_plan(language) } else { test_plan(language) };
+            let mut plan = test_plan(language, is_rehearsal, reader.feature_level()?);
             let substitutes = [officers(reader)?, reader.administrators(1)?].concat();
             plan.duty_officer =
                 actor.user.as_ref().map(ToString::to_string).or(substitutes.into_iter().next());

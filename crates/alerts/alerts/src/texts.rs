@@ -5,6 +5,7 @@ alphorn_texts::fields!(DeliveryTexts);
 alphorn_texts::fields!(HelpTexts);
 alphorn_texts::fields!(PhoneTexts);
 alphorn_texts::fields!(StandardAlerts);
+alphorn_texts::fields!(StandardIncidents);
 
 impl Texts {
     /// Joins a label and a value with a colon.

@@ -49,7 +49,13 @@ pub async fn open_incident(
         let (Some(by), None) = (people.first().cloned(), reader.incident(&incident)?) else {
             return Ok((Vec::new(), ()));
         };
-        let opening = Opening { title: template.name.clone(), template: template.clone(), by, drill: false };
+        let opening = Opening {
+            title: template.name.clone(),
+            template: template.clone(),
+            by,
+            drill: false,
+            alert: None,
+        };
         let facts = vec![
             Fact::Incident(IncidentFact::Opened(Box::new(opening), people)),
             Fact::Incident(IncidentFact::Changed(Box::new(note.clone()), incident.clone())),

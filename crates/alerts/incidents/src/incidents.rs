@@ -7,6 +7,7 @@ mod report;
 mod signature;
 mod templates;
 mod views;
+pub(crate) mod with_alerts;
 
 use alphorn_alert_tables::Incident;
 use alphorn_alerts::{

@@ -1,7 +1,6 @@
 //! The meeting about an incident.
 
 use crate::incidents::{call_id, heading};
-use alphorn_alert_tables::prelude::*;
 use alphorn_alerts::api::{meetings::MeetingLink, request::Request};
 use alphorn_alerts::meetings::send_link;
 use alphorn_alerts::{

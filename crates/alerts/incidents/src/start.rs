@@ -6,19 +6,31 @@ use alphorn_alerts::service::{Alerts, Changes, changes};
 use alphorn_engine::supervise;
 use alphorn_host::node::Node;
 use alphorn_http::ApiBuilder;
-use alphorn_model::Fact;
+use alphorn_model::{Fact, fact::AlertFact};
 use futures_util::future::BoxFuture;
 use serde_json::Value;
 
-use crate::{api, incidents::progress, meetings};
+use crate::{
+    api,
+    incidents::{progress, with_alerts},
+    meetings,
+};
 
 struct Incidents {
     facts: Changes,
+    /// Alerts that open an incident.
+    alerts: Changes,
 }
 
 /// Creates the part.
 pub fn start(node: &Node) -> Box<dyn Part> {
-    Box::new(Incidents { facts: changes(&node.engine, |fact| matches!(fact, Fact::Incident(_))) })
+    Box::new(Incidents {
+        alerts: changes(
+            &node.engine,
+            |fact| matches!(fact, Fact::Alert(AlertFact::Raised { plan, .. }) if plan.incident.is_some()),
+        ),
+        facts: changes(&node.engine, |fact| matches!(fact, Fact::Incident(_))),
+    })
 }
 
 impl Part for Incidents {
@@ -32,8 +44,10 @@ impl Part for Incidents {
 
     fn follow<'a>(&'a self, alerts: &'a Alerts) -> BoxFuture<'a, ()> {
         Box::pin(async move {
-            supervise("incidents", || follow(alerts, Trigger::On(&self.facts), || progress::process(alerts)))
-                .await;
+            let running = || follow(alerts, Trigger::On(&self.facts), || progress::process(alerts));
+            let new = || follow(alerts, Trigger::On(&self.alerts), || with_alerts::open_all(alerts));
+
+            tokio::join!(supervise("incidents", running), supervise("incidents of alerts", new));
         })
     }
 }

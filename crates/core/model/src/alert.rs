@@ -1,9 +1,13 @@
 //! What alerts consist of. These types are part of the log's format and of the alerts API.
 
+mod delivery;
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::ServerName;
+
+pub use self::delivery::{DeliveryOutcome, Notice};
 
 /// The localpart of the user who sends alerts. It has no account, so that nobody can sign in as this user.
 pub const SERVICE_LOCALPART: &str = "_alerts";
@@ -159,6 +163,19 @@ pub struct Step {
     pub wait_seconds: u32,
 }
 
+impl Step {
+    /// Returns true if it sends on a channel.
+    #[must_use]
+    pub const fn uses(&self, channel: Channel) -> bool {
+        match channel {
+            Channel::Chat => true,
+            Channel::Email => self.email,
+            Channel::Sms => self.sms,
+            Channel::Voice => self.voice,
+        }
+    }
+}
+
 /// What an alert says, whom it reaches, and what happens without answers.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Plan {
@@ -188,6 +205,103 @@ pub struct Plan {
     /// and the last step is repeated until everybody has answered.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub check_in: bool,
+    /// The same content in other languages. Each recipient gets their own, if it is here.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub translations: Vec<Translation>,
+    /// How calls speak words that the voice would get wrong.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub pronunciations: Vec<Pronunciation>,
+    /// Whether it is shown without a sound, as a lockdown needs. It cannot use calls.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub silent: bool,
+    /// The id of the template of an incident that opens with it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub incident: Option<String>,
+}
+
+impl Plan {
+    /// Returns the plan in one language alone: in this one, or else in the one in which it was written.
+    #[must_use]
+    pub fn in_language(mut self, language: Language) -> Self {
+        let found = std::mem::take(&mut self.translations).into_iter().find(|one| one.language == language);
+        let Some(Translation { language, title, text, answers }) = found else { return self };
+        Self { title, text, language, answers, ..self }
+    }
+
+    /// Changes the wording in each language in the same way.
+    #[must_use]
+    pub fn reword(self, mut change: impl FnMut(Self) -> Self) -> Self {
+        let translated = self.translations.iter().map(|one| self.clone().in_language(one.language));
+        let translations = translated.map(|plan| change(plan).into()).collect();
+        Self { translations, ..change(self) }
+    }
+
+    /// Returns true if any step uses a channel.
+    #[must_use]
+    pub fn uses(&self, channel: Channel) -> bool {
+        self.steps.iter().any(|step| step.uses(channel))
+    }
+}
+
+/// What a plan says, in one language.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Translation {
+    /// The language.
+    pub language: Language,
+    /// The title, with the blanks of the plan.
+    pub title: String,
+    /// The text, with the blanks of the plan.
+    #[serde(default)]
+    pub text: String,
+    /// The answers, in the order of the plan.
+    pub answers: Vec<String>,
+}
+
+impl From<Plan> for Translation {
+    fn from(Plan { language, title, text, answers, .. }: Plan) -> Self {
+        Self { language, title, text, answers }
+    }
+}
+
+/// How calls speak a word.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Pronunciation {
+    /// The word, such as `PACU`.
+    pub written: String,
+    /// What is spoken instead, such as `recovery room`.
+    pub spoken: String,
+    /// The language to which it applies; by default, all.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub language: Option<Language>,
+}
+
+/// News about a running alert.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct AlertUpdate {
+    /// Chosen by the sender. A repeated request with the same id adds nothing.
+    pub transaction_id: String,
+    /// At most 300 characters, in the language of the alert.
+    pub text: String,
+    /// The same in other languages of the alert.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub translations: Vec<TranslatedText>,
+}
+
+impl AlertUpdate {
+    /// Returns the translation into a language.
+    #[must_use]
+    pub fn translation(&self, language: Language) -> Option<&str> {
+        self.translations.iter().find(|one| one.language == language).map(|one| one.text.as_str())
+    }
+}
+
+/// A text in another language.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct TranslatedText {
+    /// The language.
+    pub language: Language,
+    /// The text.
+    pub text: String,
 }
 
 /// What a person can do with alerts. Administrator rights include none of this.
@@ -277,9 +391,9 @@ pub struct Answer {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Ending {
-    /// Somebody ended it.
+    /// Somebody gave the all-clear.
     Ended,
-    /// It was wrong. Recipients are notified on every channel on which they may have received it.
+    /// It was wrong.
     Withdrawn,
     /// Its lifetime is over.
     Expired,
@@ -296,50 +410,4 @@ pub struct Closure {
     pub by: Option<String>,
     /// A text for the recipients.
     pub note: String,
-}
-
-/// What a message about an alert says.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum Notice {
-    /// The alert itself.
-    Alert,
-    /// Enough people have accepted.
-    Filled,
-    /// The alert is over.
-    Closure,
-    /// To the duty officer: answers are missing after the last step.
-    Shortfall,
-    /// The recipient's answer was recorded.
-    Confirmation,
-    /// The recipient's reply was no answer, and how to give one.
-    Hint,
-    /// The link of the meeting about the alert.
-    Meeting,
-}
-
-/// The result of an attempt to send a message.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum DeliveryOutcome {
-    /// It was handed over.
-    Sent,
-    /// No provider accepted it. It is tried again.
-    Retrying,
-    /// All providers refused it permanently.
-    Refused,
-    /// The person has no usable address or number.
-    NoAddress,
-    /// The channel has no provider.
-    NotConfigured,
-    /// The channel's budget is used up.
-    OverBudget,
-    /// It is too late to send it.
-    Expired,
-    /// The providers work, and take it only later.
-    Throttled,
-    /// A gateway accepted it, and has reported that the phone did not receive it.
-    Undelivered,
-    /// A rehearsal has left it out, because no provider is known to work without the Internet.
-    NeedsInternet,
 }

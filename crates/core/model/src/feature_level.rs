@@ -24,6 +24,9 @@ pub const THIRD: u32 = 3;
 /// The level of rehearsed outages, alerts that outlast a change of the clock, and declared failures of sign-in services.
 pub const FOURTH: u32 = 4;
 
+/// The level of updated and translated alerts, the all-clear on every channel, and incoming calls.
+pub const FIFTH: u32 = 5;
+
 /// Lines with a level and the path of a part.
 const LIST: &str = include_str!("../feature-levels.txt");
 

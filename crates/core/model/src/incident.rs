@@ -124,4 +124,7 @@ pub struct Opening {
     pub by: String,
     /// Whether it is a drill.
     pub drill: bool,
+    /// The id of the alert that has opened it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub alert: Option<String>,
 }

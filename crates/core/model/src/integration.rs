@@ -164,6 +164,9 @@ pub enum WebhookEvent {
     /// Answers are missing after the last step.
     #[serde(rename = "alert.unanswered")]
     Unanswered,
+    /// There is news about an alert.
+    #[serde(rename = "alert.updated")]
+    Updated,
     /// An alert has ended, has expired or was withdrawn.
     #[serde(rename = "alert.closed")]
     Closed,

@@ -1,4 +1,4 @@
-//! Places: computers that receive alerts for the people near them.
+//! Places: computers and phones that receive alerts for the people near them.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -20,6 +20,9 @@ pub struct Place {
     /// The template with which people there can call for help.
     #[serde(default)]
     pub help_template: Option<String>,
+    /// The extension or number of its phone. A key on that phone answers for the place.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub number: Option<String>,
 }
 
 /// Returns true if a recipient or sender is a place.

@@ -39,6 +39,8 @@ pub enum Cause {
     NotConnected,
     /// The desktop program of a place cannot play sounds.
     NoSound,
+    /// The screen of a place is locked, or cannot show an alert for another reason.
+    NoScreen,
 }
 
 /// A channel that does not reach a person.

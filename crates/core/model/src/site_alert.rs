@@ -32,6 +32,9 @@ pub struct Progress {
     pub filled: bool,
     /// Why it is over.
     pub ending: Option<Ending>,
+    /// The number of updates, if there are any.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub updates: Option<usize>,
 }
 
 /// A recipient at another site.

@@ -20,3 +20,6 @@ pub const EXTENSION: &str = "io.alphorn.extension";
 
 /// The e-mail address.
 pub const EMAIL: &str = "io.alphorn.email";
+
+/// The language in which the person wants alerts, as a tag such as `fr` or `de-CH`.
+pub const LANGUAGE: &str = "io.alphorn.language";

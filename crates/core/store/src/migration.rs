@@ -15,10 +15,18 @@ use crate::{
     schema,
 };
 
+/// The layout of the release with feature level 4. All of its rows stay as they are.
+const LEVEL_4_LAYOUT: (u32, &str) = (10, "5a9f6ffdcad8f611");
+
 /// `layout` is the format and the fingerprint of the tables, if they are complete.
 pub(crate) fn migrate(connection: &Connection, path: &Path, layout: Option<(u32, &str)>) -> Result<()> {
-    if layout == Some(previous_release::LAYOUT) {
-        match change_tables(connection, || upgrade(connection, path)) {
+    let shortcut: Option<fn(&Connection, &Path) -> Result<()>> = match layout {
+        Some(previous_release::LAYOUT) => Some(upgrade),
+        Some(LEVEL_4_LAYOUT) => Some(add_tables),
+        _ => None,
+    };
+    if let Some(shortcut) = shortcut {
+        match change_tables(connection, || shortcut(connection, path)) {
             Ok(()) => return Ok(()),
             Err(error) => tracing::warn!(%error, "could not keep the unchanged tables"),
         }
@@ -30,6 +38,10 @@ pub(crate) fn migrate(connection: &Connection, path: &Path, layout: Option<(u32,
     );
     let mut reporter = Reporter::begin(path, Task::RebuildTables);
     rebuild(connection, |done, all| reporter.show(done, all))
+}
+
+fn add_tables(connection: &Connection, path: &Path) -> Result<()> {
+    convert::convert(connection, &[], Reporter::begin(path, Task::ConvertTables))
 }
 
 fn upgrade(connection: &Connection, path: &Path) -> Result<()> {

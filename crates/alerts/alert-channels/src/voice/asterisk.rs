@@ -36,6 +36,8 @@ pub struct AsteriskSettings {
     pub caller_id: String,
     /// How long a phone rings.
     pub ring_seconds: u32,
+    /// The country whose emergency numbers are never called.
+    pub country_code: Option<u16>,
     /// The HTTP client.
     pub egress: Egress,
     /// Speaks texts.

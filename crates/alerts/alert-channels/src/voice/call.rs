@@ -42,6 +42,8 @@ pub enum Reaction {
     NoAudio,
     /// The phone is busy or switched off, and has not rung.
     Busy,
+    /// The phone has rung, and nobody has picked up.
+    NoAnswer,
 }
 
 pub struct Call {
@@ -80,11 +82,11 @@ impl Call {
         event.map(|event| event.ok_or_else(|| unavailable("the connection to Asterisk was lost"))).transpose()
     }
 
-    /// Returns false if the call reached the phone, and nobody picked up.
+    /// [`Reaction::Silence`] means that somebody listens.
     pub(crate) async fn wait_for_pickup(
         &mut self,
         mut ringing: Option<oneshot::Sender<()>>,
-    ) -> Result<bool, ProviderError> {
+    ) -> Result<Reaction, ProviderError> {
         let deadline = Instant::now() + Duration::from_secs(self.system.settings.ring_seconds.into()) + GRACE;
         let mut progress_at: Option<Instant> = None;
         while !self.is_picked_up {
@@ -98,16 +100,16 @@ impl Call {
                 Some(Event::Ringing) => self.has_rung = true,
                 Some(Event::PickedUp) => self.is_picked_up = true,
                 // From 34 to 63, the network lacks a line or a service.
-                Some(Event::HungUp(..34 | 64..)) if self.has_rung => return Ok(false),
+                Some(Event::HungUp(..34 | 64..)) if self.has_rung => return Ok(Reaction::NoAnswer),
                 // The time for ringing is over.
-                Some(Event::HungUp(0 | 16 | 18)) if progress_at.is_some() => return Ok(false),
-                Some(Event::HungUp(cause)) => return check_cause(cause).map(|()| false),
+                Some(Event::HungUp(0 | 16 | 18)) if progress_at.is_some() => return Ok(Reaction::NoAnswer),
+                Some(Event::HungUp(cause)) => return check_cause(cause).map(|()| Reaction::Busy),
                 Some(_) => continue,
                 None => return Err(unavailable("Asterisk did not report the result of a call")),
             }
             let _nobody_waits = ringing.take().map(|ringing| ringing.send(()));
         }
-        Ok(true)
+        Ok(Reaction::Silence)
     }
 
     /// Plays a recording instead of the current one, and then waits for a key. Without a `pause`, keys are ignored.

@@ -1,30 +1,46 @@
 //! Starting calls in Asterisk, finding them again, and testing it.
 
+use alphorn_sip::Dialling;
 use http::Method;
 use serde_json::json;
 
-use super::{Asterisk, Recording, asterisk::unavailable, call::Call};
+use super::{Asterisk, asterisk::unavailable, call::Call};
 use crate::provider::ProviderError;
 
 /// The variable of a call that names its application, so that another process can continue the call.
 const APPLICATION_VARIABLE: &str = "ALPHORN_APPLICATION";
+
+const TALK_SECONDS_MAX: u64 = 600;
+const DISPLAY_CHARS_MAX: usize = 40;
 
 impl Asterisk {
     /// Calls a number. Asterisk refuses a second call with the same id, and the first one is then continued.
     pub(crate) async fn dial(
         &self,
         id: &str,
-        to: &str,
-        recording: &Recording,
+        Dialling { number: to, display, is_alarm }: Dialling<'_>,
     ) -> Result<Call, ProviderError> {
         let (settings, events) = (&self.settings, self.events(None).await?);
         // If no node continues the call after a crash, Asterisk ends it.
-        let seconds_max = u64::from(settings.ring_seconds) + 3 * recording.duration().as_secs() + 90;
-        let body = json!({
+        let seconds_max = u64::from(settings.ring_seconds) + TALK_SECONDS_MAX;
+        let mut body = json!({
             "endpoint": settings.endpoint.replace("{to}", to).replace("{digits}", to.trim_start_matches('+')),
             "app": events.application, "callerId": settings.caller_id, "timeout": settings.ring_seconds,
             "variables": { APPLICATION_VARIABLE: events.application, "TIMEOUT(absolute)": seconds_max.to_string() },
         });
+
+        // Asterisk has no way to escape these characters in a name.
+        let name = alphorn_model::text::shorten(
+            &display.replace(['"', '\\', '<', '>', '$'], " "),
+            DISPLAY_CHARS_MAX,
+        );
+        body["variables"]["CONNECTEDLINE(name,i)"] = json!(name);
+        if is_alarm && settings.endpoint.starts_with("PJSIP/") {
+            body["variables"]["PJSIP_HEADER(add,Alert-Info)"] =
+                json!("<urn:alert:priority:high>;info=alert-emergency");
+            body["variables"]["PJSIP_HEADER(add,Priority)"] = json!("emergency");
+        }
+
         let call = Call::new(self.clone(), events, id);
         match self.request(Method::POST, &format!("channels/{id}"), Some(body)).await? {
             Some(_) => Ok(call),

@@ -1,6 +1,7 @@
 //! The form with which an administrator connects a phone system by SIP.
 
 use std::net::Ipv6Addr;
+use std::ops::RangeInclusive;
 
 use alphorn_model::Refusal;
 use alphorn_sip::{SipAccount, SipTransport};
@@ -13,6 +14,8 @@ use crate::{
 };
 
 const RANGES_MAX: usize = 100;
+const ALARM_NUMBERS_MAX: usize = 20;
+const PIN_DIGITS: RangeInclusive<usize> = 4..=12;
 
 /// A phone system that is connected by SIP.
 #[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
@@ -20,29 +23,93 @@ const RANGES_MAX: usize = 100;
 pub struct SipSettings {
     /// Its name or IP address, perhaps with a port.
     pub address: String,
-    pub(crate) transport: SipTransport,
+    /// What carries the signalling.
+    pub transport: SipTransport,
     /// Whether this server registers as an extension. Otherwise, it is a trunk.
-    pub(crate) registers: bool,
+    pub registers: bool,
     /// The number or user from which calls come.
     pub user: String,
     /// It is never returned. Null keeps the stored one, if the address stays the same.
     pub password: Option<String>,
     /// The name for authentication, if it differs from `user`.
-    pub(crate) auth_user: String,
+    pub auth_user: String,
     /// The SIP domain, if it differs from the address.
-    pub(crate) domain: String,
+    pub domain: String,
     /// The extensions that may be called, such as `4000-4999`.
     pub extensions: Vec<String>,
     /// The beginnings of the outside numbers that may be called, such as `+4179`.
     pub prefixes: Vec<String>,
     /// What is dialled instead of the plus sign of an outside number, such as `000`. Empty: the plus sign.
-    pub(crate) outside_prefix: String,
+    pub outside_prefix: String,
     /// Most calls at the same time, from 1 to 100. By default `alerts.voice.max_concurrent_calls`.
     pub lines: Option<usize>,
-    /// This server's port for UDP, if the trunk needs a fixed one.
-    pub(crate) local_port: Option<u16>,
+    /// This server's port, if the trunk needs a fixed one.
+    pub local_port: Option<u16>,
     /// The certificate of the authority that has signed the system's certificate, in PEM format.
-    pub(crate) authority: String,
+    pub authority: String,
+    /// Extensions and beginnings of outside numbers that are never called, in addition to emergency services.
+    pub excluded: Vec<String>,
+    /// The address at which the system reaches this server behind NAT.
+    pub public_ip: String,
+    /// This server's ports for speech, such as `10000-10100`. Empty: any.
+    pub media_ports: String,
+    /// Whether people can call back to hear and answer their alerts.
+    pub call_back: bool,
+    /// The numbers that raise an alert when they are dialled.
+    pub alarm_numbers: Vec<AlarmNumber>,
+}
+
+/// A number that raises an alert.
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct AlarmNumber {
+    /// What people dial, such as `2222`.
+    pub number: String,
+    /// The id of the template.
+    pub template: String,
+    /// Who may dial it: extensions such as `4000-4999`, and beginnings of outside numbers.
+    pub callers: Vec<String>,
+    /// 4 to 12 digits. It is never returned. Null keeps the stored one, and an empty text removes it.
+    pub pin: Option<String>,
+    /// In responses: whether it has a PIN.
+    pub has_pin: bool,
+    /// In responses: who has set it up.
+    pub saved_by: String,
+}
+
+impl AlarmNumber {
+    fn check(&mut self) -> Result<(), Refusal> {
+        for text in [&mut self.number].into_iter().chain(&mut self.pin) {
+            text.retain(|character| !character.is_whitespace());
+        }
+        ensure(
+            !self.number.is_empty() && is_word(&self.number, "+*"),
+            "enter the alarm number, such as 2222",
+        )?;
+        ensure(!self.callers.is_empty(), format!("enter who may dial {}, such as 4000-4999", self.number))?;
+        check_numbers(&mut self.callers)?;
+
+        let pin = self.pin.as_deref().unwrap_or_default();
+        let is_valid = PIN_DIGITS.contains(&pin.len()) && pin.bytes().all(|byte| byte.is_ascii_digit());
+        ensure(pin.is_empty() || is_valid, "a PIN has 4 to 12 digits")
+    }
+}
+
+fn check_numbers(entries: &mut [String]) -> Result<(), Refusal> {
+    check_range("the number of ranges", entries.len(), 0..=RANGES_MAX)?;
+    entries.iter_mut().try_for_each(|entry| {
+        entry.retain(|character| !character.is_whitespace());
+        ensure(
+            is_number_prefix(entry) || parse_range(entry).is_some(),
+            format!("write `{entry:.40}` like 4711, 4000-4999 or +4179"),
+        )
+    })
+}
+
+fn parse_ports(text: &str) -> Option<RangeInclusive<u16>> {
+    let (first, last) = text.split_once(['-', '–'])?;
+    Some(first.parse().ok()?..=last.parse().ok()?)
+        .filter(|ports| 0 < *ports.start() && ports.start() < ports.end())
 }
 
 fn ensure(condition: bool, message: impl Into<String>) -> Result<(), Refusal> {
@@ -63,6 +130,8 @@ impl SipSettings {
             &mut self.auth_user,
             &mut self.domain,
             &mut self.outside_prefix,
+            &mut self.public_ip,
+            &mut self.media_ports,
         ];
         for text in single.into_iter().chain(&mut self.prefixes) {
             text.retain(|character| !character.is_whitespace());
@@ -106,7 +175,36 @@ impl SipSettings {
             "the certificate must be in PEM format, which starts with -----BEGIN CERTIFICATE-----",
         )?;
         check_range("the number of lines", self.lines.unwrap_or(1), 1..=100)?;
+        check_numbers(&mut self.excluded)?;
+        self.check_incoming()?;
         Ok(self)
+    }
+
+    fn check_incoming(&mut self) -> Result<(), Refusal> {
+        let account = self.account()?;
+        ensure(
+            self.public_ip.is_empty() || account.public_ip.is_some(),
+            "write the public address like 10.0.0.7",
+        )?;
+        ensure(
+            self.media_ports.is_empty() || account.media_ports.is_some(),
+            "write the ports for speech like 10000-10100",
+        )?;
+        ensure(
+            !self.takes_calls() || self.registers || account.local_port > 0,
+            "a trunk needs a fixed port of this server for incoming calls",
+        )?;
+
+        check_range("the number of alarm numbers", self.alarm_numbers.len(), 0..=ALARM_NUMBERS_MAX)?;
+        self.alarm_numbers.iter_mut().try_for_each(AlarmNumber::check)?;
+        let distinct =
+            std::collections::BTreeSet::from_iter(self.alarm_numbers.iter().map(|alarm| &alarm.number));
+        ensure(distinct.len() == self.alarm_numbers.len(), "an alarm number is listed twice")
+    }
+
+    /// Returns true if anybody can call this server.
+    pub fn takes_calls(&self) -> bool {
+        self.call_back || !self.alarm_numbers.is_empty()
     }
 
     pub(super) fn account(&self) -> Result<SipAccount, Refusal> {
@@ -134,9 +232,9 @@ impl SipSettings {
             password: self.password.clone().unwrap_or_default(),
             registers: self.registers,
             local_port: self.local_port.unwrap_or(0),
-            takes_calls: false,
-            public_ip: None,
-            media_ports: None,
+            takes_calls: self.takes_calls(),
+            public_ip: self.public_ip.parse().ok(),
+            media_ports: parse_ports(&self.media_ports),
         })
     }
 }

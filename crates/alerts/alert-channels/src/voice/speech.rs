@@ -1,39 +1,71 @@
-//! Speech from a program that the operator chooses. All calls with the same text share one recording, in memory.
+//! The speech of calls. All calls with the same text share one recording, in memory.
+//!
+//! A phone rings while its text is being spoken. If the operator's program fails or is late, eSpeak NG stands in, and later calls
+//! get the better voice once it is ready. If that fails too, the call plays alarm tones.
 
-use std::{collections::VecDeque, process::Stdio, sync::Arc, time::Duration};
+use std::{collections::VecDeque, sync::Arc, time::Duration};
 
 use alphorn_model::{Entropy, alert::Language, secret};
 use axum::body::Bytes;
 use parking_lot::Mutex;
+use sha2::{Digest as _, Sha256};
 use tokio::{
-    io::{AsyncReadExt as _, AsyncWriteExt as _},
-    process::Command,
-    sync::{OnceCell, Semaphore},
+    sync::{OnceCell, watch},
+    time::{Instant, timeout, timeout_at},
 };
 
 use super::{
     AUDIO_PATH,
-    wave::{HEADER_BYTES, RATE, to_phone_quality},
+    speech_program::{ESPEAK, SpeechProgram},
+    wave::{HEADER_BYTES, RATE, alarm_tones, file_of},
 };
 use crate::{provider::ProviderError, text::short_hash, texts::Texts};
 
 /// The file with the test message. Every node has it, so that the command line can make test calls.
 pub const TEST_FILE: &str = "test.wav";
 
-/// With this many recordings, the oldest one that no call uses is removed.
-const RECORDINGS_MAX: usize = 16;
+/// With this many recordings, the one that was used longest ago is removed, unless a call has it.
+const RECORDINGS_MAX: usize = 64;
 
-const PROGRAMS_MAX: usize = 2;
-const OUTPUT_BYTES_MAX: u64 = 16 << 20;
-const TIMEOUT: Duration = Duration::from_secs(30);
+/// How long after its start calls wait for the operator's program, and then for the stand-in.
+const PATIENCE: Duration = Duration::from_secs(3);
+const STAND_IN_TIMEOUT: Duration = Duration::from_secs(10);
+
+const TRIAL_PATIENCE: Duration = Duration::from_secs(15);
+
+/// When a program that has failed with a text gets it again.
+const RETRY_INTERVAL: Duration = Duration::from_secs(30);
+
+/// A part of what a call plays.
+pub enum Passage {
+    /// A text, as it is pronounced.
+    Text(Language, String),
+    /// What a caller has said, as A-law samples.
+    Recorded(Vec<u8>),
+}
+
+/// A run of the program in the background.
+#[derive(Clone)]
+struct Run {
+    started_at: Instant,
+    /// It closes at the end.
+    running: watch::Receiver<()>,
+}
 
 /// A spoken text. Asterisk can fetch it at least as long as this value exists.
+#[derive(Default)]
 pub struct Recording {
     pub(super) url: String,
     audio: OnceCell<Bytes>,
+    run: Mutex<Option<Run>>,
 }
 
 impl Recording {
+    /// Returns it as a WAV file.
+    pub fn file(&self) -> Bytes {
+        self.audio.get().cloned().unwrap_or_default()
+    }
+
     pub(super) fn samples(&self) -> Bytes {
         self.audio.get().map(|file| file.slice(HEADER_BYTES..)).unwrap_or_default()
     }
@@ -45,13 +77,15 @@ impl Recording {
 
 /// Speaks texts.
 pub struct Speech {
-    command: Vec<String>,
+    program: SpeechProgram,
+    stand_in: SpeechProgram,
     base_url: String,
     pub(super) language: Language,
     /// Makes the names of files impossible to guess.
     salt: String,
     recordings: Mutex<VecDeque<Arc<Recording>>>,
-    programs: Semaphore,
+    /// Why the last run has failed, for each language.
+    failures: Mutex<[Option<String>; 4]>,
     /// Anybody can ask for the test message. These requests wait for each other, and so occupy one program at most.
     test: OnceCell<Bytes>,
 }
@@ -59,103 +93,172 @@ pub struct Speech {
 impl Speech {
     /// `base_url` is where Asterisk reaches this node, and `language` is that of test messages.
     pub fn new(command: Vec<String>, base_url: String, language: Language, entropy: &dyn Entropy) -> Self {
-        let (salt, programs) = (secret::alphanumeric(entropy, 32), Semaphore::new(PROGRAMS_MAX));
         Self {
-            command,
+            program: SpeechProgram::new(command),
+            stand_in: SpeechProgram::new(ESPEAK.map(String::from).into()),
             base_url,
             language,
-            salt,
+            salt: secret::alphanumeric(entropy, 32),
             recordings: Mutex::default(),
-            programs,
+            failures: Mutex::default(),
             test: OnceCell::new(),
         }
     }
 
-    fn url(&self, file: &str) -> String {
-        format!("{}{AUDIO_PATH}/{file}", self.base_url)
+    /// Returns why the operator's program fails, in any language.
+    pub fn failure(&self) -> Option<String> {
+        self.failures.lock().iter().flatten().next().cloned()
     }
 
-    /// Returns the recording of a text.
-    pub async fn record(&self, language: Language, text: &str) -> Result<Arc<Recording>, ProviderError> {
-        let recording = if text == Texts::of(self.language).test {
-            // A test always runs the program.
-            Arc::new(Recording { url: self.url(TEST_FILE), audio: OnceCell::new() })
-        } else {
-            self.entry(self.url(&(short_hash(&format!("{} {language:?} {text}", self.salt), 32) + ".wav")))
-        };
-        recording.audio.get_or_try_init(|| self.speak(language, text)).await?;
-        Ok(recording)
+    /// Starts to speak what a call will need.
+    pub fn prepare(self: &Arc<Self>, passages: &[Passage]) {
+        for passage in passages {
+            if let Passage::Text(language, text) = passage {
+                self.start(*language, text);
+            }
+        }
     }
 
-    fn entry(&self, url: String) -> Arc<Recording> {
-        let mut recordings = self.recordings.lock();
-        if let Some(known) = recordings.iter().find(|known| known.url == url) {
-            return Arc::clone(known);
+    /// Gives the operator's program more time than a call can.
+    pub async fn wait_for_voice(self: &Arc<Self>, passages: &[Passage]) {
+        for passage in passages {
+            if let Passage::Text(language, text) = passage {
+                let _ended_or_late =
+                    timeout(TRIAL_PATIENCE, self.start(*language, text).1.running.changed()).await;
+            }
         }
-        while recordings.len() >= RECORDINGS_MAX
-            && let Some(unused) = recordings.iter().position(|known| Arc::strong_count(known) == 1)
-        {
-            recordings.remove(unused);
+    }
+
+    /// Returns passages as one recording.
+    ///
+    /// # Errors
+    /// If no program can speak.
+    pub async fn record(self: &Arc<Self>, passages: &[Passage]) -> Result<Arc<Recording>, ProviderError> {
+        self.prepare(passages);
+
+        let mut parts = Vec::new();
+        for passage in passages {
+            parts.push(match passage {
+                Passage::Text(language, text) => self.speak(*language, text).await?,
+                Passage::Recorded(words) => self.of_samples(&format!("{:x}", Sha256::digest(words)), || {
+                    alphorn_sip::decode_recording(words)
+                }),
+            });
         }
-        let recording = Arc::new(Recording { url, audio: OnceCell::new() });
-        recordings.push_back(Arc::clone(&recording));
-        recording
+
+        if let [only] = parts.as_slice() {
+            return Ok(Arc::clone(only));
+        }
+        let name: String = parts.iter().map(|part| part.url.as_str()).collect();
+        Ok(self.of_samples(&name, || parts.iter().flat_map(|part| part.samples()).collect()))
+    }
+
+    /// Returns what a call plays if no program can speak.
+    pub fn tones(&self) -> Arc<Recording> {
+        self.of_samples("tones", alarm_tones)
+    }
+
+    /// Returns the test message. A test always runs the programs.
+    pub(super) async fn record_test(self: &Arc<Self>) -> Result<Arc<Recording>, ProviderError> {
+        let text = Texts::of(self.language).test;
+        let known = self.entry(&format!("{:?} {text}", self.language));
+        let is_running = known.run.lock().as_ref().is_some_and(|run| run.running.has_changed().is_ok());
+        self.recordings.lock().retain(|other| is_running || other.url != known.url);
+
+        let audio = self.speak(self.language, text).await?.file();
+        Ok(Arc::new(Recording { url: self.url(TEST_FILE), audio: audio.into(), ..Recording::default() }))
     }
 
     /// Returns the file that Asterisk asks for.
-    pub async fn file(&self, name: &str) -> Option<Bytes> {
+    pub async fn file(self: &Arc<Self>, name: &str) -> Option<Bytes> {
         if name == TEST_FILE {
-            let speak = || self.speak(self.language, Texts::of(self.language).test);
+            let speak = async || self.record_test().await.map(|recording| recording.file());
             return self.test.get_or_try_init(speak).await.ok().cloned();
         }
         let url = self.url(name);
         self.recordings.lock().iter().find(|known| known.url == url)?.audio.get().cloned()
     }
 
-    async fn speak(&self, language: Language, text: &str) -> Result<Bytes, ProviderError> {
-        let failed = |why: String| ProviderError::Unavailable(format!("`speech_command` failed: {why}"));
-        let _permit = self.programs.acquire().await;
-        let output = tokio::time::timeout(TIMEOUT, self.run(language, text)).await;
-        let output =
-            output.unwrap_or_else(|late| Err(late.into())).map_err(|error| failed(error.to_string()))?;
-        let audio = tokio::task::spawn_blocking(move || to_phone_quality(&output)).await.ok().flatten();
-        audio
-            .map(Bytes::from)
-            .ok_or_else(|| failed("expected a WAV file with one channel of 16 bits".to_owned()))
+    /// Gives a text to the operator's program, unless it has it.
+    fn start(self: &Arc<Self>, language: Language, text: &str) -> (Arc<Recording>, Run) {
+        let recording = self.entry(&format!("{language:?} {text}"));
+        let mut run = recording.run.lock();
+        run.take_if(|run| {
+            let has_failed = run.running.has_changed().is_err() && !recording.audio.initialized();
+            has_failed && run.started_at.elapsed() > RETRY_INTERVAL
+        });
+
+        let run = run.get_or_insert_with(|| {
+            let (sender, running) = watch::channel(());
+            let work = Arc::clone(self).run(Arc::clone(&recording), language, text.to_owned());
+            tokio::spawn(async move {
+                work.await;
+                drop(sender);
+            });
+            Run { started_at: Instant::now(), running }
+        });
+        (Arc::clone(&recording), run.clone())
     }
 
-    /// The text is never an argument, and error messages are dropped, because they can quote it.
-    async fn run(&self, language: Language, text: &str) -> std::io::Result<Vec<u8>> {
-        let mut words = self.command.iter().map(|word| word.replace("{language}", language.code()));
-        let mut command = Command::new(words.next().unwrap_or_default());
-        command.args(words).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
-        let (mut child, mut output) = (command.kill_on_drop(true).spawn().map_err(explain)?, Vec::new());
-        if let Some((mut stdin, stdout)) = child.stdin.take().zip(child.stdout.take()) {
-            stdin.write_all(sentences(text).as_bytes()).await?;
-            drop(stdin);
-            stdout.take(OUTPUT_BYTES_MAX).read_to_end(&mut output).await?;
+    async fn run(self: Arc<Self>, recording: Arc<Recording>, language: Language, text: String) {
+        let result = recording.audio.get_or_try_init(|| self.program.speak(language, &text)).await;
+        self.failures.lock()[language as usize] =
+            result.err().map(|error| format!("{error} (language {})", language.code()));
+    }
+
+    async fn speak(
+        self: &Arc<Self>,
+        language: Language,
+        text: &str,
+    ) -> Result<Arc<Recording>, ProviderError> {
+        let (preferred, mut run) = self.start(language, text);
+        let _ended_or_late = timeout_at(run.started_at + PATIENCE, run.running.changed()).await;
+        if preferred.audio.initialized() {
+            return Ok(preferred);
         }
-        match child.wait().await? {
-            status if status.success() => Ok(output),
-            status => Err(std::io::Error::other(status.to_string())),
+
+        let other = self.entry(&format!("stand-in {language:?} {text}"));
+        let either = async {
+            if other.audio.get_or_try_init(|| self.stand_in.speak(language, text)).await.is_err() {
+                let _ended = run.running.changed().await;
+            }
+        };
+        let _done_or_late = timeout(STAND_IN_TIMEOUT, either).await;
+
+        let failure = || self.failure().unwrap_or_else(|| "`speech_command` takes too long".to_owned());
+        [preferred, other]
+            .into_iter()
+            .find(|one| one.audio.initialized())
+            .ok_or_else(|| ProviderError::Unavailable(failure()))
+    }
+
+    fn of_samples(&self, name: &str, samples: impl FnOnce() -> Vec<u8>) -> Arc<Recording> {
+        let recording = self.entry(name);
+        if !recording.audio.initialized()
+            && let Some(file) = file_of(&samples())
+        {
+            let _another_call_was_faster = recording.audio.set(file.into());
         }
+        recording
     }
-}
 
-fn explain(error: std::io::Error) -> std::io::Error {
-    match error.kind() {
-        std::io::ErrorKind::NotFound => std::io::Error::other(
-            "the program is not installed; the default one comes with `apt install espeak-ng`",
-        ),
-        _ => error,
+    fn url(&self, file: &str) -> String {
+        format!("{}{AUDIO_PATH}/{file}", self.base_url)
     }
-}
 
-/// Joins the lines of a message, with pauses between them. After a full stop, German voices would read "401" as "401st".
-fn sentences(text: &str) -> String {
-    let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
-    let pause = |line: &str| if line.ends_with(['.', '!', '?', ':']) { "" } else { ";" };
-    // For eSpeak NG, everything after two brackets would be phonemes.
-    lines.map(|line| line.replace('[', "(").replace(']', ")") + pause(line)).collect::<Vec<_>>().join(" ")
-        + "\n"
+    fn entry(&self, name: &str) -> Arc<Recording> {
+        let url = self.url(&(short_hash(&format!("{} {name}", self.salt), 32) + ".wav"));
+        let mut recordings = self.recordings.lock();
+        let known =
+            recordings.iter().position(|known| known.url == url).and_then(|index| recordings.remove(index));
+        let recording = known.unwrap_or_else(|| Arc::new(Recording { url, ..Recording::default() }));
+
+        while recordings.len() >= RECORDINGS_MAX
+            && let Some(unused) = recordings.iter().position(|known| Arc::strong_count(known) == 1)
+        {
+            recordings.remove(unused);
+        }
+        recordings.push_back(Arc::clone(&recording));
+        recording
+    }
 }

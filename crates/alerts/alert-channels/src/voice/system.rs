@@ -2,15 +2,18 @@
 
 use std::{sync::Arc, time::Duration};
 
+use alphorn_sip::Dialling;
 use futures_util::future::BoxFuture;
 use tokio::sync::oneshot;
 
+use super::speech::Passage;
 use super::{
     asterisk::{Asterisk, unavailable},
     call::{self, NO_AUDIO, Reaction},
     sip::{Sip, SipCall},
     speech::{Recording, Speech},
 };
+use crate::phone_numbers::is_emergency_number;
 use crate::{
     phone_numbers::AllowedNumbers,
     provider::{Envelope, Provider, ProviderError},
@@ -44,9 +47,7 @@ impl Call {
         ringing: Option<oneshot::Sender<()>>,
     ) -> Result<Reaction, ProviderError> {
         match self {
-            Self::Asterisk(call) => {
-                Ok(if call.wait_for_pickup(ringing).await? { Reaction::Silence } else { Reaction::HungUp })
-            }
+            Self::Asterisk(call) => call.wait_for_pickup(ringing).await,
             Self::Sip(call) => call.wait_for_pickup(ringing).await,
         }
     }
@@ -59,6 +60,13 @@ impl Call {
         }
     }
 
+    /// Ignores the keys before the next word, such as the second one of a double press. Only SIP can tell that.
+    pub const fn ignore_early_keys(&mut self) {
+        if let Self::Sip(call) = self {
+            call.ignores_early_keys = true;
+        }
+    }
+
     /// Ends the call.
     pub async fn hang_up(self) {
         if let Self::Asterisk(call) = self {
@@ -68,7 +76,7 @@ impl Call {
 }
 
 impl PhoneSystem {
-    fn speech(&self) -> &Speech {
+    fn speech(&self) -> &Arc<Speech> {
         match self {
             Self::Asterisk(system, _) => &system.settings.speech,
             Self::Sip(system) => &system.speech,
@@ -78,15 +86,24 @@ impl PhoneSystem {
     /// Returns true if it may call a number.
     pub fn allows(&self, number: &str) -> bool {
         match self {
-            Self::Asterisk(_, numbers) => numbers.contains(number),
-            Self::Sip(system) => system.current().is_some_and(|line| line.numbers.contains(number)),
+            Self::Asterisk(system, numbers) => {
+                numbers.contains(number) && !is_emergency_number(number, system.settings.country_code, "")
+            }
+            Self::Sip(system) => {
+                system.current().is_some_and(|line| line.allows(number, system.country_code))
+            }
         }
     }
 
     /// Starts a call. All attempts at one call have the same id.
-    pub async fn dial(&self, id: &str, to: &str, recording: &Recording) -> Result<Call, ProviderError> {
+    pub async fn dial(&self, id: &str, to: Dialling<'_>) -> Result<Call, ProviderError> {
+        if matches!(self, Self::Asterisk(system, _) if is_emergency_number(to.number, system.settings.country_code, ""))
+        {
+            return Err(ProviderError::Refused("emergency services are never called".to_owned()));
+        }
+
         match self {
-            Self::Asterisk(system, _) => system.dial(id, to, recording).await.map(Call::Asterisk),
+            Self::Asterisk(system, _) => system.dial(id, to).await.map(Call::Asterisk),
             Self::Sip(system) => system.dial(to).await.map(Call::Sip),
         }
     }
@@ -106,8 +123,10 @@ impl PhoneSystem {
         ringing: Option<oneshot::Sender<()>>,
     ) -> Result<(), ProviderError> {
         let (speech, language) = (self.speech(), self.speech().language);
-        let recording = speech.record(language, &envelope.text).await?;
-        let mut call = self.dial(&envelope.id, &envelope.to, &recording).await?;
+        let recording = speech.record_test().await?;
+        let mut call = self
+            .dial(&envelope.id, Dialling { number: &envelope.to, display: "Alphorn", is_alarm: true })
+            .await?;
         // Asterisk cannot fetch further speech from the command line.
         let pause = if matches!(self, Self::Sip(_)) { TEST_PAUSE } else { Duration::ZERO };
         let conversation = Box::pin(async {
@@ -120,9 +139,11 @@ impl PhoneSystem {
                 Reaction::Busy => Err(ProviderError::Refused("the phone is busy or switched off".to_owned())),
                 Reaction::Key(key) => {
                     let echo = Texts::of(language).echo.replace("{key}", &key.to_string());
-                    call.say(&*speech.record(language, &echo).await?, Duration::ZERO).await.map(drop)
+                    call.say(&*speech.record(&[Passage::Text(language, echo)]).await?, Duration::ZERO)
+                        .await
+                        .map(drop)
                 }
-                Reaction::Silence | Reaction::HungUp => Ok(()),
+                Reaction::Silence | Reaction::HungUp | Reaction::NoAnswer => Ok(()),
             }
         });
         let result = conversation.await;
@@ -166,7 +187,7 @@ impl Provider for PhoneSystem {
     fn check(&self) -> Option<BoxFuture<'_, Result<(), ProviderError>>> {
         let speech = self.speech();
         Some(Box::pin(async move {
-            speech.record(speech.language, Texts::of(speech.language).test).await?;
+            speech.record_test().await?;
             match self {
                 Self::Asterisk(system, _) => system.check().await,
                 Self::Sip(system) => system.line()?.trunk.check().await.map_err(unavailable),

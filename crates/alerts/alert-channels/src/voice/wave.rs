@@ -48,7 +48,26 @@ pub fn to_phone_quality(file: &[u8]) -> Option<Vec<u8>> {
         }
         samples.extend(i16::try_from(sum.checked_div(weights)?).ok()?.to_le_bytes());
     }
-    let (size, number) = (u32::try_from(samples.len()).ok().filter(|_| !input.is_empty())?, u32::to_le_bytes);
+    file_of(&samples).filter(|_| !input.is_empty())
+}
+
+/// Returns the samples of a two-tone alarm, for a call without speech.
+pub(super) fn alarm_tones() -> Vec<u8> {
+    const SECONDS: u32 = 6;
+    const PITCHES_HZ: [f64; 2] = [660.0, 880.0];
+    const AMPLITUDE: f64 = 8_000.0;
+
+    let sample = |index: u32| {
+        let pitch = PITCHES_HZ[(2 * index / RATE % 2) as usize];
+        (AMPLITUDE * (std::f64::consts::TAU * pitch * f64::from(index) / f64::from(RATE)).sin()) as i16
+    };
+    (0..SECONDS * RATE).flat_map(|index| sample(index).to_le_bytes()).collect()
+}
+
+/// Returns a WAV file with these samples of 16 bits at 8 kHz.
+pub(super) fn file_of(samples: &[u8]) -> Option<Vec<u8>> {
+    let size = u32::try_from(samples.len()).ok()?;
+    let number = u32::to_le_bytes;
     let format = [*b"fmt ", number(16), PCM_MONO, number(RATE), number(2 * RATE), SAMPLE_SIZE].concat();
     Some(
         [
@@ -58,7 +77,7 @@ pub fn to_phone_quality(file: &[u8]) -> Option<Vec<u8>> {
             &format,
             b"data",
             &number(size),
-            &samples,
+            samples,
         ]
         .concat(),
     )

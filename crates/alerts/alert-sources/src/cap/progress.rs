@@ -74,7 +74,7 @@ fn next_record(reader: &Reader<'_>, id: &str, now: TimestampMs) -> Result<NextRe
                 reader,
                 &warning.alert,
                 format!("{CAP_PREFIX}{id}"),
-                worded(template, &warning, now),
+                template.reword(|plan| worded(plan, &warning, now)),
                 warning.drill,
                 now,
             )?;

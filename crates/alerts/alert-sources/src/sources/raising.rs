@@ -180,7 +180,7 @@ fn raise(
     // Nobody else knows the hash of the token, so nobody can take this id first.
     let id =
         short_hash(&format!("{} {} {}", stored.grant.token_hash, first.position.0, first.time), ID_CHARS);
-    let mut plan = worded(template(reader, stored)?, &first.signal, others);
+    let mut plan = template(reader, stored)?.reword(|plan| worded(plan, &first.signal, others));
     let officer = duty_officer_of(reader, &plan, &stored.grant.by)?;
     let mut people = resolve_first(reader, SOURCE_PREFIX, &plan, now)?;
     if people.is_empty() {

@@ -6,6 +6,7 @@ use alphorn_http::{ApiBuilder, Path, Result, openapi::Empty};
 use alphorn_model::{
     Position, TimestampMs,
     alert::{Answer, Channel, DeliveryOutcome, Stage},
+    place::is_place,
     reach::{Cause, Obstacle},
     work_profile::{EXTENSION, PHONE},
 };
@@ -121,6 +122,9 @@ struct RecipientQuery {
     /// Lists only those who need help according to a check-in.
     #[serde(default)]
     need_help: bool,
+    /// Lists only those whom the last update or the end has not reached.
+    #[serde(default)]
+    untold: bool,
     /// Lists only the recipient with this user id.
     user_id: Option<String>,
     /// `next` of the previous page.
@@ -174,6 +178,7 @@ fn details(
         Some(remote) => {
             (remote.phone.clone(), obstacles.iter().all(|obstacle| obstacle.cause != Cause::NoDevice))
         }
+        None if is_place(&recipient.user) => (crate::people::phones(reader, &recipient.user)?.pop(), false),
         None => (
             profile_text(reader, &recipient.user, PHONE)?.or(profile_text(
                 reader,
@@ -218,6 +223,8 @@ async fn recipients(
         let mut found = Vec::new();
         if let Some(user) = &query.user_id {
             found.extend(reader.recipient(&alert.id, user)?);
+        } else if query.untold {
+            found = reader.untold_recipients(&alert.id, &query.from, limit + 1)?;
         } else if query.need_help {
             found = reader.recipients_needing_help(&alert.id, &query.from, limit + 1)?;
         } else {

@@ -17,7 +17,7 @@ use crate::{
         help::call_for_help,
         state::{DesktopState, owner_of},
     },
-    desktop_hub::Contact,
+    desktop_hub::{Contact, DesktopStatus},
     link::{short_hash, token_hash},
     service::Alerts,
 };
@@ -83,6 +83,12 @@ struct DesktopReport {
     known: String,
     /// Whether its computer can play sounds.
     can_sound: bool,
+    /// Whether its screen can show an alert; by default, it can.
+    #[serde(default)]
+    can_show: Option<bool>,
+    /// Differs between the programs that share a link. The one in the best state counts.
+    #[serde(default)]
+    instance: String,
 }
 
 /// The state for a desktop program.
@@ -92,14 +98,24 @@ struct DesktopSync {
     state: DesktopState,
     /// The URLs of the nodes of a cluster.
     nodes: Vec<String>,
+    /// The time of the server, in milliseconds since the Unix epoch.
+    now: u64,
 }
 
 async fn sync(
     Request(Desktop { app, alerts, hash, owner }, (), report): Request<(), DesktopReport>,
 ) -> Result<DesktopSync> {
     let (hub, engine, deadline) = (&alerts.desktops, &alerts.engine, Instant::now() + WAIT);
-    hub.note(hash.clone(), Contact { at: engine.now_ms(), can_sound: report.can_sound });
-    hub.unshared.lock().insert(hash.clone(), report.can_sound);
+    let status = match report.can_sound {
+        _ if report.can_show == Some(false) => DesktopStatus::NoScreen,
+        true => DesktopStatus::Connected,
+        false => DesktopStatus::NoSound,
+    };
+    let instance = u64::from_str_radix(&short_hash(&report.instance, 16), 16).unwrap_or(0);
+    if hub.note(hash.clone(), Contact { at: engine.now_ms(), status, instance }) {
+        hub.unshared.lock().insert(hash.clone(), status);
+    }
+
     let mut changes = hub.subscribe(&owner);
     loop {
         let (hub, hash, now) = (Arc::clone(hub), hash.clone(), engine.now_ms());
@@ -116,7 +132,7 @@ async fn sync(
             }
         }
         let nodes = app.config().nodes.as_ref().map(|nodes| nodes.borrow().clone()).unwrap_or_default();
-        return Ok(DesktopSync { version, state, nodes });
+        return Ok(DesktopSync { version, state, nodes, now: engine.now_ms() });
     }
 }
 

@@ -8,7 +8,7 @@ use alphorn_http::{ApiBuilder, Result, openapi::Empty};
 use alphorn_model::feature_level::FOURTH;
 use alphorn_model::{
     Aggregate, Fact, Refusal,
-    alert::{Answer, AnswerWay, Channel, Contact, Roles, Stage},
+    alert::{Answer, AnswerWay, Channel, Contact, NEED_HELP, Roles, Stage},
     fact::{AlertProgressFact, AlertSetupFact},
 };
 use http::Method;
@@ -31,6 +31,12 @@ const RECENT_ALERTS_MAX: usize = 20;
 
 pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     api.on_request(Method::GET, "/inbox", ("inbox.getInbox", "Returns your alerts and your roles."), inbox)
+        .on_request(
+            Method::PUT,
+            "/{alert_id}/location",
+            ("inbox.setLocation", "Tells the officers where you need help."),
+            set_location,
+        )
         .on_request(
             Method::PUT,
             "/{alert_id}/answer",
@@ -64,6 +70,10 @@ struct InboxEntry {
     round: usize,
     /// The link of the meeting about it, if you have answered.
     meeting_link: Option<String>,
+    /// Your last remark. If you need help, it says where you are.
+    location: Option<String>,
+    /// Who has taken over your call for help.
+    helper: Option<Person>,
 }
 
 /// Your alerts and roles.
@@ -89,7 +99,11 @@ async fn inbox(Request { session, .. }: Request) -> Result<Inbox> {
         let mut entries = Vec::new();
         for alert in reader.open_alerts_to(&access.user, OPEN_ALERTS_MAX)?.into_iter().chain(closed) {
             let Some(recipient) = reader.recipient(&alert.id, &access.user)? else { continue };
+            let alert = reader.translate(alert, &access.user)?;
+            let needs_help = alert.plan.check_in && recipient.choice() == NEED_HELP;
             entries.push(InboxEntry {
+                location: recipient.remark.filter(|_| needs_help),
+                helper: Person::find_optional(reader, recipient.helper.as_deref().filter(|_| needs_help))?,
                 alert: Summary::of(reader, &alert)?,
                 meeting_link: crate::message::meeting_link(reader, &settings, &alert)?
                     .filter(|_| recipient.answer.is_some()),
@@ -118,6 +132,22 @@ async fn answer(Request { session, path, body, .. }: Request<String, Empty, OwnA
     let engine = &session.alerts.engine;
     let answer = Answer { choice: body.choice, way: AnswerWay::App, at: engine.now_ms(), by: None };
     answers::record(engine, &path, &session.user(), answer, Vec::new()).await?;
+    Ok(Empty {})
+}
+
+/// Where you need help.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct Whereabouts {
+    /// At most 300 characters.
+    text: String,
+}
+
+async fn set_location(
+    Request { session, path, body, .. }: Request<String, Empty, Whereabouts>,
+) -> Result<Empty> {
+    session.limit("alert answer")?;
+    crate::check_ins::record_location(&session.alerts, path, session.user(), &body.text).await?;
     Ok(Empty {})
 }
 

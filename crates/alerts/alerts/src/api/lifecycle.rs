@@ -1,8 +1,8 @@
-//! Raising, escalating, ending and withdrawing alerts.
+//! Raising, updating, escalating, ending and withdrawing alerts.
 
 use alphorn_alert_tables::prelude::*;
 use alphorn_http::{ApiBuilder, Result, openapi::Empty};
-use alphorn_model::alert::Ending;
+use alphorn_model::alert::{AlertUpdate, Ending};
 use http::Method;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -14,6 +14,12 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
     api.on_request(Method::POST, "", ("alerts.raiseAlert", "Raises an alert. For senders."), raise)
         .on_request(
             Method::POST,
+            "/{alert_id}/updates",
+            ("alerts.updateAlert", "Sends news on all channels on which an alert was sent."),
+            update,
+        )
+        .on_request(
+            Method::POST,
             "/{alert_id}/escalate",
             ("alerts.escalateAlert", "Takes the next step now."),
             escalate,
@@ -21,7 +27,7 @@ pub(super) fn add(api: ApiBuilder) -> ApiBuilder {
         .on_request(
             Method::POST,
             "/{alert_id}/end",
-            ("alerts.endAlert", "Ends an alert, and notifies its recipients by chat."),
+            ("alerts.endAlert", "Gives the all-clear on all channels on which an alert was sent."),
             |request| close(request, Ending::Ended),
         )
         .on_request(
@@ -56,6 +62,12 @@ async fn raise(Request { session, body, .. }: Request<(), Empty, NewAlert>) -> R
         session.refund(limit);
     }
     Ok(AlertId { id: raised? })
+}
+
+async fn update(Request { session, path, body, .. }: Request<String, Empty, AlertUpdate>) -> Result<Empty> {
+    let id = session.managed_alert(path).await?;
+    crate::updates::add(&session.alerts.engine, session.actor(), session.user(), id, body).await?;
+    Ok(Empty {})
 }
 
 /// A request for the next step.

@@ -54,6 +54,9 @@ async fn show(session: Session) -> Result<PhoneSystemState> {
         .as_mut()
         .and_then(|settings| settings.password.take())
         .is_some_and(|password| !password.is_empty());
+    for alarm in settings.iter_mut().flat_map(|settings| &mut settings.alarm_numbers) {
+        alarm.has_pin = alarm.pin.take().is_some();
+    }
     let read = session.read(move |reader, access| {
         require(access.can_set_up_devices())?;
         let error =

@@ -1,11 +1,11 @@
 //! Places and their links.
 
-use std::sync::Arc;
-
+use alphorn_alert_channels::phone_numbers::parse_number;
 use alphorn_alert_tables::prelude::*;
 use alphorn_engine::ReadError;
 use alphorn_http::{ApiBuilder, Result, openapi::Empty};
 use alphorn_model::{Aggregate, Fact, Refusal, alert::Target, fact::AlertSetupFact, place::Place, secret};
+use alphorn_model::{alert::Channel, place::PLACE_PREFIX, reach::Cause};
 use alphorn_store::Reader;
 use http::Method;
 use schemars::JsonSchema;
@@ -57,6 +57,10 @@ struct PlaceEntry {
     id: String,
     place: Place,
     status: DesktopStatus,
+    /// Whether a key was made for its computer.
+    has_computer: bool,
+    /// Why its phone cannot be called; null if it can.
+    phone_problem: Option<Cause>,
 }
 
 /// All places.
@@ -66,15 +70,26 @@ struct PlaceList {
 }
 
 async fn list(Request { session, .. }: Request) -> Result<PlaceList> {
-    let (hub, now) = (Arc::clone(&session.alerts.desktops), session.alerts.engine.now_ms());
+    let alerts = session.alerts.clone();
     let read = session.read(move |reader, access| {
         require(access.can_see_setup())?;
-        let places = reader.places()?.into_iter().map(|stored| PlaceEntry {
-            status: hub.status(&stored.hash.unwrap_or_default(), now),
-            id: stored.id,
-            place: stored.place,
-        });
-        Ok(PlaceList { places: places.collect() })
+        let reach = alerts.reach(reader)?;
+
+        let mut places = Vec::new();
+        for stored in reader.places()? {
+            places.push(PlaceEntry {
+                has_computer: stored.hash.is_some(),
+                phone_problem: reach.cause(
+                    reader,
+                    &format!("{PLACE_PREFIX}{}", stored.id),
+                    Channel::Voice,
+                )?,
+                status: alerts.desktops.status(&stored.hash.unwrap_or_default(), alerts.engine.now_ms()),
+                id: stored.id,
+                place: stored.place,
+            });
+        }
+        Ok(PlaceList { places })
     });
     read.await
 }
@@ -107,6 +122,12 @@ fn check_place(reader: &Reader<'_>, id: &str, place: &Place) -> Result<(), ReadE
 async fn change(session: Session, id: String, mut place: Option<Place>) -> Result<Empty> {
     for text in place.iter_mut().flat_map(|place| [&mut place.name, &mut place.department, &mut place.site]) {
         *text = text.trim().to_owned();
+    }
+    if let Some(place) = &mut place {
+        let written = place.number.take().filter(|text| !text.trim().is_empty());
+        let parsed =
+            written.map(|text| parse_number(text.trim(), session.alerts.settings.country_code)).transpose();
+        place.number = parsed.map_err(|error| Refusal::invalid_param(error.to_string()))?;
     }
     let principal = session.principal("alert setup")?;
     let change = principal.change(Aggregate::Server, move |reader, context| {

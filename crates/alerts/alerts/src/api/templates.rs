@@ -70,7 +70,10 @@ async fn list(Request { session, .. }: Request) -> Result<TemplateList> {
     read.await
 }
 
-async fn save(Request { session, path, body, .. }: Request<String, Empty, Plan>) -> Result<Empty> {
+async fn save(Request { session, path, mut body, .. }: Request<String, Empty, Plan>) -> Result<Empty> {
+    // Whoever rewords a standard template must not leave its old words in the other languages.
+    crate::standard_plans::all()
+        .for_each(|standard| crate::plan::drop_outdated_translations(&mut body, &standard));
     change(session, path, Some(body)).await
 }
 
@@ -83,6 +86,9 @@ async fn change(session: Session, id: String, plan: Option<Plan>) -> Result<Empt
     check_id(&id)?;
     let name = if plan.is_some() { "alerts.save_template" } else { "alerts.delete_template" };
     let (user, action) = (session.user(), AuditAction::new(session.actor(), name).on_target(&id));
+    let line = session.alerts.settings.voice.sip.current();
+    let alarm =
+        line.and_then(|line| line.settings.alarm_numbers.iter().find(|alarm| alarm.template == id).cloned());
     let decision = session.alerts.engine.decide(Aggregate::Server, move |reader| {
         let access = Access::of(reader, &user)?;
         require(access.can_edit_templates())?;
@@ -117,6 +123,14 @@ async fn change(session: Session, id: String, plan: Option<Plan>) -> Result<Empt
                     using.place.name
                 ))
                 .into());
+            }
+            require(plan.iter().chain(&stored).all(|plan| access.can_send(plan.severity, Some(&id))))?;
+        }
+        if let Some(alarm) = &alarm {
+            if plan.is_none() {
+                return Err(
+                    conflict(&format!("the alarm number {} raises this template", alarm.number)).into()
+                );
             }
             require(plan.iter().chain(&stored).all(|plan| access.can_send(plan.severity, Some(&id))))?;
         }

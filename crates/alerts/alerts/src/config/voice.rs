@@ -25,7 +25,7 @@ pub(crate) struct Voice {
     /// How long a phone rings.
     pub(crate) ring_seconds: u32,
     /// A program and its arguments. It reads a text from standard input, and writes a WAV file with one channel of 16 bits
-    /// to standard output. `{language}` stands for `en`, `de`, `fr` or `it`.
+    /// to standard output. `{language}` stands for `en`, `de`, `fr` or `it`. If it fails or is late, eSpeak NG stands in.
     pub(crate) speech_command: Vec<String>,
     /// The URL at which Asterisk reaches this node, to fetch speech. By default `public_base_url`, or in a cluster
     /// `cluster.node_url`.
@@ -44,9 +44,7 @@ impl Default for Voice {
             max_calls_per_day: 5_000,
             max_concurrent_calls: 10,
             ring_seconds: 30,
-            speech_command: ["espeak-ng", "-v", "{language}", "-s", "150", "--stdin", "--stdout"]
-                .map(String::from)
-                .into(),
+            speech_command: alphorn_alert_channels::voice::ESPEAK.map(String::from).into(),
             audio_url: None,
             ca_file: None,
             asterisk: Vec::new(),

@@ -3,7 +3,7 @@
 use alphorn_alert_tables::{Alert, prelude::*};
 use alphorn_engine::{Engine, ReadError};
 use alphorn_host::control::users::user_id;
-use alphorn_model::alert::{Ending, Roles};
+use alphorn_model::alert::{AlertUpdate, Ending, Roles};
 use alphorn_model::fact::Actor;
 use alphorn_model::{Position, Refusal, secret};
 use alphorn_store::Reader;
@@ -41,6 +41,16 @@ pub(super) async fn handle(engine: &Engine, request: AlertRequest) -> Result<Val
         AlertRequest::Answer { change, person, choice, how } => {
             let (officer, user) = (names::author(engine, &change)?, names::user(engine, &person)?);
             crate::answer_for(&officer, change.id, user, choice, how).await.map(|()| json!({}))
+        }
+        AlertRequest::Update { change, text } => {
+            let update = AlertUpdate {
+                transaction_id: secret::token(engine.entropy(), 16),
+                text,
+                translations: Vec::new(),
+            };
+            crate::updates::add(engine, actor, names::user(engine, &change.from)?, change.id, update)
+                .await
+                .map(|()| json!({}))
         }
         AlertRequest::End(closing) => close(engine, closing, Ending::Ended).await,
         AlertRequest::Withdraw(closing) => close(engine, closing, Ending::Withdrawn).await,

@@ -1,279 +1,166 @@
-//! Calling people. A call stays in the outbox until it has ended, and only a key proves that a person has heard it.
+//! Calling people and places.
+//!
+//! One attempt to deliver a message calls the numbers of its recipient one after the other, until a key is pressed on a phone of
+//! their own. Each round gives the free lines to the next numbers ([`lines`]), and each call is a task ([`call`]). Their outcomes
+//! meet in a [`CallLog`], through which one call to a shared phone serves all who have its number.
+
+mod call;
+mod call_log;
+mod lines;
 
 use std::{
     collections::HashMap,
     sync::{Arc, atomic::Ordering::SeqCst},
-    time::Duration,
 };
 
-use alphorn_alert_channels::{
-    provider::ProviderError,
-    voice::{Call, NO_AUDIO, PhoneSystem, Reaction, Recording},
-};
-use alphorn_alert_tables::prelude::*;
 use alphorn_model::{
-    Refusal,
-    alert::{Answer, AnswerWay, Channel, DeliveryOutcome, Notice, Stage},
+    Refusal, TimestampMs,
+    alert::DeliveryOutcome,
     fact::{AlertProgressFact, DeliveryKey},
 };
-use futures_util::future::join_all;
+use futures_util::future::BoxFuture;
 use tokio::{
     sync::Mutex,
     task::{Id, JoinSet},
 };
 
-use super::{EXAMINED_MAX, Job, POLL_INTERVAL, external::read_batch};
-use crate::{
-    answers,
-    commands::is_emergency,
-    follower::{NextRound, Trigger, follow},
-    health::usage_fact,
-    service::Alerts,
-    texts::{PhoneTexts, Texts},
+use self::{
+    call::OutgoingCall,
+    call_log::CallLog,
+    lines::{Lines, Occupant},
 };
+use super::{
+    Carrier,
+    outbox::{Batch, Demand, Job, Outbox, POLL_INTERVAL},
+};
+use crate::{follower::NextRound, phone_book::PhoneBook};
 
-/// How often the message is spoken if no key is pressed.
-const READINGS: usize = 2;
+/// Messages that are examined in one round.
+const EXAMINED_MAX: usize = 2_000;
 
-/// The time for a key after each reading.
-const KEY_PAUSE: Duration = Duration::from_secs(4);
+/// How many more messages of one alert than there are lines are prepared, because some wait for the same phone.
+const SPARE_JOBS: usize = 30;
 
-/// The time after a confirmation in which a wrong key can be corrected.
-const CORRECTION_PAUSE: Duration = Duration::from_secs(2);
+/// A number that somebody has just entered is known to be shared after this time at the latest.
+const PHONE_BOOK_AGE_MS_MAX: TimestampMs = 60_000;
 
-/// Most keys in one call.
-const KEYS_MAX: usize = 5;
-
-/// The calls under way.
 #[derive(Default)]
-struct Lines {
-    tasks: JoinSet<()>,
-    jobs: HashMap<Id, Arc<Job>>,
-}
+pub(super) struct Calls(Mutex<State>);
 
-fn is_ordinary(job: &Job) -> bool {
-    !is_emergency(&job.alert.plan, job.alert.drill)
-}
-
-impl Lines {
-    /// Half of the lines are reserved for critical alerts, and a phone receives one call at a time.
-    fn admits(&self, job: &Job, calls_max: usize) -> bool {
-        let ordinary = self.jobs.values().filter(|other| is_ordinary(other)).count();
-        self.jobs.len() < calls_max
-            && (!is_ordinary(job) || ordinary < calls_max.div_ceil(2))
-            && self.jobs.values().all(|other| other.address != job.address && other.key != job.key)
+impl Carrier for Calls {
+    fn carry<'a>(&'a self, outbox: &'a Outbox) -> BoxFuture<'a, Result<NextRound, Refusal>> {
+        Box::pin(async { self.0.lock().await.round(outbox).await })
     }
+}
 
-    /// Ends a drill or a less serious call that keeps a critical one from its phone.
-    fn make_way_for(&self, job: &Job) {
-        for other in self.jobs.values().filter(|other| other.address == job.address) {
-            other.is_displaced.fetch_or(is_ordinary(other) && !is_ordinary(job), SeqCst);
+#[derive(Default)]
+struct State {
+    tasks: JoinSet<()>,
+    running: HashMap<Id, Arc<OutgoingCall>>,
+    log: Arc<CallLog>,
+    phone_book: PhoneBook,
+    phone_book_read_at: TimestampMs,
+}
+
+impl State {
+    async fn round(&mut self, outbox: &Outbox) -> Result<NextRound, Refusal> {
+        // Lines are freed before the outbox is read, so that it contains the results of their calls.
+        while let Some(ended) = self.tasks.try_join_next_with_id() {
+            self.running.remove(&ended.map_or_else(|error| error.id(), |(id, ())| id));
         }
+
+        // The batch includes the calls under way, so they count against the budget.
+        let each = outbox.alerts.settings.voice.calls_max() + SPARE_JOBS;
+        let mut batch = outbox.take(Demand { all: EXAMINED_MAX, each, taken: Vec::new() }).await?;
+        batch.jobs.retain(|job| !self.is_calling(&job.key));
+        self.refresh_phone_book(outbox, &batch.jobs).await?;
+        let is_anybody_waiting = self.start_calls(outbox, &mut batch);
+
+        // People who wait for a line may answer in another way, and leave their part of the budget to the next ones.
+        batch.results.retain(|result| match result {
+            AlertProgressFact::AttemptEnded(_, DeliveryOutcome::OverBudget) if is_anybody_waiting => false,
+            AlertProgressFact::AttemptEnded(key, _) => !self.is_calling(key),
+            _ => true,
+        });
+        outbox.record(batch.results).await?;
+
+        if matches!(batch.next_round, NextRound::OnTrigger) && self.running.is_empty() {
+            self.log.forget_outcomes();
+            return Ok(NextRound::OnTrigger);
+        }
+        Ok(NextRound::Within(POLL_INTERVAL))
     }
 
     fn is_calling(&self, key: &DeliveryKey) -> bool {
-        self.jobs.values().any(|job| job.key == *key)
+        self.running.values().any(|call| call.job.key == *key)
     }
-}
 
-/// Makes the calls of the outbox until the future is dropped.
-pub(crate) async fn make_calls(alerts: &Alerts) {
-    let lines = Mutex::default();
-    follow(alerts, Trigger::AlertFacts, || start_calls(alerts, &lines)).await;
-}
+    async fn refresh_phone_book(&mut self, outbox: &Outbox, jobs: &[Job]) -> Result<(), Refusal> {
+        let now = outbox.alerts.engine.now_ms();
+        let is_old = now.abs_diff(self.phone_book_read_at) > PHONE_BOOK_AGE_MS_MAX;
 
-async fn start_calls(alerts: &Alerts, lines: &Mutex<Lines>) -> Result<NextRound, Refusal> {
-    let (voice, mut lines) = (&alerts.settings.voice, lines.lock().await);
-    // Lines are freed before the outbox is read, so that it contains the results of their calls.
-    while let Some(ended) = lines.tasks.try_join_next_with_id() {
-        lines.jobs.remove(&ended.map_or_else(|error| error.id(), |(id, ())| id));
-    }
-    if lines.jobs.len() >= voice.calls_max() {
-        return Ok(NextRound::Within(POLL_INTERVAL));
-    }
-    let (settings, now) = (Arc::clone(&alerts.settings), alerts.engine.now_ms());
-    // The batch includes the calls under way, so they count against the budget.
-    let read =
-        alerts.read(move |reader| read_batch(reader, &settings, Channel::Voice, now, (EXAMINED_MAX, &[])));
-    let (mut batch, providers) = read.await?;
-    let systems: Vec<_> =
-        providers.iter().filter_map(|provider| voice.system(provider.name()).cloned()).collect();
-    let mut is_waiting = false;
-    batch.jobs.sort_by_key(|job| !job.in_doubt);
-    for job in batch.jobs.into_iter().map(Arc::new) {
-        if lines.admits(&job, voice.calls_max()) {
-            let task =
-                lines.tasks.spawn(Box::pin(deliver(alerts.clone(), Arc::clone(&job), systems.clone())));
-            lines.jobs.insert(task.id(), job);
-        } else {
-            lines.make_way_for(&job);
-            is_waiting |= !lines.is_calling(&job.key);
+        if jobs.iter().any(|job| is_old || (self.phone_book_read_at..=now).contains(&job.queued_at)) {
+            let country_code = outbox.alerts.settings.country_code;
+            self.phone_book = outbox.alerts.read(move |reader| PhoneBook::read(reader, country_code)).await?;
+            self.phone_book_read_at = now;
         }
+        Ok(())
     }
-    // People who wait for a line may answer in another way, and leave their part of the budget to the next ones.
-    batch.results.retain(|result| {
-        !matches!(result, AlertProgressFact::AttemptEnded(key, outcome)
-        if lines.is_calling(key) || (is_waiting && *outcome == DeliveryOutcome::OverBudget))
-    });
-    alerts.record(batch.results).await?;
-    Ok(match batch.next_round {
-        NextRound::Now => NextRound::Within(POLL_INTERVAL),
-        later => later,
-    })
-}
 
-async fn deliver(alerts: Alerts, job: Arc<Job>, mut systems: Vec<PhoneSystem>) {
-    systems.retain(|system| job.may_use(system) && system.allows(&job.address));
-    // The line stays occupied until the log has the result. Otherwise, the person would be called again.
-    let record = async |facts: Vec<AlertProgressFact>| {
-        while let Err(error) = alerts.record(facts.clone()).await {
-            tracing::warn!(%error, "could not record a call, retrying");
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
-    };
-    record(vec![AlertProgressFact::AttemptStarted(job.key.clone())]).await;
-    let (mut facts, id) = (Vec::new(), job.id());
-    let lookups = systems
-        .iter()
-        .map(|system| async { (system.clone(), if job.in_doubt { system.resume(&id).await } else { None }) });
-    let mut attempts = join_all(lookups).await;
-    attempts.sort_by_key(|(_, call)| call.is_none());
-    let (mut outcome, mut was_silent) = (DeliveryOutcome::Refused, false);
-    for (system, call) in attempts {
-        let Some(result) = attempt(&alerts, &job, &system, call).await.transpose() else {
-            return record(facts).await;
-        };
-        let result = match result {
-            Ok(Reaction::NoAudio) => {
-                was_silent = true;
-                Err(ProviderError::Unavailable(NO_AUDIO.to_owned()))
-            }
-            // It says nothing about the system, and costs nothing.
-            Ok(Reaction::Busy) => {
-                outcome = DeliveryOutcome::Retrying;
+    /// Starts the calls that get a line, and ends those that lose theirs. Returns true if a message has to wait.
+    fn start_calls(&mut self, outbox: &Outbox, batch: &mut Batch) -> bool {
+        let voice = &outbox.alerts.settings.voice;
+        let staying = self.running.values().filter(|call| !call.is_displaced.load(SeqCst));
+        let mut lines =
+            Lines::new(voice.calls_max(), staying.map(|call| occupant(&call.job, &call.number)).collect());
+        let mut is_anybody_waiting = false;
+
+        // A call that has outlived its node has a line already.
+        batch.jobs.sort_by_key(|job| (job.priority, !job.in_doubt));
+        for job in batch.jobs.drain(..) {
+            if let Some(outcome) = self.log.settle(&job) {
+                batch
+                    .results
+                    .extend([AlertProgressFact::AttemptStarted(job.key.clone()), job.ended(outcome)]);
                 continue;
             }
-            Ok(_) => {
-                outcome = DeliveryOutcome::Sent;
-                Ok(())
-            }
-            Err(error @ ProviderError::Refused(_)) => Err(error),
-            Err(error) => {
-                outcome = DeliveryOutcome::Retrying;
-                Err(error)
-            }
-        };
-        facts.push(usage_fact(Channel::Voice, &system, &[result]));
-        if outcome == DeliveryOutcome::Sent {
-            break;
+
+            // The line is promised even while a displaced call still occupies it.
+            let number =
+                self.log.untried(&job).into_iter().find(|number| lines.claim(occupant(&job, number)));
+            let is_free = |number: &String| {
+                self.running.len() < voice.calls_max()
+                    && self.running.values().all(|call| call.number != *number)
+            };
+            let Some(number) = number.filter(is_free) else {
+                is_anybody_waiting = true;
+                continue;
+            };
+
+            let systems = batch.providers.iter().filter_map(|provider| voice.system(provider.name()));
+            let systems =
+                systems.filter(|system| job.may_use(*system) && system.allows(&number)).cloned().collect();
+            let owners = self.phone_book.owners(&number);
+            let call = Arc::new(OutgoingCall {
+                outbox: outbox.clone(),
+                job,
+                number,
+                owners,
+                systems,
+                is_displaced: false.into(),
+            });
+            let task = self.tasks.spawn(Box::pin(Arc::clone(&call).run(Arc::clone(&self.log))));
+            self.running.insert(task.id(), call);
         }
-    }
-    // Further attempts would make the phone ring again and again, outside the budget.
-    if was_silent && outcome == DeliveryOutcome::Retrying {
-        outcome = DeliveryOutcome::Refused;
-    }
-    if outcome == DeliveryOutcome::Sent && job.is_displaced.load(SeqCst) {
-        outcome = DeliveryOutcome::Retrying;
-    }
-    facts.push(job.ended(outcome));
-    record(facts).await;
-}
 
-async fn is_cancelled(alerts: &Alerts, job: &Job) -> bool {
-    let key = job.key.clone();
-    alerts.read(move |reader| Ok(!reader.is_delivery_pending(&key)?)).await.unwrap_or(false)
-}
-
-/// Runs a part of a call, unless an answer, the end of the alert or a critical alert ends the call first.
-async fn unless_cancelled<T>(alerts: &Alerts, job: &Job, part: impl Future<Output = T>) -> Option<T> {
-    let cancelled = async {
-        loop {
-            tokio::time::sleep(POLL_INTERVAL).await;
-            if job.is_displaced.load(SeqCst) || is_cancelled(alerts, job).await {
-                return;
-            }
+        for call in self.running.values().filter(|call| !lines.has(&occupant(&call.job, &call.number))) {
+            call.is_displaced.store(true, SeqCst);
         }
-    };
-    tokio::select! {
-        biased;
-        result = part => Some(result),
-        () = cancelled => None,
+        is_anybody_waiting
     }
 }
 
-/// Makes or continues the call through one system. `None` if it is no longer needed.
-async fn attempt(
-    alerts: &Alerts,
-    job: &Job,
-    system: &PhoneSystem,
-    under_way: Option<Call>,
-) -> Result<Option<Reaction>, ProviderError> {
-    let message = alerts.settings.voice.speech.record(job.alert.plan.language, &job.message.text).await?;
-    let mut call = match under_way {
-        Some(call) => call,
-        None if is_cancelled(alerts, job).await => return Ok(None),
-        None => system.dial(&job.id(), &job.address, &message).await?,
-    };
-    let result = Box::pin(converse(alerts, job, &mut call, &message)).await;
-    call.hang_up().await;
-    result.map(Some)
-}
-
-/// Returns the last reaction.
-async fn converse(
-    alerts: &Alerts,
-    job: &Job,
-    call: &mut Call,
-    message: &Recording,
-) -> Result<Reaction, ProviderError> {
-    let pickup =
-        unless_cancelled(alerts, job, call.wait_for_pickup(None)).await.unwrap_or(Ok(Reaction::HungUp))?;
-    let pause = if job.key.notice == Notice::Alert { KEY_PAUSE } else { Duration::ZERO };
-    let (mut reaction, mut readings, mut keys) = (pickup, 0, 0);
-    loop {
-        reaction = match reaction {
-            Reaction::Silence if readings < READINGS => {
-                readings += 1;
-                unless_cancelled(alerts, job, call.say(message, pause))
-                    .await
-                    .unwrap_or(Ok(Reaction::HungUp))?
-            }
-            Reaction::Key(key) if keys < KEYS_MAX => {
-                keys += 1;
-                if let Some(response) = record_key(alerts, job, key).await {
-                    readings = READINGS;
-                    let response =
-                        alerts.settings.voice.speech.record(job.alert.plan.language, &response).await?;
-                    call.say(&response, CORRECTION_PAUSE).await?
-                } else {
-                    readings = READINGS - 1;
-                    Reaction::Silence
-                }
-            }
-            last => return Ok(last),
-        };
-    }
-}
-
-/// Records a key, and returns the response if it is an answer. An answer is confirmed only when it is on the log.
-async fn record_key(alerts: &Alerts, Job { alert, key, .. }: &Job, choice: u8) -> Option<String> {
-    let (texts, phone) = (Texts::of(alert.plan.language), PhoneTexts::of(alert.plan.language));
-    let Some(text) = usize::from(choice).checked_sub(1).and_then(|index| alert.plan.answers.get(index))
-    else {
-        let reached = AlertProgressFact::Reached {
-            alert: alert.id.clone(),
-            user: key.user.clone(),
-            stage: Stage::Seen,
-        };
-        if let Err(error) = alerts.record(vec![reached]).await {
-            tracing::warn!(%error, "could not record a key");
-        }
-        return None;
-    };
-    let answer = Answer { choice, way: AnswerWay::Voice, at: alerts.engine.now_ms(), by: None };
-    let response = match answers::record(&alerts.engine, &alert.id, &key.user, answer, Vec::new()).await {
-        Ok(()) => texts.labelled(phone.recorded, text),
-        Err(_) => phone.not_recorded.to_owned(),
-    };
-    Some(if alert.drill { format!("{} - {response}", texts.drill) } else { response })
+fn occupant(job: &Job, number: &str) -> Occupant {
+    let is_critical = crate::commands::is_emergency(&job.alert.plan, job.alert.drill);
+    Occupant { alert: job.key.alert.clone(), number: number.to_owned(), priority: job.priority, is_critical }
 }

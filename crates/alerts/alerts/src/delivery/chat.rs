@@ -2,12 +2,15 @@
 
 use alphorn_model::{
     Refusal,
-    alert::{Channel, DeliveryOutcome, Notice, Severity},
+    alert::{DeliveryOutcome, Notice, Severity},
 };
-use futures_util::future::join_all;
+use futures_util::future::{BoxFuture, join_all};
 use serde_json::{Value, json};
 
-use super::{Batch, Job, is_withdrawal};
+use super::{
+    Carrier,
+    outbox::{Batch, Demand, Job, Outbox},
+};
 use crate::{
     answers::keycap,
     follower::NextRound,
@@ -21,16 +24,31 @@ const JOBS_MAX: usize = 200;
 /// Larger alerts get no prepared reactions, which would multiply their events.
 const REACTION_RECIPIENTS_MAX: u32 = 1_000;
 
-pub(crate) async fn send_chat(alerts: &Alerts) -> Result<NextRound, Refusal> {
-    let (service, now) = (alerts.clone(), alerts.engine.now_ms());
+pub(super) struct Rooms;
+
+impl Carrier for Rooms {
+    fn carry<'a>(&'a self, outbox: &'a Outbox) -> BoxFuture<'a, Result<NextRound, Refusal>> {
+        Box::pin(round(outbox))
+    }
+}
+
+async fn round(outbox: &Outbox) -> Result<NextRound, Refusal> {
+    let alerts = &outbox.alerts;
+    let demand = Demand { all: JOBS_MAX, each: JOBS_MAX, taken: Vec::new() };
+    let Batch { mut jobs, mut results, next_round, .. } = outbox.take(demand).await?;
+
+    // The messages to one person keep their order.
+    let mut people = std::collections::HashSet::new();
+    jobs.retain(|job| people.insert(job.key.user.clone()));
+
+    let service = alerts.user.clone();
     let read = alerts.read(move |reader| {
-        let batch =
-            Batch::read(reader, &service.settings, Channel::Chat, now, (JOBS_MAX, &[]), |_, _| Ok(()))?;
         let rooms: Result<Vec<_>, _> =
-            batch.jobs.iter().map(|job| rooms::find(reader, &service.user, &job.address)).collect();
-        Ok((batch, rooms?))
+            jobs.iter().map(|job| rooms::find(reader, &service, &job.key.user)).collect();
+        Ok((jobs, rooms?))
     });
-    let (Batch { jobs, mut results, next_round }, rooms) = read.await?;
+    let (jobs, rooms) = read.await?;
+
     let sent = join_all(jobs.iter().zip(rooms).map(|(job, room)| send(alerts, job, room))).await;
     if let Some(error) = sent.iter().find_map(|result| result.as_ref().err()) {
         tracing::warn!(%error, "could not send an alert to a room, retrying");
@@ -42,12 +60,12 @@ pub(crate) async fn send_chat(alerts: &Alerts) -> Result<NextRound, Refusal> {
             DeliveryOutcome::Retrying
         }));
     }
-    alerts.record(results).await?;
+    outbox.record(results).await?;
     Ok(next_round)
 }
 
 async fn send(alerts: &Alerts, job: &Job, room: Option<AlertRoom>) -> Result<(), Refusal> {
-    let room = rooms::open(alerts, &job.address, room).await?;
+    let room = rooms::open(alerts, &job.key.user, room).await?;
     let event = rooms::send(alerts, &room, "m.room.message", job.id(), &content(job)).await?;
     if job.key.notice != Notice::Alert || job.alert.recipients > REACTION_RECIPIENTS_MAX {
         return Ok(());
@@ -61,16 +79,23 @@ async fn send(alerts: &Alerts, job: &Job, room: Option<AlertRoom>) -> Result<(),
     Ok(())
 }
 
-/// Confirmations and the regular end of an alert are notices, for which clients do not ring.
+/// Confirmations and an end that is no news are notices, for which clients do not ring.
 fn content(job: &Job) -> Value {
     let (alert, notice) = (&job.alert, job.key.notice);
     let about =
         json!({ "id": alert.id, "notice": notice, "severity": alert.plan.severity, "drill": alert.drill });
     let mut content =
         json!({ "msgtype": "m.notice", "body": job.message.text, "m.mentions": {}, ALERT_FIELD: about });
-    if matches!(notice, Notice::Alert | Notice::Filled | Notice::Shortfall | Notice::Meeting)
-        || is_withdrawal(alert, notice)
-    {
+    if alert.plan.silent {
+        content[ALERT_FIELD]["silent"] = json!(true);
+    }
+
+    let is_news = match notice {
+        Notice::Confirmation | Notice::Hint => false,
+        Notice::Closure => alert.is_end_announced(alphorn_model::feature_level::FIFTH),
+        _ => true,
+    };
+    if is_news {
         content["msgtype"] = json!("m.text");
         content["m.mentions"] = json!({ "user_ids": [job.key.user] });
         if alert.plan.severity != Severity::Information && notice != Notice::Filled {

@@ -2,7 +2,6 @@
 
 use alphorn_alert_tables::{Alert, StoredPlace, prelude::*};
 use alphorn_engine::{Engine, ReadError};
-use alphorn_model::text::shorten;
 use alphorn_model::{Aggregate, Position, Refusal, TimestampMs, alert::Plan, place::PLACE_PREFIX};
 use alphorn_store::Reader;
 use schemars::JsonSchema;
@@ -12,7 +11,6 @@ use crate::{
     access::duty_officer_of,
     automatic::raising,
     link::{ID_CHARS, short_hash},
-    plan::{TEXT_CHARS_MAX, TITLE_CHARS_MAX, fill_blanks},
     queries::Queries as _,
 };
 
@@ -64,17 +62,11 @@ fn plan_of(reader: &Reader<'_>, owner: &str) -> Result<Option<(StoredPlace, Plan
     let Some(stored) = owner.strip_prefix(PLACE_PREFIX).map_or(Ok(None), |id| reader.place(id))? else {
         return Ok(None);
     };
-    let Some(mut plan) =
-        stored.place.help_template.as_ref().map_or(Ok(None), |id| reader.alert_template(id))?
+    let Some(plan) = stored.place.help_template.as_ref().map_or(Ok(None), |id| reader.alert_template(id))?
     else {
         return Ok(None);
     };
-    let name = &stored.place.name;
-    let fill = |text: &str, chars_max| shorten(&fill_blanks(text, |_| Some(name.clone())), chars_max);
-    (plan.title, plan.text) = (fill(&plan.title, TITLE_CHARS_MAX), fill(&plan.text, TEXT_CHARS_MAX));
-    if !plan.title.contains(name) {
-        plan.title = shorten(&format!("{name}: {}", plan.title), TITLE_CHARS_MAX);
-    }
+    let plan = crate::plan::at_place(plan, &stored.place.name);
     Ok(Some((stored, plan)))
 }
 

@@ -14,7 +14,7 @@ use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{calls::RING_MS, help::HelpButton};
+use super::{calls::RING_MS, help::HelpButton, notices::DesktopNotice};
 use crate::{
     desktop_hub::{Hub, RingingCall},
     people::{Person, is_active},
@@ -43,28 +43,35 @@ struct DesktopAlert {
     severity: Severity,
     drill: bool,
     title: String,
-    /// After a withdrawal, its reason.
+    /// With its updates. After a withdrawal, its reason.
     text: String,
     answers: Vec<String>,
     /// The name of the sender.
     sender: String,
-    /// It increases with each reminder.
+    /// It increases with each reminder and update.
     round: usize,
     withdrawn: bool,
+    /// When it was sent, in milliseconds since the Unix epoch.
+    raised_at: TimestampMs,
+    /// Whether it must make no sound.
+    silent: bool,
 }
 
 impl DesktopAlert {
     fn of(reader: &Reader<'_>, alert: Alert) -> Result<Self, ReadError> {
+        let text = crate::message::current_text(reader, &alert)?;
         Ok(Self {
+            raised_at: alert.raised_at,
+            silent: alert.plan.silent,
             sender: Person::sender_of(reader, &alert)?.name,
             id: alert.id,
             severity: alert.plan.severity,
             drill: alert.drill,
             title: alert.plan.title,
             withdrawn: alert.closure.is_some(),
-            text: alert.closure.map_or(alert.plan.text, |closure| closure.note),
+            text: alert.closure.map_or(text, |closure| closure.note),
             answers: alert.plan.answers,
-            round: alert.steps_at.len(),
+            round: alert.steps_at.len() + alert.updates.len(),
         })
     }
 }
@@ -77,6 +84,8 @@ pub(crate) struct DesktopState {
     is_place: bool,
     /// The most serious one first, and drills after real ones.
     alerts: Vec<DesktopAlert>,
+    /// News about alerts that were answered or have ended.
+    notices: Vec<DesktopNotice>,
     call: Option<RingingCall>,
     help: Option<HelpButton>,
     /// Whether this node has lost the others, so that another one may know more.
@@ -115,8 +124,9 @@ impl DesktopState {
             is_place: is_place(&owner),
             alerts: shown
                 .into_iter()
-                .map(|alert| DesktopAlert::of(reader, alert))
+                .map(|alert| DesktopAlert::of(reader, reader.translate(alert, &owner)?))
                 .collect::<Result<_, _>>()?,
+            notices: DesktopNotice::read(reader, &owner, now)?,
             call,
             help: HelpButton::read(reader, &owner, now)?,
             is_cut_off: hub.is_cut_off.load(Relaxed),
@@ -125,6 +135,8 @@ impl DesktopState {
 
     /// Returns true if it can change without anybody waking its request.
     pub(crate) fn is_changing(&self) -> bool {
-        self.call.is_some() || self.help.as_ref().is_some_and(|help| help.progress.is_some())
+        self.call.is_some()
+            || self.notices.iter().any(DesktopNotice::is_help)
+            || self.help.as_ref().is_some_and(|help| help.progress.is_some())
     }
 }

@@ -13,6 +13,19 @@ pub(super) async fn check(alerts: Alerts) -> Result<Vec<Finding>, Refusal> {
     let state = engine.read(move |reader| Readiness::read(reader, &first)).await?;
     let last = engine.read(move |reader| Rehearsal::last(reader, &second)).await?;
     let mut findings = today(&state);
+    let silent =
+        Vec::from_iter(state.template_runs.iter().filter(|run| run.has_gap()).map(|run| run.id.as_str()));
+    if !silent.is_empty() {
+        let found = format!("these do not ring for everybody whom they should: {}", silent.join(", "));
+        findings.push(
+            Finding::warning(
+                "templates",
+                found,
+                "add text messages or calls to their steps, and check their audiences",
+            )
+            .about("channels"),
+        );
+    }
     let Readiness { people, ringing_without_internet: count, needing_budget, services, .. } = state;
     let remedy = "people need a number and an SMS modem or phone system, the desktop program, or Alphorn's own push server; the first page says who lacks what";
     let phones = Finding::good_if(

@@ -64,11 +64,16 @@ pub(crate) async fn respond(State(alerts): State<Alerts>, Json(command): Json<Re
 }
 
 fn describe(report: &Rehearsal) -> String {
-    let OutageReach { people, reached, missed, .. } = &report.reach;
-    let summary = format!(
+    let OutageReach { people, reached, missed, unconfirmed, .. } = &report.reach;
+    let mut summary = format!(
         "Without the Internet, the test alert {} has reached {reached} of {people} people.\n",
         report.alert_id
     );
+    if *unconfirmed > 0 {
+        summary += &format!(
+            "For {unconfirmed} of them, that is not confirmed: a gateway, a voicemail or a colleague may have taken it.\n"
+        );
+    }
     if missed.is_empty() {
         return summary;
     }
@@ -90,6 +95,7 @@ fn explain(Obstacle { channel, cause }: &Obstacle) -> String {
     };
     let cause = match cause {
         Cause::NotConnected => "the desktop program is not connected",
+        Cause::NoScreen => "the screen cannot show alerts",
         Cause::NoSound => "the computer cannot play sounds",
         Cause::NoDevice | Cause::SessionEnded => "not signed in",
         Cause::NoNotifications => "notifications are off",

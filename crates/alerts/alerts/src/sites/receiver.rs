@@ -12,6 +12,7 @@ use alphorn_model::{
     Aggregate, Fact, Position, Refusal, ServerName, TimestampMs,
     alert::{Answer, AnswerWay, Closure, Ending, Plan, SITE_PREFIX, Target},
     fact::{Actor, AlertFact, AlertProgressFact, AuditAction},
+    feature_level::{FIFTH, FOURTH},
     site_alert::RemoteRecipient,
     text::shorten,
     work_profile::PHONE,
@@ -36,6 +37,7 @@ use crate::{
     preview::{Audience, Preview},
     reach::Reach,
     service::Alerts,
+    updates::{self, UPDATES_MAX},
 };
 
 /// Most open alerts of one site, which speaks for many senders. Critical alerts are counted separately.
@@ -120,11 +122,15 @@ impl Mirror {
         }
         let added = first_recipients(reader, SITE_PREFIX, plan, self.now)?;
         let duty_officer = officers(reader)?.into_iter().next().or(reader.administrator()?);
-        let plan = Plan {
+        let mut plan = Plan {
             duty_officer,
+            incident: None,
             lifetime_seconds: plan.lifetime_seconds.min(*remaining_seconds),
             ..plan.clone()
         };
+        if reader.feature_level()? < FIFTH {
+            plan = Plan { translations: Vec::new(), pronunciations: Vec::new(), silent: false, ..plan };
+        }
         let action = self.action("alerts.raise").with("recipients", added.len()).with("drill", *drill);
         Ok(vec![
             Fact::Alert(AlertFact::Raised {
@@ -155,6 +161,17 @@ impl Mirror {
             return if is_needed { self.raise(reader) } else { Ok(Vec::new()) };
         };
         let known = alert.closure.as_ref().map(|closure| closure.ending);
+        let news = self
+            .state
+            .updates
+            .iter()
+            .filter(|update| alert.updates.iter().all(|known| known.content != **update));
+        let space =
+            UPDATES_MAX.saturating_sub(alert.updates.iter().filter(|known| known.by.is_none()).count());
+        let news = Vec::from_iter(
+            news.take(space)
+                .map(|update| Fact::Alert(AlertFact::Updated { update: update.clone(), by: None })),
+        );
         Ok(match progress.ending {
             Some(ending) if known.is_none_or(|known| ending == Ending::Withdrawn && known != ending) => {
                 let closure = Closure { ending, at: self.now, by: None, note: self.state.note.clone() };
@@ -162,6 +179,7 @@ impl Mirror {
                 vec![Fact::Alert(AlertFact::Closed(closure)), audit(self.action(name))]
             }
             _ if !alert.is_open(self.now) => Vec::new(),
+            _ if !news.is_empty() && reader.feature_level()? >= FIFTH => news,
             _ if progress.filled != alert.filled_at_origin => vec![self.origin_fact(progress.filled)],
             _ if alert.steps_at.len() < progress.steps.min(alert.plan.steps.len()) && !alert.filled => {
                 vec![Fact::Alert(next_step(reader, &alert, self.now)?)]
@@ -212,9 +230,10 @@ impl Mirror {
         Ok(Changes {
             recipients: recipients
                 .into_iter()
-                .map(|recipient| report(reader, reach, &alert, recipient))
+                .map(|recipient| report(reader, reach, &alert, recipient, self.state.level.max(FOURTH)))
                 .collect::<Result<_, _>>()?,
             cursor: cursor.unwrap_or_else(|| self.state.cursor.clone()),
+            takes_updates: reader.feature_level()? >= FIFTH,
             is_complete,
             is_closed: alert.closure.is_some_and(|closure| closure.ending != Ending::Expired),
         })
@@ -226,6 +245,7 @@ fn report(
     reach: &Reach,
     alert: &Alert,
     recipient: Recipient,
+    level: u32,
 ) -> Result<RemoteRecipient, ReadError> {
     Ok(RemoteRecipient {
         name: Person::find(reader, &recipient.user)?.name,
@@ -234,7 +254,7 @@ fn report(
         attempts: recipient
             .attempts
             .into_iter()
-            .map(|(channel, (outcome, at))| (channel, outcome, at))
+            .map(|(channel, (outcome, at))| (channel, outcome.at_level(level), at))
             .collect(),
         user: recipient.user,
         department: recipient.department,
@@ -246,6 +266,7 @@ fn report(
 
 fn check(state: &AlertState) -> Result<(), Refusal> {
     plan::check(&state.plan)?;
+    state.updates.iter().try_for_each(updates::check)?;
     check_line("the note", &state.note, 0..=NOTE_CHARS_MAX)?;
     check_range("the number of answers", state.relayed.len(), 0..=PAGE_MAX)?;
     state.relayed.iter().try_for_each(|(_, answer)| {
@@ -279,7 +300,7 @@ async fn receive(
     let shared = Arc::clone(&mirror);
     alerts.record(engine.read(move |reader| shared.relayed_answers(reader)).await?).await?;
     // Each step depends on the recipients of the previous one, and so has a record of its own.
-    for _ in 0..mirror.state.plan.steps.len() + 2 {
+    for _ in 0..mirror.state.plan.steps.len() + 3 {
         let shared = Arc::clone(&mirror);
         let decision = engine.decide(Aggregate::Alert(mirror.id.clone()), move |reader| {
             let facts = shared.next_facts(reader)?;

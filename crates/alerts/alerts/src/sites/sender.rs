@@ -106,8 +106,10 @@ fn state_for(
         relayed.extend(answer.map(|(answer, at)| (user.clone(), Answer { at, ..answer })));
     }
     Ok(AlertState {
-        plan: Plan { steps, duty_officer: None, ..alert.plan.clone() },
+        plan: Plan { steps, duty_officer: None, incident: None, ..alert.plan.clone() },
         drill: alert.drill,
+        updates: alert.updates.iter().map(|update| update.content.clone()).collect(),
+        level: reader.feature_level()?,
         sender_name: Person::sender_of(reader, alert)?.name,
         remaining_seconds: u32::try_from(alert.expires_at().saturating_sub(now).div_ceil(1_000))
             .unwrap_or(u32::MAX),
@@ -126,19 +128,21 @@ async fn exchange(alerts: &Alerts, id: &str, site: &str) -> Result<Round, Refusa
         };
         Ok(Some((state_for(reader, &alert, &link, now)?, alert, link)))
     });
-    let Some((state, alert, link)) = read.await? else { return Ok(Round::Finished) };
+    let Some((mut state, alert, link)) = read.await? else { return Ok(Round::Finished) };
     let response =
         ask(alerts, site, FederationRequest::put(format!("{BASE}/state/{id}"), &state), TIMEOUT).await;
     let changes = match response {
         Ok(changes) => checked(alerts, &alert, site, changes).await?,
         Err(failure) => Err(failure),
     };
-    let Changes { recipients, cursor, is_complete, is_closed } = match changes {
+    let Changes { recipients, cursor, is_complete, is_closed, takes_updates } = match changes {
         Ok(changes) => changes,
         Err(failure) => {
             return record_failure(alerts, &alert, &link, failure).await.map(|()| Round::Unchanged);
         }
     };
+    // The board then shows that an older site is not up to date.
+    state.progress.updates = state.progress.updates.filter(|_| takes_updates || is_closed);
     let problem = (is_closed && alert.is_open(now)).then_some(SiteProblem::Ended);
     let is_known = link.confirmed == Some(state.progress)
         && link.has_reported

@@ -6,7 +6,7 @@ use alphorn_alert_channels::sms::report::SmsReport;
 use alphorn_alert_tables::Alert;
 use alphorn_engine::budget::{Caller, Subject};
 use alphorn_http::{App, RawBody, Result, bearer_token};
-use alphorn_model::{ErrorCode, Refusal, alert::Channel, fact::DeliveryKey, phone};
+use alphorn_model::{ErrorCode, Refusal, phone};
 use axum::{
     Extension,
     extract::{FromRequest as _, Request, State},
@@ -25,17 +25,16 @@ use crate::{
 const BODY_BYTES_MAX: usize = 16 << 10;
 const DAY_MS: u64 = 24 * 3_600_000;
 
-/// The lines of a text message that offer a reply. Any gateway may send it, so all of them have to report replies.
-pub(crate) fn reply_prompt(settings: &Settings, alert: &Alert, key: &DeliveryKey) -> String {
-    let reporting = settings
-        .sms_callbacks
-        .iter()
-        .filter(|callback| callback.reply.is_some() && !callback.is_one_way)
-        .count();
-    if key.channel != Channel::Sms || reporting < settings.sms.providers.len() {
-        return String::new();
-    }
-    let (code, language) = (settings.link_key.reply_code(&alert.id, &key.user), alert.plan.language);
+/// Returns true if people can reply to a text message. Any gateway may send it, so all of them have to report replies.
+pub(crate) fn takes_replies(settings: &Settings) -> bool {
+    let reporting =
+        settings.sms_callbacks.iter().filter(|callback| callback.reply.is_some() && !callback.is_one_way);
+    reporting.count() >= settings.sms.providers.len()
+}
+
+/// The line of a text message that offers a reply.
+pub(crate) fn reply_prompt(settings: &Settings, alert: &Alert, user: &str) -> String {
+    let (code, language) = (settings.link_key.reply_code(&alert.id, user), alert.plan.language);
     let answers: Vec<_> =
         (1..).zip(&alert.plan.answers).map(|(digit, answer)| format!("{code}{digit} = {answer}")).collect();
     Texts::of(language).labelled(PhoneTexts::of(language).or_reply, &answers.join(", "))

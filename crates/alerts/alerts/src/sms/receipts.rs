@@ -13,16 +13,26 @@ use crate::link::{ID_CHARS, short_hash};
 use crate::queries::Queries as _;
 use crate::service::Alerts;
 
+/// What follows the alert and the recipient in the id of a text message. The rest is hexadecimal.
+pub(crate) const NOTICE_MARKS: [(Notice, &str); 3] =
+    [(Notice::Update, "u"), (Notice::Closure, "z"), (Notice::Alert, "")];
+
 pub(crate) async fn record(alerts: &Alerts, provider: String, receipt: SmsReceipt) -> Result<(), Refusal> {
     let (now, settings) = (alerts.engine.now_ms(), Arc::clone(&alerts.settings));
     let read = alerts.engine.read(move |reader| {
         let (id, level) = (&receipt.id, reader.feature_level()?);
         let (alert, handle) = id.get(..ID_CHARS).zip(id.get(ID_CHARS..2 * ID_CHARS)).unwrap_or_default();
         let found = reader.alert(alert)?.zip(reader.recipient_by_handle(alert, handle)?);
-        let news = found
-            .as_ref()
-            .filter(|(alert, recipient)| alert.is_open(now) && recipient.stage < Stage::Answered);
-        let of_person = news.and_then(|(alert, recipient)| about_person(alert, recipient, &receipt, level));
+        let rest = id.get(2 * ID_CHARS..).unwrap_or_default();
+        let notice = NOTICE_MARKS
+            .iter()
+            .find(|(_, mark)| rest.starts_with(mark))
+            .map_or(Notice::Alert, |(notice, _)| *notice);
+        let news = found.as_ref().filter(|(alert, recipient)| {
+            notice == Notice::Alert && alert.is_open(now) && recipient.stage < Stage::Answered
+        });
+        let mut of_person =
+            news.and_then(|(alert, recipient)| about_person(alert, recipient, &receipt, level));
         let of_gateway = match found {
             _ if level < feature_level::FOURTH => None,
             _ if receipt.is_delivered => Some(AlertProgressFact::TextDelivered { provider }),
@@ -35,6 +45,21 @@ pub(crate) async fn record(alerts: &Alerts, provider: String, receipt: SmsReceip
                 if lost_by.contains(&provider) && (resend || lost_by.len() < settings.sms.providers.len()) {
                     return Ok(Vec::new());
                 }
+                let is_current =
+                    notice == if alert.closure.is_some() { Notice::Closure } else { Notice::Update };
+                if is_current && level >= feature_level::FIFTH {
+                    let key = DeliveryKey {
+                        alert: alert.id.clone(),
+                        user: user.clone(),
+                        channel: Channel::Sms,
+                        notice,
+                        cause: Position::START,
+                    };
+                    let outcome =
+                        if resend { DeliveryOutcome::Retrying } else { DeliveryOutcome::Undelivered };
+                    of_person = Some(AlertProgressFact::AttemptEnded(key, outcome));
+                }
+                let resend = resend && notice == Notice::Alert;
                 Some(AlertProgressFact::TextLost { provider, alert: alert.id, user, resend })
             }
             None => id.starts_with(TEST_ID_START).then_some(AlertProgressFact::TextLost {

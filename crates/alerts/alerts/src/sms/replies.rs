@@ -135,7 +135,7 @@ fn by_codes(
                 && recipient.remote.is_none()
             {
                 found.push(Addressee {
-                    alert,
+                    alert: reader.translate(alert, &user)?,
                     recipient,
                     is_sender: has_number(reader, settings, &user, from)?,
                 });
@@ -161,14 +161,20 @@ fn by_number(
                 let end = alert.closure.as_ref().map_or(alert.expires_at(), |closure| closure.at);
                 let recipient =
                     reader.recipient(&alert.id, &user)?.filter(|_| now < end.saturating_add(AFTERMATH_MS));
+                let alert = reader.translate(alert, &user)?;
                 found.extend(recipient.map(|recipient| Addressee { alert, recipient, is_sender: true }));
             }
         }
     }
-    Ok(found.into_iter().max_by_key(|Addressee { alert, .. }| (alert.is_open(now), alert.position)))
+    Ok(found.into_iter().max_by_key(|one| (one.alert.is_open(now), one.needs_help(), one.alert.position)))
 }
 
 impl Addressee {
+    /// Returns true if the recipient was asked where they are.
+    fn needs_help(&self) -> bool {
+        self.alert.plan.check_in && self.recipient.choice() == alphorn_model::alert::NEED_HELP
+    }
+
     /// Returns true if the recipient has answered after a reply was sent.
     fn has_newer_answer(&self, reply: &SmsReply, key: &str, now: TimestampMs) -> bool {
         let Recipient { answer: Some(answer), last_answer_at, replied_at, replies, .. } = &self.recipient
@@ -217,8 +223,10 @@ impl Addressee {
             user: user.clone(),
             text: shorten(&text, NOTE_CHARS_MAX),
         });
-        let (sent_at, needs_hint) =
-            (reply.sent_at.filter(|_| choice.is_some()), self.is_sender && reading.choice.is_none());
+        let (sent_at, needs_hint) = (
+            reply.sent_at.filter(|_| choice.is_some()),
+            self.is_sender && reading.choice.is_none() && !self.needs_help(),
+        );
         let noted = (level >= feature_level::THIRD).then_some(AlertProgressFact::ReplyNoted {
             alert,
             user,

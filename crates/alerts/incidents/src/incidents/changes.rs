@@ -57,8 +57,13 @@ pub async fn open(principal: &Principal, id: String, new: NewIncident) -> Result
         let template = reader.incident_templates()?.into_iter().find(|(id, _)| *id == new.template);
         let (_, template) = template.ok_or_else(|| Refusal::not_found("template not found"))?;
         require(context.access.can_send(template.severity, None))?;
-        let opening =
-            Opening { title: new.title.clone(), template, by: context.access.user.clone(), drill: new.drill };
+        let opening = Opening {
+            title: new.title.clone(),
+            template,
+            by: context.access.user.clone(),
+            drill: new.drill,
+            alert: None,
+        };
         match reader.incident(&id)? {
             Some(existing) if existing.opening == opening => return Ok((Vec::new(), false)),
             Some(_) => return Err(conflict("another incident has this id").into()),
@@ -70,15 +75,25 @@ pub async fn open(principal: &Principal, id: String, new: NewIncident) -> Result
         {
             return Err(conflict("there are too many open incidents: close some of them").into());
         }
-        // They join before they answer, because they could not decrypt what is written before they join.
-        let mut people = vec![opening.by.clone()];
-        for rota in opening.template.roles.iter().filter_map(|role| role.rota.as_ref()) {
-            people.extend(on_call(reader, rota, context.now)?);
-        }
+        let people = first_members(reader, &opening, context.now)?;
         let action = context.action("alerts.open_incident", &id).with("drill", new.drill);
         Ok((vec![Fact::Incident(IncidentFact::Opened(Box::new(opening), people)), audit(action)], true))
     });
     decision.await
+}
+
+/// Returns who joins the room at once.
+pub(super) fn first_members(
+    reader: &Reader<'_>,
+    opening: &Opening,
+    now: TimestampMs,
+) -> Result<Vec<String>, ReadError> {
+    // They join before they answer, because they could not decrypt what is written before they join.
+    let mut people = vec![opening.by.clone()];
+    for rota in opening.template.roles.iter().filter_map(|role| role.rota.as_ref()) {
+        people.extend(on_call(reader, rota, now)?);
+    }
+    Ok(people)
 }
 
 /// Adds an entry to the timeline. A repeated request with the same transaction id adds nothing.

@@ -1,10 +1,20 @@
 //! The closing report of an incident.
 
 use alphorn_alert_tables::Incident;
+use alphorn_alert_tables::{Alert, prelude::*};
+use alphorn_alerts::{
+    access::Access,
+    audience::{RECIPIENTS_MAX, STAGES},
+    message::{answer_text, closure_lines},
+    queries::Queries as _,
+    texts::Texts,
+};
 use alphorn_alerts::{
     commands::conflict, people::Person, principal::Principal, report::cell, schedule::format_utc,
 };
+use alphorn_engine::ReadError;
 use alphorn_model::{Refusal, TimestampMs, text::escape_markup};
+use alphorn_store::Reader;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -47,14 +57,23 @@ pub async fn report(principal: &Principal, id: String, format: ReportFormat) -> 
             return Err(conflict("the incident is still open").into());
         }
         let content = content(reader, &incident, u32::MAX, incident.entries)?;
-        Ok(match format {
-            ReportFormat::Html => html(&incident, sections(&incident, &content, &server)),
-            ReportFormat::Csv => csv(sections(&incident, &content, &server)),
-            ReportFormat::Json => {
-                format!("{{\"server\": {}, \"report\": {:#}\n", json!(server), json!(content))
-            }
-        })
-    });
+        let texts = IncidentTexts::of(incident.opening.template.language);
+let alert = reader.alert(incident.opening.alert.as_deref().unwrap_or_default())?;
+let alert = alert.map(|alert| alert_rows(reader, &context.access, &alert, texts)).transpose()?;
+
+let mut sections = Vec::from(sections(&incident, &content, &server));
+let mut content = json!(content);
+if let Some(rows) = alert {
+let object = |[time, kind, text, person, by]: &[String; 5]| json!({ "time_utc": time, "kind": kind, "text": text, "person": person, "entered_by": by });
+content["alert"] = rows.iter().map(object).collect();
+sections.push((texts.alert, rows));
+}
+Ok(match format {
+ReportFormat::Html => html(&incident, sections),
+ReportFormat::Csv => csv(sections),
+ReportFormat::Json => format!("{{\"server\": {}, \"report\": {content:#}\n", json!(server)),
+})
+});
     read.await
 }
 
@@ -94,7 +113,58 @@ fn sections(incident: &Incident, content: &IncidentContent, server: &str) -> [Se
     ]
 }
 
-fn csv(sections: [Section; 4]) -> String {
+/// The course of the alert that has opened the incident. Only those who can see its board get the names.
+fn alert_rows(
+    reader: &Reader<'_>,
+    access: &Access,
+    alert: &Alert,
+    texts: &IncidentTexts,
+) -> Result<Vec<[String; 5]>, ReadError> {
+    let words = Texts::of(alert.plan.language);
+    let text = format!("{}\n{}", alert.plan.title, alert.plan.text);
+    let mut rows = vec![row(
+        Some(alert.raised_at),
+        texts.alert,
+        &text,
+        [None, Some(&Person::sender_of(reader, alert)?)],
+    )];
+
+    for update in &alert.updates {
+        let by = Person::find_optional(reader, update.by.as_deref())?;
+        rows.push(row(Some(update.at), texts.update, &update.content.text, [None, by.as_ref()]));
+    }
+    if let Some(closure) = &alert.closure {
+        let by = Person::find_optional(reader, closure.by.as_deref())?;
+        rows.push(row(Some(closure.at), closure_lines(words, alert).0, &closure.note, [None, by.as_ref()]));
+    }
+    rows.push(row(None, words.answered, &alert.answered.to_string(), [None, None]));
+    rows.push(row(
+        None,
+        texts.no_answer,
+        &alert.recipients.saturating_sub(alert.answered).to_string(),
+        [None, None],
+    ));
+
+    if access.can_see_all_alerts() || access.can_manage(alert) {
+        for stage in STAGES {
+            for recipient in reader.recipients(&alert.id, stage, "", RECIPIENTS_MAX)? {
+                let answer = recipient.answer.as_ref();
+                let by = Person::find_optional(reader, answer.and_then(|answer| answer.by.as_deref()))?;
+                let kind = answer_text(alert, &recipient).unwrap_or(texts.no_answer);
+                let people = [Some(&Person::of_recipient(reader, &recipient)?), by.as_ref()];
+                rows.push(row(
+                    answer.map(|answer| answer.at),
+                    kind,
+                    recipient.remark.as_deref().unwrap_or_default(),
+                    people,
+                ));
+            }
+        }
+    }
+    Ok(rows)
+}
+
+fn csv(sections: Vec<Section>) -> String {
     let mut csv = "\u{feff}section,time_utc,kind,text,person,entered_by\r\n".to_owned();
     for (name, rows) in sections {
         for row in rows {
@@ -106,7 +176,7 @@ fn csv(sections: [Section; 4]) -> String {
     csv
 }
 
-fn html(incident: &Incident, sections: [Section; 4]) -> String {
+fn html(incident: &Incident, sections: Vec<Section>) -> String {
     let (texts, title) =
         (IncidentTexts::of(incident.opening.template.language), escape_markup(&heading(&incident.opening)));
     let mut html = format!(

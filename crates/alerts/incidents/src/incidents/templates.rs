@@ -51,6 +51,12 @@ pub async fn save_template(
         if reader.incident_templates()?.iter().filter(|(other, _)| *other != id).count() >= TEMPLATES_MAX {
             return Err(conflict("there are too many templates: delete some of them").into());
         }
+        let alerts = reader.alert_templates(alphorn_alerts::plan::TEMPLATES_MAX)?;
+        if let Some((_, plan)) =
+            alerts.iter().find(|(_, plan)| template.is_none() && plan.incident.as_ref() == Some(&id))
+        {
+            return Err(conflict(&format!("the alert \"{}\" opens this incident", plan.title)).into());
+        }
         let name = if template.is_some() { "alerts.save_template" } else { "alerts.delete_template" };
         let changed = IncidentFact::TemplateChanged(id.clone(), template.clone().map(Box::new));
         Ok(vec![Fact::Incident(changed), audit(context.action(name, &format!("incident:{id}")))])

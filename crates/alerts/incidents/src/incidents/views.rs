@@ -31,6 +31,9 @@ pub(super) struct IncidentSummary {
     update_seconds: u32,
     /// The encrypted room, as soon as it exists.
     room_id: Option<String>,
+    /// The alert that has opened it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    alert_id: Option<String>,
 }
 
 /// A role in an incident.
@@ -157,6 +160,7 @@ fn summary(reader: &Reader<'_>, incident: &Incident) -> Result<IncidentSummary, 
         id: incident.id.clone(),
         title: incident.opening.title.clone(),
         drill: incident.opening.drill,
+        alert_id: incident.opening.alert.clone(),
         opened_by: Person::find(reader, &incident.opening.by)?,
         opened_at: incident.opened_at,
         closed_at: incident.closed_at,

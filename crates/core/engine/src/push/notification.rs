@@ -158,6 +158,9 @@ impl<'a> Candidate<'a> {
         fields["devices"] = json!([device]);
         if verdict.is_priority && pusher.kind == PusherKind::WebPush {
             fields[PRIORITY] = "urgent".into();
+            if self.is_silent() {
+                fields["io.alphorn.silent"] = true.into();
+            }
         }
         let mut unread = None;
         if !pusher.disable_badge_count {
@@ -228,10 +231,19 @@ impl<'a> Candidate<'a> {
         if is_priority && !outcome.notify {
             tweaks.insert("sound".to_owned(), "default".into());
         }
+        if self.is_silent() {
+            tweaks.remove("sound");
+        }
         // An encrypted event may be a mention or a call.
         let is_encrypted = self.head.event_type == "m.room.encrypted";
         let is_urgent = is_priority || is_encrypted || outcome.highlight || tweaks.contains_key("sound");
         Ok(Some(Verdict { user, event: visible_event, tweaks, is_urgent, is_priority }))
+    }
+
+    /// Returns true for an urgent alert that must make no sound, such as a lockdown.
+    fn is_silent(&self) -> bool {
+        let says_so = |event: Value| event["content"]["io.alphorn.alert"]["silent"] == true;
+        self.mark == Some(Mark::Alert) && serde_json::from_str(self.event.pdu.get()).is_ok_and(says_so)
     }
 }
 

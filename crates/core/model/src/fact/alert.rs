@@ -4,7 +4,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     OwnedRoomId, Position, TimestampMs,
-    alert::{Answer, Channel, Closure, Contact, DeliveryOutcome, Notice, Plan, Proposal, Roles, Stage},
+    alert::{
+        AlertUpdate, Answer, Channel, Closure, Contact, DeliveryOutcome, Notice, Plan, Proposal, Roles, Stage,
+    },
     place::Place,
     site_alert::{SiteProblem, SiteReport},
 };
@@ -78,6 +80,18 @@ pub enum AlertFact {
     },
     /// The server's clock has jumped, so the lifetime begins again.
     ClockChanged {},
+    /// There is news for the recipients.
+    Updated {
+        /// The news.
+        update: AlertUpdate,
+        /// Who has written it; `None` for another site.
+        by: Option<String>,
+    },
+    /// The caller who has raised it has said something.
+    WordsRecorded {
+        /// A-law samples at 8 kHz, in Base64.
+        audio: String,
+    },
 }
 
 /// What happened to messages and recipients. These facts have no precondition, so that nodes never conflict.
@@ -125,6 +139,13 @@ pub enum AlertProgressFact {
         user: String,
         /// Whether it is silent.
         is_blocked: bool,
+    },
+    /// A recipient has called back, and may have heard the alert.
+    CalledBack {
+        /// The id of the alert.
+        alert: String,
+        /// The recipient.
+        user: String,
     },
     /// A text message has reached a phone.
     TextDelivered {

@@ -73,7 +73,8 @@ impl AlertMessage {
             return Ok(is_test.then_some(Self { alert: None, text, priority: 5, buttons: Vec::new() }));
         };
         let mut buttons = Vec::new();
-        let asks = about["notice"] == "alert";
+        // An update replaces the notification of the alert, so it needs the buttons too.
+        let asks = about["notice"] == "alert" || (about["notice"] == "update" && alert.awaits_answer);
         if asks {
             if !alert.awaits_answer {
                 return Ok(None);
@@ -90,6 +91,7 @@ impl AlertMessage {
             }
         }
         let priority = match notification.is_priority {
+            _ if alert.plan.silent => 2,
             true if asks && alert.plan.severity == Severity::Critical => 5,
             true => 4,
             false if is_quiet(reader, &pusher.user, now)? => 2,

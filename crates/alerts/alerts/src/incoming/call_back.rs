@@ -1,0 +1,108 @@
+//! Somebody calls back, hears their alerts, and answers them.
+
+use std::{cmp::Reverse, time::Duration};
+
+use alphorn_alert_channels::voice::{Call, IncomingCall, Passage, Reaction, SipCall};
+use alphorn_alert_tables::{Alert, prelude::*};
+use alphorn_engine::ReadError;
+use alphorn_model::{
+    TimestampMs,
+    alert::{Channel, Notice},
+    fact::AlertProgressFact,
+    place::is_place,
+};
+use alphorn_store::Reader;
+
+use super::Caller;
+use crate::{
+    conversation::Conversation,
+    message::{Message, Occasion, compose},
+    people::is_active,
+    queries::Queries as _,
+    schedule::DAY_MS,
+    service::Alerts,
+    texts::PhoneTexts,
+};
+
+/// Most alerts in one call, and most owners of a phone whose alerts are looked up.
+const ALERTS_MAX: usize = 5;
+const OWNERS_MAX: usize = 200;
+
+struct News {
+    alert: Alert,
+    user: String,
+    message: Message,
+}
+
+pub(super) async fn take(alerts: &Alerts, caller: &Caller, call: IncomingCall) -> anyhow::Result<()> {
+    tell(alerts, caller, SipCall::answer(call).await?).await
+}
+
+pub(super) async fn tell(alerts: &Alerts, caller: &Caller, call: SipCall) -> anyhow::Result<()> {
+    let mut call = Call::Sip(call);
+    let service = alerts.clone();
+    let owners = caller.owners.clone();
+    let read = alerts.read(move |reader| {
+        let language = reader.language_of(owners.first().map_or("", String::as_str))?;
+        Ok((news(reader, &service, &owners)?, language.unwrap_or(service.settings.language)))
+    });
+    let (news, language) = read.await?;
+
+    if news.is_empty() {
+        let text = [Passage::Text(language, PhoneTexts::of(language).no_alert.to_owned())];
+        call.say(&*alerts.settings.voice.speech.record(&text).await?, Duration::ZERO).await?;
+    }
+    for News { alert, user, message } in &news {
+        // From now on, the updates and the end come by phone too.
+        alerts
+            .record(vec![AlertProgressFact::CalledBack { alert: alert.id.clone(), user: user.clone() }])
+            .await?;
+
+        let conversation = Conversation::prepare(alerts, alert, message, user, &caller.owners).await?;
+        if conversation.hold(&mut call).await? == Reaction::HungUp {
+            break;
+        }
+    }
+    Ok(())
+}
+
+/// Returns the open alerts of a phone's owners, real and unanswered ones first, or else the last one that has ended today.
+fn news(reader: &Reader<'_>, alerts: &Alerts, owners: &[String]) -> Result<Vec<News>, ReadError> {
+    let now = alerts.engine.now_ms();
+    let ended_at =
+        |alert: &Alert| -> Option<TimestampMs> { alert.closure.as_ref().map(|closure| closure.at) };
+
+    let mut found = Vec::new();
+    for user in owners.iter().take(OWNERS_MAX) {
+        if is_place(user) || is_active(reader, user)? {
+            for alert in
+                [reader.open_alerts_to(user, ALERTS_MAX)?, reader.recent_alerts_to(user, ALERTS_MAX)?]
+                    .concat()
+            {
+                let is_answered =
+                    reader.recipient(&alert.id, user)?.is_some_and(|recipient| recipient.answer.is_some());
+                found.push((alert, user, is_answered));
+            }
+        }
+    }
+    found.retain(|(alert, ..)| ended_at(alert).is_none_or(|at| now.abs_diff(at) < DAY_MS));
+    found.sort_by_key(|(alert, _, is_answered)| {
+        (ended_at(alert).map(Reverse), alert.drill, *is_answered, Reverse(alert.plan.severity))
+    });
+
+    let mut news: Vec<News> = Vec::new();
+    for (alert, user, is_answered) in found {
+        let notice = match alert.closure {
+            _ if news.len() == ALERTS_MAX => break,
+            _ if news.iter().any(|known| known.alert.id == alert.id) => continue,
+            Some(_) if news.is_empty() => Notice::Closure,
+            Some(_) => break,
+            None if alert.filled && !is_answered => Notice::Filled,
+            None => Notice::Alert,
+        };
+        let occasion = Occasion { user, channel: Channel::Voice, notice, since: 0, in_doubt: false };
+        let message = compose(reader, &alerts.settings, &alert, occasion)?;
+        news.push(News { alert, user: user.clone(), message });
+    }
+    Ok(news)
+}
