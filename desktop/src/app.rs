@@ -11,13 +11,16 @@ use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
 use crate::{
-    client::{Client, agents},
+    client::{Client, agents, now_ms},
     model::{FOR_GOOD, Model, POSTPONEMENT, Pending},
+    platform,
     protocol::{Failure, State},
-    settings::{Folder, Link, Machine, server_url},
-    sound::{Player, Sound, Speaker},
+    session::Watcher,
+    settings::{Folder, Link, Machine, Request, server_url},
+    sound::{Player, Sound},
     texts,
     view::{Action, Screen, View},
+    watchdog::{Beat, Heartbeat},
 };
 
 pub const TICK: Duration = Duration::from_millis(100);
@@ -42,7 +45,11 @@ pub struct App {
     model: Model,
     shown: Screen,
     player: Player,
-    open_url: fn(&str) -> bool,
+    session: Watcher,
+    heartbeat: Heartbeat,
+    has_display: bool,
+    /// Tells this process from others with the same link, as on a terminal server.
+    instance: String,
     client: Option<Arc<Client>>,
     events: (mpsc::SyncSender<Event>, mpsc::Receiver<Event>),
     /// The nodes in the saved link, or `None` if it is not saved.
@@ -72,7 +79,7 @@ fn encode(text: &str) -> String {
 }
 
 impl App {
-    pub fn start(machine: Machine, folder: Folder, speaker: Speaker, open_url: fn(&str) -> bool) -> Self {
+    pub fn start(machine: Machine, folder: Folder, heartbeat: Heartbeat, has_display: bool) -> Self {
         let saved =
             folder.link().filter(|link| machine.server.as_ref().is_none_or(|server| *server == link.server));
         let address = machine
@@ -93,11 +100,14 @@ impl App {
                 machine.place_key.is_some(),
                 address,
             ),
+            session: Watcher::start(machine.place_key.is_some(), has_display),
             machine,
             folder,
             shown: Screen::new(Instant::now()),
-            player: Player::start(speaker),
-            open_url,
+            player: Player::start(platform::SPEAKER),
+            heartbeat,
+            has_display,
+            instance: format!("{:016x}", getrandom::u64().unwrap_or_else(|_| std::process::id().into())),
             client: None,
             events: mpsc::sync_channel(64),
             saved_nodes: None,
@@ -105,6 +115,9 @@ impl App {
             test_until: Instant::now(),
             last_tick: SystemTime::now(),
         };
+        app.model.spares_screen = app.machine.spares_screen;
+        app.model.time_of_day = platform::time_of_day;
+
         match link {
             Ok(link) => app.connect(link),
             Err(failure) => app.model.receive(Err(failure), Instant::now()),
@@ -119,9 +132,10 @@ impl App {
             Err(cause) => return self.model.receive(Err(Failure::Refused(cause)), Instant::now()),
         };
         let (events, works) = (self.events.0.clone(), Arc::clone(&self.player.works));
-        thread::spawn(move || {
-            client.follow(|| works.load(Relaxed), |result| drop(events.send(Event::Synced(result))))
-        });
+        let can_show = Arc::clone(&self.session.can_show);
+        let instance = self.instance.clone();
+        let abilities = move || json!({ "can_sound": works.load(Relaxed), "can_show": can_show.load(Relaxed), "instance": instance });
+        thread::spawn(move || client.follow(abilities, |result| drop(events.send(Event::Synced(result)))));
     }
 
     fn link(&self) -> Option<Link> {
@@ -134,6 +148,11 @@ impl App {
 
     pub fn status(&self) -> (bool, &'static str) {
         self.model.status()
+    }
+
+    #[cfg(unix)]
+    pub const fn spares_screen(&self) -> bool {
+        self.machine.spares_screen
     }
 
     pub const fn open_window(&mut self) {
@@ -153,12 +172,29 @@ impl App {
         while let Ok(event) = self.events.1.try_recv() {
             self.handle(event, now);
         }
-        self.model.is_window_open |= self.folder.take_window_request();
+        self.model.is_window_open |= self.folder.take(Request::Show);
         self.model.can_sound = self.player.works.load(Relaxed);
+        self.model.clock_ms = now_ms();
+
         let (view, sound) = self.model.decide(now);
+        if self.model.has_news {
+            self.session.wake_display();
+        }
+        self.heartbeat.send(self.beat());
+
         self.model.is_window_open &= view.as_ref().is_none_or(|view| !view.is_unasked);
         self.player.set(sound.max((now < self.test_until).then_some(Sound::Siren)));
         self.shown.replace(view, now)
+    }
+
+    fn beat(&self) -> Beat {
+        if !self.has_display {
+            Beat::NoDisplay
+        } else if self.model.is_busy() {
+            Beat::Busy
+        } else {
+            Beat::Idle
+        }
     }
 
     fn handle(&mut self, event: Event, now: Instant) {
@@ -189,8 +225,12 @@ impl App {
         }
     }
 
-    /// Nobody may be in front of the screen, so an alert never counts as seen.
+    /// Nobody may be in front of the screen, so an alert never counts as seen. Behind a lock, it has not even arrived.
     fn confirm_alerts(&mut self) {
+        if !self.session.can_show.load(Relaxed) {
+            return;
+        }
+
         let (alerts, can_sound) =
             (self.model.state.as_ref().map_or(&[][..], |state| &state.alerts), self.model.can_sound);
         self.receipts.retain(|id, _| alerts.iter().any(|alert| alert.id == *id));
@@ -281,7 +321,7 @@ impl App {
     /// The browser's session belongs to the server's own address, and its client finds the other nodes itself.
     fn browse(&mut self, page: &str) {
         let failed =
-            self.link().map(|link| format!("{}/{page}", link.server)).filter(|url| !(self.open_url)(url));
+            self.link().map(|link| format!("{}/{page}", link.server)).filter(|url| !platform::open_url(url));
         self.model.notice = failed.map(|url| (self.model.texts.no_browser, url));
     }
 

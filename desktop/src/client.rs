@@ -6,7 +6,7 @@ use std::{
         atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed},
     },
     thread::sleep,
-    time::Duration,
+    time::{Duration, UNIX_EPOCH},
 };
 
 use serde::de::DeserializeOwned;
@@ -28,6 +28,11 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 const RETRY_PAUSE: Duration = Duration::from_secs(2);
 const RESPONSE_BYTES_MAX: u64 = 1 << 20;
 const NODES_MAX: usize = 20;
+
+/// The time by this computer's clock.
+pub fn now_ms() -> i64 {
+    UNIX_EPOCH.elapsed().unwrap_or_default().as_millis() as i64
+}
 
 /// Returns the direct way, and the one through the proxy if there is one.
 pub fn agents(machine: &Machine) -> Result<Vec<Agent>, String> {
@@ -169,13 +174,15 @@ impl Client {
         }
     }
 
-    /// Reports each state and each failure, until the client is stopped.
-    pub fn follow(&self, can_sound: impl Fn() -> bool, report: impl Fn(Result<State, Failure>)) {
+    /// Reports each state and each failure, until the client is stopped. `abilities` is what each request tells the server.
+    pub fn follow(&self, abilities: impl Fn() -> Value, report: impl Fn(Result<State, Failure>)) {
         let (mut known, mut refusals) = (None, 0_u32);
         loop {
             let waited = known.take().and_then(|known: String| {
-                let (route, body) =
-                    (self.route.load(Relaxed), json!({ "known": known, "can_sound": can_sound() }));
+                let route = self.route.load(Relaxed);
+                let mut body = abilities();
+                body["known"] = json!(known);
+
                 let sync: Option<Sync> = self.post(route, "sync", &body, WAITING_TIMEOUT).ok();
                 let usable = sync.filter(|sync| !sync.state.is_cut_off || sync.version != known);
                 if usable.is_none() {
@@ -183,16 +190,15 @@ impl Client {
                 }
                 usable
             });
-            let result =
-                waited.map_or_else(|| self.post_anywhere("sync", &json!({ "can_sound": can_sound() })), Ok);
+            let result = waited.map_or_else(|| self.post_anywhere("sync", &abilities()), Ok);
             if self.is_stopped.load(Relaxed) {
                 return;
             }
             refusals = if matches!(result, Err(Failure::Unpaired)) { refusals + 1 } else { 0 };
-            report(result.map(|Sync { version, state, nodes }| {
+            report(result.map(|Sync { version, state, nodes, now }| {
                 self.learn(nodes);
                 known = Some(version);
-                state
+                State { clock_offset_ms: now.map_or(0, |now| now.saturating_sub(now_ms())), ..state }
             }));
             // A pairing takes minutes at most.
             sleep(match (&known, refusals) {

@@ -1,19 +1,23 @@
 //! Linux: a window of GTK, and a tray icon by the StatusNotifierItem protocol.
 
+pub mod process;
+mod session;
 mod speaker;
 mod window;
+mod x11;
 
 use std::{
     cell::RefCell,
     io,
     path::{Path, PathBuf},
-    process::Command,
+    process::{Command, Stdio},
     rc::Rc,
     sync::mpsc,
 };
 
 use gtk4::{gio, glib};
 use ksni::blocking::TrayMethods as _;
+pub use session::{Session, session_name};
 pub use speaker::SPEAKER;
 
 use crate::{
@@ -36,9 +40,14 @@ pub fn open_url(url: &str) -> bool {
     gio::AppInfo::launch_default_for_uri(url, gio::AppLaunchContext::NONE).is_ok()
         || Command::new("xdg-open")
             .arg(url)
+            .stdin(Stdio::null())
             .spawn()
             .map(|mut child| std::thread::spawn(move || child.wait()))
             .is_ok()
+}
+
+pub fn time_of_day(time_ms: i64) -> Option<String> {
+    Some(glib::DateTime::from_unix_local(time_ms / 1_000).ok()?.format("%H:%M").ok()?.into())
 }
 
 pub fn show_error(text: &str) {
@@ -95,11 +104,33 @@ pub fn prepare() -> io::Result<()> {
     Err(Command::new(std::env::current_exe()?).args(std::env::args_os().skip(1)).envs(settings).exec())
 }
 
-pub fn run(app: App) -> Result<(), Box<dyn std::error::Error + Send + Sync>> {
+/// Sounds, and tells the server that nothing is shown. Returns when a display has appeared, because GTK tries only once per process.
+fn run_without_display(mut app: App) {
+    const TICKS_PER_ATTEMPT: u32 = 50;
+
+    eprintln!("there is no display: alerts only sound");
+    loop {
+        for _ in 0..TICKS_PER_ATTEMPT {
+            app.tick();
+            std::thread::sleep(TICK);
+        }
+        if x11rb::connect(None).is_ok() {
+            return;
+        }
+    }
+}
+
+/// `start` is told whether there is a display.
+pub fn run(start: impl FnOnce(bool) -> App) -> Result<(), crate::Error> {
     glib::set_prgname(Some("alphorn-desktop"));
     // Wayland does not let a window raise itself.
     gtk4::gdk::set_allowed_backends("x11,wayland");
-    gtk4::init()?;
+    if gtk4::init().is_err() || gtk4::gdk::Display::default().is_none() {
+        run_without_display(start(false));
+        return Ok(());
+    }
+
+    let app = start(true);
     let ((clicks, clicked), mut status) = (mpsc::sync_channel(1), app.status());
     let (tray, app) = (start_tray(Tray { status, clicks }), Rc::new(RefCell::new(app)));
     let mut windows = window::Windows::new(Rc::clone(&app));

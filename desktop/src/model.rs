@@ -1,5 +1,6 @@
 //! Decides what is shown and heard. It has neither a clock nor a network.
 
+mod messages;
 #[cfg(test)]
 mod tests;
 
@@ -9,7 +10,7 @@ use std::{
 };
 
 use crate::{
-    protocol::{Alert, Call, Failure, Severity, State},
+    protocol::{Call, Failure, State},
     sound::Sound,
     texts::Texts,
     view::{Action, Colour, View},
@@ -38,6 +39,12 @@ pub struct Model {
     /// The code of a pairing that is under way.
     pub code: Option<String>,
     pub can_sound: bool,
+    pub spares_screen: bool,
+    /// The time by this computer's clock, and how a time of day is written here.
+    pub clock_ms: i64,
+    pub time_of_day: fn(i64) -> Option<String>,
+    /// Whether the last decision has found something new that is worth waking the display.
+    pub has_news: bool,
     pub is_window_open: bool,
     pub notice: Option<(&'static str, String)>,
     pub pending: Vec<Pending>,
@@ -47,12 +54,8 @@ pub struct Model {
     failure: Option<Failure>,
     /// When the window reports the failure, unless the user has seen it.
     warn_at: Option<Instant>,
-    /// Since when each round of an alert has been on the screen.
-    sounding: HashMap<String, Instant>,
-}
-
-fn round_key(alert: &Alert) -> String {
-    if alert.withdrawn { format!("{} withdrawn", alert.id) } else { format!("{} {}", alert.id, alert.round) }
+    /// Since when each message has been on the screen.
+    shown_since: HashMap<String, Instant>,
 }
 
 fn call_key(call: &Call) -> String {
@@ -67,6 +70,10 @@ impl Model {
             address,
             code: None,
             can_sound: true,
+            spares_screen: false,
+            clock_ms: 0,
+            time_of_day: |_| None,
+            has_news: false,
             is_window_open: false,
             notice: None,
             pending: Vec::new(),
@@ -74,7 +81,7 @@ impl Model {
             state: None,
             failure: None,
             warn_at: None,
-            sounding: HashMap::new(),
+            shown_since: HashMap::new(),
         }
     }
 
@@ -101,6 +108,13 @@ impl Model {
         }
     }
 
+    /// Whether a restart would lose something that the server cannot give back.
+    pub fn is_busy(&self) -> bool {
+        !self.pending.is_empty()
+            || self.code.is_some()
+            || (self.failure.is_some() && !self.shown_since.is_empty())
+    }
+
     /// Whether alerts ring, and the same in words.
     pub fn status(&self) -> (bool, &'static str) {
         match (&self.failure, &self.state) {
@@ -114,40 +128,38 @@ impl Model {
 
     pub fn decide(&mut self, now: Instant) -> (Option<View>, Option<Sound>) {
         self.hidden.retain(|_, until| now < *until);
-        let is_shown = |key: &String| !self.hidden.contains_key(key);
-        let all = self.state.iter().flat_map(|state| &state.alerts);
-        let mut alerts = Vec::from_iter(
-            all.filter(|alert| is_shown(&round_key(alert)) && (alert.withdrawn || is_shown(&alert.id))),
-        );
-        alerts.sort_by_key(|alert| {
-            (!alert.withdrawn && alert.severity == Severity::Information, alert.withdrawn)
-        });
-        self.sounding.retain(|key, _| alerts.iter().any(|alert| round_key(alert) == *key));
+        let messages = self.messages();
+        self.shown_since.retain(|key, _| messages.iter().any(|message| message.key == *key));
+        self.has_news = messages
+            .iter()
+            .any(|message| message.wakes_display() && !self.shown_since.contains_key(&message.key));
+
         let mut sound = None;
-        for alert in &alerts {
-            let (own, seconds) = match alert.severity {
-                Severity::Critical if !alert.withdrawn => {
-                    (if alert.drill { Sound::Drill } else { Sound::Siren }, 300)
-                }
-                Severity::Urgent if !alert.withdrawn => (Sound::Chime, 30),
-                _ => (Sound::Chime, 1),
-            };
-            let age = now - *self.sounding.entry(round_key(alert)).or_insert(now);
-            sound = sound.max((age.as_secs() < seconds).then_some(own));
+        let mut is_fresh = false;
+        for message in &messages {
+            let since = *self.shown_since.entry(message.key.clone()).or_insert(now);
+            if now - since < message.fresh_for {
+                sound = sound.max(message.sound);
+                is_fresh = true;
+            }
         }
+
         let call = self
             .state
             .as_ref()
             .and_then(|state| state.call.as_ref())
-            .filter(|call| is_shown(&call_key(call)));
-        let alert = alerts.first().map(|alert| self.alert_view(alert, alerts.len() - 1));
+            .filter(|call| !self.hidden.contains_key(&call_key(call)));
+        let alert = messages.first().map(|message| self.message_view(message, messages.len() - 1));
         let wants_status = self.is_window_open || self.warn_at.is_some_and(|at| at <= now);
         let view = (alert.clone().filter(|view| view.covers_screen))
             .or_else(|| call.map(|call| self.call_view(call)))
             .or_else(|| self.problem_view(now))
             // The button for help must not wait behind an alert that has stopped sounding.
-            .or(alert.filter(|_| !self.is_window_open || sound.is_some()))
+            .or(alert.filter(|_| !self.is_window_open || is_fresh))
             .or_else(|| wants_status.then(|| self.status_view()));
+
+        // On a clinical display, a critical alert keeps its precedence and loses only its size.
+        let view = view.map(|view| View { covers_screen: view.covers_screen && !self.spares_screen, ..view });
         (view.map(|view| self.with_keys(view)), sound.max(call.map(|_| Sound::Ring)))
     }
 
@@ -156,45 +168,6 @@ impl Model {
             *label += &format!("   ({}+{digit})", self.texts.keys);
         }
         view
-    }
-
-    fn alert_view(&self, alert: &Alert, others: usize) -> View {
-        let (texts, is_pressing) = (self.texts, !alert.withdrawn && alert.severity != Severity::Information);
-        let answers = (1..=9).zip(&alert.answers).filter(|_| !alert.withdrawn);
-        let answers = answers
-            .map(|(choice, label)| (label.clone(), Action::Answer { alert: alert.id.clone(), choice }));
-        let last = if is_pressing {
-            (texts.later.to_owned(), Action::Postpone(round_key(alert)))
-        } else {
-            (texts.close.to_owned(), Action::Dismiss(round_key(alert)))
-        };
-        let join = |parts: &[(bool, &str)]| {
-            Vec::from_iter(parts.iter().filter(|(is_shown, _)| *is_shown).map(|(_, text)| *text)).join(" · ")
-        };
-        let (owner, (rings, status)) = (self.state.as_ref().map_or("", |state| &state.name), self.status());
-        View {
-            colour: match alert.severity {
-                _ if !is_pressing => Colour::Plain,
-                _ if alert.drill => Colour::Drill,
-                Severity::Critical => Colour::Critical,
-                _ => Colour::Urgent,
-            },
-            covers_screen: is_pressing && alert.severity == Severity::Critical,
-            is_unasked: true,
-            heading: join(&[
-                (alert.drill, texts.drill),
-                (alert.withdrawn, texts.withdrawn),
-                (true, &alert.title),
-            ]),
-            text: alert.text.clone(),
-            note: join(&[
-                (true, &format!("{} → {owner}", alert.sender)),
-                (others > 0, &format!("{} {others}", texts.more)),
-                (!rings, status),
-            ]),
-            field: None,
-            buttons: answers.chain([last]).collect(),
-        }
     }
 
     fn call_view(&self, call: &Call) -> View {

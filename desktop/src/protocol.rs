@@ -1,4 +1,5 @@
-//! What the server sends. `docs/alerts-api.openapi.json` describes it under the tag `desktop`.
+//! What the server sends. `docs/alerts-api.openapi.json` describes it under the tag `desktop`. Older servers lack the fields that
+//! have a default.
 
 use serde::Deserialize;
 
@@ -23,6 +24,32 @@ pub struct Alert {
     pub sender: String,
     pub round: u32,
     pub withdrawn: bool,
+    #[serde(default)]
+    pub raised_at: Option<i64>,
+    #[serde(default)]
+    pub silent: bool,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum NoticeKind {
+    Ended,
+    Help,
+    /// Also whatever a later server may add.
+    #[serde(other)]
+    Update,
+}
+
+/// News about an alert that no longer waits for an answer.
+#[derive(Debug, Clone, Deserialize)]
+pub struct Notice {
+    pub key: String,
+    pub kind: NoticeKind,
+    pub title: String,
+    pub text: String,
+    pub at: i64,
+    pub drill: bool,
+    pub silent: bool,
 }
 
 #[derive(Debug, Clone, Deserialize)]
@@ -49,9 +76,14 @@ pub struct Help {
 pub struct State {
     pub name: String,
     pub alerts: Vec<Alert>,
+    #[serde(default)]
+    pub notices: Vec<Notice>,
     pub call: Option<Call>,
     pub help: Option<Help>,
     pub is_cut_off: bool,
+    /// How far the server's clock is ahead of this computer's.
+    #[serde(skip)]
+    pub clock_offset_ms: i64,
 }
 
 #[derive(Debug, Deserialize)]
@@ -59,6 +91,8 @@ pub struct Sync {
     pub version: String,
     pub state: State,
     pub nodes: Vec<String>,
+    #[serde(default)]
+    pub now: Option<i64>,
 }
 
 /// Why a request has failed.

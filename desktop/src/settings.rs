@@ -1,7 +1,7 @@
 //! What an administrator has set for the computer, and what the program remembers for its user.
 
 use std::{
-    fs::{self, File, TryLockError},
+    fs::{self, File},
     io::{self, Write as _},
     path::{Path, PathBuf},
 };
@@ -15,6 +15,8 @@ pub struct Machine {
     pub proxy: Option<String>,
     /// A file with certificate authorities, which are trusted in addition to those of the system.
     pub authority: Option<String>,
+    /// A clinical display: no alert covers it or takes its keyboard.
+    pub spares_screen: bool,
 }
 
 impl Machine {
@@ -27,6 +29,8 @@ impl Machine {
             place_key: value("PLACE_KEY"),
             proxy: value("PROXY"),
             authority: value("AUTHORITY"),
+            spares_screen: value("COVER_SCREEN")
+                .is_some_and(|text| !["yes", "true", "on", "1"].contains(&text.to_lowercase().as_str())),
         }
     }
 
@@ -67,28 +71,48 @@ pub struct Link {
     pub nodes: Vec<String>,
 }
 
-/// The user's folder, which only one process can have.
+/// What a further start of the program asks of the one that runs.
+#[derive(Debug, Clone, Copy)]
+pub enum Request {
+    Show,
+    Quit,
+    /// Quit if there is no working window.
+    GiveWay,
+}
+
+/// The user's folder. All of their sessions share the link, and each has its own lock and requests.
 pub struct Folder {
     pub path: PathBuf,
-    _lock: File,
+    session: String,
 }
 
 impl Folder {
-    /// `None` if the program runs already.
-    pub fn claim(path: PathBuf, wants_window: bool) -> io::Result<Option<Self>> {
+    pub fn open(path: PathBuf, session: &str) -> io::Result<Self> {
         fs::create_dir_all(&path)?;
         #[cfg(unix)]
         fs::set_permissions(&path, std::os::unix::fs::PermissionsExt::from_mode(0o700))?;
-        if wants_window {
-            File::create(path.join("show"))?;
-        }
-        let lock = File::options().write(true).create(true).truncate(false).open(path.join("lock"))?;
-        // Where locks do not work, two programs are better than none.
-        Ok((!matches!(lock.try_lock(), Err(TryLockError::WouldBlock))).then_some(Self { path, _lock: lock }))
+
+        Ok(Self { path, session: session.replace(|letter: char| !letter.is_ascii_alphanumeric(), "_") })
     }
 
-    pub fn take_window_request(&self) -> bool {
-        fs::remove_file(self.path.join("show")).is_ok()
+    pub fn lock_file(&self) -> io::Result<File> {
+        File::options()
+            .write(true)
+            .create(true)
+            .truncate(false)
+            .open(self.path.join(format!("lock-{}", self.session)))
+    }
+
+    fn request_file(&self, request: Request) -> PathBuf {
+        self.path.join(format!("{request:?}-{}", self.session).to_lowercase())
+    }
+
+    pub fn ask(&self, request: Request) -> io::Result<()> {
+        File::create(self.request_file(request)).map(drop)
+    }
+
+    pub fn take(&self, request: Request) -> bool {
+        fs::remove_file(self.request_file(request)).is_ok()
     }
 
     pub fn link(&self) -> Option<Link> {
@@ -96,11 +120,12 @@ impl Folder {
     }
 
     pub fn save(&self, link: &Link) -> io::Result<()> {
-        let mut file = File::create(self.path.join("link.new"))?;
+        let draft = self.path.join(format!("link-{}.new", self.session));
+        let mut file = File::create(&draft)?;
         file.write_all(&serde_json::to_vec(link)?)?;
         file.sync_all()?;
         drop(file);
-        fs::rename(self.path.join("link.new"), self.path.join("link.json"))
+        fs::rename(draft, self.path.join("link.json"))
     }
 }
 
@@ -111,11 +136,12 @@ mod tests {
     #[test]
     fn settings_are_read_as_people_write_them() {
         let found = Machine::parse(
-            "\u{feff}server = \"Chat.example.org:8448/#/alerts\"\r\n#PROXY=x\r\nPLACE_KEY= aB3 \r\nAUTHORITY=\r\n",
+            "\u{feff}server = \"Chat.example.org:8448/#/alerts\"\r\n#PROXY=x\r\nPLACE_KEY= aB3 \r\nAUTHORITY=\r\ncover_screen=No",
         );
         let expected = Machine {
             server: Some("https://chat.example.org:8448".into()),
             place_key: Some("aB3".into()),
+            spares_screen: true,
             ..Machine::default()
         };
         assert_eq!(found, expected);

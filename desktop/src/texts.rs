@@ -27,7 +27,32 @@ pub struct Texts {
     pub help_failed: &'static str,
     pub help_sent: &'static str,
     pub not_saved: &'static str,
+    pub update: &'static str,
+    pub ended: &'static str,
+    pub help_news: &'static str,
+    pub silent: &'static str,
+    pub raised: &'static str,
+    pub just_now: &'static str,
+    pub ago: &'static str,
+    pub days: &'static str,
     pub no_browser: &'static str,
+}
+
+impl Texts {
+    /// Such as "7 h 3 min ago". The symbols of the units are the same in all four languages.
+    pub fn age(&self, age_ms: i64) -> String {
+        const MINUTE_MS: i64 = 60_000;
+        const HOUR: i64 = 60;
+        const DAY: i64 = 24 * HOUR;
+
+        let span = match age_ms / MINUTE_MS {
+            ..1 => return self.just_now.to_owned(),
+            minutes @ 1..HOUR => format!("{minutes} min"),
+            minutes if minutes < 2 * DAY => format!("{} h {} min", minutes / HOUR, minutes % HOUR),
+            minutes => self.days.replace("{}", &(minutes / DAY).to_string()),
+        };
+        self.ago.replace("{}", &span)
+    }
 }
 
 pub fn for_locale(locale: &str) -> &'static Texts {
@@ -66,6 +91,14 @@ const EN: Texts = Texts {
     help_failed: "The call for help has failed. Use the phone.",
     help_sent: "Help has been called",
     not_saved: "The pairing cannot be saved",
+    update: "Update",
+    ended: "Ended",
+    help_news: "Your call for help",
+    silent: "Silent alert",
+    raised: "Raised at",
+    just_now: "just now",
+    ago: "{} ago",
+    days: "{} days",
     no_browser: "Open this address in your browser",
 };
 
@@ -96,6 +129,14 @@ const DE: Texts = Texts {
     help_failed: "Der Hilferuf ist fehlgeschlagen. Rufen Sie an.",
     help_sent: "Hilfe wurde gerufen",
     not_saved: "Die Kopplung kann nicht gespeichert werden",
+    update: "Neue Information",
+    ended: "Beendet",
+    help_news: "Ihr Hilferuf",
+    silent: "Stiller Alarm",
+    raised: "Ausgelöst um",
+    just_now: "soeben",
+    ago: "vor {}",
+    days: "{} Tagen",
     no_browser: "Öffnen Sie diese Adresse im Browser",
 };
 
@@ -126,6 +167,14 @@ const FR: Texts = Texts {
     help_failed: "L’appel à l’aide a échoué. Téléphonez.",
     help_sent: "L’aide a été appelée",
     not_saved: "L’association ne peut pas être enregistrée",
+    update: "Mise à jour",
+    ended: "Terminée",
+    help_news: "Votre appel à l’aide",
+    silent: "Alerte silencieuse",
+    raised: "Déclenchée à",
+    just_now: "à l’instant",
+    ago: "il y a {}",
+    days: "{} jours",
     no_browser: "Ouvrez cette adresse dans votre navigateur",
 };
 
@@ -156,5 +205,13 @@ const IT: Texts = Texts {
     help_failed: "La richiesta di aiuto non è riuscita. Usa il telefono.",
     help_sent: "L’aiuto è stato chiamato",
     not_saved: "Impossibile salvare l’associazione",
+    update: "Aggiornamento",
+    ended: "Terminato",
+    help_news: "La tua richiesta di aiuto",
+    silent: "Allarme silenzioso",
+    raised: "Lanciato alle",
+    just_now: "proprio ora",
+    ago: "{} fa",
+    days: "{} giorni",
     no_browser: "Apri questo indirizzo nel browser",
 };

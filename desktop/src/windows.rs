@@ -1,16 +1,25 @@
 //! Windows: native controls, which need no GPU and work over remote desktop.
 
+mod installer;
+pub mod process;
+mod session;
 mod speaker;
 mod tray;
 mod window;
 
 use std::{io, path::PathBuf};
 
+pub use installer::start_in_sessions;
+pub use session::{Session, session_name};
 pub use speaker::SPEAKER;
-pub use window::run;
 use winsafe::{HKEY, HWND, RegistryValue, co, prelude::*};
 
-use crate::settings::Machine;
+use crate::{app::App, settings::Machine};
+
+/// `start` is told whether there is a display. Every session has one, even if it is disconnected.
+pub fn run(start: impl FnOnce(bool) -> App) -> Result<(), crate::Error> {
+    window::run(start(true))
+}
 
 /// A group policy goes before what the installer has written.
 pub fn machine_settings() -> io::Result<Machine> {
@@ -18,6 +27,7 @@ pub fn machine_settings() -> io::Result<Machine> {
         [r"Software\Policies\Alphorn", r"Software\Alphorn"].into_iter().find_map(|key| {
             match HKEY::LOCAL_MACHINE.RegGetValue(Some(key), Some(name), co::RRF::RT_ANY) {
                 Ok(RegistryValue::Sz(text)) => Some(text),
+                Ok(RegistryValue::Dword(number)) => Some(number.to_string()),
                 _ => None,
             }
         })
@@ -31,7 +41,22 @@ pub fn state_folder() -> io::Result<PathBuf> {
 
 pub fn open_url(url: &str) -> bool {
     // `ShellExecute` would run the window's messages while it waits.
-    std::process::Command::new("rundll32.exe").args(["url.dll,FileProtocolHandler", url]).spawn().is_ok()
+    std::process::Command::new("rundll32.exe")
+        .args(["url.dll,FileProtocolHandler", url])
+        .stdin(std::process::Stdio::null())
+        .spawn()
+        .is_ok()
+}
+
+pub fn time_of_day(time_ms: i64) -> Option<String> {
+    const FROM_1601_TO_1970_MS: i64 = 11_644_473_600_000;
+    const TICKS_PER_MS: i64 = 10_000;
+
+    let ticks = time_ms.checked_add(FROM_1601_TO_1970_MS)?.checked_mul(TICKS_PER_MS)?;
+    let time = winsafe::FILETIME { dwLowDateTime: ticks as u32, dwHighDateTime: (ticks >> u32::BITS) as u32 };
+    let universal = winsafe::FileTimeToSystemTime(&time).ok()?;
+    let local = winsafe::SystemTimeToTzSpecificLocalTime(None, &universal).ok()?;
+    Some(format!("{:02}:{:02}", local.wHour, local.wMinute))
 }
 
 pub fn show_error(text: &str) {

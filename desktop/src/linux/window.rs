@@ -7,10 +7,8 @@ use std::{
 
 use gtk4::{self as gtk, gdk, glib::Propagation, pango::WrapMode, prelude::*};
 
-use crate::{
-    app::App,
-    view::{Action, View},
-};
+use super::x11::{self, Raiser};
+use crate::{app::App, view::View};
 
 /// The row of digits, whatever the layout makes of it with Shift.
 const FIRST_DIGIT_KEY: u32 = 10;
@@ -19,8 +17,10 @@ pub struct Windows {
     app: Rc<RefCell<App>>,
     style: gtk::CssProvider,
     open: Vec<gtk::Window>,
-    /// Those of the open windows. With other buttons, the view is news, and has to come to the front.
-    buttons: Vec<(String, Action)>,
+    /// That of the open windows. With other buttons, a view is news, and has to come to the front.
+    shown: View,
+    notes: Vec<gtk::Label>,
+    raiser: Raiser,
     /// The digit that is down. Its repetitions must not answer the next alert.
     held: Rc<Cell<Option<u32>>>,
 }
@@ -35,15 +35,35 @@ impl Windows {
                 gtk::STYLE_PROVIDER_PRIORITY_APPLICATION,
             );
         }
-        Self { app, style, open: Vec::new(), buttons: Vec::new(), held: Rc::default() }
+        Self {
+            app,
+            style,
+            open: Vec::new(),
+            shown: View::default(),
+            notes: Vec::new(),
+            raiser: Raiser::start(),
+            held: Rc::default(),
+        }
     }
 
     pub fn show(&mut self, view: Option<&View>) {
-        if view.is_none_or(|view| view.buttons != self.buttons) {
+        let before = std::mem::replace(&mut self.shown, view.cloned().unwrap_or_default());
+        if self.shown.buttons != before.buttons {
+            self.raiser.keep(Vec::new());
             self.open.drain(..).for_each(|window| window.destroy());
             self.held.set(None);
         }
         let Some(view) = view else { return };
+
+        // The age changes every minute, which must not disturb scrolling or a click.
+        if *view == (View { note: view.note.clone(), ..before }) {
+            for note in &self.notes {
+                note.set_label(&view.note);
+                note.set_visible(!view.note.is_empty());
+            }
+            return;
+        }
+
         let ([red, green, blue], size) =
             (view.colour.rgb(), if view.covers_screen && view.buttons.len() < 7 { 22 } else { 15 });
         self.style.load_from_data(&format!(
@@ -59,13 +79,25 @@ impl Windows {
                 Vec::from_iter(monitors.iter().flat_map(|all| all.iter::<gdk::Monitor>().flatten()));
             self.open = (0..monitors.len().max(1)).map(|index| self.window(monitors.get(index))).collect();
         }
-        self.buttons.clone_from(&view.buttons);
+
+        self.notes = self.open.iter().map(|window| self.fill(window, view)).collect();
+        let is_discreet = view.is_unasked && self.app.borrow().spares_screen();
+        let mut raised = Vec::new();
         for window in &self.open {
             window.set_title(Some(&format!("Alphorn: {}", view.heading)));
-            self.fill(window, view);
-            if !window.is_visible() {
+            if window.is_visible() {
+                continue;
+            }
+
+            if is_discreet {
+                x11::show_without_focus(window);
+            } else {
                 window.present();
             }
+            raised.extend(x11::Raised::of(window, view.covers_screen, is_discreet));
+        }
+        if view.is_unasked && !raised.is_empty() {
+            self.raiser.keep(raised);
         }
     }
 
@@ -103,7 +135,8 @@ impl Windows {
         window
     }
 
-    fn fill(&self, window: &gtk::Window, view: &View) {
+    /// Returns the label of the note.
+    fn fill(&self, window: &gtk::Window, view: &View) -> gtk::Label {
         let column = gtk::Box::builder()
             .orientation(gtk::Orientation::Vertical)
             .spacing(10)
@@ -116,7 +149,9 @@ impl Windows {
                 .visible(!text.is_empty())
                 .xalign(0.0)
                 .yalign(0.0);
-            label.wrap(true).wrap_mode(WrapMode::WordChar).width_chars(30).max_width_chars(40).build()
+            // With its large letters, a least width would push a covering view beyond a narrow screen.
+            let label = if view.covers_screen { label } else { label.width_chars(30) };
+            label.wrap(true).wrap_mode(WrapMode::WordChar).max_width_chars(40).build()
         };
         let text = gtk::ScrolledWindow::builder()
             .child(&label(&view.text, "text"))
@@ -136,7 +171,8 @@ impl Windows {
         column.append(&label(&view.heading, "heading"));
         column.append(&text);
         column.append(&field);
-        column.append(&label(&view.note, "note"));
+        let note = label(&view.note, "note");
+        column.append(&note);
         for (index, (text, _)) in view.buttons.iter().enumerate() {
             let button = gtk::Button::builder().label(text).focusable(!view.is_unasked).build();
             if let Some(label) = button.child().and_downcast::<gtk::Label>() {
@@ -153,5 +189,6 @@ impl Windows {
         } else {
             text.grab_focus()
         };
+        note
     }
 }

@@ -1,14 +1,11 @@
-//! Sound, the volume of the default device, and waking the display.
+//! Sound, and the volume of the default device.
 #![expect(unsafe_code, reason = "no safe library has the volume of a device")]
 
 use windows::Win32::{
     Media::Audio::{
         Endpoints::IAudioEndpointVolume, IMMDeviceEnumerator, MMDeviceEnumerator, eConsole, eRender,
     },
-    System::{
-        Com::{CLSCTX_ALL, COINIT_APARTMENTTHREADED, CoCreateInstance, CoInitializeEx},
-        Power::{ES_DISPLAY_REQUIRED, SetThreadExecutionState},
-    },
+    System::Com::{CLSCTX_ALL, COINIT_APARTMENTTHREADED, CoCreateInstance, CoInitializeEx},
 };
 use winsafe::{PlaySound, Snd};
 
@@ -28,7 +25,6 @@ fn volume() -> windows::core::Result<IAudioEndpointVolume> {
 fn turn_up() {
     // SAFETY: the only pointers are event contexts, which may be null.
     unsafe {
-        SetThreadExecutionState(ES_DISPLAY_REQUIRED);
         let _it_plays_as_it_is = volume().and_then(|volume| {
             volume.SetMute(false, std::ptr::null())?;
             volume.SetMasterVolumeLevelScalar(volume.GetMasterVolumeLevelScalar()?.max(0.5), std::ptr::null())

@@ -288,7 +288,10 @@ impl Window {
             unsafe {
                 control.SendMessage(w::msg::WmSetFont { hfont: font.raw_copy(), redraw: true });
             }
-            control.SetWindowText(text.as_deref().unwrap_or_default())?;
+            // The age changes every minute, and setting a text scrolls back to its start.
+            if control.GetWindowText().ok() != text {
+                control.SetWindowText(text.as_deref().unwrap_or_default())?;
+            }
             let flags = co::SWP::FRAMECHANGED
                 | co::SWP::NOZORDER
                 | co::SWP::NOACTIVATE
