@@ -23,6 +23,7 @@ const IN_CI = [
     "announcements.mjs readers of announcements",
     "beginning.mjs",
     "broken-parts.mjs",
+    "crisis.mjs",
     "crowds.mjs a busy server",
     "device.mjs a device without free space",
     "everyday.mjs colleagues talk",

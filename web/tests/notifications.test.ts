@@ -8,6 +8,7 @@ import {
     type IncomingMessage,
     type NotificationContext,
 } from "../src/model/notifications.ts";
+import { isSilentPush } from "../src/model/push.ts";
 
 const message: IncomingMessage = {
     roomId: "!a",
@@ -23,6 +24,19 @@ const message: IncomingMessage = {
 const away: NotificationContext = { quiet: false, focused: false, seen: false, preferences: NOTIFICATION_DEFAULTS };
 
 describe("notifications", () => {
+    it("of a silent alert appear without a sound, whether the client is open or closed", () => {
+        const alert = { notice: "update", headline: "Lockdown", silent: true };
+        expect(decideNotification({ ...message, priority: true, alert }, away)).toMatchObject({
+            banner: true,
+            tone: null,
+        });
+
+        const push = { "io.alphorn.priority": "urgent" };
+        expect(isSilentPush(push, { sounds: false })).toBe(false);
+        expect(isSilentPush({ ...push, "io.alphorn.silent": true }, { sounds: true })).toBe(true);
+        expect(isSilentPush({ content: { "io.alphorn.alert": alert } }, { sounds: true })).toBe(true);
+    });
+
     it("depend on whether the window has the focus", () => {
         expect(decideNotification(message, away)).toEqual({ banner: true, inApp: false, tone: "message" });
         expect(decideNotification(message, { ...away, focused: true })).toEqual({

@@ -39,6 +39,7 @@ import { logErrorsOnly } from "./sdk/internals.ts";
 import { logged, logFailure } from "../model/failureLog.ts";
 import { KeySharing } from "./sdk/keySharing.ts";
 import { acceptGatheredEvents } from "./sdk/largeRooms.ts";
+import { ProfileLanguage } from "./people/profileLanguage.ts";
 
 logErrorsOnly();
 
@@ -79,6 +80,7 @@ export class AlphornClient {
     messages!: Messages;
     polls!: Polls;
     readonly me: WritableStore<OwnProfile>;
+    readonly profileLanguage = new ProfileLanguage((name, value) => this.account.setProfileField(name, value));
     readonly reauthentication: Reauthentication;
     readonly security: Security;
     readonly verifications: Verifications;
@@ -429,7 +431,9 @@ export class AlphornClient {
 
     async #fetchProfile(): Promise<void> {
         try {
-            const { displayname, avatar_url } = await this.sdk.getProfileInfo(this.session.userId);
+            const profile = await this.sdk.getProfileInfo(this.session.userId);
+            this.profileLanguage.receive(profile);
+            const { displayname, avatar_url } = profile;
             const before = this.me.getSnapshot();
             this.me.set({ id: before.id, name: displayname || before.name, avatar: avatar_url ?? before.avatar });
         } catch (error) {

@@ -2,8 +2,8 @@
 import type { Preview } from "./roomSummary.ts";
 
 export interface IncomingMessage {
-    /** For a message of the alert service: the alert's id, the first line, and whether it is the alert itself. */
-    alert?: { id?: string; headline: string; asks: boolean } | undefined;
+    /** For a message of the alert service. `notice` is its kind, and `headline` and `detail` are its first lines. */
+    alert?: { id?: string; notice?: string; headline: string; detail?: string; silent: boolean } | undefined;
     roomId: string;
     roomName: string;
     eventId: string;
@@ -80,7 +80,7 @@ export function decideNotification(
     return {
         banner: preferences.banners && !focused,
         inApp: one.priority && focused && !one.critical,
-        tone: preferences.sounds ? tone : null,
+        tone: preferences.sounds && !one.alert?.silent ? tone : null,
     };
 }
 

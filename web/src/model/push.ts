@@ -41,6 +41,14 @@ export interface Push {
     content?: Record<string, unknown>;
     counts?: { unread?: number };
     "io.alphorn.priority"?: string;
+    "io.alphorn.silent"?: boolean;
+}
+
+/** Priority overrides the device's preference, but a silent alert never sounds or vibrates. */
+export function isSilentPush(push: Push, { sounds }: Pick<PushSettings, "sounds">): boolean {
+    const alert = push.content?.["io.alphorn.alert"] as { silent?: unknown } | undefined;
+    if (push["io.alphorn.silent"] || alert?.silent === true) return true;
+    return !sounds && push["io.alphorn.priority"] === undefined;
 }
 
 const BODY_LENGTH_MAX = 300;

@@ -12,7 +12,9 @@ class Router extends Store<Route> {
     go(route: Route, how: "push" | "replace" = "push"): void {
         const path = formatRoute(route);
         if (path !== location.pathname) {
-            if (how === "push" && !takeHistoryEntry()) history.pushState(null, "", path);
+            // A dialog that kept its entry would go back when it closes, and so leave the new page.
+            const hadDialogEntry = takeHistoryEntry();
+            if (how === "push" && !hadDialogEntry) history.pushState(null, "", path);
             else history.replaceState(null, "", path);
         }
         this.set(route);

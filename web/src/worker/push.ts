@@ -3,6 +3,7 @@
 import { Vault } from "../client/session/vault.ts";
 import {
     describePush,
+    isSilentPush,
     PUSH_API,
     PUSH_KEYS_ENTRY,
     PUSH_RECEIPT_ENTRY,
@@ -97,7 +98,7 @@ async function show(push: Push, settings: PushSettings, keys: PushKey[], files: 
         ...replacement,
         body,
         icon: ICON,
-        silent: !settings.sounds && !isPriority,
+        silent: isSilentPush(push, settings),
         requireInteraction: isPriority,
         data: { roomId: push.room_id, eventId: push.event_id },
     });

@@ -16,6 +16,9 @@ export type Summary = Schemas["Summary"];
 export type Target = Schemas["Target"];
 export type Template = Schemas["Template"];
 
+/** The longest update, location or closing note. */
+export const NOTE_CHARS_MAX = 300;
+
 /** A request that is invalid, or does not fit the state of an alert. The message is that of the server. */
 export class Rejection extends Error {}
 
@@ -32,10 +35,13 @@ export class AlertsApi {
     confirmReceipt = (id: string, seen: boolean) => this.#call("PUT", `/${segment(id)}/receipt`, { seen });
     reportSound = (id: string, isBlocked: boolean) =>
         this.#call("PUT", `/${segment(id)}/receipt`, { seen: false, sound_blocked: isBlocked });
+    setLocation = (id: string, text: string) => this.#call("PUT", `/${segment(id)}/location`, { text });
+    recording = (id: string) => this.#call("GET", `/${segment(id)}/recording`);
     contact = () => this.#call("GET", "/contact");
     setContact = (contact: Schemas["Contact"]) => this.#call("PUT", "/contact", contact);
 
     raise = (alert: Schemas["NewAlert"]) => this.#call("POST", "", alert);
+    update = (id: string, update: Schemas["AlertUpdate"]) => this.#call("POST", `/${segment(id)}/updates`, update);
     escalate = (id: string, taken: number) => this.#call("POST", `/${segment(id)}/escalate`, { steps_taken: taken });
     close = (id: string, how: "end" | "withdraw", note: string) =>
         this.#call("POST", `/${segment(id)}/${segment(how)}`, { note });
@@ -53,6 +59,7 @@ export class AlertsApi {
     templates = () => this.#call("GET", "/templates");
     saveTemplate = (id: string, plan: Plan) => this.#call("PUT", `/templates/${segment(id)}`, plan);
     deleteTemplate = (id: string) => this.#call("DELETE", `/templates/${segment(id)}`);
+    speech = (plan: Plan) => this.#call("POST", "/speech", { plan });
     choices = () => this.#call("GET", "/audiences");
     remoteChoices = () => this.#call("GET", "/audiences/remote");
     preview = (audience: Schemas["Audience"]) => this.#call("POST", "/audiences/preview", audience);

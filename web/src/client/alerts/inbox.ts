@@ -7,6 +7,7 @@ import { Store, throttle } from "../../model/store.ts";
 import { markAnsweredRead, subjectOf } from "./answeredMessages.ts";
 import { AlertsApi, type InboxEntry, type Schemas } from "./api.ts";
 import { logged } from "../../model/failureLog.ts";
+import { AlertNews } from "./news.ts";
 
 const REFRESH_PAUSE_MS = 300;
 const POLL_INTERVAL_MS = 2_000;
@@ -18,6 +19,7 @@ export const needsAnswer = ({ alert, answer }: InboxEntry): boolean => !answer &
 
 export class Inbox extends Store<Schemas["Inbox"] | null> {
     readonly api: AlertsApi;
+    readonly news: AlertNews;
     /** Receipts that were sent, or are being sent. */
     readonly #receipts = new Set<string>();
     /** Alerts that were answered on this device, and whose confirmation has not arrived. */
@@ -33,6 +35,7 @@ export class Inbox extends Store<Schemas["Inbox"] | null> {
     constructor(private readonly sdk: MatrixClient) {
         super(null);
         this.api = new AlertsApi(() => sdk.getAccessToken());
+        this.news = new AlertNews(sdk.getSafeUserId());
     }
 
     protected override onFirstSubscribe(): void {
@@ -74,6 +77,7 @@ export class Inbox extends Store<Schemas["Inbox"] | null> {
         if (!inbox || request < this.#shown) return;
         this.#shown = request;
         this.set(inbox);
+        this.news.receive(inbox.entries);
         for (const entry of inbox.entries) this.confirm(entry, "on_device");
     }
 

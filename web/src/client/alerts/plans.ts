@@ -5,14 +5,17 @@ export const SEVERITIES: readonly Severity[] = ["information", "urgent", "critic
 
 const BLANK = /\{([^{}]+)\}/g;
 
-export function blanksOf({ title, text }: Plan): string[] {
+export function blanksOf({ title, text }: Pick<Plan, "title" | "text">): string[] {
     return [...new Set([title, text].flatMap((part) => [...part.matchAll(BLANK)].map((match) => match[1]!)))];
 }
 
 export function fillBlanks(plan: Plan, values: ReadonlyMap<string, string>): Plan {
     const fill = (text: string) => text.replace(BLANK, (blank, name: string) => values.get(name)?.trim() || blank);
-    return { ...plan, title: fill(plan.title), text: fill(plan.text) };
+    const translations = plan.translations?.map((one) => ({ ...one, title: fill(one.title), text: fill(one.text) }));
+    return { ...plan, title: fill(plan.title), text: fill(plan.text), translations };
 }
+
+export const withoutCalls = (steps: Step[]): Step[] => steps.map((step) => ({ ...step, voice: false }));
 
 /** The usual steps of a severity, with the channels that the server has. */
 export function defaultSteps(severity: Severity, audience: Target[], channels: readonly Schemas["Channel"][]): Step[] {

@@ -14,9 +14,13 @@ const RECENT_MS = 10 * 60 * 1000;
 const SEEN_IDS_MAX = 500;
 
 function alertOf(event: MatrixEvent): IncomingMessage["alert"] {
-    const content = event.getContent<{ body?: string; "io.alphorn.alert"?: { id?: string; notice?: string } }>();
-    const { id, notice } = content["io.alphorn.alert"] ?? {};
-    return { id, headline: content.body?.split("\n")[0] ?? "", asks: notice === "alert" };
+    const content = event.getContent<{
+        body?: string;
+        "io.alphorn.alert"?: { id?: string; notice?: string; silent?: boolean };
+    }>();
+    const { id, notice, silent } = content["io.alphorn.alert"] ?? {};
+    const [headline = "", detail] = content.body?.split("\n") ?? [];
+    return { id, notice, headline, detail, silent: silent === true };
 }
 
 export class IncomingMessages {

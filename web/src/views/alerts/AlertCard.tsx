@@ -1,9 +1,9 @@
 /** How an alert looks. Severities differ in colour, symbol and word; a drill has its own colour and frame. */
-import { GraduationCap, Info, OctagonAlert, TriangleAlert } from "lucide-react";
+import { GraduationCap, Info, OctagonAlert, TriangleAlert, VolumeX } from "lucide-react";
 import type { ReactNode } from "react";
 import type { Schemas, Summary } from "../../client/alerts/api.ts";
 import { Name } from "../../design/Name.tsx";
-import { dateAndTime } from "../../model/time.ts";
+import { clockTime, dateAndTime } from "../../model/time.ts";
 import { Trans } from "../Trans.tsx";
 import { useTranslation, useLanguage } from "../useTranslation.ts";
 import { SEVERITY_LABELS, ENDING_LABELS } from "../parts/alertLabels.ts";
@@ -36,7 +36,36 @@ export function AlertTitle({ of }: { of: Pick<Summary, "title" | "drill"> }) {
     );
 }
 
-export function AlertHead({ of, children }: { of: Kind & Pick<Summary, "title" | "text">; children?: ReactNode }) {
+/** The newest comes first, because it may overrule all that follows. */
+export function UpdateList({ updates }: Pick<Summary, "updates">) {
+    const t = useTranslation();
+    const language = useLanguage();
+
+    return (
+        <div className="al-updates" aria-live="polite">
+            {[...updates.entries()].reverse().map(([number, { text, at, by }]) => (
+                <div key={number} className="al-note urgent">
+                    <p className="sm">
+                        {t("alerts.update")} · {clockTime(at, language)}
+                        {by && (
+                            <>
+                                {" "}
+                                · <Name of={by} />
+                            </>
+                        )}
+                    </p>
+                    <p className="al-text b" dir="auto">
+                        {text}
+                    </p>
+                </div>
+            ))}
+        </div>
+    );
+}
+
+type Content = Kind & Pick<Summary, "title" | "text"> & Partial<Pick<Summary, "updates" | "silent" | "language">>;
+
+export function AlertHead({ of, children }: { of: Content; children?: ReactNode }) {
     const t = useTranslation();
     const Icon = ICONS[of.severity];
     return (
@@ -44,12 +73,19 @@ export function AlertHead({ of, children }: { of: Kind & Pick<Summary, "title" |
             <p className="row b">
                 <Icon className="i l" aria-hidden="true" />
                 {t(SEVERITY_LABELS[of.severity])}
+                {of.silent && (
+                    <>
+                        <VolumeX className="i l" aria-hidden="true" />
+                        {t("alerts.silentMark")}
+                    </>
+                )}
             </p>
-            <h2 tabIndex={-1}>
+            <h2 tabIndex={-1} lang={of.language}>
                 <AlertTitle of={of} />
             </h2>
+            {of.updates && <UpdateList updates={of.updates} />}
             {of.text && (
-                <p className="al-text" dir="auto">
+                <p className="al-text" dir="auto" lang={of.language}>
                     {of.text}
                 </p>
             )}

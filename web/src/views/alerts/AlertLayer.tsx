@@ -1,6 +1,6 @@
 /**
  * Critical alerts fill the window, above everything else and regardless of quiet hours, until they are answered.
- * Urgent ones are a card above the page, and so are withdrawals and the user's own critical alerts.
+ * Urgent ones are a card above the page, and so are news and the user's own critical alerts.
  */
 import { VolumeX } from "lucide-react";
 import { useEffect, useRef, useState, type KeyboardEvent } from "react";
@@ -20,46 +20,67 @@ import { useMayTakeOver } from "./ownAlerts.ts";
 import { startSiren } from "./siren.ts";
 import { useInboxStore, useInbox, useAlertAction, useSeen } from "../data/useAlerts.ts";
 import { usePollingInOutage } from "./useOutage.ts";
-import { Withdrawal, useWithdrawal } from "./Withdrawal.tsx";
+import { needsHelp, roundOf, type News } from "../../client/alerts/news.ts";
+import { Recording } from "./ListenButton.tsx";
+import { NewsCard } from "./NewsCard.tsx";
+import { useProfileLanguage } from "../data/useProfileLanguage.ts";
 import "./alertCard.css";
 
 /** A click or key that was meant for the page below must not answer. */
 const ARMING_MS = 800;
 
-/** Each reminder shows the alert and sounds again. */
-const roundOf = ({ alert, round }: InboxEntry): string => `${alert.id} ${round}`;
+/** The news to show. On the pages of alerts, only a call for help is worth covering them. */
+function useNews(): News | undefined {
+    const { news } = useInboxStore();
+    const all = useStore(news);
+    const route = useStore(router);
+
+    const onBoard = all.find(
+        ({ entry }) =>
+            route.page === "alerts" && route.section === "board" && route.item === entry.alert.id && !needsHelp(entry),
+    );
+    useEffect(() => {
+        if (onBoard) news.confirm(onBoard.entry);
+    }, [news, onBoard]);
+
+    if (route.page !== "alerts") return all[0];
+    return route.section === "inbox" ? undefined : all.find(({ entry }) => needsHelp(entry));
+}
 
 export default function AlertLayer() {
     const inbox = useInbox();
     usePollingInOutage();
+    useProfileLanguage();
     const route = useStore(router);
     // Alerts to everybody also go to the account of a wall display, where nobody would answer them.
     const isWallDisplay = inbox?.roles.auditor && route.page === "alerts" && route.section === "wall";
     const waiting = inbox && !isWallDisplay ? inbox.entries.filter(needsAnswer) : [];
     const [postponed, setPostponed] = useState<readonly string[]>([]);
     const [silenced, setSilenced] = useState<readonly string[]>([]);
-    const withdrawal = useWithdrawal();
+    const news = useNews();
     const mayTakeOver = useMayTakeOver(waiting);
     const due = waiting.filter((entry) => !postponed.includes(roundOf(entry)));
     const critical = due
         .filter((entry) => entry.alert.severity === "critical" && mayTakeOver(entry))
         .sort((one, other) => Number(one.alert.drill) - Number(other.alert.drill));
-    const audible = critical.find((entry) => !silenced.includes(roundOf(entry)));
+    const audible = critical.find((entry) => !entry.alert.silent && !silenced.includes(roundOf(entry)));
     const drill = audible?.alert.drill;
     useEffect(() => (drill === undefined ? undefined : startSiren(drill)), [drill]);
     useEffect(() => alertBadge.set(waiting.length), [waiting.length]);
     const [store, isBlocked] = [useInboxStore(), useStore(soundBlocked)];
     useEffect(() => {
-        for (const { alert } of waiting) if (alert.severity !== "information") store.reportSound(alert.id, isBlocked);
+        for (const { alert } of waiting)
+            if (alert.severity !== "information" && !alert.silent) store.reportSound(alert.id, isBlocked);
     });
     const [first] = critical;
     if (!first) {
         const cards = due.filter((entry) => entry.alert.severity !== "information");
         const urgent = cards.find(mayTakeOver) ?? cards[0];
+        const isNewsFirst =
+            news && (!urgent || needsHelp(news.entry) || (urgent.alert.drill && !news.entry.alert.drill));
+        if (isNewsFirst) return <NewsCard key={news.entry.alert.id} {...news} />;
         // The pages of alerts lead to the inbox, and must stay free for those who send and manage.
-        if (route.page === "alerts") return null;
-        if (!urgent)
-            return withdrawal && createPortal(<Withdrawal key={withdrawal.alert.id} {...withdrawal} />, document.body);
+        if (!urgent || route.page === "alerts") return null;
         const postpone = () => setPostponed([...postponed, roundOf(urgent)]);
         return createPortal(<UrgentAlert key={urgent.alert.id} entry={urgent} onPostpone={postpone} />, document.body);
     }
@@ -107,6 +128,7 @@ function UrgentAlert({ entry, onPostpone }: Pick<Props, "entry" | "onPostpone">)
                 </AlertHead>
             </div>
             <div className="al-answers">
+                <Recording alert={alert} />
                 {alert.answers.map((answer, index) => (
                     <Button
                         key={answer}
@@ -154,10 +176,11 @@ function FullScreenAlert({ entry, count, onSilence, onPostpone }: Props) {
         >
             <AlertHead of={alert}>
                 <SentBy alert={alert} deputyOf={entry.deputy_of} />
-                {isBlocked && <p className="b">{t("link.soundBlocked")}</p>}
+                {isBlocked && !alert.silent && <p className="b">{t("link.soundBlocked")}</p>}
                 {count > 1 && <p className="b">{t("alerts.firstOf", { total: count })}</p>}
             </AlertHead>
             <div className="al-answers">
+                <Recording alert={alert} onPlay={onSilence} />
                 {alert.answers.map((answer, index) => (
                     <Button
                         key={answer}
@@ -173,10 +196,12 @@ function FullScreenAlert({ entry, count, onSilence, onPostpone }: Props) {
                 ))}
                 {action.error && <ErrorText text={`${t("alerts.answerFailed")} ${action.error}`} />}
                 <div className="row wrap">
-                    <Button variant="plain" disabled={!onSilence} onClick={onSilence}>
-                        <VolumeX className="i" aria-hidden="true" />
-                        {t("alerts.silence")}
-                    </Button>
+                    {(onSilence || !alert.silent) && (
+                        <Button variant="plain" disabled={!onSilence} onClick={onSilence}>
+                            <VolumeX className="i" aria-hidden="true" />
+                            {t("alerts.silence")}
+                        </Button>
+                    )}
                     {canPostpone && (
                         <Button variant="plain" className="end" onClick={onPostpone}>
                             {t("alerts.later")}

@@ -9,6 +9,8 @@ import { AlertHead, SentBy, AlertState } from "./AlertCard.tsx";
 import { Page } from "../parts/Page.tsx";
 import { SignalsButton } from "./integrations/SignalsButton.tsx";
 import { useInboxStore, useInbox, useAlertAction, useSeen } from "../data/useAlerts.ts";
+import { HelpStatus } from "./HelpStatus.tsx";
+import { Recording } from "./ListenButton.tsx";
 
 export function InboxPage() {
     const t = useTranslation();
@@ -40,6 +42,8 @@ function Entry({ entry }: { entry: InboxEntry }) {
             </AlertHead>
             <div className="al-answers">
                 <AlertState alert={alert} />
+                <HelpStatus entry={entry} />
+                <Recording alert={alert} />
                 {link && (
                     <Button variant="primary" size="big" onClick={() => enterMeeting(link)}>
                         {t("alerts.joinMeeting")}

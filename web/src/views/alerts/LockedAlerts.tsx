@@ -9,16 +9,21 @@ import { useTranslation } from "../useTranslation.ts";
 import { AlertHead, SentBy } from "./AlertCard.tsx";
 import { useMayTakeOver } from "./ownAlerts.ts";
 import { startSiren } from "./siren.ts";
-import { useInbox } from "../data/useAlerts.ts";
+import { useInbox, useInboxStore } from "../data/useAlerts.ts";
 import { usePollingInOutage } from "./useOutage.ts";
+import { roundOf } from "../../client/alerts/news.ts";
+import { useStore } from "../../design/useStore.ts";
+import { Recording } from "./ListenButton.tsx";
+import { NewsCard } from "./NewsCard.tsx";
 import "./alertCard.css";
 
-/** Each reminder shows the alert and sounds again. */
-const roundOf = ({ alert, round }: InboxEntry): string => `${alert.id} ${round}`;
 const rankOf = ({ alert }: InboxEntry): number => 2 * Number(alert.drill) + Number(alert.severity !== "critical");
 
 export default function LockedAlerts() {
     const inbox = useInbox();
+    const news = useStore(useInboxStore().news).find(
+        ({ kind, entry }) => kind !== "help" || entry.alert.updates.length > 0,
+    );
     usePollingInOutage();
     const [dismissed, setDismissed] = useState<readonly string[]>([]);
     const waiting = inbox?.entries.filter(needsAnswer) ?? [];
@@ -27,7 +32,8 @@ export default function LockedAlerts() {
         .filter((one) => mayTakeOver(one) && ["critical", "urgent"].includes(one.alert.severity))
         .filter((one) => !dismissed.includes(roundOf(one)))
         .sort((one, other) => rankOf(one) - rankOf(other));
-    if (!entry) return null;
+    if (!entry)
+        return news && <NewsCard entry={news.entry} kind={news.kind === "help" ? "update" : news.kind} isLocked />;
     const dismiss = (): void => setDismissed([...dismissed, roundOf(entry)]);
     return createPortal(<LockedAlert key={roundOf(entry)} entry={entry} onDismiss={dismiss} />, document.body);
 }
@@ -41,7 +47,7 @@ function LockedAlert({
 }) {
     const t = useTranslation();
     const dialog = useRef<HTMLDialogElement>(null);
-    const [silent, setSilent] = useState(false);
+    const [silent, setSilent] = useState(alert.silent);
     useEffect(() => (silent ? undefined : startSiren(alert.drill)), [silent, alert.drill]);
     useEffect(() => {
         dialog.current?.showModal();
@@ -61,6 +67,7 @@ function LockedAlert({
                 <SentBy alert={alert} deputyOf={deputyOf} />
             </AlertHead>
             <div className="al-answers">
+                <Recording alert={alert} onPlay={() => setSilent(true)} />
                 <Button variant="primary" size="big" onClick={() => dialog.current?.close()}>
                     {t("alerts.unlockToAnswer")}
                 </Button>

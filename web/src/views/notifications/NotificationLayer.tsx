@@ -18,6 +18,8 @@ import { canSound } from "./speaker.ts";
 import { notificationPreferences } from "./preferences.ts";
 import { usePush } from "./usePush.ts";
 
+const NOTICES_WITH_CARD = ["alert", "update", "help", "closure"];
+
 export default function NotificationLayer() {
     useIncomingMessages();
     useBadge();
@@ -48,7 +50,7 @@ function useIncomingMessages(): void {
                 const focused = document.visibilityState === "visible" && document.hasFocus();
                 const isOnBoard = route.page === "alerts" && route.section === "board" && route.item === one.alert?.id;
                 // The board shows the alert and its answers, and must not be covered.
-                if (focused && isOnBoard && one.alert?.asks) return;
+                if (focused && isOnBoard && one.alert?.notice === "alert") return;
                 const device = notificationPreferences.getSnapshot();
                 const decision = decideNotification(one, {
                     quiet: isQuiet(client.notificationSettings.getSnapshot().quiet, new Date(serverNow())),
@@ -60,11 +62,16 @@ function useIncomingMessages(): void {
                 if (decision.banner && permission.getSnapshot() === "granted")
                     show(one, device.text, !decision.tone || canSound());
                 if (decision.inApp && one.alert) {
-                    const { headline, asks } = one.alert;
-                    const run = () => (asks ? router.go({ page: "alerts", section: "inbox" }) : open(one));
-                    // On all other pages, the alert itself appears with its answers.
-                    if (!asks || route.page === "alerts")
-                        toasts.show({ title: headline, action: { label: t("notifications.open"), run } });
+                    const { headline, detail, notice = "" } = one.alert;
+                    const hasCard = NOTICES_WITH_CARD.includes(notice);
+                    const run = () => (hasCard ? router.go({ page: "alerts", section: "inbox" }) : open(one));
+                    // On all other pages, the alert or its news appears as a card.
+                    if (!hasCard || route.page === "alerts")
+                        toasts.show({
+                            title: headline,
+                            text: notice === "alert" ? undefined : detail,
+                            action: { label: t("notifications.open"), run },
+                        });
                 } else if (decision.inApp) {
                     toasts.show({
                         title: t("notifications.priorityFrom", { name: one.sender.name, room: one.roomName }),

@@ -42,6 +42,10 @@ export const WAY_LABELS: Labels<"AnswerWay"> = {
 
 export const OUTCOME_LABELS: Labels<"DeliveryOutcome"> = {
     sent: "alerts.outcomeSent",
+    busy: "alerts.outcomeBusy",
+    no_answer: "alerts.outcomeNoAnswer",
+    unconfirmed: "alerts.outcomeUnconfirmed",
+    shared_phone: "alerts.outcomeSharedPhone",
     retrying: "alerts.outcomeRetrying",
     refused: "alerts.outcomeRefused",
     no_address: "alerts.outcomeNoAddress",
@@ -53,9 +57,14 @@ export const OUTCOME_LABELS: Labels<"DeliveryOutcome"> = {
     needs_internet: "alerts.causeNeedsInternet",
 };
 
+/** A call counts as sent only if somebody has pressed a key. */
+export const outcomeLabel = (channel: Schemas["Channel"], outcome: Schemas["DeliveryOutcome"]): TranslationKey =>
+    channel === "voice" && outcome === "sent" ? "alerts.outcomeConfirmed" : OUTCOME_LABELS[outcome];
+
 export const CAUSE_LABELS: Labels<"Cause"> = {
     not_connected: "alerts.causeNotConnected",
     no_sound: "alerts.causeNoSound",
+    no_screen: "alerts.causeNoScreen",
     no_device: "alerts.causeNoDevice",
     session_ended: "alerts.causeSessionEnded",
     no_notifications: "alerts.causeNoNotifications",
@@ -80,6 +89,12 @@ export const SITE_PROBLEM_LABELS: Labels<"SiteProblem"> = {
 
 export const obstacleText = (t: (key: TranslationKey) => string, { channel, cause }: Schemas["Obstacle"]): string =>
     `${t(CHANNEL_LABELS[channel])} · ${t(CAUSE_LABELS[cause])}`;
+
+/** The names of languages, as a list in the user's own. */
+export function languageNames(codes: readonly string[], language: string): string {
+    const names = new Intl.DisplayNames(language, { type: "language" });
+    return codes.map((code) => names.of(code) ?? code).join(", ");
+}
 
 /** `06:42`, or `1:06:42`. */
 export function stopwatch(ms: number): string {

@@ -105,7 +105,7 @@ export function FormDialog({ title, submit, onClose, children, ...button }: Form
 }
 
 /** A button that deletes something after a confirmation. */
-export function ConfirmButton(props: Pick<FormDialogProps, "label" | "submit" | "children">) {
+export function ConfirmButton(props: Pick<FormDialogProps, "label" | "critical" | "submit" | "children">) {
     const [asking, setAsking] = useState(false);
     return (
         <>

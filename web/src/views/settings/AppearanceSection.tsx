@@ -10,15 +10,42 @@ import { useClient } from "../ClientContext.ts";
 import { preferences } from "../preferences.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
 import { LabelledChoice } from "./LabelledChoice.tsx";
+import { showError } from "../showError.ts";
 
 const LANGUAGE_NAMES: Record<Language, string> = { en: "English", fr: "Français", de: "Deutsch", it: "Italiano" };
+
+function LanguageSetting() {
+    const t = useTranslation();
+    const current = useLanguage();
+    const { profileLanguage } = useClient();
+    const stored = useStore(profileLanguage);
+    const ofAlerts = LANGUAGES.find((code) => stored?.startsWith(code));
+
+    const choose = (language: Language): void => {
+        void chooseLanguage(language);
+        profileLanguage.choose(language).catch(showError);
+    };
+
+    return (
+        <>
+            <LabelledChoice label={t("settings.language")}>
+                <Segmented
+                    label={t("settings.language")}
+                    value={current}
+                    onChange={choose}
+                    options={LANGUAGES.map((value) => ({ value, label: LANGUAGE_NAMES[value] }))}
+                />
+            </LabelledChoice>
+            {ofAlerts && <p className="hint">{t("settings.alertLanguage", { language: LANGUAGE_NAMES[ofAlerts] })}</p>}
+        </>
+    );
+}
 
 export function AppearanceSection() {
     const t = useTranslation();
     const chosen = useStore(appearance);
     const { sendKey, singleKeys, encryptedPreviews } = useStore(preferences);
     const previewsEnabled = useStore(linkPreviewsOf(useClient()));
-    const current = useLanguage();
     const touch = useMedia(TOUCH);
     return (
         <>
@@ -58,14 +85,7 @@ export function AppearanceSection() {
                         ]}
                     />
                 </LabelledChoice>
-                <LabelledChoice label={t("settings.language")}>
-                    <Segmented
-                        label={t("settings.language")}
-                        value={current}
-                        onChange={(language) => void chooseLanguage(language)}
-                        options={LANGUAGES.map((value) => ({ value, label: LANGUAGE_NAMES[value] }))}
-                    />
-                </LabelledChoice>
+                <LanguageSetting />
             </section>
             <section className="stack">
                 <h3>{t("settings.writing")}</h3>

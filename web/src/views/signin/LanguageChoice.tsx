@@ -2,6 +2,7 @@
 import { Languages } from "lucide-react";
 import { chooseLanguage, LANGUAGES } from "../../i18n/i18n.ts";
 import { useLanguage, useTranslation } from "../useTranslation.ts";
+import { isLanguageChosen } from "../state/languageChoice.ts";
 
 export function LanguageChoice() {
     const t = useTranslation();
@@ -15,7 +16,10 @@ export function LanguageChoice() {
                     type="button"
                     lang={one}
                     aria-pressed={one === current}
-                    onClick={() => void chooseLanguage(one)}
+                    onClick={() => {
+                        isLanguageChosen.set(true);
+                        void chooseLanguage(one);
+                    }}
                 >
                     {one.toUpperCase()}
                 </button>

@@ -5,7 +5,7 @@ import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { StatusSummary } from "../parts/StatusSummary.tsx";
 import { offlineLines, todayLines } from "./findingLines.tsx";
 import { Line, type LineProps } from "./Line.tsx";
-import { MissedPeople, Rehearse } from "./Rehearsal.tsx";
+import { MissedPeople, Rehearse, Unconfirmed } from "./Rehearsal.tsx";
 
 interface ColumnsProps {
     own: LineProps[];
@@ -23,7 +23,12 @@ export function Columns({ own, findings, isStale, reload }: ColumnsProps) {
     const offline = offlineLines(findings, t, language).map((line): LineProps => {
         const { people = 0, count = 0 } = line.findings?.[0]?.values ?? {};
         const load = { "phones/offline": api.reachWithoutInternet, "rehearsal/offline": api.lastRehearsal }[line.id];
-        const children = load && people > count && <MissedPeople count={people - count} load={load} />;
+        const children = (
+            <>
+                {line.id === "rehearsal/offline" && count > 0 && <Unconfirmed reached={count} />}
+                {load && people > count && <MissedPeople count={people - count} load={load} />}
+            </>
+        );
         return { ...line, children, step: line.id === "rehearsal/offline" && <Rehearse isPrimary onDone={reload} /> };
     });
     const list = (lines: LineProps[]) => (

@@ -23,6 +23,7 @@ import { SignInServices } from "./SignInServices.tsx";
 import { TestAlerts } from "./TestAlerts.tsx";
 import { useServerData } from "../../data/useServerData.ts";
 import { adminApiOf } from "../../../client/admin/admin.ts";
+import { language as texts } from "../../../i18n/i18n.ts";
 import "./readiness.css";
 
 const REFRESH_MS = 10_000;
@@ -49,6 +50,7 @@ export function OverviewPage() {
                 admin.call("get", "/reports", { query: { limit: 20 } }),
                 admin.call("get", "/settings"),
                 admin.call("get", "/audit", { query: { limit: 5 } }),
+                texts.loadNamespace("alerts"),
             ]);
             return { findings, readiness, backups, nodes, storage, settings, reports, acts: acts.entries };
         },

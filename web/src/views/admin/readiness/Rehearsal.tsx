@@ -4,7 +4,7 @@ import type { Schemas } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
 import { language } from "../../../i18n/i18n.ts";
 import { obstacleText } from "../../parts/alertLabels.ts";
-import { useInboxStore } from "../../data/useAlerts.ts";
+import { alertsApiOf, useInboxStore } from "../../data/useAlerts.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { errorMessage } from "../../errorMessage.ts";
 import { useTranslation } from "../../useTranslation.ts";
@@ -35,6 +35,17 @@ export function Rehearse({ isPrimary, onDone }: { isPrimary?: boolean; onDone: (
                 />
             )}
         </>
+    );
+}
+
+const UNCONFIRMED_REFRESH_MS = 60_000;
+
+/** How many count as reached only on the word of a gateway. */
+export function Unconfirmed({ reached }: { reached: number }) {
+    const t = useTranslation();
+    const { value } = useServerData(alertsApiOf, String(reached), (api) => api.lastRehearsal(), UNCONFIRMED_REFRESH_MS);
+    return (
+        !!value?.unconfirmed && <p className="sm">{t("adminReadiness.unconfirmed", { count: value.unconfirmed })}</p>
     );
 }
 

@@ -10,6 +10,7 @@ import { useAsyncAction } from "../../useAsyncAction.ts";
 import { useTranslation } from "../../useTranslation.ts";
 import { StepLink, type LineProps } from "./Line.tsx";
 import { SendTest } from "./TestAlerts.tsx";
+import { TemplateGaps } from "../../parts/TemplateGaps.tsx";
 
 export type Readiness = Schemas["Readiness"];
 
@@ -79,20 +80,7 @@ export function alertLines(found: Readiness, t: Translate, language: Language, r
                 <StepLink to={{ page: "alerts", section: "roles" }} label="adminReadiness.chooseSenders" />
             ),
         },
-        {
-            id: "templates",
-            check: "templates",
-            state: state("templates"),
-            title: t("adminReadiness.templates", { count: formatCount(found.templates, language) }),
-            text: t("adminReadiness.templatesText"),
-            step: (
-                <StepButton
-                    label="adminReadiness.addTemplates"
-                    run={(api) => api.addStandardTemplates(language)}
-                    onDone={reload}
-                />
-            ),
-        },
+        templatesLine(found, t, language, reload),
         {
             id: "test",
             check: "test alert",
@@ -104,6 +92,32 @@ export function alertLines(found: Readiness, t: Translate, language: Language, r
             step: !test?.open && <SendTest isPrimary onDone={reload} />,
         },
     ];
+}
+
+function templatesLine(found: Readiness, t: Translate, language: Language, reload: () => void): LineProps {
+    const line = { id: "templates", check: "templates" };
+    if (found.gaps.includes("template_channels"))
+        return {
+            ...line,
+            state: "gap",
+            title: t("adminReadiness.templateChannels"),
+            text: t("adminReadiness.templateChannelsText"),
+            children: <TemplateGaps runs={found.template_runs} />,
+        };
+
+    return {
+        ...line,
+        state: found.gaps.includes("templates") ? "gap" : "ready",
+        title: t("adminReadiness.templates", { count: formatCount(found.templates, language) }),
+        text: t("adminReadiness.templatesText"),
+        step: (
+            <StepButton
+                label="adminReadiness.addTemplates"
+                run={(api) => api.addStandardTemplates(language)}
+                onDone={reload}
+            />
+        ),
+    };
 }
 
 interface StepButtonProps {

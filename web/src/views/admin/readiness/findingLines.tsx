@@ -20,6 +20,8 @@ const SUBJECTS: Record<string, TranslationKey> = {
     sms: "adminReadiness.checkSms",
 };
 
+const IP_ADDRESS = /^[\d.:]+$|:.*:/;
+
 const capitalised = (text: string): string =>
     text.replace(/^[a-z]+(?=[,:]? |$)/, (word) => word.charAt(0).toUpperCase() + word.slice(1));
 
@@ -47,7 +49,8 @@ function translated({ id, grade, values, services }: Finding): [TranslationKey, 
             ];
         case "address/offline": {
             const doubt = services[0]?.inside === false ? "adminReadiness.nameOutside" : "adminReadiness.nameUnknown";
-            return [grade === "good" ? "adminReadiness.nameInside" : doubt, "adminReadiness.nameText"];
+            const text = IP_ADDRESS.test(services[0]?.name ?? "") ? "adminReadiness.ipText" : "adminReadiness.nameText";
+            return [grade === "good" ? "adminReadiness.nameInside" : doubt, text];
         }
         default:
             return null;

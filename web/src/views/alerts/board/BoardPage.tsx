@@ -1,37 +1,34 @@
-/** The live board of an alert, with the actions of its sender and of officers. */
+/** The live board of an alert, with the actions of its sender and of officers. A phone shows the people first. */
 import { useState } from "react";
-import { isFromSource, type Board } from "../../../client/alerts/api.ts";
+import type { Board } from "../../../client/alerts/api.ts";
 import { needsAnswer } from "../../../client/alerts/inbox.ts";
-import { Button } from "../../../design/Button.tsx";
-import { Field } from "../../../design/Field.tsx";
+import { PHONE, useMedia } from "../../../design/useMedia.ts";
 import { useClient } from "../../ClientContext.ts";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { Link } from "../../Link.tsx";
 import { useTranslation } from "../../useTranslation.ts";
-import { SeverityIcon, AlertTitle, SentBy } from "../AlertCard.tsx";
+import { SeverityIcon, AlertTitle, SentBy, UpdateList } from "../AlertCard.tsx";
 import { SignalsButton } from "../integrations/SignalsButton.tsx";
 import { Page } from "../../parts/Page.tsx";
-import { MeetingButton } from "../MeetingButton.tsx";
 import { TakenSteps } from "../StepList.tsx";
 import { FailingProviders } from "./FailingProviders.tsx";
-import { Freshness, Figures, Departments, Curve, Notices } from "./Figures.tsx";
-import { NeedHelp } from "./NeedHelp.tsx";
+import { Freshness, Figures, Departments, Curve, Notices, Headcount, helpCount } from "./Figures.tsx";
+import { Shortlist } from "./Shortlist.tsx";
 import { OwnAnswer } from "./OwnAnswer.tsx";
 import { Recipients } from "./Recipients.tsx";
 import { ReportButtons } from "./Report.tsx";
 import { Sites } from "./Sites.tsx";
-import { FormDialog } from "../../parts/controls.tsx";
 import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
 import { useServerData } from "../../data/useServerData.ts";
+import { Recording } from "../ListenButton.tsx";
+import { ActionButtons, ActionDialog, type BoardAction } from "./actions.tsx";
 
 const REFRESH_MS = 1_000;
+/** For these senders, the duty officer is responsible. */
+const AUTOMATIC_SENDER = /^(@_alerts|site|source|place|phone):/;
 
 export function BoardPage({ id }: { id: string }) {
     const t = useTranslation();
-    const inbox = useInbox();
-    const roles = inbox?.roles;
-    const unanswered = inbox?.entries.find((entry) => entry.alert.id === id && needsAnswer(entry));
-    const { session } = useClient();
     const { value: board, at, error } = useServerData(alertsApiOf, id, (api) => api.board(id), REFRESH_MS);
     if (!board)
         return (
@@ -39,30 +36,46 @@ export function BoardPage({ id }: { id: string }) {
                 <ErrorLine error={error} />
             </Page>
         );
+    return <LiveBoard board={board} at={at} />;
+}
+
+function LiveBoard({ board, at }: { board: Board; at: number }) {
+    const t = useTranslation();
+    const inbox = useInbox();
+    const { session } = useClient();
+    const isPhone = useMedia(PHONE);
+    const [action, setAction] = useState<BoardAction | null>(null);
     const { alert } = board;
-    const responsible =
-        isFromSource(alert) || /^(@_alerts|site):/.test(alert.sender.user_id) ? board.duty_officer : alert.sender;
+
+    const roles = inbox?.roles;
+    const responsible = AUTOMATIC_SENDER.test(alert.sender.user_id) ? board.duty_officer : alert.sender;
     const canManage = !!roles && (roles.officer || (roles.sender !== null && responsible.user_id === session.userId));
+    const buttons = canManage && <ActionButtons board={board} onChoose={setAction} />;
+
     return (
         <Page
             title={<AlertTitle of={alert} />}
             icon={<SeverityIcon of={alert} />}
-            subtitle={<SentBy alert={alert} />}
-            actions={canManage && <BoardActions board={board} />}
+            subtitle={
+                <>
+                    <SentBy alert={alert} />
+                    <Freshness at={at} />
+                </>
+            }
+            actions={!isPhone && buttons}
         >
-            <div className="row wrap">
-                <p className="grow al-text" dir="auto">
-                    {alert.text}
-                </p>
-                <SignalsButton alert={alert} />
-                <Freshness at={at} />
-            </div>
+            <Headcount board={board} />
+            {!isPhone && <Content board={board} />}
             <Sites sites={board.sites} />
             {roles?.officer && !alert.closure && <FailingProviders />}
             <Notices board={board} />
-            {unanswered && <OwnAnswer entry={unanswered} />}
-            {board.check_in && <NeedHelp alert={alert} />}
+            {helpCount(board) > 0 && <Shortlist alert={alert} filter="need_help" title={t("alerts.helpNeeded")} />}
+            {alert.closure && <Untold board={board} />}
             <Recipients board={board} canAnswer={canManage && !alert.closure} />
+            {isPhone && buttons && <div className="row wrap">{buttons}</div>}
+            {isPhone && <Content board={board} />}
+            {alert.updates.length > 0 && <UpdateList updates={alert.updates} />}
+            {!alert.closure && <Untold board={board} />}
             <Figures board={board} at={at} />
             <div className="al-columns">
                 <div className="card al-box">
@@ -75,71 +88,42 @@ export function BoardPage({ id }: { id: string }) {
                 </div>
             </div>
             <div className="row wrap">
-                <ReportButtons id={id} />
-                <Link to={{ page: "alerts", section: "wall", item: id }} className="btn">
+                <ReportButtons id={alert.id} />
+                <Link to={{ page: "alerts", section: "wall", item: alert.id }} className="btn">
                     {t("alerts.wall")}
                 </Link>
             </div>
+            {action && <ActionDialog action={action} board={board} onClose={() => setAction(null)} />}
         </Page>
     );
 }
 
-const CLOSING_TEXTS = {
-    end: { label: "alerts.end", hint: "alerts.endHint" },
-    withdraw: { label: "alerts.withdraw", hint: "alerts.withdrawHint" },
-} as const;
-
-function BoardActions({ board }: { board: Board }) {
+/** What the alert says, and the user's own answer if it is missing. */
+function Content({ board: { alert, incident } }: { board: Board }) {
     const t = useTranslation();
-    const [closing, setClosing] = useState<keyof typeof CLOSING_TEXTS | null>(null);
-    /** The number of steps when the dialog opened: the timer may take the next one in the meantime. */
-    const [escalating, setEscalating] = useState<number | null>(null);
-    const [note, setNote] = useState("");
-    const { id, closure } = board.alert;
+    const unanswered = useInbox()?.entries.find((entry) => entry.alert.id === alert.id && needsAnswer(entry));
+
     return (
         <>
-            {closure?.ending !== "withdrawn" && (
-                <MeetingButton
-                    isOpen={typeof board.meeting_links_unsent === "number"}
-                    open={(api) => api.openMeeting(id)}
-                />
-            )}
-            {board.next_step_at && (
-                <Button onClick={() => setEscalating(board.steps_at.length)}>{t("alerts.escalate")}</Button>
-            )}
-            {!closure && <Button onClick={() => setClosing("end")}>{t("alerts.end")}</Button>}
-            {closure?.ending !== "withdrawn" && (
-                <Button variant="outline-critical" onClick={() => setClosing("withdraw")}>
-                    {t("alerts.withdraw")}
-                </Button>
-            )}
-            {escalating !== null && (
-                <FormDialog
-                    title={t("alerts.confirmEscalate")}
-                    label={t("alerts.escalate")}
-                    submit={(api) => api.escalate(id, escalating)}
-                    onClose={() => setEscalating(null)}
-                >
-                    <TakenSteps board={board} />
-                </FormDialog>
-            )}
-            {closing && (
-                <FormDialog
-                    title={t(CLOSING_TEXTS[closing].label)}
-                    label={t(CLOSING_TEXTS[closing].label)}
-                    critical={closing === "withdraw"}
-                    submit={(api) => api.close(id, closing, note)}
-                    onClose={() => setClosing(null)}
-                >
-                    <p>{t(CLOSING_TEXTS[closing].hint)}</p>
-                    <Field
-                        label={t("alerts.note")}
-                        maxLength={300}
-                        value={note}
-                        onChange={(event) => setNote(event.target.value)}
-                    />
-                </FormDialog>
-            )}
+            <div className="row wrap">
+                <p className="al-text" dir="auto">
+                    {alert.text}
+                </p>
+                <Recording alert={alert} />
+                <SignalsButton alert={alert} />
+                {incident && (
+                    <Link to={{ page: "alerts", section: "incidents", item: incident }} className="btn">
+                        {t("alerts.toIncident")}
+                    </Link>
+                )}
+            </div>
+            {unanswered && <OwnAnswer entry={unanswered} />}
         </>
     );
+}
+
+function Untold({ board: { alert, untold: count } }: { board: Board }) {
+    const t = useTranslation();
+    const title = t(alert.closure ? "alerts.untoldEnd" : "alerts.untoldUpdate", { count });
+    return count > 0 && <Shortlist alert={alert} filter="untold" title={title} hint={t("alerts.untoldHint")} />;
 }

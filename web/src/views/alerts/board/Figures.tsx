@@ -9,6 +9,7 @@ import { useTranslation, useLanguage } from "../../useTranslation.ts";
 import { useIsOutage } from "../useOutage.ts";
 import { AlertState } from "../AlertCard.tsx";
 import { stopwatch } from "../../parts/alertLabels.ts";
+import { NEED_HELP } from "../../../client/alerts/news.ts";
 
 /** Older figures are marked as outdated. */
 const STALE_MS = 10_000;
@@ -61,6 +62,26 @@ function Bar({ totals }: { totals: Schemas["Totals"] }) {
     );
 }
 
+export const helpCount = (board: Board): number => (board.check_in ? (board.answer_counts[NEED_HELP - 1] ?? 0) : 0);
+
+/** How many need help, and how many are missing. */
+export function Headcount({ board }: { board: Board }) {
+    const t = useTranslation();
+    const { recipients: total, answered } = board.totals;
+    const isComplete = answered === total || board.alert.filled;
+
+    return (
+        <div className="al-headcount b">
+            {helpCount(board) > 0 && (
+                <p className="al-note critical">{t("alerts.helpCount", { count: helpCount(board) })}</p>
+            )}
+            <p className={isComplete ? "al-note ok" : "al-note urgent"}>
+                {t("alerts.missingCount", { count: total - answered, total })}
+            </p>
+        </div>
+    );
+}
+
 /** That an alert is over, or that something is wrong with it. */
 export function Notices({ board }: { board: Board }) {
     const t = useTranslation();
@@ -70,6 +91,9 @@ export function Notices({ board }: { board: Board }) {
     return (
         <>
             <AlertState alert={alert} />
+            {board.follow_ups_waiting > 0 && (
+                <p className="al-note info">{t("alerts.followUpsWaiting", { count: board.follow_ups_waiting })}</p>
+            )}
             {isOutage && <p className="al-note offline">{t("alerts.outageBoard")}</p>}
             {!!board.meeting_links_unsent && (
                 <p className="al-note urgent">

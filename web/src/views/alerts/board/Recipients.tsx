@@ -12,11 +12,14 @@ import { Trans } from "../../Trans.tsx";
 import { useTranslation, useLanguage } from "../../useTranslation.ts";
 import { STATUS_LABELS, byStatus } from "./Figures.tsx";
 import { Select, FormDialog, PersonButton } from "../../parts/controls.tsx";
-import { CAUSE_LABELS, CHANNEL_LABELS, STAGE_LABELS, WAY_LABELS, OUTCOME_LABELS } from "../../parts/alertLabels.ts";
+import { CAUSE_LABELS, CHANNEL_LABELS, STAGE_LABELS, WAY_LABELS, outcomeLabel } from "../../parts/alertLabels.ts";
 import { useServerData } from "../../data/useServerData.ts";
 import { alertsApiOf } from "../../data/useAlerts.ts";
 
 const REFRESH_MS = 2_000;
+
+/** The message was accepted, or a phone has rung. */
+const HANDED_OVER: readonly Schemas["DeliveryOutcome"][] = ["sent", "no_answer", "unconfirmed", "shared_phone"];
 
 const FILTERS = {
     missing: ["not_reached", "no_answer"],
@@ -106,10 +109,12 @@ export function Recipients({ board, canAnswer }: { board: Board; canAnswer: bool
 interface TableProps {
     alert: Summary;
     recipients: Recipient[];
+    /** The channels are about the alert itself, and would mislead in other lists. */
+    withChannels?: boolean;
     onAnswer?: (recipient: Recipient) => void;
 }
 
-export function RecipientTable({ alert, recipients, onAnswer }: TableProps) {
+export function RecipientTable({ alert, recipients, withChannels = true, onAnswer }: TableProps) {
     const t = useTranslation();
     const language = useLanguage();
     return (
@@ -118,7 +123,7 @@ export function RecipientTable({ alert, recipients, onAnswer }: TableProps) {
                 <tr>
                     <th>{t("alerts.person")}</th>
                     <th>{t("alerts.status")}</th>
-                    <th>{t("alerts.channels")}</th>
+                    {withChannels && <th>{t("alerts.channels")}</th>}
                     {onAnswer && <td />}
                 </tr>
             </thead>
@@ -159,9 +164,11 @@ export function RecipientTable({ alert, recipients, onAnswer }: TableProps) {
                                     </p>
                                 )}
                             </td>
-                            <td>
-                                <Channels recipient={recipient} />
-                            </td>
+                            {withChannels && (
+                                <td>
+                                    <Channels recipient={recipient} />
+                                </td>
+                            )}
                             {onAnswer && (
                                 <td className="num">
                                     <Button size="small" onClick={() => onAnswer(recipient)}>
@@ -183,7 +190,7 @@ function isBlocked({ attempts, obstacles }: Recipient): boolean {
     return (
         obstacles.length > 0 &&
         obstacles.every(({ cause }) => cause !== "queued" && cause !== "no_notifications") &&
-        !attempts.some(({ channel, outcome }) => outcome === "sent" && isOpen(channel))
+        !attempts.some(({ channel, outcome }) => HANDED_OVER.includes(outcome) && isOpen(channel))
     );
 }
 
@@ -194,7 +201,7 @@ function Channels({ recipient: { attempts, obstacles } }: { recipient: Recipient
     return (["chat", "email", "sms", "voice"] as const).map((channel) => {
         const attempt = attempts.find((one) => one.channel === channel);
         const cause = obstacles.find((one) => one.channel === channel)?.cause;
-        const label = cause ? CAUSE_LABELS[cause] : attempt && OUTCOME_LABELS[attempt.outcome];
+        const label = cause ? CAUSE_LABELS[cause] : attempt && outcomeLabel(channel, attempt.outcome);
         const isFine = cause ? cause === "queued" : attempt?.outcome === "sent";
         return (
             label && (

@@ -7,7 +7,7 @@ import { dateAndTime } from "../../../model/time.ts";
 import { ErrorText } from "../../ErrorLine.tsx";
 import { saveFile } from "../../admin/import/saveFile.ts";
 import { useTranslation, useLanguage } from "../../useTranslation.ts";
-import { AlertTitle, SentBy } from "../AlertCard.tsx";
+import { AlertState, AlertTitle, SentBy, UpdateList } from "../AlertCard.tsx";
 import { TakenSteps } from "../StepList.tsx";
 import { Figures, Departments } from "./Figures.tsx";
 import { RecipientTable } from "./Recipients.tsx";
@@ -72,6 +72,8 @@ function PrintedReport({ board, recipients, at }: Report) {
             </h1>
             <SentBy alert={board.alert} />
             <p className="al-text">{board.alert.text}</p>
+            <AlertState alert={board.alert} />
+            <UpdateList updates={board.alert.updates} />
             <Figures board={board} at={at} />
             <TakenSteps board={board} />
             <Departments departments={board.departments} />

@@ -53,7 +53,12 @@ export function Wall({ id }: { id?: string }) {
             {value && !board && <EmptyState title={t("alerts.noneOpen")} />}
             {board && (
                 <>
-                    <AlertHead of={board.alert} />
+                    <AlertHead
+                        of={{
+                            ...board.alert,
+                            updates: board.alert.updates.slice(-1).map((last) => ({ ...last, by: null })),
+                        }}
+                    />
                     <Sites sites={board.sites.filter(({ problem }) => problem)} />
                     <Notices board={board} />
                     <Figures board={board} at={at} />

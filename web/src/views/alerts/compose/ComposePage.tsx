@@ -1,7 +1,7 @@
 /** Sending an alert. Templates come first: under stress, people choose and do not write. */
 import { useEffect, useRef, useState } from "react";
 import type { Severity, Template } from "../../../client/alerts/api.ts";
-import { blanksOf, fillBlanks } from "../../../client/alerts/plans.ts";
+import { blanksOf } from "../../../client/alerts/plans.ts";
 import { Button } from "../../../design/Button.tsx";
 import { EmptyState } from "../../../design/Empty.tsx";
 import { Field } from "../../../design/Field.tsx";
@@ -18,6 +18,7 @@ import { BLANK_ID, ON_DUTY_PREFIX, TemplateTile } from "./TemplateTile.tsx";
 import { PersonName } from "../../parts/controls.tsx";
 import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
 import { useServerData } from "../../data/useServerData.ts";
+import { finishedPlan, lostLanguages, type Draft } from "../../../client/alerts/translations.ts";
 
 export function ComposePage({ id }: { id?: string }) {
     const t = useTranslation();
@@ -68,12 +69,12 @@ function ComposeForm({ template, rota, highest }: { template?: Template; rota?: 
     const form = useRef<HTMLFormElement>(null);
     const empty = useEmptyPlan(rota ? [{ kind: "on_call", id: rota }] : []);
     const choices = useServerData(alertsApiOf, "choices", (api) => api.choices()).value;
-    const [edited, setEdited] = useState(template ? null : empty);
+    const [edited, setEdited] = useState<Draft | null>(template ? null : empty);
     const [values, setValues] = useState<ReadonlyMap<string, string>>(new Map());
     useEffect(() => form.current?.querySelector<HTMLElement>("input[required]")?.focus(), []);
     const source = edited ?? template?.plan ?? empty;
     const blanks = template ? blanksOf(source) : [];
-    const plan = fillBlanks(source, values);
+    const plan = finishedPlan(source, values);
     const content = edited ? { plan } : { values: Object.fromEntries(values) };
     // A check-in can raise critical alerts, so other senders can send its template only unchanged.
     const canAdjust = source.check_in ? highest === "critical" : highest !== null;
@@ -96,7 +97,13 @@ function ComposeForm({ template, rota, highest }: { template?: Template; rota?: 
                     </Question>
                 )}
                 {edited && highest ? (
-                    <PlanFields plan={edited} highest={highest} choices={choices} onChange={setEdited} />
+                    <PlanFields
+                        plan={edited}
+                        template={template?.plan}
+                        highest={highest}
+                        choices={choices}
+                        onChange={setEdited}
+                    />
                 ) : (
                     <>
                         <Question label={t("alerts.toWhom")}>
@@ -120,6 +127,7 @@ function ComposeForm({ template, rota, highest }: { template?: Template; rota?: 
             </form>
             <SendPanel
                 plan={plan}
+                leftOut={lostLanguages(source, plan)}
                 request={{ template: template?.id, ...content }}
                 validate={() => form.current?.reportValidity() ?? false}
             />

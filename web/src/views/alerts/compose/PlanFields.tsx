@@ -1,4 +1,4 @@
-/** The five questions of an alert or template: to whom, how serious, what, which answers, and what if nobody answers. */
+/** The questions of an alert or template: to whom, how serious, what, which answers, and what if nobody answers. */
 import { X } from "lucide-react";
 import { useId, type ReactNode } from "react";
 import type { Schemas, Plan, Severity, Step } from "../../../client/alerts/api.ts";
@@ -12,7 +12,12 @@ import { AudienceField } from "./AudienceField.tsx";
 import { CheckInChoice } from "./CheckInChoice.tsx";
 import { Select, Checkbox, DurationSelect } from "../../parts/controls.tsx";
 import { SEVERITY_LABELS, CHANNEL_LABELS } from "../../parts/alertLabels.ts";
-import { useInbox } from "../../data/useAlerts.ts";
+import { alertsApiOf, useInbox } from "../../data/useAlerts.ts";
+import { useServerData } from "../../data/useServerData.ts";
+import { ANSWER_CHARS_MAX, trackWording, type Draft } from "../../../client/alerts/translations.ts";
+import { SoundFields } from "./SoundFields.tsx";
+import { TranslationFields } from "./TranslationFields.tsx";
+import { WordingFields } from "./WordingFields.tsx";
 
 const SEVERITY_HINTS: Record<Severity, TranslationKey> = {
     information: "alerts.informationHint",
@@ -26,9 +31,9 @@ const WAITS = [0.5, 1, 2, 3, 5, 10, 15, 30, 60, 180].map((minutes) => minutes * 
 const LIFETIMES = [1, 4, 12, 24, 72, 168].map((hours) => hours * 3_600);
 
 interface Props {
-    plan: Plan;
+    plan: Draft;
     choices: Schemas["Choices"] | null;
-    onChange: (plan: Plan) => void;
+    onChange: (plan: Draft) => void;
 }
 
 export function useEmptyPlan(audience: Plan["steps"][number]["audience"] = []): Plan {
@@ -66,9 +71,16 @@ const withStep = (plan: Plan, at: number, change: Partial<Step>): Plan => ({
     steps: plan.steps.map((step, index) => (index === at ? { ...step, ...change } : step)),
 });
 
-export function PlanFields({ highest, ...props }: Props & { highest: Severity }) {
+export function PlanFields({
+    plan,
+    choices,
+    highest,
+    template,
+    onChange: report,
+}: Props & { highest: Severity; template?: Plan }) {
     const t = useTranslation();
-    const { plan, choices, onChange } = props;
+    const onChange = (changed: Draft): void => report(trackWording(plan, changed));
+    const props = { plan, choices, onChange };
     const names = new Intl.DisplayNames(useLanguage(), { type: "language" });
     return (
         <>
@@ -83,23 +95,7 @@ export function PlanFields({ highest, ...props }: Props & { highest: Severity })
                 <SeverityChoice highest={highest} {...props} />
             </Question>
             <Question label={t("alerts.what")}>
-                <Field
-                    label={t("alerts.title")}
-                    required
-                    maxLength={120}
-                    value={plan.title}
-                    onChange={(event) => onChange({ ...plan, title: event.target.value })}
-                />
-                <label className="field">
-                    <span className="lab">{t("alerts.text")}</span>
-                    <textarea
-                        className="in"
-                        rows={3}
-                        maxLength={600}
-                        value={plan.text}
-                        onChange={(event) => onChange({ ...plan, text: event.target.value.replaceAll("\t", " ") })}
-                    />
-                </label>
+                <WordingFields value={plan} required onChange={onChange} />
                 <Select
                     label={t("alerts.language")}
                     value={plan.language}
@@ -111,16 +107,48 @@ export function PlanFields({ highest, ...props }: Props & { highest: Severity })
                 {highest === "critical" && <CheckInChoice plan={plan} onChange={onChange} />}
                 {!plan.check_in && <AnswerFields {...props} />}
             </Question>
+            <Question label={t("alerts.translations")}>
+                <TranslationFields plan={plan} template={template} onChange={onChange} />
+            </Question>
+            <Question label={t("alerts.sound")}>
+                <SoundFields plan={plan} onChange={onChange} />
+            </Question>
             <Question label={t("alerts.ifNoAnswer")}>
                 <EscalationFields {...props} />
             </Question>
+            <IncidentChoice {...props} />
         </>
+    );
+}
+
+/** The server's channels that a plan can use. */
+function useChannels({ silent }: Plan): Schemas["Channel"][] {
+    return (useInbox()?.channels ?? []).filter((channel) => !silent || channel !== "voice");
+}
+
+function IncidentChoice({ plan, onChange }: Props) {
+    const t = useTranslation();
+    const { value } = useServerData(alertsApiOf, "incident templates", (api) => api.incidentTemplates());
+
+    const names = new Map(value?.templates.map(({ id, template }) => [id, template.name]));
+    if (plan.incident && !names.has(plan.incident)) names.set(plan.incident, plan.incident);
+    if (names.size === 0) return null;
+
+    return (
+        <Question label={t("alerts.incident")}>
+            <Select
+                label={t("alerts.opensIncident")}
+                value={plan.incident ?? null}
+                options={[[null, t("alerts.noIncident")], ...names]}
+                onChange={(incident) => onChange({ ...plan, incident })}
+            />
+        </Question>
     );
 }
 
 function SeverityChoice({ plan, highest, onChange }: Props & { highest: Severity }) {
     const t = useTranslation();
-    const channels = useInbox()?.channels ?? [];
+    const channels = useChannels(plan);
     const usual = (severity: Severity) =>
         defaultSteps(severity, plan.steps[0]!.audience, channels).map((step) =>
             plan.check_in ? { ...step, deputies: false } : step,
@@ -168,7 +196,7 @@ function AnswerFields({ plan, onChange }: Props) {
                     key={at}
                     label={t("alerts.answerNumber", { number: at + 1 })}
                     required
-                    maxLength={40}
+                    maxLength={ANSWER_CHARS_MAX}
                     value={plan.answers[at]}
                     onChange={(event) => set(plan.answers.with(at, event.target.value))}
                     button={at > 0 && <RemoveButton onClick={() => set(plan.answers.toSpliced(at, 1))} />}
@@ -225,7 +253,7 @@ function EscalationFields(props: Props) {
 
 function StepFields({ plan, at, choices, onChange }: Props & { at: number }) {
     const t = useTranslation();
-    const available = useInbox()?.channels ?? [];
+    const available = useChannels(plan);
     const step = plan.steps[at]!;
     const set = (change: Partial<Step>) => onChange(withStep(plan, at, change));
     const channels = (["email", "sms", "voice"] as const).filter(

@@ -7,7 +7,7 @@ import { Switch } from "../../../design/Switch.tsx";
 import { toasts } from "../../../design/Toasts.tsx";
 import { ErrorText } from "../../ErrorLine.tsx";
 import { router } from "../../router.ts";
-import { useTranslation } from "../../useTranslation.ts";
+import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { AlertHead } from "../AlertCard.tsx";
 import { HoldButton } from "./HoldButton.tsx";
 import { Reach } from "./Reach.tsx";
@@ -15,6 +15,7 @@ import { FormDialog } from "../../parts/controls.tsx";
 import { useAlertAction, alertsApiOf } from "../../data/useAlerts.ts";
 import { useIsOutage } from "../useOutage.ts";
 import { useServerData } from "../../data/useServerData.ts";
+import { languageNames } from "../../parts/alertLabels.ts";
 
 type Request = Omit<Schemas["NewAlert"], "transaction_id">;
 
@@ -31,7 +32,36 @@ function useSender(): (api: AlertsApi, request: Request) => Promise<string> {
     };
 }
 
-export function SendPanel({ plan, request, validate }: { plan: Plan; request: Request; validate: () => boolean }) {
+interface Props {
+    plan: Plan;
+    /** The languages whose translation is not sent. */
+    leftOut: string[];
+    request: Request;
+    validate: () => boolean;
+}
+
+/** What goes out in addition to the preview, and what does not. */
+function Consequences({ plan, leftOut }: Pick<Props, "plan" | "leftOut">) {
+    const t = useTranslation();
+    const language = useLanguage();
+    const translated = plan.translations?.map((one) => one.language) ?? [];
+
+    return (
+        <>
+            {translated.length > 0 && (
+                <p className="hint">{t("alerts.alsoIn", { languages: languageNames(translated, language) })}</p>
+            )}
+            {leftOut.length > 0 && (
+                <p className="al-note urgent" role="status">
+                    {t("alerts.translationsLeftOut", { languages: languageNames(leftOut, language) })}
+                </p>
+            )}
+            {plan.incident && <p className="hint">{t("alerts.alsoIncident")}</p>}
+        </>
+    );
+}
+
+export function SendPanel({ plan, leftOut, request, validate }: Props) {
     const t = useTranslation();
     const action = useAlertAction();
     const isOutage = useIsOutage();
@@ -65,6 +95,7 @@ export function SendPanel({ plan, request, validate }: { plan: Plan; request: Re
                 </ol>
             </div>
             <Reach preview={preview} />
+            <Consequences plan={plan} leftOut={leftOut} />
             {isOutage && <p className="al-note offline">{t("alerts.outageSend")}</p>}
             <Switch label={t("alerts.drill")} hint={t("alerts.drillHint")} checked={drill} onChange={setDrill} />
             {action.error && <ErrorText text={`${t("alerts.sendFailed")} ${action.error}`} />}
@@ -102,6 +133,7 @@ export function SendPanel({ plan, request, validate }: { plan: Plan; request: Re
                     onClose={() => setConfirming(false)}
                 >
                     {head}
+                    <Consequences plan={plan} leftOut={leftOut} />
                 </FormDialog>
             )}
         </div>

@@ -14,7 +14,7 @@ import { MeetingButton } from "../MeetingButton.tsx";
 import { Page } from "../../parts/Page.tsx";
 import { SecretField } from "../../parts/SecretField.tsx";
 import { PersonButton } from "../../parts/controls.tsx";
-import { useAlertAction, alertsApiOf } from "../../data/useAlerts.ts";
+import { useAlertAction, useInbox, alertsApiOf } from "../../data/useAlerts.ts";
 import { Deadlines } from "./Deadlines.tsx";
 import { EntryButton } from "./EntryButton.tsx";
 import { useChange } from "./useChange.ts";
@@ -62,6 +62,7 @@ export function IncidentPage({ id }: { id: string }) {
             }
             actions={
                 <>
+                    <BoardLink incident={incident} />
                     {incident.room_id && (
                         <Link to={{ page: "chats", room: incident.room_id }} className="btn">
                             {t("incidents.room")}
@@ -104,6 +105,20 @@ export function IncidentPage({ id }: { id: string }) {
                 {value.next && <Button onClick={() => setFrom(value.next ?? null)}>{t("incidents.earlier")}</Button>}
             </div>
         </Page>
+    );
+}
+
+/** Members of an incident's team need not have the right to see the board of its alert. */
+function BoardLink({ incident }: Pick<Details, "incident">) {
+    const t = useTranslation();
+    const roles = useInbox()?.roles;
+    const isOwn = incident.opened_by.user_id === useClient().session.userId;
+    if (!incident.alert_id || !(isOwn || roles?.officer || roles?.auditor)) return null;
+
+    return (
+        <Link to={{ page: "alerts", section: "board", item: incident.alert_id }} className="btn">
+            {t("alerts.toAlert")}
+        </Link>
     );
 }
 

@@ -10,6 +10,8 @@ import { Page } from "../../parts/Page.tsx";
 import { Checkbox, ConfirmButton, Select } from "../../parts/controls.tsx";
 import { useAlertAction, useInboxStore, alertsApiOf } from "../../data/useAlerts.ts";
 import { useServerData } from "../../data/useServerData.ts";
+import { fromAlarmDraft, splitList, toAlarmDraft } from "../../../client/alerts/alarmNumbers.ts";
+import { IncomingCalls, type Incoming } from "./IncomingCalls.tsx";
 
 type Settings = Schemas["SipSettings"];
 type State = Schemas["PhoneSystemState"];
@@ -26,13 +28,13 @@ export default function PhoneSystemPage() {
     return <Page title={t("alerts.phoneSystem")}>{value ? <Form state={value} /> : <ErrorLine error={error} />}</Page>;
 }
 
-function readFields(form: FormData, hasPassword: boolean): Omit<Settings, "transport" | "registers"> {
+function readFields(
+    form: FormData,
+    hasPassword: boolean,
+    incoming: Incoming,
+): Omit<Settings, "transport" | "registers"> {
     const text = (name: keyof Settings): string => String(form.get(name) ?? "");
-    const list = (name: keyof Settings): string[] =>
-        text(name)
-            .split(/[,;]/)
-            .map((item) => item.trim())
-            .filter(Boolean);
+    const list = (name: keyof Settings): string[] => splitList(text(name));
     return {
         address: text("address"),
         user: text("user"),
@@ -45,8 +47,18 @@ function readFields(form: FormData, hasPassword: boolean): Omit<Settings, "trans
         lines: Number(text("lines")) || null,
         local_port: Number(text("local_port")) || null,
         authority: text("authority"),
+        excluded: list("excluded"),
+        public_ip: text("public_ip"),
+        media_ports: text("media_ports"),
+        call_back: incoming.callBack,
+        alarm_numbers: incoming.alarms.map(fromAlarmDraft),
     };
 }
+
+const incomingOf = ({ settings }: State): Incoming => ({
+    callBack: settings?.call_back ?? false,
+    alarms: settings?.alarm_numbers?.map(toAlarmDraft) ?? [],
+});
 
 function Form({ state }: { state: State }) {
     const t = useTranslation();
@@ -54,15 +66,16 @@ function Form({ state }: { state: State }) {
     const inbox = useInboxStore();
     const [transport, setTransport] = useState(state.settings?.transport ?? "udp");
     const [registers, setRegisters] = useState(state.settings?.registers ?? true);
+    const [incoming, setIncoming] = useState(incomingOf(state));
+    const needsPort = !registers && (incoming.callBack || incoming.alarms.length > 0);
     const [number, setNumber] = useState("");
     const [call, setCall] = useState<Schemas["TestCallResult"] | null>(null);
     const save = async (api: AlertsApi, form: FormData): Promise<void> => {
         setCall(null);
-        await api.savePhoneSystem({ ...readFields(form, state.has_password), transport, registers });
+        await api.savePhoneSystem({ ...readFields(form, state.has_password, incoming), transport, registers });
         if (number.trim()) setCall(await api.makeTestCall(number));
         await inbox.refresh();
     };
-    const error = call?.error ?? state.error;
     return (
         <form
             className="card al-box al-narrow"
@@ -86,7 +99,10 @@ function Form({ state }: { state: State }) {
                 hint={t(state.has_password ? "ringing.passwordKept" : "ringing.passwordHint")}
             />
             <Setting state={state} name="extensions" label="ringing.extensions" hint={t("ringing.extensionsHint")} />
+            <Setting state={state} name="excluded" label="ringing.excluded" hint={t("ringing.excludedHint")} />
             <MoreSettings state={state} />
+            <IncomingCalls value={incoming} onChange={setIncoming} />
+            <LocalPort state={state} required={needsPort} />
             <Field
                 label={t("ringing.testNumber")}
                 type="tel"
@@ -95,18 +111,7 @@ function Form({ state }: { state: State }) {
                 onChange={(event) => setNumber(event.target.value)}
             />
             {action.error && <ErrorText text={action.error} />}
-            {state.settings && !action.busy && !action.error && (
-                <div role="status" className={error ? "al-note critical" : "al-note ok"}>
-                    <b>{t(error ? "ringing.fails" : call ? "ringing.rings" : "ringing.responds")}</b>
-                    {error ? (
-                        <p className="sm" lang="en">
-                            {error}
-                        </p>
-                    ) : (
-                        <p className="sm">{t("ringing.nextStep")}</p>
-                    )}
-                </div>
-            )}
+            {state.settings && !action.busy && !action.error && <Outcome state={state} call={call} />}
             <div className="row wrap">
                 <Button type="submit" variant="primary" busy={action.busy} disabled={action.busy}>
                     {t(number.trim() ? "ringing.saveAndCall" : "alerts.save")}
@@ -118,6 +123,23 @@ function Form({ state }: { state: State }) {
                 )}
             </div>
         </form>
+    );
+}
+
+function Outcome({ state, call }: { state: State; call: Schemas["TestCallResult"] | null }) {
+    const t = useTranslation();
+    const error = call?.error ?? state.error;
+    return (
+        <div role="status" className={error ? "al-note critical" : "al-note ok"}>
+            <b>{t(error ? "ringing.fails" : call ? "ringing.rings" : "ringing.responds")}</b>
+            {error ? (
+                <p className="sm" lang="en">
+                    {error}
+                </p>
+            ) : (
+                <p className="sm">{t("ringing.nextStep")}</p>
+            )}
+        </div>
     );
 }
 
@@ -133,6 +155,21 @@ function Setting({
             autoComplete="off"
             defaultValue={[state.settings?.[field.name]].flat().join(", ")}
             {...field}
+        />
+    );
+}
+
+function LocalPort(props: { state: State; required: boolean }) {
+    const t = useTranslation();
+    return (
+        <Setting
+            name="local_port"
+            label="ringing.localPort"
+            hint={t("ringing.localPortHint")}
+            type="number"
+            min={1024}
+            max={65535}
+            {...props}
         />
     );
 }
@@ -156,14 +193,8 @@ function MoreSettings({ state }: { state: State }) {
                 />
                 <Setting state={state} name="auth_user" label="ringing.authUser" />
                 <Setting state={state} name="domain" label="ringing.domain" />
-                <Setting
-                    state={state}
-                    name="local_port"
-                    label="ringing.localPort"
-                    type="number"
-                    min={1024}
-                    max={65535}
-                />
+                <Setting state={state} name="public_ip" label="ringing.publicIp" />
+                <Setting state={state} name="media_ports" label="ringing.mediaPorts" placeholder="10000-10100" />
                 <div className="field">
                     <label htmlFor="sip-authority">{t("ringing.authority")}</label>
                     <textarea

@@ -1,18 +1,19 @@
-/** Places: computers that ring for the people near them. */
-import { useState } from "react";
+/** Places: computers and phones that ring for the people near them. */
+import { useId, useState } from "react";
 import type { AlertsApi, Schemas } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
 import { Dialog } from "../../../design/Dialog.tsx";
-import { Field } from "../../../design/Field.tsx";
+import { Field, type FieldProps } from "../../../design/Field.tsx";
 import { Name } from "../../../design/Name.tsx";
 import { ErrorLine } from "../../ErrorLine.tsx";
 import { useTranslation } from "../../useTranslation.ts";
 import { Page } from "../../parts/Page.tsx";
-import { ConfirmButton, FormDialog, Select } from "../../parts/controls.tsx";
+import { Checkbox, ConfirmButton, FormDialog, Select } from "../../parts/controls.tsx";
 import { SecretField } from "../../parts/SecretField.tsx";
 import { useInbox, alertsApiOf } from "../../data/useAlerts.ts";
 import { STATUS_REFRESH_MS, Status } from "./Status.tsx";
 import { useServerData } from "../../data/useServerData.ts";
+import { CAUSE_LABELS } from "../../parts/alertLabels.ts";
 
 type Place = Schemas["Place"];
 
@@ -44,14 +45,20 @@ export default function PlacesPage() {
         <Page title={t("alerts.places")} actions={canEdit && add}>
             <p className="al-narrow">{t("ringing.placesHint")}</p>
             <ErrorLine error={error} />
-            {places.map(({ id, place, status }) => (
+            {places.map(({ id, place, status, has_computer: hasComputer, phone_problem: problem }) => (
                 <div key={id} className="card al-box al-narrow">
                     <div className="row wrap">
                         <h2 className="grow">
                             <Name of={place.name} />
                         </h2>
-                        <Status status={status} />
+                        {(hasComputer || !place.number) && <Status status={status} />}
                     </div>
+                    {place.number && (
+                        <p className={problem ? "critical ct" : undefined}>
+                            {t("ringing.placePhone", { number: place.number })} ·{" "}
+                            {t(problem ? CAUSE_LABELS[problem] : "ringing.canBeCalled")}
+                        </p>
+                    )}
                     <p className="sm muted">
                         {[place.department, place.site, place.help_template && t("ringing.helpButton")]
                             .filter(Boolean)
@@ -62,8 +69,12 @@ export default function PlacesPage() {
                             <Button size="small" onClick={() => setDraft({ id, place })}>
                                 {t("ringing.edit")}
                             </Button>
-                            <ConfirmButton label={t("ringing.newKey")} submit={(api) => link(api, id)}>
-                                <p>{t("ringing.newKeyHint")}</p>
+                            <ConfirmButton
+                                label={t(hasComputer ? "ringing.newKey" : "ringing.addComputer")}
+                                critical={hasComputer}
+                                submit={(api) => link(api, id)}
+                            >
+                                <p>{t(hasComputer ? "ringing.newKeyHint" : "ringing.addComputerHint")}</p>
                             </ConfirmButton>
                             <ConfirmButton label={t("alerts.remove")} submit={(api) => api.deletePlace(id)}>
                                 <p>{t("ringing.stopsRinging", { name: place.name })}</p>
@@ -89,28 +100,15 @@ function PlaceDialog({
 }) {
     const t = useTranslation();
     const [place, setPlace] = useState(draft.place);
+    const isNew = !draft.place.name;
+    const [hasComputer, setHasComputer] = useState(true);
     const templates = useServerData(alertsApiOf, "templates", (api) => api.templates()).value?.templates ?? [];
     const choices = useServerData(alertsApiOf, "choices", (api) => api.choices()).value;
     const usable = templates.filter(({ id, can_send }) => can_send || id === draft.place.help_template);
     const save = async (api: AlertsApi): Promise<void> => {
         await api.savePlace(draft.id, place);
-        if (!draft.place.name) await link(api, draft.id);
+        if (isNew && hasComputer) await link(api, draft.id);
     };
-    const field = (name: "department" | "site", label: string, known: string[] = []) => (
-        <>
-            <Field
-                label={label}
-                list={`place-${name}`}
-                value={place[name]}
-                onChange={(event) => setPlace({ ...place, [name]: event.target.value })}
-            />
-            <datalist id={`place-${name}`}>
-                {known.map((value) => (
-                    <option key={value} value={value} />
-                ))}
-            </datalist>
-        </>
-    );
     return (
         <FormDialog
             title={draft.place.name || t("ringing.addPlace")}
@@ -126,8 +124,28 @@ function PlaceDialog({
                 value={place.name}
                 onChange={(event) => setPlace({ ...place, name: event.target.value })}
             />
-            {field("department", t("alerts.department"), choices?.departments)}
-            {field("site", t("alerts.site"), choices?.sites)}
+            <Field
+                label={t("ringing.placeNumber")}
+                hint={t("ringing.placeNumberHint")}
+                type="tel"
+                autoComplete="off"
+                required={!hasComputer}
+                value={place.number ?? ""}
+                onChange={(event) => setPlace({ ...place, number: event.target.value || null })}
+            />
+            {isNew && <Checkbox label={t("ringing.hasComputer")} checked={hasComputer} onChange={setHasComputer} />}
+            <SuggestingField
+                label={t("alerts.department")}
+                known={choices?.departments}
+                value={place.department}
+                onChange={(event) => setPlace({ ...place, department: event.target.value })}
+            />
+            <SuggestingField
+                label={t("alerts.site")}
+                known={choices?.sites}
+                value={place.site}
+                onChange={(event) => setPlace({ ...place, site: event.target.value })}
+            />
             <Select
                 label={t("ringing.helpButton")}
                 value={place.help_template ?? ""}
@@ -136,6 +154,20 @@ function PlaceDialog({
             />
             <p className="hint">{t("ringing.helpHint")}</p>
         </FormDialog>
+    );
+}
+
+function SuggestingField({ known = [], ...field }: FieldProps & { known?: string[] }) {
+    const id = useId();
+    return (
+        <>
+            <Field list={id} {...field} />
+            <datalist id={id}>
+                {known.map((value) => (
+                    <option key={value} value={value} />
+                ))}
+            </datalist>
+        </>
     );
 }
 

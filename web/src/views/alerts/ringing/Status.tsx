@@ -7,6 +7,7 @@ export const STATUS_REFRESH_MS = 3_000;
 const LABELS = {
     connected: "ringing.connected",
     no_sound: "ringing.noSound",
+    no_screen: "ringing.noScreen",
     not_connected: "ringing.notConnected",
 } as const;
 

@@ -5,7 +5,7 @@ import { firstAudience, defaultSteps, unusedId } from "../../../client/alerts/pl
 import { Button } from "../../../design/Button.tsx";
 import { ErrorLine, ErrorText } from "../../ErrorLine.tsx";
 import { router } from "../../router.ts";
-import { useTranslation } from "../../useTranslation.ts";
+import { useLanguage, useTranslation } from "../../useTranslation.ts";
 import { AlertHead } from "../AlertCard.tsx";
 import { Page } from "../../parts/Page.tsx";
 import { useEmptyPlan, PlanFields } from "../compose/PlanFields.tsx";
@@ -14,6 +14,11 @@ import { BLANK_ID, TemplateTile } from "../compose/TemplateTile.tsx";
 import { FormDialog } from "../../parts/controls.tsx";
 import { useInbox, useAlertAction, alertsApiOf } from "../../data/useAlerts.ts";
 import { useServerData } from "../../data/useServerData.ts";
+import { finishedPlan, lostLanguages, type Draft } from "../../../client/alerts/translations.ts";
+import { toasts } from "../../../design/Toasts.tsx";
+import { languageNames } from "../../parts/alertLabels.ts";
+import { TemplateGaps } from "../../parts/TemplateGaps.tsx";
+import { logged } from "../../../model/failureLog.ts";
 
 const EXAMPLES = [
     ["critical", "alerts.exampleCodeTeam", "alerts.exampleCodeTeamText"],
@@ -51,6 +56,7 @@ export function TemplatesPage({ id }: { id?: string }) {
     return (
         <Page title={t("alerts.templates")} subtitle={stored && <p className="sm muted mono">{id}</p>}>
             <ErrorLine error={error} />
+            {(!id || stored) && <Gaps id={id} />}
             {value && id && <TemplateEditor id={stored?.id} initial={initial} />}
             {value && !id && (
                 <>
@@ -66,18 +72,43 @@ export function TemplatesPage({ id }: { id?: string }) {
     );
 }
 
+/** Those of one template as it is stored, or of all. */
+function Gaps({ id }: { id?: string }) {
+    const { value } = useServerData(alertsApiOf, "readiness", (api) => api.readiness());
+    const runs = value?.template_runs?.filter((run) => run.left_out > 0 && (!id || run.id === id));
+    return (
+        !!runs?.length && (
+            <div className="al-note urgent al-form">
+                <TemplateGaps runs={runs} />
+            </div>
+        )
+    );
+}
+
+/** Returns the languages that the server has removed: it keeps no standard translation with another wording. */
+async function store(api: AlertsApi, knownId: string | undefined, plan: Plan): Promise<string[]> {
+    const id = knownId ?? unusedId(plan.title, (await api.templates()).templates, "template");
+    await api.saveTemplate(id, plan);
+
+    const stored = (await api.templates().catch(logged("TemplatesPage", null)))?.templates.find((one) => one.id === id);
+    return lostLanguages(plan, stored?.plan ?? plan);
+}
+
 const showList = (): void => router.go({ page: "alerts", section: "templates" }, "replace");
 
 function TemplateEditor({ id, initial }: { id?: string; initial: Plan }) {
     const t = useTranslation();
     const action = useAlertAction();
-    const [plan, setPlan] = useState(initial);
+    const language = useLanguage();
+    const [plan, setPlan] = useState<Draft>(initial);
+    const unfinished = languageNames(lostLanguages(plan, finishedPlan(plan)), language);
     const [deleting, setDeleting] = useState(false);
     const choices = useServerData(alertsApiOf, "choices", (api) => api.choices()).value;
     const audience = firstAudience(plan, id);
     const preview = useServerData(alertsApiOf, JSON.stringify(audience), (api) => api.preview(audience));
     const save = async (api: AlertsApi): Promise<void> => {
-        await api.saveTemplate(id ?? unusedId(plan.title, (await api.templates()).templates, "template"), plan);
+        const languages = languageNames(await store(api, id, finishedPlan(plan)), language);
+        if (languages) toasts.show({ title: t("alerts.translationsRemoved", { languages }) });
         showList();
     };
     return (
@@ -99,12 +130,15 @@ function TemplateEditor({ id, initial }: { id?: string; initial: Plan }) {
                 ) : (
                     <Reach preview={preview} />
                 )}
+                {unfinished && (
+                    <p className="al-note urgent">{t("alerts.checkTranslations", { languages: unfinished })}</p>
+                )}
                 {action.error && <ErrorText text={action.error} />}
                 <Button
                     type="submit"
                     variant="primary"
                     size="big"
-                    disabled={action.busy || audience.audience.length === 0}
+                    disabled={action.busy || !!unfinished || audience.audience.length === 0}
                 >
                     {t("alerts.save")}
                 </Button>

@@ -190,6 +190,29 @@ export const topics: readonly Topic[] = [
                 ],
             },
             {
+                heading: "Aktualisierungen und Entwarnung",
+                lines: [
+                    "Aktualisierungen und die Entwarnung erreichen Sie auf denselben Wegen wie der Alarm, auch nach Ihrer Antwort. Die neueste Aktualisierung steht zuoberst. Ein bloss abgelaufener Alarm ist keine Entwarnung.",
+                    "Ein stiller Alarm, etwa bei einer Bedrohung, erscheint ohne Ton und Vibration. Schalten Sie auch Ihr Telefon stumm, denn andere Nachrichten und Anrufe ertönen weiterhin.",
+                    "Ist ein Alarm übersetzt, erhalten Sie ihn in der Sprache, die Sie in den Einstellungen gewählt haben.",
+                ],
+            },
+            {
+                heading: "Wenn Sie Hilfe brauchen",
+                lines: [
+                    "Fragt ein Alarm, ob Sie in Sicherheit sind, antworten Sie, dass Sie Hilfe brauchen. Die Einsatzleitung wird sofort alarmiert. Schreiben Sie danach, wo Sie sind: Gebäude, Stockwerk und Raum.",
+                    "Sie sehen den Namen der Person, die übernimmt. Übernimmt niemand oder wird Ihre Antwort nicht bestätigt, wählen Sie den Notruf.",
+                ],
+            },
+            {
+                heading: "Am Telefon",
+                lines: [
+                    "Hören Sie zu und drücken Sie dann die Taste für Ihre Antwort. Abnehmen ist keine Antwort. Bestätigen Sie eine Aktualisierung oder die Entwarnung mit 1.",
+                    "Ein gemeinsam genutztes Telefon fragt danach, wer antwortet. Wählen Sie Ihren Namen, oder 0, wenn er nicht genannt wird. Ihre Antwort gilt nicht für andere.",
+                    "Haben Sie den Anruf verpasst, rufen Sie vom selben Telefon zurück, um Ihre Alarme zu hören und zu beantworten. Das geht, wenn Ihre Organisation es eingeschaltet hat.",
+                ],
+            },
+            {
                 heading: "Erreichbar sein",
                 lines: [
                     "Alphorn ertönt nur, solange es geöffnet und Ihr Gerät nicht stummgeschaltet ist. Testen Sie unter «Alarme», «Meine Erreichbarkeit» den Ton und wählen Sie eine Stellvertretung. Wenn Ihre Organisation SMS sendet, tragen Sie dort auch Ihre Mobilnummer ein.",
@@ -200,7 +223,7 @@ export const topics: readonly Topic[] = [
                 heading: "Einen Alarm senden",
                 lines: [
                     "Wenn Sie Alarme senden dürfen, wählen Sie «Neuer Alarm» und eine Vorlage. Halten Sie bei einem kritischen Alarm die Schaltfläche zwei Sekunden gedrückt.",
-                    "Beenden Sie den Alarm, wenn die Lage vorbei ist. Widerrufen Sie ihn, wenn er ein Irrtum war: Alle erfahren dann, dass er nicht mehr gilt.",
+                    "Wählen Sie «Aktualisierung senden», wenn sich die Lage ändert. Beenden Sie den Alarm, wenn sie vorbei ist: Alle erhalten dann die Entwarnung. Widerrufen Sie ihn, wenn er ein Irrtum war: Alle erfahren dann, dass er nicht mehr gilt.",
                 ],
             },
         ],

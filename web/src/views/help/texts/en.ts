@@ -190,6 +190,29 @@ export const topics: readonly Topic[] = [
                 ],
             },
             {
+                heading: "Updates and the all-clear",
+                lines: [
+                    "Updates and the all-clear reach you in the same ways as the alert, also after you have answered. The newest update is at the top. An alert that has only expired is no all-clear.",
+                    "A silent alert, such as a lockdown, appears without sound or vibration. Mute your phone too, because other messages and calls still sound.",
+                    "If an alert has a translation, you get it in the language that you chose in the settings.",
+                ],
+            },
+            {
+                heading: "If you need help",
+                lines: [
+                    "When an alert asks whether you are safe, answer that you need help. The duty officers are alerted at once. Then write where you are: building, floor and room.",
+                    "You see the name of the person who takes over. If nobody does, or your answer is not confirmed, call the emergency number.",
+                ],
+            },
+            {
+                heading: "On the phone",
+                lines: [
+                    "Listen, then press the key for your answer. Picking up is not an answer. Confirm an update or the all-clear with 1.",
+                    "A phone that several people share then asks who is answering. Choose your own name, or 0 if it is not offered. Your answer does not count for your colleagues.",
+                    "If you missed the call, call back from the phone that rang to hear and answer your alerts. This works if your organisation has switched it on.",
+                ],
+            },
+            {
                 heading: "Make sure you’re reached",
                 lines: [
                     "Alphorn only sounds while it is open and your device is not muted. Under “Alerts”, “How I am reached”, test the sound and choose a deputy. If your organisation sends text messages, enter your mobile number there too.",
@@ -200,7 +223,7 @@ export const topics: readonly Topic[] = [
                 heading: "Send an alert",
                 lines: [
                     "If you’re allowed to send alerts, select “New alert” and a template. For a critical alert, hold the button for two seconds.",
-                    "End the alert when it’s over. Withdraw it if it was a mistake: everyone is then asked to disregard it.",
+                    "Use “Send update” when the situation changes. End the alert when it’s over: everyone then gets the all-clear. Withdraw it if it was a mistake: everyone is then asked to disregard it.",
                 ],
             },
         ],

@@ -190,6 +190,29 @@ export const topics: readonly Topic[] = [
                 ],
             },
             {
+                heading: "Mises à jour et fin d’alerte",
+                lines: [
+                    "Les mises à jour et la fin d’alerte vous parviennent par les mêmes voies que l’alerte, même après votre réponse. La mise à jour la plus récente est en haut. Une alerte simplement expirée ne signifie pas que le danger est écarté.",
+                    "Une alerte silencieuse, comme un confinement, s’affiche sans son ni vibration. Coupez aussi le son de votre téléphone, car les autres messages et les appels sonnent toujours.",
+                    "Si une alerte est traduite, vous la recevez dans la langue choisie dans vos paramètres.",
+                ],
+            },
+            {
+                heading: "Si vous avez besoin d’aide",
+                lines: [
+                    "Quand une alerte demande si vous êtes en sécurité, répondez que vous avez besoin d’aide. Les responsables de garde sont alertés aussitôt. Écrivez ensuite où vous êtes : bâtiment, étage et local.",
+                    "Vous voyez le nom de la personne qui s’en charge. Si personne ne le fait, ou si votre réponse n’est pas confirmée, appelez le numéro d’urgence.",
+                ],
+            },
+            {
+                heading: "Au téléphone",
+                lines: [
+                    "Écoutez, puis appuyez sur la touche de votre réponse. Décrocher n’est pas une réponse. Confirmez une mise à jour ou la fin d’alerte avec 1.",
+                    "Un téléphone partagé demande ensuite qui répond. Choisissez votre nom, ou 0 s’il n’est pas proposé. Votre réponse ne vaut pas pour vos collègues.",
+                    "Si vous avez manqué l’appel, rappelez depuis le même téléphone pour écouter vos alertes et y répondre. Votre organisation doit avoir activé cette fonction.",
+                ],
+            },
+            {
                 heading: "Rester joignable",
                 lines: [
                     "Alphorn ne sonne que s’il est ouvert et que votre appareil n’est pas en mode silencieux. Sous « Alertes », « Comment me joindre », testez le son et choisissez qui vous supplée. Si votre organisation envoie des SMS, indiquez-y aussi votre numéro de mobile.",
@@ -200,7 +223,7 @@ export const topics: readonly Topic[] = [
                 heading: "Envoyer une alerte",
                 lines: [
                     "Si vous avez le droit d’envoyer des alertes, choisissez « Nouvelle alerte », puis un modèle. Pour une alerte critique, maintenez le bouton enfoncé pendant deux secondes.",
-                    "Terminez l’alerte quand la situation est réglée. Annulez-la s’il s’agissait d’une erreur : tout le monde est alors prié de ne pas en tenir compte.",
+                    "Choisissez « Envoyer une mise à jour » si la situation change. Terminez l’alerte quand tout est réglé : tout le monde reçoit alors la fin d’alerte. Annulez-la s’il s’agissait d’une erreur : tout le monde est alors prié de ne pas en tenir compte.",
                 ],
             },
         ],

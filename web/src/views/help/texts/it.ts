@@ -187,6 +187,29 @@ export const topics: readonly Topic[] = [
                 ],
             },
             {
+                heading: "Aggiornamenti e cessato allarme",
+                lines: [
+                    "Gli aggiornamenti e il cessato allarme ti arrivano per le stesse vie dell’allarme, anche dopo la tua risposta. L’aggiornamento più recente è in alto. Un allarme soltanto scaduto non significa che il pericolo è passato.",
+                    "Un allarme silenzioso, ad esempio per una minaccia, compare senza suono né vibrazione. Silenzia anche il telefono, perché gli altri messaggi e le chiamate suonano ancora.",
+                    "Se un allarme è tradotto, lo ricevi nella lingua che hai scelto nelle impostazioni.",
+                ],
+            },
+            {
+                heading: "Se hai bisogno di aiuto",
+                lines: [
+                    "Quando un allarme chiede se sei al sicuro, rispondi che hai bisogno di aiuto. I responsabili di turno vengono allertati subito. Poi scrivi dove sei: edificio, piano e locale.",
+                    "Vedi il nome di chi se ne occupa. Se nessuno lo fa, o se la tua risposta non viene confermata, chiama il numero di emergenza.",
+                ],
+            },
+            {
+                heading: "Al telefono",
+                lines: [
+                    "Ascolta, poi premi il tasto della tua risposta. Alzare la cornetta non è una risposta. Conferma un aggiornamento o il cessato allarme con 1.",
+                    "Un telefono condiviso chiede poi chi risponde. Scegli il tuo nome, oppure 0 se non viene proposto. La tua risposta non vale per i colleghi.",
+                    "Se hai perso la chiamata, richiama dallo stesso telefono per ascoltare i tuoi allarmi e rispondere. Funziona se la tua organizzazione lo ha attivato.",
+                ],
+            },
+            {
                 heading: "Restare raggiungibili",
                 lines: [
                     "Alphorn suona solo se è aperto e il dispositivo non è silenziato. In «Allarmi», «I miei recapiti» prova il suono e scegli un sostituto. Se la tua organizzazione invia SMS, inserisci lì anche il tuo numero di cellulare.",
@@ -197,7 +220,7 @@ export const topics: readonly Topic[] = [
                 heading: "Inviare un allarme",
                 lines: [
                     "Se puoi inviare allarmi, seleziona «Nuovo allarme» e un modello. Per un allarme critico, tieni premuto il pulsante per due secondi.",
-                    "Termina l’allarme quando la situazione è risolta. Revocalo se è stato un errore: a tutti viene chiesto di ignorarlo.",
+                    "Scegli «Invia aggiornamento» se la situazione cambia. Termina l’allarme quando è risolta: tutti ricevono il cessato allarme. Revocalo se è stato un errore: a tutti viene chiesto di ignorarlo.",
                 ],
             },
         ],

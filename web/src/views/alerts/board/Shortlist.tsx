@@ -1,4 +1,4 @@
-/** The people who need help according to a check-in. */
+/** People whom somebody has to look after: those who need help, or whom the last update or the end has not reached. */
 import { useState } from "react";
 import type { Summary } from "../../../client/alerts/api.ts";
 import { Button } from "../../../design/Button.tsx";
@@ -10,23 +10,33 @@ import { alertsApiOf } from "../../data/useAlerts.ts";
 
 const REFRESH_MS = 2_000;
 
-export function NeedHelp({ alert }: { alert: Summary }) {
+interface Props {
+    alert: Summary;
+    filter: "need_help" | "untold";
+    title: string;
+    hint?: string;
+}
+
+export function Shortlist({ alert, filter, title, hint }: Props) {
     const t = useTranslation();
     const [from, setFrom] = useState("");
     const { value, error } = useServerData(
         alertsApiOf,
         from,
-        (api) => api.recipients(alert.id, { need_help: "true", from, limit: "100" }),
+        (api) => api.recipients(alert.id, { [filter]: "true", from, limit: "100" }),
         REFRESH_MS,
     );
     return (
-        <div className="card al-box" role="group" aria-label={t("alerts.helpNeeded")}>
-            <h2>{t("alerts.helpNeeded")}</h2>
+        <div className="card al-box" role="group" aria-label={title}>
+            <h2>{title}</h2>
+            {hint && <p className="hint">{hint}</p>}
             <ErrorLine error={error} />
             {value?.recipients.length === 0 ? (
                 <p className="muted">{t("alerts.nobody")}</p>
             ) : (
-                <RecipientTable alert={alert} recipients={value?.recipients ?? []} />
+                <section className="al-scroll" aria-label={title} tabIndex={0}>
+                    <RecipientTable alert={alert} recipients={value?.recipients ?? []} withChannels={false} />
+                </section>
             )}
             {from && <Button onClick={() => setFrom("")}>{t("shell.back")}</Button>}
             {value?.next && <Button onClick={() => setFrom(value.next ?? "")}>{t("alerts.more")}</Button>}
