@@ -22,7 +22,7 @@ function countNoises() {
 }
 
 async function evacuate(officer) {
-    await open(officer, "Alerts");
+    await open(officer.locator(".tabs"), "Alerts");
     await open(officer, "New alert");
     await open(officer, "Evacuate");
     await officer.getByLabel("place").fill("Ward 4");

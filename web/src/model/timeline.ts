@@ -2,6 +2,7 @@
 import type { Urgency } from "./compose.ts";
 import type { LinkPreview } from "./linkPreview.ts";
 import { sameDay } from "./time.ts";
+import { isAlertService } from "./names.ts";
 
 /** Removes characters that affect other lines. Directional isolates are harmless and remain. */
 export function withoutTextTricks(text: string): string {
@@ -256,6 +257,8 @@ function pushItem(rows: Row[], item: TimelineItem, before: TimelineItem | null):
         before?.kind === "message" &&
         before.sender.id === item.sender.id &&
         Math.abs(item.at - before.at) < GROUP_MS &&
+        // An update or all-clear must not look like the rest of the alert above it, and needs its own time.
+        !isAlertService(item.sender.id) &&
         // The quote of a reply would seem to be about the next message, too.
         item.replyTo === null &&
         before.replyTo === null &&

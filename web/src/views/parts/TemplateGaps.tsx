@@ -1,27 +1,35 @@
-/** The templates that leave people out whose phone could ring, and the channels that they lack. */
+/** The templates that leave people out, and what to do about it. */
 import type { Schemas } from "../../client/alerts/api.ts";
 import { Name } from "../../design/Name.tsx";
 import { Link } from "../Link.tsx";
 import { useTranslation } from "../useTranslation.ts";
 import { CHANNEL_LABELS } from "./alertLabels.ts";
 
+type Run = Schemas["TemplateRun"];
+
+export const hasGap = (run: Run): boolean => run.left_out > 0 || run.reaches_few;
+
 /** Needs the texts `alerts`. */
-export function TemplateGaps({ runs }: { runs?: Schemas["TemplateRun"][] }) {
+export function TemplateGaps({ runs }: { runs?: Run[] }) {
     const t = useTranslation();
 
-    return runs
-        ?.filter((run) => run.left_out > 0)
-        .map(({ id, title, people, left_out: count, unused_channels: unused }) => (
-            <p key={id} className="sm" data-template-gap={id}>
-                <Link to={{ page: "alerts", section: "templates", item: id }}>
-                    <Name of={title} className="b" />
-                </Link>
-                <br />
-                {t("alerts.templateGap", {
-                    count,
-                    people,
-                    channels: unused.map((channel) => t(CHANNEL_LABELS[channel])).join(", "),
-                })}
-            </p>
-        ));
+    const advice = ({ people, ringing, left_out: count, unused_channels: unused }: Run): string => {
+        if (people === 0) return t("alerts.templateHasNobody");
+        if (count === 0) return t("alerts.templateRingsFew", { count: ringing, people });
+        return t("alerts.templateGap", {
+            count,
+            people,
+            channels: unused.map((channel) => t(CHANNEL_LABELS[channel])).join(", "),
+        });
+    };
+
+    return runs?.filter(hasGap).map((run) => (
+        <p key={run.id} className="sm">
+            <Link to={{ page: "alerts", section: "templates", item: run.id }}>
+                <Name of={run.title} className="b" />
+            </Link>
+            <br />
+            {advice(run)}
+        </p>
+    ));
 }

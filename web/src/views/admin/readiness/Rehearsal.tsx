@@ -40,7 +40,7 @@ export function Rehearse({ isPrimary, onDone }: { isPrimary?: boolean; onDone: (
 
 const UNCONFIRMED_REFRESH_MS = 60_000;
 
-/** How many count as reached only on the word of a gateway. */
+/** How many count as reached although nothing shows that it got to them in person. */
 export function Unconfirmed({ reached }: { reached: number }) {
     const t = useTranslation();
     const { value } = useServerData(alertsApiOf, String(reached), (api) => api.lastRehearsal(), UNCONFIRMED_REFRESH_MS);

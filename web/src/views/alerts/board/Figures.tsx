@@ -64,7 +64,7 @@ function Bar({ totals }: { totals: Schemas["Totals"] }) {
 
 export const helpCount = (board: Board): number => (board.check_in ? (board.answer_counts[NEED_HELP - 1] ?? 0) : 0);
 
-/** How many need help, and how many are missing. */
+/** How many need help, are missing, or lack the last update. */
 export function Headcount({ board }: { board: Board }) {
     const t = useTranslation();
     const { recipients: total, answered } = board.totals;
@@ -78,6 +78,9 @@ export function Headcount({ board }: { board: Board }) {
             <p className={isComplete ? "al-note ok" : "al-note urgent"}>
                 {t("alerts.missingCount", { count: total - answered, total })}
             </p>
+            {board.untold > 0 && !board.alert.closure && (
+                <p className="al-note urgent">{t("alerts.untoldUpdate", { count: board.untold })}</p>
+            )}
         </div>
     );
 }

@@ -15,6 +15,7 @@ import { Select, FormDialog, PersonButton } from "../../parts/controls.tsx";
 import { CAUSE_LABELS, CHANNEL_LABELS, STAGE_LABELS, WAY_LABELS, outcomeLabel } from "../../parts/alertLabels.ts";
 import { useServerData } from "../../data/useServerData.ts";
 import { alertsApiOf } from "../../data/useAlerts.ts";
+import { PHONE, useMedia } from "../../../design/useMedia.ts";
 
 const REFRESH_MS = 2_000;
 
@@ -28,6 +29,8 @@ const FILTERS = {
     answered: ["answered"],
 } as const;
 type Filter = keyof typeof FILTERS;
+
+const FILTER_LABELS = { ...STATUS_LABELS, missing: "alerts.missing" } as const;
 
 export function Recipients({ board, canAnswer }: { board: Board; canAnswer: boolean }) {
     const t = useTranslation();
@@ -50,27 +53,30 @@ export function Recipients({ board, canAnswer }: { board: Board; canAnswer: bool
     );
     const options = (Object.keys(FILTERS) as Filter[]).map((one) => ({
         value: one,
-        label: `${t(one === "missing" ? "alerts.missing" : STATUS_LABELS[one])} ${countOf(one)}`,
+        label: `${t(FILTER_LABELS[one])} ${countOf(one)}`,
     }));
-    const next = value?.next;
+    const show = (chosen: Filter, pages: readonly Position[] = []): void => {
+        setFilter(chosen);
+        setStarts(pages);
+    };
+    // On a phone, the names come before any button.
+    const isPhone = useMedia(PHONE);
+    const controls = (
+        <>
+            {" "}
+            {sought ? (
+                <Button onClick={() => setSought(null)}>{t("alerts.showAll")}</Button>
+            ) : (
+                <Segmented label={t("alerts.recipients")} value={filter} options={options} onChange={show} />
+            )}
+            <PersonButton label={t("alerts.findPerson")} onChoose={setSought} />
+        </>
+    );
     return (
         <div className="card al-box al-recipients">
             <div className="row wrap">
-                <h2 className="grow">{t("alerts.recipients")}</h2>
-                {sought ? (
-                    <Button onClick={() => setSought(null)}>{t("alerts.showAll")}</Button>
-                ) : (
-                    <Segmented
-                        label={t("alerts.recipients")}
-                        value={filter}
-                        options={options}
-                        onChange={(chosen) => {
-                            setFilter(chosen);
-                            setStarts([]);
-                        }}
-                    />
-                )}
-                <PersonButton label={t("alerts.findPerson")} onChoose={setSought} />
+                <h2 className="grow">{t(isPhone && !sought ? FILTER_LABELS[filter] : "alerts.recipients")}</h2>
+                {!isPhone && controls}
             </div>
             <ErrorLine error={error} />
             <section key={JSON.stringify(start)} className="al-scroll" aria-label={t("alerts.recipients")} tabIndex={0}>
@@ -83,25 +89,28 @@ export function Recipients({ board, canAnswer }: { board: Board; canAnswer: bool
                         onAnswer={canAnswer ? setAnswering : undefined}
                     />
                 )}
-                <div className="row al-paging">
-                    {starts.length > 0 && (
-                        <Button onClick={() => setStarts(starts.slice(0, -1))}>{t("shell.back")}</Button>
-                    )}
-                    {next && (
-                        <Button
-                            onClick={() => {
-                                setFilter(filter);
-                                setStarts([...starts, next]);
-                            }}
-                        >
-                            {t("alerts.more")}
-                        </Button>
-                    )}
-                </div>
+                <Paging starts={starts} next={value?.next} onChange={(pages) => show(filter, pages)} />
             </section>
+            {isPhone && <div className="row wrap">{controls}</div>}
             {answering && (
                 <AnswerDialog alert={board.alert} person={answering.person} onClose={() => setAnswering(null)} />
             )}
+        </div>
+    );
+}
+
+interface PagingProps {
+    starts: readonly Position[];
+    next?: Position | null;
+    onChange: (starts: readonly Position[]) => void;
+}
+
+function Paging({ starts, next, onChange }: PagingProps) {
+    const t = useTranslation();
+    return (
+        <div className="row al-paging">
+            {starts.length > 0 && <Button onClick={() => onChange(starts.slice(0, -1))}>{t("shell.back")}</Button>}
+            {next && <Button onClick={() => onChange([...starts, next])}>{t("alerts.more")}</Button>}
         </div>
     );
 }
@@ -198,21 +207,37 @@ function isBlocked({ attempts, obstacles }: Recipient): boolean {
 function Channels({ recipient: { attempts, obstacles } }: { recipient: Recipient }) {
     const t = useTranslation();
     const language = useLanguage();
-    return (["chat", "email", "sms", "voice"] as const).map((channel) => {
-        const attempt = attempts.find((one) => one.channel === channel);
-        const cause = obstacles.find((one) => one.channel === channel)?.cause;
-        const label = cause ? CAUSE_LABELS[cause] : attempt && outcomeLabel(channel, attempt.outcome);
-        const isFine = cause ? cause === "queued" : attempt?.outcome === "sent";
-        return (
-            label && (
-                <p key={channel} className={isFine ? "muted" : "critical ct"}>
-                    {[t(CHANNEL_LABELS[channel]), t(label), attempt && clockTime(attempt.at, language)]
-                        .filter(Boolean)
-                        .join(" · ")}
+    // Standard templates use every channel, so those that the server lacks share one line.
+    const absent = attempts.filter(({ outcome }) => outcome === "not_configured").map(({ channel }) => channel);
+    const lines = (["chat", "email", "sms", "voice"] as const)
+        .filter((channel) => !absent.includes(channel))
+        .map((channel) => {
+            const attempt = attempts.find((one) => one.channel === channel);
+            const cause = obstacles.find((one) => one.channel === channel)?.cause;
+            const label = cause ? CAUSE_LABELS[cause] : attempt && outcomeLabel(channel, attempt.outcome);
+            const isFine = cause ? cause === "queued" : attempt?.outcome === "sent";
+            return (
+                label && (
+                    <p key={channel} className={isFine ? "muted" : "critical ct"}>
+                        {[t(CHANNEL_LABELS[channel]), t(label), attempt && clockTime(attempt.at, language)]
+                            .filter(Boolean)
+                            .join(" · ")}
+                    </p>
+                )
+            );
+        });
+
+    return (
+        <>
+            {lines}
+            {absent.length > 0 && (
+                <p className="critical ct">
+                    {absent.map((channel) => t(CHANNEL_LABELS[channel])).join(", ")} ·{" "}
+                    {t("alerts.outcomeNotConfigured")}
                 </p>
-            )
-        );
-    });
+            )}
+        </>
+    );
 }
 
 function AnswerDialog({ alert, person, onClose }: { alert: Summary; person: Schemas["Person"]; onClose: () => void }) {

@@ -20,6 +20,7 @@ const COUNTED_MAX = 100;
 
 const EVENTS = [
     ["alert.raised", "onCall.eventRaised"],
+    ["alert.updated", "onCall.eventUpdated"],
     ["alert.answered", "onCall.eventAnswered"],
     ["alert.unanswered", "onCall.eventUnanswered"],
     ["alert.closed", "onCall.eventClosed"],

@@ -17,7 +17,7 @@ import { useServerData } from "../../data/useServerData.ts";
 import { finishedPlan, lostLanguages, type Draft } from "../../../client/alerts/translations.ts";
 import { toasts } from "../../../design/Toasts.tsx";
 import { languageNames } from "../../parts/alertLabels.ts";
-import { TemplateGaps } from "../../parts/TemplateGaps.tsx";
+import { TemplateGaps, hasGap } from "../../parts/TemplateGaps.tsx";
 import { logged } from "../../../model/failureLog.ts";
 
 const EXAMPLES = [
@@ -75,7 +75,7 @@ export function TemplatesPage({ id }: { id?: string }) {
 /** Those of one template as it is stored, or of all. */
 function Gaps({ id }: { id?: string }) {
     const { value } = useServerData(alertsApiOf, "readiness", (api) => api.readiness());
-    const runs = value?.template_runs?.filter((run) => run.left_out > 0 && (!id || run.id === id));
+    const runs = value?.template_runs?.filter((run) => hasGap(run) && (!id || run.id === id));
     return (
         !!runs?.length && (
             <div className="al-note urgent al-form">
