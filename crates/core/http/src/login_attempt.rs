@@ -9,10 +9,11 @@
 
 use std::{net::IpAddr, time::Duration};
 
+use alphorn_engine::Turn;
 use alphorn_engine::budget::{PoolShare, Subject, network};
 use alphorn_engine::sign_in_secret::{SaltedValue, parse_move};
 use alphorn_engine::{Priority, token_hash};
-use alphorn_model::Refusal;
+use alphorn_model::{ErrorCode, Refusal};
 use alphorn_model::{OwnedUserId, fact::AccessKeyKind, feature_level::FOURTH};
 use alphorn_store::Account;
 use tokio::time::timeout;
@@ -24,6 +25,10 @@ const RETRY_MS: u64 = 1_000;
 
 /// How long a check waits for other requests. One network can still sign in about ten people a second.
 const YIELD_TIMEOUT: Duration = Duration::from_millis(150);
+
+/// Clients and proxies give up on a request after about a minute, and would leave its work wasted.
+const TURN_TIMEOUT: Duration = Duration::from_secs(30);
+const RETRY_AFTER_MS: u64 = 5_000;
 
 /// The rate limit of failed attempts from one network, for all accounts together.
 const NETWORK_LIMIT: &str = "login of network";
@@ -150,9 +155,7 @@ impl LoginAttempt {
             }
         } else {
             // The turn ends before the directory is asked, so that a slow directory delays nobody else.
-            let engine = self.app.engine().clone();
-            let _turn = engine.passwords().wait_for_turn(Subject::address(self.address)).await?;
-            self.take(NETWORK_LIMIT, Subject::address(self.address))?;
+            self.wait_for_turn().await?;
         }
         let is_known_network = self.app.last_seen().knows_network(&account.user, self.address);
         Ok(directory.verify(&account.user, &password, is_known_network).await?)
@@ -169,13 +172,29 @@ impl LoginAttempt {
         hash: Option<String>,
     ) -> Result<bool, ApiError> {
         let engine = self.app.engine().clone();
-        let _turn = engine.passwords().wait_for_turn(Subject::address(self.address)).await?;
-        self.take(NETWORK_LIMIT, Subject::address(self.address))?;
+        let _turn = self.wait_for_turn().await?;
         timeout(YIELD_TIMEOUT, engine.scheduler().wait(Priority::Ordinary)).await.unwrap_or(Ok(()))?;
         if hash.is_none() && SaltedValue::parse(&password).is_none() {
             engine.imitate_derivation(self.user.as_deref().unwrap_or_default()).await?;
         }
         Ok(engine.passwords().verify(password, hash).await?)
+    }
+
+    /// Waits until the network can check a password. An attempt that is put off does not count as a wrong one.
+    async fn wait_for_turn(&mut self) -> Result<Turn, ApiError> {
+        let network = Subject::address(self.address);
+        let turn = timeout(TURN_TIMEOUT, self.app.engine().passwords().wait_for_turn(network.clone())).await;
+        let busy = |_| {
+            Err(Refusal::new(ErrorCode::LimitExceeded, "many people are signing in: try again in a moment")
+                .with("retry_after_ms", RETRY_AFTER_MS))
+        };
+
+        let turn = turn.unwrap_or_else(busy).inspect_err(|_| {
+            self.refund();
+            self.counted.clear();
+        })?;
+        self.take(NETWORK_LIMIT, network)?;
+        Ok(turn)
     }
 
     fn take(&mut self, action: &'static str, subject: Subject) -> Result<(), ApiError> {
