@@ -46,6 +46,11 @@ const SUITES: &[(&str, &str, &str)] = &[
         "tests/clients/ringing/run house",
         "root baresip espeak-ng kamailio mmdebstrap openbox pulseaudio wine wixl xdotool Xvfb x86_64-w64-mingw32-gcc",
     ),
+    (
+        "desktop-lifecycle",
+        "cargo build --locked --manifest-path desktop/Cargo.toml --target-dir desktop/target && desktop/tests/lifecycle.py desktop/target/debug/alphorn-desktop",
+        "dbus-daemon openbox pgrep xdotool xprop xset Xvfb",
+    ),
     ("hooks", "tests/clients/hooks/run", "venv prometheus-alertmanager"),
     (
         "sources",

@@ -178,7 +178,7 @@ function Installation({ placeKey, onClose }: { placeKey: string; onClose: () => 
         <Dialog title={t("ringing.install")} closeLabel={t("shell.close")} onClose={onClose}>
             <div className="al-form">
                 <p>{t("ringing.installHint")}</p>
-                <SecretField label="Windows" value={`msiexec /i alphorn-desktop.msi /qn ${settings}`} />
+                <SecretField label="Windows" value={`msiexec /i alphorn-desktop.msi /qn /norestart ${settings}`} />
                 <SecretField
                     label="Linux"
                     value={`printf '%s\\n' ${settings} >/etc/alphorn-desktop.conf && apt install -y ./alphorn-desktop.deb`}
