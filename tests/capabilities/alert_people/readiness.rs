@@ -52,7 +52,7 @@ async fn each_gap_closes_and_opens_again() {
     for _ in 0..2 {
         root.post(&format!("{ALERTS}/readiness/templates"), json!({ "language": "de" })).await.expect_ok();
     }
-    assert_eq!(readiness(&root).await["templates"], 4);
+    assert_eq!(readiness(&root).await["templates"], 5);
     // A test needs no alert role, and a double click sends one.
     let send_test = async || {
         root.post(&format!("{ALERTS}/readiness/test"), json!({})).await.expect_ok()["alert_id"].clone()

@@ -232,10 +232,11 @@ impl Draft<'_> {
             }
             Notice::Update => {
                 // Whoever answers this must know the alert, which may not have arrived.
-                if self.recipient.answer.is_none() && self.occasion.channel != Channel::Chat {
+                let is_whole = self.recipient.answer.is_none() && self.occasion.channel != Channel::Chat;
+                if is_whole {
                     self.add(self.alert.plan.text.clone());
                 }
-                self.add_updates(self.occasion.since)?;
+                self.add_updates(if is_whole { 0 } else { self.occasion.since })?;
                 own.update
             }
             Notice::Filled => {

@@ -4,7 +4,7 @@ use alphorn_alert_tables::prelude::*;
 use alphorn_http::{ApiBuilder, Result, openapi::Empty};
 use alphorn_model::{
     Aggregate, Fact,
-    alert::Plan,
+    alert::{Plan, Translation},
     fact::{AlertSetupFact, AuditAction},
 };
 use http::Method;
@@ -71,9 +71,14 @@ async fn list(Request { session, .. }: Request) -> Result<TemplateList> {
 }
 
 async fn save(Request { session, path, mut body, .. }: Request<String, Empty, Plan>) -> Result<Empty> {
-    // Whoever rewords a standard template must not leave its old words in the other languages.
-    crate::standard_plans::all()
-        .for_each(|standard| crate::plan::drop_outdated_translations(&mut body, &standard));
+    let id = path.clone();
+    let stored = session.read(move |reader, _| Ok(reader.alert_template(&id)?)).await?;
+
+    // Whoever rewords a standard template must not leave its old words in the other languages. A further request can add them again.
+    if stored.map(Translation::from) != Some(body.clone().into()) {
+        crate::standard_plans::all()
+            .for_each(|standard| crate::plan::drop_outdated_translations(&mut body, &standard));
+    }
     change(session, path, Some(body)).await
 }
 

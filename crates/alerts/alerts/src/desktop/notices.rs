@@ -13,7 +13,7 @@ use crate::{
     queries::Queries as _,
 };
 
-const ALERTS_MAX: usize = 10;
+const ALERTS_MAX: usize = 20;
 const NOTICES_MAX: usize = 20;
 const SHOWN_MS: TimestampMs = 15 * 60_000;
 

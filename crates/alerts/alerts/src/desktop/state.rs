@@ -22,7 +22,7 @@ use crate::{
 };
 
 const ALERTS_MAX: usize = 10;
-const RECENT_ALERTS_MAX: usize = 3;
+const RECENT_ALERTS_MAX: usize = 20;
 const WITHDRAWAL_SHOWN_MS: TimestampMs = 15 * 60_000;
 
 /// Returns the person or place to which a link belongs.

@@ -28,8 +28,10 @@ pub(crate) async fn record(alerts: &Alerts, provider: String, receipt: SmsReceip
             .iter()
             .find(|(_, mark)| rest.starts_with(mark))
             .map_or(Notice::Alert, |(notice, _)| *notice);
+        // An update to somebody who has not answered contains the alert.
+        let has_alert = notice == Notice::Alert || (notice == Notice::Update && receipt.is_delivered);
         let news = found.as_ref().filter(|(alert, recipient)| {
-            notice == Notice::Alert && alert.is_open(now) && recipient.stage < Stage::Answered
+            has_alert && alert.is_open(now) && recipient.stage < Stage::Answered
         });
         let mut of_person =
             news.and_then(|(alert, recipient)| about_person(alert, recipient, &receipt, level));
