@@ -1,5 +1,5 @@
 //! Alphorn for the desktop. `model` decides what is shown and heard, `app` connects it to the server and the speaker, and
-//! `linux` and `windows` draw a [`view::View`]. All that runs in a second process, which `watchdog` keeps alive.
+//! `linux_ui` and `windows_ui` draw a [`view::View`]. All that runs in a second process, which `watchdog` keeps alive.
 #![windows_subsystem = "windows"]
 
 mod app;
@@ -7,6 +7,8 @@ mod client;
 mod icon;
 #[cfg(unix)]
 mod linux;
+#[cfg(unix)]
+mod linux_ui;
 mod model;
 mod protocol;
 mod session;
@@ -17,13 +19,15 @@ mod view;
 mod watchdog;
 #[cfg(windows)]
 mod windows;
+#[cfg(windows)]
+mod windows_ui;
 
 use std::process::ExitCode;
 
 #[cfg(unix)]
-use crate::linux as platform;
+use crate::{linux as platform, linux_ui as ui};
 #[cfg(windows)]
-use crate::windows as platform;
+use crate::{windows as platform, windows_ui as ui};
 
 const USAGE: &str = "Usage: alphorn-desktop [--background | --quit] [--config FILE]
 
@@ -47,7 +51,7 @@ fn work(program: watchdog::Program) -> Result<(), Error> {
     let folder = folder()?;
     let heartbeat = watchdog::Heartbeat::start(program)?;
 
-    platform::run(|has_display| app::App::start(machine, folder, heartbeat, has_display))
+    ui::run(|has_display| app::App::start(machine, folder, heartbeat, has_display))
 }
 
 fn run() -> Result<ExitCode, Error> {

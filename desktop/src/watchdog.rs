@@ -35,7 +35,7 @@ use crate::{
 pub const WORKER_FLAG: &str = "--worker";
 
 const ROUND: Duration = Duration::from_millis(500);
-/// How long a start waits for an earlier watchdog to give way.
+/// How long a start waits for an earlier watchdog to end.
 const CLAIM_ROUNDS: u32 = 6;
 const HANG_TIME: Duration = Duration::from_secs(60);
 const PAUSE_MAX: Duration = Duration::from_secs(60);

@@ -1,11 +1,9 @@
-//! Windows: native controls, which need no GPU and work over remote desktop.
+//! Windows: settings, processes, the session and the speaker.
 
 mod installer;
 pub mod process;
 mod session;
 mod speaker;
-mod tray;
-mod window;
 
 use std::{io, path::PathBuf};
 
@@ -14,12 +12,7 @@ pub use session::{Session, session_name};
 pub use speaker::SPEAKER;
 use winsafe::{HKEY, HWND, RegistryValue, co, prelude::*};
 
-use crate::{app::App, settings::Machine};
-
-/// `start` is told whether there is a display. Every session has one, even if it is disconnected.
-pub fn run(start: impl FnOnce(bool) -> App) -> Result<(), crate::Error> {
-    window::run(start(true))
-}
+use crate::settings::Machine;
 
 /// A group policy goes before what the installer has written.
 pub fn machine_settings() -> io::Result<Machine> {

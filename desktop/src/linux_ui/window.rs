@@ -7,7 +7,7 @@ use std::{
 
 use gtk4::{self as gtk, gdk, glib::Propagation, pango::WrapMode, prelude::*};
 
-use super::x11::{self, Raiser};
+use crate::linux::x11::{self, Raiser};
 use crate::{app::App, view::View};
 
 /// The row of digits, whatever the layout makes of it with Shift.
